@@ -254,25 +254,17 @@ static struct wp_slice condition_make(const struct wp_hl7_order *order, const st
 
 /* Empty if the alarm has no identifier. Monitors count from 1 and reuse their numbers, so the place and the
  * condition are part of it. */
-static struct wp_slice key_make(
-    const struct wp_hl7_order *order, struct wp_slice place, struct wp_slice condition)
+static struct wp_slice key_make(const struct wp_hl7_order *order, struct wp_slice condition)
 {
     const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
     struct wp_slice id = code(order, field(order, order->obr, 29), 2);
     uint8_t delimiter = id.size > 0 ? delimiters->subcomponent : delimiters->component;
     id = id.size > 0 ? id : field(order, order->obr, 3);
-    struct wp_slice parts[6] = {order->origin, place, condition};
+    struct wp_slice parts[6] = {order->origin, order->place, condition};
     for (unsigned i = 3; i < 6; i++) {
         parts[i] = wp_hl7_trim(wp_hl7_take(&id, delimiter));
     }
     return parts[3].size > 0 ? wp_hl7_digest(order->message, parts, 6) : parts[3];
-}
-
-/* A bridge of 0.3.0 may have sent the page. Its key has no event, and no patient if the place is a bed. */
-static struct wp_slice former_key_make(const struct wp_hl7_order *order)
-{
-    bool has_bed = order->parties.values[WP_BRIDGE_HL7_BED][0].size > 0;
-    return key_make(order, order->place_key, has_bed ? wp_text_slice("") : order->patient_key);
 }
 
 /* The event's value is the alarm's text. Its name is added if that may say more. */
@@ -433,7 +425,7 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     snprintf(title, sizeof title, "ALARM%s%s", priority, alarm.phase ? alarm.phase->words : "");
     struct wp_hl7_draft draft = {
         .title = title, .segment = order->begin, .condition = condition_make(order, &alarm)};
-    draft.alert_key = key_make(order, order->place, draft.condition);
+    draft.alert_key = key_make(order, draft.condition);
     if (action == LEAVE || (action == END && draft.alert_key.size == 0)) {
         return action == LEAVE ? "the alarm is only silenced or latched, so its page stays open"
                                : "the alarm has ended, but has no identifier in OBR-29 or OBR-3";
@@ -444,8 +436,6 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
     draft.alert_time_s = seconds_of(alarm.time, action);
     if (action == END) {
         wp_hl7_order_cancel(order, &draft, 0);
-        draft.alert_key = former_key_make(order);
-        wp_hl7_order_cancel(order, &draft, 1);
         return NULL;
     }
     bool low = !wp_hl7_has_flag(subject, "PM") && wp_hl7_has_flag(subject, "PL PN");

@@ -222,7 +222,8 @@ struct wp_slice wp_hl7_patient_key(struct wp_hl7_message *message, struct wp_sli
     return wp_hl7_show_patient(message, pid);
 }
 
-struct wp_slice wp_hl7_place_key(struct wp_hl7_message *message, struct wp_slice field)
+/* Unit, room and bed of PV1-3. */
+static struct wp_slice bed_show(struct wp_hl7_message *message, struct wp_slice field)
 {
     static const char *const words[] = {"", "room ", "bed "};
     struct wp_buffer out = WP_BUFFER_INIT;
@@ -244,15 +245,15 @@ struct wp_slice wp_hl7_place_key(struct wp_hl7_message *message, struct wp_slice
 struct wp_slice wp_hl7_show_place(struct wp_hl7_message *message, struct wp_slice field)
 {
     static const char *const words[] = {"building ", "floor ", ""};
-    struct wp_slice key = wp_hl7_place_key(message, field);
+    struct wp_slice bed = bed_show(message, field);
     struct wp_buffer out = WP_BUFFER_INIT;
-    wp_hl7_put(message, &out, "", key);
+    wp_hl7_put(message, &out, "", bed);
     for (unsigned i = 0; i < 3; i++) {
         struct wp_slice name = first_subcomponent(message, field, 7 + i);
         if (words[i][0] && !wp_hl7_mentions(name, wp_hl7_trim(wp_text_slice(words[i])))) {
             name = wp_hl7_join(message, wp_text_slice(""), words[i], name, "");
         }
-        if (!wp_hl7_same(name, key)) {
+        if (!wp_hl7_same(name, bed)) {
             wp_hl7_put(message, &out, ", ", name);
         }
     }

@@ -81,7 +81,6 @@ static void visit_set(struct wp_hl7_order *order, struct wp_slice pv1)
     }
     party_clear(order, WP_BRIDGE_HL7_ATTENDING);
     party_add(order, WP_BRIDGE_HL7_ATTENDING, wp_hl7_field(&message->delimiters, pv1, 7), 1);
-    order->place_key = wp_hl7_place_key(message, location);
     order->place = wp_hl7_show_place(message, location);
 }
 

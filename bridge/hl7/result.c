@@ -565,8 +565,9 @@ static void group_page(struct results *results, struct result *first)
     /* As follow-ups of one condition, reports keep their readers, and a late STAT ends with the next one. */
     draft.is_follow_up = true;
     draft.condition = wp_text_slice(draft.alert_key.size > 0 ? "result" : "");
-    draft.alert_time_s = wp_hl7_revision(
-        stage_of(results, draft.route.to), code(order, order->obr, 7), code(order, order->obr, 22));
+    enum wp_hl7_stage stage = stage_of(results, draft.route.to);
+    draft.severity = stage == WP_HL7_CORRECTED; /* Only then does it replace a page that has no revision. */
+    draft.alert_time_s = wp_hl7_revision(stage, code(order, order->obr, 7), code(order, order->obr, 22));
     draft.body = body_show(results, draft.route.to);
     if (corrected) {
         draft.body = wp_hl7_join(order->message, draft.body, "\n", wp_text_slice(CORRECTION_NOTE), "");

@@ -124,9 +124,10 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         notify("resolved")
         bridge.await_state(fridge, "cancelled")
         report_hl7(bridge, "end", "20260301080200", "118|||LL|||C")
-        for asystole in asystoles:
-            bridge.await_state(asystole, "cancelled")
         bridge.await_state(sodium, "replaced")
+        for asystole in asystoles:  # Their keys name no event, so the end may be another alarm's.
+            ann.ask("acknowledge", id=asystole["id"])
+            bridge.await_state(asystole, "acknowledged")
         page_and_acknowledge("K 7.1")
 
     def count(name):

@@ -320,11 +320,8 @@ static void a_change_that_happens_again_is_no_repeat(void **state)
 static json_int_t alert_time(const char *message)
 {
     transmit(message);
-    assert_int_equal(page_count(), strcmp(page(0, "action"), "cancel") == 0 ? 2 : 1);
-    json_t *time = json_object_get(json_array_get(rig.pages, 0), "alert_time_s");
-    assert_true(
-        json_equal(time, json_object_get(json_array_get(rig.pages, page_count() - 1), "alert_time_s")));
-    return json_integer_value(time);
+    assert_int_equal(page_count(), 1);
+    return json_integer_value(json_object_get(json_array_get(rig.pages, 0), "alert_time_s"));
 }
 
 /* The date of a critical potassium with these OBR-7, OBR-22, OBR-25 and OBX-11. */
@@ -447,6 +444,13 @@ static void an_alarm_that_continues_names_its_key_and_condition(void **state)
     assert_string_not_equal(page(0, "continues"), "");
 }
 
+static void only_a_correction_of_a_result_states_a_severity(void **state)
+{
+    (void)state;
+    assert_int_equal(severity(ORDER OBX("K", "7", "HH", "F")), 0);
+    assert_int_equal(severity(ORDER OBX("K", "4.1", "N", "C")), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -460,6 +464,7 @@ int main(void)
         HL7_TEST(a_correction_replaces_only_what_it_restates),
         HL7_TEST(rules_choose_lane_and_recipients),
         HL7_TEST(an_alarm_pages_by_priority_and_place),
+        HL7_TEST(only_a_correction_of_a_result_states_a_severity),
         HL7_TEST(phases_page_cancel_or_leave_the_page),
         HL7_TEST(a_results_status_dates_it_where_its_time_does_not),
         HL7_TEST(reports_of_one_status_are_dated_only_as_far_as_is_certain),

@@ -164,7 +164,7 @@ static void the_whole_place_is_shown(void **state)
 #define BLUE(place) ALARM("ICU^1^A" place) "OBX|1|ST|196616||Code blue\r"
     expect(BLUE("^N^^^B^3^Bathroom"), "urgent", "\nICU, room 1, bed A, building B, floor 3, Bathroom\n");
     assert_false(share_key(BLUE("^^^^B"), BLUE("^^^^C") END, 0));
-    assert_true(share_key(BLUE("") END, BLUE("^^^^B") END, 1)); /* The key of 0.3.0. */
+    assert_int_equal(page_count(), 1); /* The key of 0.3.0 may be another alarm's, so it is not cancelled. */
 }
 
 static void a_report_in_notes_pages(void **state)
