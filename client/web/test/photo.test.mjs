@@ -99,6 +99,17 @@ test("a broken or oversized picture gets a clear message and keeps the caption",
   await ann.audit();
 });
 
+test("a second photo is refused, and the first stays", async () => {
+  await ann.attach(saved);
+  const first = await ann.page.getByRole("img", { name: "Photo to send" }).elementHandle();
+  await ann.attach(await ann.page.screenshot());
+  const refusal = ann.page.getByRole("alert").getByText("The second photo was not added");
+  await refusal.waitFor();
+  assert.ok(await first.isVisible());
+  await ann.tap("Remove photo");
+  await refusal.waitFor({ state: "detached" });
+});
+
 test("the canary text and photo are in no file of a browser's profile or of the cluster", async () => {
   await ann.field.fill(`${CANARY} as a draft`);
   await ann.page.getByText("Draft", { exact: true }).waitFor({ state: "attached" });

@@ -44,6 +44,8 @@ import { useQuestion, useThread } from "./thread";
 // suggestions, unless only the form has it, which is enough there.
 const FIELD_AUTOCOMPLETE = /Android.*Chrome/.test(navigator.userAgent) ? undefined : "off";
 
+const ONE_PHOTO = "The second photo was not added. A message holds one photo, so send or remove this one first.";
+
 /** Keeps the focus, and so the phone's keyboard, in the text field. */
 const keepFocus = (event: Event): void => event.preventDefault();
 
@@ -187,8 +189,9 @@ export function Composer(props: Props): VNode {
     const finish = (result: Partial<Draft>): void => {
       if (draftOf(chat).scaling === file) change({ ...result, scaling: undefined });
     };
-    write({ scaling: file, problem: "" });
     setOptions(false);
+    if (draftOf(chat).picture ?? draftOf(chat).scaling) return change({ problem: ONE_PHOTO });
+    write({ scaling: file, problem: "" });
     pictureOf(file).then(
       (picture) => finish({ picture }),
       (error: unknown) => finish({ problem: explain(error) }),
@@ -248,7 +251,7 @@ export function Composer(props: Props): VNode {
         {picture && (
           <div class="attachment">
             <Canvas key={picture} load={() => Promise.resolve(picture)} side={320} label="Photo to send" />
-            <IconButton name="close" label="Remove photo" onClick={() => change({ picture: undefined })} />
+            <IconButton name="close" label="Remove photo" onClick={() => change({ picture: undefined, problem: "" })} />
           </div>
         )}
       </div>
