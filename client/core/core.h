@@ -114,6 +114,7 @@ struct wp_outgoing {
     uint8_t sealed_before[WP_UUID_SIZE]; /* Letter.before in it; zero: none */
     uint64_t sealed_ms;
     uint64_t published_ms;
+    uint64_t yields_until_ms;              /* Until then, a photo lets other letters go first. */
     uint64_t plan_since_ms, plan_began_ms; /* as in wp_plan_walk; 0: it has not waited for its plan */
     uint64_t sealed_with;                  /* core->session_count then */
     uint64_t look_at; /* members are looked at again when so many questions were answered (answer_count) */

@@ -593,6 +593,34 @@ static bool photo_waits(const struct wp_core *core, const struct wp_outgoing *en
     return false;
 }
 
+static bool is_behind_photo(const struct wp_core *core, const struct wp_outgoing *entry)
+{
+    for (const struct wp_outgoing *other = core->outgoing; other < entry; other++) {
+        if (other->photo && way_of(other) == way_of(entry)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* On a weak link an upload can use up every connection. So a new connection begins with the higher lanes, and
+ * with the texts of the photo's own lane, which may first need RPCs. A STAT's first try does not wait. */
+static bool photo_yields(const struct wp_core *core, const struct wp_outgoing *entry)
+{
+    if (!entry->photo || core->now_ms >= entry->yields_until_ms ||
+        (entry->lane == WP__LANE__STAT && !entry->published_ms)) {
+        return false;
+    }
+    for (size_t i = 0; i < core->outgoing_count; i++) {
+        const struct wp_outgoing *other = &core->outgoing[i];
+        bool precedes = other->lane > entry->lane || (other->lane == entry->lane && !other->photo);
+        if (precedes && other->later_ms <= core->now_ms && !is_behind_photo(core, other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A recall must not overtake its message. */
 static bool recall_waits(const struct wp_core *core, const struct wp_outgoing *entry)
 {
@@ -603,7 +631,7 @@ static bool recall_waits(const struct wp_core *core, const struct wp_outgoing *e
     return found;
 }
 
-/* Keeps the connection from repeating the open publishes of a cancelled entry when it is up again. */
+/* Keeps the connection from repeating the open publishes of an entry when it is up again. */
 static void entry_withdraw(struct wp_core *core, struct wp_outgoing *entry)
 {
     for (size_t i = 0; entry->parts && i < WP_CONNECTION_PARTS_MAX; i++) {
@@ -649,7 +677,7 @@ static void lane_pump(
         bool removed = false;
         unsigned places = lane == WP__LANE__STAT ? OPEN_MAX : OPEN_MAX - OPEN_STAT;
         if (!entry->open && entry->later_ms <= core->now_ms && *open_count < places &&
-            !photo_waits(core, entry) && !recall_waits(core, entry)) {
+            !photo_waits(core, entry) && !photo_yields(core, entry) && !recall_waits(core, entry)) {
             while (entry_try(core, entry, &removed) && *open_count + entry->open < places) {
             }
             *open_count += removed ? 0 : core->outgoing[i].open;
@@ -914,7 +942,11 @@ void wp_outbox_down(struct wp_core *core, bool anew)
         if (anew) {
             entry->open = 0;
             wp_parts_abandon(entry);
+        } else if (entry->photo && entry->open && !core->up && core->port.withdraw) {
+            entry_withdraw(core, entry); /* The connection would repeat it ahead of everything else. */
+            wp_parts_abandon(entry);
         }
+        entry->yields_until_ms = core->now_ms + PHOTO_TURN_MS;
         entry->later_ms = 0;
         entry->plan_since_ms = 0;
     }

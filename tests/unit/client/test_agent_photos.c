@@ -11,7 +11,7 @@
 #include "base/error.h"
 #include "client/core/messages.h"
 #include "client/core/photos.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_json.h"
 
 #define CANARY "canary pixels"
 #define WIDTH_AT 9
@@ -250,6 +250,47 @@ static void only_one_photo_is_ahead_of_a_stat_message(void **state)
     rig_destroy(rig);
 }
 
+static unsigned withdrawn;
+
+static void withdraw(void *context, const void *user)
+{
+    (void)context;
+    (void)user;
+    withdrawn++;
+}
+
+static void an_interrupted_photo_is_repeated_after_a_stat_message(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {{"bob", "@ann"}, {"#" RIG_TEAM, "#" RIG_TEAM}};
+    for (size_t i = 0; i < 2; i++) {
+        struct rig *rig = rig_create();
+        struct rig_device *ann = rig_add(rig, "ann", "phone");
+        struct rig_device *bob = rig_add(rig, "bob", "phone");
+        struct rig_device *cem = rig_add(rig, "cem", "phone");
+        rig_write(ann, cases[i][0], "routine", "hello");
+        ann->core->port.withdraw = withdraw;
+        ann->say_left = 0; /* The upload never ends. */
+        photo_send(ann, cases[i][0], 100, NULL);
+        ann->say_left = -1;
+        ann->up = false;
+        wp_core_down(ann->core, false);
+        assert_int_equal(withdrawn, i + 1);
+        rig_write(ann, "cem", "stat", "arrest");
+        size_t bob_had = bob->box_size;
+        size_t cem_had = cem->box_size;
+        rig_up(ann);
+        while (cem->box_size == cem_had) {
+            assert_true(rig_step(ann));
+        }
+        assert_int_equal(bob->box_size, bob_had);
+        rig_run(rig);
+        assert_string_equal(rig_chat(cem, "@ann"), "new arrest");
+        photo_expect(bob, cases[i][1], 100, "");
+        rig_destroy(rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -261,6 +302,7 @@ int main(void)
         cmocka_unit_test(photos_are_deleted_with_their_messages_and_count_in_retention),
         cmocka_unit_test(a_queued_copy_keeps_the_photo_of_a_deleted_message),
         cmocka_unit_test(only_one_photo_is_ahead_of_a_stat_message),
+        cmocka_unit_test(an_interrupted_photo_is_repeated_after_a_stat_message),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
