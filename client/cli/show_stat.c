@@ -20,6 +20,12 @@ static bool is_by_person(const json_t *answer)
     return answer && strcmp(wp_json_text(answer, "by"), "delivery") != 0;
 }
 
+static bool has_failed(const json_t *message)
+{
+    const char *state = wp_json_text(message, "state");
+    return strcmp(state, "refused") == 0 || strcmp(state, "expired") == 0;
+}
+
 /* An outgoing STAT that nobody has acknowledged, or an urgent message that no device has taken. */
 static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
 {
@@ -27,9 +33,10 @@ static void open_describe(const json_t *message, char text[WP_STAT_TEXT_SIZE])
     const json_t *declined = json_object_get(message, "declined");
     bool has_left = strcmp(wp_json_text(message, "error"), "unknown-recipient") == 0;
     if (json_object_get(message, "delayed") && has_left) {
-        APPEND(text, "Not delivered to %s, who has left: call for help.", name_of(message));
+        APPEND(text, "Not delivered to %s, who has left or is unknown: call for help.", name_of(message));
     } else if (json_object_get(message, "delayed")) {
-        APPEND(text, "Not delivered to %s yet: call instead.", name_of(message));
+        APPEND(text, "Not delivered to %s%s: call instead.", name_of(message),
+            has_failed(message) ? "" : " yet");
     }
     if (declined) {
         const json_t *first = json_array_get(declined, 0);
@@ -78,7 +85,8 @@ void wp_show_overdue(json_t *told, const json_t *message, char ret_text[WP_STAT_
         return;
     }
     if (json_object_get(message, "delayed")) {
-        APPEND(ret_text, "! your urgent message to %s is delayed (%s). ", name_of(message), id);
+        APPEND(ret_text, "! your urgent message to %s %s (%s). ", name_of(message),
+            has_failed(message) ? "has failed" : "is delayed", id);
     } else {
         APPEND(ret_text, "! your STAT to %s is overdue (%s). ", name_of(message), id);
     }

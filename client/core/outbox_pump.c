@@ -39,6 +39,7 @@
 #include "client/core/recall.h"
 #include "client/core/recall_status.h"
 #include "client/core/seal.h"
+#include "client/core/stat.h"
 #include "client/core/stat_raise.h"
 #include "proto/address.h"
 #include "proto/mqtt/mqtt.h"
@@ -170,7 +171,7 @@ static int message_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing, 
     row.state = outgoing->has_outsiders && !message->people_known ? state : wp_outcome_of_all(message, state);
     message->error = error;
     message->reason = wp_text_copy(core, reason);
-    return wp_message_change(core, &row, message, wp_slice(NULL, 0));
+    return wp_stat_outcome_save(core, &row, message);
 }
 
 /* The person's other devices show what was sent here. Whether there are any is decided by own_ready. */

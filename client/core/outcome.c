@@ -125,7 +125,7 @@ static int outcomes_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessa
         (message->posted || row->state != WP__HOME_STATE__HOME_WAITING)) {
         row->state = wp_outcome_of_all(message, (Wp__HomeState)row->state);
     }
-    return wp_message_change(core, row, message, wp_slice(NULL, 0));
+    return wp_stat_outcome_save(core, row, message);
 }
 
 int wp_outcome_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person,

@@ -134,6 +134,21 @@ int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage
     return wp_message_change(core, row, message, wp_slice(NULL, 0));
 }
 
+static bool has_failed(const struct wp_row *row)
+{
+    return row->state == WP__HOME_STATE__HOME_REFUSED || row->state == WP__HOME_STATE__HOME_EXPIRED;
+}
+
+int wp_stat_outcome_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    if (message->lane == WP__LANE__URGENT && has_failed(row) && !message->recall && !message->direct &&
+        wp_stat_ensure(core, message)) {
+        message->stat->delayed = true;
+        return wp_stat_save(core, row, message);
+    }
+    return wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
 static bool cover_add(struct wp_core *core, Wp__HomeStat *stat, char *name)
 {
     for (size_t i = 0; i < stat->n_covers; i++) {
@@ -951,7 +966,8 @@ static bool belongs(
     const struct wp_core *core, int64_t list, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     if (list == AWAITING) {
-        return wp_stat_awaits_answer(row, message) || wp_stat_is_delayed(row, message) ||
+        bool is_delayed = wp_stat_is_delayed(row, message) && !(has_failed(row) && message->stat->dismissed);
+        return wp_stat_awaits_answer(row, message) || is_delayed ||
                wp_stat_awaits_reader(message, core->now_ms);
     }
     if (list == UNANSWERED) {

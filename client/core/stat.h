@@ -35,6 +35,9 @@ void wp_stat_entry_mark(
     const struct wp_store *store, int64_t group, int64_t key, uint8_t ret_mark[WP_MARK_SIZE]);
 /* Saves a message whose `stat` has changed, and updates the lists. */
 int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message);
+/* Saves this user's message after its state has changed. An urgent one that has failed is listed as delayed,
+ * because the cluster sends no notice about what it never accepted. */
+int wp_stat_outcome_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 /* The recipient `person` has acknowledged this user's STAT `id` on the direct path, which proves it. */
 void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms);
 /* Repeats the acknowledgement or decline of message `key`, if it was made here. */

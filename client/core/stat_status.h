@@ -40,7 +40,7 @@ bool wp_stat_can_close(const struct wp_row *row, const Wp__HomeMessage *message)
 bool wp_stat_awaits_reader(const Wp__HomeMessage *message, uint64_t now_ms);
 /* Whether a device of a recipient has this user's message. An outsider's copy says nothing about a team. */
 bool wp_stat_reached_somebody(const struct wp_row *row, const Wp__HomeMessage *message);
-/* Whether the cluster has reported this user's urgent message as delayed, and it has reached nobody since. */
+/* Whether this user's urgent message has failed or was reported as delayed, and has reached nobody since. */
 bool wp_stat_is_delayed(const struct wp_row *row, const Wp__HomeMessage *message);
 /* {"chat", "name"} for a user's or a team's address. */
 json_t *wp_stat_peer_json(struct wp_core *core, const char *address);

@@ -390,6 +390,30 @@ static void test_a_delayed_message_is_listed_until_it_is_delivered(void **state)
     assert_null(at(rig_ask(ann, json_pack("{s:s}", "do", "chats"), NULL), "delayed"));
 }
 
+static bool ann_lists(const char *path)
+{
+    return at(rig_ask(ann, json_pack("{s:s}", "do", "chats"), NULL), path) != NULL;
+}
+
+static void test_a_failed_urgent_message_is_listed_until_it_is_dismissed(void **state)
+{
+    (void)state;
+    rig_write(ann, "nobody", "routine", "lunch?");
+    assert_false(ann_lists("delayed"));
+    rig_write(ann, "nobody", "urgent", "see bed 4");
+    rig_kill(ann);
+    assert_true(ann_lists("delayed.0.error"));
+    rig_act(ann, "dismiss");
+    assert_false(ann_lists("delayed") || ann_lists("awaiting"));
+
+    rig_down(bob);
+    rig_write(ann, "bob", "urgent", "see bed 4");
+    assert_false(ann_lists("delayed"));
+    rig_receipt(rig, "ann", cluster.id, "expired", "bob", "");
+    rig_run(rig);
+    assert_true(ann_lists("delayed"));
+}
+
 static void test_a_page_that_reached_nobody_says_whom_it_was_for(void **state)
 {
     (void)state;
@@ -905,6 +929,7 @@ int main(void)
         TEST(test_a_senders_new_device_can_close_an_overdue_stat_but_not_resend_it),
         TEST(test_a_deleted_message_is_reported_as_delayed_without_its_text),
         TEST(test_a_delayed_message_is_listed_until_it_is_delivered),
+        TEST(test_a_failed_urgent_message_is_listed_until_it_is_dismissed),
         TEST(test_a_page_that_reached_nobody_says_whom_it_was_for),
         TEST(test_a_stat_that_reached_nobody_says_so_with_and_without_its_text),
         TEST(test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_for_that),

@@ -1671,7 +1671,7 @@ static void notes_name_an_outdated_text_a_page_that_reached_nobody_and_a_leaver(
     has(message(3, "alice", "bed 2", 7, "{\"delayed\": {}, \"error\": \"unknown-recipient\"}"));
     begin("@bob");
     assert_true(shows(24, 80, "! This message is outdated. Do not rely on it.\n"));
-    assert_true(shows(24, 80, "Not delivered to bob, who has left: call for help.\n"));
+    assert_true(shows(24, 80, "Not delivered to bob, who has left or is unknown: call for help.\n"));
     arrives(message(2, "bob", "K 3.6", 8, "{\"unreached\": true, \"state\": \"new\"}"));
     assert_true(shows(24, 80, "it reached nobody, so it was passed on to you\n"));
 }

@@ -199,7 +199,7 @@ function outgoingNotes(message: Message): (string | false)[] {
     declinedBy(message),
     message.overdue !== undefined && `Not acknowledged. ${coversTold(message)}`,
     closingNote(message),
-    message.delayed !== undefined && "It has reached no device in time. Call instead.",
+    message.delayed !== undefined && message.state !== "refused" && "It has reached no device in time. Call instead.",
     refusalOf(message),
     message.state === "refused" && message.direct === true && "It reached their phone directly, but was not recorded.",
     message.state === "expired" && "It was not collected in time, and will not arrive.",

@@ -334,3 +334,5 @@ export const isUnread = (message: Message): boolean => message.state === "new" |
 
 /** Changes with a message's content, which an authentic or a readable copy can replace. */
 export const versionOf = ({ key, id, state, replaced }: Message): string => [key, id, state === "unreadable", replaced].join();
+
+export const hasFailed = ({ state }: Message): boolean => state === "refused" || state === "expired";

@@ -71,10 +71,10 @@ export function overdueWordsOf(message: Message, peer: Chat): Record<"brief" | "
   const name = peerName(peer);
   if (message.delayed) {
     return {
-      brief: `Your urgent message to ${name} is delayed`,
+      brief: `Your urgent message to ${name} has not been delivered`,
       lead: "Urgent message not delivered.",
       details: refusalOf(message),
-      more: "More are delayed.",
+      more: "More have not been delivered.",
     };
   }
   // The button that closes it must not be taken for that of another STAT to the same person.

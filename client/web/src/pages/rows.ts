@@ -2,7 +2,7 @@
 import { userChat } from "../address";
 import { takerPhrase } from "../conversation/message";
 import { awaitedReaders, names, takerOf } from "../conversation/status";
-import { type Chat, isUnread, type Lane, type Lists, type Message } from "../device/api";
+import { type Chat, hasFailed, isUnread, type Lane, type Lists, type Message } from "../device/api";
 import { type Phrase, senderName } from "../text";
 
 /** A message that keeps its conversation at the top of the list. */
@@ -36,7 +36,7 @@ function takenItem(message: Message): OpenItem {
 
 function ownItem(message: Message): OpenItem {
   if (message.overdue) return { message, why: "Your STAT is overdue", look: "urgent" };
-  if (message.delayed) return { message, why: "Delayed", look: "urgent" };
+  if (message.delayed) return { message, why: hasFailed(message) ? "Not delivered" : "Delayed", look: "urgent" };
   const awaited = awaitedReaders(message);
   if (awaited.length > 0 && !message.closable) return { message, why: `Not yet read by ${names(awaited)}`, look: "" };
   return { message, why: message.lane === "stat" ? "Your STAT is open" : "No answer yet", look: "" };
