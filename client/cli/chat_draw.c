@@ -225,7 +225,7 @@ static unsigned list_name_columns(const struct wp_chat *chat, const struct wp_ar
 static void list_row_draw(struct wp_chat *chat, struct wp_canvas *canvas, const struct wp_area *area, int row,
     size_t index, uint64_t now_ms)
 {
-    const json_t *entry = json_array_get(wp_chat_rows(chat), index), *last = json_object_get(entry, "last");
+    const json_t *entry = json_array_get(wp_chat_rows(chat), index), *last = wp_show_preview(entry);
     const char *name = wp_json_text(entry, "chat");
     json_int_t unread = wp_json_number(entry, "unread");
     bool stat = wp_json_true(entry, "stat"), stat_last = strcmp(wp_json_text(last, "lane"), "stat") == 0;

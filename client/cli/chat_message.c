@@ -119,6 +119,10 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
             "! Safety number changed: %s has a new device. To check it, run: wardpost verify %s", from, from);
         warning(pen, text);
     }
+    if (wp_show_overtaken(message)[0]) {
+        snprintf(text, sizeof text, "! This message is %s.", wp_show_overtaken(message));
+        warning(pen, text);
+    }
     char late[80];
     wp_show_late(message, late, sizeof late);
     if (late[0]) {

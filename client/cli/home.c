@@ -252,7 +252,7 @@ void wp_message_print(const struct wp_command *command, const json_t *message)
     char answer[WP_STAT_TEXT_SIZE];
     wp_show_acknowledgement(message, answer);
     const char *marks[] = {late, claimed, status, answer, sealing, failure, locked, planned, progress,
-        wp_show_why_here(message),
+        wp_show_overtaken(message), wp_show_why_here(message),
         wp_json_true(message, "unauthenticated") ? "may be forged: call before you act on it" : "",
         wp_json_true(message, "replaced") ? "replaces a forged message: tell your administrator" : "",
         wp_json_true(message, "non_member") ? "not in this team" : "",

@@ -264,7 +264,28 @@ const char *wp_show_caution(const json_t *message)
     if (wp_json_true(message, "unauthenticated")) {
         return late ? "(late, sender not verified) " : "(sender not verified) ";
     }
+    if (!late && json_object_get(message, "overtaken")) {
+        return "(out of order) ";
+    }
     return late ? "(late) " : json_object_get(message, "claimed") ? "(may be old) " : "";
+}
+
+const char *wp_show_overtaken(const json_t *message)
+{
+    const char *lane = wp_json_text(message, "overtaken");
+    if (strcmp(lane, "stat") == 0) {
+        return "out of order: written before a STAT above";
+    }
+    if (strcmp(lane, "urgent") == 0) {
+        return "out of order: written before an urgent message above";
+    }
+    return lane[0] ? "out of order: written before a message above" : "";
+}
+
+const json_t *wp_show_preview(const json_t *chat)
+{
+    const json_t *preview = json_object_get(chat, "preview");
+    return preview ? preview : json_object_get(chat, "last");
 }
 
 uint64_t wp_show_written_ms(const json_t *message)

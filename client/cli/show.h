@@ -42,6 +42,10 @@ const char *wp_show_sealing(const json_t *message);
 
 /* The warning that goes before the text in a one-line preview, with a trailing space; or "". */
 const char *wp_show_caution(const json_t *message);
+/* The warning that a newer message arrived before this one, or "". */
+const char *wp_show_overtaken(const json_t *message);
+/* The message that represents a conversation in the list. */
+const json_t *wp_show_preview(const json_t *chat);
 
 /* When the message was written. An agent of 0.1.0 tells only when the cluster accepted it. */
 uint64_t wp_show_written_ms(const json_t *message);

@@ -318,7 +318,7 @@ int wp_person_chats(const struct wp_command *command)
     }
     json_array_foreach(json_object_get(answer, "chats"), i, chat)
     {
-        const json_t *last = json_object_get(chat, "last");
+        const json_t *last = wp_show_preview(chat);
         const char *name = wp_json_text(chat, "chat");
         json_int_t unread = wp_json_number(chat, "unread");
         char when[32], count[32] = "";

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "client/core/messages.h"
+#include "client/core/overtaking.h"
 #include "client/core/photos.h"
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
@@ -120,6 +121,7 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
     message->n_copies = old->n_copies;
     message->exposed = old->exposed;
     message->apart = old->apart;
+    wp_overtaking_mark(core, message, row.key);
     row.state = state;
     WP_TRY(wp_core_fail(core, wp_store_delete_group(core->store, WP_TABLE_PHOTOS, row.key)));
     WP_TRY(wp_message_replace(core, &row, old->chat, message, text));
@@ -135,6 +137,7 @@ int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeSta
     if (!text.data) {
         text = wp_slice("", 0);
     }
+    wp_overtaking_mark(core, message, 0);
     int error = wp_message_add(core, message, state, text, ret_key);
     if (error == WP_E_EXISTS) {
         error = message_replace(core, message, state, text, ret_key);

@@ -24,6 +24,7 @@
 #include "client/core/names.h"
 #include "client/core/outbox.h"
 #include "client/core/outcome.h"
+#include "client/core/overtaking.h"
 #include "client/core/pagers.h"
 #include "client/core/photos.h"
 #include "client/core/placeholder.h"
@@ -407,6 +408,7 @@ static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t
         json_decref(out);
         return NULL;
     }
+    json_object_set_new(out, "preview", wp_overtaking_preview(core, message));
     Wp__HomeContact *contact;
     if (peer.kind == WP_ADDRESS_USER && wp_contact_load(core, peer.name, &contact) == WP_OK) {
         json_object_set_new(out, "changed", contact->changed ? json_true() : NULL);

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/error.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_json.h"
 
 #define MINUTE_MS 60000ull
 #define HOUR_MS (60 * MINUTE_MS)
@@ -176,6 +176,55 @@ static void a_message_is_never_dated_in_the_future(void **state)
     rig_destroy(rig);
 }
 
+static const char *preview_of(struct rig_device *device)
+{
+    return text_at(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), "chats.0.preview.text");
+}
+
+static void every_message_that_a_correction_overtook_is_marked(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    struct rig_device *bob = rig_add(rig, "bob", "phone");
+    rig_write(ann, "bob", "routine", "hello");
+    rig_down(ann);
+    for (int i = 0; i < 40; i++) {
+        rig_write(ann, "bob", "routine", "give 10 units");
+    }
+    rig_write(ann, "bob", "urgent", "give 4 units");
+    rig_up(ann);
+    rig_run(rig);
+    rig_kill(bob);
+    assert_string_equal(text_at(rig_last(bob), "text"), "give 10 units");
+    assert_string_equal(text_at(rig_last(bob), "overtaken"), "urgent");
+    assert_string_equal(preview_of(bob), "give 4 units");
+    rig_act(ann, "recall");
+    assert_string_equal(preview_of(bob), "");
+    rig_write(ann, "bob", "routine", "thanks");
+    assert_null(at(rig_last(bob), "overtaken"));
+    rig_destroy(rig);
+}
+
+static void a_colleague_overtakes_only_beyond_the_error_of_the_clocks(void **state)
+{
+    (void)state;
+    struct rig *rig = rig_create();
+    struct rig_device *ann = rig_add(rig, "ann", "phone");
+    struct rig_device *bob = rig_add(rig, "bob", "phone");
+    struct rig_device *cat = rig_add(rig, "cat", "phone");
+    for (uint64_t minutes = 0; minutes < 2; minutes++) {
+        rig_down(ann);
+        rig_write(ann, "#" RIG_TEAM, "routine", "give it");
+        rig->now_ms += minutes * MINUTE_MS;
+        rig_write(cat, "#" RIG_TEAM, "routine", "hold it");
+        rig_up(ann);
+        rig_run(rig);
+        assert_string_equal(preview_of(bob), minutes ? "hold it" : "");
+    }
+    rig_destroy(rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -184,6 +233,8 @@ int main(void)
         cmocka_unit_test(a_delay_on_either_side_marks_a_message_as_late),
         cmocka_unit_test(a_wrong_clock_neither_expires_nor_misdates_a_message),
         cmocka_unit_test(a_message_is_never_dated_in_the_future),
+        cmocka_unit_test(every_message_that_a_correction_overtook_is_marked),
+        cmocka_unit_test(a_colleague_overtakes_only_beyond_the_error_of_the_clocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

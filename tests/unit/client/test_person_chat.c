@@ -1062,6 +1062,18 @@ static void a_late_message_shows_when_it_was_written(void **state)
     assert_true(shows(24, 80, "yesterday  (late) give it now"));
 }
 
+static void an_overtaken_message_is_not_the_last_word(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "give 10", 0, "{\"overtaken\": \"stat\"}"));
+    begin("@bob");
+    assert_true(shows(24, 80, "! This message is out of order: written before a STAT above.\n"));
+    wp_chat_key(chat, WP_KEY_ESCAPE);
+    assert_true(shows(24, 80, "(out of order) give 10"));
+    chats_are_now("{\"chats\": [{\"chat\": \"@bob\", \"last\": {}, \"preview\": {\"text\": \"give 4\"}}]}");
+    assert_true(shows(24, 80, "give 4"));
+}
+
 static void an_unverified_time_of_writing_is_only_a_note(void **state)
 {
     (void)state;
@@ -1770,6 +1782,7 @@ int main(void)
         TEST(a_message_that_did_not_come_is_missed),
         TEST(a_forged_message_is_marked_and_then_replaced),
         TEST(a_late_message_shows_when_it_was_written),
+        TEST(an_overtaken_message_is_not_the_last_word),
         TEST(an_unverified_time_of_writing_is_only_a_note),
         TEST(a_team_message_counts_its_people),
         TEST(a_message_to_very_many_people_has_their_numbers),

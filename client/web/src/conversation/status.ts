@@ -247,9 +247,16 @@ function closure({ closed, recalled, withdrawn, passed_by }: Message): string | 
   return closed && `Closed by an administrator without an acknowledgement, ${moment(closed.time)}.`;
 }
 
+const OVERTAKERS = { stat: "a STAT", urgent: "an urgent message", routine: "a message" };
+
+const orderNote = ({ overtaken }: Message): string | undefined =>
+  overtaken && `Out of order: written before ${OVERTAKERS[overtaken]} above. Check that it still applies.`;
+
 /** What the reader must notice. */
 export const warningsOf = (message: Message): string[] =>
-  [...(message.mine ? outgoingNotes(message) : incomingNotes(message)), closure(message)].filter((note): note is string => Boolean(note));
+  [orderNote(message), ...(message.mine ? outgoingNotes(message) : incomingNotes(message)), closure(message)].filter(
+    (note): note is string => Boolean(note),
+  );
 
 /** The role or person for whom a message was written, or the role for which it replies. */
 export function capacityOf({ addressed, as_role, as_cover }: Message): string {

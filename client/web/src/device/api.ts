@@ -141,6 +141,8 @@ export interface Message {
   unauthenticated?: boolean;
   replaced?: boolean;
   late?: boolean;
+  /** The lane of a newer message that arrived first. */
+  overtaken?: Lane;
   non_member?: boolean;
   notified?: boolean;
   acknowledgeable?: boolean;
@@ -222,6 +224,8 @@ export interface Chat extends Peer {
   changed?: boolean;
   reused?: number;
   last: Message;
+  /** The newer message that overtook `last`. */
+  preview?: Message;
 }
 
 /** A list of STAT messages is absent if it would be empty. */

@@ -13,7 +13,7 @@ import { Avatar } from "../ui/Avatar";
 import { Icon } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
 import type { Open } from "../view";
-import { draftsOnly, draftTag, type OpenItem, rowsOf, unreadElsewhere, writerOf } from "./rows";
+import { draftsOnly, draftTag, type OpenItem, previewedOf, rowsOf, unreadElsewhere, writerOf } from "./rows";
 import { Done, Takers } from "./Taken";
 
 const ITEMS_SHOWN = 3;
@@ -80,6 +80,7 @@ export function Preview({ message }: { message: Message }): VNode {
       )}
       <span ref={text} class="preview">
         {message.unauthenticated && "Sender not verified: "}
+        {message.overtaken && "Out of order: "}
         {message.passed_by && "Passed on: "}
         {writer && (
           <>
@@ -141,7 +142,7 @@ function Item({
             <Preview message={message} />
           </span>
         )}
-        {message.key !== chat.last.key && <Takers message={message} user={user} />}
+        {message.key !== previewedOf(chat).key && <Takers message={message} user={user} />}
       </button>
       {offersDone && <Done message={message} about={id} />}
     </div>
@@ -185,11 +186,11 @@ export function ChatList({ lists, user, drafts, current, open, show }: Props): V
           key={chat.chat}
           peer={chat}
           style={style}
-          time={chat.last.written}
+          time={previewedOf(chat).written}
           current={chat.chat === current}
           namesake={hasNamesake(chat)}
           onClick={() => open(chat)}
-          notes={<Takers message={chat.last} user={user} />}
+          notes={<Takers message={previewedOf(chat)} user={user} />}
           below={
             <>
               {items.slice(0, ITEMS_SHOWN).map((item) => (
@@ -197,7 +198,7 @@ export function ChatList({ lists, user, drafts, current, open, show }: Props): V
                   key={item.message.key}
                   item={item}
                   chat={chat}
-                  quoted={items.length > 1 || item.message.key !== chat.last.key}
+                  quoted={items.length > 1 || item.message.key !== previewedOf(chat).key}
                   user={user}
                   show={show}
                 />
@@ -206,7 +207,7 @@ export function ChatList({ lists, user, drafts, current, open, show }: Props): V
             </>
           }
         >
-          <Preview message={chat.last} />
+          <Preview message={previewedOf(chat)} />
           {drafts.includes(chat.chat) && <DraftTag chat={chat.chat} />}
           {priority && <span class={`tag ${priority}`}>{LANES[priority]}</span>}
           {chat.unread > 0 && (

@@ -62,6 +62,8 @@ function rowOf(chat: Chat, lists: Lists): ChatRow & { rank: number } {
 export const rowsOf = (lists: Lists): ChatRow[] =>
   lists.chats.map((chat) => rowOf(chat, lists)).sort((one, other) => one.rank - other.rank);
 
+export const previewedOf = ({ preview, last }: Chat): Message => preview ?? last;
+
 /** Who wrote an incoming message, unless the name of its conversation says that. */
 export const writerOf = (message: Message): string | undefined =>
   message.mine || message.change || message.chat === userChat(message.from) ? undefined : senderName(message);

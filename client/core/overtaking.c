@@ -1,0 +1,88 @@
+#include "client/core/overtaking.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "client/core/messages.h"
+
+#define SCANNED_MAX 32U
+#define CLOCK_ERROR_MS (2ULL * WP_TIME_STEP_MS)
+
+static uint64_t written_ms(const Wp__HomeMessage *message)
+{
+    return message->written_ms ? message->written_ms : message->time_ms;
+}
+
+/* A copy that was passed on is always old, and says so itself. */
+static bool is_ordered(const Wp__HomeMessage *message)
+{
+    return !message->change && !message->service && !message->lost && !message->recall &&
+           !message->passed_by[0];
+}
+
+/* Only one sender's lanes are expected to overtake each other. Elsewhere a small difference is more likely an
+ * error of the clocks, and must not make a correction look old. */
+static bool overtakes(struct wp_core *core, const Wp__HomeMessage *other, const Wp__HomeMessage *message)
+{
+    bool is_expected = other->lane > message->lane && strcmp(other->from, message->from) == 0;
+    uint64_t margin_ms = is_expected ? 0 : CLOCK_ERROR_MS;
+    return is_ordered(other) && written_ms(other) > written_ms(message) + margin_ms &&
+           !wp_message_unauthenticated(core, other);
+}
+
+/* Compares `message` with a row above it, and with what overtook that. Returns whether the search is over. */
+static bool row_compare(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    Wp__HomeMessage *above;
+    Wp__HomeMessage *newer;
+    int64_t key = row->key;
+    if (wp_row_head(core, row, &wp__home_message__descriptor, (ProtobufCMessage **)&above) != WP_OK) {
+        return true;
+    }
+    if (above->overtaken_by && wp_message_get(core, above->overtaken_by, row, &newer) == WP_OK &&
+        overtakes(core, newer, message)) {
+        message->overtaken_by = above->overtaken_by;
+        message->overtaken_lane = newer->lane;
+        return true;
+    }
+    if (overtakes(core, above, message)) {
+        message->overtaken_by = key;
+        message->overtaken_lane = above->lane;
+        return true;
+    }
+    bool is_predecessor = is_ordered(above) && strcmp(above->from, message->from) == 0;
+    return is_predecessor || (above->received_ms && above->received_ms < written_ms(message));
+}
+
+void wp_overtaking_mark(struct wp_core *core, Wp__HomeMessage *message, int64_t key)
+{
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+        .down = true,
+        .by_group = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, message->chat),
+        .from = key};
+    struct wp_row row;
+    bool is_over = !is_ordered(message);
+    message->overtaken_by = 0;
+    for (unsigned i = 0; i < SCANNED_MAX && !is_over && wp_store_next(core->store, &scan, &row) == WP_OK;
+        i++) {
+        bool is_own = row.state < WP__HOME_STATE__HOME_NEW;
+        bool is_readable = row.state <= WP__HOME_STATE__HOME_SEEN;
+        if (is_readable && is_own == (bool)message->mine) {
+            const struct wp_arena outer = wp_scope_begin(core);
+            is_over = row_compare(core, &row, message);
+            wp_scope_end(core, outer);
+        }
+    }
+}
+
+json_t *wp_overtaking_preview(struct wp_core *core, const Wp__HomeMessage *last)
+{
+    struct wp_row row;
+    Wp__HomeMessage *newer;
+    if (!last->overtaken_by || wp_message_get(core, last->overtaken_by, &row, &newer) != WP_OK ||
+        newer->recall || newer->lane < last->lane || strcmp(newer->chat, last->chat) != 0) {
+        return NULL;
+    }
+    return wp_message_json(core, &row, newer);
+}
