@@ -405,6 +405,15 @@ static int message_prepare(
     return wp_message_change(core, &row, message, wp_slice(NULL, 0));
 }
 
+/* A device that was offline can get the request to resend before the read mark. */
+static bool was_read_meanwhile(struct wp_core *core, const Wp__HomeOutgoing *outgoing)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    return outgoing->if_unread && wp_message_get(core, outgoing->message, &row, &message) == WP_OK &&
+           wp_outcome_of(&row, message, outgoing->to) == WP__HOME_STATE__HOME_READ;
+}
+
 static bool is_own(const struct wp_core *core, const struct wp_outgoing *entry)
 {
     return !entry->to_team && strcmp(entry->to, core->identity.user) == 0;
@@ -493,7 +502,7 @@ static bool entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
         *ret_removed = entry_refuse(core, entry, WP_E_EXPIRED, wp_slice(NULL, 0)) == WP_OK;
         return false;
     }
-    if (outgoing->passes && !wp_copy_stands(core, outgoing, letter)) {
+    if ((outgoing->passes && !wp_copy_stands(core, outgoing, letter)) || was_read_meanwhile(core, outgoing)) {
         *ret_removed = wp_outbox_remove(core, entry) == WP_OK;
         return false;
     }

@@ -1,7 +1,8 @@
 /* Why: the sender of a message wants to know who has it and who read it.
  *
  * Invariant: the state of a person only moves forward: waiting, sent, delivered, read; expired and refused
- * only from the first two, and a later delivery (it was sent again) replaces them. */
+ * only from the first two, and a later delivery (it was sent again) replaces them. The exception is
+ * a message that was unread on a lost device, which is "sent" again while its resend is under way. */
 #include "client/core/outcome.h"
 
 #include <stdio.h>
@@ -23,6 +24,7 @@
 #include "proto/group_id.h"
 
 #define RETURNED_MAX 3u /* resends to one person that may come back and be sent once more */
+#define LATER_MAX 200u  /* messages after a resent one that are searched for corrections */
 
 /* How far a state is; an end without a delivery is further than "sent". */
 static unsigned rank_of(Wp__HomeState state)
@@ -60,6 +62,19 @@ static bool is_listed(const Wp__HomeMessage *message, const char *person)
 {
     return wp_message_address(message).kind != WP_ADDRESS_USER &&
            wp_address_parse(person).kind != WP_ADDRESS_ROLE;
+}
+
+Wp__HomeState wp_outcome_of(const struct wp_row *row, const Wp__HomeMessage *message, const char *person)
+{
+    if (!is_listed(message, person) && wp_message_had(message, person)) {
+        return (Wp__HomeState)row->state;
+    }
+    for (size_t i = 0; i < message->n_people; i++) {
+        if (strcmp(message->people[i]->person, person) == 0) {
+            return message->people[i]->state;
+        }
+    }
+    return WP__HOME_STATE__HOME_WAITING;
 }
 
 /* The state SENT is no outcome: its error says whether the person's devices are all locked or unreachable. */
@@ -204,8 +219,8 @@ static bool recall_again(struct wp_core *core, Wp__HomeMessage *message, const c
     return true;
 }
 
-int wp_message_again(
-    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person, size_t *room)
+static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person,
+    size_t *room, bool if_unread)
 {
     struct wp_address to = wp_message_address(message);
     bool is_fixed = to.kind == WP_ADDRESS_USER || to.kind == WP_ADDRESS_NONE;
@@ -230,6 +245,7 @@ int wp_message_again(
     }
     outgoing.to = wp_text_copy(core, person);
     outgoing.alone = true;
+    outgoing.if_unread = if_unread;
     outgoing.follows = wp_stat_reached_somebody(row, message);
     outgoing.lane = wp_message_lane_for(entry, message->lane);
     if (outgoing.lane == WP__LANE__STAT) {
@@ -251,6 +267,12 @@ int wp_message_again(
     entry->again = !is_first;
     warning_set(core, message, room, person, WP_OK);
     return error ? error : wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
+int wp_message_again(
+    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person, size_t *room)
+{
+    return resend_queue(core, row, message, person, room, false);
 }
 
 void wp_message_resent(struct wp_core *core, const Wp__Letter *copy)
@@ -427,8 +449,7 @@ static void stat_follow(
     /* Whoever has acknowledged only a notice still needs the text. */
     bool settled = stat && (stat->closed || (wp_stat_has_answer(stat, WP__HOME_NOTICE__KIND__BY_RECIPIENT) &&
                                                 !stat->answer->notice_only));
-    if (message->lane != WP__LANE__STAT || settled ||
-        strcmp(message->from_device, core->identity.device) != 0 ||
+    if (settled || strcmp(message->from_device, core->identity.device) != 0 ||
         strcmp(person, core->identity.user) == 0 || (!team && !wp_message_had(message, person)) ||
         wp_outbox_resends(core, row->key, person)) {
         return;
@@ -441,6 +462,57 @@ static void stat_follow(
     entry->returned += entry->again;
     entry->again = entry->outsider = false;
     wp_message_again(core, row, message, person, room);
+}
+
+/* What was written after message `key` may correct it, so that is resent too if it is unread. */
+static void later_resend(struct wp_core *core, int64_t key, const char *chat, const char *person)
+{
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+        .by_group = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat),
+        .from = key};
+    struct wp_row row;
+    for (unsigned i = 0; i < LATER_MAX && wp_store_next(core->store, &scan, &row) == WP_OK; i++) {
+        Wp__HomeMessage *later;
+        if (wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&later) == WP_OK &&
+            later->mine && later->lane == WP__LANE__ROUTINE && later->id.len == WP_UUID_SIZE) {
+            wp_outcome_add(core, wp_binary_slice(later->id), person, WP__HOME_STATE__HOME_SENT, WP_E_RESEND,
+                core->now_ms);
+        }
+    }
+}
+
+/* Resends a message below STAT that `person` had not read when they lost the device that has it. Returns
+ * whether it did. */
+static bool unread_resend(
+    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room, const char *person)
+{
+    bool has_expired = message->ttl_s && message->time_ms + message->ttl_s * UINT64_C(1000) < core->now_ms;
+    if (has_expired || strcmp(message->from_device, core->identity.device) != 0 ||
+        wp_outcome_of(row, message, person) != WP__HOME_STATE__HOME_DELIVERED) {
+        return false;
+    }
+    Wp__HomePerson *entry = wp_message_person(core, message, person, room);
+    if (!entry || entry->returned >= RETURNED_MAX) {
+        return false;
+    }
+    entry->returned += entry->again;
+    entry->again = false;
+    if (resend_queue(core, row, message, person, room, true) != WP_OK) {
+        return false;
+    }
+    if (is_listed(message, person)) {
+        entry->state = WP__HOME_STATE__HOME_SENT;
+    } else {
+        row->state = WP__HOME_STATE__HOME_SENT;
+    }
+    if (message->lane == WP__LANE__URGENT) {
+        later_resend(core, row->key, message->chat, person);
+        struct wp_row saved = {0}; /* The scan has overwritten the text. */
+        wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &saved));
+        row->body = saved.body;
+    }
+    return true;
 }
 
 /* Anybody who knows a message's id can claim to have read it. That must not make them a recipient, who may
@@ -488,6 +560,9 @@ static bool outcome_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessa
         return false;
     }
     if (outcome->state == WP__HOME_STATE__HOME_SENT && outcome->error == WP_E_RESEND) {
+        if (message->lane != WP__LANE__STAT) {
+            return unread_resend(core, row, message, room, outcome->person);
+        }
         stat_follow(core, row, message, room, outcome->person);
         return false;
     }
@@ -505,22 +580,23 @@ static void message_outcomes_take(struct wp_core *core, size_t first)
     struct wp_row row;
     Wp__HomeMessage *message;
     char alone[WP_NAME_SIZE_MAX + 1];
-    struct wp_slice id = wp_slice(core->outcomes[first].id, WP_UUID_SIZE);
+    const struct wp_outcome oldest = core->outcomes[first]; /* Taking one can add others, and move all. */
+    struct wp_slice id = wp_slice(oldest.id, WP_UUID_SIZE);
     size_t room = 0;
     bool changed = false;
     wp_arena_reset(&core->arena);
     int found = wp_message_find(core, core->identity.user, id, &row, &message, alone);
     for (size_t i = first; i < core->outcome_count; i++) {
-        struct wp_outcome *outcome = &core->outcomes[i];
-        if (memcmp(outcome->id, id.data, WP_UUID_SIZE) != 0) {
+        if (memcmp(core->outcomes[i].id, id.data, WP_UUID_SIZE) != 0) {
             continue;
         }
-        outcome->taken = true;
+        core->outcomes[i].taken = true;
+        const struct wp_outcome outcome = core->outcomes[i];
         if (found == WP_E_NOT_FOUND) {
-            outcome_keep(core, outcome);
+            outcome_keep(core, &outcome);
         } else if (found == WP_OK &&
-                   (strcmp(alone, WP_RECALL_ALIAS) != 0 || outcome->error == WP_E_STALE_DEVICES)) {
-            changed = outcome_take(core, &row, message, &room, outcome, alone[0] != '\0') || changed;
+                   (strcmp(alone, WP_RECALL_ALIAS) != 0 || outcome.error == WP_E_STALE_DEVICES)) {
+            changed = outcome_take(core, &row, message, &room, &outcome, alone[0] != '\0') || changed;
         }
     }
     if (changed) {

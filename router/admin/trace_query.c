@@ -67,6 +67,7 @@ static const struct {
     [WP_STEP_RETURNED] = {"refused", "returned, because nobody could get it for", true},
     [WP_STEP_RECALLED] = {"recalled", "recalled by its sender from", true},
     [WP_STEP_UNDELIVERED] = {"undelivered", "never sent to a device of", false},
+    [WP_STEP_DEVICE_LOST] = {"device-lost", "left on a lost device; notice queued for", false},
     [WP_STEP_DELAYED] = {"delayed", "reported as not yet on a device of", false},
     [WP_STEP_MERGED] = {"merged", "counted in a flood's notice, not passed on, for", false},
     [WP_STEP_INHERITED] = {"inherited", "continues an unanswered page's escalation for", false},

@@ -18,6 +18,7 @@ enum wp_page_step_kind {
     WP_STEP_RELEASED,    /* The held key part for `device` is queued. */
     WP_STEP_DELIVERED,   /* To `device`. */
     WP_STEP_UNDELIVERED, /* It was recalled before it was sent to any device. */
+    WP_STEP_DEVICE_LOST, /* They have lost a device that had it. No decision of the page reads this. */
 
     /* The party `name`, on this shard. */
     WP_STEP_ADDED,               /* They are a cover in `round`, or have joined the team of that round. */

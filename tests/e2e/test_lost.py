@@ -71,6 +71,45 @@ def test_a_lost_phone_warns_senders_and_its_replacement_misses_nothing(shared, e
     engine.close()
 
 
+def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, tmp_path):
+    ann, noor, lab, ward, role = (unique(name) for name in ("ann", "noor", "lab", "ward", "cardio"))
+    sender, old = enrol(ann, "phone"), enrol(noor, "phone")
+    shared.ctl("team", "add", ward)
+    shared.ctl("team", "member", "add", ward, ann, noor)
+    shared.ctl("role", "add", role)
+    shared.ctl("role", "assign", role, noor, "--until", "4h")
+    engine = Device(shared.endpoint(), *shared.add_person(lab))
+    engine.publish(noor, b"sodium 121", topic=f"wp/v1/to/{noor}/urgent")
+    engine.close()
+    until(old, lab, "text", ["sodium 121"])
+    sender.wardpost("send", noor, "give 10 units", "--lane", "urgent", "--wait")
+    sender.wardpost("send", noor, "make that 4", "--wait")
+    sender.wardpost("send", f"%{role}", "new AF", "--lane", "urgent", "--wait")
+    sender.wardpost("send", "--team", ward, "bed 9 fell", "--lane", "urgent", "--wait")
+
+    # This sender is offline, and so gets the read mark and the request to resend together.
+    eve = unique("eve")
+    absent = enrol(eve, "phone")
+    absent.wardpost("send", noor, "done already", "--lane", "urgent", "--wait")
+    absent.wardpost("stop")
+    terminal = Terminal(tmp_path, old.environment, 100, 20, f"{BIN / 'wardpost'} chat {eve}")
+    try:
+        wait_until(lambda: history(old, eve)[0]["state"] != "new", 60, "the message to be read")
+    finally:
+        terminal.close()
+    old.wardpost("send", eve, "ok")
+
+    new = enrol(noor, "phone", "--replace")
+    expected = ["give 10 units", "make that 4", "new AF"]
+    wait_until(lambda: sorted(each["text"] for each in history(new, ann)) == expected, 60, "the resends")
+    until(new, f"--team={ward}", "text", ["bed 9 fell"])
+    until(sender, noor, "state", ["delivered", "delivered"])
+    assert sum(f"{eve}, {ann}, {lab}" in each["text"] for each in history(new, "wardpost")) == 1
+    until(absent, noor, "state", ["read", "new"])
+    absent.wardpost("send", noor, "next", "--lane", "urgent", "--wait")
+    until(new, eve, "text", ["next"])
+
+
 def test_a_locked_phone_is_bypassed_and_wiped_ones_refuse(shared, enrol, unique):
     ann, noor = unique("ann"), unique("noor")
     sender = enrol(ann, "phone")

@@ -12,8 +12,10 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/wire.h"
 #include "router/state/grants.h"
+#include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"
 
@@ -353,10 +355,11 @@ static int apply_device_lock(struct wp_machine *machine, const void *message, st
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
     result->admin.mailbox = mailbox->number;
     result->admin.device = device->number;
-    int error = command->locked
-                    ? wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number)
-                    : WP_OK;
-    return error ? error : wp_mailbox_reroute(machine, mailbox, unreachable);
+    if (command->locked) {
+        WP_TRY(wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number));
+    }
+    WP_TRY(wp_lost_device_review(machine, mailbox));
+    return wp_mailbox_reroute(machine, mailbox, unreachable);
 }
 
 const struct wp_command_kind wp_command_device_lock = {&wp__command_device_lock__descriptor,

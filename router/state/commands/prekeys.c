@@ -9,7 +9,9 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/wire.h"
+#include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"
 
@@ -213,6 +215,7 @@ static int apply_prekeys_put(struct wp_machine *machine, const void *message, st
     bool first = !device->enrolled->prekey && command->prekey.len > 0;
     int error = prekey_replace(device->enrolled, &command->prekey);
     if (!error && first) {
+        WP_TRY(wp_lost_device_review(machine, mailbox));
         error = wp_mailbox_reroute(machine, mailbox, wp_mailbox_unreachable(mailbox));
     }
     for (size_t i = 0; i < command->n_one_time && !error; i++) {

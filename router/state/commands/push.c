@@ -75,12 +75,12 @@ static bool ends_stat(
 }
 
 /* Whether the notice asks a sender for the text. A reader's shard has the trace, and a reader is not woken.
- */
+ * With an error, it is about a message that was delivered, and may have been read (paging/lost_device.c). */
 static bool asks_sender(
     const struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row)
 {
     if (row->receipt_state != WP__RECEIPT_STATE__WANTED) {
-        return row->receipt_state == WP__RECEIPT_STATE__RESEND;
+        return row->receipt_state == WP__RECEIPT_STATE__RESEND && !row->receipt_error;
     }
     const struct wp_trace *trace = wp_trace_newest(machine, row->id);
     return !trace || strcmp(trace->page.head.sender, mailbox->user) == 0;

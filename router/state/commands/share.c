@@ -13,7 +13,9 @@
 
 #include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/grants.h"
+#include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"
 
@@ -43,8 +45,9 @@ static int device_lock(struct wp_machine *machine, struct wp_mailbox *mailbox, s
     device->locked_ms = device->locked_ms ? device->locked_ms : machine->time_ms;
     device->confirmed_ms = 0; /* it has to hear of this too */
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
-    int error = wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number);
-    return error ? error : wp_mailbox_reroute(machine, mailbox, unreachable);
+    WP_TRY(wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number));
+    WP_TRY(wp_lost_device_review(machine, mailbox));
+    return wp_mailbox_reroute(machine, mailbox, unreachable);
 }
 
 /* --- the question ------------------------------------------------------------------------------------------

@@ -9,8 +9,10 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/address.h"
 #include "router/state/grants.h"
+#include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
 #include "router/state/tombstones.h"
 #include "router/state/users.h"
@@ -231,8 +233,9 @@ static int apply_device_remove(struct wp_machine *machine, const void *message, 
     result->admin.mailbox = mailbox->number;
     result->admin.device = device->number;
     bool unreachable = wp_mailbox_unreachable(mailbox);
-    int error = wp_mailbox_device_remove(machine, mailbox, device);
-    return error ? error : wp_mailbox_orphans_take(machine, mailbox, unreachable);
+    WP_TRY(wp_mailbox_device_remove(machine, mailbox, device));
+    WP_TRY(wp_lost_device_review(machine, mailbox));
+    return wp_mailbox_orphans_take(machine, mailbox, unreachable);
 }
 
 const struct wp_command_kind wp_command_device_remove = {&wp__command_device_remove__descriptor,

@@ -394,6 +394,17 @@ void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice)
     wp_machine_body_release(machine, notice->row.body);
 }
 
+int wp_notice_lost_device(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *senders)
+{
+    struct own_message message = {.to = mailbox->user, .lane = WP__LANE__URGENT};
+    snprintf(message.text, sizeof message.text,
+        "Automatic notice: recent urgent messages from %s are on a device that you no longer have. Not all "
+        "can be resent. Ask the senders whether you have missed any.",
+        senders);
+    wp_notice_id_make(machine, wp_text_slice(message.text), mailbox->lanes[message.lane].tail, message.id);
+    return message_queue(machine, mailbox, &message, machine->time_ms + machine->limits.ttl_max_ms, false);
+}
+
 /* It says only what stays true, because a former holder does not hear of later changes. */
 static void holding_end_describe(const struct wp_machine *machine, const Wp__RecordHolding *holding,
     const char *role, struct own_message *message)

@@ -33,6 +33,10 @@ int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holdi
 /* When that waiting notice expires; 0 if there is none. */
 uint64_t wp_notice_holding_expiry_ms(const struct wp_machine *machine, const Wp__RecordHolding *holding);
 
+#define WP_NOTICE_SENDERS_SIZE 400U
+/* Tells a person that urgent messages of `senders`, a list within that size, are on a lost device. */
+int wp_notice_lost_device(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *senders);
+
 /* Makes an id of the present time, which is the same on every replica. */
 void wp_notice_id_make(
     const struct wp_machine *machine, struct wp_slice basis, uint64_t seed, uint8_t ret_id[WP_UUID_SIZE]);

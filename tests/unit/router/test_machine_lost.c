@@ -416,9 +416,56 @@ static void test_below_level_3_a_deposit_is_an_ordinary_proof(void **state)
     assert_int_equal(deposit(3, 9), WP_E_PIN);
 }
 
+static int begin_with_a_delivered_urgent_message(void **state)
+{
+    begin(state);
+    for (uint32_t level = 3; level <= 4; level++) {
+        fixture_level(&f, level);
+        done();
+    }
+    struct message message = {.recipient = "bob",
+        .lane = WP__LANE__URGENT,
+        .sealing = WP__SEALING__GATEWAY,
+        .parts = {{"bob/phone", 1}},
+        .body_size = 10};
+    f.time_ms += MINUTE_MS;
+    fixture_submit(&f, &ann, &message);
+    done();
+    fixture_acknowledge(&f, BOB, 1, WP__LANE__URGENT, &(uint64_t){1}, 1);
+    done();
+    f.time_ms += MINUTE_MS;
+    return 0;
+}
+
+static void test_a_new_phone_hears_once_of_urgent_messages_on_the_lost_one(void **state)
+{
+    (void)state;
+    assert_int_equal(enrol("new", 2, NULL), WP_OK);
+    prekey("new", 2);
+    assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "");
+    lock("phone", true);
+    assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "2");
+    revoke_device("phone");
+    assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "2");
+    assert_string_equal(receipts(), "delivered:ok");
+}
+
+static void test_a_new_phone_does_not_hear_of_old_urgent_messages(void **state)
+{
+    (void)state;
+    f.time_ms += UINT64_C(72) * 60 * MINUTE_MS;
+    assert_int_equal(enrol("phone", 2, "phone"), WP_OK);
+    prekey("phone", 2);
+    assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_new_phone_hears_once_of_urgent_messages_on_the_lost_one,
+            begin_with_a_delivered_urgent_message, end),
+        cmocka_unit_test_setup_teardown(test_a_new_phone_does_not_hear_of_old_urgent_messages,
+            begin_with_a_delivered_urgent_message, end),
         cmocka_unit_test_setup_teardown(
             test_senders_are_warned_until_a_lost_share_is_deposited, begin_with_a_share, end),
         cmocka_unit_test_setup_teardown(

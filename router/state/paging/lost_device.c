@@ -1,0 +1,114 @@
+/* An urgent page ends at its delivery, but may lie unread on a lost phone.
+ *
+ * 1. Only a sender's device knows whether its message was read, so it decides whether to resend. It is not
+ *    woken, because a wake-up would report a failure for every message that was read.
+ * 2. That device may be offline, and an integration cannot resend. So the person is also told who wrote.
+ * 3. Both happen once for each new device. The step DEVICE_LOST records that. */
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "base/try.h"
+#include "router/state/paging/notice.h"
+#include "router/state/paging/trace.h"
+#include "router/state/users.h"
+
+#define AGE_MAX_MS (UINT64_C(72) * 3600 * 1000) /* A replacement can take a weekend. */
+#define PAGES_MAX 1000U                         /* For one entry. */
+
+/* The newest device that a sender can write to, or NULL. */
+static const struct wp_device *successor_find(const struct wp_mailbox *mailbox)
+{
+    for (uint32_t i = mailbox->device_count; i-- > 0;) {
+        const struct wp_device *device = mailbox->devices[i];
+        if (wp_device_usable(device) && device->enrolled && device->enrolled->prekey) {
+            return device;
+        }
+    }
+    return NULL;
+}
+
+/* Whether the page is on a device that the person can no longer use, and not on `successor`. */
+static bool is_on_lost_device(
+    const struct wp_page *page, const struct wp_mailbox *mailbox, const struct wp_device *successor)
+{
+    bool is_lost = false;
+    for (uint32_t i = 0; i < page->parties.device_count; i++) {
+        const struct wp_party_device *got = &page->parties.devices[i];
+        uint64_t time_ms = MAX(got->text_ms, MAX(got->notice_ms, got->cover_notice_ms));
+        if (time_ms <= mailbox->reused_ms || strcmp(got->person, mailbox->user) != 0) {
+            continue;
+        }
+        const struct wp_device *device = wp_mailbox_device_named(mailbox, got->name);
+        if (!device || time_ms <= device->created_ms || !wp_device_usable(device)) {
+            is_lost = true;
+        } else if (device == successor) {
+            return false;
+        }
+    }
+    return is_lost;
+}
+
+static bool needs_report(const struct wp_machine *machine, const struct wp_trace *trace,
+    const struct wp_mailbox *mailbox, const struct wp_device *successor)
+{
+    const struct wp_page *page = &trace->page;
+    if (page->head.lane != WP__LANE__URGENT || page->head.time_ms + AGE_MAX_MS < machine->time_ms ||
+        page->head.time_ms > successor->created_ms || wp_page_has(page, WP_STEP_RECALLED) ||
+        !is_on_lost_device(page, mailbox, successor)) {
+        return false;
+    }
+    const struct wp_step *reported = wp_trace_step(trace, WP_STEP_DEVICE_LOST, mailbox->user);
+    return !reported || reported->time_ms < successor->created_ms;
+}
+
+/* Names each sender once, in as many notices as that takes. */
+static int senders_list(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_trace *const *traces, uint32_t count)
+{
+    char list[WP_NOTICE_SENDERS_SIZE];
+    size_t size = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const char *sender = traces[i]->page.head.sender; /* Interned. */
+        uint32_t first = 0;
+        while (traces[first]->page.head.sender != sender) {
+            first++;
+        }
+        if (first == i) {
+            size += (size_t)snprintf(list + size, sizeof list - size, "%s%s", size ? ", " : "", sender);
+            WP_ASSERT(size < sizeof list);
+        }
+        if (size > 0 && (i + 1 == count || size + sizeof ", " + WP_NAME_SIZE_MAX > sizeof list)) {
+            WP_TRY(wp_notice_lost_device(machine, mailbox, list));
+            size = 0;
+        }
+    }
+    return WP_OK;
+}
+
+int wp_lost_device_review(struct wp_machine *machine, struct wp_mailbox *mailbox)
+{
+    const struct wp_device *successor = successor_find(mailbox);
+    if (machine->level < 4 || mailbox->deactivated_ms || !successor || successor->number == 1) {
+        return WP_OK;
+    }
+    struct wp_trace *traces[PAGES_MAX]; /* Newest first. */
+    uint32_t count = 0;
+    for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.all, wp_trace_list); trace && count < PAGES_MAX;
+        trace = TAILQ_PREV(trace, wp_trace_list, all)) {
+        if (needs_report(machine, trace, mailbox, successor)) {
+            traces[count++] = trace;
+        }
+    }
+    for (uint32_t i = count; i-- > 0;) {
+        const struct wp_page_head *head = &traces[i]->page.head;
+        const struct wp_step step = {WP_STEP_DEVICE_LOST, .name = mailbox->user};
+        WP_TRY(wp_trace_note(machine, traces[i], step));
+        if (head->resendable) {
+            WP_TRY(wp_machine_ended(machine, wp_text_slice(head->sender), head->id, wp_mailbox_key(mailbox),
+                WP__RECEIPT_STATE__RESEND, WP_E_NO_DEVICE));
+        }
+    }
+    return senders_list(machine, mailbox, traces, count);
+}
