@@ -63,7 +63,10 @@ struct charset {
     const uint_least16_t *table;
 };
 
-#define TABLE(name) {FORM_TABLE, 257 - sizeof(name) / sizeof((name)[0]), name}
+#define TABLE(name)                                                                                          \
+    {                                                                                                        \
+        FORM_TABLE, 257 - sizeof(name) / sizeof((name)[0]), name                                             \
+    }
 
 /* ISO-8859-1 and -9 are read as their Windows supersets, as in the WHATWG Encoding Standard. */
 static const struct {
@@ -378,7 +381,7 @@ int wp_charset_decode(struct wp_slice *text, struct wp_slice content_type, struc
     struct charset charset = charset_take(&body, content_type);
     /* ISO-8859-1 is the default label of many libraries, whatever the bytes are. */
     bool may_be_utf8 = charset.form == FORM_TABLE
-                           ? charset.table == windows_1252
+                           ? charset.table == windows_1252 || charset.table == iso_8859_15
                            : charset.form != FORM_UTF16LE && charset.form != FORM_UTF16BE;
     bool is_utf8 = may_be_utf8 && utf8_valid(body);
     if (is_utf8) {

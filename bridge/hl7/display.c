@@ -46,9 +46,44 @@ static struct wp_slice coded_words(struct wp_hl7_message *message, struct wp_sli
     return coded_text(message, field);
 }
 
+static bool has_letter(struct wp_slice text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        if (isalpha(text.data[i]) || text.data[i] >= 0x80) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct wp_slice name_qualify(
+    struct wp_hl7_message *message, struct wp_slice name, struct wp_slice qualifier)
+{
+    if (name.size == 0 || wp_hl7_same(name, qualifier)) {
+        return qualifier;
+    }
+    return wp_hl7_join(message, name, " (", qualifier, ")");
+}
+
 struct wp_slice wp_hl7_show_name(struct wp_hl7_message *message, struct wp_slice field)
 {
-    return wp_hl7_label(message, coded_words(message, field));
+    struct wp_slice words = coded_words(message, field);
+    /* Analysers keep the layout of ASTM E1394, in which qualifiers follow the name: "^^^K+^M". */
+    if (words.size > 0 && words.data == component(message, field, 5).data &&
+        (words.size == 1 || !has_letter(words) || !has_letter(component(message, field, 6)))) {
+        words = name_qualify(message, component(message, field, 4), words);
+    }
+    return wp_hl7_label(message, words);
+}
+
+struct wp_slice wp_hl7_show_test(struct wp_hl7_message *message, struct wp_slice obx)
+{
+    struct wp_slice test = wp_hl7_field(&message->delimiters, obx, 3), name = wp_hl7_show_name(message, test);
+    struct wp_slice sub_id = wp_hl7_field(&message->delimiters, obx, 4);
+    if (has_letter(sub_id) && (!has_letter(name) || wp_hl7_same(name, component(message, test, 1)))) {
+        return name_qualify(message, name, wp_hl7_label(message, sub_id));
+    }
+    return name;
 }
 
 bool wp_hl7_is_device_header(struct wp_hl7_message *message, struct wp_slice obx)

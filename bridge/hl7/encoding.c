@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <sodium.h>
+#include <stdio.h>
 
 #include "base/charset.h"
 #include "base/error.h"
@@ -108,11 +109,12 @@ static int convert(struct wp_hl7_encoding *encoding, struct wp_slice *bytes, str
 
 int wp_hl7_decode(struct wp_hl7_encoding *encoding, struct wp_slice *bytes, struct wp_arena *arena)
 {
-    if (encoding->name != utf_8 && encoding->name != windows_1252) {
+    /* Valid UTF-8 overrides only these. In others it can be a word, such as "PÓŁ" in ISO-8859-2. */
+    if (!wp_hl7_is_any(wp_text_slice(encoding->name), "UTF-8 WINDOWS-1252 ISO-8859-1 ISO-8859-15")) {
         return convert(encoding, bytes, arena);
     }
-    const char *type =
-        encoding->name == utf_8 ? "text/plain; charset=utf-8" : "text/plain; charset=windows-1252";
+    char type[sizeof "text/plain; charset=WINDOWS-1252"];
+    snprintf(type, sizeof type, "text/plain; charset=%s", encoding->name);
     int result = wp_charset_decode(bytes, wp_text_slice(type), arena);
     return result == 0 || result == 1 ? WP_OK : result;
 }

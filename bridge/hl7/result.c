@@ -1,6 +1,7 @@
 /* 1. A result is essential if it is critical, corrected, has an unknown flag, or is made STAT by a rule.
  * These come first, and whole up to ESSENTIAL_SIZE.
  * 2. The others follow by their rank while the page is short. The page says how many it leaves out.
+ *    If only their order groups the results, ranks choose what is shown, but move nothing.
  * 3. The alert key covers all essential results, so a page replaces only one whose every such value it
  *    restates. A page without them has no key, and cannot displace a critical one. Nor has an addendum.
  * 4. The bridge does not know the earlier page's key, so every correction warns that it may miss its readers.
@@ -23,7 +24,8 @@
 #define CONTROL_ROLES "Q E C V F O"    /* HL7 table 0369: controls, calibrators and proficiency tests. */
 #define SUSCEPTIBILITIES "S I R MS VS NS SDD SYN-R SYN-S"
 #define COMPARISONS_MAX 500000u /* For one message. Beyond it, a result has only its isolate's number. */
-#define SHORT_SIZE 600u         /* About one screen of a phone. */
+#define GROUP_RESULTS_MAX 64u
+#define SHORT_SIZE 600u /* About one screen of a phone. */
 #define FLAGGED_SIZE 1500u
 #define SECTION_SIZE 4000u
 #define REPORT_SIZE 10000u
@@ -43,7 +45,8 @@ static const size_t rank_sizes[] = {[ESSENTIAL] = SIZE_MAX,
 /* An OBX with its notes, and with the following OBX if they are further lines of one text. */
 struct result {
     uint32_t begin, end;
-    struct wp_slice time; /* OBX-14 of its device's header, for lack of its own. */
+    struct wp_slice time;  /* OBX-14 of its device's header, for lack of its own. */
+    struct wp_slice shown; /* Its text, if its page has room for it. */
     struct wp_hl7_route route;
     enum rank rank;
     bool critical, corrected, flagged, placed;
@@ -56,6 +59,7 @@ struct results {
     struct wp_slice time;   /* The one that all values have, as it is shown. Empty if they differ. */
     struct wp_slice report; /* The notes of an order that has its report in them. */
     bool amended;           /* The order or one of its results says that it has changed. */
+    bool keeps_order;
     struct result *items;
     uint32_t count, capacity;
 };
@@ -290,23 +294,59 @@ static struct wp_slice isolate_show(const struct wp_hl7_order *order, struct wp_
     return several && grouped ? wp_hl7_join(message, number, ", ", organism, "") : none;
 }
 
+/* Whether a test or an organism recurs, and OBX-4 does not tell the groups apart. A series of numbers and the
+ * lines of a report are no groups. */
+static bool has_unnumbered_groups(const struct results *results)
+{
+    const struct wp_hl7_order *order = results->order;
+    struct wp_slice tests[GROUP_RESULTS_MAX], isolates[GROUP_RESULTS_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < results->count; i++) {
+        struct wp_slice obx = order->message->segments[results->items[i].begin];
+        struct wp_slice test = field(order, obx, 3), isolate = isolate_of(order, obx);
+        if (wp_hl7_mentions(test, wp_text_slice("organism")) ||
+            wp_hl7_mentions(test, wp_text_slice("isolate"))) {
+            test = wp_text_slice("organism");
+        }
+        if (wp_hl7_narrative_of(&order->message->delimiters, obx) >= WP_HL7_FINDINGS ||
+            (count > 0 && wp_hl7_is_any(code(order, obx, 2), "NM SN") &&
+                wp_slice_equal(test, tests[(count - 1) % GROUP_RESULTS_MAX]))) {
+            continue;
+        }
+        for (uint32_t k = 0; k < count && k < GROUP_RESULTS_MAX; k++) {
+            if (wp_slice_equal(test, tests[k]) && wp_slice_equal(isolate, isolates[k])) {
+                return true;
+            }
+        }
+        tests[count % GROUP_RESULTS_MAX] = test;
+        isolates[count++ % GROUP_RESULTS_MAX] = isolate;
+    }
+    return false;
+}
+
 static struct wp_slice result_show(const struct results *results, const struct result *result)
 {
     const struct wp_hl7_order *order = results->order;
     struct wp_hl7_message *message = order->message;
-    struct wp_slice name = {0}, status = {0}, dated = results->time;
+    struct wp_slice name = {0}, previous = {0}, status = {0}, dated = results->time;
     struct wp_buffer readings = WP_BUFFER_INIT, out = WP_BUFFER_INIT;
     wp_hl7_put(message, &readings, "", results->report);
     for (uint32_t i = result->begin; i < result->end; i++) {
         struct wp_slice segment = message->segments[i];
         if (is_value(order, segment)) {
-            name = i == result->begin ? wp_hl7_show_name(message, field(order, segment, 3)) : name;
             struct wp_slice own = status_of(order, segment);
             status = status.size == 0 || wp_hl7_is_any(own, CORRECTIONS) ? own : status;
             struct wp_slice reading = wp_hl7_show_reading(message, segment, wp_text_slice(""));
             if (reading.size > 0) {
                 reading = wp_hl7_join(message, reading, " (", isolate_show(order, segment), ")");
             }
+            struct wp_slice test = wp_hl7_show_test(message, segment);
+            if (i == result->begin) {
+                name = test;
+            } else if (test.size > 0 && !wp_slice_equal(test, previous)) {
+                reading = wp_hl7_join(message, test, ": ", reading, "");
+            }
+            previous = test;
             struct wp_slice time = time_of(order, segment, result->time);
             wp_hl7_put(message, &readings, "\n", wp_hl7_show_dated(message, reading, time, dated));
             if (reading.size > 0 && time.size > 0) {
@@ -435,7 +475,26 @@ static struct wp_slice middle_cut(struct wp_hl7_message *message, struct wp_slic
         message, wp_hl7_shorten(message, text, size_max / 2), " ", wp_slice(tail, (size_t)(end - tail)), "");
 }
 
-static struct wp_slice body_show(const struct results *results, const char *to)
+/* Writes the shown results again in the sender's order. A gap is marked, because a group may begin in it. */
+static void order_restore(const struct results *results, const char *to, struct wp_buffer *out)
+{
+    struct wp_hl7_message *message = results->order->message;
+    bool after_gap = false;
+    out->size = 0;
+    for (const struct result *at = results->items; at < results->items + results->count; at++) {
+        if (at->shown.size == 0 || !belongs(at, to)) {
+            after_gap = out->size > 0;
+            continue;
+        }
+        if (after_gap) {
+            wp_hl7_put(message, out, "\n", wp_text_slice("[results left out here]"));
+        }
+        wp_hl7_put(message, out, "\n", at->shown);
+        after_gap = false;
+    }
+}
+
+static struct wp_slice body_show(struct results *results, const char *to)
 {
     struct wp_hl7_message *message = results->order->message;
     struct wp_buffer out = WP_BUFFER_INIT;
@@ -448,7 +507,7 @@ static struct wp_slice body_show(const struct results *results, const char *to)
     bool shortened = false, has_impression = false, has_essential = reserved > 0;
     for (enum rank rank = ESSENTIAL; rank <= PLAIN; rank++) {
         bool full = shortened && rank == PLAIN;
-        for (const struct result *at = results->items; at < results->items + results->count && !full; at++) {
+        for (struct result *at = results->items; at < results->items + results->count && !full; at++) {
             if (at->rank != rank || !belongs(at, to)) {
                 continue;
             }
@@ -467,13 +526,17 @@ static struct wp_slice body_show(const struct results *results, const char *to)
             has_impression = has_impression || rank == IMPRESSION;
             shortened = shortened || full;
             if (!full || out.size == 0) {
-                wp_hl7_put(message, &out, "\n", full ? wp_hl7_shorten(message, text, limit) : text);
+                at->shown = full ? wp_hl7_shorten(message, text, limit) : text;
+                wp_hl7_put(message, &out, "\n", at->shown);
                 omitted--;
                 flagged -= at->flagged;
             }
         }
     }
     WP_ASSERT(reserved == 0 && flagged <= omitted);
+    if (results->keeps_order) {
+        order_restore(results, to, &out);
+    }
     char rest[80];
     snprintf(rest, sizeof rest, "[%u more result%s not shown, %u flagged]", omitted, omitted == 1 ? "" : "s",
         flagged);
@@ -596,6 +659,7 @@ const char *wp_hl7_results_page(struct wp_hl7_order *order)
     }
     struct results results = {.order = order, .status = status_of(order, order->obr)};
     bool itemised = results_find(&results);
+    results.keeps_order = has_unnumbered_groups(&results);
     if (results.count > 0 && order->cancelled && !wp_hl7_is_any(results.status, CORRECTIONS)) {
         results.status = wp_text_slice("X");
     }

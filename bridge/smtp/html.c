@@ -73,6 +73,8 @@ struct table {
     unsigned row, column, gap_column; /* The current cell, and where the gap before it begins. */
     unsigned free_row[COLUMNS_MAX];   /* The first row that no cell so far spans. */
     bool has_text[COLUMNS_MAX];
+    unsigned filled_cells; /* Of the current row. */
+    bool is_layout;        /* The current row contains a table, and so keeps its line ends. */
 };
 
 struct element {
@@ -215,6 +217,30 @@ static void cell_open(struct table *table, gint64 width, gint64 height)
     }
 }
 
+/* A paragraph at the edge of a cell, as Word writes it, does not end the row. */
+static void cell_trim(struct table *table, GString *out, size_t start)
+{
+    for (const char *last; (last = g_utf8_find_prev_char(out->str + start, out->str + out->len)) &&
+                           g_unichar_isspace(g_utf8_get_char(last));) {
+        g_string_truncate(out, (size_t)(last - out->str));
+    }
+    for (char *at = out->str + start; g_ascii_isspace(*at); at++) {
+        *at = ' ';
+    }
+    table->filled_cells += out->len > start;
+}
+
+/* Beside other cells, a cell's second line would read as the next row. */
+static void row_close(struct table *table, GString *out, size_t start)
+{
+    if (table->filled_cells > 1) {
+        g_auto(GStrv) lines = g_strsplit(out->str + start, "\n", -1);
+        g_autofree char *row = g_strjoinv("; ", lines);
+        g_string_append(g_string_truncate(out, start), row);
+    }
+    table->filled_cells = 0;
+}
+
 /* Marks each column of the gap before a cell's text, unless no row above has text there (a spacer). */
 static void cell_close(struct table *table, GString *out, const char *text)
 {
@@ -275,9 +301,11 @@ static void element_open(struct html_reader *reader, const char *name, const cha
     struct table *table = &reader->tables[MIN(reader->table_depth, TABLE_DEPTH_MAX - 1)];
     if (strcmp(name, "table") == 0 && ++reader->table_depth < TABLE_DEPTH_MAX) {
         table[1] = (struct table){0};
+        table->is_layout = true;
     } else if (strcmp(name, "tr") == 0) {
         table->row++;
-        table->column = table->gap_column = 0;
+        table->column = table->gap_column = table->filled_cells = 0;
+        table->is_layout = false;
     } else if (name_find(" td th ", name, strlen(name)) >= 0) {
         cell_open(table, attribute_number(at, end, "colspan", 1), attribute_number(at, end, "rowspan", 1));
     } else if (name_find(" ol ul ", name, strlen(name)) >= 0) {
@@ -358,10 +386,16 @@ static void elements_close(struct html_reader *reader, guint index)
             g_string_insert(out, (gssize)start, mark);
         }
         const char *name = element->name;
+        struct table *table = &reader->tables[MIN(reader->table_depth, TABLE_DEPTH_MAX - 1)];
         if (name_find(" ol ul ", name, strlen(name)) >= 0) {
             reader->list = element->outer_list;
         } else if (name_find(" td th ", name, strlen(name)) >= 0 && reader->table_depth < TABLE_DEPTH_MAX) {
-            cell_close(&reader->tables[reader->table_depth], out, out->str + MIN(element->text_at, out->len));
+            if (!table->is_layout) {
+                cell_trim(table, out, MIN(element->text_at, out->len));
+            }
+            cell_close(table, out, out->str + MIN(element->text_at, out->len));
+        } else if (strcmp(name, "tr") == 0 && !table->is_layout) {
+            row_close(table, out, MIN(element->text_at, out->len));
         }
         if (element->layout & WP_STYLE_APART) {
             mark_put(out, " ");
@@ -506,7 +540,7 @@ static bool sheets_read(const char *html, GHashTable *rules)
     g_autofree char *lower = g_ascii_strdown(html, -1);
     bool is_understood = true;
     for (const char *at = lower, *end;
-        (at = strstr(at, "<style")) && (at = strchr(at, '>')) && (end = strstr(at, "</style")); at = end) {
+         (at = strstr(at, "<style")) && (at = strchr(at, '>')) && (end = strstr(at, "</style")); at = end) {
         is_understood = wp_style_sheet_read(at + 1, (size_t)(end - at - 1), rules) && is_understood;
     }
     return is_understood;

@@ -188,6 +188,36 @@ static void a_line_of_a_report_is_no_organism(void **state)
     expect(LINES("TX", "^Site", "^Diagnosis"), "routine", "Mass (#1, Site: Right)\n");
 }
 
+static void an_analysers_qualifier_is_no_name(void **state)
+{
+    (void)state;
+    expect(REPORT("F") OBX("^^^K+^M", "7", "HH", "F"), "stat", "\nK+ (M): 7");
+    expect(REPORT("F") OBX("^^^WBC^804-5^1", "7", "HH", "F"), "stat", "\nWBC (804-5): 7");
+    expect(REPORT("F") OBX("^^^17^Potassium^L", "7", "HH", "F"), "stat", "\nPotassium: 7");
+}
+
+static void a_test_may_be_named_in_its_sub_id(void **state)
+{
+    (void)state;
+    expect(REPORT("F") "OBX|1|NM|2|TBil|400\rOBX|2|NM||K|4\r", "routine", "\n2 (TBil): 400\nK: 4\n");
+    expect(REPORT("F") "OBX|1|TX||HIV|No\rOBX|2|TX||HBV|Yes\r", "routine", "\nHIV: No\nHBV: Yes\n");
+    expect(REPORT("F") "OBX|1|NM|K|1.1|4\rOBX|2|NM|2^Na|a|140\r", "routine", "\nK: 4\nNa: 140\n");
+}
+
+static void repeated_groups_keep_their_order(void **state)
+{
+    (void)state;
+#define ST(test, value, flag) "OBX|1|ST|" test "||" value "|||" flag "\r"
+#define GROUPS(one, other)                                                                                   \
+    REPORT("F") ST(one, "a", "AA") ST("MEM", "S", "") ST(other, "b", "AA") ST("GEN", "R", "")
+    expect(GROUPS("Unit", "Unit"), "stat", "\nUnit: a [AA]\nMEM: S\nUnit: b [AA]\nGEN: R\n");
+    expect(GROUPS("^Organism 1", "^Organism 2"), "stat", "a [AA]\nMEM: S\nOrganism 2");
+    expect(GROUPS("HIV", "HBV"), "stat", "a [AA]\nHBV: b [AA]\nMEM");
+    rig_start("", "{lane: none}");
+    expect(REPORT("F") ST("ORG", "a", "AA") ST("ORG", "b", "") ST("MEM", "R", "AA"), "stat",
+        "\nORG: a [AA]\n[results left out here]\nMEM: R [AA]\n[1 more");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -204,6 +234,9 @@ int main(void)
         HL7_TEST(the_whole_place_is_shown),
         HL7_TEST(a_report_in_notes_pages),
         HL7_TEST(a_line_of_a_report_is_no_organism),
+        HL7_TEST(an_analysers_qualifier_is_no_name),
+        HL7_TEST(a_test_may_be_named_in_its_sub_id),
+        HL7_TEST(repeated_groups_keep_their_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -66,6 +66,7 @@ static void encodings_and_character_sets_are_undone(void **state)
         {"Content-Type: text/plain; charset=iso-8859-15\r\nContent-Transfer-Encoding: "
          "quoted-printable\r\n\r\n=A4 1=\r\n2\r\n",
             "€ 12"},
+        {"Content-Type: text/plain; charset=iso-8859-15\r\n\r\n5 µg", "5 µg"},
         {"Content-Type: text/plain; charset=koi8-r\r\nContent-Transfer-Encoding: base64\r\n\r\n69LP19g=\r\n",
             "Кровь"},
         {"Content-Type: text/plain; charset=us-ascii\r\n\r\nµg\x1b[2J", "µg [2J"},
@@ -258,9 +259,13 @@ static void a_form_shows_its_values_and_choices(void **state)
 static void a_value_keeps_its_column(void **state)
 {
     const char *const cases[][2] = {{TABLE "<tr><td>1<td><td>3", "A B C\n1 [no text] 3"},
+        {TABLE "<tr><td><p>7</p></td> <td> <p>3<o:p></o:p></p> "
+               "<td><p>&nbsp;</p><tr><td><div>8</div><td><br><td>2<br>",
+            "A B C\n7 3\n8 [no text] 2"},
+        {TABLE "<tr><td><p>7<td><p>3<p>4<td>5<br>6<tr><td>8", "A B C\n7 3; 4 5; 6\n8"},
+        {HTML "<table><tr><td><td><p>1<p>2</table>3", "1\n2\n3"},
         {TABLE "<tr><th>1<td>2<td><tr><td><td>&nbsp;<td>", "A B C\n1 2"},
-        {TABLE "<tr><th>&nbsp;<td><p>\u00a0</p><td><s>3</s>",
-            "A B C\n\u00a0\n[no text] [no text] [struck out: 3]"},
+        {TABLE "<tr><th>&nbsp;<td><p>\u00a0</p><td><s>3</s>", "A B C\n[no text] [no text] [struck out: 3]"},
         {TABLE "<tr><td rowspan=2>1<td colspan=2>2<tr><td><td>3", "A B C\n1 2\n[no text] [no text] 3"},
         {TABLE "<tr><td colspan=2>1<td>3", "A B C\n1 [no text] 3"},
         {TABLE "<tr><td><table><tr><td><td>1</table><td><td>3", "A B C\n1\n[no text] 3"},

@@ -225,6 +225,7 @@ static void odd_syntax_gives_the_same_value(void **state)
         {VALUE(DECLARING("8859/2"), "\xb5 \\XB5\\"), "ľ ľ"},
         {VALUE(DECLARING("8859/7"), "\xe1\xff\xe2"), "α\xef\xbf\xbdβ"},
         {VALUE(DECLARING("8859/15"), "\xa4"), "€"},
+        {VALUE(DECLARING("8859/15"), "µg"), "µg"},
         {VALUE(DECLARING("BIG-5"), "\xa5\x7c\xb3\x5c"), "四許"},
         {VALUE(DECLARING("~ISO IR87"), "\x1b$BF|\x1b(B \\M2442\\K\\\\C2842\\"), "日 本"},
     };
