@@ -63,10 +63,7 @@ struct charset {
     const uint_least16_t *table;
 };
 
-#define TABLE(name)                                                                                          \
-    {                                                                                                        \
-        FORM_TABLE, 257 - sizeof(name) / sizeof((name)[0]), name                                             \
-    }
+#define TABLE(name) {FORM_TABLE, 257 - sizeof(name) / sizeof((name)[0]), name}
 
 /* ISO-8859-1 and -9 are read as their Windows supersets, as in the WHATWG Encoding Standard. */
 static const struct {

@@ -560,6 +560,34 @@ static struct wp_slice key_extend(const struct wp_hl7_order *order, struct wp_sl
     return wp_hl7_digest(order->message, parts, sizeof parts / sizeof parts[0]);
 }
 
+static struct wp_slice identifier(const struct wp_hl7_order *order, struct wp_slice value, unsigned component)
+{
+    const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
+    return wp_hl7_part(wp_hl7_code(delimiters, value, component), delimiters->subcomponent, 1);
+}
+
+/* A digest of the specimen and the isolate, by their numbers or else their names. Empty without either. */
+static struct wp_slice specimen_identify(const struct wp_hl7_order *order)
+{
+    const struct wp_slice id = field(order, order->spm, 2), parent = field(order, order->obr, 26);
+    struct wp_slice parts[8] = {identifier(order, id, 1), identifier(order, id, 2),
+        identifier(order, parent, 1), wp_hl7_code(&order->message->delimiters, parent, 2)};
+    size_t count = 4, size = 0;
+    if (parts[3].size == 0) {
+        parts[3] = identifier(order, parent, 3);
+    }
+    if (id.size == 0) {
+        parts[count++] = field(order, order->obr, 15);
+        parts[count++] = field(order, order->spm, 4);
+        parts[count++] = field(order, order->spm, 8);
+        parts[count++] = field(order, order->spm, 9);
+    }
+    for (size_t i = 0; i < count; i++) {
+        size += parts[i].size;
+    }
+    return size > 0 ? wp_hl7_digest(order->message, parts, count) : wp_text_slice("");
+}
+
 /* Of the page for `to`. It is preliminary while one of its essential results is. */
 static enum wp_hl7_stage stage_of(const struct results *results, const char *to)
 {
@@ -623,13 +651,19 @@ static void group_page(struct results *results, struct result *first)
     if (appends) {
         draft.alert_key = wp_text_slice("");
     }
-    draft.cancels_parts =
-        (has_text || essentials > PART_VALUES) && (corrected || wp_hl7_is_any(results->status, "F X"));
-    /* As follow-ups of one condition, reports keep their readers, and a late STAT ends with the next one. */
-    draft.is_follow_up = true;
-    draft.condition = wp_text_slice(draft.alert_key.size > 0 ? "result" : "");
     enum wp_hl7_stage stage = stage_of(results, draft.route.to);
-    draft.severity = stage == WP_HL7_CORRECTED; /* Only then does it replace a page that has no revision. */
+    /* As follow-ups of one condition, reports keep their readers, and a late STAT ends with the next one.
+     * Another specimen is another condition. A correction may describe its specimen differently, so it names
+     * no condition. Only then does it also replace a page that has no revision. */
+    draft.is_follow_up = true;
+    struct wp_slice specimen = wp_text_slice("");
+    if (draft.alert_key.size > 0 && stage != WP_HL7_CORRECTED) {
+        specimen = specimen_identify(order);
+        draft.condition = wp_hl7_join(order->message, wp_text_slice("result"), " ", specimen, "");
+    }
+    /* A cancel ignores conditions, and could end a part of another specimen's report. */
+    draft.cancels_parts = specimen.size == 0 && (has_text || essentials > PART_VALUES) &&
+                          (corrected || wp_hl7_is_any(results->status, "F X"));
     draft.alert_time_s = wp_hl7_revision(stage, code(order, order->obr, 7), code(order, order->obr, 22));
     draft.body = body_show(results, draft.route.to);
     if (corrected) {

@@ -540,7 +540,7 @@ static bool sheets_read(const char *html, GHashTable *rules)
     g_autofree char *lower = g_ascii_strdown(html, -1);
     bool is_understood = true;
     for (const char *at = lower, *end;
-         (at = strstr(at, "<style")) && (at = strchr(at, '>')) && (end = strstr(at, "</style")); at = end) {
+        (at = strstr(at, "<style")) && (at = strchr(at, '>')) && (end = strstr(at, "</style")); at = end) {
         is_understood = wp_style_sheet_read(at + 1, (size_t)(end - at - 1), rules) && is_understood;
     }
     return is_understood;
