@@ -3,6 +3,7 @@ import contextlib
 import json
 import ssl
 import threading
+import time
 from datetime import date, timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
@@ -43,7 +44,11 @@ class Role:
         return self.playground.ctl("role", "schedule", self.name, self.file, *options, check=check)
 
     def timeline(self):
-        return days(self.playground.ctl_json("role", "show", self.name)["timeline"], "user")
+        """From the first shift that has not ended. An import in a new minute leaves the last one's holder."""
+        rows = self.playground.ctl_json("role", "show", self.name)["timeline"]
+        while rows and (rows[0]["until_ms"] <= time.time() * 1000 or rows[0]["user"] is None):
+            del rows[0]
+        return days(rows, "user")
 
 
 @pytest.fixture
