@@ -22,6 +22,7 @@
 #include "tests/sim/stat.h"
 #include "tests/sim/unreached.h"
 
+#define KEYED_MAX 256U
 #define STEP_US 30000U
 #define BUSY_US_MAX 4000000U
 #define TEAMS 2U
@@ -98,6 +99,9 @@ static struct {
     uint32_t turns; /* Of the operator, whose first ones set up the teams. */
     uint64_t sent;
     uint8_t key_pages[2][UINT8_MAX + 1]; /* By the first two bytes of the alert key. */
+    struct wp_page_head
+        keyed[KEYED_MAX]; /* The last pages with a key that were sent below feature level 4. */
+    uint32_t keyed_count;
     char names[NAMES_MAX][16];
     struct wp_buffer commands; /* ProtobufCMessage *, kept for late attempts. */
 } ward;
@@ -804,9 +808,25 @@ static uint32_t members_of(const char *address)
     return ward.teams[strcmp(address + 1, teams[0]) != 0].members;
 }
 
+void sim_ward_key_fill(struct wp_page_head *head)
+{
+    for (uint32_t i = 0; i < ward.keyed_count && i < KEYED_MAX && !head->alert_order; i++) {
+        if (memcmp(ward.keyed[i].id, head->id, WP_UUID_SIZE) == 0) {
+            memcpy(head->alert, ward.keyed[i].alert, WP_ALERT_SIZE);
+            head->alert_order = ward.keyed[i].alert_order;
+        }
+    }
+}
+
 static void page_send(bool as_copies)
 {
     struct copies *page = &ward.copies;
+    if (page->header.alert.len > 0 && sim_stat_level() < 4) {
+        struct wp_page_head *head = &ward.keyed[ward.keyed_count++ % KEYED_MAX];
+        memcpy(head->id, page->header.message_id.data, WP_UUID_SIZE);
+        memcpy(head->alert, page->alert, WP_ALERT_SIZE);
+        head->alert_order = page->header.alert_order;
+    }
     if (page->header.sealing == WP__SEALING__GATEWAY && sim_stat_level() >= 4) {
         path_choose(page);
     }

@@ -27,6 +27,10 @@ enum {
 void sim_ward_create(bool takes_back);
 /* The place of a user of the ward, or -1. */
 int sim_ward_place(struct wp_slice user);
+struct wp_page_head;
+/* Adds the alert key and order with which the ward sent the page, which a head lacks below feature level 4.
+ */
+void sim_ward_key_fill(struct wp_page_head *head);
 /* Whether the desk has been the last resort, or the office the fallback, ever since this time, with a phone
  * and room in its mailbox. */
 bool sim_ward_on_duty(int place, uint64_t since_us);

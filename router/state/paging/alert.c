@@ -6,8 +6,8 @@
  * 3. What a superseded page hands on goes through the integration's shard: its readers to the newest page,
  * and an open STAT to the newest STAT. If that is the page itself, the key keeps it as `open_stat`, for a
  * later STAT or a cancel to end.
- * 4. A page that began before feature level 4 ends at once, and the newest page inherits only its wait. So
- * does a page below STAT that has a deadline, and that no device has taken.
+ * 4. A page that began before feature level 4 ends at once, and the newest page inherits its wait and
+ * readers. So does a page below STAT that has a deadline, and that no device has taken.
  * 5. A page that nobody can read ends no open page that somebody can.
  * 6. A page about another condition replaces nothing. One whose condition began again has no earlier readers.
  * 7. A team's copies of two attempts of a page can differ in their lane, because a gateway raises it. Each
@@ -43,6 +43,7 @@ struct signal {
     uint64_t order, since_ms, time_s, seen_s, condition;
     uint32_t gravity;
     bool overdue, lacks_text, for_people, capable, urgent, owners;
+    bool stays; /* With REPLACE, in the field `owners`: the page only passes on its readers and owners. */
     char **readers;
     size_t reader_count;
 };
@@ -65,7 +66,7 @@ static int signal_send(struct wp_machine *machine, uint32_t shard, const struct 
     alert.for_people = signal->for_people;
     alert.capable = signal->capable;
     alert.urgent = signal->urgent;
-    alert.owners = signal->owners;
+    alert.owners = signal->owners || signal->stays;
     const struct wp_page_head later_head = wp_alert_page_head(&signal->later, signal->sender);
     Wp__TraceHead later = wp_page_head_encode(&later_head);
     if (signal->later.address[0]) {
@@ -218,7 +219,25 @@ static int unanswered_take(struct wp_machine *machine, const struct signal *sign
     return to_home(machine, &onward, inherit_take);
 }
 
-/* At the home of a page that is cancelled or replaced. */
+/* Passes on the readers and owners of a page from before feature level 4. Such a page does not know its key,
+ * so the home repeats the REPLACE to its other shards. */
+static int old_readers_pass(struct wp_machine *machine, struct wp_trace *trace, const struct signal *signal)
+{
+    const struct wp_page *page = &trace->page;
+    for (uint32_t i = 0; i < page->peer_count; i++) {
+        WP_TRY(signal_send(machine, page->peers[i].shard, signal));
+    }
+    if (page->parties.count == 0) {
+        return WP_OK;
+    }
+    struct wp_hand_over item = {.trace = trace,
+        .effect = {WP_DO_PASS_READERS, .readers = {0, page->parties.contact_count}},
+        .order = signal->order};
+    memcpy(item.key, signal->key, WP_ALERT_SIZE);
+    return wp_buffer_append(&machine->traces.hand_overs, &item, sizeof item);
+}
+
+/* At the home of a page that is cancelled or replaced, or after old_readers_pass at another of its shards. */
 static int end_take(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
@@ -229,10 +248,16 @@ static int end_take(struct wp_machine *machine, const struct signal *signal)
         return end_apply(
             machine, trace, &(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_CANCELLED});
     }
-    if (attempt_highest(machine, trace) != trace) {
-        return attempt_supersede(machine, trace); /* The higher one is reported, and gets its own answer. */
-    }
     const struct wp_page *page = &trace->page;
+    if (machine->level >= 4 && (!page->head.alert_order || !page->is_home)) {
+        WP_TRY(old_readers_pass(machine, trace, signal));
+        if (!page->is_home || signal->stays) {
+            return WP_OK;
+        }
+    }
+    if (signal->stays || attempt_highest(machine, trace) != trace) {
+        return attempt_supersede(machine, trace); /* A higher one is reported, and gets its own answer. */
+    }
     struct signal report = *signal;
     report.kind = SIGNAL(UNANSWERED);
     bool unanswered =
@@ -361,7 +386,7 @@ static int add_readers_take(struct wp_machine *machine, const struct signal *sig
         event.kind = WP_ON_OWNERS;
     }
     bool confirmed = true;
-    if (trace) {
+    if (trace && trace->page.head.alert_order) {
         WP_TRY(wp_paging_ask(machine, trace, &event, &confirmed));
     }
     if (confirmed) {
@@ -434,6 +459,10 @@ static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over
         .key = page->head.alert,
         .page = wp_alert_page_of(&page->head),
         .order = page->head.alert_order};
+    if (item->order) {
+        signal.key = item->key;
+        signal.order = item->order;
+    }
     if (item->effect.kind == WP_DO_HAND_OVER) {
         if (!wp_page_unanswered_since(page, machine->time_ms, 0, &signal.since_ms)) {
             /* It was answered later in the entry, and so needs nobody to take over. */
@@ -488,6 +517,14 @@ static bool is_other_condition(const struct wp_alert_key *alert, const struct si
 static bool begins_again(const struct wp_alert_key *alert, const struct signal *signal)
 {
     return signal->condition && alert->page_time_s && signal->time_s > alert->page_time_s;
+}
+
+/* Whether a follow-up may be older than the key's page, which has neither a time nor a condition, as before
+ * feature level 4. One that states a severity is taken for a change of that page. */
+static bool may_be_late(const struct wp_alert_key *alert, const struct signal *signal)
+{
+    return alert->page.address[0] && !alert->condition && !alert->page_time_s && !alert->began_s &&
+           signal->condition && signal->seen_s && signal->gravity % wp_alert_gravity(1, 0) == 0;
 }
 
 /* Makes the signal's page the newest of an unsaved key. */
@@ -567,6 +604,11 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     wp_alert_key_unsave(machine, alert);
     orders_void(machine, alert, signal->order);
     page_set(machine, alert, signal);
+    bool stays = may_be_late(&was, signal);
+    if (stays && was.page.lane == WP__LANE__STAT && !alert->open_stat.address[0]) {
+        alert->open_stat = was.page;
+        alert->open_stat_order = was.page_order;
+    }
     WP_TRY(wp_alert_key_save(machine, alert));
     if (is_other) {
         return WP_OK;
@@ -584,6 +626,7 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     end.kind = SIGNAL(REPLACE);
     end.page = was.page;
     end.order = was.page_order;
+    end.stays = stays;
     return to_home(machine, &end, end_take);
 }
 
@@ -688,6 +731,7 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
         .capable = alert->capable,
         .urgent = alert->urgent,
         .owners = alert->owners,
+        .stays = alert->kind == SIGNAL(REPLACE) && alert->owners,
         .readers = signal->members,
         .reader_count = signal->n_members};
     if (wp_page_head_decode(alert->later, &head)) {

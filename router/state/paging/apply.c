@@ -176,8 +176,8 @@ static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_t
         return wp_flood_pass(machine, trace->page.head.sender);
     case WP_DO_HAND_OVER:
     case WP_DO_PASS_READERS:
-        return wp_buffer_append(
-            &machine->traces.hand_overs, &(struct wp_hand_over){trace, *effect}, sizeof(struct wp_hand_over));
+        return wp_buffer_append(&machine->traces.hand_overs,
+            &(struct wp_hand_over){.trace = trace, .effect = *effect}, sizeof(struct wp_hand_over));
     case WP_DO_NOTICE_OPEN:
         return notice_open(apply, trace, effect);
     case WP_DO_NOTICE_OFFER:

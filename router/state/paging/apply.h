@@ -19,6 +19,9 @@ int wp_paging_send(struct wp_machine *machine, const struct wp_trace *trace, uin
 struct wp_hand_over {
     struct wp_trace *trace;
     struct wp_page_effect effect;
+    uint8_t
+        key[WP_ALERT_SIZE]; /* These two are for a page from before feature level 4, whose head lacks them. */
+    uint64_t order;
 };
 
 #endif

@@ -1,6 +1,7 @@
 /* Replacements, cancels and continuing alarms at feature level 4, on one shard in fake time. The simulator
  * covers several shards. */
 #include "proto/alert_order.h"
+#include "router/page/codec.h"
 #include "router/report/figures.h"
 #include "router/report/scan.h"
 #include "router/state/machine_inner.h"
@@ -259,15 +260,14 @@ static void previous_ask(uint64_t seen_s)
 }
 
 /* Cem covers for Bob, and Desk is the last resort. Old's phone cannot acknowledge. */
-static int set_up(void **state)
+static void ward_start(uint32_t level)
 {
-    (void)state;
     memset(heard_until, 0, sizeof heard_until);
     order = 7;
     fixture_init(&f);
     f.limits.stat_per_minute_max = 0;
     f.limits.urgent_deadline_s = URGENT_MS / 1000;
-    paging_start(4);
+    paging_start(level);
     for (size_t i = 0; i < PEOPLE; i++) {
         assert_int_equal(APPLY(user_add, people[i]), WP_OK);
         assert_int_equal(fixture_enrol_now(&f, people[i], "phone", (uint8_t)(i + 1))->error, WP_OK);
@@ -277,6 +277,19 @@ static int set_up(void **state)
     cover_set("bob", "cem");
     lab = (struct sender){.user = "lab", .device = "engine", .epoch = 1};
     f.time_ms++;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    ward_start(4);
+    return 0;
+}
+
+static int set_up_at_level_3(void **state)
+{
+    (void)state;
+    ward_start(3);
     return 0;
 }
 
@@ -1302,8 +1315,111 @@ static void a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out(void
     wp__stat_batch__free_unpacked(batch, NULL);
 }
 
+static void a_correction_reaches_whoever_acknowledged_before_the_upgrade(void **state)
+{
+    (void)state;
+    cover_acknowledges();
+    APPLY(level, 4);
+    struct page correction = SENT("bob", URGENT);
+    assert_string_equal(holders(&correction), "bob cem");
+    assert_string_equal(missed_by(&correction), "@cem");
+}
+
+static void only_a_correction_replaces_a_result_from_before_the_upgrade(void **state)
+{
+    (void)state;
+    struct page old = overdue_sent();
+    APPLY(level, 4);
+    struct page report = SENT("bob", STAT, .seen_s = 10);
+    assert_true(wp_page_open(state_of(&old)));
+    assert_string_equal(holders(&report), "bob cem");
+    SENT("bob", STAT, .seen_s = 20, .severity = 1);
+    assert_int_equal(state_of(&old), WP_PAGE_RECALLED);
+    assert_int_equal(state_of(&report), WP_PAGE_RECALLED);
+}
+
+static void a_correction_needs_no_date_of_the_page_that_it_replaces(void **state)
+{
+    (void)state;
+    struct page old = SENT("bob", STAT);
+    APPLY(level, 4);
+    SENT("bob", STAT, .seen_s = 20, .severity = 1);
+    assert_int_equal(state_of(&old), WP_PAGE_RECALLED);
+}
+
+static int signal_apply(struct wp_machine *machine, void *signal)
+{
+    uint8_t packed[512];
+    return wp_machine_signal_apply(machine, wp_slice(packed, wp__trace_signal__pack(signal, packed)));
+}
+
+static void home_signals(const struct wp_page_head *head, struct wp_page_event event)
+{
+    struct wp_page_signal signal;
+    wp_page_signal_encode(head, &event, &signal);
+    assert_int_equal(wp_machine_edit(f.machine, f.time_ms, signal_apply, &signal.message), WP_OK);
+    f.index++;
+}
+
+static bool is_local(const char *name)
+{
+    return fixture_shard_of(&f, name) == FIXTURE_SHARD;
+}
+
+/* Another shard calls Cem as the cover for its STAT. */
+static struct wp_page_head distant_stat_covered(void)
+{
+    f.limits.shard_count = 4;
+    while (!is_local("lab") || !is_local("bob") || !is_local("cem") || is_local("far")) {
+        assert_int_not_equal(++f.limits.hash_key[0], 0);
+    }
+    fixture_restart(&f);
+    struct wp_page_head head = {.sender = "lab",
+        .address = "far",
+        .lane = STAT,
+        .time_ms = f.time_ms,
+        .rules = wp_page_rules_choose(f.machine->level, true)};
+    fixture_id(&f, f.time_ms, head.id);
+    const struct wp_page_call call = {.address = "cem", .named_ms = f.time_ms, .round = 1};
+    home_signals(
+        &head, (struct wp_page_event){WP_ON_CALL_PEOPLE, .people = {call, wp_page_people_one("cem")}});
+    return head;
+}
+
+static void a_covers_shard_passes_on_its_readers_from_before_the_upgrade(void **state)
+{
+    (void)state;
+    const struct wp_page_head head = distant_stat_covered();
+    APPLY(level, 4);
+    Wp__TraceHead stored = wp_page_head_encode(&head);
+    Wp__AlertSignal replace = WP__ALERT_SIGNAL__INIT;
+    replace.kind = WP__ALERT_SIGNAL__KIND__REPLACE;
+    replace.key = wp_lend_bytes(key, sizeof key);
+    replace.order = order_next();
+    Wp__TraceSignal signal = WP__TRACE_SIGNAL__INIT;
+    signal.head = &stored;
+    signal.alert = &replace;
+    struct page correction = SENT("bob", URGENT);
+    assert_int_equal(wp_machine_edit(f.machine, f.time_ms, signal_apply, &signal), WP_OK);
+    f.index++;
+    assert_string_equal(holders(&correction), "bob cem");
+}
+
+static void a_covers_shard_keeps_an_open_stat_through_a_leap_in_time(void **state)
+{
+    (void)state;
+    const struct wp_page_head head = distant_stat_covered();
+    pass(UINT64_C(9) * DAY_MS);
+    const struct wp_step cancelled = {WP_STEP_RECALLED, .recall.reason = WP_RECALL_CANCELLED};
+    home_signals(&head, (struct wp_page_event){WP_ON_STEP, .step = cancelled});
+    assert_string_equal(heard("cem"), "CANCELLED lab");
+    pass(0);
+    assert_null(wp_trace_newest(f.machine, head.id));
+}
+
 int main(void)
 {
+#define UPGRADE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up_at_level_3, tear_down)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_stat_takes_over_with_the_alarm_on_and_in_its_place),
@@ -1369,6 +1485,11 @@ int main(void)
         TEST(a_cancel_does_not_hide_an_overdue_stat_from_the_report),
         TEST(a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out),
         TEST(a_scan_goes_on_after_dropped_traces_and_reports_their_loss),
+        TEST(a_covers_shard_keeps_an_open_stat_through_a_leap_in_time),
+        UPGRADE_TEST(a_correction_reaches_whoever_acknowledged_before_the_upgrade),
+        UPGRADE_TEST(a_covers_shard_passes_on_its_readers_from_before_the_upgrade),
+        UPGRADE_TEST(only_a_correction_replaces_a_result_from_before_the_upgrade),
+        UPGRADE_TEST(a_correction_needs_no_date_of_the_page_that_it_replaces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
