@@ -68,7 +68,7 @@ struct item {
     uint32_t heard_end, heard_overdue; /* A bit for each of the sender's devices. */
     bool overdue_follows;              /* One of them first heard "overdue" after the end. */
     bool ask_answered, unknown_alert, acknowledged;
-    uint32_t answered_after;       /* So many items had been published when it got its PUBACK. */
+    uint32_t superseded_after;     /* So many items had been published when its home heard of a later one. */
     uint64_t started_ms, since_ms; /* These and the next are from its home. */
     uint64_t correction;           /* Of that shard, when they were read. */
     bool has_deadline, escalated;
@@ -220,7 +220,6 @@ static void puback_take(const struct wp_connection_event *event)
     struct item *item = event->user;
     sim_trace("item %td is answered: %s", item - world.items, wp_error_slug(event->error));
     item->state = event->code == 0 ? ACCEPTED : FAILED;
-    item->answered_after = world.item_count;
     item->unknown_alert = wp_connection_property(event, "wp-warning").size > 0 && !item->to;
     if (item->episode && event->code != 0) {
         item->episode->unsure = true;
@@ -405,6 +404,17 @@ static void monitor_step(void)
     }
 }
 
+/* Whether the later page was answered, and had a successor before the earlier one's home heard of either. */
+static bool has_come_and_gone(const struct item *later, const struct item *earlier)
+{
+    for (const struct item *next = later + 1; next < world.items + earlier->superseded_after; next++) {
+        if (next->episode == later->episode) {
+            return later->acknowledged && later->ended_ms;
+        }
+    }
+    return false;
+}
+
 /* Whether a page may stay open although it is not its key's last: it is a STAT, or may have been raised to
  * one, and only lower lanes follow. A STAT that overtook it, and has come and gone, does not count. */
 static bool may_outlast(const struct item *page)
@@ -414,8 +424,7 @@ static bool may_outlast(const struct item *page)
         if (item->episode != page->episode || item->unknown_alert) {
             continue; /* The sender was told that such a cancel ended nothing. */
         }
-        bool is_gone = item < world.items + page->answered_after && item->acknowledged && item->ended_ms;
-        if (item > page && is_gone) {
+        if (item > page && has_come_and_gone(item, page)) {
             continue;
         }
         if (item > page && (!item->to || item->lane == WP__LANE__STAT)) {
@@ -633,9 +642,11 @@ void sim_recall_look(const struct wp_machine *machine)
     world.upgraded |= (uint32_t)(machine->level >= 3) << machine->shard;
     world.continuing |= (uint32_t)(machine->level >= 4) << machine->shard;
     for (struct item *item = world.items; item < world.items + world.item_count; item++) {
-        const struct wp_trace *trace =
-            item->episode && item->episode->storm ? wp_trace_newest(machine, item->id) : NULL;
-        if (trace && trace->page.timer.started_ms) {
+        const struct wp_trace *trace = item->episode ? wp_trace_newest(machine, item->id) : NULL;
+        if (trace && !item->superseded_after && wp_page_has(&trace->page, WP_STEP_SUPERSEDED)) {
+            item->superseded_after = world.item_count;
+        }
+        if (trace && item->episode->storm && trace->page.timer.started_ms) {
             /* A correction moves only the times that a page still needs. */
             if (!item->started_ms || item->correction == machine->correction.number) {
                 item->started_ms = sim_elapsed_ms(machine, trace->page.timer.started_ms);
