@@ -43,7 +43,7 @@ struct sent {
     uint32_t rounds;
     uint64_t since_ms, delays_ms; /* When a page that it replaces began (0: none), and the delays so far. */
     uint32_t reached, targets;    /* Users and TARGETS whose turn has come. */
-    uint32_t given, declined;
+    uint32_t given, declined, former_holders;
     bool stat, expires, vacant, routed;
     bool awaits_delivery; /* Below STAT, it goes on until a device has it, and I45 checks who is shown it. */
     bool is_urgent;
@@ -466,11 +466,20 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
     if (sent && (step->kind == WP_STEP_DECLINED || step->kind == WP_STEP_NOTICE_ACKNOWLEDGED)) {
         sent->declined |= user_bit(step->name);
     }
+    if (sent && step->kind == WP_STEP_REMOVED && step->round == 0) {
+        sent->former_holders |= user_bit(step->name);
+    }
     if (sent && machine->shard == sent->home && trace->step_count >= sent->seen) {
         sent->seen = trace->step_count + 1;
         home_step_check(machine, sent, step);
     }
     return __real_wp_trace_store(machine, trace, step);
+}
+
+bool sim_rota_former_holder(const uint8_t *id, int place)
+{
+    const struct sent *sent = sent_find(id);
+    return sent && sent->former_holders >> place & 1;
 }
 
 static void part_check(

@@ -13,6 +13,8 @@ char *sim_rota_choose(void);
 void sim_rota_step(bool calm);
 /* After each entry that a replica has applied. */
 void sim_rota_look(const struct wp_machine *machine);
+/* Whether the user has left the role while this message to it was open. */
+bool sim_rota_former_holder(const uint8_t *id, int place);
 /* Returns NULL, or what is still awaited. */
 const char *sim_rota_unfinished(void);
 

@@ -13,6 +13,7 @@
 #include "router/state/machine_inner.h"
 #include "router/state/users.h"
 #include "tests/sim/clocks.h"
+#include "tests/sim/stat.h"
 #include "tests/sim/world.h"
 
 #define POSITIONS_MAX 4096U
@@ -203,6 +204,9 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
         sight->addressees |= 1U << place;
     } else if (!item.content->is_for_reader && (!item.content->is_for_holder || place >= SIM_WARD_NURSES)) {
         sight->deputies |= 1U << place;
+    }
+    if (item.content->key_count > 0 && !item.has_text && sim_stat_level() < 4) {
+        sight->heirs |= 1U << place;
     }
     bool may_lack_text = item.content->is_late || item.content->is_early ||
                          (item.content->replaces_copy && sight->fanned_out >> place & 1);

@@ -13,6 +13,7 @@ struct sim_sight {
     uint32_t holders;                /* A phone of theirs has stored its text. */
     uint32_t addressees;          /* Likewise, and not as a notice that passes it on or corrects another. */
     uint32_t deputies;            /* A phone of theirs has stored a notice that passes it on to them. */
+    uint32_t heirs;               /* Below level 4, a phone got a text that only their other one can read. */
     uint32_t viewers;             /* They were shown its text or a notice of it. */
     uint32_t readers;             /* They were shown its text. */
     uint32_t count;               /* If it is the notice of a flood, it stands for so many pages */

@@ -21,6 +21,7 @@
 #include "tests/sim/quiet.h"
 #include "tests/sim/recall.h"
 #include "tests/sim/rings.h"
+#include "tests/sim/rota.h"
 #include "tests/sim/salvage.h"
 #include "tests/sim/screens.h"
 #include "tests/sim/world.h"
@@ -415,6 +416,13 @@ static void overdue_check(const struct wp_machine *machine, struct page *page, u
     page->overdue_at = at;
 }
 
+/* The released rule of level 3 takes a notice on a former holder's new phone for the text. */
+static bool notice_counts(const struct page *page, int place)
+{
+    return page->level < 4 && (page->passers & sim_screens_sight(page->id)->heirs) >> place & 1 &&
+           sim_rota_former_holder(page->id, place);
+}
+
 /* The sender is told that the person has acknowledged it, or that a delivery to them counts. */
 static void answer_check(const struct page *page, const char *person, bool by_delivery)
 {
@@ -422,7 +430,7 @@ static void answer_check(const struct page *page, const char *person, bool by_de
     int place = sim_ward_place(wp_text_slice(person));
     if (place < 0 || !sight->phones[place]) {
         sim_breach("I18", "STAT %td counts as answered by somebody who never got it", page - pages);
-    } else if (!(sight->holders >> place & 1)) {
+    } else if (!(sight->holders >> place & 1) && (by_delivery || !notice_counts(page, place))) {
         sim_breach("I18", "STAT %td is ended by somebody who got only a notice", page - pages);
     } else if (by_delivery && place != SIM_WARD_LEGACY && page->for_nurse) {
         sim_breach("I18", "delivery to %s settles STAT %td, which is for people", person, page - pages);
