@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/metric.h"
 #include "bridge/cluster/login.h"
 #include "bridge/cluster/wire.h"
@@ -527,6 +528,13 @@ void wp_submitter_destroy(struct wp_submitter **submitter)
 {
     struct wp_submitter *taken = *submitter;
     *submitter = NULL;
+    for (unsigned i = 0; taken && i < taken->config->senders_count; i++) {
+        const struct account *account = &taken->accounts[i];
+        if (account->refused > 0) {
+            wp_log(WP_LOG_ERROR, "lost_pages_unreported", "sender=%s count=%u", account->config->name,
+                account->refused);
+        }
+    }
     for (unsigned i = 0; taken && i < 2 * taken->config->senders_count; i++) {
         for (struct item *item = TAILQ_FIRST(&taken->accounts[i / 2].channels[i % 2].sent), *next; item;
             item = next) {

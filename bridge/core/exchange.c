@@ -140,14 +140,14 @@ static bool room_reserve(struct wp_exchange *exchange, size_t size)
             exchange->charged->large_count++;
         }
     }
+    if (error) {
+        exchange->adapter->overflow(exchange, error, wp_slice(exchange->input.data, exchange->input.size));
+        exchange->closing = true;
+    }
     if (error == WP_E_TOO_LARGE) {
         wp_exchange_note(exchange, WP_BRIDGE_MALFORMED, "the message exceeds the size limit");
     } else if (error) {
         wp_metric_add(WP_M_BRIDGE_DEFERRED, 1);
-    }
-    if (error) {
-        exchange->adapter->overflow(exchange, error, wp_slice(exchange->input.data, exchange->input.size));
-        exchange->closing = true;
     }
     return !error;
 }
@@ -487,10 +487,11 @@ void wp_exchange_open(struct wp_exchange *exchange)
 void wp_exchange_input(struct wp_exchange *exchange, struct wp_slice bytes)
 {
     exchange->in_hook = true;
-    bool wanted = !exchange->closing && !exchange->starting_tls && bytes.size > 0 &&
-                  (is_incremental(exchange) || room_reserve(exchange, exchange->input.size + bytes.size));
+    bool wanted = !exchange->closing && !exchange->starting_tls && bytes.size > 0;
     if (wanted && wp_buffer_append(&exchange->input, bytes.data, bytes.size) != WP_OK) {
         abandon(exchange);
+    } else if (wanted && !is_incremental(exchange)) {
+        room_reserve(exchange, exchange->input.size);
     }
     advance(exchange);
 }
@@ -508,7 +509,8 @@ void wp_exchange_head(struct wp_exchange *exchange, const struct wp_bridge_reque
     if (exchange->adapter->head) {
         exchange->adapter->head(exchange, request);
     }
-    if (!exchange->closing && !exchange->reader) {
+    /* Without a sender, even an oversized body is read up to the limit, because it may identify one. */
+    if (!exchange->closing && !exchange->reader && exchange->sender) {
         room_reserve(exchange, body_size);
     }
     exchange->in_hook = false;

@@ -13,6 +13,7 @@
 
 #define CONTENT_TYPE "text/xml; charset=utf-8"
 #define POLL_QUESTIONS_MAX 4u
+#define HEADER_SIZE_MAX 8192u /* How much of an unreadable request is searched for its originator. */
 
 struct wctp_state {
     const struct wctp_operation *operation; /* NULL until it is known. */
@@ -80,6 +81,18 @@ static void page_drop(struct wp_exchange *exchange, const struct wp_xml_element 
     if (identify(exchange, originator, "senderID")) {
         wp_exchange_page_lost(exchange);
     }
+}
+
+/* The originator precedes the text, which is what usually makes a request malformed or too large. */
+static void unreadable_drop(struct wp_exchange *exchange, struct wp_slice start)
+{
+    struct wp_xml_document document;
+    if (start.size > HEADER_SIZE_MAX) {
+        start.size = HEADER_SIZE_MAX;
+    }
+    wp_xml_read(start, wp_slice(NULL, 0), &document);
+    page_drop(exchange, wp_wctp_originator(document.partial));
+    wp_xml_free(&document);
 }
 
 /* Answers the request unless it has a sender. `code` is 0 to choose between 401 and 402. */
@@ -316,7 +329,7 @@ static void on_request(struct wp_exchange *exchange, const struct wp_bridge_requ
         fail(exchange, 604, wp_error_text(error));
     } else if (error) {
         if (request->body.size > 0) {
-            page_drop(exchange, NULL);
+            unreadable_drop(exchange, request->body);
         }
         refuse(exchange, 301, document.problem);
     } else {
@@ -366,9 +379,8 @@ static void on_answer(struct wp_exchange *exchange, struct wp_slice memo,
 
 static void on_overflow(struct wp_exchange *exchange, int error, struct wp_slice start)
 {
-    (void)start;
     if (error == WP_E_TOO_LARGE) {
-        page_drop(exchange, NULL);
+        unreadable_drop(exchange, start);
         fail(exchange, 411, "the request exceeds the size limit");
     } else {
         fail(exchange, 605, "too many large requests of the sender are in progress");

@@ -207,6 +207,10 @@ int wp_xml_read(struct wp_slice bytes, struct wp_slice content_type, struct wp_x
     reader.parser = document->root && reader.text ? XML_ParserCreate("UTF-8") : NULL;
     error = reader.parser ? source_parse(&reader) : WP_E_NOMEM;
     XML_ParserFree(reader.parser);
+    if (reader.count > 0) {
+        document->root->descendants = reader.count - 1;
+        document->partial = document->root;
+    }
     document->root = error ? NULL : document->root;
     return error;
 }

@@ -21,6 +21,9 @@ struct wp_xml_element {
 
 struct wp_xml_document {
     struct wp_xml_element *root;
+    /* The root even after an error, or NULL. It has the elements before the error; unclosed ones have no
+     * text. */
+    const struct wp_xml_element *partial;
     struct wp_arena arena;
     char problem[128]; /* After WP_E_MALFORMED: a sentence without anything of the document. */
 };

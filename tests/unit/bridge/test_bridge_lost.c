@@ -1,7 +1,9 @@
 /* The fallback hears of what a bridge drops only if it may have been a page of a known sender. */
+#include "bridge/cluster/submitter.h"
 #include "bridge/http/api.h"
 #include "bridge/smtp/smtp.h"
 #include "bridge/wctp/wctp.h"
+#include "tests/support/capture.h"
 #include "tests/unit/bridge/hl7_rig.h"
 
 #define MAIL "HELO a\r\nMAIL FROM:<a@b>"
@@ -86,8 +88,73 @@ static void requests(void **state)
     }
 }
 
+static const char *no_header(void *context, const char *name)
+{
+    (void)context;
+    (void)name;
+    return NULL;
+}
+
+static void unreadable_wctp_with_the_token_in_its_body(void **state)
+{
+    static char body[70000];
+    static const struct {
+        const char *text;
+        char padding;
+        size_t size, announced;
+        const char *code;
+    } cases[] = {{"SpO2 < 85", ' ', 500, 500, "\"301\""}, {"L&D room 2", ' ', 500, 500, "\"301\""},
+        {"&nbsp;", ' ', 500, 500, "\"301\""}, {"signs", '=', 30000, 30000, "\"301\""},
+        {"announced", 'x', sizeof body, sizeof body, "\"411\""}, {"chunked", 'x', sizeof body, 0, "\"411\""}};
+    const struct wp_bridge_request request = {.method = "POST", .path = "/wctp", .header = no_header};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        for (unsigned known = 0; known < 2; known++) {
+            size_t used = (size_t)snprintf(body, sizeof body,
+                "<wctp-Operation><wctp-SubmitRequest><wctp-Originator securityCode='%s'/><wctp-Payload>%s",
+                known ? BRIDGE_RIG_TOKEN : "wrong", cases[i].text);
+            memset(body + used, cases[i].padding, sizeof body - used);
+            bridge_rig_init(&rig, NULL);
+            bridge_rig_connect(&rig, &wp_wctp_adapter);
+            wp_exchange_head(rig.exchange, &request, cases[i].announced);
+            wp_exchange_input(rig.exchange, wp_slice(body, cases[i].size));
+            wp_exchange_request(rig.exchange, &request);
+            assert_non_null(strstr(bridge_rig_output(&rig), cases[i].code));
+            assert_int_equal(json_array_size(rig.pages), 0);
+            expect_lost(cases[i].text, known);
+        }
+    }
+}
+
+/* The sender has no credentials, so the submitter connects to nothing. */
+static void a_count_that_is_unreported_at_the_stop_is_logged(void **state)
+{
+    static struct capture capture;
+    uv_loop_t loop;
+    (void)state;
+    bridge_rig_init(
+        &rig, "[{name: lab, protocols: [json]}, {name: ward, protocols: [json]}]\ncredentials: /dev/null");
+    uv_loop_init(&loop);
+    struct wp_submitter *submitter = wp_submitter_create(&loop, rig.host.senders);
+    const struct wp_bridge_host *host = wp_submitter_host(submitter);
+    capture_begin(&capture, STDERR_FILENO);
+    host->page_lost(host->context, &host->senders->items[0]);
+    wp_submitter_stop(submitter);
+    host->page_lost(host->context, &host->senders->items[0]); /* The listeners close later. */
+    uv_run(&loop, UV_RUN_DEFAULT);
+    wp_submitter_destroy(&submitter);
+    const char *log = capture_end(&capture);
+    assert_int_equal(uv_loop_close(&loop), 0);
+    bridge_rig_fini(&rig);
+    assert_non_null(strstr(log, "level=error"));
+    assert_non_null(strstr(log, "event=lost_pages_unreported sender=lab count=2"));
+    assert_null(strstr(log, "sender=ward"));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(dialogues), cmocka_unit_test(requests)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(dialogues), cmocka_unit_test(requests),
+        cmocka_unit_test(unreadable_wctp_with_the_token_in_its_body),
+        cmocka_unit_test(a_count_that_is_unreported_at_the_stop_is_logged)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
