@@ -12,7 +12,7 @@ wp_program(wardpost-bridge SOURCES main.c edges.c explain.c LINK wp_bridge wp_br
 
 wp_library(wp_call SOURCES call/order.c call/event.c call/notice.c PUBLIC wp_base wp_proto)
 wp_library(wp_bridge_dispatcher SOURCES dispatch/*.c PUBLIC wp_base wp_proto)
-wp_library(wp_bridge_ring SOURCES ring/*.c PUBLIC wp_bridge wp_bridge_dispatcher wp_call LINK dep_sodium)
+wp_library(wp_bridge_ring SOURCES ring/*.c PUBLIC wp_bridge wp_bridge_dispatcher wp_call LINK wp_bridge_wctp dep_sodium)
 
 # Only a bridge runs wardpost-call, so it is not in bin. Its recordings are beside it, in the build tree too.
 set(call_folder ${CMAKE_BINARY_DIR}/lib/wardpost)

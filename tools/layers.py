@@ -63,7 +63,7 @@ ALLOWED = {
     "bridge/net": ADAPTER | NODE | {"client/mqtt"},
     "bridge/call": set(),
     "bridge/dispatch": set(),
-    "bridge/ring": ADAPTER | {"bridge/call", "bridge/cluster", "bridge/dispatch", "bridge/net"},
+    "bridge/ring": ADAPTER | {"bridge/call", "bridge/cluster", "bridge/dispatch", "bridge/net", "bridge/wctp"},
     "bridge": ADAPTER | NODE | {"proto/x509", "bridge/cluster", "bridge/net", "bridge/hl7", "bridge/http",
                                 "bridge/wctp", "bridge/smtp", "bridge/ring"},
     "ctl/api": set(),

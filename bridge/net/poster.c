@@ -309,7 +309,8 @@ static void request_judge(struct wp_poster *poster, struct post *post, CURLcode 
     char problem[sizeof post->problem] = "";
     long sent_size = 0;
     curl_easy_getinfo(post->handle, CURLINFO_REQUEST_SIZE, &sent_size);
-    post->request->is_deferred = (code && sent_size == 0) || status == 429 || status == 502 || status == 503;
+    post->request->is_deferred =
+        (code && sent_size == 0) || status == 408 || status == 429 || status == 502 || status == 503;
     if (code) {
         (void)snprintf(problem, sizeof problem, "%s", curl_easy_strerror(code));
     } else if (status / 100 != 2) {
@@ -317,6 +318,9 @@ static void request_judge(struct wp_poster *poster, struct post *post, CURLcode 
     } else if (expect[0] && (post->response.size == 0 ||
                                 !memmem(post->response.data, post->response.size, expect, strlen(expect)))) {
         (void)snprintf(problem, sizeof problem, "HTTP status %ld without the expected text", status);
+    }
+    if (problem[0] && post->request->is_temporary(wp_slice(post->response.data, post->response.size))) {
+        post->request->is_deferred = true;
     }
     request_end(poster, post, problem);
 }

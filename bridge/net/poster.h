@@ -23,7 +23,9 @@ struct wp_poster_request {
     const char *expect;  /* What the first 64 KiB of the response's body must contain. */
     /* `problem` is NULL after status 2xx with the expected text. It quotes neither request nor response. */
     void (*done)(struct wp_poster_request *request, const char *problem);
-    bool is_deferred; /* Set before `done` if nothing was sent, or the status was 429, 502 or 503. */
+    /* Whether the body of a failure asks for a retry. It is called on the poster's thread. */
+    bool (*is_temporary)(struct wp_slice response);
+    bool is_deferred; /* Set before `done` if so, if nothing was sent, or after 408, 429, 502 or 503. */
 };
 
 bool wp_poster_url_valid(const char *url);

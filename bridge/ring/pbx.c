@@ -5,6 +5,9 @@
 
 #include "base/assert.h"
 
+/* A proxy answers 408 for a PBX that is silent (RFC 3261 section 16.7). */
+#define SIP_REQUEST_TIMEOUT 408U
+
 void wp_pbx_probe_take(struct wp_pbx *pbx, const struct wp_call_event *outcome)
 {
     if (outcome->type == WP_CALL_STOPPED) {
@@ -12,7 +15,8 @@ void wp_pbx_probe_take(struct wp_pbx *pbx, const struct wp_call_event *outcome)
     }
     pbx->refuses_probes = outcome->type == WP_CALL_REFUSED;
     pbx->refuses_only_calls = pbx->refuses_only_calls && !pbx->refuses_probes;
-    pbx->is_down = outcome->type != WP_CALL_AVAILABLE || pbx->refuses_only_calls;
+    pbx->is_down = outcome->type != WP_CALL_AVAILABLE || outcome->status == SIP_REQUEST_TIMEOUT ||
+                   pbx->refuses_only_calls;
 }
 
 Wp__RingOutcome wp_pbx_call_take(struct wp_pbx *pbx, const struct wp_call_event *outcome, bool has_rung)
@@ -23,6 +27,9 @@ Wp__RingOutcome wp_pbx_call_take(struct wp_pbx *pbx, const struct wp_call_event 
         [WP_CALL_UNANSWERED] = WP_RING(RING_UNANSWERED),
         [WP_CALL_BUSY] = WP_RING(RING_BUSY)};
     WP_ASSERT(wp_call_event_is_outcome(outcome->type));
+    if (!has_rung && outcome->status == SIP_REQUEST_TIMEOUT) {
+        return WP_RING(RING_UNAVAILABLE);
+    }
     if (attempts[outcome->type]) {
         pbx->is_down = pbx->refuses_only_calls = false;
         return attempts[outcome->type];
@@ -50,7 +57,7 @@ Wp__RingOutcome wp_pbx_call_take(struct wp_pbx *pbx, const struct wp_call_event 
 void wp_pbx_cause_write(const struct wp_call_event *outcome, char ret_cause[WP_RING_CAUSE_SIZE])
 {
     ret_cause[0] = '\0';
-    if (outcome->cause == WP_CALL_CAUSE_STATUS) {
+    if (outcome->cause == WP_CALL_CAUSE_STATUS || outcome->status == SIP_REQUEST_TIMEOUT) {
         snprintf(ret_cause, WP_RING_CAUSE_SIZE, "status-%u", outcome->status);
     } else if (outcome->cause != WP_CALL_CAUSE_NONE) {
         snprintf(ret_cause, WP_RING_CAUSE_SIZE, "%s", wp_call_cause_names[outcome->cause]);

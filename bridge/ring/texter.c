@@ -4,12 +4,14 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <sys/queue.h>
 
 #include "base/assert.h"
 #include "base/try.h"
 #include "bridge/net/poster.h"
 #include "bridge/ring/template.h"
+#include "bridge/wctp/xml.h"
 
 struct pending {
     struct wp_poster_request request; /* First, so that the request leads back here. */
@@ -110,6 +112,20 @@ static void pending_free(struct pending *pending)
     free(pending);
 }
 
+/* A paging terminal reports a temporary failure as WCTP 6xx, usually in HTTP 200. */
+static bool is_temporary(struct wp_slice response)
+{
+    struct wp_xml_document document;
+    wp_xml_read(response, wp_slice(NULL, 0), &document);
+    const struct wp_xml_element *failure = document.root;
+    if (failure && strcasecmp(failure->name, "wctp-Failure") != 0) {
+        failure = wp_xml_find(failure, "wctp-Failure");
+    }
+    long code = strtol(wp_xml_attribute(failure, "errorCode"), NULL, 10);
+    wp_xml_free(&document);
+    return code / 100 == 6;
+}
+
 static void on_posted(struct wp_poster_request *request, const char *problem)
 {
     struct pending *pending = (struct pending *)request;
@@ -153,7 +169,8 @@ int wp_texter_send(
                                     .body = pending->rendered.body,
                                     .ca = config->ca,
                                     .expect = config->expect,
-                                    .done = on_posted},
+                                    .done = on_posted,
+                                    .is_temporary = is_temporary},
         .route = route,
         .done = text->done,
         .context = text->context};

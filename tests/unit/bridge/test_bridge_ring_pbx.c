@@ -20,6 +20,10 @@ static void a_fault_of_one_number_leaves_the_system_up(void **state)
     assert_int_equal(wp_pbx_call_take(&pbx, EVENT(FAILED, STATUS, 500), false), WP_RING(RING_UNAVAILABLE));
     assert_int_equal(wp_pbx_call_take(&pbx, EVENT(FAILED, TIMEOUT, 0), false), WP_RING(RING_UNAVAILABLE));
     assert_int_equal(wp_pbx_call_take(&pbx, EVENT(FAILED, STATUS, 500), true), WP_RING(RING_FAILED));
+    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(UNANSWERED, STATUS, 408), true), WP_RING(RING_UNANSWERED));
+    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(UNANSWERED, STATUS, 480), false), WP_RING(RING_UNANSWERED));
+    assert_int_equal(
+        wp_pbx_call_take(&pbx, EVENT(UNANSWERED, STATUS, 408), false), WP_RING(RING_UNAVAILABLE));
     assert_false(pbx.is_down);
 }
 
@@ -34,6 +38,12 @@ static void a_probe_ends_an_outage_that_probes_can_see(void **state)
     assert_int_equal(wp_pbx_call_take(&pbx, EVENT(REFUSED, STATUS, 403), false), WP_RING(RING_UNAVAILABLE));
     wp_pbx_probe_take(&pbx, EVENT(AVAILABLE, NONE, 200));
     assert_false(pbx.is_down);
+
+    char cause[WP_RING_CAUSE_SIZE];
+    wp_pbx_probe_take(&pbx, EVENT(AVAILABLE, NONE, 408));
+    assert_true(pbx.is_down);
+    wp_pbx_cause_write(EVENT(AVAILABLE, NONE, 408), cause);
+    assert_string_equal(cause, "status-408");
 }
 
 static void a_probe_without_a_login_does_not_hide_a_wrong_password(void **state)

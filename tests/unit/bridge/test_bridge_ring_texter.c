@@ -133,6 +133,11 @@ static void a_failure_is_reported_and_not_repeated_or_redirected(void **state)
     snprintf(redirect, sizeof redirect, "307 Moved\r\nLocation: http://127.0.0.1:%u/", other_port);
     const char *const failures[][3] = {
         {"200 OK", "<wctp-Failure/>", "HTTP status 200 without the expected text"},
+        {"200 OK", "<wctp-Operation><wctp-Failure errorCode='604'/></wctp-Operation>",
+            "deferred: HTTP status 200 without the expected text"},
+        {"200 OK", "<wctp-Failure errorCode='403'/>", "HTTP status 200 without the expected text"},
+        {"500 Error", "<wctp-Failure errorCode='600'/>", "deferred: HTTP status 500"},
+        {"408 Timeout", "", "deferred: HTTP status 408"}, {"504 Timeout", "", "HTTP status 504"},
         {"204 None", "", "HTTP status 204 without the expected text"},
         {"503 Later", "<wctp-Success/>", "deferred: HTTP status 503"},
         {"502 Bad Gateway", "", "deferred: HTTP status 502"}, {redirect, "", "HTTP status 307"},
