@@ -113,31 +113,61 @@ static void pagers_keep_only(json_t *pagers, const char *user)
     }
 }
 
-void wp_answers_begin(
-    struct wp_answers *answers, const char *chat, const json_t *messages, const json_t *row, json_int_t page)
+json_t *wp_answers_omitted(const json_t *waiting, const json_t *chosen)
 {
+    json_t *omitted = json_array();
+    for (size_t i = 0; i < json_array_size(waiting); i++) {
+        json_t *pager = json_array_get(waiting, i);
+        bool is_chosen = false;
+        for (size_t k = 0; k < json_array_size(chosen) && !is_chosen; k++) {
+            is_chosen =
+                strcmp(wp_json_text(json_array_get(chosen, k), "chat"), wp_json_text(pager, "chat")) == 0;
+        }
+        if (!is_chosen && !wp_json_true(pager, "automated")) {
+            json_array_append(omitted, pager);
+        }
+    }
+    return omitted;
+}
+
+json_t *wp_answers_plan(const struct wp_answers *answers, const json_t *messages, const json_t *row,
+    const json_t *thread, bool quotes)
+{
+    json_int_t page = wp_json_number(json_object_get(thread, "page"), "key");
+    json_int_t subject = wp_json_number(thread, "reply_to");
     json_t *keys = json_array();
     const char *writer = NULL;
     for (size_t i = json_array_size(messages); i-- > 0;) {
         const json_t *message = json_array_get(messages, i);
         json_int_t key = wp_json_number(message, "key");
         if (!wp_json_true(message, "acknowledgeable") || !wp_answers_seen(answers, key) ||
-            (page && key != page)) {
+            (quotes && page && key != page)) {
             continue;
         }
         writer = writer ? writer : writer_of(message);
         /* Advice that follows a decline is no answer. */
         if (strcmp(writer, writer_of(message)) == 0 && !json_object_get(message, "declined_here")) {
+            if (json_array_size(keys) == 0) {
+                subject = json_object_get(message, "cover") ? 0 : key;
+            }
             json_array_append_new(keys, json_integer(key));
         }
     }
-    json_t *pagers = json_deep_copy(json_object_get(row, "pagers"));
-    if (writer && json_array_size(keys) > 0) {
+    const json_t *waiting = json_object_get(row, "pagers");
+    const json_t *of_thread = json_object_get(thread, "pagers");
+    bool answers_other = writer && json_array_size(keys) > 0 && (!of_thread || subject != page);
+    json_t *pagers = json_deep_copy(of_thread && !answers_other ? of_thread : waiting);
+    if (answers_other) {
         pagers_keep_only(pagers, writer);
     }
+    return json_pack("{s:o, s:s*, s:o*, s:o, s:I}", "keys", keys, "writer", writer, "pagers", pagers,
+        "omitted", wp_answers_omitted(waiting, pagers), "subject", of_thread ? subject : 0);
+}
+
+void wp_answers_begin(struct wp_answers *answers, const char *chat, json_t *reply)
+{
     answers->replies = answers->replies ? answers->replies : json_object();
-    json_object_set_new(answers->replies, chat,
-        json_pack("{s:o, s:s*, s:o*}", "keys", keys, "writer", writer, "pagers", pagers));
+    json_object_set_new(answers->replies, chat, reply);
 }
 
 const json_t *wp_answers_reply(const struct wp_answers *answers, const char *chat)
@@ -156,6 +186,7 @@ void wp_answers_team_only(struct wp_answers *answers, const char *chat)
         json_object_set_new(reply, "left_open", json_true());
     }
     json_array_clear(pagers);
+    json_object_del(reply, "subject");
 }
 
 json_t *wp_send_request(const char *chat, const json_t *people, json_t *text, const char *lane)
@@ -214,6 +245,9 @@ void wp_answers_describe(const json_t *reply, const char *typed, char text[WP_AN
     }
     if (pagers_add(text, pagers, false, "Your reply also goes to ")) {
         text_add(text, " (not in this team).", typed[0] ? "  Ctrl-O team only\n" : "\n");
+    }
+    if (pagers_add(text, json_object_get(reply, "omitted"), false, "Your reply does not go to ")) {
+        text_add(text, ".  Ctrl-Q quote their message\n", "");
     }
     if (pagers_add(text, pagers, true, "Your reply does not go to ")) {
         text_add(text, " (automated sender).\n", "");

@@ -28,7 +28,7 @@ struct wp_answers {
     json_int_t answered_key; /* By the last key. */
     bool asking;             /* "Take it or pass it on?" is on the screen. A new banner ends that. */
     json_t *shown;           /* For each message's key, the bits of enum wp_shown. */
-    json_t *replies;         /* For each chat, {"keys", "writer", "pagers", "left_open"}. */
+    json_t *replies; /* For each chat, {"keys", "writer", "pagers", "omitted", "subject", "left_open"}. */
 };
 
 enum wp_answer_press {
@@ -51,10 +51,13 @@ void wp_answers_changed(struct wp_answers *answers, const json_t *message);
 /* The key to acknowledge or to decline was pressed. */
 enum wp_answer_press wp_answers_press(struct wp_answers *answers);
 
-/* A reply is begun in `chat`, which has these messages and this row (or NULL) in the agent's list. Unless
- * `page` is 0, it can answer only the message with that key. */
-void wp_answers_begin(
-    struct wp_answers *answers, const char *chat, const json_t *messages, const json_t *row, json_int_t page);
+/* A new reference to what a reply would answer in a chat with these messages and this row (or NULL) in the
+ * agent's list. It continues `thread` (or NULL) unless it answers another STAT, which it cannot if it
+ * `quotes`. */
+json_t *wp_answers_plan(const struct wp_answers *answers, const json_t *messages, const json_t *row,
+    const json_t *thread, bool quotes);
+/* Such a reply is begun in `chat`. Takes the reference. */
+void wp_answers_begin(struct wp_answers *answers, const char *chat, json_t *reply);
 /* What the reply in `chat` answers, borrowed, or NULL. */
 const json_t *wp_answers_reply(const struct wp_answers *answers, const char *chat);
 /* Keeps the reply in `chat` within the team. It then answers no STAT of a non-member. */
@@ -62,6 +65,8 @@ void wp_answers_team_only(struct wp_answers *answers, const char *chat);
 /* The request `send` to `people` (each with `person`) or, if that is NULL, to the address of `chat`. It takes
  * `text`, and is NULL without one. */
 json_t *wp_send_request(const char *chat, const json_t *people, json_t *text, const char *lane);
+/* The people among the pagers `waiting` who are not among `chosen`, a new reference. */
+json_t *wp_answers_omitted(const json_t *waiting, const json_t *chosen);
 /* The member `also` of the request `send`, a new reference; NULL if `pagers` is. */
 json_t *wp_answers_also(const json_t *pagers);
 /* Adds to `text` who gets `typed` besides the team. `reply` may be a row of the list while nothing is typed.

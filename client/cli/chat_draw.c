@@ -524,13 +524,14 @@ static int input_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsi
 static int reply_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int bottom)
 {
     char text[WP_ANSWERS_TEXT_SIZE] = "";
-    const json_t *reply =
-        chat->edit.size > 0 ? wp_answers_reply(&chat->answers, chat->name) : wp_chat_open_row(chat);
+    json_t *plan = chat->edit.size == 0 ? wp_target_plan(chat) : NULL;
+    const json_t *reply = plan ? plan : wp_answers_reply(&chat->answers, chat->name);
     json_t *people = wp_target_people(chat);
     if (!people) {
         wp_answers_describe(reply, chat->edit.text, text);
     }
     json_decref(people);
+    json_decref(plan);
     wp_target_describe(chat, text, sizeof text);
     return wrap_above(canvas, bottom, bottom >= 12 ? 5 : 1, left + 1, WP_LOOK_WARNING, text);
 }

@@ -73,12 +73,16 @@ void wp_chat_profile_ask(struct wp_chat *chat)
     }
 }
 
+json_t *wp_target_plan(const struct wp_chat *chat)
+{
+    return wp_answers_plan(&chat->answers, wp_chat_notice_writer(chat) ? NULL : chat->messages,
+        wp_chat_open_row(chat), thread_of(chat), wp_json_number(target_of(chat), "quoted") != 0);
+}
+
 void wp_target_begin(struct wp_chat *chat)
 {
-    const json_t *page = json_object_get(thread_of(chat), "page");
     wp_chat_profile_ask(chat);
-    wp_answers_begin(&chat->answers, chat->name, wp_chat_notice_writer(chat) ? NULL : chat->messages,
-        wp_chat_open_row(chat), wp_json_number(target_of(chat), "quoted") ? wp_json_number(page, "key") : 0);
+    wp_answers_begin(&chat->answers, chat->name, wp_target_plan(chat));
 }
 
 void wp_target_take(struct wp_chat *chat, const json_t *request, const json_t *answer)
@@ -231,8 +235,14 @@ json_t *wp_target_send(struct wp_chat *chat)
     } else {
         const json_t *reply = wp_answers_reply(&chat->answers, chat->name);
         json_object_set_new(request, "also", wp_answers_also(json_object_get(reply, "pagers")));
+        /* A message for the team only stays out of the thread, whose replies would leave the team. */
+        if (is_team && !quotes) {
+            subject = wp_json_number(reply, "subject");
+        } else if (json_object_get(thread_of(chat), "pagers") && !json_object_get(reply, "subject")) {
+            has_left = true;
+        }
     }
-    if (people || quotes || (subject && !has_left && !is_team)) {
+    if (people || quotes || (subject && !has_left)) {
         json_object_set_new(request, "reply_to", json_integer(subject));
         json_object_set_new(request, "quote", json_boolean(quotes));
     }

@@ -15,6 +15,8 @@ void wp_target_take(struct wp_chat *chat, const json_t *request, const json_t *a
 void wp_target_holder_take(struct wp_chat *chat, const json_t *role);
 /* Checks whether the person whose conversation is open is off duty, and who holds its role or its page's. */
 void wp_chat_profile_ask(struct wp_chat *chat);
+/* What wp_target_begin would settle now, a new reference. */
+json_t *wp_target_plan(const struct wp_chat *chat);
 /* Settles which STAT messages the typed text answers, and which pagers get it. */
 void wp_target_begin(struct wp_chat *chat);
 

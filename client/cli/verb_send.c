@@ -324,22 +324,26 @@ static int pagers_read(struct wp_talk *talk, const char *chat, json_t **ret_page
 }
 
 /* An answer to one message is not for those who await an answer to another. */
-static void pagers_narrow(struct wp_talk *talk, const char *id, json_t *pagers)
+static void pagers_narrow(struct wp_talk *talk, const char *chat, const char *id, json_t *request, json_t **pagers)
 {
     json_t *answer = NULL;
     char problem[WP_STAT_TEXT_SIZE];
-    wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "thread", "id", id), &answer, problem, sizeof problem);
+    wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "thread", id ? "id" : "chat", id ? id : chat), &answer, problem, sizeof problem);
     const json_t *thread = json_object_get(answer, "thread");
-    const json_t *people = json_object_get(thread, "people");
-    for (size_t i = json_array_size(pagers); i-- > 0;) {
-        const char *user = wp_address_of_chat(wp_json_text(json_array_get(pagers, i), "chat"));
-        bool belongs = strcmp(wp_json_text(json_object_get(thread, "page"), "from"), user) == 0;
-        for (size_t k = 0; k < json_array_size(people) && !belongs; k++) {
-            belongs = strcmp(wp_json_text(json_array_get(people, k), "person"), user) == 0;
+    json_t *chosen = json_object_get(thread, "pagers");
+    if (chosen && !id) {
+        json_object_set(request, "reply_to", json_object_get(thread, "reply_to"));
+        json_object_set_new(request, "quote", json_false());
+        json_t *omitted = wp_answers_omitted(*pagers, chosen);
+        for (size_t i = 0; i < json_array_size(omitted); i++) {
+            fprintf(stderr, "! this reply does not go to %s; answer their page with --reply-to\n",
+                wp_address_of_chat(wp_json_text(json_array_get(omitted, i), "chat")));
         }
-        if (!belongs) {
-            json_array_remove(pagers, i);
-        }
+        json_decref(omitted);
+    }
+    if (chosen || id) {
+        json_decref(*pagers);
+        *pagers = json_incref(chosen);
     }
     json_decref(answer);
 }
@@ -409,8 +413,8 @@ int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const ch
     json_t *pagers = NULL;
     char hint[WP_STAT_TEXT_SIZE] = "";
     int exit_code = kind == WP_ADDRESS_TEAM ? pagers_read(talk, chat, &pagers) : 0;
-    if (command->reply_to && pagers) {
-        pagers_narrow(talk, command->reply_to, pagers);
+    if (to_pagers && pagers) {
+        pagers_narrow(talk, chat, command->reply_to, request, &pagers);
     }
     if (to_pagers && pagers) {
         json_object_set_new(request, "also", wp_answers_also(pagers));

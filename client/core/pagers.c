@@ -72,7 +72,7 @@ static void page_consider(struct wp_core *core, const Wp__HomeMessage *message, 
 {
     bool notice = is_notice(message);
     bool from_integration = !notice && !message->non_member && message->sealing != WP__SEALING__DEVICE;
-    if (!(notice || message->non_member || from_integration) || !awaits_reply(core, message)) {
+    if (!(notice || message->non_member || from_integration)) {
         return;
     }
     const char *user = page_sender(message);
@@ -87,24 +87,49 @@ static void page_consider(struct wp_core *core, const Wp__HomeMessage *message, 
     }
 }
 
-/* A cover who has taken this user's STAT is not in the team, but needs what follows. */
-static void takers_consider(struct wp_core *core, const Wp__HomeMessage *message, struct wp_pagers *pagers)
+/* A cover who has taken the STAT is not in the team, but needs what follows. */
+static void takers_consider(
+    struct wp_core *core, const Wp__HomeMessage *message, bool any_age, struct wp_pagers *pagers)
 {
-    for (size_t i = 0; message->stat && !message->stat->done && i < message->stat->n_takers; i++) {
+    for (size_t i = 0; message->stat && i < message->stat->n_takers; i++) {
         const Wp__HomeNotice *taker = message->stat->takers[i];
-        if (taker->kind == WP__HOME_NOTICE__KIND__BY_COVER &&
-            age_ms(core, taker->time_ms) < WP_PAGE_RECENT_MS) {
+        bool is_recent = !message->stat->done && age_ms(core, taker->time_ms) < WP_PAGE_RECENT_MS;
+        if (taker->kind == WP__HOME_NOTICE__KIND__BY_COVER && (any_age || is_recent)) {
             pager_add(core, message->chat, taker->name, false, pagers);
         }
     }
 }
 
 /* So does somebody to whom a page of the team was forwarded. */
-static void forwards_consider(struct wp_core *core, const Wp__HomeMessage *message, struct wp_pagers *pagers)
+static void forwards_consider(
+    struct wp_core *core, const Wp__HomeMessage *message, bool any_age, struct wp_pagers *pagers)
 {
-    bool is_recent = !message->recall && age_ms(core, message->time_ms) < WP_PAGE_RECENT_MS;
-    for (size_t i = 0; is_recent && message->thread && i < message->thread->n_newcomers; i++) {
+    bool counts = !message->recall && (any_age || age_ms(core, message->time_ms) < WP_PAGE_RECENT_MS);
+    for (size_t i = 0; counts && message->thread && i < message->thread->n_newcomers; i++) {
         pager_add(core, message->chat, message->thread->newcomers[i], false, pagers);
+    }
+}
+
+static void message_consider(
+    struct wp_core *core, const Wp__HomeMessage *message, bool any_age, struct wp_pagers *pagers)
+{
+    forwards_consider(core, message, any_age, pagers);
+    if (!message->mine && (any_age || awaits_reply(core, message))) {
+        page_consider(core, message, pagers);
+    }
+    takers_consider(core, message, any_age, pagers);
+}
+
+static void recipients_consider(
+    struct wp_core *core, const Wp__HomeMessage *message, struct wp_pagers *pagers)
+{
+    for (size_t i = 0; i < message->n_people; i++) {
+        const Wp__HomePerson *person = message->people[i];
+        Wp__HomeContact *contact;
+        if (person->outsider && (wp_contact_load(core, person->person, &contact) != WP_OK ||
+                                    person->paged_ms >= contact->reused_ms)) {
+            pager_add(core, message->chat, person->person, false, pagers);
+        }
     }
 }
 
@@ -117,31 +142,26 @@ static struct wp_scan scan_begin(struct wp_core *core, const char *chat)
 }
 
 /* The next older message, or NULL. Resets the arena. */
-static const Wp__HomeMessage *scan_next(struct wp_core *core, struct wp_scan *scan)
+static Wp__HomeMessage *scan_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *row)
 {
-    struct wp_row row;
     ProtobufCMessage *message;
     wp_arena_reset(&core->arena);
-    int error = wp_store_next(core->store, scan, &row);
+    int error = wp_store_next(core->store, scan, row);
     wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
-    error = error ? error : wp_row_head(core, &row, &wp__home_message__descriptor, &message);
-    return error ? NULL : (const Wp__HomeMessage *)message;
+    error = error ? error : wp_row_head(core, row, &wp__home_message__descriptor, &message);
+    return error ? NULL : (Wp__HomeMessage *)message;
 }
 
 static void pagers_find(struct wp_core *core, const char *chat, struct wp_pagers *pagers)
 {
     struct wp_scan scan = scan_begin(core, chat);
     const Wp__HomeMessage *message;
-    for (unsigned i = 0; i < SCANNED_MAX && (message = scan_next(core, &scan)); i++) {
-        forwards_consider(core, message, pagers);
-        if (message->mine) {
-            takers_consider(core, message, pagers);
-            continue;
-        }
-        if (age_ms(core, message->received_ms) > PAGE_AGE_MAX_MS) {
+    struct wp_row row;
+    for (unsigned i = 0; i < SCANNED_MAX && (message = scan_next(core, &scan, &row)); i++) {
+        if (!message->mine && age_ms(core, message->received_ms) > PAGE_AGE_MAX_MS) {
             return;
         }
-        page_consider(core, message, pagers);
+        message_consider(core, message, false, pagers);
     }
 }
 
@@ -150,7 +170,9 @@ static void page_times_find(struct wp_core *core, const char *chat, struct wp_pa
 {
     struct wp_scan scan = scan_begin(core, chat);
     const Wp__HomeMessage *message;
-    for (unsigned i = 0; i < SCANNED_MAX && pagers->count > 0 && (message = scan_next(core, &scan)); i++) {
+    struct wp_row row;
+    for (unsigned i = 0; i < SCANNED_MAX && pagers->count > 0 && (message = scan_next(core, &scan, &row));
+        i++) {
         for (struct wp_pager *pager = pagers->list; pager < pagers->list + pagers->count; pager++) {
             if (pager->paged_ms == 0 && (strcmp(pager->user, page_sender(message)) == 0 ||
                                             wp_stat_has_taker(message->stat, pager->user) ||
@@ -161,19 +183,104 @@ static void page_times_find(struct wp_core *core, const char *chat, struct wp_pa
     }
 }
 
-json_t *wp_pagers_json(struct wp_core *core, const char *chat)
+static json_t *list_json(struct wp_core *core, const struct wp_pagers *pagers)
 {
-    struct wp_pagers pagers = {0};
     json_t *list = json_array();
-    pagers_find(core, chat, &pagers);
-    for (unsigned i = 0; i < pagers.count; i++) {
-        json_t *pager = wp_stat_peer_json(core, pagers.list[i].user);
-        if (pagers.list[i].automated) {
+    for (unsigned i = 0; i < pagers->count; i++) {
+        json_t *pager = wp_stat_peer_json(core, pagers->list[i].user);
+        if (pagers->list[i].automated) {
             json_object_set_new(pager, "automated", json_true());
         }
         json_array_append_new(list, pager);
     }
     return list;
+}
+
+json_t *wp_pagers_json(struct wp_core *core, const char *chat)
+{
+    struct wp_pagers pagers = {0};
+    pagers_find(core, chat, &pagers);
+    return list_json(core, &pagers);
+}
+
+json_t *wp_pagers_of_thread(
+    struct wp_core *core, const struct wp_thread *thread, const Wp__HomeMessage *answered)
+{
+    struct wp_pagers pagers = {0};
+    message_consider(core, thread->page, true, &pagers);
+    recipients_consider(core, answered, &pagers);
+    for (size_t i = 0; i < thread->count; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_message_get(core, thread->keys[i], &row, &reply) == WP_OK) {
+            message_consider(core, reply, true, &pagers);
+        }
+        wp_scope_end(core, outer);
+    }
+    return list_json(core, &pagers);
+}
+
+/* When this user took the STAT, on any device, or 0. */
+static uint64_t taken_ms(const struct wp_core *core, const Wp__HomeStat *stat)
+{
+    for (size_t i = 0; stat && i < stat->n_takers; i++) {
+        if (strcmp(stat->takers[i]->name, core->identity.user) == 0) {
+            return stat->takers[i]->time_ms;
+        }
+    }
+    return stat && stat->acknowledged_here && stat->answer ? stat->answer->time_ms : 0;
+}
+
+/* Whether a person outside the team awaits replies to it, or it is a STAT that this user is dealing with. */
+static bool is_current(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    struct wp_pagers pagers = {0};
+    message_consider(core, message, false, &pagers);
+    for (unsigned i = 0; i < pagers.count; i++) {
+        if (!pagers.list[i].automated) {
+            return true;
+        }
+    }
+    uint64_t since_ms = message->mine ? message->time_ms : taken_ms(core, message->stat);
+    return message->lane == WP__LANE__STAT && !(message->stat && message->stat->done) && since_ms != 0 &&
+           age_ms(core, since_ms) < WP_PAGE_RECENT_MS;
+}
+
+/* It is the newest message of a current thread, unless this user has taken a STAT since. A colleague's reply
+ * to another page does not draw the user away from the one that they have just taken or answered. */
+int64_t wp_pagers_subject(struct wp_core *core, const char *chat)
+{
+    struct wp_scan scan = scan_begin(core, chat);
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    int64_t subject = 0, colleagues = 0;
+    uint64_t subject_ms = 0;
+    for (unsigned i = 0; i < SCANNED_MAX && (message = scan_next(core, &scan, &row)); i++) {
+        uint64_t time_ms = message->mine ? message->time_ms : message->received_ms;
+        uint64_t took_ms = taken_ms(core, message->stat);
+        if (age_ms(core, time_ms) > PAGE_AGE_MAX_MS) {
+            break;
+        }
+        if (wp_message_is_listed(message) || (subject != 0 && took_ms <= subject_ms)) {
+            continue;
+        }
+        if (!is_current(core, message)) {
+            struct wp_thread thread;
+            wp_thread_load(core, row.key, message, &thread);
+            if (!is_current(core, thread.page)) {
+                continue;
+            }
+            if (!message->mine) {
+                colleagues = colleagues ? colleagues : row.key;
+                continue;
+            }
+        }
+        bool is_own = message->mine || took_ms != 0;
+        subject = is_own || colleagues == 0 ? row.key : colleagues;
+        subject_ms = took_ms > time_ms ? took_ms : time_ms;
+    }
+    return subject;
 }
 
 int wp_pagers_choose(struct wp_core *core, const json_t *send, struct wp_pagers *ret_pagers)

@@ -2,11 +2,12 @@
  * to that sender alone, who sees it in the team's conversation.
  *
  * A pager is an outside sender whose message to the team is recent or is a STAT that this user can still
- * acknowledge. A message leaves the team only for those whom its request names. */
+ * acknowledge. A reply is for the pagers of one thread, because any other would take it for the answer to
+ * their own question. A message leaves the team only for those whom its request names. */
 #ifndef WP_CORE_PAGERS_H
 #define WP_CORE_PAGERS_H
 
-#include "client/core/core.h"
+#include "client/core/thread.h"
 
 #define WP_PAGERS_MAX 8U
 #define WP_PAGE_RECENT_MS (3600ULL * 1000)
@@ -22,6 +23,12 @@ struct wp_pagers {
 
 /* The pagers of a team's chat as JSON, newest first. Resets the arena. */
 json_t *wp_pagers_json(struct wp_core *core, const char *chat);
+/* Who outside the team takes part in the thread, however old it is, as JSON. `answered` is one of its
+ * messages: whoever got that from this user is included. */
+json_t *wp_pagers_of_thread(
+    struct wp_core *core, const struct wp_thread *thread, const Wp__HomeMessage *answered);
+/* The key of the message that an unquoted reply in a team's chat answers, or 0. Resets the arena. */
+int64_t wp_pagers_subject(struct wp_core *core, const char *chat);
 /* Who gets the message of the request `send` besides its team: the users in `also`.
  * WP_E_INVALID: `also` is malformed. Resets the arena. */
 int wp_pagers_choose(struct wp_core *core, const json_t *send, struct wp_pagers *ret_pagers);

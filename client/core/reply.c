@@ -111,6 +111,7 @@ static struct wp_people people_of(struct wp_core *core, const struct subject *su
 struct history {
     bool is_answered; /* Somebody else has written in it. */
     bool has_lists;
+    bool is_forwarded;
 };
 
 static struct history history_of(struct wp_core *core, const struct wp_thread *thread)
@@ -123,6 +124,8 @@ static struct history history_of(struct wp_core *core, const struct wp_thread *t
         if (wp_message_get(core, thread->keys[i], &row, &reply) == WP_OK) {
             history.is_answered = history.is_answered || !reply->mine;
             history.has_lists = history.has_lists || (wp_message_is_listed(reply) && !reply->recall);
+            history.is_forwarded =
+                history.is_forwarded || (reply->thread && reply->thread->n_newcomers > 0 && !reply->recall);
         }
         wp_scope_end(core, outer);
     }
@@ -152,7 +155,31 @@ static bool follows_address(
     /* A team's page stays the team's until somebody has taken it and it has gone beyond the team. */
     bool awaits_team = page->lane == WP__LANE__STAT && !is_taken;
     bool answers_team = subject->key != subject->thread.key && !wp_message_is_listed(subject->message);
-    return !wp_message_is_listed(subject->message) && (answers_team || awaits_team || !history.has_lists);
+    return !wp_message_is_listed(subject->message) && (answers_team || awaits_team || !history.is_forwarded);
+}
+
+static bool is_team(const char *chat)
+{
+    return wp_address_parse_chat(chat).kind == WP_ADDRESS_TEAM && !wp_group_id_of_chat(chat);
+}
+
+/* Several matters share a team's conversation, so its last message need not be the one to answer. */
+static bool team_subject_find(struct wp_core *core, const char *chat, struct subject *subject)
+{
+    struct wp_row row;
+    int64_t key = wp_pagers_subject(core, chat);
+    if (subject_find(core, chat, subject) &&
+        (wp_message_is_listed(subject->message) || (key == 0 && subject->key == subject->thread.key))) {
+        return true;
+    }
+    if (key == 0 || wp_message_get(core, key, &row, &subject->message) != WP_OK ||
+        !is_answerable(subject->message)) {
+        return false;
+    }
+    subject->key = key;
+    wp_thread_load(core, key, subject->message, &subject->thread);
+    const struct wp_people people = people_of(core, subject);
+    return follows_address(core, subject, &people);
 }
 
 static json_t *people_json(struct wp_core *core, const struct wp_people *people)
@@ -172,6 +199,10 @@ int wp_thread_request(struct wp_core *core, struct wp_request *request)
     const char *chat = json_string_value(json_object_get(request->in, "chat"));
     if (!chat) {
         WP_TRY(requested_get(core, request, &subject));
+    } else if (is_team(chat)) {
+        if (!team_subject_find(core, chat, &subject)) {
+            return core->failed;
+        }
     } else if (!subject_find(core, chat, &subject)) {
         return core->failed;
     }
@@ -185,6 +216,9 @@ int wp_thread_request(struct wp_core *core, struct wp_request *request)
     json_t *thread = json_pack("{s:o, s:I, s:s, s:I, s:o, s:b}", "page", shown, "reply_to",
         (json_int_t)subject.key, "chat", subject.message->chat, "replies", (json_int_t)subject.thread.count,
         "people", people_json(core, &people), "to_people", to_people);
+    if (is_team(subject.message->chat)) {
+        json_object_set_new(thread, "pagers", wp_pagers_of_thread(core, &subject.thread, subject.message));
+    }
     return json_object_set_new(request->out, "thread", thread) ? WP_E_NOMEM : WP_OK;
 }
 

@@ -108,3 +108,6 @@ def test_an_answer_to_one_page_of_a_team_stays_with_that_page(playground: Playgr
     said = member("send", "--reply-to", arrived(cem, "#icu", "bed 2")["id"], "stop the heparin").stderr
     assert [name for name in ("ann", "ben", "dee") if f"also goes to {name}" in said] == ["ben"]
     arrived(ben, "#icu", "stop the heparin")
+    said = member("send", "#icu", "for an hour", "--reply").stderr
+    assert "also goes to ben" in said and "does not go to ann" in said
+    assert arrived(ben, "#icu", "for an hour")["page"]["from"] == "ben"

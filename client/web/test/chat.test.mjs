@@ -134,10 +134,10 @@ test("a team reply reaches no later pager, none with Team only, and only the one
   await page(hal, "Is bed 9 free?", "routine");
   await ann.message("Is bed 9 free?").waitFor();
   await ann.tap("Send");
-  await ann.sees("hal is outside this team and also gets your reply");
+  await ann.sees("Not to hal, fay.");
 
   await ann.tap("Team only");
-  await ann.sees("hal is outside this team and does not get your reply");
+  await ann.sees("gus is outside this team and does not get your reply");
   await ann.audit();
   await ann.send("Between us");
 

@@ -54,8 +54,11 @@ test("who writes to somebody off duty sees the cover first", async () => {
   await ann.field.tap();
   await ann.sees(/Ben Okafor is off duty until .*, 07:30, covered by Cy Lindqvist\./);
   await ann.audit();
+  await ann.field.fill("Bed 2");
   await ann.tap("Write to cover");
   await ann.page.getByRole("heading", { name: "Cy Lindqvist" }).waitFor();
+  assert.equal(await ann.field.inputValue(), "Bed 2");
+  await ann.field.fill("");
   await ben.tap("Go on duty");
   await ben.button("Go on duty").waitFor({ state: "detached" });
 });

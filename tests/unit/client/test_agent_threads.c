@@ -1042,6 +1042,51 @@ static void a_teams_page_takes_only_its_senders_words_along(void **state)
     assert_null(found(ann, "between us"));
 }
 
+/* Who outside the team would get a reply to `quoted`, or with NULL the next message. */
+static const char *outsiders(struct rig_device *device, const char *quoted)
+{
+    json_t *request = quoted ? json_pack("{s:s, s:I}", "do", "thread", "key", key_of(device, quoted))
+                             : json_pack("{s:s, s:s}", "do", "thread", "chat", "#" RIG_TEAM);
+    return joined(at(at(ask(device, request), "thread"), "pagers"), "chat");
+}
+
+static void a_team_reply_is_for_the_outsiders_of_one_page(void **state)
+{
+    (void)state;
+    struct rig_device *eve = rig_add(rig, "eve", "phone");
+    rig->outsider = "ann";
+    rig_write(ann, "#" RIG_TEAM, "routine", "morphine?");
+    rig_write(eve, "#" RIG_TEAM, "stat", "pulse");
+    rig_write(ann, "#" RIG_TEAM, "routine", "insulin?");
+    rig_write(eve, "#" RIG_TEAM, "routine", "lunch?");
+    assert_string_equal(outsiders(bob, NULL), "@ann");
+    assert_string_equal(outsiders(bob, "lunch?"), "");
+
+    rig->now_ms += 1000;
+    act(bob, "acknowledge", "pulse");
+    assert_string_equal(outsiders(bob, NULL), "");
+    rig->now_ms += 1000;
+    reply(eve, "insulin?", "10 units");
+    assert_string_equal(outsiders(bob, NULL), "");
+    assert_string_equal(outsiders(eve, NULL), "@ann");
+
+    /* Replies do not prolong the hour, but a correction outlasts it. */
+    rig->now_ms += 3599ULL * 1000;
+    assert_string_equal(outsiders(eve, NULL), "");
+    assert_string_equal(outsiders(eve, "10 units"), "@ann");
+    assert_string_equal(outsiders(bob, "10 units"), "@ann");
+}
+
+static void a_cover_who_takes_a_teams_page_is_among_its_outsiders(void **state)
+{
+    (void)state;
+    rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
+    page_release(cat, 0, "overdue");
+    act(cat, "acknowledge", "pulse");
+    assert_string_equal(outsiders(ann, NULL), "@cat");
+    assert_string_equal(outsiders(ann, "pulse"), "@cat");
+}
+
 static void a_passed_reply_does_not_make_the_next_holder_a_teams_pager(void **state)
 {
     (void)state;
@@ -1270,6 +1315,8 @@ int main(void)
         TEST(a_reply_reaches_exactly_those_named_and_a_recall_every_copy),
         TEST(a_reply_to_a_taken_page_goes_to_its_taker),
         TEST(a_teams_page_takes_only_its_senders_words_along),
+        TEST(a_team_reply_is_for_the_outsiders_of_one_page),
+        TEST(a_cover_who_takes_a_teams_page_is_among_its_outsiders),
         TEST(a_passed_reply_does_not_make_the_next_holder_a_teams_pager),
         TEST(the_sender_waits_until_a_forward_has_been_read),
         TEST(done_clears_only_the_lists_of_those_who_handed_the_page_on),

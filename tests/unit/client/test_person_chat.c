@@ -1604,6 +1604,24 @@ static void a_reply_that_answers_a_stat_goes_to_no_other_pager(void **state)
         "{\"do\":\"send\",\"team\":\"icu\",\"text\":\"a\",\"lane\":\"routine\",\"also\":[\"omar\"]}"));
 }
 
+static void a_team_reply_continues_one_page(void **state)
+{
+    (void)state;
+    has(message(1, "noor", "bed 2", 2, "{\"chat\": \"#icu\"}"));
+    thread = "{\"thread\": {\"page\": {\"key\": 1}, \"reply_to\": 1, \"pagers\": [{\"chat\": \"@noor\"}]}}";
+    begin("#icu");
+    chats_are_now(
+        "{\"chats\": [{\"chat\": \"#icu\", \"pagers\": [{\"chat\": \"@omar\"}, {\"chat\": \"@noor\"}]}]}");
+    assert_true(shows(24, 80, "also goes to noor (not in this team).\n Your reply does not go to omar."));
+    type("a");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(sends("\"also\":[\"noor\"],\"reply_to\":1,\"quote\":false}"));
+    type("b");
+    wp_chat_key(chat, WP_KEY_TEAM_ONLY);
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_true(sends("\"also\":[]}"));
+}
+
 static void a_team_only_message_answers_no_stat_from_outside(void **state)
 {
     (void)state;
@@ -1736,6 +1754,7 @@ int main(void)
         TEST(a_recalled_message_is_a_marker_with_its_outcomes),
         TEST(a_reply_to_a_team_names_the_pagers_that_were_shown),
         TEST(a_reply_that_answers_a_stat_goes_to_no_other_pager),
+        TEST(a_team_reply_continues_one_page),
         TEST(a_team_only_message_answers_no_stat_from_outside),
         TEST(the_banner_says_that_a_cover_has_taken_the_stat),
         TEST(the_list_marks_a_refused_stat_only_until_it_is_dealt_with),

@@ -18,6 +18,7 @@ import { Identity } from "../ui/Identity";
 import type { Open } from "../view";
 import { Composer } from "./Composer";
 import { About, Receipts } from "./Details";
+import { moveDraft } from "./drafts";
 import { endingOf } from "./entries";
 import { Forward } from "./Forward";
 import { useHistory } from "./history";
@@ -66,6 +67,11 @@ export function Conversation({ peer, chat, at, open, onBack, badge }: Props): VN
   useDirect(peer.chat);
   const direct = useDirectChat() === peer.chat;
 
+  const writeToCover: Open = (cover) => {
+    moveDraft(peer.chat, cover.chat);
+    open(cover);
+  };
+
   const address = parseAddress(peer.chat);
   function detail(): VNode | string {
     if (role) return <Holder role={role} />;
@@ -104,7 +110,7 @@ export function Conversation({ peer, chat, at, open, onBack, badge }: Props): VN
             Safety number changed. Tap for details
           </button>
         )}
-        {address.kind === "user" && <PeerOffDuty peer={peer} open={open} />}
+        {address.kind === "user" && <PeerOffDuty peer={peer} open={writeToCover} />}
         {role && <RoleWarning role={role} />}
       </Banners>
       {caller && (

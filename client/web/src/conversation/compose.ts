@@ -3,7 +3,7 @@
 // A draft keeps the subject that it had when writing began. The hint above the field and the plan for sending read that same
 // subject, so a reply answers no STAT other than those of the writer whom the hint names.
 import { formatAddress, parseAddress } from "../address";
-import { type Message, type Pager, type Requests, versionOf } from "../device/api";
+import { type Message, type Pager, type Requests, type Thread, versionOf } from "../device/api";
 import { explain, slugOf } from "../errors";
 import { LANES, peerName, type Phrase, senderName } from "../text";
 import { type Audience, audienceOf, type Choices, type Surroundings } from "./audience";
@@ -117,6 +117,16 @@ function statsOf(draft: Draft, context: Context): Message[] {
   return answeredBy(shown, subject).filter(({ key }) => draft.quote === undefined || key === draft.quote || key === thread?.page.key);
 }
 
+/** The thread that a message to a team continues, unless the device has yet to name it. */
+function teamThreadOf(draft: Draft, context: Context): Thread | undefined {
+  const { thread, lookup } = context;
+  return thread?.pagers && [lookup?.key, thread.reply_to].includes(answeredKey(draft, context)) ? thread : undefined;
+}
+
+/** Who outside the team gets the draft: everybody in its thread, and nobody who asked something else. */
+const outsidersOf = (draft: Draft, context: Context): Pager[] =>
+  teamThreadOf(draft, context)?.pagers ?? pagersOf(context.shown, subjectOf(draft, context));
+
 export interface QuickReplies {
   /** The one that is in the field, or "". */
   chosen: string;
@@ -132,7 +142,7 @@ export function quickRepliesOf(draft: Draft, context: Context): QuickReplies | u
   if (draft.fresh && context.thread) return undefined;
   const current = quickSubject(draft, context);
   const stats = answeredBy(context.shown, current).map(({ key }) => key);
-  const pagers = pagersOf(context.shown, current).map(({ chat }) => chat);
+  const pagers = outsidersOf({ ...draft, subject: current }, context).map(({ chat }) => chat);
   const isCurrent = draft.subject?.until === current.until && draft.subject.writer === current.writer;
   return { chosen: isCurrent ? draft.text : "", affected: [...stats, ...pagers].join() || undefined };
 }
@@ -160,6 +170,13 @@ function pagerHint(pager: Pager, teamOnly: boolean): Phrase {
   return ["", peerName(pager), ` is outside this team and ${teamOnly ? "does not get" : "also gets"} your reply.`];
 }
 
+/** One line for those who await the answer to another page. */
+function omittedHints(waiting: Pager[], chosen: Pager[]): Hints["pagers"] {
+  const names = waiting.filter(({ chat, automated }) => !automated && !chosen.some((other) => other.chat === chat)).map(peerName);
+  if (names.length === 0) return [];
+  return [{ chat: "", phrase: ["Not to ", names.join(", "), ". To answer them, quote their page."] }];
+}
+
 function choiceOf(stats: Message[]): Hints["choice"] {
   if (stats.length === 0) return undefined;
   const decline = stats.some(({ declinable }) => declinable) ? "Send and pass it on" : "Send without taking it";
@@ -171,14 +188,15 @@ export function hintsOf(draft: Draft, context: Context): Hints {
   const stat = answeredBy(context.shown, subject).at(-1);
   const stats = statsOf(draft, context);
   const audience = audienceOf(draft, context);
-  const pagers = audience.people ? [] : pagersOf(context.shown, subject);
+  const pagers = audience.people ? [] : outsidersOf(draft, context);
+  const omitted = audience.people || stats.length > 0 ? [] : omittedHints(subject.pagers, pagers);
   const answers = stats.length > 1 ? `This answers ${stats.length} STAT messages from ` : "This answers the STAT from ";
   return {
     // Beside the choice, there is room only for who gets it.
     audience: stats.length > 0 && !audience.holder?.added ? { ...audience, leave: undefined, holder: undefined } : audience,
     stat: stat && [stats.length > 0 ? answers : "This message does not answer the STAT from ", senderName(stat), "."],
     choice: choiceOf(stats),
-    pagers: pagers.map((pager) => ({ chat: pager.chat, phrase: pagerHint(pager, draft.teamOnly) })),
+    pagers: pagers.map((pager) => ({ chat: pager.chat, phrase: pagerHint(pager, draft.teamOnly) })).concat(omitted),
     offersTeamOnly: pagers.some(({ automated }) => !automated),
   };
 }
@@ -190,10 +208,10 @@ export interface Plan {
   subject: Subject;
 }
 
-function addressOf({ chat, shown }: Context, subject: Subject, teamOnly: boolean): { to: string } | { team: string; also: string[] } {
-  const address = parseAddress(chat);
+function addressOf(draft: Draft, context: Context): { to: string } | { team: string; also: string[] } {
+  const address = parseAddress(context.chat);
   if (address.kind !== "team") return { to: formatAddress(address) };
-  const people = teamOnly ? [] : pagersOf(shown, subject).filter(({ automated }) => !automated);
+  const people = draft.teamOnly ? [] : outsidersOf(draft, context).filter(({ automated }) => !automated);
   return { team: address.name, also: people.map((pager) => parseAddress(pager.chat).name) };
 }
 
@@ -206,8 +224,10 @@ export function planOf(draft: Draft, context: Context, answer?: Answer["request"
   const stats = statsOf(draft, context);
   const labels = choiceOf(stats)?.labels;
   if (labels && !answer) return { problem: `Choose “${labels.acknowledge}” or “${labels.decline}”.` };
-  const { thread, people } = audienceOf(draft, context);
-  const to = people ? { people: people.map(({ person }) => person) } : addressOf(context, subject, teamOnly);
+  // What is for the team only stays out of the thread, whose replies leave the team.
+  const ofTeam = teamOnly || draft.fresh || lane === "stat" ? undefined : teamThreadOf(draft, context);
+  const { thread = ofTeam, people } = audienceOf(draft, context);
+  const to = people ? { people: people.map(({ person }) => person) } : addressOf(draft, context);
   const replyTo = quote ?? thread?.reply_to;
   const reply = replyTo !== undefined && { reply_to: replyTo, quote: quote !== undefined };
   return {
@@ -230,6 +250,13 @@ export function afterFailure(unsent: Draft, since: Draft, error: unknown): Parti
     picture: since.picture ?? unsent.picture,
     problem: slugOf(error) === "closed" ? UNCERTAIN : `Not sent. ${explain(error)}`,
   };
+}
+
+/** The change to the draft `there` when `moved` is taken to its conversation. Undefined if either could be spoiled by that. */
+export function afterMoving(moved: Draft, there: Draft): Draft | undefined {
+  if (hasBegun(there) || moved.scaling) return undefined;
+  // It was not written in answer to anything there.
+  return { ...EMPTY, text: moved.text, lane: moved.lane, picture: moved.picture, subject: { until: 0, pagers: [], answers: 0 } };
 }
 
 export function placeholderOf({ picture, lane }: Draft): string {

@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 
 import { isRole } from "../address";
 import { ask } from "../session";
-import { afterOpening, type Draft, EMPTY, isWorthKeeping } from "./compose";
+import { afterMoving, afterOpening, type Draft, EMPTY, isWorthKeeping } from "./compose";
 
 const SAVE_MS = 500;
 
@@ -67,6 +67,13 @@ export function changeDraft(chat: string, members: Partial<Draft>): void {
 export function openDraft(chat: string, searched: boolean): void {
   const fresh = searched && isRole(chat);
   if (fresh || drafts.has(chat)) changeDraft(chat, afterOpening(draftOf(chat), fresh));
+}
+
+export function moveDraft(from: string, to: string): void {
+  const moved = afterMoving(draftOf(from), draftOf(to));
+  if (!moved) return;
+  changeDraft(to, moved);
+  changeDraft(from, EMPTY);
 }
 
 /** Leaves the stored draft to `send`, which deletes it in the message's commit. After a crash, exactly one of them is there. */

@@ -1,7 +1,7 @@
 // What the device and the cluster know of the thread that a draft continues.
 import { useRef } from "preact/hooks";
 
-import { isGroup } from "../address";
+import { isGroup, isTeam } from "../address";
 import { isUnread, type Message, type Role, type Thread } from "../device/api";
 import { type Holding, useHolding } from "../roles/Holder";
 import { useReach } from "../roles/reach";
@@ -14,6 +14,7 @@ import { isAnswerable } from "./message";
 export function useQuestion(messages: Message[] = []): number | undefined {
   const unread = useRef(0);
   const last = messages.filter(isAnswerable).at(-1);
+  if (last && isTeam(last.chat) && !last.to) return undefined; // It may be about any page, so the device says which to answer.
   if (last && isUnread(last)) unread.current = last.key;
   return last?.key === unread.current ? last.key : undefined;
 }

@@ -109,6 +109,8 @@ export interface Thread {
   people: (Person & Profile)[];
   /** A reply should go to `people`, and not to the conversation's address. */
   to_people: boolean;
+  /** In a team: who outside it takes part. */
+  pagers?: Pager[];
 }
 
 export interface Message {

@@ -124,12 +124,44 @@ test("Team only still acknowledges a member's STAT, because the member gets the 
   assert.deepEqual(answers({ ...type("Coming", context), teamOnly: true }, context), ["acknowledge 1"]);
 });
 
-test("without a STAT, every person who paged the team gets the reply, and no system does", () => {
+test("without a STAT or a thread, every person who paged the team gets the reply, and no system does", () => {
   const context = inTeam([], [ALICE, LAB, BOB]);
   assert.equal(hints(EMPTY, context)[1], "Laboratory is a system and does not get replies.");
   assert.deepEqual(planOf(type("Seen", context), context).request.also, ["alice", "bob"]);
   assert.equal(hintsOf(EMPTY, context).offersTeamOnly, true);
   assert.equal(hintsOf(EMPTY, inTeam([], [LAB])).offersTeamOnly, false);
+});
+
+/** Alice and Bob have paged the team, and the device has named the thread of Alice's page for the message `key`. */
+function inTeamThread(key, pagers = [ALICE]) {
+  const thread = { page: incoming({ chat: "#icu" }), reply_to: key ?? 1, people: [], to_people: false, pagers };
+  return { ...inTeam([], [BOB, ALICE]), lookup: { key }, thread };
+}
+function teamRoute(draft, context) {
+  const { also, reply_to, personal } = planOf(type("4 units", context, draft), context, "acknowledge").request;
+  return [also, reply_to, personal];
+}
+
+test("a team reply continues one page, and names the pagers who do not get it", () => {
+  const context = inTeamThread();
+  assert.deepEqual(teamRoute(EMPTY, context), [["alice"], 1, false]);
+  assert.equal(hints(EMPTY, context)[1], "Not to Bob Roy. To answer them, quote their page.");
+  assert.deepEqual(teamRoute({ ...EMPTY, teamOnly: true }, context), [[], undefined, true]);
+  const stale = { ...context, shown: [fromBob({ key: 2 })], newest: 2 };
+  assert.deepEqual(teamRoute(EMPTY, stale), [["bob"], undefined, true]);
+});
+
+test("a quoted correction reaches the page's sender and the cover who took it", () => {
+  const context = inTeamThread(3, [ALICE, { chat: "@hal" }]);
+  const draft = { ...EMPTY, ...app.afterQuoting(context, outgoing({ key: 3, from: "me" })) };
+  assert.deepEqual(teamRoute(draft, context), [["alice", "hal"], 3, false]);
+});
+
+test("a draft moves to the cover with its priority, but answers and overwrites nothing there", () => {
+  const draft = { ...EMPTY, text: "Bed 2 arrest", lane: "stat", quote: 7 };
+  const { request, answers } = planOf(app.afterMoving(draft, EMPTY), showing([stat()]));
+  assert.deepEqual([request.text, request.lane, request.reply_to, answers], ["Bed 2 arrest", "stat", undefined, []]);
+  assert.equal(app.afterMoving(draft, { ...EMPTY, text: "Bed 9" }), undefined);
 });
 
 const [MIRA, OTTO, SAM] = ["Mira", "Otto", "Sam"].map((name) => ({ person: name.toLowerCase(), name }));
