@@ -566,26 +566,48 @@ static struct wp_slice identifier(const struct wp_hl7_order *order, struct wp_sl
     return wp_hl7_part(wp_hl7_code(delimiters, value, component), delimiters->subcomponent, 1);
 }
 
-/* A digest of the specimen and the isolate, by their numbers or else their names. Empty without either. */
-static struct wp_slice specimen_identify(const struct wp_hl7_order *order)
+/* Adds the specimen and the isolate, by their numbers or else their names. Without either, the key stays. */
+static struct wp_slice key_add_specimen(
+    const struct wp_hl7_order *order, struct wp_slice key, struct wp_slice obr, struct wp_slice spm)
 {
-    const struct wp_slice id = field(order, order->spm, 2), parent = field(order, order->obr, 26);
-    struct wp_slice parts[8] = {identifier(order, id, 1), identifier(order, id, 2),
+    const struct wp_slice id = field(order, spm, 2), parent = field(order, obr, 26);
+    struct wp_slice parts[9] = {identifier(order, id, 1), identifier(order, id, 2),
         identifier(order, parent, 1), wp_hl7_code(&order->message->delimiters, parent, 2)};
     size_t count = 4, size = 0;
     if (parts[3].size == 0) {
         parts[3] = identifier(order, parent, 3);
     }
-    if (id.size == 0) {
-        parts[count++] = field(order, order->obr, 15);
-        parts[count++] = field(order, order->spm, 4);
-        parts[count++] = field(order, order->spm, 8);
-        parts[count++] = field(order, order->spm, 9);
+    if (parts[0].size == 0 && parts[1].size == 0) {
+        parts[count++] = field(order, obr, 15);
+        parts[count++] = field(order, spm, 4);
+        parts[count++] = field(order, spm, 8);
+        parts[count++] = field(order, spm, 9);
     }
     for (size_t i = 0; i < count; i++) {
         size += parts[i].size;
     }
-    return size > 0 ? wp_hl7_digest(order->message, parts, count) : wp_text_slice("");
+    parts[count++] = key;
+    return size > 0 ? wp_hl7_digest(order->message, parts, count) : key;
+}
+
+/* One order may have several specimens. The cluster keeps one page for each key, so each needs its own. */
+static struct wp_slice order_key(const struct wp_hl7_order *order)
+{
+    const struct wp_slice matter[] = {order->origin, order->patient_key, key_field(order, order->obr, 3),
+        code(order, order->obr, 4), key_field(order, order->obr, 7)};
+    struct wp_slice key = wp_hl7_digest(order->message, matter, sizeof matter / sizeof matter[0]);
+    if (wp_hl7_is_any(order->type, "OUL^R22")) {
+        const struct wp_slice parts[] = {key, field(order, order->spm, 2), field(order, order->spm, 17)};
+        key = wp_hl7_digest(order->message, parts, sizeof parts / sizeof parts[0]);
+    }
+    key = key_add_specimen(order, key, order->obr, order->spm);
+    for (uint32_t i = order->begin; i < order->end; i++) {
+        struct wp_slice segment = order->message->segments[i];
+        if (wp_hl7_is_named(segment, "SPM") && segment.data != order->spm.data) {
+            key = key_add_specimen(order, key, wp_text_slice(""), segment);
+        }
+    }
+    return key;
 }
 
 /* Of the page for `to`. It is preliminary while one of its essential results is. */
@@ -612,13 +634,7 @@ static void group_page(struct results *results, struct result *first)
 {
     struct wp_hl7_order *order = results->order;
     struct wp_hl7_draft draft = {.route = first->route, .segment = first->begin};
-    const struct wp_slice matter[] = {order->origin, order->patient_key, key_field(order, order->obr, 3),
-        code(order, order->obr, 4), key_field(order, order->obr, 7)};
-    struct wp_slice key = wp_hl7_digest(order->message, matter, sizeof matter / sizeof matter[0]);
-    if (wp_hl7_is_any(order->type, "OUL^R22")) { /* One order may have several specimens. */
-        const struct wp_slice parts[] = {key, field(order, order->spm, 2), field(order, order->spm, 17)};
-        key = wp_hl7_digest(order->message, parts, sizeof parts / sizeof parts[0]);
-    }
+    struct wp_slice key = order_key(order);
     bool identified = code(order, order->obr, 3).size > 0, critical = false, corrected = false,
          unknown = false;
     bool appends = wp_hl7_is_any(results->status, "B"), has_text = false;
@@ -651,19 +667,13 @@ static void group_page(struct results *results, struct result *first)
     if (appends) {
         draft.alert_key = wp_text_slice("");
     }
-    enum wp_hl7_stage stage = stage_of(results, draft.route.to);
-    /* As follow-ups of one condition, reports keep their readers, and a late STAT ends with the next one.
-     * Another specimen is another condition. A correction may describe its specimen differently, so it names
-     * no condition. Only then does it also replace a page that has no revision. */
+    draft.cancels_parts =
+        (has_text || essentials > PART_VALUES) && (corrected || wp_hl7_is_any(results->status, "F X"));
+    /* As follow-ups of one condition, reports keep their readers, and a late STAT ends with the next one. */
     draft.is_follow_up = true;
-    struct wp_slice specimen = wp_text_slice("");
-    if (draft.alert_key.size > 0 && stage != WP_HL7_CORRECTED) {
-        specimen = specimen_identify(order);
-        draft.condition = wp_hl7_join(order->message, wp_text_slice("result"), " ", specimen, "");
-    }
-    /* A cancel ignores conditions, and could end a part of another specimen's report. */
-    draft.cancels_parts = specimen.size == 0 && (has_text || essentials > PART_VALUES) &&
-                          (corrected || wp_hl7_is_any(results->status, "F X"));
+    draft.condition = wp_text_slice(draft.alert_key.size > 0 ? "result" : "");
+    enum wp_hl7_stage stage = stage_of(results, draft.route.to);
+    draft.severity = stage == WP_HL7_CORRECTED; /* Only then does it replace a page that has no revision. */
     draft.alert_time_s = wp_hl7_revision(stage, code(order, order->obr, 7), code(order, order->obr, 22));
     draft.body = body_show(results, draft.route.to);
     if (corrected) {

@@ -444,13 +444,11 @@ static void an_alarm_that_continues_names_its_key_and_condition(void **state)
     assert_string_not_equal(page(0, "continues"), "");
 }
 
-static void only_a_correction_of_a_result_names_no_condition(void **state)
+static void only_a_correction_of_a_result_states_a_severity(void **state)
 {
     (void)state;
     assert_int_equal(severity(ORDER OBX("K", "7", "HH", "F")), 0);
-    assert_string_equal(page(0, "condition"), "result");
-    transmit(ORDER OBX("K", "4.1", "N", "C"));
-    assert_string_equal(page(0, "condition"), "");
+    assert_int_equal(severity(ORDER OBX("K", "4.1", "N", "C")), 1);
 }
 
 int main(void)
@@ -466,7 +464,7 @@ int main(void)
         HL7_TEST(a_correction_replaces_only_what_it_restates),
         HL7_TEST(rules_choose_lane_and_recipients),
         HL7_TEST(an_alarm_pages_by_priority_and_place),
-        HL7_TEST(only_a_correction_of_a_result_names_no_condition),
+        HL7_TEST(only_a_correction_of_a_result_states_a_severity),
         HL7_TEST(phases_page_cancel_or_leave_the_page),
         HL7_TEST(a_results_status_dates_it_where_its_time_does_not),
         HL7_TEST(reports_of_one_status_are_dated_only_as_far_as_is_certain),

@@ -76,7 +76,7 @@ static void a_correction_ends_every_part(void **state)
     transmit_many(REPORT("C") "OBX|1|TX|R||", "word ", 3000, "right|||AA\r");
     assert_has(page(1, "text"), "right");
     assert_string_equal(page(1, "alert_key"), key);
-    assert_string_equal(page(1, "condition"), page(0, "condition"));
+    assert_string_equal(page(1, "condition"), "result");
     transmit(REPORT("F") TEXT("R", "right", "AA", "F"));
     assert_string_equal(page(1, "action"), "cancel");
     assert_string_equal(page(1, "alert_key"), key);
@@ -218,14 +218,9 @@ static void repeated_groups_keep_their_order(void **state)
         "\nORG: a [AA]\n[results left out here]\nMEM: R [AA]\n[1 more");
 }
 
-/* The cluster replaces the page of a key unless both name a condition, and these differ. */
 static bool replaces(const char *earlier, const char *later)
 {
-    char condition[KEY_SIZE];
-    transmit(earlier);
-    (void)snprintf(condition, sizeof condition, "%s", page(0, "condition"));
-    return share_key(earlier, later, 0) &&
-           (!condition[0] || !page(0, "condition")[0] || strcmp(condition, page(0, "condition")) == 0);
+    return share_key(earlier, later, 0);
 }
 
 static void another_specimen_or_isolate_replaces_nothing(void **state)
@@ -233,16 +228,21 @@ static void another_specimen_or_isolate_replaces_nothing(void **state)
     (void)state;
 #define GROWTH(rest, spm) REPORT(rest) TEXT("GS", "Yeast", "AA", "") spm
     assert_false(replaces(GROWTH("P", "SPM|1|B1"), GROWTH("F", "SPM|1|B2")));
-    assert_int_equal(page_count(), 1); /* It cancels no part of the other's report. */
+    assert_string_equal(page(1, "action"), "cancel"); /* Its own surplus parts end. */
+    assert_false(replaces(GROWTH("F", "SPM|1|B2"), GROWTH("C", "SPM|1|B1")));
+    assert_false(replaces(GROWTH("C", "SPM|1|B1"), GROWTH("F", "SPM|1|B2")));
+    assert_false(replaces(GROWTH("F", "SPM|1|B1\rSPM|2|B2"), GROWTH("C", "SPM|1|B1\rSPM|2|B3")));
+    assert_false(replaces(GROWTH("P", "SPM|1|^||BLD"), GROWTH("P", "SPM|1|^||CSF")));
     assert_false(replaces(GROWTH("P", "SPM|1|^B1"), GROWTH("P", "SPM|1|^B2")));
     assert_false(replaces(GROWTH("P", "SPM|1|||BLD^Aerobic"), GROWTH("P", "SPM|1|||BLD^Anaerobic")));
     assert_false(replaces(GROWTH("F|ORG^1", ""), GROWTH("F|ORG^2", "")));
     assert_false(replaces(GROWTH("F|ORG^^Proteus", ""), GROWTH("F|ORG^^Serratia", "")));
     assert_true(replaces(
         GROWTH("P|ORG^1^Rods", "SPM|1|B1"), GROWTH("F|ORG&Organism^1^Proteus", "SPM|1|B1&LAB||BLD")));
-    assert_true(replaces(GROWTH("F|ORG^1", "SPM|1|B1"), GROWTH("C", "")));
-    assert_true(replaces(GROWTH("F|ORG^1", "SPM|1|B1"), GROWTH("C|ORG^1", "")));
-    assert_true(replaces(GROWTH("F", ""), GROWTH("C|ORG^1", "SPM|1|B1")));
+    assert_true(replaces(GROWTH("F|ORG^1", "SPM|1|B1"), GROWTH("C|ORG^1", "SPM|1|B1")));
+    /* A report that names no specimen may be about any. */
+    assert_false(replaces(GROWTH("F", "SPM|1|B1"), GROWTH("C", "")));
+    assert_false(replaces(GROWTH("F", ""), GROWTH("C", "SPM|1|B1")));
 }
 
 int main(void)
