@@ -264,6 +264,9 @@ const char *wp_show_caution(const json_t *message)
     if (wp_json_true(message, "unauthenticated")) {
         return late ? "(late, sender not verified) " : "(sender not verified) ";
     }
+    if (wp_json_true(message, "recovered")) {
+        return "(may be outdated) ";
+    }
     if (!late && json_object_get(message, "overtaken")) {
         return "(out of order) ";
     }
@@ -278,6 +281,9 @@ const char *wp_show_overtaken(const json_t *message)
     }
     if (strcmp(lane, "urgent") == 0) {
         return "out of order: written before an urgent message above";
+    }
+    if (!lane[0] && wp_json_true(message, "recovered")) {
+        return "resent after a device was lost: a later correction may be missing";
     }
     return lane[0] ? "out of order: written before a message above" : "";
 }

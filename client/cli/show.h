@@ -42,7 +42,7 @@ const char *wp_show_sealing(const json_t *message);
 
 /* The warning that goes before the text in a one-line preview, with a trailing space; or "". */
 const char *wp_show_caution(const json_t *message);
-/* The warning that a newer message arrived before this one, or "". */
+/* The warning that a newer message arrived before this one or may be missing, or "". */
 const char *wp_show_overtaken(const json_t *message);
 /* The message that represents a conversation in the list. */
 const json_t *wp_show_preview(const json_t *chat);

@@ -88,6 +88,9 @@ static int replay_prepare(struct wp_core *core, const struct wp_row *row, const 
     letter->id = message->letter_id.len > 0 ? message->letter_id : wire_id;
     struct wp_address to = wp_message_address(message);
     wp_resend_address(message, wp_address_parse_chat(message->chat).name, letter);
+    for (size_t i = 0; i < message->n_people; i++) {
+        letter->recovered = letter->recovered || message->people[i]->recovered;
+    }
     outgoing->alone = outgoing->replay = true;
     outgoing->ttl_s = age_s(core, message) < ttl_s ? ttl_s - (uint32_t)age_s(core, message) : 0;
     if (row->is_damaged) {

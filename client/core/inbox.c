@@ -243,6 +243,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     if (again) {
         message.id = letter->id;
+        message.recovered = letter->recovered;
         /* the next one may name it so */
         wp_order_arrived(core, in->sender, wp_binary_slice(letter->id), in->sealing);
         if (!in->direct) {

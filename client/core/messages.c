@@ -575,6 +575,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     if (message->overtaken_by && !message->recall && (unsigned)message->overtaken_lane <= WP__LANE__STAT) {
         json_object_set_new(out, "overtaken", json_string(lanes[message->overtaken_lane]));
     }
+    if (message->recovered && !message->recall) {
+        json_object_set_new(out, "recovered", json_true());
+    }
     wp_stat_json_add(core, row, message, out);
     wp_ring_json_add(core, message, out);
     wp_role_json_add(core, message, out);

@@ -252,6 +252,7 @@ static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
         outgoing.resends = message->wire_id.len > 0 ? message->wire_id : message->id;
     }
     letter.id = message->id;
+    letter.recovered = entry->recovered;
     wp_resend_address(message, person, &letter);
     bool is_first = to.kind == WP_ADDRESS_NONE && entry->state == WP__HOME_STATE__HOME_WAITING;
     if (to.kind == WP_ADDRESS_NONE) {
@@ -498,6 +499,8 @@ static bool unread_resend(
     }
     entry->returned += entry->again;
     entry->again = false;
+    /* A correction may be in another conversation or from somebody else, so the reader is always warned. */
+    entry->recovered = true;
     if (resend_queue(core, row, message, person, room, true) != WP_OK) {
         return false;
     }

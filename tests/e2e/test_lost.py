@@ -84,6 +84,9 @@ def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, 
     until(old, lab, "text", ["sodium 121"])
     sender.wardpost("send", noor, "give 10 units", "--lane", "urgent", "--wait")
     sender.wardpost("send", noor, "make that 4", "--wait")
+    sender.wardpost("send", noor, "give none", "--lane", "stat")
+    until(old, ann, "text", ["give 10 units", "make that 4", "give none"])
+    old.wardpost("ack", history(old, ann)[-1]["id"])
     sender.wardpost("send", f"%{role}", "new AF", "--lane", "urgent", "--wait")
     sender.wardpost("send", "--team", ward, "bed 9 fell", "--lane", "urgent", "--wait")
 
@@ -103,11 +106,15 @@ def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, 
     expected = ["give 10 units", "make that 4", "new AF"]
     wait_until(lambda: sorted(each["text"] for each in history(new, ann)) == expected, 60, "the resends")
     until(new, f"--team={ward}", "text", ["bed 9 fell"])
-    until(sender, noor, "state", ["delivered", "delivered"])
+    assert all(each["recovered"] for each in history(new, ann) + history(new, f"--team={ward}"))
+    assert "a later correction may be missing" in new.wardpost("history", ann).stdout
+    wait_until(lambda: [each["state"] for each in history(sender, noor)[:2]] == ["delivered"] * 2,
+               60, "the receipts")
     assert sum(f"{eve}, {ann}, {lab}" in each["text"] for each in history(new, "wardpost")) == 1
     until(absent, noor, "state", ["read", "new"])
     absent.wardpost("send", noor, "next", "--lane", "urgent", "--wait")
     until(new, eve, "text", ["next"])
+    assert "recovered" not in history(new, eve)[0]
 
 
 def test_a_locked_phone_is_bypassed_and_wiped_ones_refuse(shared, enrol, unique):

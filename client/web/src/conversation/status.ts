@@ -249,8 +249,11 @@ function closure({ closed, recalled, withdrawn, passed_by }: Message): string | 
 
 const OVERTAKERS = { stat: "a STAT", urgent: "an urgent message", routine: "a message" };
 
-const orderNote = ({ overtaken }: Message): string | undefined =>
-  overtaken && `Out of order: written before ${OVERTAKERS[overtaken]} above. Check that it still applies.`;
+function orderNote({ overtaken, recovered }: Message): string | undefined {
+  if (overtaken) return `Out of order: written before ${OVERTAKERS[overtaken]} above. Check that it still applies.`;
+  if (!recovered) return undefined;
+  return "Resent after a device was lost: a later correction may be missing. Check that it still applies.";
+}
 
 /** What the reader must notice. */
 export const warningsOf = (message: Message): string[] =>

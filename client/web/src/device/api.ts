@@ -145,6 +145,8 @@ export interface Message {
   late?: boolean;
   /** The lane of a newer message that arrived first. */
   overtaken?: Lane;
+  /** It was resent because it was unread on a lost device, where its correction may remain. */
+  recovered?: boolean;
   non_member?: boolean;
   notified?: boolean;
   acknowledgeable?: boolean;

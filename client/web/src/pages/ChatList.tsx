@@ -81,6 +81,7 @@ export function Preview({ message }: { message: Message }): VNode {
       <span ref={text} class="preview">
         {message.unauthenticated && "Sender not verified: "}
         {message.overtaken && "Out of order: "}
+        {message.recovered && !message.overtaken && "May be outdated: "}
         {message.passed_by && "Passed on: "}
         {writer && (
           <>

@@ -84,9 +84,9 @@ export function overdueWordsOf(message: Message, peer: Chat): Record<"brief" | "
 }
 
 /** What stands before the text of a STAT in its banner, from which it can be acknowledged without its notes being seen. */
-export function cautionsOf({ unauthenticated, late, overtaken, claimed }: Message): string {
+export function cautionsOf({ unauthenticated, late, overtaken, recovered, claimed }: Message): string {
   const unverified = unauthenticated ? "(Sender not verified) " : "";
-  const old = late || overtaken || claimed !== undefined ? "(May be old) " : "";
+  const old = late || overtaken || recovered || claimed !== undefined ? "(May be old) " : "";
   return unverified + old;
 }
 

@@ -135,6 +135,7 @@ test("the reader is warned of a message that is old, unverified or follows a gap
   const note = (members) => warningsOf(incoming(members)).join("|");
   assert.equal(note({}), "");
   assert.equal(note({ unauthenticated: true }), "Sender not verified. Call before you act on it.");
+  assert.match(note({ recovered: true }), /a later correction may be missing/);
   assert.equal(note({ overtaken: "stat" }), "Out of order: written before a STAT above. Check that it still applies.");
   assert.equal(note({ missing: true }), "An earlier message is missing. Ask the sender.");
   assert.equal(note({ claimed: at(7) }), "May be old: written 07:00 by the sender's clock.");
