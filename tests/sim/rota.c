@@ -466,6 +466,9 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
     if (sent && (step->kind == WP_STEP_DECLINED || step->kind == WP_STEP_NOTICE_ACKNOWLEDGED)) {
         sent->declined |= user_bit(step->name);
     }
+    if (rota.present && step->kind == WP_STEP_STARTED && trace->page.head.alert_order) {
+        sim_screens_start(trace->page.head.id, sim_elapsed_ms(machine, trace->page.head.time_ms));
+    }
     if (sent && step->kind == WP_STEP_REMOVED && step->round == 0) {
         sent->former_holders |= user_bit(step->name);
     }

@@ -107,9 +107,8 @@ static void content_read(
     content->is_for_reader = strcmp(notice, "replacement") == 0;
     content->is_for_holder = strcmp(notice, "message") == 0;
     content->replaces_copy = strcmp(property_of(header, "wp-notice-reason"), "device") == 0;
-    content->is_late =
-        strcmp(property_of(header, "wp-notice-reason"), "replaced") == 0 &&
-        now_ms >= strtoull(property_of(header, "wp-notice-time"), NULL, 10) + REPLACEMENT_HELD_MS;
+    content->is_late = strcmp(property_of(header, "wp-notice-reason"), "replaced") == 0 &&
+                       content->sight->began_ms && now_ms >= content->sight->began_ms + REPLACEMENT_HELD_MS;
     if (strcmp(notice, "flood") == 0) {
         char text[64]; /* The first number in it is the count. */
         snprintf(text, sizeof text, "%.*s", (int)envelope->body.len, (const char *)envelope->body.data);
@@ -144,8 +143,7 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
         WP_ASSERT(unpacked && unpacked->header);
         /* The page's home may have caught up with the clocks before this shard. */
         uint64_t own_ms = sim_elapsed_ms(machine, machine->time_ms);
-        uint64_t behind_ms = MAX(sim_elapsed_max_ms(), own_ms) - own_ms;
-        content_read(content, unpacked, mailbox->user, machine->time_ms + behind_ms);
+        content_read(content, unpacked, mailbox->user, MAX(sim_elapsed_max_ms(), own_ms));
         const struct wp_trace *trace = wp_trace_newest(machine, content->sight->id);
         content->is_early = content->sight->outran_text && trace && !trace->held;
         wp__envelope__free_unpacked(unpacked, NULL);
@@ -166,6 +164,11 @@ void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], ui
 void sim_screens_hold(const uint8_t *id, uint32_t shard)
 {
     sight_get(id)->text_shards |= 1U << shard;
+}
+
+void sim_screens_start(const uint8_t *id, uint64_t elapsed_ms)
+{
+    sight_get(id)->began_ms = elapsed_ms;
 }
 
 void sim_screens_round(const uint8_t *id, uint32_t shards)

@@ -18,6 +18,7 @@ struct sim_sight {
     uint32_t readers;             /* They were shown its text. */
     uint32_t count;               /* If it is the notice of a flood, it stands for so many pages */
     char sender[WP_ADDRESS_SIZE]; /* of this sender. */
+    uint64_t began_ms;            /* At its home, in elapsed time (clocks.h); 0: not yet. */
     bool is_sealed;
     uint64_t held[SIM_WARD_USERS]; /* A bit for the id of each key that its sender made a held part for. */
     uint32_t fanned_out;           /* As members, they get a copy without the held parts. */
@@ -36,6 +37,8 @@ struct sim_screen {
 void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], uint32_t fanned_out);
 /* This shard accepts the page with held parts. */
 void sim_screens_hold(const uint8_t *id, uint32_t shard);
+/* Its home has started the page at this elapsed time. */
+void sim_screens_start(const uint8_t *id, uint64_t elapsed_ms);
 /* The page's home begins a round, and has heard from these shards. */
 void sim_screens_round(const uint8_t *id, uint32_t shards);
 /* The phone stores the message at this position of its mailbox. A notice must bring the text if every batch
