@@ -458,7 +458,9 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
 {
     struct sent *sent = sent_find(trace->page.head.id);
     if (step->kind == WP_STEP_ACCEPTED || step->kind == WP_STEP_ADDED) {
-        turn_note(&trace->page.head, step->name);
+        struct wp_page_head head = trace->page.head;
+        sim_ward_key_fill(&head);
+        turn_note(&head, step->name);
     }
     if (rota.present && step->kind == WP_STEP_COVER && trace->page.target->has_members) {
         team_round_note(machine, &trace->page);
