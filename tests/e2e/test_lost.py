@@ -76,8 +76,10 @@ def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, 
     sender, old = enrol(ann, "phone"), enrol(noor, "phone")
     shared.ctl("team", "add", ward)
     shared.ctl("team", "member", "add", ward, ann, noor)
-    shared.ctl("role", "add", role)
-    shared.ctl("role", "assign", role, noor, "--until", "4h")
+    former = unique("renal")
+    for each in role, former:
+        shared.ctl("role", "add", each)
+        shared.ctl("role", "assign", each, noor, "--until", "4h")
     engine = Device(shared.endpoint(), *shared.add_person(lab))
     engine.publish(noor, b"sodium 121", topic=f"wp/v1/to/{noor}/urgent")
     engine.close()
@@ -89,6 +91,8 @@ def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, 
     old.wardpost("ack", history(old, ann)[-1]["id"])
     sender.wardpost("send", f"%{role}", "new AF", "--lane", "urgent", "--wait")
     sender.wardpost("send", "--team", ward, "bed 9 fell", "--lane", "urgent", "--wait")
+    sender.wardpost("send", f"%{former}", "start heparin", "--lane", "urgent", "--wait")
+    shared.ctl("role", "assign", former, ann, "--until", "4h")
 
     # This sender is offline, and so gets the read mark and the request to resend together.
     eve = unique("eve")
@@ -105,8 +109,10 @@ def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, 
     new = enrol(noor, "phone", "--replace")
     expected = ["give 10 units", "make that 4", "new AF"]
     wait_until(lambda: sorted(each["text"] for each in history(new, ann)) == expected, 60, "the resends")
-    until(new, f"--team={ward}", "text", ["bed 9 fell"])
-    assert all(each["recovered"] for each in history(new, ann) + history(new, f"--team={ward}"))
+    sender.wardpost("send", "--team", ward, "bed 9 is fine", "--lane", "urgent", "--wait")
+    until(new, f"--team={ward}", "text", ["bed 9 is fine"])
+    assert sorted(each["text"] for each in history(new, ann)) == expected
+    assert all(each["recovered"] for each in history(new, ann))
     assert "a later correction may be missing" in new.wardpost("history", ann).stdout
     wait_until(lambda: [each["state"] for each in history(sender, noor)[:2]] == ["delivered"] * 2,
                60, "the receipts")

@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "router/state/paging/notice.h"
 #include "router/state/paging/trace.h"
+#include "router/state/roles.h"
 #include "router/state/users.h"
 
 #define AGE_MAX_MS (UINT64_C(72) * 3600 * 1000) /* A replacement can take a weekend. */
@@ -63,6 +64,18 @@ static bool needs_report(const struct wp_machine *machine, const struct wp_trace
     return !reported || reported->time_ms < successor->created_ms;
 }
 
+/* Somebody else may have carried out or stopped an order to a team, or to a role that has been handed on. */
+static bool is_still_theirs(
+    const struct wp_machine *machine, const struct wp_page_head *head, const char *user)
+{
+    const struct wp_address to = wp_address_parse(head->address);
+    if (to.kind != WP_ADDRESS_ROLE) {
+        return strcmp(head->address, user) == 0;
+    }
+    const Wp__RecordHolding *holding = wp_machine_holding(machine, to.name);
+    return holding && strcmp(holding->holder->address, user) == 0;
+}
+
 /* Names each sender once, in as many notices as that takes. */
 static int senders_list(
     struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_trace *const *traces, uint32_t count)
@@ -105,7 +118,7 @@ int wp_lost_device_review(struct wp_machine *machine, struct wp_mailbox *mailbox
         const struct wp_page_head *head = &traces[i]->page.head;
         const struct wp_step step = {WP_STEP_DEVICE_LOST, .name = mailbox->user};
         WP_TRY(wp_trace_note(machine, traces[i], step));
-        if (head->resendable) {
+        if (head->resendable && is_still_theirs(machine, head, mailbox->user)) {
             WP_TRY(wp_machine_ended(machine, wp_text_slice(head->sender), head->id, wp_mailbox_key(mailbox),
                 WP__RECEIPT_STATE__RESEND, WP_E_NO_DEVICE));
         }
