@@ -232,13 +232,15 @@ class Terminal(Home):
                     self.declined[key] = time.time()
 
     def text_behind(self, notice, rows):
-        """Somebody who has been shown a STAT may get a notice of it as a cover, and acknowledge that."""
+        """Somebody who has been shown a STAT may get a notice of it as a cover, and acknowledge that.
+        Outside a team, the copy of a STAT reply to it is urgent."""
         if "cover" not in notice:
             return None
         sender, sent_ms = notice["cover"]["sender"]["chat"].lstrip("@"), notice["cover"]["time"]
+        to = notice["cover"]["to"]["chat"]
         gaps = {(key, token): abs(row.get("written", row["time"]) - sent_ms)
-                for (key, token), row in rows.items()
-                if token and (row["from"], row["lane"]) == (sender, "stat")}
+                for (key, token), row in rows.items() if token and row["from"] == sender
+                and (row["lane"] == "stat" or (row["lane"], row["chat"]) == ("urgent", to))}
         nearest = min(gaps, key=gaps.get, default=None)
         return nearest if nearest in self.shown and gaps[nearest] < 1000 * SLACK_S else None
 

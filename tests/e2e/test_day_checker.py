@@ -10,7 +10,7 @@ from conftest import ROOT
 sys.path += [str(ROOT / "tests/day"), str(ROOT / "tests")]
 
 from checker import cases_of, check, evidence  # noqa: E402
-from phones import Browser  # noqa: E402
+from phones import Browser, Terminal  # noqa: E402
 from records import UNNAMED, Call, Copy, Message, Notice, Roster, Step  # noqa: E402
 
 GROUP = "#group-1"
@@ -328,3 +328,14 @@ def test_a_recalled_stat_is_judged_by_its_row_in_the_app(send_fails, after_recal
     copy = Copy(message.token, "bob", "bob-1", shown=True, acknowledged=True)
     found = check([message], [copy], [], Roster())
     assert [line.partition(":")[0] for line in found] == expected
+
+
+@pytest.mark.parametrize("lane, chat, is_shown, counts", [
+    ("stat", "@ann", True, True), ("urgent", "#icu", True, True), ("urgent", "#icu", False, False),
+    ("urgent", "@ann", True, False), ("routine", "#icu", True, False)])
+def test_a_notice_stands_only_for_a_shown_copy_of_its_stat(lane, chat, is_shown, counts):
+    phone, text = Terminal.__new__(Terminal), (1, "ref-ann-1")
+    phone.shown = {text} if is_shown else set()
+    notice = {"cover": {"sender": {"chat": "@ann"}, "to": {"chat": "#icu"}, "time": 100_500}}
+    rows = {text: {"from": "ann", "lane": lane, "chat": chat, "time": 100_000}}
+    assert (phone.text_behind(notice, rows) == text) == counts
