@@ -1039,6 +1039,21 @@ static void a_late_follow_up_replaces_nothing(void **state)
     assert_string_equal(holders(&late), "dev");
 }
 
+/* After a restore, a laboratory resends a result whose correction has arrived already. */
+static void a_late_stat_ends_with_the_next_correction(void **state)
+{
+    (void)state;
+    SENT("bob", URGENT, .seen_s = START_S);
+    struct page late = SENT("bob", STAT, .seen_s = START_S - 5);
+    pass(DEADLINE_MS);
+    assert_string_equal(holders(&late), "bob cem");
+    previous_ask(START_S);
+    assert_true(previous.open_stat);
+    struct page correction = SENT("bob", STAT, .seen_s = START_S, .lanes_raised = 1);
+    assert_int_equal(state_of(&late), WP_PAGE_RECALLED);
+    assert_string_equal(holders(&correction), "bob cem");
+}
+
 static void an_alarm_from_days_ago_ends_no_newer_page(void **state)
 {
     (void)state;
@@ -1467,6 +1482,7 @@ int main(void)
         TEST(an_end_with_its_last_observation_is_doubted_only_for_a_day_after_another),
         TEST(a_follow_up_dates_an_alarm_whose_start_did_not_page),
         TEST(a_late_follow_up_replaces_nothing),
+        TEST(a_late_stat_ends_with_the_next_correction),
         TEST(an_alarm_from_days_ago_ends_no_newer_page),
         TEST(a_page_that_is_dated_after_a_cancel_outlives_it),
         TEST(a_cancel_on_another_connection_must_come_after_the_page_was_known),
