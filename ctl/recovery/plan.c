@@ -212,6 +212,9 @@ void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_
         puts("  - Repeat the lost locks, wipes and removals, then run: wardpostctl device release --all");
     }
     puts("  - Have hospital systems resend their pages. Each bridge has logged them as page_accepted.\n"
+         "    Include every later correction and cancellation, even if it was acknowledged.\n"
+         "  - Warn the wards: a page from before now may still look current after it is corrected or\n"
+         "    cancelled, and a cover who took it may not be told. Have senders telephone those changes.\n"
          "  - Have the staff open the app, so that their open STAT messages escalate again.");
     if (json_array_size(json_object_get(json_object_get(report, "affected"), "without_share")) > 0) {
         puts("  - Then print cards for the devices that still lack their share:\n"

@@ -105,7 +105,8 @@ def test_a_page_that_the_runbook_lists_is_delivered_when_resent(make_playground,
         check_digests(playground)
         playground.kill("router-1")
         empty(playground, "router-2", "router-3")
-        playground.ctl("cluster", "recover", "--lost", "router-2,router-3", "--apply", "--yes")
+        said = playground.ctl("cluster", "recover", "--lost", "router-2,router-3", "--apply", "--yes").stdout
+        assert "every later correction" in said and "Warn the wards" in said
         playground.ctl("device", "release", "--all")
 
         wait_until(lambda: "cluster_restored" in playground.log("bridge-1"), 60, "the restore in the log")
