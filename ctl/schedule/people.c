@@ -441,6 +441,58 @@ static bool is_a_shift(const struct ctl_schedule *schedule, const struct ctl_shi
            (!ctl_words_absent(shift->person) && is_stored(schedule, shift, NULL));
 }
 
+/* Whether the rota may mean an earlier holder of this username: it gives the name a leaver's time, or all the
+ * name's shifts in this role are a leaver's. */
+static bool may_mean_leaver(const struct ctl_schedule *schedule, const char *user)
+{
+    bool has_former = false;
+    bool has_own = false;
+    for (size_t i = 0; i < json_array_size(schedule->stored); i++) {
+        const json_t *stored = json_array_get(schedule->stored, i);
+        const char *holder = json_string_value(json_object_get(stored, "user"));
+        if (!holder || strcmp(holder, user) != 0) {
+            continue;
+        }
+        if (!json_object_get(stored, "left")) {
+            has_own = true;
+            continue;
+        }
+        has_former = true;
+        int64_t from_s = json_integer_value(json_object_get(stored, "from_ms")) / 1000;
+        int64_t until_s = json_integer_value(json_object_get(stored, "until_ms")) / 1000;
+        for (uint32_t k = 0; k < schedule->count; k++) {
+            const struct ctl_shift *shift = &schedule->shifts[k];
+            if (shift->from_s < until_s && from_s < shift->until_s && strcmp(shift->person, user) == 0) {
+                return true;
+            }
+        }
+    }
+    return has_former && !has_own;
+}
+
+/* A feed is refused whole. Importing the rest would erase the leaver's shifts, which are the only evidence,
+ * and the next run would give them away. */
+static void reused_names_check(struct ctl_schedule *schedule)
+{
+    json_t *seen = json_object();
+    for (uint32_t i = 0; i < schedule->count; i++) {
+        const char *user = schedule->shifts[i].person;
+        bool is_reused = !json_object_get(seen, user) && may_mean_leaver(schedule, user);
+        json_object_set_new(seen, user, json_true());
+        schedule->remarks.line = schedule->shifts[i].line;
+        if (is_reused && schedule->is_feed) {
+            ctl_csv_problem(&schedule->remarks,
+                "\"%s\" was a leaver's username; correct the rota, or if it means the new user, import it "
+                "once with role schedule, and a personal feed with --owner",
+                user);
+        } else if (is_reused) {
+            ctl_csv_warning(
+                &schedule->remarks, "\"%s\" was a leaver's username; these shifts go to the new user", user);
+        }
+    }
+    json_decref(seen);
+}
+
 void ctl_schedule_resolve(struct ctl_schedule *schedule)
 {
     struct people people;
@@ -477,6 +529,7 @@ void ctl_schedule_resolve(struct ctl_schedule *schedule)
     }
     json_decref(known);
     schedule->count = kept;
+    reused_names_check(schedule);
     if (kept == 0 && !schedule->owner && !schedule->remarks.problems) {
         schedule->remarks.line = 0;
         ctl_csv_problem(&schedule->remarks, "no entry names a holder; a personal calendar needs --owner");

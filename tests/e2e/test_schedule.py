@@ -275,6 +275,24 @@ def test_an_entry_of_a_feed_that_names_nobody_harms_only_itself(shared, role, pa
     assert role.timeline() == [(0, 1, omar)]
 
 
+def test_a_feed_gives_a_reused_username_no_shift_until_it_is_confirmed(shared, role, pair, feeds):
+    omar, priya = pair
+    rota = table((0, 1, omar), (1, 2, priya))
+    feeds(role.name, rota)
+    shared.ctl("user", "deactivate", omar)
+    wait_until(lambda: role.timeline() == [(1, 2, priya)], 30, "the leaver's gap")
+    feeds(role.name, rota)
+    shared.ctl("user", "add", omar, "--reuse")
+    for stale in table((0, 2, priya), (2, 3, omar)), rota:
+        assert "a leaver's username" in feeds(role.name, stale, check=REFUSED).stderr
+        assert role.timeline() == [(1, 2, priya)]
+    role.load(table((5, 6, omar)))  # Another shift does not confirm the leaver's.
+    feeds(role.name, rota, check=REFUSED)
+    assert "go to the new user" in role.load(rota).stderr
+    assert "leaver" not in feeds(role.name, rota).stderr
+    assert role.timeline() == [(0, 1, omar), (1, 2, priya)]
+
+
 def test_personal_feeds_share_a_role(role, pair, feeds):
     omar, priya = pair
     feeds(f"{role.name}@{omar}", calendar((-12, 2, "Cardiology Call"), (4, 5, "Clinic"), (6, 7, "CCU night")),
