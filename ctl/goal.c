@@ -33,18 +33,6 @@ unsigned ctl_moving_count(const json_t *view)
     return count;
 }
 
-bool ctl_text_is(const json_t *object, const char *key, const char *text)
-{
-    const char *value = json_string_value(json_object_get(object, key));
-    return value && strcmp(value, text) == 0;
-}
-
-const char *ctl_text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text ? text : "";
-}
-
 const char *ctl_policy_of(const json_t *answer, const char *name)
 {
     json_t *key = json_string(name);

@@ -191,3 +191,15 @@ enum ctl_exit ctl_exit_of(int error)
         return CTL_UNAVAILABLE;
     }
 }
+
+bool ctl_text_is(const json_t *object, const char *key, const char *text)
+{
+    const char *value = json_string_value(json_object_get(object, key));
+    return value && strcmp(value, text) == 0;
+}
+
+const char *ctl_text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text ? text : "";
+}

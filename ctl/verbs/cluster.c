@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "ctl/goal.h"
 #include "ctl/next_steps.h"
+#include "ctl/verbs/fallback.h"
 
 #define POLL_MS 250L
 /* More shards than this are not shown one by one when nothing is wrong with them. */
@@ -292,6 +293,11 @@ static int ctl_cluster_status(const struct ctl_arguments *arguments)
     }
     if (status) {
         return status;
+    }
+    struct ctl_access *cluster;
+    if (!ctl_access_open(arguments, &cluster)) {
+        ctl_fallback_check(cluster, view);
+        ctl_access_close(&cluster);
     }
     json_object_set_new(view, "next", ctl_next_steps(view, playground));
     if (arguments->json) {

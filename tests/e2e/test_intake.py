@@ -62,6 +62,22 @@ def test_a_repeat_is_delivered_once_whatever_becomes_of_its_alias(shared, unique
                30, "the count of reused keys")
 
 
+def test_cluster_status_warns_when_the_fallback_is_gone(playground):
+    playground.add_person("desk")
+    for words, fault in (("alias add !1 desk", None), ("alias add * desk", None),
+                         ("user deactivate desk", "desk has left"),
+                         ("user add desk --reuse", "desk has no usable device"),
+                         ("device add desk/tablet", "desk is now somebody else's username"),
+                         ("alias add * desk", None), ("team add night", None),
+                         ("alias add * #night", "#night has no members"),
+                         ("team member add night desk", None), ("team remove night", "#night was removed"),
+                         ("alias remove *", None)):
+        playground.ctl(*words.split())
+        rows = playground.ctl_json("cluster", "status")["warnings"]
+        found = [row["text"].partition(",")[0] for row in rows if row["warning"] == "no-fallback"]
+        assert found == ([f"the fallback {fault}"] if fault else []), words
+
+
 def test_what_cannot_be_delivered_goes_to_the_fallback_or_is_refused(playground, tmp_path: Path):
     desk = playground.add_person("desk")
     for user in ("kim", "lee"):
