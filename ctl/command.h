@@ -196,7 +196,7 @@ void ctl_print_table(const json_t *rows, const struct ctl_column *columns);
 /* A new array of the same objects, by the text at `key`. */
 json_t *ctl_sorted(const json_t *rows, const char *key);
 bool ctl_text_is(const json_t *object, const char *key, const char *text);
-/* A member's text, and a policy's value in an answer to GET /v1/policies. Each is "" if there is none. */
+/* A member's text, or "" if there is none. */
 const char *ctl_text_of(const json_t *object, const char *key);
 /* Prints "wardpostctl: ..." on stderr and returns `status`. */
 int ctl_fail(enum ctl_exit status, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -28,6 +28,7 @@ int ctl_change(const struct ctl_arguments *arguments, const char *path, json_t *
 /* The last object of `rows` whose `key` is `value`: routers that were removed stand before a later one of
  * their name. NULL without one. */
 const json_t *ctl_row_of(const json_t *rows, const char *key, const json_t *value);
+/* A policy's value in an answer to GET /v1/policies, or "" if there is none. */
 const char *ctl_policy_of(const json_t *answer, const char *name);
 /* Shards of a view whose replicas are not those that are wanted. */
 unsigned ctl_moving_count(const json_t *view);
