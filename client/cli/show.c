@@ -276,6 +276,9 @@ const char *wp_show_caution(const json_t *message)
 const char *wp_show_overtaken(const json_t *message)
 {
     const char *lane = wp_json_text(message, "overtaken");
+    if (wp_json_true(message, "overtaken_elsewhere")) {
+        return "out of order: see the newer message in your conversation with its sender";
+    }
     if (strcmp(lane, "stat") == 0) {
         return "out of order: written before a STAT above";
     }

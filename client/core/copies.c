@@ -141,12 +141,37 @@ static bool is_needed(struct wp_core *core, const struct order *order, const Wp_
     return order->lacks_all || !has;
 }
 
+/* A copy is not marked as out of order, so an overtaken reply goes back to where it was written. */
+static void replies_sort(struct wp_core *core, const struct wp_thread *thread, int64_t *ret_keys)
+{
+    uint64_t times_ms[WP_THREAD_MESSAGES_MAX];
+    for (size_t i = 0; i < thread->count; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        size_t place = i;
+        uint64_t written_ms = UINT64_MAX;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_message_get(core, thread->keys[i], &row, &reply) == WP_OK) {
+            written_ms = wp_message_written_ms(reply);
+            for (; reply->overtaken_by && place > 0 && times_ms[place - 1] > written_ms; place--) {
+                times_ms[place] = times_ms[place - 1];
+                ret_keys[place] = ret_keys[place - 1];
+            }
+        }
+        wp_scope_end(core, outer);
+        times_ms[place] = written_ms;
+        ret_keys[place] = thread->keys[i];
+    }
+}
+
 static void thread_queue(struct wp_core *core, const struct order *order, const struct wp_thread *thread)
 {
+    int64_t keys[WP_THREAD_MESSAGES_MAX] = {0};
+    replies_sort(core, thread, keys);
     /* Place 0 is the page. Replays leave in the reverse of the order in which they are queued. */
     for (size_t i = 0; i <= thread->count; i++) {
         size_t place = order->is_replay ? thread->count - i : i;
-        int64_t key = place == 0 ? thread->key : thread->keys[place - 1];
+        int64_t key = place == 0 ? thread->key : keys[place - 1];
         struct wp_row row;
         Wp__HomeMessage *message;
         const struct wp_arena outer = wp_scope_begin(core);

@@ -313,7 +313,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     bool is_new = wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK;
     if (is_new) {
-        wp_thread_add(core, page, key);
+        wp_thread_add(core, page, key, &message);
         wp_forward_take(core, page, &message);
         wp_stat_stored(core, key, page, &message);
     }
@@ -369,7 +369,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
         message.reason = wp_text_copy(core, wp_error_text(letter->refusal));
     }
     if (wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK) {
-        wp_thread_add(core, page, key);
+        wp_thread_add(core, page, key, &message);
         wp_forward_take(core, page, &message);
         wp_stat_stored(core, key, page, &message);
         wp_outcomes_apply(core, wp_binary_slice(letter->id), key);

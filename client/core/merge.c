@@ -142,8 +142,10 @@ int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeSta
     if (error == WP_E_EXISTS) {
         error = message_replace(core, message, state, text, ret_key);
     }
-    if (error || !message->photo) {
-        return error;
+    WP_TRY(error);
+    wp_overtaking_mark_unread(core, message, *ret_key);
+    if (!message->photo) {
+        return WP_OK;
     }
     return wp_photo_save(core, *ret_key, wp_binary_slice(photo->jpeg));
 }

@@ -574,6 +574,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     times_add(message, out);
     if (message->overtaken_by && !message->recall && (unsigned)message->overtaken_lane <= WP__LANE__STAT) {
         json_object_set_new(out, "overtaken", json_string(lanes[message->overtaken_lane]));
+        if (message->overtaken_elsewhere) {
+            json_object_set_new(out, "overtaken_elsewhere", json_true());
+        }
     }
     if (message->recovered && !message->recall) {
         json_object_set_new(out, "recovered", json_true());

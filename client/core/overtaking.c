@@ -4,6 +4,8 @@
 
 #include "base/error.h"
 #include "client/core/messages.h"
+#include "client/core/thread_status.h"
+#include "proto/address.h"
 
 #define SCANNED_MAX 32U
 #define CLOCK_ERROR_MS (2ULL * WP_TIME_STEP_MS)
@@ -39,8 +41,8 @@ static bool row_compare(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     if (wp_row_head(core, row, &wp__home_message__descriptor, (ProtobufCMessage **)&above) != WP_OK) {
         return true;
     }
-    if (above->overtaken_by && wp_message_get(core, above->overtaken_by, row, &newer) == WP_OK &&
-        overtakes(core, newer, message)) {
+    if (above->overtaken_by && !above->overtaken_elsewhere &&
+        wp_message_get(core, above->overtaken_by, row, &newer) == WP_OK && overtakes(core, newer, message)) {
         message->overtaken_by = above->overtaken_by;
         message->overtaken_lane = newer->lane;
         return true;
@@ -54,6 +56,67 @@ static bool row_compare(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     return is_predecessor || (above->received_ms && above->received_ms < written_ms(message));
 }
 
+/* Whether it is an answer that stands with its page, while a new message from its sender would not. */
+static bool is_refiled(const Wp__HomeMessage *message)
+{
+    struct wp_address chat = wp_address_parse_chat(message->chat);
+    return !message->mine && is_ordered(message) && wp_message_address(message).kind != WP_ADDRESS_TEAM &&
+           (chat.kind != WP_ADDRESS_USER || strcmp(chat.name, message->from) != 0);
+}
+
+/* Marks `answer` if `newer`, whose key is `key`, may correct it. */
+static bool answer_mark(
+    struct wp_core *core, Wp__HomeMessage *answer, const Wp__HomeMessage *newer, int64_t key)
+{
+    if (newer->lane <= answer->lane || strcmp(newer->from, answer->from) != 0 ||
+        !overtakes(core, newer, answer)) {
+        return false;
+    }
+    answer->overtaken_by = key;
+    answer->overtaken_lane = newer->lane;
+    answer->overtaken_elsewhere = true;
+    return true;
+}
+
+static void senders_chat_compare(struct wp_core *core, Wp__HomeMessage *answer)
+{
+    char chat[WP_NAME_SIZE_MAX + 2];
+    wp_address_format_chat(WP_ADDRESS_USER, answer->from, chat);
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
+        .down = true,
+        .by_group = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat)};
+    struct wp_row row;
+    for (unsigned i = 0;
+        i < SCANNED_MAX && !answer->overtaken_by && wp_store_next(core->store, &scan, &row) == WP_OK; i++) {
+        Wp__HomeMessage *other;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&other) == WP_OK) {
+            answer_mark(core, answer, other, row.key);
+        }
+        wp_scope_end(core, outer);
+    }
+}
+
+void wp_overtaking_mark_unread(struct wp_core *core, const Wp__HomeMessage *message, int64_t key)
+{
+    if (message->mine || message->lane != WP__LANE__STAT || is_refiled(message) ||
+        wp_message_address(message).kind != WP_ADDRESS_USER) {
+        return;
+    }
+    struct wp_scan scan = {.table = WP_TABLE_MESSAGES, .down = true, .no_values = true};
+    struct wp_row row;
+    for (unsigned i = 0; i < SCANNED_MAX && wp_store_next(core->store, &scan, &row) == WP_OK; i++) {
+        Wp__HomeMessage *answer;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (row.state == WP__HOME_STATE__HOME_NEW && wp_message_get(core, row.key, &row, &answer) == WP_OK &&
+            !answer->overtaken_by && is_refiled(answer) && answer_mark(core, answer, message, key)) {
+            wp_message_change_quietly(core, &row, answer);
+        }
+        wp_scope_end(core, outer);
+    }
+}
+
 void wp_overtaking_mark(struct wp_core *core, Wp__HomeMessage *message, int64_t key)
 {
     struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
@@ -64,6 +127,7 @@ void wp_overtaking_mark(struct wp_core *core, Wp__HomeMessage *message, int64_t 
     struct wp_row row;
     bool is_over = !is_ordered(message);
     message->overtaken_by = 0;
+    message->overtaken_elsewhere = false;
     for (unsigned i = 0; i < SCANNED_MAX && !is_over && wp_store_next(core->store, &scan, &row) == WP_OK;
         i++) {
         bool is_own = row.state < WP__HOME_STATE__HOME_NEW;
@@ -73,6 +137,9 @@ void wp_overtaking_mark(struct wp_core *core, Wp__HomeMessage *message, int64_t 
             is_over = row_compare(core, &row, message);
             wp_scope_end(core, outer);
         }
+    }
+    if (is_refiled(message)) {
+        senders_chat_compare(core, message);
     }
 }
 

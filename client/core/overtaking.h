@@ -8,6 +8,9 @@
 
 /* Sets `overtaken_by` and `overtaken_lane` of a message that will be stored under `key` (0: at the end). */
 void wp_overtaking_mark(struct wp_core *core, Wp__HomeMessage *message, int64_t key);
+/* A STAT is read first, so the stored `message` also overtakes its sender's unread answers to pages in other
+ * conversations. */
+void wp_overtaking_mark_unread(struct wp_core *core, const Wp__HomeMessage *message, int64_t key);
 /* The message to preview in place of a conversation's `last` one, or NULL. */
 json_t *wp_overtaking_preview(struct wp_core *core, const Wp__HomeMessage *last);
 

@@ -167,7 +167,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     if (signer != 0) {
         check_queue(core, key, passed->sender, signer);
     }
-    wp_thread_add(core, page, key);
+    wp_thread_add(core, page, key, &message);
     wp_forward_take(core, page, &message);
     wp_notices_replace(core, key);
     wp_stat_catch_up(core, key, wp_binary_slice(message.id));

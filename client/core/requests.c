@@ -181,7 +181,7 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     letter.reply = message.reply;
     letter.thread = message.thread;
     WP_TRY(wp_message_add(core, &message, WP__HOME_STATE__HOME_WAITING, body, &outgoing.message));
-    wp_thread_add(core, page, outgoing.message);
+    wp_thread_add(core, page, outgoing.message, &message);
     wp_forward_take(core, page, &message);
     wp_stat_stored(core, outgoing.message, page, &message);
     if (message.photo) {

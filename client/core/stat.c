@@ -730,6 +730,12 @@ void wp_stat_stored(struct wp_core *core, int64_t key, int64_t page, const Wp__H
         group_set(core, UNANSWERED, key, true);
     } else if (page == 0 && message->lane != WP__LANE__STAT &&
                wp_address_parse(message->addressed).kind == WP_ADDRESS_ROLE) {
+        struct wp_thread thread;
+        Wp__HomeMessage loaded = *message;
+        wp_thread_load(core, key, &loaded, &thread);
+        for (size_t i = 0; i < thread.count; i++) { /* These overtook it, and stood in for it. */
+            group_set(core, ROLE_PAGES, thread.keys[i], false);
+        }
         group_set(core, ROLE_PAGES, key, true);
     }
 }

@@ -1,5 +1,5 @@
 /* A thread's messages are found through references in the table STATS, whose group is the negated key of
- * the page. */
+ * the page. An orphan, whose page has not arrived, waits in a group made from the page's sender and id. */
 #include "client/core/thread.h"
 
 #include <string.h>
@@ -66,15 +66,58 @@ void wp_thread_load(struct wp_core *core, int64_t key, Wp__HomeMessage *message,
     }
 }
 
-void wp_thread_add(struct wp_core *core, int64_t page, int64_t key)
+static void reference_add(struct wp_core *core, int64_t group, int64_t key)
 {
-    if (page == 0 || page == key) {
-        return;
-    }
     Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
-    struct wp_row row = {.group = -page, .state = key, .time_ms = core->now_ms};
+    struct wp_row row = {.group = group, .state = key, .time_ms = core->now_ms};
     reference.message = key;
     wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+}
+
+static int64_t orphans_group(const struct wp_core *core, const char *sender, ProtobufCBinaryData id)
+{
+    uint8_t mark[WP_MARK_SIZE];
+    wp_message_mark(core, sender, wp_binary_slice(id), mark);
+    return (int64_t)wp_get_u64le(mark);
+}
+
+/* Moves an orphan, and the replies that took it for their page, to the thread that it now leads to. */
+static void orphan_adopt(struct wp_core *core, int64_t key)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    int64_t page = key;
+    if (wp_message_get(core, key, &row, &message) == WP_OK) {
+        page_find(core, &page, &message);
+    }
+    if (page == key) {
+        return;
+    }
+    reference_add(core, -page, key);
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = -key};
+    while (wp_store_next(core->store, &scan, &row) == WP_OK) {
+        reference_add(core, -page, row.state);
+        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, row.key));
+    }
+}
+
+void wp_thread_add(struct wp_core *core, int64_t page, int64_t key, const Wp__HomeMessage *message)
+{
+    if (page == 0 && message->thread && message->thread->page) {
+        const Wp__Reference *missing = message->thread->page;
+        reference_add(core, orphans_group(core, missing->sender, missing->id), key);
+    } else if (page != 0 && page != key) {
+        reference_add(core, -page, key);
+    }
+    struct wp_scan scan = {
+        .table = WP_TABLE_STATS, .by_group = true, .group = orphans_group(core, message->from, message->id)};
+    struct wp_row row;
+    while (wp_store_next(core->store, &scan, &row) == WP_OK) {
+        const struct wp_arena outer = wp_scope_begin(core);
+        orphan_adopt(core, row.state);
+        wp_scope_end(core, outer);
+        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, row.key));
+    }
 }
 
 void wp_people_add(const struct wp_core *core, struct wp_people *people, const char *name)

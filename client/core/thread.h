@@ -39,7 +39,8 @@ int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays,
 /* Sets reply->apart, just before it is stored. `page` is 0 if the device lacks it. wp_thread_file does this.
  */
 void wp_thread_place(struct wp_core *core, int64_t page, Wp__HomeMessage *reply);
-/* Records that the stored message `key` belongs to `page`, unless that is 0. */
-void wp_thread_add(struct wp_core *core, int64_t page, int64_t key);
+/* Records that the stored message `key` belongs to `page`, or with 0 that it has none yet. Replies that
+ * name it and arrived before it join its thread. */
+void wp_thread_add(struct wp_core *core, int64_t page, int64_t key, const Wp__HomeMessage *message);
 
 #endif

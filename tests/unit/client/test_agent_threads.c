@@ -366,6 +366,64 @@ static void a_new_holder_gets_the_page_with_its_follow_up(void **state)
     assert_string_equal(text_at(found(dan, "no, 5.9"), "quote.text"), "K 2.9");
 }
 
+static void a_follow_up_that_overtook_its_page_is_passed_on_with_it(void **state)
+{
+    (void)state;
+    rig->accept = page_accept;
+    rig_write(ann, "%cardio", "routine", "amoxicillin");
+    const struct page_cluster slow = cluster;
+    cluster.sealed = NULL;
+    ask(ann, json_pack("{s:s, s:s, s:s, s:s, s:I}", "do", "send", "to", "%cardio", "lane", "urgent", "text",
+                 "allergic", "reply_to", key_of(ann, "amoxicillin")));
+    rig->accept = NULL;
+    rig_down(ann);
+    page_release(bob, 0, "role");
+    reply(bob, "allergic", "who?");
+    wp__sealed__free_unpacked(cluster.sealed, NULL);
+    cluster = slow;
+    page_release(bob, 0, "role");
+    assert_string_equal(texts(bob, "@ann"), "allergic who? amoxicillin");
+    forward(bob, "amoxicillin", "dan");
+    assert_string_equal(texts(dan, "@ann"), "amoxicillin allergic who? Forwarded to dan.");
+    assert_string_equal(listed(bob, "role_pages"), "amoxicillin");
+}
+
+static void a_correction_is_passed_on_after_the_reply_that_it_overtook(void **state)
+{
+    (void)state;
+    page("routine", "insulin?");
+    rig_down(bob);
+    say(bob, "@ann", "ten");
+    ask(bob, json_pack("{s:s, s:s, s:s, s:s, s:I}", "do", "send", "to", "ann", "lane", "urgent", "text",
+                 "four", "reply_to", key_of(bob, "insulin?")));
+    rig_up(bob);
+    rig_run(rig);
+    assert_string_equal(texts(ann, "%cardio"), "insulin? four ten");
+    forward(ann, "insulin?", "dan");
+    assert_string_equal(texts(dan, "@ann"), "insulin? ten four Forwarded to dan.");
+}
+
+static void an_unread_answer_points_to_its_writers_stat_in_another_conversation(void **state)
+{
+    (void)state;
+    page("routine", "insulin?");
+    say(bob, "@ann", "looking");
+    ask(ann, json_pack("{s:s, s:s}", "do", "read", "chat", "%cardio"));
+    say(bob, "@ann", "give 12");
+    rig_down(bob);
+    say(bob, "@ann", "give 10");
+    ask(bob, json_pack("{s:s, s:s, s:s, s:s, s:b}", "do", "send", "to", "ann", "lane", "stat", "text",
+                 "give 4", "personal", true));
+    rig_up(bob);
+    rig_run(rig);
+    reply(bob, "insulin?", "recheck");
+    assert_string_equal(texts(ann, "@bob"), "give 4");
+    assert_string_equal(joined(search(ann, "give 1"), "overtaken"), "stat stat");
+    assert_true(json_is_true(at(found(ann, "give 10"), "overtaken_elsewhere")));
+    assert_null(at(found(ann, "looking"), "overtaken"));
+    assert_null(at(found(ann, "recheck"), "overtaken"));
+}
+
 static void a_page_stays_while_one_of_two_forwards_stands(void **state)
 {
     (void)state;
@@ -1270,6 +1328,9 @@ int main(void)
         TEST(a_member_of_a_covering_team_gets_the_replies_on_reading),
         TEST(a_follow_up_goes_to_whoever_has_read_the_page),
         TEST(a_new_holder_gets_the_page_with_its_follow_up),
+        TEST(a_follow_up_that_overtook_its_page_is_passed_on_with_it),
+        TEST(a_correction_is_passed_on_after_the_reply_that_it_overtook),
+        TEST(an_unread_answer_points_to_its_writers_stat_in_another_conversation),
         TEST(a_page_stays_while_one_of_two_forwards_stands),
         TEST(an_authors_recall_reaches_the_taker_without_its_passer),
         TEST(a_plain_message_is_not_shared_with_the_thread),

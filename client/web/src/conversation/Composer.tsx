@@ -131,7 +131,7 @@ export function Composer(props: Props): VNode {
   const [options, setOptions] = useState(false);
   const field = useFocus<HTMLTextAreaElement>(newest === 0 || started || hasKeyboard());
   const question = useQuestion(messages);
-  const screen: Context = { chat, name, newest, awaitsReply: answerable && !answered, shown, pagers, question };
+  const screen: Context = { chat, name, newest, awaitsReply: answerable && !answered, shown, pagers, question, last: messages?.at(-1) };
   const { offDuty, ...found } = useThread(chat, answeredKey(draft, screen), newest, props.role);
   const context: Context = { ...screen, ...found, lookup: messages && found.lookup };
   const hints = hintsOf(draft, context);

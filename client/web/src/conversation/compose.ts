@@ -46,6 +46,8 @@ export interface Lookup {
 export interface Context extends Surroundings {
   /** The key of the last message. */
   newest: number;
+  /** The last message that is loaded. */
+  last?: Message;
   /** The last message is somebody else's, and the user has not answered it yet. */
   awaitsReply: boolean;
   /** The open STAT messages that have been on screen, oldest first. */
@@ -79,10 +81,21 @@ function subjectOf(draft: Draft, context: Context): Subject {
   return currentSubject(context);
 }
 
+/**
+ * The writer of an overtaken message sees another one last, so a draft that begins below it quotes it. Where a thread, an
+ * open STAT or a team's pager decides what is answered, a quotation must not change that.
+ */
+function overtakenQuote(draft: Draft, { last, newest, thread, shown, pagers }: Context): Partial<Draft> {
+  if (hasBegun(draft) || draft.fresh || shown.length > 0 || pagers.length > 0) return {};
+  if (!last?.overtaken || last.mine || last.key !== newest) return {};
+  if (thread && (thread.page.key !== last.key || last.addressed)) return {};
+  return { quote: last.key };
+}
+
 /** The change to a draft when the user types or attaches something. The first such change fixes the subject. */
 export function afterWriting(draft: Draft, context: Context, members: Partial<Draft>): Partial<Draft> {
   if (hasBegun(draft)) return members;
-  return { ...members, subject: currentSubject(context) };
+  return { ...members, ...overtakenQuote(draft, context), subject: currentSubject(context) };
 }
 
 /** The change to a draft when the user chooses a message to reply to, or removes the quotation. */
@@ -150,7 +163,7 @@ export function quickRepliesOf(draft: Draft, context: Context): QuickReplies | u
 /** The change to a draft when a quick reply is tapped. It is about what is on screen now, and a second tap takes it back. */
 export function afterQuickReply(draft: Draft, context: Context, text: string): Partial<Draft> {
   const again = text === quickRepliesOf(draft, context)?.chosen;
-  return { text: again ? "" : text, subject: quickSubject(draft, context) };
+  return { text: again ? "" : text, ...overtakenQuote(draft, context), subject: quickSubject(draft, context) };
 }
 
 /** What stands above the text field. */
@@ -165,8 +178,9 @@ export interface Hints {
   offersTeamOnly: boolean;
 }
 
-function pagerHint(pager: Pager, teamOnly: boolean): Phrase {
+function pagerHint(pager: Pager, { teamOnly, lane }: Draft): Phrase {
   if (pager.automated) return ["", peerName(pager), " is a system and does not get replies."];
+  if (lane === "stat" && !teamOnly) return ["", peerName(pager), " is outside this team and also gets this, but only as urgent."];
   return ["", peerName(pager), ` is outside this team and ${teamOnly ? "does not get" : "also gets"} your reply.`];
 }
 
@@ -196,7 +210,7 @@ export function hintsOf(draft: Draft, context: Context): Hints {
     audience: stats.length > 0 && !audience.holder?.added ? { ...audience, leave: undefined, holder: undefined } : audience,
     stat: stat && [stats.length > 0 ? answers : "This message does not answer the STAT from ", senderName(stat), "."],
     choice: choiceOf(stats),
-    pagers: pagers.map((pager) => ({ chat: pager.chat, phrase: pagerHint(pager, draft.teamOnly) })).concat(omitted),
+    pagers: pagers.map((pager) => ({ chat: pager.chat, phrase: pagerHint(pager, draft) })).concat(omitted),
     offersTeamOnly: pagers.some(({ automated }) => !automated),
   };
 }

@@ -2,7 +2,7 @@
 import { isRole, isTeam, userChat } from "../address";
 import type { Member, Message, Outcome, Peer, Person, Progress, Recall } from "../device/api";
 import { reason } from "../errors";
-import { distinctNames, moment, peerName, visible } from "../text";
+import { distinctNames, moment, peerName, senderName, visible } from "../text";
 import type { IconName } from "../ui/Icon";
 
 export interface Status {
@@ -161,10 +161,19 @@ export function statusOf(message: Message): Status {
 export const takerOf = ({ acknowledged }: Message): Message["acknowledged"] =>
   acknowledged?.by === "delivery" || acknowledged?.notice_only ? undefined : acknowledged;
 
+/** Those outside a team who have not read a STAT that somebody else has taken. Nothing escalates it for them. */
+function unreadOutsiders(message: Message): Member[] {
+  const taker = takerOf(message);
+  if (!taker) return [];
+  return (message.people ?? []).filter(({ person, outsider, state }) => outsider && state !== "read" && person !== taker.person);
+}
+
 /** For the conversation list, which has no room for the notes that a STAT is overdue or acknowledged. */
 export function briefStatusOf(message: Message): Status {
   if (message.recalled) return statusOf(message);
   const taker = takerOf(message);
+  const lacking = unreadOutsiders(message).filter(({ state }) => state !== "delivered");
+  if (lacking.length > 0) return failure(`Not delivered to ${names(lacking)}`);
   if (taker && !taker.verified) return { ...PROGRESS.read, text: "Reported as acknowledged" };
   if (taker) return { ...PROGRESS.read, text: taker.by === "cover" ? "Cover acknowledged" : "Acknowledged" };
   return message.overdue ? failure("Not acknowledged") : statusOf(message);
@@ -192,10 +201,12 @@ function outgoingNotes(message: Message): (string | false)[] {
   };
   const reader = noticeReader(message);
   const awaited = awaitedReaders(message);
+  const outsiders = unreadOutsiders(message);
   const missed = message.people?.filter(({ state }) => state === "refused" || state === "expired") ?? [];
   return [
     reader !== undefined && `${memberName(reader)} saw only a notice, not your text. Call them.`,
     awaited.length > 0 && `Not yet read by ${names(awaited)}, to whom it was passed on. If it matters, call.`,
+    outsiders.length > 0 && `Not read by ${names(outsiders)}. Outside the team it is only urgent, so call.`,
     declinedBy(message),
     message.overdue !== undefined && `Not acknowledged. ${coversTold(message)}`,
     closingNote(message),
@@ -249,8 +260,10 @@ function closure({ closed, recalled, withdrawn, passed_by }: Message): string | 
 
 const OVERTAKERS = { stat: "a STAT", urgent: "an urgent message", routine: "a message" };
 
-function orderNote({ overtaken, recovered }: Message): string | undefined {
-  if (overtaken) return `Out of order: written before ${OVERTAKERS[overtaken]} above. Check that it still applies.`;
+function orderNote(message: Message): string | undefined {
+  const { overtaken, recovered } = message;
+  const place = message.overtaken_elsewhere ? `in your conversation with ${senderName(message)}` : "above";
+  if (overtaken) return `Out of order: written before ${OVERTAKERS[overtaken]} ${place}. Check that it still applies.`;
   if (!recovered) return undefined;
   return "Resent after a device was lost: a later correction may be missing. Check that it still applies.";
 }

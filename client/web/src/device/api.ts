@@ -145,6 +145,7 @@ export interface Message {
   late?: boolean;
   /** The lane of a newer message that arrived first. */
   overtaken?: Lane;
+  overtaken_elsewhere?: boolean;
   /** It was resent because it was unread on a lost device, where its correction may remain. */
   recovered?: boolean;
   non_member?: boolean;

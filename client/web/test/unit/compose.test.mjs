@@ -54,6 +54,21 @@ test("a quotation answers only its own STAT", () => {
   assert.deepEqual(hints(quoting(3), context), ["This message does not answer the STAT from Alice Ng."]);
 });
 
+test("an answer below a message that is out of order quotes it, until the user removes that", () => {
+  const context = showing([], { newest: 2, last: incoming({ key: 2, overtaken: "urgent" }), lookup: { key: 2 } });
+  for (const draft of [type("Yes", context), tap("Received", context)]) {
+    const { reply_to, quote } = planOf(draft, context).request;
+    assert.deepEqual([reply_to, quote], [2, true]);
+    assert.equal(type("Yes, 10", context, { ...draft, ...app.afterQuoting(context) }).quote, undefined);
+  }
+  for (const other of [{ last: incoming({ key: 2 }) }, { shown: [stat()] }, { pagers: [BOB] }, { newest: 3 }])
+    assert.equal(type("Yes", { ...context, ...other }).quote, undefined);
+});
+
+test("the writer of a STAT to a team is told that an outsider gets it only as urgent", () => {
+  assert.match(hints({ ...EMPTY, lane: "stat" }, inTeam([], [BOB]))[0], /^Bob Roy .* but only as urgent/);
+});
+
 test("a reply does not acknowledge a STAT that has not been on screen", () => {
   const context = showing([], { newest: 7 });
   assert.deepEqual(hints(EMPTY, context), []);

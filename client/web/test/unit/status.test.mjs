@@ -136,6 +136,7 @@ test("the reader is warned of a message that is old, unverified or follows a gap
   assert.equal(note({}), "");
   assert.equal(note({ unauthenticated: true }), "Sender not verified. Call before you act on it.");
   assert.match(note({ recovered: true }), /a later correction may be missing/);
+  assert.match(note({ overtaken: "stat", overtaken_elsewhere: true }), /before a STAT in your conversation with Alice Ng\./);
   assert.equal(note({ overtaken: "stat" }), "Out of order: written before a STAT above. Check that it still applies.");
   assert.equal(note({ missing: true }), "An earlier message is missing. Ask the sender.");
   assert.equal(note({ claimed: at(7) }), "May be old: written 07:00 by the sender's clock.");
@@ -184,4 +185,12 @@ test("the list shows a STAT that a reader has acknowledged as that, whatever bec
   assert.equal(brief("delivered", { verified: undefined }), "Reported as acknowledged");
   assert.equal(brief("refused", { notice_only: true }), "! Acknowledged without the text");
   assert.equal(brief("delivered", { by: "delivery" }), "Delivered");
+});
+
+test("a teammate's acknowledgement does not hide that an outsider lacks the STAT", () => {
+  const acknowledged = { person: "gus", by: "recipient", verified: true };
+  const taken = (state) => outgoing({ lane: "stat", acknowledged, ...to("#icu", { person: "dan", state, outsider: true }) });
+  assert.equal(shown(briefStatusOf(taken("sent"))), "! Not delivered to dan");
+  assert.deepEqual(warningsOf(taken("delivered")), ["Not read by dan. Outside the team it is only urgent, so call."]);
+  assert.deepEqual([shown(briefStatusOf(taken("read"))), warningsOf(taken("read"))], ["Acknowledged", []]);
 });
