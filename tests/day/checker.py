@@ -3,7 +3,8 @@ import collections
 import math
 from collections.abc import Iterator, Sequence
 
-from records import LAST_RESORT, LATE_S, SLACK_S, UNNAMED, Call, Case, Copy, Message, Notice, Roster, absent
+from records import (LAST_RESORT, LATE_S, SLACK_S, UNNAMED, Call, Case, Copy, Message, Notice, Roster, Step,
+                     absent)
 from rings import call_faults, calls_owed, ring_faults
 from threads import follow_up_faults, forward_faults, list_faults, reader_faults
 
@@ -184,10 +185,17 @@ def storage_faults(case: Case, roster: Roster) -> Iterator[str]:
             yield f"erased: from {copy.device}"
 
 
+def earliest_time(case: Case, step: Step) -> float:
+    """A reader of an earlier page is dated by the replacement of that page."""
+    if step.kind in ("had-earlier-text", "also-acknowledged") and len(case.earlier) > 1:
+        return case.earlier[1].message.written
+    return case.message.written
+
+
 def clock_faults(case: Case, roster: Roster) -> Iterator[str]:
     """Whatever the clocks say, a trace has true times, and an open STAT escalates at its deadline."""
     message = case.message
-    if any(not message.written - TIME_OFF_S <= step.time <= message.traced + TIME_OFF_S
+    if any(not earliest_time(case, step) - TIME_OFF_S <= step.time <= message.traced + TIME_OFF_S
            for step in message.steps):
         yield "misdated: its trace has a time that cannot be true"
     elif message.lane == "stat":

@@ -284,6 +284,14 @@ def test_only_what_took_effect_is_evidence(cases, expected):
     assert [name for name, count in counts.items() if count] == expected
 
 
+@pytest.mark.parametrize("step, expected", [
+    ("also-acknowledged bob 70", []), ("had-earlier-text bob 70", []), ("delivered bob 70", ["misdated"]),
+    ("also-acknowledged bob 40", ["misdated"]), ("had-earlier-text bob 10870", ["misdated"])])
+def test_only_an_earlier_reader_is_dated_by_an_earlier_correction(step, expected):
+    earlier = [sent(f"ref-{time}", "bob", "bob-1", **PAGE, matter="k", written=time) for time in (40, 70)]
+    assert verdicts_of(*earlier, sent("ref", "bob", "bob-1", **PAGE, matter="k", **trace(step))) == expected
+
+
 class Screen(Browser):
     """Ann's app, with one STAT to Bob. Another thread opens another conversation after a send if it can."""
 
