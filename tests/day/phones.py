@@ -152,7 +152,7 @@ class Terminal(Home):
             plan = self.request("plan", chat=message.to if message.to[0] in "#%" else f"@{message.to}")
             message.planned = [row["person"] for row in plan.get("people", []) if row["text"]]
         reply = self.request("send", text=f"Bed 4, {message.token}", lane=message.lane, **to)
-        return "message" in reply
+        return "error" not in reply
 
     def row_of(self, token):
         """Of a message that the device knows as such, or else {}."""
@@ -187,7 +187,8 @@ class Terminal(Home):
                 sent = self.request("send", reply_to=key, to=to, text=text)
             if "error" in sent:
                 print(f"{self.device} could not reply to {token}: {sent}", flush=True)
-            message.listed = [each["person"] for each in sent.get("message", {}).get("to", [])]
+                return
+            message.listed = [each["person"] for each in sent["message"].get("to", [])]
             message.to = ",".join(message.listed) or to
 
     def replies_to(self, page):

@@ -347,3 +347,15 @@ def test_a_notice_stands_only_for_a_shown_copy_of_its_stat(lane, chat, is_shown,
     notice = {"cover": {"sender": {"chat": "@ann"}, "to": {"chat": "#icu"}, "time": 100_500}}
     rows = {text: {"from": "ann", "lane": lane, "chat": chat, "time": 100_000}}
     assert (phone.text_behind(notice, rows) == text) == counts
+
+
+def test_the_sentence_of_a_refusal_is_not_taken_for_a_message():
+    phone, message = Terminal.__new__(Terminal), Message("ref-reply-1", "bob", GROUP, "routine", 100)
+    page = {"key": 1, "text": "ref-ann-1"}
+    replies = {"thread": {"thread": {"page": page, "people": [], "chat": GROUP, "to_people": False}},
+               "send": {"error": "unknown-recipient", "message": "you are not in this group"}}
+    vars(phone).update(device="bob-1", busy=threading.RLock(), texts={}, row_of=lambda _: page,
+                       compose=lambda *_: message, request=lambda do, **_: replies[do])
+    phone.reply("ref-ann-1")
+    assert (message.below, message.to, message.listed) == ("ref-ann-1", GROUP, [])
+    assert not phone.write(message)
