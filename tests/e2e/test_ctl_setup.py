@@ -77,7 +77,7 @@ class Machine:
     def setup(self, scope="test", check=0, **environment):
         done = subprocess.run([self.path / "tools/setup", scope], capture_output=True, text=True, timeout=60, env={
             **os.environ, "PATH": f"{self.path}/bin:{os.environ['PATH']}", "WARDPOST_APT_ETC": str(self.etc),
-            "WARDPOST_OS_RELEASE": str(self.path / "os-release"), **environment})
+            "WARDPOST_OS_RELEASE": str(self.path / "os-release"), "WARDPOST_SETUP": "", **environment})
         assert done.returncode == check, (done.returncode, done.stdout, done.stderr)
         return done
 
