@@ -7,6 +7,7 @@
 #include "cluster/raft/group.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/epoch.h"
+#include "router/recovery/divergence.h"
 #include "router/state/tables/keys.h"
 
 #define BATCH_BYTES (1u << 20)
@@ -139,6 +140,26 @@ static int replica_take(struct wp_rebuild *rebuild, struct wp_store *source, uin
     return error;
 }
 
+static int outboxes_repair(struct wp_rebuild *rebuild, struct wp_store *const *stores)
+{
+    uint32_t shard_count = rebuild->limits.shard_count;
+    struct wp_machine **machines = (struct wp_machine **)calloc(shard_count + 1, sizeof(struct wp_machine *));
+    if (!machines) {
+        return WP_E_NOMEM;
+    }
+    for (uint32_t shard = 1; shard <= shard_count; shard++) {
+        machines[shard] = rebuild->groups[shard].machine;
+    }
+    int error = WP_OK;
+    for (uint32_t shard = 1; shard <= shard_count && !error; shard++) {
+        if (machines[shard]) {
+            error = wp_divergence_repair(machines, shard, stores[rebuild->groups[shard].survivor]);
+        }
+    }
+    free((void *)machines);
+    return error;
+}
+
 int wp_rebuild_survivors(struct wp_rebuild *rebuild, struct wp_store *const *stores, uint32_t count)
 {
     int error = count <= WP_EPOCH_MERGED_MAX ? WP_OK : WP_E_TOO_LARGE;
@@ -158,7 +179,10 @@ int wp_rebuild_survivors(struct wp_rebuild *rebuild, struct wp_store *const *sto
             error = replica_take(rebuild, stores[best->survivor], group);
         }
     }
-    return error;
+    if (error) {
+        return error;
+    }
+    return outboxes_repair(rebuild, stores);
 }
 
 /* A backup has each lane's positions, but none of its messages. */

@@ -1,0 +1,126 @@
+/* A recovery from a survivor whose two shards stopped at different moments. The simulator covers the rest. */
+#include "cluster/raft/group.h"
+#include "router/recovery/rebuild.h"
+#include "router/state/outbox.h"
+#include "tests/support/sim_store/sim.h"
+#include "tests/unit/router/machine_steps.h"
+
+#define SHARDS 4U
+#define SOURCE FIXTURE_SHARD
+#define DESTINATION 1U
+#define ITEMS 3U
+
+static struct wp_store *survivor;
+
+static void name_find(const char *prefix, uint32_t shard, char ret_name[16])
+{
+    uint32_t number = 0;
+    do {
+        snprintf(ret_name, 16, "%s%u", prefix, number++);
+    } while (fixture_shard_of(&f, ret_name) != shard);
+}
+
+static void entry_store(uint32_t shard, uint64_t index, struct wp_bytes *data)
+{
+    const struct wp_log_entry entry = {index, 1, WP_ENTRY_COMMAND, data};
+    const struct wp_log_write write = {.shard = shard, .entries = &entry, .entry_count = 1};
+    assert_int_equal(wp_log_submit(survivor, &write), WP_OK);
+    assert_int_equal(wp_sim_sync(survivor, 0), WP_OK);
+}
+
+/* The source's log ends with team messages for a member on the destination. */
+static int set_up(void **state)
+{
+    (void)state;
+    char team[16], member[16];
+    const char *const members[] = {"ann", member};
+    struct sender ann = {"ann", "d1", 1, 0};
+    survivor = wp_sim_create();
+    fixture_init(&f);
+    fixture_ring(&f, SHARDS);
+    name_find("icu", SOURCE, team);
+    name_find("bob", DESTINATION, member);
+    assert_int_equal(APPLY(team_add, team), WP_OK);
+    assert_int_equal(APPLY(members_add, team, members, 2), WP_OK);
+    for (uint32_t i = 0; i < ITEMS; i++) {
+        struct message message = {.recipient = team, .to_team = true, .ttl_ms = HOUR_MS};
+        assert_int_equal(fixture_send(&f, &ann, &message)->error, WP_OK);
+    }
+    for (size_t i = 0; i < f.log_count; i++) {
+        entry_store(SOURCE, i + 1, f.log[i]);
+    }
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    wp_store_close(&survivor);
+    fixture_fini(&f);
+    return 0;
+}
+
+/* The destination takes the source's item `content` under the number `sequence`. */
+static void take(uint64_t sequence, uint64_t content)
+{
+    uint32_t receipts;
+    struct wp_slice item = wp_machine_outbox_item(f.machine, DESTINATION, content, &receipts);
+    assert_true(item.size > 0);
+    fixture_begin(&f);
+    fixture_transfer(&f, SOURCE, sequence, &item, 1);
+    struct wp_bytes *entry = wp_bytes_copy(f.entry.data, f.entry.size);
+    entry_store(DESTINATION, sequence, entry);
+    wp_bytes_release(&entry);
+}
+
+static int agree(struct wp_machine *machine, void *other)
+{
+    assert_int_equal(wp_machine_outbox_agree(machine, other), 0);
+    return WP_OK;
+}
+
+/* How many items the source sends after the recovery. The destination must expect the first of them. */
+static uint64_t pending_after_recovery(void)
+{
+    struct wp_store *store = wp_sim_create();
+    struct wp_rebuild *rebuild;
+    struct wp_outbox_view view;
+    assert_int_equal(wp_rebuild_create(store, SHARDS, f.limits.hash_key, &rebuild), WP_OK);
+    assert_int_equal(wp_rebuild_survivors(rebuild, &survivor, 1), WP_OK);
+    struct wp_machine *source = rebuild->groups[SOURCE].machine;
+    struct wp_machine *destination = rebuild->groups[DESTINATION].machine;
+    assert_int_equal(wp_machine_edit(source, f.time_ms, agree, destination), WP_OK);
+    assert_int_equal(wp_machine_edit(destination, f.time_ms, agree, source), WP_OK);
+    assert_true(wp_machine_outbox(source, DESTINATION, &view));
+    assert_int_equal(view.first, wp_machine_taken(destination, SOURCE) + 1);
+    wp_rebuild_destroy(&rebuild);
+    wp_store_close(&store);
+    return view.last + 1 - view.first;
+}
+
+static void test_items_that_were_taken_are_not_sent_again(void **state)
+{
+    (void)state;
+    take(1, 1);
+    take(2, 2);
+    assert_int_equal(pending_after_recovery(), 1);
+}
+
+static void test_items_are_sent_if_a_lost_leader_used_their_numbers(void **state)
+{
+    (void)state;
+    for (uint64_t sequence = 1; sequence <= ITEMS + 1; sequence++) {
+        take(sequence, 1);
+    }
+    assert_int_equal(pending_after_recovery(), ITEMS - 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_items_that_were_taken_are_not_sent_again, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            test_items_are_sent_if_a_lost_leader_used_their_numbers, set_up, tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
