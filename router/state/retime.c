@@ -15,6 +15,8 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/codec.h"
+#include "router/page/home.h"
 #include "router/state/machine_inner.h"
 #include "router/state/paging/paging.h"
 #include "router/state/users.h"
@@ -194,6 +196,21 @@ static int item_field_retime(const struct retiming *retiming, const char *field,
     return WP_OK;
 }
 
+/* The time in a shard's first report starts the deadline at the page's home. Returns NULL for other messages.
+ */
+static uint64_t *deadline_start_find(ProtobufCMessage *message)
+{
+    if (message->descriptor != &wp__trace_signal__descriptor) {
+        return NULL;
+    }
+    Wp__TraceSignal *signal = (Wp__TraceSignal *)message;
+    struct wp_step step;
+    if (!wp_step_decode(signal->step, &step) || !wp_page_is_first_report(&step)) {
+        return NULL;
+    }
+    return &signal->step->time_ms;
+}
+
 /* The recursion is as deep as the schemas nest. */
 static int message_retime(const struct retiming *retiming, ProtobufCMessage *message)
 {
@@ -230,6 +247,10 @@ static int packed_retime(const struct retiming *retiming, const ProtobufCMessage
     ProtobufCMessage *message;
     WP_TRY(wp_schema_decode(descriptor, wp_slice(packed->data, packed->len), arena, &message));
     WP_TRY(message_retime(retiming, message));
+    uint64_t *start_ms = deadline_start_find(message);
+    if (start_ms && retiming->step_ms > 0) { /* A step back has moved it as an instant. */
+        *start_ms = interval_map(retiming, *start_ms);
+    }
     uint8_t *bytes = wp_arena_alloc(arena, protobuf_c_message_get_packed_size(message) + 1);
     if (!bytes) {
         return WP_E_NOMEM;

@@ -1,6 +1,7 @@
 /* An operator sets a shard's time back or forward, and a leader reports lost time. Each test lets the time
  * jump ahead first, as after a start with wrong clocks. The simulator covers several shards. */
 #include "proto/alert_order.h"
+#include "router/page/codec.h"
 #include "router/state/epoch.h"
 #include "router/state/outbox.h"
 #include "router/state/retime.h"
@@ -450,6 +451,42 @@ static void test_signals_on_their_way_are_corrected(void **state)
     assert_int_equal(queued->alert->order, wp_alert_order_next(7, f.time_ms));
 }
 
+/* A member's shard tells the team's when it accepted its copy. The one machine plays both. */
+static void test_a_deadline_whose_start_is_on_its_way_has_as_long_left(void **state)
+{
+    (void)state;
+    char team[16] = "#icu";
+    fixture_ring(&f, 4);
+    for (uint32_t i = 0; fixture_shard_of(&f, team + 1) != FIXTURE_SHARD; i++) {
+        snprintf(team, sizeof team, "#icu%u", i);
+    }
+    struct message page = {.recipient = "bob", .lane = WP__LANE__STAT};
+    assert_int_equal(fixture_send(&f, &lab, &page)->error, WP_OK);
+    struct wp_page_head head = wp_trace_newest(f.machine, page.id)->page.head;
+    head.address = team;
+    const struct wp_page_event joined = {
+        WP_ON_STEP, .step = {WP_STEP_JOINED, .time_ms = f.time_ms, .join.shard = 1}};
+    struct wp_page_signal signal;
+    wp_page_signal_encode(&head, &joined, &signal);
+    assert_int_equal(wp_machine_edit(f.machine, f.time_ms, signal_queue, &signal.message), WP_OK);
+    f.index++;
+    f.time_ms += 1000;
+    time_set(AHEAD_MS);
+
+    struct wp_outbox_view view;
+    uint32_t receipts;
+    assert_true(wp_machine_outbox(f.machine, 1, &view));
+    struct wp_slice item = wp_machine_outbox_item(f.machine, 1, view.last, &receipts);
+    ProtobufCBinaryData packed = wp_lend_bytes(item.data, item.size);
+    Wp__CommandTransferIn command = WP__COMMAND_TRANSFER_IN__INIT;
+    command.source = command.first = command.correction = command.n_items = 1;
+    command.items = &packed;
+    assert_int_equal(apply(WP_COMMAND_TRANSFER_IN, &command.base), WP_OK);
+    const struct wp_trace *home = wp_trace_newest(f.machine, page.id);
+    assert_string_equal(home->address, team);
+    assert_int_equal(home->page.timer.escalate_ms, f.time_ms - 1000 + DEADLINE_MS);
+}
+
 static void test_lost_time_ends_only_the_rounds_that_had_begun(void **state)
 {
     (void)state;
@@ -516,6 +553,7 @@ int main(void)
         TEST(test_a_shift_of_a_role_that_was_added_again_is_taken_back_once),
         TEST(test_items_pass_only_between_shards_with_the_same_time),
         TEST(test_signals_on_their_way_are_corrected),
+        TEST(test_a_deadline_whose_start_is_on_its_way_has_as_long_left),
         TEST(test_lost_time_ends_only_the_rounds_that_had_begun),
         TEST(test_incidents_are_counted_on_after_a_correction),
         TEST(test_a_page_from_a_shard_that_is_ahead_starts_now)};
