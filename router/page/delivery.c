@@ -128,6 +128,10 @@ static int notice_delivery_take(struct wp_page_run *run, const struct wp_page_ev
     if (!turn && !wp_page_has_text(run, person)) {
         return WP_OK; /* A recipient needs the text, also if they have a reader's notice. */
     }
+    if (wp_party_contact_find(&page->parties, person, WP_CONTACT_NOTICE) && !wp_page_has_text(run, person) &&
+        run->world->view->is_queued(run->world->context, person)) {
+        return WP_OK; /* This may be the notice of an earlier turn, which did not count. */
+    }
     if (turn && turn->round > 0 && !page->was_passed_on) {
         reached.round = turn->round;
         return wp_page_share(run, reached);

@@ -150,11 +150,12 @@ static bool is_queued(void *context, const char *person)
     const struct wp_mailbox *mailbox = wp_machine_user(view->machine, wp_text_slice(person));
     WP_ASSERT(mailbox);
     const struct wp_device *device = newest_device(mailbox);
-    const struct wp_lane *rows = &mailbox->lanes[WP__LANE__STAT];
+    uint32_t lane = view->trace->page.head.lane;
+    const struct wp_lane *rows = &mailbox->lanes[lane];
     for (uint32_t index = rows->count; device && index-- > 0;) {
         const struct wp_row *row = wp_lane_row(rows, index);
         if (row_carries(view->machine, &view->trace->page, row) &&
-            wp_cursor_owing(&device->cursors[WP__LANE__STAT], row->sequence) != WP_SETTLED) {
+            wp_cursor_owing(&device->cursors[lane], row->sequence) != WP_SETTLED) {
             return true;
         }
     }

@@ -580,6 +580,33 @@ static void a_page_that_expires_at_a_roles_step_goes_onward(void **state)
     assert_string_equal(got("sue"), "unreached with text");
 }
 
+/* Eva has no key part, so the page goes on from her to her team, and she gets a second notice. */
+static void a_notice_of_an_earlier_step_does_not_end_the_page(void **state)
+{
+    (void)state;
+    person_add("eva");
+    team_add("night", NAMES("eva"));
+    Wp__RoleEntry first = WP__ROLE_ENTRY__INIT, second = WP__ROLE_ENTRY__INIT, *steps[] = {&first, &second};
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    command.role = wp_lend_text("cardio");
+    command.action = WP__COMMAND_ROLE__ACTION__ADD;
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+    first.address = wp_lend_text("eva");
+    second.address = wp_lend_text("#night");
+    command.action = WP__COMMAND_ROLE__ACTION__STEPS;
+    command.entries = steps;
+    command.n_entries = 2;
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+    assert_int_equal(send_to("%cardio"), WP_OK);
+    pass(0);
+    assert_int_equal(queued("eva", page.lane), 2);
+
+    fixture_acknowledge_one(&f, mailbox("eva")->number, newest_phone("eva")->number, page.lane, 1);
+    assert_int_equal(wp_trace_newest(f.machine, page.id)->page.state, WP_PAGE_ROUTING);
+    deliver("eva");
+    assert_int_equal(wp_trace_newest(f.machine, page.id)->page.state, WP_PAGE_ROUTED);
+}
+
 static void a_roles_page_outlives_a_short_time_to_live_at_the_last_resort(void **state)
 {
     (void)state;
@@ -1071,6 +1098,7 @@ int main(void)
         TEST(a_routine_page_is_traced_at_once_if_its_lane_is_shown),
         TEST(a_retry_is_not_accepted_for_a_role_that_it_would_never_reach),
         TEST(a_page_that_expires_at_a_roles_step_goes_onward),
+        TEST(a_notice_of_an_earlier_step_does_not_end_the_page),
         TEST(a_roles_page_outlives_a_short_time_to_live_at_the_last_resort),
         TEST(a_vacant_role_without_a_last_resort_still_refuses_the_page),
         TEST(a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice),
