@@ -61,8 +61,10 @@ static bool has_only_notice(
     const struct wp_party_device *device =
         wp_party_device_find(&run->page->parties, party->name, user->device);
     uint64_t created_ms = user->device_created_ms;
-    if (device->text_ms > created_ms || has_copy(run->page, party, created_ms) ||
-        (device->released_ms >= created_ms && world->view->has_key_part(world->context, party->name))) {
+    /* A part does not open if its sender's device has been removed, and only the answer shows that. */
+    bool has_part = device->released_ms >= created_ms && !party->acknowledged_notice &&
+                    world->view->has_key_part(world->context, party->name);
+    if (device->text_ms > created_ms || has_copy(run->page, party, created_ms) || has_part) {
         return false;
     }
     return device->notice_ms > created_ms || device->cover_notice_ms > created_ms ||

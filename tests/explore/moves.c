@@ -160,6 +160,7 @@ static uint32_t unopened_where(const struct world *world, uint32_t person)
 
 static void unopened_acknowledge(struct world *world, uint32_t person)
 {
+    world->history.unopened |= BIT(person);
     answer(world, person, WP_ANSWER_ACKNOWLEDGE, false);
 }
 

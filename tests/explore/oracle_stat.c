@@ -56,8 +56,9 @@ static void lack_observe(struct world *world)
 static void request_check(struct world *world, const char *user, enum person lacking)
 {
     struct history *history = &world->history;
-    require(history->rung & BIT(lacking) && !has_key_part(world, lacking),
-        "the text is requested for somebody who was not rung, or has a key part");
+    bool can_open = has_key_part(world, lacking) && !(history->unopened & BIT(lacking));
+    require(history->rung & BIT(lacking) && !can_open,
+        "the text is requested for somebody who was not rung, or has a key part that opens");
     if (strcmp(user, scenario->head.sender) == 0) {
         require(!scenario->head.from_system, "an integration is asked to pass its text on");
         return;

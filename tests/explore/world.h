@@ -42,7 +42,8 @@ struct history {
     uint8_t sender_asked; /* The sender was asked to send them the text. */
     uint8_t
         unasked[PEOPLE]; /* For each who is lacking: those who had the text then, and are yet to be asked. */
-    uint8_t unused[4];
+    uint8_t unused[3];
+    uint8_t unopened;  /* They had a key part, and still acknowledged only the notice. */
     uint8_t rounds;    /* The steps that the trace has shown. */
     uint8_t turn_came; /* Those who have held the role, or been at a step that was reached. */
     uint8_t readers;   /* They acknowledged it with the text before their eyes. */
