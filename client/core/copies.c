@@ -125,6 +125,19 @@ static bool may_leave_team(struct wp_core *core, const Wp__HomeMessage *page, co
     return strcmp(message->from, page->from) == 0 || (message->mine && wp_message_had(message, page->from));
 }
 
+/* A message keeps listing those whom it failed to reach, such as a member who had just left the team. */
+static bool was_sent_to(const Wp__HomeMessage *message, const char *person)
+{
+    for (size_t i = 0; i < message->n_people; i++) {
+        const Wp__HomePerson *entry = message->people[i];
+        if (strcmp(entry->person, person) == 0) {
+            return entry->state != WP__HOME_STATE__HOME_REFUSED &&
+                   entry->state != WP__HOME_STATE__HOME_EXPIRED;
+        }
+    }
+    return wp_message_had(message, person);
+}
+
 static bool is_needed(struct wp_core *core, const struct order *order, const Wp__HomeMessage *page,
     const Wp__HomeMessage *message)
 {
@@ -136,7 +149,7 @@ static bool is_needed(struct wp_core *core, const struct order *order, const Wp_
         return false;
     }
     bool has = wp_names_have(thread->people, thread->n_people, order->person) ||
-               (message->mine && wp_message_had(message, order->person)) ||
+               (message->mine && was_sent_to(message, order->person)) ||
                strcmp(message->passed_by, order->person) == 0 || copies_count(message, order->person) > 0;
     return order->lacks_all || !has;
 }

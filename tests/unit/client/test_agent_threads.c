@@ -1135,6 +1135,19 @@ static void a_team_reply_is_for_the_outsiders_of_one_page(void **state)
     assert_string_equal(outsiders(bob, "10 units"), "@ann");
 }
 
+static void a_taker_who_has_left_the_team_gets_the_reply_that_was_refused(void **state)
+{
+    (void)state;
+    rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
+    rig->outsider = "bob";
+    reply(ann, "pulse", "bed 9");
+    rig_receipt(rig, "ann", cluster.id, "refused", "bob", "unknown-recipient");
+    rig_run(rig);
+    assert_null(found(bob, "bed 9"));
+    act(bob, "acknowledge", "pulse");
+    assert_non_null(found(bob, "bed 9"));
+}
+
 static void a_cover_who_takes_a_teams_page_is_among_its_outsiders(void **state)
 {
     (void)state;
@@ -1377,6 +1390,7 @@ int main(void)
         TEST(a_reply_to_a_taken_page_goes_to_its_taker),
         TEST(a_teams_page_takes_only_its_senders_words_along),
         TEST(a_team_reply_is_for_the_outsiders_of_one_page),
+        TEST(a_taker_who_has_left_the_team_gets_the_reply_that_was_refused),
         TEST(a_cover_who_takes_a_teams_page_is_among_its_outsiders),
         TEST(a_passed_reply_does_not_make_the_next_holder_a_teams_pager),
         TEST(the_sender_waits_until_a_forward_has_been_read),
