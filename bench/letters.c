@@ -109,7 +109,8 @@ int wp_letters_seal(struct wp_letters *letters, const struct wp_bench_identity *
     const struct wp_load_config *config = letters->config;
     char recipient[WP_NAME_SIZE_MAX + 1];
     struct wp_bench_name from = wp_bench_name_of(sender), after = {0}, until = {0};
-    struct wp_letter_bound bound = {from.user, from.device, recipient, message->kind == WP_TRAFFIC_TEAM, {0}};
+    struct wp_letter_bound bound = {
+        from.user, from.device, recipient, message->kind == WP_TRAFFIC_TEAM, .pads_finely = true};
     wp_traffic_recipient(config, message, recipient);
     memcpy(bound.id, message->id, WP_UUID_SIZE);
 
@@ -177,7 +178,7 @@ static const Wp__Letter *decrypt(struct wp_letters *letters, const struct kept *
     const struct wp_bench_identity *receiver = kept->receiver;
     const struct wp_bench_name own = wp_bench_name_of(receiver);
     struct wp_letter_bound bound = {kept->sender.user, kept->sender.device,
-        kept->team[0] ? kept->team : own.user, kept->team[0] != '\0', {0}};
+        kept->team[0] ? kept->team : own.user, .to_team = kept->team[0] != '\0'};
     struct wp_arena *arena = &letters->arena;
     Wp__Sealed *sealed;
     Wp__SealedKey *part;

@@ -289,7 +289,8 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     struct wp_letter_bound bound = {.sender = core->identity.user,
         .sender_device = core->identity.device,
         .recipient = outgoing->to,
-        .to_team = outgoing->to_team};
+        .to_team = outgoing->to_team,
+        .pads_finely = !has_older(core, recipients)};
     uint8_t key[WP_CONTENT_KEY_SIZE];
     bool all_know = true;
     memcpy(bound.id, outgoing->id.data, WP_UUID_SIZE);

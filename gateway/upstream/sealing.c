@@ -42,6 +42,7 @@ struct wp_recipient {
     char user[sizeof PLANNED + WP_NAME_SIZE_MAX];
     uint64_t told; /* grows */
     bool integration;
+    bool takes_fine_padding; /* All devices are known to be of release 0.3.0 or later. */
     bool unusable; /* PLANNED: a person without a usable device */
     uint32_t count;
     struct known_device devices[];
@@ -185,6 +186,16 @@ static bool device_read(
                                                        wp_certificate_key_id(body), certificate->agree_key);
 }
 
+static bool opens_held(const Wp__DeviceKeys *keys, struct wp_arena *arena)
+{
+    Wp__Prekey *prekey;
+    return !keys->locked && keys->prekey &&
+           wp_schema_decode(&wp__prekey__descriptor,
+               wp_slice(keys->prekey->body.data, keys->prekey->body.len), arena,
+               (ProtobufCMessage **)&prekey) == WP_OK &&
+           prekey->opens_held;
+}
+
 /* A person without devices is known too: what a team is told is sealed for nobody then, so that the log can
  * refuse it without having the text. */
 static void devices_learn(struct wp_sealing *sealing, const char *user, const Wp__Devices *devices)
@@ -193,10 +204,14 @@ static void devices_learn(struct wp_sealing *sealing, const char *user, const Wp
     if (!person) {
         return;
     }
+    person->takes_fine_padding = true;
     for (uint32_t i = 0; i < person->count; i++) {
         if (!device_read(devices->devices[i], user, &sealing->arena, &person->devices[i])) {
             free(person);
             return;
+        }
+        if (!opens_held(devices->devices[i], &sealing->arena)) {
+            person->takes_fine_padding = false;
         }
     }
     recipient_add(sealing, person);
@@ -227,16 +242,6 @@ static struct wp_recipient *planned_find(const struct wp_sealing *sealing, const
     char key[sizeof PLANNED + WP_NAME_SIZE_MAX];
     snprintf(key, sizeof key, PLANNED "%s", user);
     return wp_sealing_find(sealing, wp_text_slice(key));
-}
-
-static bool opens_held(const Wp__DeviceKeys *keys, struct wp_arena *arena)
-{
-    Wp__Prekey *prekey;
-    return !keys->locked && keys->prekey &&
-           wp_schema_decode(&wp__prekey__descriptor,
-               wp_slice(keys->prekey->body.data, keys->prekey->body.len), arena,
-               (ProtobufCMessage **)&prekey) == WP_OK &&
-           prekey->opens_held;
 }
 
 /* Keeps the key that was agreed with the device, if `old` has it. */
@@ -476,6 +481,10 @@ int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelo
                      : header->team[0] ? header->team
                                        : header->recipient,
         .to_team = header->to_team || header->team[0]};
+    if (!letter->bound.to_team && !header->to_role) {
+        const struct wp_recipient *person = person_find(sealing, header->recipient);
+        letter->bound.pads_finely = person && person->takes_fine_padding;
+    }
     memcpy(letter->bound.id, header->message_id.data, sizeof letter->bound.id);
     if (sealing->randoms_left == 0) {
         randombytes_buf(sealing->randoms, sizeof sealing->randoms);

@@ -32,6 +32,16 @@ def test_the_released_client_works_with_a_current_cluster(release, make_cluster,
     release.run("wardpost", "--dir", cluster.dir, "--as", "pump/phone", "send", "--team", "icu", "alarm")
     wait_until(lambda: old.texts("#icu") == new.texts("#icu") == ["alarm"], 30, "the alarm")
 
+    # Releases before 0.3.0 accept only their own steps of padding.
+    long = ["x" * size for size in (300, 1100, 5000)]
+    for text in long:
+        for to in ["old"], ["--team", "icu"]:
+            new.wardpost("send", *to, text)
+            release.run("wardpost", "--dir", cluster.dir, "--as", "pump/phone", "send", *to, text)
+    wait_until(lambda: [len(old.chat(chat)) for chat in ("@new", "@pump", "#icu")] == [5, 3, 7], 30, "all")
+    assert old.texts("@new")[2:] == old.texts("@pump") == long
+    assert sorted(old.texts("#icu")[1:]) == sorted(2 * long)
+
     cluster.ctl("device", "lock", "old/phone")
     wait_until(lambda: old.ask("state")["refused"] == "locked", 30, "the lock")
     old.wardpost("chats", check=77)

@@ -103,7 +103,7 @@ static void intercept(const char *lane, const char *text)
     loot.delivery = withhold(bob);
     wp__sealed__free_unpacked(loot.sealed, NULL);
     loot.sealed = wp__sealed__unpack(NULL, loot.delivery.body.size, loot.delivery.body.data);
-    loot.bound = (struct wp_letter_bound){"ann", "phone", RIG_TEAM, true, {0}};
+    loot.bound = (struct wp_letter_bound){"ann", "phone", RIG_TEAM, .to_team = true};
     memcpy(loot.bound.id, own.id, WP_UUID_SIZE);
     key_learn(&own);
     letter_learn();

@@ -164,6 +164,7 @@ static void sign(struct message *message)
 static void body_make(struct message *message)
 {
     message->packed = packed(&message->letter.base);
+    message->bound.pads_finely = true;
     OK(wp_letter_seal_packed(&message->bound, message->packed, message->key, &scratch));
     message->body = scratch_take();
 }
