@@ -1,6 +1,7 @@
 wp_unit_tests(wp_support_clock wp_support_storage wp_sim_store wp_router dep_sodium dep_jansson)
 target_compile_definitions(test_lifecycle PRIVATE WP_PAGING_MANUAL="${CMAKE_SOURCE_DIR}/docs/operator/paging.md")
 wp_wrap(test_router_keepers wp_heads_write)
+wp_wrap(test_router_peer wp_store_fact_set wp_form_bar)
 wp_wrap(test_router_heads setsockopt)
 wp_wrap(test_router_clock wp_clock_wall_ms wp_clock_boot_ms)
 wp_wrap(test_router_held wp_link_send)

@@ -23,6 +23,31 @@ int wp_form_accept(struct wp_store *store, uint32_t group)
     return wp_store_fact_set(store, name, wp_slice("1", 1));
 }
 
+static void call_fact_name(uint32_t group, char name[24])
+{
+    snprintf(name, 24, "called-%u", group);
+}
+
+int wp_form_call_note(struct wp_store *store, uint32_t group, uint64_t replica)
+{
+    char name[24];
+    uint8_t id[sizeof replica];
+    call_fact_name(group, name);
+    wp_put_u64le(id, replica);
+    return wp_store_fact_set(store, name, wp_slice(id, sizeof id));
+}
+
+static bool was_called(const struct shard *shard)
+{
+    struct wp_buffer id = WP_BUFFER_INIT;
+    char name[24];
+    call_fact_name(shard->number, name);
+    bool called = wp_store_fact_get(shard->reactor->config.store, name, &id) == WP_OK &&
+                  id.size == sizeof shard->replica && wp_get_u64le(id.data) == shard->replica;
+    wp_buffer_free(&id);
+    return called;
+}
+
 /* Whether the cluster knows this directory, and that the replica is of it: after a disk was lost the roster
  * names the new directory, while a replica from before waits for its successor. */
 static bool roster_names(const struct shard *shard)
@@ -42,7 +67,7 @@ void wp_form_bar(struct shard *shard)
     fact_name(shard->number, name);
     wp_roster_membership(reactor->roster, shard->number, &founders);
     shard->barred = (founders.count > 1 || reactor->config.epoch.number > 0) && !roster_names(shard) &&
-                    wp_store_fact_get(reactor->config.store, name, &value) != WP_OK;
+                    wp_store_fact_get(reactor->config.store, name, &value) != WP_OK && !was_called(shard);
     wp_buffer_free(&value);
     wp_group_bar(shard->group, shard->barred);
 }

@@ -16,6 +16,9 @@
  * starts too. For a replica that the leader of its group called, under an id given for it. May wait for the
  * disk; any thread. Errors of wp_store_fact_set. */
 int wp_form_accept(struct wp_store *store, uint32_t group);
+/* The same for this one id, so it can precede the wipe that replaces a barred replica. A crash may complete
+ * that wipe and prevent wp_form_accept. */
+int wp_form_call_note(struct wp_store *store, uint32_t group, uint64_t replica);
 /* Whether neither this router nor any that it hears has the data of a cluster. Reactor 0 only. */
 bool wp_form_pending(struct wp_reactor *reactor);
 /* Whether the node is known to run without the data that its replicas need. Reactor 0 only. */

@@ -113,8 +113,12 @@ static void wipe_work(uv_work_t *work)
     struct replica_change *change = work->data;
     const struct wp_log_hard_state hard = {.replica = change->replica};
     struct wp_store *store = change->shard->reactor->config.store;
-    /* An id that is given up must not be called again: the roster that says so is on the disk first. */
-    change->error = change->replica ? WP_OK : wp_state_flush(store);
+    if (change->replica) {
+        change->error = wp_form_call_note(store, change->shard->number, change->replica);
+    } else {
+        /* An id that is given up must not be called again: the roster that says so is on the disk first. */
+        change->error = wp_state_flush(store);
+    }
     change->error = change->error ? change->error : wp_store_shard_wipe(store, change->shard->number, &hard);
     if (!change->error && change->replica) {
         change->error = wp_form_accept(store, change->shard->number);

@@ -299,6 +299,56 @@ static void test_a_router_that_joins_takes_the_later_number(void **state)
     stop(&router);
 }
 
+static bool loses_acceptance, starts_barred;
+
+void __real_wp_form_bar(struct shard *shard);
+void __wrap_wp_form_bar(struct shard *shard);
+void __wrap_wp_form_bar(struct shard *shard)
+{
+    __real_wp_form_bar(shard);
+    if (shard->number == WP_META_GROUP) {
+        starts_barred = shard->barred;
+    }
+}
+
+int __real_wp_store_fact_set(struct wp_store *store, const char *name, struct wp_slice value);
+int __wrap_wp_store_fact_set(struct wp_store *store, const char *name, struct wp_slice value);
+int __wrap_wp_store_fact_set(struct wp_store *store, const char *name, struct wp_slice value)
+{
+    if (loses_acceptance && strcmp(name, "founder-0") == 0) {
+        return WP_OK;
+    }
+    return __real_wp_store_fact_set(store, name, value);
+}
+
+/* A crash during the wipe leaves the new replica on the disk, without what is written afterwards. */
+static void test_a_called_replica_votes_after_a_crash_at_its_beginning(void **state)
+{
+    (void)state;
+    struct router router;
+    struct other other;
+    loses_acceptance = true;
+    start(&router, 0);
+    assert_true(starts_barred);
+    other_up(&other, &router, 7);
+    struct wp_bytes *append = append_make();
+    uint64_t called = WP_RAFT_ID(1, 1), end_us = wp_clock_mono_us() + WAIT_US;
+    while (meta_replica(&router) != called) {
+        assert_true(wp_clock_mono_us() < end_us);
+        send_rpc(&other, WP_META_GROUP, WP_RAFT_ID(2, 0), called, wp_slice(append->data, append->size));
+        uv_run(&other.loop, UV_RUN_NOWAIT);
+        usleep(5000);
+    }
+    wp_bytes_release(&append);
+    other_down(&other);
+    router_down(&router);
+    loses_acceptance = false;
+    router_up(&router);
+    assert_int_equal(meta_replica(&router), called);
+    stop(&router);
+    assert_false(starts_barred);
+}
+
 /* Asks for a chunk and waits for the answer; its error. */
 static int pull(
     struct other *other, uint32_t group, uint64_t from, uint64_t to, uint64_t session, uint64_t chunk)
@@ -371,6 +421,7 @@ int main(void)
         cmocka_unit_test(test_a_rebuilt_node_is_heard_as_leader_of_the_meta_group),
         cmocka_unit_test(test_an_old_replica_of_a_node_that_forgot_is_not_heard),
         cmocka_unit_test(test_a_router_that_joins_takes_the_later_number),
+        cmocka_unit_test(test_a_called_replica_votes_after_a_crash_at_its_beginning),
         cmocka_unit_test(test_a_snapshot_is_read_in_order_by_those_who_may),
         cmocka_unit_test(test_a_router_out_of_touch_does_not_know_who_is_there),
     };
