@@ -125,6 +125,15 @@ static bool has_role_back(const struct wp_page_run *run, const struct wp_page_ev
            !run->world->view->is_queued(run->world->context, event->turn.person);
 }
 
+/* Below STAT, no review replaces a notice that has expired, or has gone with the name's former holder. */
+static bool has_lost_notice(const struct wp_page_run *run, const char *person)
+{
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    return wp_page_awaits_delivery(run->page) && !run->page->was_passed_on &&
+           user.kind == WP_PAGE_USER_PERSON && user.device &&
+           !run->world->view->is_queued(run->world->context, person);
+}
+
 int wp_page_on_cover_turn(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -144,7 +153,7 @@ int wp_page_on_cover_turn(struct wp_page_run *run, const struct wp_page_event *e
         WP_TRY(wp_page_record(
             run, (struct wp_step){WP_STEP_ADDED, .name = person, .round = event->turn.call.round}));
     }
-    if (has_notice && !party.removed) {
+    if (has_notice && !party.removed && !has_lost_notice(run, person)) {
         if (refusal) {
             return WP_OK;
         }

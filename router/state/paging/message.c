@@ -9,6 +9,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "proto/group_id.h"
 #include "router/page/codec.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/alert.h"
@@ -112,8 +113,8 @@ bool wp_stat_passes_on(const struct wp_machine *machine, const Wp__Header *heade
         refusal != WP_E_MAILBOX_FULL) {
         return false;
     }
-    if (!is_from_system(header)) { /* A team that a person cannot find may be a group of others. */
-        return header->lane == WP__LANE__STAT && !header->to_team;
+    if (!is_from_system(header)) { /* A group that a person cannot find may be one of others. */
+        return header->lane == WP__LANE__STAT && !(header->to_team && wp_group_id_valid(header->recipient));
     }
     return header->lane == WP__LANE__STAT || !is_for_integration(machine, header);
 }

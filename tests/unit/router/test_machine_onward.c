@@ -607,6 +607,43 @@ static void a_notice_of_an_earlier_step_does_not_end_the_page(void **state)
     assert_int_equal(wp_trace_newest(f.machine, page.id)->page.state, WP_PAGE_ROUTED);
 }
 
+static void a_notice_for_the_former_holder_of_a_name_does_not_serve_the_next(void **state)
+{
+    (void)state;
+    restart_with("#night");
+    team_add("night", NAMES("cem"));
+    page.choice = "cem";
+    assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
+    pass(0);
+    assert_string_equal(got("cem"), "unreached with text");
+    assert_int_equal(APPLY(deactivate, "cem"), WP_OK);
+    pass(1000);
+    assert_string_equal(got("sue"), "unreached with text");
+
+    Wp__CommandUserReuse reuse = WP__COMMAND_USER_REUSE__INIT;
+    reuse.user = wp_lend_text("cem");
+    assert_int_equal(apply(WP_COMMAND_USER_REUSE, &reuse.base), WP_OK);
+    f.time_ms += 1000;
+    assert_int_equal(fixture_enrol_now(&f, "cem", "phone", ++keys)->error, WP_OK);
+    phone_ready("cem", true);
+    assert_int_equal(APPLY(members_add, "night", NAMES("cem"), 1), WP_OK);
+    assert_int_equal(APPLY(deactivate, "sue"), WP_OK);
+    pass(1000);
+    assert_string_equal(got("cem"), "unreached");
+}
+
+static void a_persons_stat_to_an_unknown_team_goes_onward_unless_it_may_be_a_group(void **state)
+{
+    (void)state;
+    as_ann(WP__LANE__STAT);
+    assert_int_equal(send_to("#group-m9mvbwsxsczfzz"), WP_E_UNKNOWN_RECIPIENT);
+    pass(0);
+    assert_string_equal(got("sue"), "nothing");
+    assert_int_equal(send_to("#gone"), WP_E_UNKNOWN_RECIPIENT);
+    pass(0);
+    assert_int_equal(queued("sue", page.lane), 1);
+}
+
 static void a_roles_page_outlives_a_short_time_to_live_at_the_last_resort(void **state)
 {
     (void)state;
@@ -1098,6 +1135,8 @@ int main(void)
         TEST(a_routine_page_is_traced_at_once_if_its_lane_is_shown),
         TEST(a_retry_is_not_accepted_for_a_role_that_it_would_never_reach),
         TEST(a_page_that_expires_at_a_roles_step_goes_onward),
+        TEST(a_notice_for_the_former_holder_of_a_name_does_not_serve_the_next),
+        TEST(a_persons_stat_to_an_unknown_team_goes_onward_unless_it_may_be_a_group),
         TEST(a_notice_of_an_earlier_step_does_not_end_the_page),
         TEST(a_roles_page_outlives_a_short_time_to_live_at_the_last_resort),
         TEST(a_vacant_role_without_a_last_resort_still_refuses_the_page),
