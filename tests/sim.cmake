@@ -13,7 +13,7 @@ wp_wrap(wardpost-sim wp_store_lag wp_throttle_rates wp_submits_throttle wp_submi
 wp_wrap(wardpost-sim wp_reactor_pump_writable wp_dispatch_refused wp_link_send)
 wp_wrap(wardpost-sim wp_stat_hold wp_trace_store wp_notice_queue wp_roles_hand_over wp_stat_team_changed)
 wp_wrap(wardpost-sim wp_machine_apply)
-wp_wrap(wardpost-sim wp_mailbox_queue wp_page_defer wp_stat_pass_on wp_machine_ended_close)
+wp_wrap(wardpost-sim wp_mailbox_queue wp_page_defer wp_stat_pass_on wp_stat_rejected wp_machine_ended_close)
 wp_wrap(wardpost-sim wp_state_put wp_state_insert wp_state_delete wp_state_delete_run wp_state_delete_range wp_state_install_add)
 if(WP_BUG_TESTS)
   target_link_libraries(wardpost-sim PRIVATE wp_cluster_bugs wp_meta_bugs wp_machine_bugs wp_dispatch_bugs wp_router_bugs wp_gateway_bugs

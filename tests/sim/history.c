@@ -83,6 +83,19 @@ void sim_history_sent_again(uint32_t sender)
     }
 }
 
+typedef int rejected_fn(struct wp_machine *, const Wp__Header *, int);
+rejected_fn __real_wp_stat_rejected, __wrap_wp_stat_rejected;
+int __wrap_wp_stat_rejected(struct wp_machine *machine, const Wp__Header *header, int refusal)
+{
+    if (refusal == WP_E_ID_IN_FUTURE && sim_clocks_disturbed()) {
+        struct sim_message *message = sim_history_find(header->message_id.data);
+        if (message) {
+            message->misdated = true;
+        }
+    }
+    return __real_wp_stat_rejected(machine, header, refusal);
+}
+
 /* Whether it was accepted so late that a gateway may have given up its first attempt. The cluster's time does not
  * tell once clocks are wrong: it may have been corrected since, or have lost an outage. */
 static bool may_be_given_up(const struct sim_message *message, uint64_t accepted_ms)
@@ -104,8 +117,8 @@ static bool may_be_late(const struct sim_message *message, uint32_t device, uint
         return true; /* The recovery may have kept an attempt that the old epoch never committed. */
     }
     return message->again &&
-           (message->wavering || newcomer || !roomy || may_be_given_up(message, accepted_ms) ||
-               sim_disks_full_us() >= message->published_us);
+           (message->wavering || message->misdated || newcomer || !roomy ||
+               may_be_given_up(message, accepted_ms) || sim_disks_full_us() >= message->published_us);
 }
 
 /* Wrong clocks make accepted_ms useless, so the true time counts. An outage with wrong clocks may not. */

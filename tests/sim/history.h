@@ -27,6 +27,7 @@ struct sim_message {
     uint64_t queued_us;    /* When a shard last added it to a mailbox. */
     enum { SIM_UNKNOWN, SIM_ACCEPTED, SIM_REFUSED } state;
     bool again;                       /* its sender had to send it over another connection */
+    bool misdated;                    /* A shard has refused an attempt for the time in its id. */
     bool wavering;                    /* its sender was about to join or leave the team */
     uint64_t surfaced;                /* devices that showed it */
     uint64_t acknowledged;            /* devices of people who said so with any of theirs */

@@ -35,6 +35,7 @@ struct page {
     uint32_t members;                 /* Whose copies were accepted. */
     uint32_t finals, final_places;    /* The number of final receipts, and whom they name. */
     uint32_t turns;                   /* To whom it was routed or passed on. */
+    uint32_t expired;                 /* In whose mailbox it has expired. */
     uint32_t owners;                  /* Who has acknowledged it. */
     bool is_misdated;                 /* It is refused for its id, and is still its key's page. */
     bool is_replaced, is_delayed, is_lost;
@@ -152,6 +153,9 @@ static void receipt_note(struct page *page, const struct wp_ended *receipt)
     case WP__RECEIPT_STATE__REFUSED:
         page->finals++;
         page->final_places |= person;
+        if (receipt->state == WP__RECEIPT_STATE__EXPIRED) {
+            page->expired |= person;
+        }
         page->is_lost = page->is_lost || receipt->state != WP__RECEIPT_STATE__DELIVERED;
         break;
     case WP__RECEIPT_STATE__ACKNOWLEDGED:
@@ -333,7 +337,8 @@ static bool is_missed(const struct page *page)
     }
     bool has_fallback = !page->skips_fallback && sim_ward_on_duty(SIM_WARD_FALLBACK, page->sent_us);
     if (viewers >> SIM_WARD_LAST_RESORT & 1) {
-        return has_fallback && !is_stat; /* The fallback comes first. */
+        /* The fallback comes first. A role's message may expire there, and then goes on. */
+        return has_fallback && !is_stat && !(page->expired >> SIM_WARD_FALLBACK & 1);
     }
     return has_fallback || sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->sent_us);
 }
