@@ -395,7 +395,7 @@ class Browser:
             self.texts[key] = token
             if AS_TEXT.search(row["text"]):
                 self.as_text.add(key)
-        elif is_new and "Notice from the Wardpost service" in row["text"]:
+        elif is_new and ("Notice from the Wardpost service" in row["text"] or REPLACED in row["text"]):
             self.notices.append(Notice(self.user, replaces=REPLACED in row["text"]))
         own_answer = f"Acknowledged by {self.names[self.user]}|Your acknowledgement could not be passed on"
         if ((key in self.answerable and re.search(own_answer, row["text"]))
