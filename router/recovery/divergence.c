@@ -1,11 +1,16 @@
 /* See divergence.h. Only committed items are ever transferred, so a difference proves that the source's item
- * and all after it were never sent. */
+ * and all after it were never sent. A team item has its time of acceptance, so an equal one proves that it
+ * and all before it were taken. */
 #include "router/recovery/divergence.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 #include "base/try.h"
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
+#include "proto/wire.h"
 #include "router/state/epoch.h"
 #include "router/state/outbox.h"
 #include "router/state/retime.h"
@@ -14,7 +19,22 @@ struct comparison {
     struct wp_machine *const *machines;
     struct wp_machine *destination;
     struct wp_store *survivor;
+    uint64_t *confirmed; /* By source: the last team item that is equal on both sides, or 0. */
 };
+
+/* The source's items above `confirmed` and up to `taken` may or may not be those that the destination took.
+ */
+struct overlap {
+    uint32_t source, destination;
+    uint64_t confirmed, taken, last;
+};
+
+static bool is_team_item(struct wp_slice item)
+{
+    enum { ITEM_TEAM = 1 };
+    struct wp_wire_field field;
+    return wp_wire_next(&item, &field) == 1 && field.number == ITEM_TEAM;
+}
 
 static void transfer_compare(const struct comparison *comparison, const Wp__CommandTransferIn *transfer)
 {
@@ -35,6 +55,8 @@ static void transfer_compare(const struct comparison *comparison, const Wp__Comm
         struct wp_slice taken = wp_slice(transfer->items[i].data, transfer->items[i].len);
         if (pending.size > 0 && !wp_slice_equal(pending, taken)) {
             wp_machine_outbox_taken_set(destination, peer, sequence - 1);
+        } else if (is_team_item(pending) && sequence > comparison->confirmed[transfer->source]) {
+            comparison->confirmed[transfer->source] = sequence;
         }
     }
 }
@@ -75,9 +97,62 @@ static int log_compare(struct wp_machine *destination, void *context)
     return wp_log_load(survivor, destination->shard, first - 1, &hard, entry_compare, context, &first, &last);
 }
 
+/* The items that were never taken get new numbers too, which keeps the order. */
+static int items_renumber(struct wp_machine *source, void *context)
+{
+    const struct overlap *overlap = context;
+    for (uint64_t sequence = overlap->confirmed + 1; sequence <= overlap->last; sequence++) {
+        uint32_t receipts;
+        struct wp_slice item = wp_machine_outbox_item(source, overlap->destination, sequence, &receipts);
+        if (sequence > overlap->taken || is_team_item(item)) {
+            WP_TRY(wp_machine_outbox_add(source, overlap->destination, item, receipts));
+        }
+    }
+    wp_machine_outbox_advance(source, overlap->destination, overlap->last);
+    return WP_OK;
+}
+
+static int renumbered_expect(struct wp_machine *destination, void *context)
+{
+    const struct overlap *overlap = context;
+    struct wp_outbox_peer *peer = wp_outbox_peer(&destination->outbox, overlap->source);
+    wp_machine_outbox_taken_set(destination, peer, overlap->last);
+    return WP_OK;
+}
+
+static int unconfirmed_resend(struct wp_machine *source, struct wp_machine *destination, uint64_t confirmed)
+{
+    struct wp_outbox_view view;
+    if (!source || !wp_machine_outbox(source, destination->shard, &view)) {
+        return WP_OK;
+    }
+    struct overlap overlap = {
+        .source = source->shard,
+        .destination = destination->shard,
+        .confirmed = MAX(confirmed, view.first - 1),
+        .taken = MIN(wp_machine_taken(destination, source->shard), view.last),
+        .last = view.last,
+    };
+    if (overlap.confirmed >= overlap.taken) {
+        return WP_OK;
+    }
+    WP_TRY(wp_machine_edit(source, wp_machine_time_ms(source), items_renumber, &overlap));
+    return wp_machine_edit(destination, wp_machine_time_ms(destination), renumbered_expect, &overlap);
+}
+
 int wp_divergence_repair(struct wp_machine *const *machines, uint32_t destination, struct wp_store *survivor)
 {
     struct wp_machine *machine = machines[destination];
-    struct comparison comparison = {machines, machine, survivor};
-    return wp_machine_edit(machine, wp_machine_time_ms(machine), log_compare, &comparison);
+    uint32_t shard_count = machine->outbox.peer_count;
+    uint64_t *confirmed = calloc(shard_count + 1, sizeof *confirmed);
+    if (!confirmed) {
+        return WP_E_NOMEM;
+    }
+    struct comparison comparison = {machines, machine, survivor, confirmed};
+    int error = wp_machine_edit(machine, wp_machine_time_ms(machine), log_compare, &comparison);
+    for (uint32_t source = 1; source <= shard_count && !error; source++) {
+        error = unconfirmed_resend(machines[source], machine, confirmed[source]);
+    }
+    free(confirmed);
+    return error;
 }

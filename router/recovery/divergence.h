@@ -7,8 +7,11 @@
 #include "router/state/machine.h"
 
 /* Compares the items in the destination's log, as far as `survivor` retains it, with those that their sources
- * still have. The destination then expects each source's items from the first that differs. `machines` is
- * indexed by shard, and has NULL for a shard without a survivor. Errors are those of the stores. */
+ * still have. The destination then expects each source's items from the first that differs. Earlier team
+ * items that the log does not confirm are sent again, because devices discard a repeat by its id.
+ *
+ * `machines` is indexed by shard, and has NULL for a shard without a survivor. Returns WP_E_NOMEM or an
+ * error of the stores. */
 int wp_divergence_repair(struct wp_machine *const *machines, uint32_t destination, struct wp_store *survivor);
 
 #endif

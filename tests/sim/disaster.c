@@ -126,7 +126,7 @@ static bool recover(void)
     error = error ? error : wp_rebuild_survivors(rebuild, sources, count);
     error = error ? error : wp_rebuild_load(rebuild);
     if (!error) {
-        sim_salvage_loaded(rebuild);
+        sim_salvage_loaded(rebuild, sources);
         error = epoch_begin(rebuild);
     }
     if (error) {

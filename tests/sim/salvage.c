@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/assert.h"
 #include "router/state/machine_inner.h"
 #include "tests/sim/history.h"
 #include "tests/sim/people.h"
@@ -25,12 +26,15 @@ struct route {
     bool escalated;                     /* The new epoch has such an outcome of it or of its raise. */
     bool untimed;                       /* A shard took it before it had a deadline to give. */
     bool warned;
+    bool renumbered[SIM_SHARDS + 1]; /* The recovery found the item pending, and gave it a new number. */
+    uint64_t repeats[SIM_USERS_MAX]; /* The entry of the new epoch that queued the copy again. */
     const struct sim_message *raise;
 };
 
 static struct {
     uint64_t applied[SIM_ROUTERS_MAX][SIM_SHARDS + 1];
     uint64_t kept[SIM_SHARDS + 1];
+    uint64_t retained[SIM_SHARDS + 1]; /* The first entry of the log that the recovery used. */
     uint64_t gaps[SIM_SHARDS + 1], reported[SIM_SHARDS + 1];
     struct route routes[MESSAGES_MAX];
     uint32_t earlier_count; /* Messages that were first sent before the recovery. */
@@ -47,6 +51,19 @@ void sim_salvage_applied(uint32_t shard, uint64_t index)
 static bool is_kept(struct position position)
 {
     return position.shard && position.index <= salvage.kept[position.shard];
+}
+
+/* A team's copy may be queued once more if its item was still pending and its transfer had left the log. */
+static bool repeat_allow(struct route *route, size_t user, uint64_t index)
+{
+    struct position copy = route->copies[user];
+    if (!route->renumbered[copy.shard] || copy.index >= salvage.retained[copy.shard]) {
+        return false;
+    }
+    if (route->repeats[user] == 0) {
+        route->repeats[user] = index;
+    }
+    return route->repeats[user] == index;
 }
 
 void sim_salvage_accepted(const struct wp_machine *machine, const uint8_t *id, struct wp_slice person)
@@ -67,6 +84,11 @@ void sim_salvage_accepted(const struct wp_machine *machine, const uint8_t *id, s
     if (sim_cluster.epoch == 0) {
         *position = (struct position){machine->shard, machine->entry_index};
     } else if (is_kept(*position) && (!route->team.shard || is_kept(route->team))) {
+        if (person.size > 0 &&
+            repeat_allow(route, (size_t)(position - route->copies), machine->entry_index)) {
+            sim_trace("shard %u repeats unconfirmed message %u", machine->shard, message->place);
+            return;
+        }
         sim_breach(
             "I15", "message %u survived, and shard %u queues it again", message->place, machine->shard);
     }
@@ -139,6 +161,19 @@ const char *sim_salvage_unfinished(void)
     return NULL;
 }
 
+static void renumbering_note(const struct wp_machine *machine, uint32_t destination, struct wp_slice packed)
+{
+    for (uint32_t place = 0; place < MESSAGES_MAX && sim_history_at(place); place++) {
+        struct route *route = &salvage.routes[place];
+        uint32_t receipts;
+        struct wp_slice pending =
+            wp_machine_outbox_item(machine, destination, route->sequences[destination], &receipts);
+        if (route->team.shard == machine->shard && wp_slice_equal(pending, packed)) {
+            route->renumbered[destination] = true;
+        }
+    }
+}
+
 typedef int add_fn(struct wp_machine *, uint32_t, struct wp_slice, uint32_t);
 add_fn __real_wp_machine_outbox_add, __wrap_wp_machine_outbox_add;
 int __wrap_wp_machine_outbox_add(
@@ -146,6 +181,8 @@ int __wrap_wp_machine_outbox_add(
 {
     if (salvage.sending && sim_current() && sim_cluster.epoch == 0 && packed.data[0] == TEAM_ITEM_TAG) {
         salvage.sending->sequences[destination] = wp_outbox_peer(&machine->outbox, destination)->last + 1;
+    } else if (sim_cluster.disaster && !sim_current() && packed.data[0] == TEAM_ITEM_TAG) {
+        renumbering_note(machine, destination, packed);
     }
     return __real_wp_machine_outbox_add(machine, destination, packed, receipts);
 }
@@ -177,9 +214,20 @@ static bool is_owed(const struct wp_rebuild *rebuild, const struct route *route,
            sequence > watermark_of(rebuild, route->team.shard, destination);
 }
 
-void sim_salvage_loaded(const struct wp_rebuild *rebuild)
+static uint64_t log_first(struct wp_store *store, uint32_t shard)
+{
+    struct wp_log_hard_state hard;
+    uint64_t applied, term, first, last;
+    wp_state_applied(store, shard, &applied, &term);
+    int error = wp_log_load(store, shard, applied, &hard, NULL, NULL, &first, &last);
+    WP_ASSERT(!error);
+    return first ? first : applied + 1;
+}
+
+void sim_salvage_loaded(const struct wp_rebuild *rebuild, struct wp_store *const *survivors)
 {
     for (uint32_t shard = 1; shard <= SIM_SHARDS; shard++) {
+        salvage.retained[shard] = log_first(survivors[rebuild->groups[shard].survivor], shard);
         for (uint32_t source = 1; source <= SIM_SHARDS; source++) {
             uint64_t taken = wp_machine_taken(rebuild->groups[shard].machine, source);
             salvage.gaps[shard] += MAX(watermark_of(rebuild, source, shard), taken) - taken;

@@ -31,7 +31,7 @@ const char *sim_salvage_unfinished(void);
 
 /* The steps of a recovery, in this order: each survivor, after wp_rebuild_load, after wp_rebuild_finish. */
 void sim_salvage_survivor(const struct sim_router *router);
-void sim_salvage_loaded(const struct wp_rebuild *rebuild);
+void sim_salvage_loaded(const struct wp_rebuild *rebuild, struct wp_store *const *survivors);
 void sim_salvage_finished(const struct wp_rebuild *rebuild);
 
 /* At the end: the recovery reported exactly the gaps that there were. */

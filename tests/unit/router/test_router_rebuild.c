@@ -73,13 +73,42 @@ static void take(uint64_t sequence, uint64_t content)
     wp_bytes_release(&entry);
 }
 
+static int entry_apply(void *machine, const struct wp_log_entry *entry)
+{
+    struct wp_arena arena;
+    struct wp_applied applied;
+    struct wp_slice data = wp_slice(entry->data->data, entry->data->size);
+    wp_arena_init(&arena, 1U << 20);
+    int error = wp_machine_apply(machine, entry->index, entry->term, data, &arena, &applied);
+    wp_arena_fini(&arena);
+    return error;
+}
+
+/* The destination applies its log, and drops the entries up to `index`. */
+static void trim(uint64_t index)
+{
+    struct wp_machine *machine;
+    struct wp_log_hard_state hard;
+    uint64_t first, last;
+    assert_int_equal(wp_machine_create(survivor, DESTINATION, &f.limits, &machine), WP_OK);
+    assert_int_equal(
+        wp_log_load(survivor, DESTINATION, 0, &hard, entry_apply, machine, &first, &last), WP_OK);
+    wp_machine_destroy(&machine);
+    const struct wp_membership alone = {1, {{1, WP_MEMBER_VOTER}}};
+    assert_int_equal(wp_group_membership_force(survivor, DESTINATION, &alone), WP_OK);
+    const struct wp_log_write write = {.shard = DESTINATION, .drop_below = index + 1};
+    assert_int_equal(wp_log_submit(survivor, &write), WP_OK);
+    assert_int_equal(wp_sim_sync(survivor, 0), WP_OK);
+}
+
 static int agree(struct wp_machine *machine, void *other)
 {
     assert_int_equal(wp_machine_outbox_agree(machine, other), 0);
     return WP_OK;
 }
 
-/* How many items the source sends after the recovery. The destination must expect the first of them. */
+/* How many items the source sends after the recovery. They must be its last ones, in their order, and the
+ * destination must expect the first of them. */
 static uint64_t pending_after_recovery(void)
 {
     struct wp_store *store = wp_sim_create();
@@ -93,6 +122,11 @@ static uint64_t pending_after_recovery(void)
     assert_int_equal(wp_machine_edit(destination, f.time_ms, agree, source), WP_OK);
     assert_true(wp_machine_outbox(source, DESTINATION, &view));
     assert_int_equal(view.first, wp_machine_taken(destination, SOURCE) + 1);
+    for (uint64_t i = 0; view.first + i <= view.last; i++) {
+        uint32_t receipts;
+        assert_true(wp_slice_equal(wp_machine_outbox_item(source, DESTINATION, view.last - i, &receipts),
+            wp_machine_outbox_item(f.machine, DESTINATION, ITEMS - i, &receipts)));
+    }
     wp_rebuild_destroy(&rebuild);
     wp_store_close(&store);
     return view.last + 1 - view.first;
@@ -115,12 +149,43 @@ static void test_items_are_sent_if_a_lost_leader_used_their_numbers(void **state
     assert_int_equal(pending_after_recovery(), ITEMS - 1);
 }
 
+static void test_team_items_are_sent_if_the_log_is_trimmed(void **state)
+{
+    (void)state;
+    take(1, 1);
+    take(2, 1);
+    trim(2);
+    assert_int_equal(pending_after_recovery(), ITEMS);
+}
+
+static void test_a_reuse_may_begin_before_the_retained_log(void **state)
+{
+    (void)state;
+    take(1, 3);
+    take(2, 3);
+    trim(1);
+    assert_int_equal(pending_after_recovery(), ITEMS);
+}
+
+static void test_a_retained_team_item_confirms_those_before_it(void **state)
+{
+    (void)state;
+    take(1, 1);
+    take(2, 2);
+    trim(1);
+    assert_int_equal(pending_after_recovery(), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_items_that_were_taken_are_not_sent_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(
             test_items_are_sent_if_a_lost_leader_used_their_numbers, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_team_items_are_sent_if_the_log_is_trimmed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_reuse_may_begin_before_the_retained_log, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            test_a_retained_team_item_confirms_those_before_it, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
