@@ -85,7 +85,9 @@ static int page_compose(GMimeObject *root, struct wp_mail *mail)
     error = error ? error : wp_buffer_append(&mail->content, text->str, text->len + 1);
     error = error ? error : wp_buffer_append(&mail->content, notes->str, notes->len);
     /* A template can give each mail the same Message-ID, while a mail server's retry keeps the date. */
-    error = error ? error : wp_buffer_append(&mail->content, date, strlen(date));
+    if (!error) {
+        error = wp_buffer_append(&mail->content, date, strlen(date));
+    }
     error = error ? error : wp_buffer_append(&mail->id, id, strlen(id));
     g_snprintf(note, sizeof note, "Sent: %s", date);
     wp_mail_line_add(notes, date[0] ? note : "");

@@ -148,8 +148,10 @@ static Wp__HomeMessage *scan_next(struct wp_core *core, struct wp_scan *scan, st
     wp_arena_reset(&core->arena);
     int error = wp_store_next(core->store, scan, row);
     wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
-    error = error ? error : wp_row_head(core, row, &wp__home_message__descriptor, &message);
-    return error ? NULL : (Wp__HomeMessage *)message;
+    if (error || wp_row_head(core, row, &wp__home_message__descriptor, &message) != WP_OK) {
+        return NULL;
+    }
+    return (Wp__HomeMessage *)message;
 }
 
 static void pagers_find(struct wp_core *core, const char *chat, struct wp_pagers *pagers)
