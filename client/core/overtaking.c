@@ -10,11 +10,6 @@
 #define SCANNED_MAX 32U
 #define CLOCK_ERROR_MS (2ULL * WP_TIME_STEP_MS)
 
-static uint64_t written_ms(const Wp__HomeMessage *message)
-{
-    return message->written_ms ? message->written_ms : message->time_ms;
-}
-
 /* A copy that was passed on is always old, and says so itself. */
 static bool is_ordered(const Wp__HomeMessage *message)
 {
@@ -28,7 +23,7 @@ static bool overtakes(struct wp_core *core, const Wp__HomeMessage *other, const 
 {
     bool is_expected = other->lane > message->lane && strcmp(other->from, message->from) == 0;
     uint64_t margin_ms = is_expected ? 0 : CLOCK_ERROR_MS;
-    return is_ordered(other) && written_ms(other) > written_ms(message) + margin_ms &&
+    return is_ordered(other) && wp_message_written_ms(other) > wp_message_written_ms(message) + margin_ms &&
            !wp_message_unauthenticated(core, other);
 }
 
@@ -53,7 +48,7 @@ static bool row_compare(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
         return true;
     }
     bool is_predecessor = is_ordered(above) && strcmp(above->from, message->from) == 0;
-    return is_predecessor || (above->received_ms && above->received_ms < written_ms(message));
+    return is_predecessor || (above->received_ms && above->received_ms < wp_message_written_ms(message));
 }
 
 /* Whether it is an answer that stands with its page, while a new message from its sender would not. */
