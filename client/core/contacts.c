@@ -320,18 +320,12 @@ static bool later_exists(const Wp__HomeContact *contact, const Wp__HomeDevice *d
     return found;
 }
 
-static bool chain_holds(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
-    Wp__DeviceCertificate **ret_certificate)
-{
-    const struct wp_enrol_link *link = core->identity.link;
-    return chain && wp_chain_check(chain, link->root_key, link->cluster_id, user, device, &core->arena,
-                        ret_certificate) == WP_OK;
-}
-
 int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
     Wp__DeviceCertificate **ret_certificate, uint64_t *ret_key_id)
 {
-    if (!chain_holds(core, chain, user, device, ret_certificate)) {
+    const struct wp_enrol_link *link = core->identity.link;
+    if (!chain || wp_chain_check(chain, link->root_key, link->cluster_id, user, device, &core->arena,
+                      ret_certificate) != WP_OK) {
         return WP_E_UNTRUSTED;
     }
     struct wp_slice body = wp_binary_slice(chain->device->body);
@@ -372,10 +366,8 @@ static struct wp_sender sender_of(
     const Wp__DeviceCertificate *certificate, uint64_t key_id, const Wp__HomeContact *contact)
 {
     const Wp__HomeDevice *device = device_find(contact, key_id);
-    return (struct wp_sender){.sign_key = certificate->sign_key.data,
-        .key_id = key_id,
-        .signs = device && device->signs,
-        .is_familiar = device && (!contact->changed || contact->told)};
+    return (struct wp_sender){
+        certificate->sign_key.data, key_id, device && device->signs, device && (!contact->changed || contact->told)};
 }
 
 int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
@@ -384,12 +376,7 @@ int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *
     Wp__DeviceCertificate *certificate;
     Wp__HomeContact *contact;
     uint64_t key_id;
-    int error = wp_contact_met(core, chain, user, device, &certificate, &key_id);
-    if (error == WP_E_UNTRUSTED && chain_holds(core, chain, user, device, &certificate)) {
-        *ret_sender = (struct wp_sender){.sign_key = certificate->sign_key.data, .is_removed = true};
-        return WP_OK;
-    }
-    WP_TRY(error);
+    WP_TRY(wp_contact_met(core, chain, user, device, &certificate, &key_id));
     WP_TRY(wp_contact_load(core, user, &contact));
     *ret_sender = sender_of(certificate, key_id, contact);
     return WP_OK;

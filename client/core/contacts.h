@@ -22,11 +22,9 @@ struct wp_sender {
     uint64_t key_id;
     bool signs;       /* HomeDevice.signs */
     bool is_familiar; /* The user has been told of every change to its owner's keys. */
-    bool is_removed;  /* A thief may have its keys. */
 };
 
-/* As wp_contact_met, for a message that comes without a session. It also accepts a device that has been
- * removed, which stays so. */
+/* As wp_contact_met, for a message that comes without a session. */
 int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
     struct wp_sender *ret_sender);
 /* A device that is or was the user's, or NULL. */

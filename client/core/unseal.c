@@ -87,10 +87,6 @@ static int body_open(struct wp_core *core, const struct opening *opening, struct
     if (opening->held && !held_is_senders(opening->held, &unsealed)) {
         return WP_E_UNREADABLE;
     }
-    /* Showing the text gives a router nothing, because it can inject any that is not verified. */
-    if (opening->sender.is_removed) {
-        unsealed.proof = WP_PROOF_BROKEN;
-    }
     if (unsealed.proof == WP_PROOF_BROKEN) {
         wp_log(WP_LOG_WARN, "message_unverified", "from=%s/%s", bound->sender, bound->sender_device);
     } else if (unsealed.proof == WP_PROOF_SIGNATURE && !opening->sender.signs) {

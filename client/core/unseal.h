@@ -7,8 +7,8 @@
 
 /* What shows who wrote a letter. */
 enum wp_proof {
-    WP_PROOF_NONE,   /* It is plain or in an anonymous box, which anybody can make. */
-    WP_PROOF_BROKEN, /* Its key is the sender's, but its signature is wrong, missing or a removed device's. */
+    WP_PROOF_NONE,    /* It is plain or in an anonymous box, which anybody can make. */
+    WP_PROOF_BROKEN,  /* Its key is from the sender, but its signature is wrong or missing. */
     WP_PROOF_SESSION, /* Its key is from a device that does not sign. */
     WP_PROOF_OWN,     /* It is from one of this user's devices to the others, so nobody else has its key. */
     WP_PROOF_SIGNATURE,

@@ -61,7 +61,7 @@ static bool has_only_notice(
     const struct wp_party_device *device =
         wp_party_device_find(&run->page->parties, party->name, user->device);
     uint64_t created_ms = user->device_created_ms;
-    /* Only the answer shows that a part did not open. */
+    /* A part does not open if its sender's device has been removed, and only the answer shows that. */
     bool has_part = device->released_ms >= created_ms && !party->acknowledged_notice &&
                     world->view->has_key_part(world->context, party->name);
     if (device->text_ms > created_ms || has_copy(run->page, party, created_ms) || has_part) {

@@ -534,25 +534,6 @@ static void a_removed_device_signs_nothing_and_stays_removed(void **state)
     assert_null(at(rig_ask(cat, json_pack("{s:s}", "do", "chats"), NULL), "chats.0.changed"));
 }
 
-/* Ann's phone is replaced while her STAT is open. A thief may have written it, but a patient may need it. */
-static void a_cover_reads_the_stat_of_a_removed_device_as_not_verified(void **state)
-{
-    (void)state;
-    rig_write(cat, "ann", "routine", "hello");
-    rig_write(ann, "bob", "stat", "arrest");
-    rig_remove(ann);
-    struct rig_device *replacement = rig_add(rig, "ann", "phone");
-    rig_write(cat, "ann", "routine", "a new phone?");
-    page_release(cat, 0, "overdue");
-    assert_string_equal(text_at(rig_last(cat), "text"), "arrest");
-    assert_true(json_is_true(at(rig_last(cat), "unauthenticated")));
-    rig_act(cat, "acknowledge");
-    assert_true(cluster.opened);
-    assert_memory_equal(rig->acknowledged_id, cluster.id, WP_UUID_SIZE);
-    rig_write(cat, "ann", "routine", "coming");
-    assert_string_equal(text_at(rig_last(replacement), "text"), "coming");
-}
-
 /* Mal's copy overtakes Ann's own, and Mal then says that it was cancelled. */
 static void a_reader_cannot_withdraw_the_senders_own_copy(void **state)
 {
@@ -668,7 +649,6 @@ int main(void)
         TEST(the_acknowledgement_of_a_forged_text_is_not_signed),
         TEST(an_acknowledgement_counts_only_for_the_sender_whom_it_names),
         TEST(a_removed_device_signs_nothing_and_stays_removed),
-        TEST(a_cover_reads_the_stat_of_a_removed_device_as_not_verified),
         TEST(a_reader_cannot_withdraw_the_senders_own_copy),
         TEST(the_router_cannot_change_to_whom_a_released_message_was_written),
         TEST(the_direct_path_acknowledges_only_its_peers_stat),

@@ -587,6 +587,7 @@ static void the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_o
     assert_int_equal(requests("dev", NULL), 2);
 }
 
+/* A device opens no part from a sender's device that it knows to be removed. */
 static void the_text_is_requested_for_a_cover_whose_part_did_not_open(void **state)
 {
     (void)state;
