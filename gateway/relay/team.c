@@ -46,7 +46,7 @@ static bool others_list(
         }
     }
     *ret_members = (struct wp_copy_members){
-        team->members, shards, count, wp_routing_shard_count(gateway->routing), false};
+        .names = team->members, .shards = shards, .count = count, .shard_count = wp_routing_shard_count(gateway->routing)};
     return shards != NULL;
 }
 
@@ -298,6 +298,7 @@ void wp_gateway_on_members(struct wp_gateway *gateway, const Wp__SubmitReply *re
         }
     } else if (copied) {
         client->copies.batches = members.batches = reply->batches;
+        members.for_people = reply->for_people;
         copies_queue(client, &answer, line, packed, &members);
         followers_queue(client, answer.shard, line, reply, &members);
         wp_client_copies_submit(client, 0);

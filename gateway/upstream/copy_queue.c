@@ -38,7 +38,7 @@ struct wp_queued_message {
     uint64_t publish;
     uint64_t queued_ms;
     uint32_t left; /* Members who are not settled. */
-    bool batches;
+    bool batches, for_people;
     Wp__Envelope *source; /* Owns everything that the next three point to. */
     struct wp_sealed_letter letter;
     Wp__Envelope single;
@@ -139,6 +139,7 @@ int wp_copy_queue_add(struct wp_copy_queue *queue, uint64_t publish, struct wp_s
     message->publish = publish;
     message->queued_ms = now_ms;
     message->batches = members->batches;
+    message->for_people = members->for_people;
     struct wp_queued_message **place = &queue->first;
     while (*place && lane_of(*place) >= lane_of(message)) {
         place = &(*place)->next;
@@ -243,8 +244,15 @@ static int batch_pack(struct wp_copy_queue *queue, const struct wp_queued_messag
             sealing, &message->letter, selection->recipients, selection->recipient_count, &queue->envelope);
     }
     p = wp_buffer_reserve(&queue->envelope, wp__envelope__get_packed_size(message->source));
-    queue->envelope.size = p ? wp__envelope__pack(message->source, p) : 0;
-    return p ? WP_OK : WP_E_NOMEM;
+    if (!p) {
+        return WP_E_NOMEM;
+    }
+    queue->envelope.size = wp__envelope__pack(message->source, p);
+    if (!message->for_people || message->source->header->alert.len == 0) {
+        return WP_OK;
+    }
+    /* Whichever batch is accepted first replaces the earlier page, whose readers then need the text. */
+    return wp_sealed_letter_attach(sealing, &message->letter, &queue->envelope);
 }
 
 static bool batch_take(struct wp_copy_queue *queue, struct wp_queued_message *message,

@@ -36,7 +36,8 @@ struct wp_copy_members {
     const uint32_t *shards; /* Of each name, from 1 to shard_count. */
     uint32_t count;
     uint32_t shard_count;
-    bool batches; /* False below feature level 3, where each member's copy is a submit of its own. */
+    bool batches;    /* False below feature level 3, where each member's copy is a submit of its own. */
+    bool for_people; /* SubmitReply.for_people. */
 };
 
 struct wp_copy_turn {

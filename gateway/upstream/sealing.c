@@ -18,6 +18,7 @@
 #include "base/error.h"
 #include "base/names.h"
 #include "proto/address.h"
+#include "proto/crypto/signed.h"
 #include "proto/frame.h"
 #include "proto/wire.h"
 
@@ -508,6 +509,9 @@ void wp_sealed_letter_fini(struct wp_sealed_letter *letter)
 
 enum { ENVELOPE_HEADER = 1, ENVELOPE_KEY_PART, ENVELOPE_BODY, ENVELOPE_HELD = 15 };
 
+/* A batch needs room for the names of its members too. */
+#define MEMBERS_SIZE_MAX ((size_t)WP_KEY_PARTS_MAX * (2 + WP_NAME_SIZE_MAX))
+
 /* A KeyPart as a field of the envelope, written by hand because a large team has a thousand. */
 static int part_append(struct wp_sealing *sealing, const struct wp_sealed_letter *letter,
     const struct known_device *device, struct wp_buffer *out)
@@ -596,11 +600,32 @@ int wp_sealed_letter_pack(struct wp_sealing *sealing, const struct wp_sealed_let
     if (out->size - start > WP_SUBMIT_ENVELOPE_MAX) {
         return WP_E_BODY_TOO_LARGE;
     }
-    /* A batch needs room for the names of its members too. */
-    size_t used = out->size - start + (size_t)WP_KEY_PARTS_MAX * (2 + WP_NAME_SIZE_MAX);
+    size_t used = out->size - start + MEMBERS_SIZE_MAX;
     return letter->address[0] && !letter->refusal && used < WP_SUBMIT_ENVELOPE_MAX
                ? held_append(sealing, letter, WP_SUBMIT_ENVELOPE_MAX - used, out)
                : WP_OK;
+}
+
+int wp_sealed_letter_attach(
+    struct wp_sealing *sealing, const struct wp_sealed_letter *letter, struct wp_buffer *envelope)
+{
+    if (!letter->address[0] || letter->refusal) {
+        return WP_OK;
+    }
+    struct wp_buffer sealed = WP_BUFFER_INIT;
+    int error = wp_sealed_letter_pack(sealing, letter, NULL, 0, &sealed);
+    Wp__HeldParts held = WP__HELD_PARTS__INIT;
+    Wp__Envelope addition = WP__ENVELOPE__INIT;
+    held.sealed = wp_lend_bytes(sealed.data, sealed.size);
+    addition.held = &held;
+    size_t size = envelope->size + wp__envelope__get_packed_size(&addition) + MEMBERS_SIZE_MAX;
+    if (size > WP_SUBMIT_ENVELOPE_MAX) {
+        error = WP_OK; /* The plain copy goes alone. */
+    } else if (!error) {
+        error = wp_message_append(&addition.base, envelope);
+    }
+    wp_buffer_free(&sealed);
+    return error;
 }
 
 /* Whether the message has only held key parts: it is for a role, or is a STAT for a person who cannot read it

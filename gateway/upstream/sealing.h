@@ -86,6 +86,10 @@ int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelo
  * due, and with the held key parts. WP_OK, WP_E_NOMEM or WP_E_BODY_TOO_LARGE. */
 int wp_sealed_letter_pack(struct wp_sealing *sealing, const struct wp_sealed_letter *letter,
     struct wp_recipient *const *recipients, uint32_t count, struct wp_buffer *out);
+/* Appends the letter and its held key parts to a packed plain envelope, as HeldParts.sealed, unless nobody may
+ * read it or it does not fit. WP_OK or WP_E_NOMEM. */
+int wp_sealed_letter_attach(
+    struct wp_sealing *sealing, const struct wp_sealed_letter *letter, struct wp_buffer *envelope);
 void wp_sealed_letter_fini(struct wp_sealed_letter *letter);
 
 /* Wipes the keys that were agreed with devices more than an hour ago, or over a minute later than `now_ms`

@@ -479,6 +479,7 @@ struct wp_team_view {
     uint64_t epoch;
     uint32_t members;
     bool open;                    /* users who are not members may send to it */
+    bool had_person;              /* as a member, now or earlier */
     const uint8_t *directory_key; /* as in struct wp_user_view */
 };
 /* Calls `each` for every team in name order. */

@@ -292,6 +292,7 @@ static struct wp_team_view view_of(const struct wp_team *team)
         .epoch = team->epoch,
         .members = team->member_count,
         .open = team->open,
+        .had_person = team->had_person,
         .directory_key = team->directory_key.set ? team->directory_key.bytes : NULL,
     };
 }

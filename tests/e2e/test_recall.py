@@ -171,3 +171,34 @@ def test_a_correction_follows_a_forward_while_its_forwarder_is_offline(
         assert lab.publish("ben", b"K 7.1", extra=keyed("bed 3", second, "urgent")).code == 0
     assert wait_until(lambda: message(cem, "@lab", second), 30, "the correction")["text"] == "K 7.1"
     wait_until(lambda: "withdrawn" in message(cem, "@lab", first), 30, "the end of the result")
+
+
+def test_a_displays_plain_copy_brings_a_correction_to_its_earlier_reader(
+    playground: Playground, people: People
+) -> None:
+    """Ben leaves the team, so no encrypted copy can bring the text first."""
+    ben = people("ben")
+    first, second = new_id(), new_id()
+    topic = "wp/v1/team/icu"
+    with (
+        Device(playground.endpoint(), *playground.add_person("lab")) as lab,
+        Device(playground.endpoint(), *playground.add_person("display")) as display,
+    ):
+        display.subscribe()
+        playground.ctl("team", "add", "icu")
+        playground.ctl("team", "member", "add", "icu", "ben", "display", "lab")
+        assert lab.publish("icu", b"K 2.1", topic=topic, extra=keyed("bed 3", first, "urgent")).code == 0
+        wait_until(lambda: message(ben, "#icu", first), 30, "the result")
+        assert display.take().payload == b"K 2.1"
+        playground.ctl("team", "member", "remove", "icu", "ben")
+        assert lab.publish("icu", b"K 7.1", topic=topic, extra=keyed("bed 3", second, "urgent")).code == 0
+        assert display.take().payload == b"K 7.1"
+        assert wait_until(lambda: message(ben, "@lab", second), 30, "the correction")["text"] == "K 7.1"
+
+        # The text for a team that has never had a person is not shown to people.
+        playground.ctl("team", "add", "feed")
+        playground.ctl("team", "member", "add", "feed", "display", "lab")
+        extra = keyed("bed 3", new_id(), "urgent")
+        assert lab.publish("feed", b"K 9.9", topic="wp/v1/team/feed", extra=extra).code == 0
+    wait_until(lambda: "cannot be shown" in str(ben.ask("chats")), 30, "the notice")
+    assert "K 9.9" not in ben.texts("@lab")

@@ -83,6 +83,7 @@ struct copies {
     char sender[16], address[WP_ADDRESS_SIZE];
     Wp__Choice choice, *choices;
     uint32_t left, batch; /* Who has no answer yet, and who of them is in the batch that is under way. */
+    bool for_people;      /* SubmitReply.for_people. */
 };
 
 static struct {
@@ -485,11 +486,30 @@ static uint32_t fanned_out_to(const Wp__Header *header)
     return nurses;
 }
 
+/* Packs what a plain batch carries for the readers of the page that it replaces. */
+static ProtobufCBinaryData attachment_pack(Wp__Header header, uint8_t packed[2048])
+{
+    struct parts ahead;
+    Wp__HeldParts held = WP__HELD_PARTS__INIT;
+    Wp__Envelope envelope = WP__ENVELOPE__INIT;
+    header.sealing = WP__SEALING__GATEWAY;
+    held.parts = ahead.list;
+    held.n_parts = parts_make(~(1U << SIM_WARD_DISPLAY), &ahead);
+    envelope.header = &header;
+    envelope.body = wp_lend_bytes(any_signed, sizeof any_signed);
+    envelope.held = &held;
+    uint64_t keys[SIM_WARD_USERS];
+    owners_of(held.parts, held.n_parts, keys);
+    sim_screens_seal(header.message_id.data, keys, 0);
+    return wp_lend_bytes(packed, wp__envelope__pack(&envelope, packed));
+}
+
 /* Packs a message. If it is encrypted, it has a key part for each phone of `nurses`. Where there are roles,
  * it also has held parts for everybody, some of them for an earlier phone of the same name. */
 static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, uint8_t packed[2048])
 {
     struct parts ordinary, ahead;
+    uint8_t attachment[2048];
     Wp__HeldParts held = WP__HELD_PARTS__INIT;
     Wp__Envelope envelope = WP__ENVELOPE__INIT;
     envelope.header = header;
@@ -503,6 +523,9 @@ static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, ui
         for (size_t i = 0; i < held.n_parts; i++) {
             held.parts[i]->key_id += sim_chance(100) ? PHONE_NUMBER_MAX : 0;
         }
+        envelope.held = &held;
+    } else if (sim_rota_present() && ward.copies.batch && ward.copies.for_people && header->alert.len > 0) {
+        held.sealed = attachment_pack(*header, attachment);
         envelope.held = &held;
     }
     uint64_t keys[SIM_WARD_USERS];
@@ -799,13 +822,13 @@ static void path_choose(struct copies *page)
     }
 }
 
-/* Whom a gateway takes for the members of a team. */
-static uint32_t members_of(const char *address)
+/* What a gateway is told about a team. */
+static struct team_view team_of(const char *address)
 {
     if (strcmp(address, ANNEX) == 0) {
-        return 1U << SIM_WARD_PORTER;
+        return (struct team_view){.members = 1U << SIM_WARD_PORTER};
     }
-    return ward.teams[strcmp(address + 1, teams[0]) != 0].members;
+    return ward.teams[strcmp(address + 1, teams[0]) != 0];
 }
 
 void sim_ward_key_fill(struct wp_page_head *head)
@@ -833,7 +856,8 @@ static void page_send(bool as_copies)
     sim_unreached_send(&page->header);
     page->batch = 0;
     if (as_copies) {
-        page->left = members_of(page->address);
+        page->left = team_of(page->address).members;
+        page->for_people = sim_stat_level() >= 4 && team_of(page->address).had_person;
         batch_send(page);
     } else {
         ward.sender = submit_order(&page->header);
@@ -861,7 +885,7 @@ static void lab_send(void)
     } else if (sim_rota_present() && sim_chance(250)) {
         header->lane = (Wp__Lane)sim_random(2);
     }
-    bool as_copies = header->to_team && members_of(page->address) &&
+    bool as_copies = header->to_team && team_of(page->address).members &&
                      (strcmp(page->address, ANNEX) == 0 || sim_chance(400));
     bool is_plain = strcmp(page->address, ward.users[SIM_WARD_DISPLAY].name) == 0 ||
                     (header->to_team && !as_copies && sim_chance(600));
@@ -886,7 +910,8 @@ static void monitor_send(void)
     header->lane = (Wp__Lane)sim_random(2);
     header->sealing = WP__SEALING__GATEWAY;
     bool to_display = strcmp(ward.copies.address, ward.users[SIM_WARD_DISPLAY].name) == 0;
-    if (!to_display && (!header->to_team || members_of(ward.copies.address) & ~(1U << SIM_WARD_DISPLAY))) {
+    if (!to_display &&
+        (!header->to_team || team_of(ward.copies.address).members & ~(1U << SIM_WARD_DISPLAY))) {
         page_send(header->to_team);
     }
 }

@@ -231,6 +231,13 @@ static uint32_t followers_count(
     return count;
 }
 
+static bool is_team_for_people(const struct shard *shard, const char *name)
+{
+    struct wp_team_view team;
+    return wp_machine_level(shard->machine) >= 4 &&
+           wp_machine_team_find(shard->machine, name, &team) == WP_OK && team.had_person;
+}
+
 void wp_plain_refuse(struct shard *shard, struct peer *peer, const struct wp_submit_view *view,
     const Wp__Header *header, int error, uint32_t credit)
 {
@@ -248,6 +255,7 @@ void wp_plain_refuse(struct shard *shard, struct peer *peer, const struct wp_sub
     }
     reply.recipient = header->recipient;
     reply.batches = header->to_team && error == WP_E_NOT_SEALED && wp_machine_level(shard->machine) >= 3;
+    reply.for_people = reply.batches && is_team_for_people(shard, header->recipient);
     reply.followers = reply.batches ? followers_count(shard, view, header) : 0;
     wp_metric_add(WP_M_REFUSED, error != WP_E_NOT_SEALED); /* of which the sender never hears */
     uint64_t stamp = wp_machine_team_stamp(shard->machine, header->recipient, view->envelope.size);

@@ -694,6 +694,9 @@ static bool is_text_for_people(const struct wp_machine *machine, const Wp__Heade
     if (machine->level < 4 || header->to_role) {
         return true;
     }
+    if (is_copy(header) && header->sealing == WP__SEALING__PLAIN) {
+        return true; /* It brings a text to hold only if the team's shard has said so. */
+    }
     if (!header->to_team) {
         return strcmp(header->recipient, header->sender) == 0 ||
                !wp_machine_was_integration(machine, header->recipient);

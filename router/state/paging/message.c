@@ -9,7 +9,9 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "proto/dispatch_wire.h"
 #include "proto/group_id.h"
+#include "proto/wire.h"
 #include "router/page/codec.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/alert.h"
@@ -329,6 +331,20 @@ static int text_hold(struct wp_machine *machine, struct wp_trace *trace, const W
     return wp_paging_send(machine, trace, home, &(struct wp_page_event){.kind = WP_ON_TEXT}, true);
 }
 
+/* A plain text is never held, but a team's plain copy may bring the encrypted one (HeldParts.sealed). */
+static int attached_text_hold(
+    struct wp_machine *machine, struct wp_trace *trace, const Wp__Header *header, struct wp_slice held)
+{
+    enum { HELD_SEALED = 1 };
+    struct wp_wire_field field;
+    if (machine->level < 4 || !header->team[0] || wp_wire_next(&held, &field) != 1 ||
+        field.number != HELD_SEALED || field.type != WP_WIRE_BYTES) {
+        return WP_OK;
+    }
+    struct wp_slice parts = wp_envelope_held_cut(&field.bytes);
+    return text_hold(machine, trace, header, field.bytes, parts);
+}
+
 int wp_stat_hold(
     struct wp_machine *machine, const Wp__Header *header, struct wp_slice envelope, struct wp_slice parts)
 {
@@ -343,6 +359,8 @@ int wp_stat_hold(
     }
     if (!trace->held && header->sealing != WP__SEALING__PLAIN) {
         WP_TRY(text_hold(machine, trace, header, envelope, parts));
+    } else if (!trace->held) {
+        WP_TRY(attached_text_hold(machine, trace, header, parts));
     }
     return wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_TEXT_HELD});
 }

@@ -81,7 +81,7 @@ static void add(uint64_t publish, Wp__Lane lane, uint32_t count, const char *tex
     envelope.body = wp_lend_bytes((const uint8_t *)text, strlen(text));
     assert_int_equal(
         wp_copy_queue_add(&queue, publish, wp_slice(packed, wp__envelope__pack(&envelope, packed)),
-            &(struct wp_copy_members){members, shards, count, 1, batches}, 0),
+            &(struct wp_copy_members){members, shards, count, 1, batches, false}, 0),
         WP_OK);
 }
 
