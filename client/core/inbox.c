@@ -519,6 +519,9 @@ static bool released_take(
         if (header->to_role && header->sealing == WP__SEALING__DEVICE) { /* Its sender reads "delivered". */
             resend_ask(core, in.sender, header->message_id, "");
         }
+        if (notice->lane == WP__LANE__STAT && core->policy.is_level_4) {
+            wp_stat_unopened_queue(core, header);
+        }
         return false;
     }
     unsealed_note(&in);

@@ -45,6 +45,7 @@ enum list {
     UNANSWERED = 11, /* This user's pages to a role, below STAT. */
     ROLE_PAGES = 12, /* Those that this user has got. */
     CALLING = 13,    /* This user's STAT messages about which a telephone is being called. */
+    UNSENT_UNOPENED = 14,
 };
 
 static bool is_word(struct wp_slice text, const char *word)
@@ -616,6 +617,16 @@ void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask)
     core->acknowledgements_asked = false;
 }
 
+void wp_stat_unopened_queue(struct wp_core *core, const Wp__Header *page)
+{
+    struct wp_row row = {.group = UNSENT_UNOPENED, .time_ms = core->now_ms};
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    reference.id = page->message_id;
+    reference.sender = page->sender;
+    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    core->acknowledgements_asked = false;
+}
+
 void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
     if (message->stat && message->stat->acknowledged_here && message->stat->accepted) {
@@ -885,7 +896,8 @@ void wp_stat_turn(struct wp_core *core)
                                        rpcs_open(core, UNSENT_DECLINES, "decline") == WP_OK &&
                                        rpcs_open(core, UNSENT_RECALLS, "recall") == WP_OK &&
                                        rpcs_open(core, UNSENT_CLOSES, "close") == WP_OK &&
-                                       rpcs_open(core, UNSENT_FORWARDS, "forward") == WP_OK;
+                                       rpcs_open(core, UNSENT_FORWARDS, "forward") == WP_OK &&
+                                       rpcs_open(core, UNSENT_UNOPENED, "unopened") == WP_OK;
     }
 }
 
@@ -918,8 +930,8 @@ static void verdict_note(struct wp_core *core, int64_t key, enum list list, int 
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    if (list == UNSENT_RECALLS || list == UNSENT_FORWARDS || (error && refused_before) ||
-        wp_message_get(core, key, &row, &message) != WP_OK || !message->stat) {
+    if (list == UNSENT_RECALLS || list == UNSENT_FORWARDS || list == UNSENT_UNOPENED ||
+        (error && refused_before) || wp_message_get(core, key, &row, &message) != WP_OK || !message->stat) {
         return;
     }
     Wp__HomeStat *stat = message->stat;

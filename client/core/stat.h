@@ -69,6 +69,8 @@ enum wp_stat_end { WP_STAT_RECALL, WP_STAT_CLOSE };
 void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, Wp__RecallAsk *ask);
 /* Queues the RPC `forward`. */
 void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask);
+/* Queues the RPC `unopened` for a STAT that has come with a notice. */
+void wp_stat_unopened_queue(struct wp_core *core, const Wp__Header *page);
 
 /* The requests `acknowledge`, `decline` and `dismiss`. */
 int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request);
@@ -81,7 +83,7 @@ void wp_stat_tick(struct wp_core *core);
 /* It is this user's turn for a STAT that was here before. Unless it needs no answer, it reminds at once, and
  * its reminders start again. */
 void wp_stat_ring_again(struct wp_core *core, int64_t key);
-/* Opens RPCs for stored acknowledgements, declines, recalls, closings and forwards. */
+/* Opens RPCs for all that is queued. */
 void wp_stat_turn(struct wp_core *core);
 /* Takes the answer to the RPC `name`. Returns false if it must be repeated. */
 bool wp_stat_answer(struct wp_core *core, const char *name, int error);

@@ -99,6 +99,7 @@ static const struct method {
     {WP_RING_METHOD, &wp__ring_ask__descriptor, ring_subject},
     {"acknowledge", &wp__acknowledge_ask__descriptor, NULL},
     {"decline", &wp__acknowledge_ask__descriptor, NULL},
+    {"unopened", &wp__acknowledge_ask__descriptor, NULL},
     {"forward", &wp__forward_ask__descriptor, NULL},
     {"recall", &wp__recall_ask__descriptor, recall_subject},
     {"close", &wp__recall_ask__descriptor, recall_subject},

@@ -79,6 +79,8 @@ static int answer_take(struct wp_page_run *run, const struct wp_page_answer *ans
         return acknowledgement_take(run, answer);
     case WP_ANSWER_ACKNOWLEDGE_NOTICE:
         return notice_acknowledgement_take(run, answer);
+    case WP_ANSWER_UNOPENED:
+        return wp_page_unopened_take(run, answer->person);
     default:
         return decline_take(run, answer);
     }

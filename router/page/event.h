@@ -70,6 +70,7 @@ enum wp_page_answer_kind {
     WP_ANSWER_ACKNOWLEDGE,
     WP_ANSWER_ACKNOWLEDGE_NOTICE, /* The page itself concludes this from a plain acknowledgement. */
     WP_ANSWER_DECLINE,
+    WP_ANSWER_UNOPENED, /* From the device alone: its key part does not open. The turn goes on. */
 };
 
 struct wp_page_answer {

@@ -54,15 +54,15 @@ static bool has_copy(const struct wp_page *page, const struct wp_party *party, u
 }
 
 /* Whether the party's newest device has a notice or will get one, and will not get the text. */
-static bool has_only_notice(
-    const struct wp_page_run *run, const struct wp_party *party, const struct wp_page_user *user)
+static bool has_only_notice(const struct wp_page_run *run, const struct wp_party *party,
+    const struct wp_page_user *user, bool is_unopened)
 {
     const struct wp_page_world *world = run->world;
     const struct wp_party_device *device =
         wp_party_device_find(&run->page->parties, party->name, user->device);
     uint64_t created_ms = user->device_created_ms;
-    /* A part does not open if its sender's device has been removed, and only the answer shows that. */
-    bool has_part = device->released_ms >= created_ms && !party->acknowledged_notice &&
+    /* Only the device knows whether a part opens. One of release 0.3.0 shows that only by its answer. */
+    bool has_part = device->released_ms >= created_ms && !is_unopened && !party->acknowledged_notice &&
                     world->view->has_key_part(world->context, party->name);
     if (device->text_ms > created_ms || has_copy(run->page, party, created_ms) || has_part) {
         return false;
@@ -85,7 +85,8 @@ static bool is_within_limit(const struct wp_parties *parties, const struct wp_st
     return others < ROUND_REQUESTS_MAX;
 }
 
-int wp_page_text_request(struct wp_page_run *run, const char *person, const char *answered_on)
+static int text_request(
+    struct wp_page_run *run, const char *person, const char *answered_on, bool is_unopened)
 {
     const struct wp_page *page = run->page;
     const struct wp_parties *parties = &page->parties;
@@ -102,7 +103,7 @@ int wp_page_text_request(struct wp_page_run *run, const char *person, const char
     }
     bool is_out = wp_party_had_turn(parties, person) && !wp_party_turn_find(parties, person) &&
                   !party->acknowledged_notice;
-    if (is_out || !has_only_notice(run, party, &user)) {
+    if (is_out || !has_only_notice(run, party, &user, is_unopened)) {
         return WP_OK;
     }
     const struct wp_step request = {
@@ -115,6 +116,16 @@ int wp_page_text_request(struct wp_page_run *run, const char *person, const char
         return wp_page_request_take(run, request);
     }
     return wp_page_share(run, request);
+}
+
+int wp_page_text_request(struct wp_page_run *run, const char *person, const char *answered_on)
+{
+    return text_request(run, person, answered_on, false);
+}
+
+int wp_page_unopened_take(struct wp_page_run *run, const char *person)
+{
+    return text_request(run, person, NULL, true);
 }
 
 int wp_page_on_notice_queued(struct wp_page_run *run, const struct wp_page_event *event)

@@ -84,3 +84,25 @@ def test_the_text_goes_down_the_chain_and_is_on_no_disk(
 
     assert found_in(playground.dir, "cardio") != []
     assert found_in(playground.dir, CANARY) == found_in(tmp_path / "copy", CANARY) == []
+
+
+@pytest.mark.slow
+def test_a_reader_passes_the_text_to_a_cover_once_the_senders_phone_is_removed(
+    playground: Playground, people: People
+) -> None:
+    ann, ben, cem = map(people, ("ann", "ben", "cem"))
+    for words in ("policy set stat_deadline_s 3600", "user cover ben cem"):
+        playground.ctl(*words.split())
+    cem.send("ann", "hello")
+    page(ann, "@cem", "hello")
+    await_plan(ann, "@ben", "cem")
+    stat = ann.send("ben", CANARY, lane="stat")["id"]
+    page(ben, "@ann", CANARY)
+    ann.kill()
+    playground.ctl("device", "remove", "ann/phone")
+    tablet = people("ann", "tablet")
+    cem.send("ann", "a new device?")  # Cem's phone now knows of the removal.
+    page(tablet, "@cem", "a new device?")
+    ben.ask("decline", id=stat)
+    copy = page(cem, "@ann", CANARY)
+    assert copy["passed_by"]["person"] == "ben" and copy["unauthenticated"] and copy["acknowledgeable"]

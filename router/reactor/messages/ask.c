@@ -218,6 +218,22 @@ static int ask_decline(struct shard *shard, const struct asker *asker, const Pro
     return wp_ask_propose(shard, WP_COMMAND_DECLINE, &command.base, wait);
 }
 
+static int ask_unopened(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)out;
+    Wp__AcknowledgeAsk ask = *(const Wp__AcknowledgeAsk *)question;
+    if (!asker->own || !asker->view.sign_key) {
+        return WP_E_DENIED;
+    }
+    Wp__CommandUnopened command = WP__COMMAND_UNOPENED__INIT;
+    command.user = wp_lend_text(asker->user);
+    command.device = wp_lend_text(asker->device);
+    command.message = &ask;
+    *waits = true;
+    return wp_ask_propose(shard, WP_COMMAND_UNOPENED, &command.base, wait);
+}
+
 static int ask_forward(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
     struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
@@ -371,6 +387,7 @@ static const struct ask_method methods[] = {
     {"group", &wp__group_ask__descriptor, ask_group},
     {"acknowledge", &wp__acknowledge_ask__descriptor, ask_acknowledge},
     {"decline", &wp__acknowledge_ask__descriptor, ask_decline},
+    {"unopened", &wp__acknowledge_ask__descriptor, ask_unopened},
     {"forward", &wp__forward_ask__descriptor, ask_forward},
     {"recall", &wp__recall_ask__descriptor, ask_recall},
     {"close", &wp__recall_ask__descriptor, ask_close},

@@ -1,5 +1,5 @@
-/* The commands with which people act on a page: ACKNOWLEDGE, DECLINE, FORWARD, CLOSE, SENDER_CLOSE, RECALL
- * and UNDELIVERED.
+/* The commands with which people act on a page: ACKNOWLEDGE, DECLINE, UNOPENED, FORWARD, CLOSE, SENDER_CLOSE,
+ * RECALL and UNDELIVERED.
  *
  * 1. One id can reach a person under several addresses, and is displayed once. An answer or a closing
  *    therefore goes to every page with that id.
@@ -92,6 +92,17 @@ static int apply_decline(struct wp_machine *machine, const void *message, struct
 
 const struct wp_command_kind wp_command_decline = {
     &wp__command_decline__descriptor, apply_decline, 3, WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
+
+static int apply_unopened(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandUnopened *command = message;
+    const struct wp_page_answer answer = {
+        WP_ANSWER_UNOPENED, .person = command->user, .device = command->device};
+    return answer_apply(machine, answer, command->message, result);
+}
+
+const struct wp_command_kind wp_command_unopened = {
+    &wp__command_unopened__descriptor, apply_unopened, 4, WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
 /* Refuses with WP_E_NOT_FOUND if the user was not given the page, or it has no alert key. */
 static int apply_forward(struct wp_machine *machine, const void *message, struct wp_result *result)

@@ -601,6 +601,22 @@ static void the_text_is_requested_for_a_cover_whose_part_did_not_open(void **sta
     assert_int_equal(requests("dev", "eva"), 1);
 }
 
+static void a_device_reports_an_unopened_part_and_its_turn_goes_on(void **state)
+{
+    (void)state;
+    APPLY(level, 4);
+    cover_set("dev", "eva");
+    send_to("dev", NAMES("eva"));
+    assert_int_equal(answer(WP_COMMAND_UNOPENED, "eva", false), WP_E_NOT_FOUND);
+    assert_string_equal(after(DEADLINE_MS), "OVERDUE dev, COVERED eva");
+    assert_int_equal(answer(WP_COMMAND_UNOPENED, "eva", false), WP_OK);
+    assert_int_equal(requests("dev", "eva"), 1);
+    deliver("eva");
+    assert_int_equal(answer(WP_COMMAND_UNOPENED, "eva", false), WP_OK);
+    assert_int_equal(requests("dev", "eva"), 1);
+    assert_string_equal(after(1), "WANTED eva");
+}
+
 /* Gives the user's phone a subscription, unless it has one, and returns what it is to be woken for. */
 static struct wp_push_backlog backlog_of(const char *user)
 {
@@ -1299,6 +1315,7 @@ int main(void)
         TEST(former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the_stat),
         TEST(the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open),
         TEST(the_text_is_requested_for_a_cover_whose_part_did_not_open),
+        TEST(a_device_reports_an_unopened_part_and_its_turn_goes_on),
         TEST(a_request_for_the_text_wakes_the_sender_and_no_reader),
         TEST(off_duty_routine_messages_wait_for_one_wake_up),
         TEST(off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps),
