@@ -424,20 +424,25 @@ static void leader_note(struct shard *shard)
 }
 
 /* The first leader after an outage has the whole log by now. If that is ahead of the clocks, they do not tell
- * how long the outage was. */
+ * how long the outage was. Nor does a correction that the shard has yet to make. */
 static void clock_leading(struct shard *shard, bool leading)
 {
     struct leader_clock *clock = clock_of(shard->reactor);
     int64_t ahead_ms;
-    if (!leading || shard_clock_of(shard)->was_led || wp_shard_awaits_correction(shard)) {
+    if (!leading || shard_clock_of(shard)->was_led) {
         return;
     }
     shard_clock_of(shard)->was_led = true;
     (void)wp_reactor_time(shard->reactor); /* A sole voter leads before anything has read the clocks. */
     (void)clocks_read(shard->reactor, &ahead_ms);
     uint64_t time_ms = wp_machine_time_ms(shard->machine);
-    if ((int64_t)time_ms > (int64_t)wp_clock_boot_ms() + ahead_ms + WP_TIME_TOLERANCE_MS) {
-        clock->doubt_ms = MAX(clock->doubt_ms, time_ms);
+    uint64_t corrected_ms = time_ms;
+    if (time_ms != 0 && wp_shard_awaits_correction(shard)) {
+        corrected_ms +=
+            (uint64_t)(shard->reactor->correction.total_ms - wp_machine_correction(shard->machine)->total_ms);
+    }
+    if ((int64_t)MAX(time_ms, corrected_ms) > (int64_t)wp_clock_boot_ms() + ahead_ms + WP_TIME_TOLERANCE_MS) {
+        clock->doubt_ms = MAX(clock->doubt_ms, corrected_ms);
     }
 }
 

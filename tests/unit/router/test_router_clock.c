@@ -227,6 +227,25 @@ static void test_the_restart_of_a_sole_router_leaves_no_doubt(void **state)
     wp_roster_release(&cluster.roster);
 }
 
+/* The operator sets the time back to the clocks before the shard has its first leader. */
+static void test_a_correction_does_not_hide_an_outage_of_unknown_length(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    static struct wp_machine machine = {.time_ms = START_MS + HOUR_MS};
+    static struct shard shard = {.reactor = &cluster.reactor, .machine = &machine};
+    Wp__CommandTimeSet correction = WP__COMMAND_TIME_SET__INIT;
+    correction.number = 1;
+    correction.total_ms = -HOUR_MS;
+    cluster_begin(&cluster, 1);
+    assert_int_equal(wp_services_alloc(shard.services, true), 0);
+    assert_int_equal(wp_clock_service.open(&shard), WP_OK);
+    wp_clock_observe(&cluster.reactor, 0, &correction);
+    wp_clock_service.leading(&shard, true);
+    assert_int_equal(wp_clock_doubt_ms(&cluster.reactor), START_MS);
+    wp_roster_release(&cluster.roster);
+}
+
 static void test_a_router_that_starts_continues_the_time_of_the_others(void **state)
 {
     (void)state;
@@ -410,6 +429,7 @@ int main(void)
         cmocka_unit_test(test_time_goes_on_after_a_step_back),
         cmocka_unit_test(test_a_start_behind_the_stored_time_continues_it_in_doubt),
         cmocka_unit_test(test_the_restart_of_a_sole_router_leaves_no_doubt),
+        cmocka_unit_test(test_a_correction_does_not_hide_an_outage_of_unknown_length),
         cmocka_unit_test(test_a_router_that_starts_continues_the_time_of_the_others),
         cmocka_unit_test(test_a_correction_that_another_router_missed_is_not_added_twice),
         cmocka_unit_test(test_a_step_is_made_once_although_the_clocks_have_moved_again),
