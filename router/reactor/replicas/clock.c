@@ -204,6 +204,7 @@ static void time_start(struct wp_reactor *reactor, uint64_t boot_ms)
 {
     struct leader_clock *clock = clock_of(reactor);
     int64_t total_ms = reactor->correction.total_ms;
+    uint64_t own_doubt_ms = clock->doubt_ms; /* Only a router that has lost no time can clear it. */
     bool continues = false;
     (void)clocks_read(reactor, &clock->time_ahead_ms);
     for (uint32_t i = 0; i < reactor->report_count; i++) {
@@ -214,7 +215,7 @@ static void time_start(struct wp_reactor *reactor, uint64_t boot_ms)
         int64_t ahead_ms = (int64_t)report->elapsed_ms + total_ms - (int64_t)report->at_ms;
         if (!continues || ahead_ms < clock->time_ahead_ms) {
             clock->time_ahead_ms = ahead_ms;
-            clock->doubt_ms = report->doubt_ms ? report->doubt_ms + (uint64_t)total_ms : 0;
+            clock->doubt_ms = report->doubt_ms ? MAX(own_doubt_ms, report->doubt_ms + (uint64_t)total_ms) : 0;
         }
         continues = true;
     }

@@ -246,6 +246,26 @@ static void test_a_correction_does_not_hide_an_outage_of_unknown_length(void **s
     wp_roster_release(&cluster.roster);
 }
 
+/* A sole voter leads before it hears the other router, which has lost time in an earlier restart. */
+static void test_an_earlier_outage_of_another_router_does_not_hide_our_own(void **state)
+{
+    (void)state;
+    static struct cluster cluster;
+    static struct wp_machine machine = {.time_ms = START_MS};
+    static struct shard shard = {.reactor = &cluster.reactor, .machine = &machine};
+    cluster_begin(&cluster, 2);
+    wall_ahead_ms = -HOUR_MS; /* On both. */
+    assert_int_equal(wp_services_alloc(shard.services, true), 0);
+    assert_int_equal(wp_clock_service.open(&shard), WP_OK);
+    wp_clock_service.leading(&shard, true);
+    cluster.reports[0] = (struct node_report){
+        .node = 2, .at_ms = boot_ms, .has_offset = true, .elapsed_ms = START_MS, .doubt_ms = START_MS - 2000};
+    cluster.reactor.report_count = 1;
+    pass(&cluster, 25, false);
+    assert_int_equal(wp_clock_doubt_ms(&cluster.reactor), START_MS);
+    wp_roster_release(&cluster.roster);
+}
+
 static void test_a_router_that_starts_continues_the_time_of_the_others(void **state)
 {
     (void)state;
@@ -430,6 +450,7 @@ int main(void)
         cmocka_unit_test(test_a_start_behind_the_stored_time_continues_it_in_doubt),
         cmocka_unit_test(test_the_restart_of_a_sole_router_leaves_no_doubt),
         cmocka_unit_test(test_a_correction_does_not_hide_an_outage_of_unknown_length),
+        cmocka_unit_test(test_an_earlier_outage_of_another_router_does_not_hide_our_own),
         cmocka_unit_test(test_a_router_that_starts_continues_the_time_of_the_others),
         cmocka_unit_test(test_a_correction_that_another_router_missed_is_not_added_twice),
         cmocka_unit_test(test_a_step_is_made_once_although_the_clocks_have_moved_again),
