@@ -125,6 +125,10 @@ void sim_unreached_submitted(uint32_t members, int error)
         error == WP_E_MAILBOX_FULL) {
         all.last->is_unreachable = true;
     }
+    /* The answer to an earlier attempt was lost, but a receipt shows that it was refused and passed on. */
+    if (error == WP_E_STALE_DEVICES && !all.last->to_team && all.last->turns) {
+        all.last->is_unreachable = true;
+    }
     all.last->is_misdated = all.last->is_misdated || error == WP_E_ID_IN_FUTURE || error == WP_E_ID_TOO_OLD;
     if (all.last->has_key && (is_taken_in(all.last) || all.last->is_misdated)) {
         key_link(all.last);
