@@ -29,7 +29,9 @@ int wp_photo_describe(struct wp_core *core, struct wp_slice jpeg, Wp__HomePhoto 
 
 struct wp_slice wp_photo_receive(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message)
 {
-    bool usable = letter->photo && message->sealing == WP__SEALING__DEVICE &&
+    /* A server must not feed the decoder. A colleague who passes a photo on could as well send one. */
+    bool is_from_device = message->sealing == WP__SEALING__DEVICE || message->passed_by[0];
+    bool usable = letter->photo && is_from_device &&
                   wp_photo_describe(core, wp_binary_slice(letter->photo->jpeg), &message->photo) == WP_OK;
     return wp_binary_slice(usable ? letter->photo->caption : letter->text);
 }
