@@ -54,15 +54,15 @@ static bool has_copy(const struct wp_page *page, const struct wp_party *party, u
 }
 
 /* Whether the party's newest device has a notice or will get one, and will not get the text. */
-static bool has_only_notice(const struct wp_page_run *run, const struct wp_party *party,
-    const struct wp_page_user *user, bool is_unopened)
+static bool has_only_notice(
+    const struct wp_page_run *run, const struct wp_party *party, const struct wp_page_user *user)
 {
     const struct wp_page_world *world = run->world;
     const struct wp_party_device *device =
         wp_party_device_find(&run->page->parties, party->name, user->device);
     uint64_t created_ms = user->device_created_ms;
     /* Only the device knows whether a part opens. One of release 0.3.0 shows that only by its answer. */
-    bool has_part = device->released_ms >= created_ms && !is_unopened && !party->acknowledged_notice &&
+    bool has_part = device->released_ms >= created_ms && !party->acknowledged_notice &&
                     world->view->has_key_part(world->context, party->name);
     if (device->text_ms > created_ms || has_copy(run->page, party, created_ms) || has_part) {
         return false;
@@ -95,6 +95,9 @@ static int text_request(
     }
     const struct wp_party *party = wp_party_find(parties, person);
     const struct wp_party_contact *notice = notice_find(parties, person);
+    if (!notice && is_unopened && page->target->has_holder) { /* With a part, it counted as the message. */
+        notice = wp_party_contact_find(parties, person, WP_CONTACT_RECIPIENT);
+    }
     const struct wp_page_user user = wp_page_user_find(run, person);
     /* Without a prekey nobody can write to the device. Its first one brings another review. */
     if (!notice || !is_person(&user) || !user.device_has_prekey ||
@@ -103,7 +106,7 @@ static int text_request(
     }
     bool is_out = wp_party_had_turn(parties, person) && !wp_party_turn_find(parties, person) &&
                   !party->acknowledged_notice;
-    if (is_out || !has_only_notice(run, party, &user, is_unopened)) {
+    if (is_out || !(is_unopened || has_only_notice(run, party, &user))) {
         return WP_OK;
     }
     const struct wp_step request = {

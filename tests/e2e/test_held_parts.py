@@ -10,6 +10,7 @@ import pytest
 from conftest import BIN, Playground, wait_until
 from enrolled import Agent, await_plan, back_up, found_in
 from persons import Person, Terminal
+from photos import PHOTO
 from rawmqtt import Device
 
 People = Callable[..., Agent]
@@ -87,22 +88,31 @@ def test_the_text_goes_down_the_chain_and_is_on_no_disk(
 
 
 @pytest.mark.slow
-def test_a_reader_passes_the_text_to_a_cover_once_the_senders_phone_is_removed(
+def test_a_reader_passes_the_page_on_once_its_senders_phone_is_removed(
     playground: Playground, people: People
 ) -> None:
-    ann, ben, cem = map(people, ("ann", "ben", "cem"))
-    for words in ("policy set stat_deadline_s 3600", "user cover ben cem"):
+    """Cem becomes the holder and Dee is the cover. Their phones open no key part of a removed device."""
+    ann, ben, cem, dee = map(people, ("ann", "ben", "cem", "dee"))
+    for words in (
+        "policy set stat_deadline_s 3600", "role add cardio", "role eligible cardio ben cem",
+        "role escalate cardio dee cem",
+    ):
         playground.ctl(*words.split())
-    cem.send("ann", "hello")
-    page(ann, "@cem", "hello")
-    await_plan(ann, "@ben", "cem")
-    stat = ann.send("ben", CANARY, lane="stat")["id"]
+    Person(ben.home).wardpost("role", "cardio", "take")
+    for name, agent in (("@cem", cem), ("@dee", dee)):
+        agent.send("ann", "hello")
+        page(ann, name, "hello")
+    await_plan(ann, "%cardio", "ben", "cem", "dee")
+    stat = ann.send("%cardio", CANARY, lane="stat", photo=PHOTO)["id"]
     page(ben, "@ann", CANARY)
     ann.kill()
     playground.ctl("device", "remove", "ann/phone")
     tablet = people("ann", "tablet")
-    cem.send("ann", "a new device?")  # Cem's phone now knows of the removal.
-    page(tablet, "@cem", "a new device?")
-    ben.ask("decline", id=stat)
-    copy = page(cem, "@ann", CANARY)
-    assert copy["passed_by"]["person"] == "ben" and copy["unauthenticated"] and copy["acknowledgeable"]
+    for name, agent in (("@cem", cem), ("@dee", dee)):  # They learn of the removal.
+        agent.send("ann", "a new device?")
+        page(tablet, name, "a new device?")
+    Person(cem.home).wardpost("role", "cardio", "take")
+    for agent in (cem, dee):
+        copy = page(agent, "@ann", CANARY)
+        assert copy["passed_by"] and copy["unauthenticated"] and copy["acknowledgeable"] and copy["photo"]
+        agent.ask("decline", id=stat)

@@ -269,15 +269,21 @@ static uint64_t phones_usable(const struct view *view)
     return phones;
 }
 
+static struct phone *screen_phone(struct user *user, struct sim_screen screen)
+{
+    struct phone *phone = user->view.phones;
+    while (phone->number != screen.phone) {
+        phone++;
+    }
+    return phone;
+}
+
 static void nurse_answer(struct user *user, struct sim_screen screen)
 {
     if (ward.calm || !screen.id || !sim_stat_answerable(screen.id)) {
         return;
     }
-    struct phone *phone = user->view.phones;
-    while (phone->number != screen.phone) {
-        phone++;
-    }
+    struct phone *phone = screen_phone(user, screen);
     if (!phone->acknowledges) {
         return;
     }
@@ -299,6 +305,19 @@ static void nurse_answer(struct user *user, struct sim_screen screen)
     sim_stat_answer(screen.id, place_of(user), acknowledges && screen.opened, user->order);
 }
 
+/* The report changes no turn and ends no page, so every invariant must hold with it. */
+static void unopened_report(struct user *user, struct sim_screen screen)
+{
+    Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
+    ask.id = wp_lend_bytes(screen.id, WP_UUID_SIZE);
+    ask.sender = wp_lend_text(SIM_WARD_SENDER);
+    Wp__CommandUnopened command = WP__COMMAND_UNOPENED__INIT;
+    command.user = user->name;
+    command.device = screen_phone(user, screen)->name;
+    command.message = &ask;
+    user_order(user, WP_COMMAND_UNOPENED, &command.base);
+}
+
 /* People look at their phones now and then, and answer at once, later or never. A notice is answered sooner,
  * because it says that the page is overdue. */
 static void person_look(struct user *user)
@@ -315,6 +334,8 @@ static void person_look(struct user *user)
         struct sim_screen screen = sim_screens_show(place_of(user), phones);
         if (sim_chance(screen.opened ? 150 : 500)) {
             nurse_answer(user, screen);
+        } else if (screen.id && !ward.calm && sim_cluster_supports(WP_COMMAND_UNOPENED) && sim_chance(100)) {
+            unopened_report(user, screen);
         }
     } else if (sim_chance(80)) {
         nurse_answer(user, sim_screens_revisit(place_of(user), phones));
