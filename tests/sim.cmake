@@ -106,7 +106,9 @@ foreach(bug EARLIER_LEADERS_FORGOTTEN RACING_DELIVERY_OVERLOOKED RECALL_STAYS_AT
     REPLACEMENT_RESTARTS_WAIT REPLACEMENT_SKIPS_READERS LAST_ARRIVAL_WINS FORWARD_NOT_JOINED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 132095 --seed 1 --count 200 TIMEOUT 600)
 endforeach()
-# The same while the routers' clocks are stepped, start wrong and are corrected.
+# A deposed leader that has missed the upgrade is asked to record a forward.
+wp_test(test_sim_forward_at_deposed_leader COMMAND wardpost-sim --seed 310603 --seconds 5 --faults 6161407)
+# The usual faults while the routers' clocks are stepped, start wrong and are corrected.
 wp_test(test_sim_clocks COMMAND wardpost-sim --faults 2098175 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
 # With recalls, bridges, roles and groups too.
 math(EXPR combined_seeds "(${sim_seeds} + 24) / 25")

@@ -121,8 +121,8 @@ static int command_prepare(struct shard *shard, uint8_t type)
                                                      : wp_level_check(shard->reactor, shard->number, type);
         error = error || type == WP_COMMAND_LEVEL ? error : wp_shard_level_propose(shard, NULL);
     }
-    /* A deposed leader may have missed the upgrade, and devices of 0.2.0 take this refusal as final. */
-    if (error == WP_E_FEATURE_LEVEL && type == WP_COMMAND_ACKNOWLEDGE &&
+    /* A deposed leader may have missed the upgrade, and devices take this refusal as final. */
+    if (error == WP_E_FEATURE_LEVEL && !(kind->flags & WP_CMD_OPERATOR) &&
         !wp_shard_confirmed(shard, wp_clock_boot_ms())) {
         return WP_E_UNAVAILABLE;
     }

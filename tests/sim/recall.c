@@ -567,9 +567,9 @@ static void step(void *context, uint64_t argument)
         subscribed = subscribed && (world.devices[i].subscribed || i == ABSENT);
     }
     for (struct item *item = world.items; item < world.items + world.item_count; item++) {
-        if (item->forwarded && !item->forwarded->answered && sim_order_pursue(item->forwarded) &&
-            item->forwarded->error) {
-            sim_breach("I31", "a reader cannot forward page %td", item - world.items);
+        if (item->forwarded && sim_order_pursue(item->forwarded) && item->forwarded->error) {
+            sim_breach("I31", "a reader cannot forward page %td: %s", item - world.items,
+                wp_error_slug(item->forwarded->error));
         }
         if (item->forwarded && item->forwarded->answered) {
             item->shown |= 1U << RELIEF;
