@@ -200,8 +200,9 @@ void wp_replica_called(struct wp_reactor *reactor, uint32_t group, uint64_t to)
     }
 }
 
-/* Whether the group goes on without this replica: the roster does not want it, and a leader of a term not
- * below ours reports a membership that it is no part of. */
+/* Whether the group goes on without this replica: the roster does not want it, and a leader that is not behind
+ * it reports a committed membership that it is no part of. The term alone does not tell, because a candidate
+ * that was removed gets no answers and keeps raising its own. */
 static bool removed(struct wp_reactor *reactor, const struct shard *shard)
 {
     const struct wp_roster *roster = reactor->roster;
@@ -209,10 +210,12 @@ static bool removed(struct wp_reactor *reactor, const struct shard *shard)
         wp_roster_replica(roster, shard->number, reactor->config.self) == shard->replica) {
         return false;
     }
+    uint64_t last_index = wp_replica_last_index(wp_group_replica(shard->group));
     for (uint32_t i = 0; i < reactor->report_count; i++) {
         const struct group_report *report =
             wp_report_of_group(reactor, reactor->reports[i].node, shard->number, WP_REPORT_FRESH_MS);
-        if (report && report->leading && report->term >= wp_group_term(shard->group) &&
+        if (report && report->leading &&
+            (report->term >= wp_group_term(shard->group) || report->applied_index >= last_index) &&
             report->membership.count > 0 && !wp_membership_find(&report->membership, shard->replica)) {
             return true;
         }
