@@ -738,6 +738,8 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
         taken.later = wp_alert_page_of(&head);
     }
     if (taken.kind == SIGNAL(PAGE) && home_of(machine, &taken) != machine->shard) {
+        /* A home that made two corrections in one step cannot move a stamp from between them. */
+        taken.order = MIN(taken.order, wp_retime_order(machine, taken.order));
         return page_register(machine, &taken); /* It comes from the home. */
     }
     return takers[taken.kind](machine, &taken);
