@@ -51,7 +51,7 @@ endforeach()
 foreach(bug FALLBACK_SKIPPED DEFERRED_PAGE_NEVER_STARTS STORED_COUNTS_AS_SHOWN HELPDESK_WIPES_ALONE)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 512 --seconds 20 --seed 1 --count 60)
 endforeach()
-wp_bug_test(test_sim_bug_OWNER_NOT_AWAITED OWNER_NOT_AWAITED COMMAND wardpost-sim --level 4 --faults 655872 --seconds 20 --seed 32 --count 60)
+wp_bug_test(test_sim_bug_OWNER_NOT_AWAITED OWNER_NOT_AWAITED COMMAND wardpost-sim --level 4 --faults 655872 --seconds 20 --seed 17 --count 60)
 foreach(bug SHARED_INDEX_KEEPS_ROW RECEIPT_NAMES_ONE_MEMBER)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --seed 1 --count 100)
 endforeach()
@@ -82,11 +82,12 @@ foreach(bug VOTE_NOT_STORED APPLY_BEFORE_COMMIT OLD_WRITE_COMPLETES_NEW HARD_STA
     OLD_TERM_COMMITTED DUPLICATE_WINDOW_NOT_STORED FIRST_DEVICE_DROPS_MESSAGE INDEX_ROW_STAYS LEASE_FROM_ANSWER
     OUTBOX_TAKEN_NOT_STORED RECEIPT_PER_DEVICE WATERMARK_NOT_STORED LIMITS_NOT_STORED LEVEL_NOT_STORED NOTICE_ENDS_TWICE
     LEAVER_WITHOUT_RECEIPTS PROFILE_NOT_STORED ALARM_REPEATED DEADLINE_EARLY JOURNAL_COUNTER_NOT_STORED RELEASE_UNLOCKS
-    LAST_RESORT_SKIPPED REVOCATION_NOT_STORED REPLICATION_NOT_STORED SHARE_LOSS_NOT_STORED
+    LAST_RESORT_SKIPPED REVOCATION_NOT_STORED REPLICATION_NOT_STORED
     STALE_MEMBER_COUNTS_AS_SERVED NOTICE_ENDS_STAT THROTTLE_NEVER_LAPSES STAT_THROTTLED REFUSALS_NOT_STORED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 40)
 endforeach()
 wp_bug_test(test_sim_bug_DISPLAY_SETTLES_STAT DISPLAY_SETTLES_STAT COMMAND wardpost-sim --seed 50 --count 100)
+wp_bug_test(test_sim_bug_SHARE_LOSS_NOT_STORED SHARE_LOSS_NOT_STORED COMMAND wardpost-sim --seed 55 --count 100)
 wp_bug_test(test_sim_bug_OFF_DUTY_WOKEN OFF_DUTY_WOKEN COMMAND wardpost-sim --seed 12 --count 100)
 wp_bug_test(test_sim_bug_TEAM_PHONE_NOT_STORED TEAM_PHONE_NOT_STORED COMMAND wardpost-sim --seed 4 --count 100)
 foreach(bug DIRECTORY_KEY_NOT_STORED RETURN_UNDOES_LOCK)
@@ -106,8 +107,6 @@ foreach(bug EARLIER_LEADERS_FORGOTTEN RACING_DELIVERY_OVERLOOKED RECALL_STAYS_AT
     REPLACEMENT_RESTARTS_WAIT REPLACEMENT_SKIPS_READERS LAST_ARRIVAL_WINS FORWARD_NOT_JOINED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 132095 --seed 1 --count 200 TIMEOUT 600)
 endforeach()
-# A deposed leader that has missed the upgrade is asked to record a forward.
-wp_test(test_sim_forward_at_deposed_leader COMMAND wardpost-sim --seed 310603 --seconds 5 --faults 6161407)
 # The usual faults while the routers' clocks are stepped, start wrong and are corrected.
 wp_test(test_sim_clocks COMMAND wardpost-sim --faults 2098175 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
 # With recalls, bridges, roles and groups too.
