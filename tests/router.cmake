@@ -8,7 +8,9 @@ wp_wrap(test_router_held wp_link_send)
 wp_wrap(test_delivery_turns wp_link_send wp_link_role wp_link_level_max wp_machine_mailbox_user wp_machine_expose)
 wp_wrap(test_wakeup_turns wp_link_send wp_shard_serves wp_reactor_time wp_dispatch_device_attached wp_machine_appended
   wp_machine_wakeable wp_machine_push wp_machine_push_backlog wp_machine_mailbox_user wp_machine_unacknowledged_each)
-wp_wrap(test_router_level wp_command_find)
+wp_wrap(test_router_level wp_command_find wp_group_lease_ms)
+wp_wrap(test_router_removal wp_group_leading wp_group_term wp_group_replica wp_replica_last_index wp_group_destroy
+  wp_shard_evict wp_log_submit)
 wp_wrap(test_router_throttle wp_store_lag wp_store_brake_set wp_link_level_max)
 wp_wrap(test_machine_level wp_command_find)
 

@@ -4,6 +4,8 @@
 #include "router/page/codec.h"
 #include "router/state/epoch.h"
 #include "router/state/outbox.h"
+#include "router/state/paging/alert.h"
+#include "router/state/paging/alert_key.h"
 #include "router/state/retime.h"
 #include "router/state/roles.h"
 #include "tests/unit/router/machine_steps.h"
@@ -451,6 +453,51 @@ static void test_signals_on_their_way_are_corrected(void **state)
     assert_int_equal(queued->alert->order, wp_alert_order_next(7, f.time_ms));
 }
 
+static int alert_signal_take(struct wp_machine *machine, void *signal)
+{
+    return wp_alert_signal_take(machine, signal);
+}
+
+/* A home on another shard reports a new page with this stamp. Returns whether it becomes its key's page. */
+static bool remote_page_register(uint64_t stamp_ms)
+{
+    static const uint8_t key[WP_ALERT_SIZE] = {1};
+    struct wp_alert_page page = {.address = "ann", .lane = WP__LANE__STAT};
+    for (uint32_t i = 0; fixture_shard_of(&f, page.address) == FIXTURE_SHARD; i++) {
+        snprintf(page.address, sizeof page.address, "ann%u", i);
+    }
+    fixture_id(&f, stamp_ms, page.id);
+    const struct wp_page_head head = wp_alert_page_head(&page, "lab");
+    Wp__TraceHead encoded = wp_page_head_encode(&head);
+    Wp__AlertSignal alert = WP__ALERT_SIGNAL__INIT;
+    alert.kind = WP__ALERT_SIGNAL__KIND__PAGE;
+    alert.key = wp_lend_bytes(key, sizeof key);
+    alert.order = wp_alert_order_next(7, stamp_ms);
+    Wp__TraceSignal signal = WP__TRACE_SIGNAL__INIT;
+    signal.head = &encoded;
+    signal.alert = &alert;
+    assert_int_equal(wp_machine_edit(f.machine, f.time_ms, alert_signal_take, &signal), WP_OK);
+    f.index++;
+    const struct wp_alert_key *stored = wp_alert_key_get(&f.machine->alerts, "lab", key, false);
+    assert_non_null(stored);
+    return memcmp(stored->page.id, page.id, WP_UUID_SIZE) == 0;
+}
+
+/* Its home missed both steps and made them as one, which left the stamp as it was. */
+static void test_a_page_from_between_two_steps_back_is_replaced_by_a_later_one(void **state)
+{
+    (void)state;
+    fixture_ring(&f, 4);
+    f.time_ms += AHEAD_MS + MINUTE_MS;
+    time_set(-AHEAD_MS);
+    uint64_t between_ms = f.time_ms;
+    time_set(-(int64_t)MINUTE_MS);
+    assert_true(remote_page_register(between_ms));
+    f.time_ms += 1000;
+    assert_true(remote_page_register(f.time_ms));
+    assert_false(remote_page_register(between_ms + 1));
+}
+
 /* A member's shard tells the team's when it accepted its copy. The one machine plays both. */
 static void test_a_deadline_whose_start_is_on_its_way_has_as_long_left(void **state)
 {
@@ -553,6 +600,7 @@ int main(void)
         TEST(test_a_shift_of_a_role_that_was_added_again_is_taken_back_once),
         TEST(test_items_pass_only_between_shards_with_the_same_time),
         TEST(test_signals_on_their_way_are_corrected),
+        TEST(test_a_page_from_between_two_steps_back_is_replaced_by_a_later_one),
         TEST(test_a_deadline_whose_start_is_on_its_way_has_as_long_left),
         TEST(test_lost_time_ends_only_the_rounds_that_had_begun),
         TEST(test_incidents_are_counted_on_after_a_correction),

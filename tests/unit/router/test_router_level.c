@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/error.h"
 #include "router/reactor/shard.h"
 #include "router/state/command.h"
 
@@ -14,6 +15,16 @@ const struct wp_command_kind *__wrap_wp_command_find(uint32_t type);
 const struct wp_command_kind *__wrap_wp_command_find(uint32_t type)
 {
     return type == WP_COMMAND_TEAM_ADD ? &newer : __real_wp_command_find(type);
+}
+
+/* When a majority last confirmed this thread's leaders; NULL leaves that to Raft. */
+static _Thread_local const uint64_t *lease_ms;
+
+uint64_t __real_wp_group_lease_ms(const struct wp_group *group);
+uint64_t __wrap_wp_group_lease_ms(const struct wp_group *group);
+uint64_t __wrap_wp_group_lease_ms(const struct wp_group *group)
+{
+    return lease_ms ? *lease_ms : __real_wp_group_lease_ms(group);
 }
 
 struct levels {
@@ -76,6 +87,54 @@ static void test_a_newer_command_is_refused_until_the_upgrade(void **state)
     router_fini(&router);
 }
 
+struct attempt {
+    struct wp_reactor_job job;
+    uint8_t type;
+    uint64_t lease_ms;
+    int error;
+    uv_sem_t done;
+};
+
+static void attempt_run(struct wp_reactor_job *job, struct wp_reactor *reactor)
+{
+    struct attempt *attempt = (struct attempt *)job;
+    const Wp__CommandLevel empty = WP__COMMAND_LEVEL__INIT; /* All empty commands are encoded alike. */
+    lease_ms = &attempt->lease_ms;
+    attempt->error = wp_shard_command(&reactor->shards[0], attempt->type, &empty.base, NULL);
+    lease_ms = NULL;
+    uv_sem_post(&attempt->done);
+}
+
+static int command_try(struct router *router, uint8_t type, uint64_t confirmed_ms)
+{
+    struct attempt attempt = {.job.run = attempt_run, .type = type, .lease_ms = confirmed_ms};
+    assert_int_equal(uv_sem_init(&attempt.done, 0), 0);
+    assert_int_equal(wp_reactor_post(router->reactors[0], &attempt.job), 0);
+    uv_sem_wait(&attempt.done);
+    uv_sem_destroy(&attempt.done);
+    return attempt.error;
+}
+
+/* A deposed leader may have missed the upgrade, and a device does not retry after "feature-level". */
+static void test_only_a_confirmed_leader_refuses_a_devices_command_as_too_new(void **state)
+{
+    (void)state;
+    const uint8_t types[] = {WP_COMMAND_ACKNOWLEDGE, WP_COMMAND_FORWARD, WP_COMMAND_DECLINE,
+        WP_COMMAND_RECALL, WP_COMMAND_SENDER_CLOSE};
+    const uint64_t never_ms = 0, always_ms = INT64_MAX;
+    struct router router;
+    router_init(&router);
+    router.feature_level = 1;
+    router_up(&router);
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        assert_int_equal(command_try(&router, types[i], always_ms), WP_E_FEATURE_LEVEL);
+        assert_int_equal(command_try(&router, types[i], never_ms), WP_E_UNAVAILABLE);
+    }
+    assert_int_equal(command_try(&router, WP_COMMAND_TEAM_ADD, never_ms), WP_E_FEATURE_LEVEL);
+    router_down(&router);
+    router_fini(&router);
+}
+
 static void test_an_idle_shard_records_the_level_too(void **state)
 {
     (void)state;
@@ -123,6 +182,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_newer_command_is_refused_until_the_upgrade),
+        cmocka_unit_test(test_only_a_confirmed_leader_refuses_a_devices_command_as_too_new),
         cmocka_unit_test(test_an_idle_shard_records_the_level_too),
         cmocka_unit_test(test_a_restart_does_not_raise_the_level),
         cmocka_unit_test(test_a_new_cluster_takes_newer_commands_once_it_is_ready),
