@@ -396,11 +396,12 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
         step_check(machine, sent, step->name);
     } else if (step->kind == WP_STEP_VACANT) {
         sent->vacant = true;
-        /* A lock in this very entry has not been looked at yet. */
+        /* The phones have not been looked at since a lock, or the acceptance, in this very entry. */
         const struct wp_mailbox *local =
             holder ? wp_machine_user(machine, wp_text_slice(holder->address)) : NULL;
-        bool just_locked = local && (local->deactivated_ms || wp_mailbox_unreachable(local));
-        if (sent->stat && sent->fired == 0 && holder && !just_locked &&
+        bool lacks_phone =
+            local && (local->deactivated_ms || local->device_count == 0 || wp_mailbox_unreachable(local));
+        if (sent->stat && sent->fired == 0 && holder && !lacks_phone &&
             is_able(sent, sim_ward_place(wp_text_slice(holder->address)))) {
             sim_breach("I40", "message %td passes over %s, who holds the role", number, holder->address);
         }
