@@ -179,7 +179,9 @@ static void on_answer(struct bridge *bridge, const struct wp_connection_event *e
         ring->heard_us = ask.sent_us;
         ring->is_recorded = ask.action == WP__RING_ASK__ACTION__RESULT;
         bool goes_on = ring->is_running && ring->channel == WP_RING_CALL && ring->end_us > sim_now_us();
-        if (goes_on && !sim_rings_is_needed(ring->place, ask.sent_us, true)) {
+        /* The bridge has given up such a report and asks again. That answer is judged. */
+        bool has_timed_out = now_ms() >= ask.sent_us / 1000 + WP_DISPATCHER_ANSWER_MS;
+        if (goes_on && !has_timed_out && !sim_rings_is_needed(ring->place, ask.sent_us, true)) {
             sim_breach("I71", "ring %td goes on after its STAT has ended", ring - all.rings);
         }
     }
