@@ -453,6 +453,17 @@ int wp_machine_notified(struct wp_machine *machine, const struct wp_mailbox *mai
     return wp_machine_row_ended(machine, mailbox, row, WP__RECEIPT_STATE__NOTIFIED);
 }
 
+/* The home may have dropped an older page, which must not come back as an open one. */
+#define EARLY_JOIN_MS UINT64_C(600000)
+
+/* An integration's copies go straight to the members' shards. If a member forwards one, the new reader's
+ * shard can register with the home before any of those has. This does not start the page. */
+static bool is_early_join(const struct wp_page_head *head, const struct wp_page_event *event, uint64_t now_ms)
+{
+    return event->kind == WP_ON_STEP && event->step.kind == WP_STEP_COVER_JOINED && head->alert_order &&
+           wp_address_parse(head->address).kind == WP_ADDRESS_TEAM && now_ms < head->time_ms + EARLY_JOIN_MS;
+}
+
 int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed)
 {
     Wp__TraceSignal *signal;
@@ -475,7 +486,7 @@ int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed)
         return WP_OK;
     }
     struct wp_trace *trace = wp_trace_find(machine, &head);
-    if (!trace && wp_page_begins_with(&event)) {
+    if (!trace && (wp_page_begins_with(&event) || is_early_join(&head, &event, machine->time_ms))) {
         WP_TRY(wp_trace_get(machine, &head, &trace));
     }
     if (!trace) {

@@ -1432,6 +1432,41 @@ static void a_covers_shard_keeps_an_open_stat_through_a_leap_in_time(void **stat
     assert_null(wp_trace_newest(f.machine, head.id));
 }
 
+/* A member's shard has the page first, and the shard of somebody to whom it is forwarded reports sooner. */
+static void a_forward_that_overtakes_a_teams_page_is_registered(void **state)
+{
+    (void)state;
+    f.limits.shard_count = 4;
+    while (!is_local("lab") || !is_local("bob") || !is_local("#icu") || !is_local("icu") || is_local("far")) {
+        assert_int_not_equal(++f.limits.hash_key[0], 0);
+    }
+    fixture_restart(&f);
+    struct page first = {0};
+    fixture_id(&f, f.time_ms, first.id);
+    struct wp_page_head head = {.sender = "lab",
+        .address = "#icu",
+        .lane = STAT,
+        .time_ms = f.time_ms,
+        .alert_order = order_next(),
+        .rules = wp_page_rules_choose(f.machine->level, true)};
+    memcpy(head.id, first.id, WP_UUID_SIZE);
+    memcpy(head.alert, key, sizeof key);
+    const struct wp_step join = {WP_STEP_COVER_JOINED, .join.shard = fixture_shard_of(&f, "far")};
+    home_signals(&head, (struct wp_page_event){WP_ON_STEP, .step = join});
+    fixture_restart(&f);
+    SENT("#icu", STAT, .member = "bob", .repeats = &first, .order = head.alert_order);
+    const struct wp_page *page = &wp_trace_newest(f.machine, head.id)->page;
+    assert_true(page->is_home && page->timer.started_ms);
+    assert_int_equal(page->peer_count, 1);
+    assert_int_equal(page->peers[0].shard, join.join.shard);
+    assert_true(cancel(0) && page->state == WP_PAGE_RECALLED);
+
+    pass(UINT64_C(9) * DAY_MS);
+    assert_null(wp_trace_newest(f.machine, head.id));
+    home_signals(&head, (struct wp_page_event){WP_ON_STEP, .step = join});
+    assert_null(wp_trace_newest(f.machine, head.id));
+}
+
 int main(void)
 {
 #define UPGRADE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up_at_level_3, tear_down)
@@ -1439,6 +1474,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_stat_takes_over_with_the_alarm_on_and_in_its_place),
         TEST(a_correction_follows_a_forward),
+        TEST(a_forward_that_overtakes_a_teams_page_is_registered),
         TEST(a_forward_outlasts_the_recall_of_another),
         TEST(a_forward_that_crosses_the_correction_brings_it),
         TEST(no_correction_follows_a_forward_that_was_taken_back),
