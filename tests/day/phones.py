@@ -415,7 +415,7 @@ class Browser:
 
     def texts_behind(self, notice):
         """The STAT messages of the sender whom a notice names."""
-        senders = [name for name in list(self.names.values()) if f"from {name}" in notice]
+        senders = re.findall(r"STAT from (.+?) \(", notice)
         return {key for key in self.texts for name in senders if f"{name}\nSTAT" in self.rows[key]["text"]}
 
     def copies(self):

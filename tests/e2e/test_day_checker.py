@@ -359,3 +359,11 @@ def test_the_sentence_of_a_refusal_is_not_taken_for_a_message():
     phone.reply("ref-ann-1")
     assert (message.below, message.to, message.listed) == ("ref-ann-1", GROUP, [])
     assert not phone.write(message)
+
+
+@pytest.mark.parametrize("sender", ["Bob Staff", "nurse-call"])
+def test_a_notice_in_the_app_stands_for_the_stats_of_the_sender_whom_it_names(sender):
+    screen = Screen(False, "")
+    screen.texts = {"1": "ref-1", "2": "ref-2"}
+    screen.rows = {"1": {"text": f"{sender}\nSTAT\n\nref-1"}, "2": {"text": "lab\nSTAT\n\nref-2"}}
+    assert screen.texts_behind(f"Cardio on call has a STAT from {sender} (16:43).") == {"1"}

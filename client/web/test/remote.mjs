@@ -55,9 +55,10 @@ const steps = {
     await phone.field.fill(text);
     const send = phone.page.getByRole("button", { name: /^Send( and take it)?$/ });
     await send.click({ trial: true });
-    const leave = phone.page.getByRole("button", { name: /^New (page|topic)$/, pressed: false });
-    const fresh = await leave.isVisible();
-    if (fresh) await leave.click();
+    const leave = (pressed) => phone.page.getByRole("button", { name: /^New (page|topic)$/, pressed });
+    const continues = await leave(false).isVisible();
+    if (continues) await leave(false).click();
+    const fresh = continues || (await leave(true).isVisible()); // A search for a role has pressed it already.
     const said = await audience();
     await send.click();
     await own(text).locator(".status", { hasNotText: "Queued" }).waitFor();
