@@ -17,6 +17,7 @@
 #include "client/core/outbox.h"
 #include "client/core/photos.h"
 #include "client/core/quotation.h"
+#include "client/core/sequence.h"
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
 #include "client/core/thread_status.h"
@@ -154,33 +155,11 @@ static bool is_needed(struct wp_core *core, const struct order *order, const Wp_
     return order->lacks_all || !has;
 }
 
-/* A copy is not marked as out of order, so an overtaken reply goes back to where it was written. */
-static void replies_sort(struct wp_core *core, const struct wp_thread *thread, int64_t *ret_keys)
-{
-    uint64_t times_ms[WP_THREAD_MESSAGES_MAX];
-    for (size_t i = 0; i < thread->count; i++) {
-        struct wp_row row;
-        Wp__HomeMessage *reply;
-        size_t place = i;
-        uint64_t written_ms = UINT64_MAX;
-        const struct wp_arena outer = wp_scope_begin(core);
-        if (wp_message_get(core, thread->keys[i], &row, &reply) == WP_OK) {
-            written_ms = wp_message_written_ms(reply);
-            for (; reply->overtaken_by && place > 0 && times_ms[place - 1] > written_ms; place--) {
-                times_ms[place] = times_ms[place - 1];
-                ret_keys[place] = ret_keys[place - 1];
-            }
-        }
-        wp_scope_end(core, outer);
-        times_ms[place] = written_ms;
-        ret_keys[place] = thread->keys[i];
-    }
-}
-
 static void thread_queue(struct wp_core *core, const struct order *order, const struct wp_thread *thread)
 {
-    int64_t keys[WP_THREAD_MESSAGES_MAX] = {0};
-    replies_sort(core, thread, keys);
+    int64_t keys[WP_THREAD_MESSAGES_MAX];
+    memcpy(keys, thread->keys, sizeof keys);
+    wp_sequence_sort(core, keys, thread->count);
     /* Place 0 is the page. Replays leave in the reverse of the order in which they are queued. */
     for (size_t i = 0; i <= thread->count; i++) {
         size_t place = order->is_replay ? thread->count - i : i;
@@ -243,7 +222,7 @@ static bool is_recent(struct wp_core *core, const Wp__HomeMessage *page)
 static bool is_open(struct wp_core *core, const Wp__HomeMessage *page)
 {
     const Wp__HomeStat *stat = page->stat;
-    if (page->lane != WP__LANE__STAT || !wp_message_is_page(page) || !is_recent(core, page)) {
+    if (page->lane != WP__LANE__STAT || !wp_page_can_travel(page) || !is_recent(core, page)) {
         return false;
     }
     if (!stat) {
@@ -332,7 +311,7 @@ void wp_copies_for_taker(struct wp_core *core, int64_t key, const char *person)
 {
     struct wp_row row;
     Wp__HomeMessage *page;
-    if (wp_message_get(core, key, &row, &page) != WP_OK || !wp_message_is_page(page)) {
+    if (wp_message_get(core, key, &row, &page) != WP_OK || !wp_page_can_travel(page)) {
         return;
     }
     const Wp__HomeStat *stat = page->stat;

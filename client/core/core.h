@@ -101,6 +101,7 @@ struct wp_outgoing {
     bool asked;      /* its recipient's devices were asked for since the last refusal */
     int64_t message; /* HomeOutgoing.message */
     int64_t recalls; /* HomeOutgoing.recalls */
+    int64_t answers; /* HomeOutgoing.answers */
     bool cancelled;  /* HomeOutgoing.cancelled */
     bool direct;     /* it was sent on the present direct channel */
     bool unknown;    /* Its recipient is no user now. It is a STAT, and leaves all the same. */
@@ -210,6 +211,7 @@ struct wp_core {
     uint64_t now_ms;       /* the cluster's time */
     wp_time_sampler *sample;
     bool up;
+    bool is_upgrading; /* Stored messages are being filed (page_upgrade.h). */
     int failed; /* the transaction is to be given up */
     struct wp_core_effect *effects;
     uint32_t effect_count, effect_capacity;

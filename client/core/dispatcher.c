@@ -24,6 +24,7 @@
 #include "client/core/outbox.h"
 #include "client/core/outbox_pump.h"
 #include "client/core/outcome.h"
+#include "client/core/page_upgrade.h"
 #include "client/core/prekeys.h"
 #include "client/core/questions.h"
 #include "client/core/recall.h"
@@ -161,6 +162,9 @@ int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core)
     error = error ? error : wp_device_epoch_load(core);
     error = error ? error : wp_outbox_load(core);
     error = error ? error : wp_name_cache_load(core);
+    if (!error) {
+        error = wp_pages_upgrade(core);
+    }
     if (error) {
         wp_core_close(&core);
         return error;

@@ -1,9 +1,11 @@
 /* A draft is a row of the table VALUES in a group of its own. Its head is the chat, a NUL and the draft's
- * JSON. Its body is the photo in base64, so that typing a caption does not seal the photo again. */
+ * JSON. Its body is the photo in base64, so that typing a caption does not seal the photo again.
+ * A page's draft has the page's key in place of a chat, and a group that release 0.4.0 does not list. */
 #include "client/core/drafts.h"
 
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -12,15 +14,16 @@
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
 #define PHOTO_TEXT_MAX (((size_t)WP_PHOTO_SIZE_MAX + 2) / 3 * 4)
 
-static int64_t drafts_group(const struct wp_core *core)
+static int64_t drafts_group(const struct wp_core *core, bool of_pages)
 {
-    return wp_store_group(core->store, WP_TABLE_VALUES, "drafts");
+    return wp_store_group(core->store, WP_TABLE_VALUES, of_pages ? "page-drafts" : "drafts");
 }
 
 /* If the chat has no draft, the row is a new one with the key 0. */
 static int draft_find(struct wp_core *core, const char *chat, struct wp_row *ret_row)
 {
-    struct wp_row fresh = {.group = drafts_group(core), .has_mark = true};
+    struct wp_row fresh = {
+        .group = drafts_group(core, wp_address_parse_chat(chat).kind == WP_ADDRESS_NONE), .has_mark = true};
     wp_store_mark(core->store, WP_TABLE_VALUES, wp_slice("draft", strlen("draft")),
         wp_slice(chat, strlen(chat)), fresh.mark);
     int error = wp_store_find(core->store, WP_TABLE_VALUES, fresh.mark, ret_row);
@@ -34,6 +37,13 @@ static int draft_find(struct wp_core *core, const char *chat, struct wp_row *ret
 static size_t chat_size(const struct wp_row *row)
 {
     return strnlen((const char *)row->head.data, row->head.size);
+}
+
+const char *wp_page_draft_name(struct wp_core *core, int64_t page)
+{
+    char name[24];
+    (void)snprintf(name, sizeof name, "%lld", (long long)page);
+    return wp_text_copy(core, name);
 }
 
 int wp_draft_delete(struct wp_core *core, const char *chat)
@@ -102,21 +112,40 @@ int wp_draft_request(struct wp_core *core, struct wp_request *request, const cha
     return json_is_null(draft) ? wp_draft_delete(core, chat) : draft_save(core, request, chat, draft);
 }
 
+/* Also deletes the drafts that are too old, or whose page is gone. */
+static json_t *drafts_list(struct wp_core *core, bool of_pages)
+{
+    json_t *list = json_array();
+    struct wp_scan scan = {.table = WP_TABLE_VALUES, .by_group = true, .group = drafts_group(core, of_pages)};
+    struct wp_row row, page;
+    int error;
+    while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
+        const char *name = (const char *)row.head.data;
+        json_t *entry =
+            of_pages ? json_integer(strtoll(name, NULL, 10)) : json_stringn(name, chat_size(&row));
+        if ((core->time_known && row.time_ms + core->settings.keep_days * DAY_MS < core->now_ms) ||
+            (of_pages && wp_store_get(core->store, WP_TABLE_MESSAGES, json_integer_value(entry), &page) ==
+                             WP_E_NOT_FOUND)) {
+            wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_VALUES, row.key));
+        } else {
+            json_array_append(list, entry);
+        }
+        json_decref(entry);
+    }
+    wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
+    return list;
+}
+
+void wp_page_drafts_tidy(struct wp_core *core)
+{
+    json_decref(drafts_list(core, true));
+}
+
 int wp_drafts_request(struct wp_core *core, struct wp_request *request)
 {
-    json_t *chats = json_array();
-    if (json_object_set_new(request->out, "chats", chats)) {
+    if (json_object_set_new(request->out, "chats", drafts_list(core, false)) ||
+        json_object_set_new(request->out, "pages", drafts_list(core, true))) {
         return WP_E_NOMEM;
     }
-    struct wp_scan scan = {.table = WP_TABLE_VALUES, .by_group = true, .group = drafts_group(core)};
-    struct wp_row row;
-    int error = WP_OK;
-    while (!error && (error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
-        if (core->time_known && row.time_ms + core->settings.keep_days * DAY_MS < core->now_ms) {
-            error = wp_store_delete(core->store, WP_TABLE_VALUES, row.key);
-        } else if (json_array_append_new(chats, json_stringn((const char *)row.head.data, chat_size(&row)))) {
-            error = WP_E_NOMEM;
-        }
-    }
-    return error == WP_E_NOT_FOUND ? WP_OK : wp_core_fail(core, error);
+    return core->failed;
 }

@@ -14,5 +14,9 @@ int wp_drafts_request(struct wp_core *core, struct wp_request *request);
 int wp_draft_request(struct wp_core *core, struct wp_request *request, const char *chat);
 /* WP_OK, also if there is none, or an error of the store. */
 int wp_draft_delete(struct wp_core *core, const char *chat);
+/* What takes the place of `chat` for a page's draft. */
+const char *wp_page_draft_name(struct wp_core *core, int64_t page);
+/* Deletes the drafts of deleted pages. */
+void wp_page_drafts_tidy(struct wp_core *core);
 
 #endif

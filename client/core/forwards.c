@@ -54,7 +54,6 @@ void wp_forward_take(struct wp_core *core, int64_t page, const Wp__HomeMessage *
         stat->handed_on = true;
     } else if (!message->mine && wp_message_introduces(reply, core->identity.user)) {
         stat->handed_on = false;
-        stat->assigned = true;
     }
     for (size_t i = 0; message->mine && i < thread->n_newcomers; i++) {
         if (strcmp(thread->newcomers[i], core->identity.user) != 0) {
@@ -117,7 +116,6 @@ void wp_forward_undo(struct wp_core *core, int64_t key, Wp__HomeMessage *reply)
         changed = true;
         if (stat->done && strcmp(stat->done->name, core->identity.user) == 0) {
             stat->done = NULL; /* The user had put it away as somebody else's. */
-            stat->assigned = true;
         }
     }
     if (changed) {

@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "client/core/assignment.h"
 #include "client/core/contacts.h"
 #include "client/core/copies.h"
 #include "client/core/effects.h"
@@ -34,6 +35,7 @@
 #include "client/core/released.h"
 #include "client/core/restore_check.h"
 #include "client/core/role_messages.h"
+#include "client/core/sequence.h"
 #include "client/core/stat.h"
 #include "client/core/stat_raise.h"
 #include "client/core/statement.h"
@@ -285,6 +287,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         return;
     }
     int64_t page = wp_thread_file(core, is_strong ? letter->thread : NULL, in->team[0] != '\0', &message);
+    wp_sequence_receive(core, letter, message.time_ms, &message);
     if (wp_message_is_listed(&message)) { /* It names the role only for older devices. */
         message.addressed = wp_lend_text("");
     }
@@ -321,7 +324,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_copies_for_covers(core, page);
     }
     bool follows_role = message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
-    if (is_new && page == 0 && (wp_message_is_listed(&message) || follows_role)) { /* A resend brings the page. */
+    if (is_new && message.lacks_page && (wp_message_is_listed(&message) || follows_role)) { /* A resend brings the page. */
         resend_ask(core, in->sender, message.id, "");
     }
     wp_role_service_tell(core, &message);
@@ -331,8 +334,8 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         if (is_new && !wp_message_unauthenticated(core, &message)) {
             wp_notices_replace(core, key);
         }
-    } else if (in->sealing != WP__SEALING__DEVICE) { /* An integration may have cancelled it already. */
-        wp_stat_catch_up(core, key, in->id);
+    } else if (in->sealing != WP__SEALING__DEVICE || wp_message_is_page(&message)) { /* It may have ended already. */
+        wp_stat_catch_up(core, key, wp_binary_slice(message.id));
     }
 }
 
@@ -353,6 +356,8 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     message.people_known = role;
     if (letter->raised) {
         message.lane = WP__LANE__STAT;
+    } else if (letter->was_urgent) {
+        message.lane = WP__LANE__URGENT;
     }
     message.reply = letter->reply;
     bool has_list = letter->thread && letter->thread->n_people > 0;
@@ -360,7 +365,9 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     message.people_known = message.people_known || has_list;
     message.planned = letter->planned;
     message.n_planned = letter->n_planned;
-    message.time_ms = written_of(letter, message.time_ms);
+    uint64_t accepted_ms = message.time_ms;
+    message.time_ms = written_of(letter, accepted_ms);
+    wp_sequence_receive(core, letter, accepted_ms, &message);
     Wp__HomeState state = WP__HOME_STATE__HOME_SENT;
     if (letter->kind == WP__LETTER__KIND__REFUSED_COPY) {
         state = WP__HOME_STATE__HOME_REFUSED;
@@ -410,7 +417,7 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
 static void answer_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     Wp__HomeNotice statement;
-    if (wp_proof_is_strong(in->unsealed.proof) && wp_statement_read(in->sender, letter, written_of(letter, core->now_ms), &statement)) {
+    if (wp_proof_is_strong(in->unsealed.proof) && wp_statement_read(core, in->sender, letter, written_of(letter, core->now_ms), &statement)) {
         wp_stat_notice_take(core, wp_binary_slice(letter->answer->page->id), &statement);
         struct wp_row row;
         Wp__HomeMessage *page;

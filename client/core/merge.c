@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "client/core/messages.h"
-#include "client/core/overtaking.h"
 #include "client/core/photos.h"
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
@@ -64,9 +63,7 @@ static void history_keep(
     if (!old->stat->withdrawn && !(message->stat && !message->stat->forwarded)) {
         *state = (Wp__HomeState)row->state;
     }
-    if (message->stat) {
-        message->stat->assigned = old->stat->assigned;
-    } else {
+    if (!message->stat) {
         old->stat->withdrawn = old->stat->closed = NULL;
         message->stat = old->stat;
     }
@@ -117,11 +114,21 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
             history_keep(&row, old, message, &state);
         }
     }
+    /* What this user has done with another text, or with none, does not count for this one. */
+    bool is_same_text = message->mine || (!message->replaced && !has_no_text(&row, old));
+    message->events = old->events;
+    for (size_t i = 0; i < old->n_events; i++) {
+        if (is_same_text || strcmp(old->events[i]->person, core->identity.user) != 0) {
+            message->events[message->n_events++] = old->events[i];
+        }
+    }
     message->copies = old->copies;
     message->n_copies = old->n_copies;
     message->exposed = old->exposed;
-    message->apart = old->apart;
-    wp_overtaking_mark(core, message, row.key);
+    message->overtaken_by = old->overtaken_by;
+    message->overtaken_lane = old->overtaken_lane;
+    message->is_filed = true;
+    message->is_page = message->is_page || old->is_page;
     row.state = state;
     WP_TRY(wp_core_fail(core, wp_store_delete_group(core->store, WP_TABLE_PHOTOS, row.key)));
     WP_TRY(wp_message_replace(core, &row, old->chat, message, text));
@@ -137,13 +144,11 @@ int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeSta
     if (!text.data) {
         text = wp_slice("", 0);
     }
-    wp_overtaking_mark(core, message, 0);
     int error = wp_message_add(core, message, state, text, ret_key);
     if (error == WP_E_EXISTS) {
         error = message_replace(core, message, state, text, ret_key);
     }
     WP_TRY(error);
-    wp_overtaking_mark_unread(core, message, *ret_key);
     if (!message->photo) {
         return WP_OK;
     }

@@ -14,6 +14,7 @@
 #include "client/core/effects.h"
 #include "client/core/fold.h"
 #include "client/core/groups.h"
+#include "client/core/lists.h"
 #include "client/core/names.h"
 #include "client/core/order.h"
 #include "client/core/photos.h"
@@ -21,6 +22,7 @@
 #include "client/core/ring_status.h"
 #include "client/core/role_status.h"
 #include "client/core/stat_status.h"
+#include "client/core/status.h"
 #include "client/core/thread_status.h"
 #include "proto/address.h"
 
@@ -28,7 +30,6 @@
 #define RECENT_SCANNED_MAX 5000U
 #define LATE_ROUTINE_MS (5ull * 60 * 1000)
 #define LATE_URGENT_MS (60ull * 1000)  /* Also for STAT. */
-#define REPLY_MS (12ull * 3600 * 1000) /* After a shift, a message to the same person is no reply. */
 #define TIDY_COUNT 500u
 #define TIDY_PHOTO 20u /* In a batch, a photo counts as this many messages: its pages are overwritten. */
 #define PEOPLE_STEP 256u
@@ -77,32 +78,58 @@ static int chat_note(struct wp_core *core, const char *chat, const struct wp_row
     if (lane == WP__LANE__URGENT || head->urgent_below == 0) {
         head->urgent_below = message->key + 1;
     }
-    Wp__RoleReply reply = WP__ROLE_REPLY__INIT;
-    bool continues_page = added && !added->mine && head->reply && added->thread && added->thread->page &&
-                          wp_slice_equal(wp_binary_slice(head->reply->id), wp_binary_slice(added->thread->page->id));
-    if (continues_page) {
-        head->reply_ms = core->now_ms;
-    } else if (added && !added->mine) {
-        reply.role = added->addressed;
-        reply.id = added->id;
-        reply.as_cover = added->stat && added->stat->covering;
-        bool for_role = wp_address_parse(added->addressed).kind == WP_ADDRESS_ROLE && !(added->stat && added->stat->forwarded);
-        head->reply = for_role ? &reply : NULL;
-        head->reply_ms = head->reply ? core->now_ms : 0;
-    }
     return wp_row_save(core, WP_TABLE_CHATS, &row, &head->base, wp_slice(NULL, 0));
 }
 
-Wp__RoleReply *wp_chat_reply(struct wp_core *core, const char *chat)
+/* Keeps the lists of pages, and HomeStat.assigned, in step with a message. */
+static void pages_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
+    if (message->page_key != 0) {
+        wp_list_set(core, WP_LIST_ACTIVE_PAGES, message->page_key, true);
+    }
+    if (!wp_message_is_page(message)) {
+        return;
+    }
+    wp_list_set(core, WP_LIST_PAGES, key, true);
+    wp_list_set(core, WP_LIST_ACTIVE_PAGES, key, true);
+    if (message->stat && !message->mine && !message->stat->cover_sender[0] && !core->is_upgrading) {
+        struct wp_assignment assignment;
+        wp_assignment_get(core, message, &assignment);
+        message->stat->assigned = wp_assignment_is_own(&assignment);
+        wp_list_set(core, WP_LIST_TAKEN, key, message->stat->assigned);
+    }
+}
+
+struct wp_scan wp_chat_scan(struct wp_core *core, const char *chat)
+{
+    return (struct wp_scan){.table = WP_TABLE_MESSAGES,
+        .down = true,
+        .by_group = true,
+        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat)};
+}
+
+bool wp_message_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+{
+    return wp_store_next(core->store, scan, ret_row) == WP_OK &&
+           wp_row_head(core, ret_row, &wp__home_message__descriptor, (ProtobufCMessage **)ret_message) == WP_OK;
+}
+
+bool wp_message_is_reply(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    if (message->page_key == 0) {
+        return false;
+    }
     struct wp_row row;
-    Wp__HomeChat *head;
-    uint8_t mark[WP_MARK_SIZE];
-    wp_store_mark(core->store, WP_TABLE_CHATS, wp_text_slice(chat), wp_slice(NULL, 0), mark);
-    int error = wp_store_find(core->store, WP_TABLE_CHATS, mark, &row);
-    wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
-    error = error ? error : wp_row_head(core, &row, &wp__home_chat__descriptor, (ProtobufCMessage **)&head);
-    return !error && wp_time_distance_ms(head->reply_ms, core->now_ms) < REPLY_MS ? head->reply : NULL;
+    Wp__HomeMessage *page;
+    const struct wp_arena outer = wp_scope_begin(core);
+    bool has_page = wp_message_get(core, message->page_key, &row, &page) == WP_OK && page->page_key == 0;
+    wp_scope_end(core, outer);
+    return has_page;
+}
+
+bool wp_message_is_plain(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    return !wp_message_is_page(message) && !wp_message_is_reply(core, message);
 }
 
 int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeState state,
@@ -118,8 +145,11 @@ int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__Hom
     if (error != WP_E_NOT_FOUND) {
         return error ? wp_core_fail(core, error) : WP_E_EXISTS;
     }
-    error = wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, text);
-    error = error ? error : chat_note(core, message->chat, &row, message, row.key);
+    Wp__HomeMessage filed = *message;
+    filed.is_filed = true;
+    WP_TRY(wp_row_save(core, WP_TABLE_MESSAGES, &row, &filed.base, text));
+    pages_update(core, row.key, message);
+    error = chat_note(core, message->chat, &row, message, row.key);
     if (!error) {
         row.body = text;
         error = message_tell(core, &row, message);
@@ -243,16 +273,6 @@ int wp_message_find_any(struct wp_core *core, struct wp_slice id, struct wp_row 
     return error;
 }
 
-bool wp_message_had(const Wp__HomeMessage *message, const char *person)
-{
-    struct wp_address to = wp_message_address(message);
-    bool had = to.kind == WP_ADDRESS_USER && strcmp(to.name, person) == 0;
-    for (size_t i = 0; i < message->n_people && !had; i++) {
-        had = strcmp(message->people[i]->person, person) == 0;
-    }
-    return had;
-}
-
 static int recall_due(struct wp_core *core, int64_t key)
 {
     const struct wp_buffer *due = &core->recalls_due;
@@ -309,6 +329,7 @@ int wp_message_change(
     struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message, struct wp_slice text)
 {
     struct wp_slice body = row->body;
+    pages_update(core, row->key, message);
     int error = wp_row_save(core, WP_TABLE_MESSAGES, row, &message->base, text);
     struct wp_row saved;
     if (!error && !text.data) {
@@ -322,7 +343,7 @@ int wp_message_change(
         WP_TRY(recall_due(core, row->key));
     }
     WP_TRY(message_tell(core, row, message));
-    if (wp_message_quote(message) && !text.data) { /* So has reading the quoted message. */
+    if ((message->thread || message->page_key) && !text.data) { /* So has reading its page or quotation. */
         WP_TRY(wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &saved)));
         row->body = saved.body;
     }
@@ -331,7 +352,11 @@ int wp_message_change(
 
 int wp_message_change_quietly(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
 {
+    pages_update(core, row->key, message);
     WP_TRY(wp_row_save(core, WP_TABLE_MESSAGES, row, &message->base, wp_slice(NULL, 0)));
+    if (core->is_upgrading) {
+        return WP_OK;
+    }
     WP_TRY(wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, row)));
     return wp_effect_tell(core, 0,
         json_pack("{s:s, s:b, s:o}", "event", "message", "quiet", true, "message",
@@ -341,10 +366,7 @@ int wp_message_change_quietly(struct wp_core *core, struct wp_row *row, const Wp
 /* Looks up the last message of a chat again. A chat without messages is deleted. */
 static int chat_refresh(struct wp_core *core, const char *chat, const Wp__HomeMessage *added, int64_t key)
 {
-    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
-        .down = true,
-        .by_group = true,
-        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat)};
+    struct wp_scan scan = wp_chat_scan(core, chat);
     struct wp_row row;
     uint8_t mark[WP_MARK_SIZE];
     int error = wp_store_next(core->store, &scan, &row);
@@ -405,13 +427,13 @@ Wp__HomePerson *wp_message_person(
     return entry;
 }
 
-bool wp_message_plans_for(const Wp__HomeMessage *message, const char *person)
+Wp__HomeStat *wp_stat_ensure(struct wp_core *core, Wp__HomeMessage *message)
 {
-    bool found = false;
-    for (size_t i = 0; i < message->n_planned && !found; i++) {
-        found = strcmp(message->planned[i], person) == 0;
+    static const Wp__HomeStat empty = WP__HOME_STAT__INIT;
+    if (!message->stat) {
+        message->stat = wp_arena_copy(core, &empty, sizeof empty, 0);
     }
-    return found;
+    return message->stat;
 }
 
 int64_t wp_messages_unread(struct wp_core *core, const int64_t *group)
@@ -572,7 +594,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         return NULL;
     }
     times_add(message, out);
-    if (message->overtaken_by && !message->recall && (unsigned)message->overtaken_lane <= WP__LANE__STAT) {
+    if (message->overtaken_by && !message->recall && !message->passed_by[0] && (unsigned)message->overtaken_lane <= WP__LANE__STAT) {
         json_object_set_new(out, "overtaken", json_string(lanes[message->overtaken_lane]));
         if (message->overtaken_elsewhere) {
             json_object_set_new(out, "overtaken_elsewhere", json_true());
@@ -639,6 +661,11 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
         json_object_set_new(out, "people", wp_people_json(core, message, many));
         json_object_set_new(out, "reach", many ? reach_json(message) : NULL);
     }
+    if (wp_message_is_reply(core, message)) {
+        json_object_set_new(out, "page_key", json_integer(message->page_key));
+    }
+    json_object_set_new(out, "order", json_integer((json_int_t)wp_message_order(message)));
+    wp_status_json_add(core, row, message, out);
     return out;
 }
 
@@ -809,6 +836,7 @@ int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__
     ret_letter->time_corrected = message->time_corrected;
     ret_letter->non_member = message->non_member;
     ret_letter->reply = message->reply;
+    ret_letter->floor_us = message->floor_us;
     ret_letter->thread = message->thread;
     return message->photo ? wp_photo_attach(core, ret_outgoing, ret_letter) : WP_OK;
 }

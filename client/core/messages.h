@@ -3,7 +3,7 @@
 #ifndef WP_CORE_MESSAGES_H
 #define WP_CORE_MESSAGES_H
 
-#include "client/core/core.h"
+#include "client/core/thread_status.h"
 
 #define WP_PEOPLE_SHOWN 256u
 #define WP_READ_MAX 256u /* Messages in one read receipt. */
@@ -41,18 +41,21 @@ int wp_message_replace(struct wp_core *core, struct wp_row *row, const char *old
     const Wp__HomeMessage *message, struct wp_slice text);
 /* Deletes one message that has no photo, and sends the event `remove`. */
 int wp_message_delete(struct wp_core *core, int64_t key, const char *chat);
-/* Whether `person` was the recipient, or a member of the team when the message was sent. */
-bool wp_message_had(const Wp__HomeMessage *message, const char *person);
 /* Whether it is plain or anonymously encrypted although keys of its sender are known. */
 bool wp_message_unauthenticated(struct wp_core *core, const Wp__HomeMessage *message);
 /* Finds or adds a recipient; NULL if out of memory. `room` is the spare capacity, 0 after loading. */
 Wp__HomePerson *wp_message_person(
     struct wp_core *core, Wp__HomeMessage *message, const char *person, size_t *room);
-/* Whether a key part was held for this person. */
-bool wp_message_plans_for(const Wp__HomeMessage *message, const char *person);
-/* What a reply in this chat says about a role, if its newest message of others came through one lately; or
- * NULL. */
-Wp__RoleReply *wp_chat_reply(struct wp_core *core, const char *chat);
+/* A scan of a conversation that begins with its last arrival, and the next message of a scan. */
+struct wp_scan wp_chat_scan(struct wp_core *core, const char *chat);
+bool wp_message_next(
+    struct wp_core *core, struct wp_scan *scan, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
+/* Whether it stands on a page's screen. A reply that has outlived its page is chat. */
+bool wp_message_is_reply(struct wp_core *core, const Wp__HomeMessage *message);
+/* Whether it is chat: neither a page nor such a reply. */
+bool wp_message_is_plain(struct wp_core *core, const Wp__HomeMessage *message);
+/* The message's `stat`, which is added if need be. NULL after a failure. */
+Wp__HomeStat *wp_stat_ensure(struct wp_core *core, Wp__HomeMessage *message);
 /* Adds every team member except this user as a recipient. WP_OK or WP_E_NOMEM. */
 int wp_message_people(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeContact *team);
 /* Prepares a resend with the stored text, lane and time to live. The caller sets the recipient. */

@@ -155,3 +155,10 @@ bool wp_name_learn(struct wp_core *core, const Wp__DirectoryEntry *entry)
     json_object_del(core->directory.wanted, entry->id);
     return shown && changed;
 }
+
+const char *wp_display_name(struct wp_core *core, const char *address)
+{
+    wp_name_add(core, NULL, "name", address);
+    const char *name = json_string_value(json_object_get(wp_name_peek(core, address), "name"));
+    return name && name[0] ? name : address;
+}

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "client/core/messages.h"
 #include "client/core/photos.h"
 
 void wp_id_make(const struct wp_core *core, uint8_t ret_id[WP_UUID_SIZE])
@@ -30,6 +31,7 @@ static int entry_add(struct wp_core *core, int64_t key, const Wp__HomeOutgoing *
     entry->follows = outgoing->follows;
     entry->message = outgoing->message;
     entry->recalls = outgoing->recalls;
+    entry->answers = outgoing->answers;
     entry->cancelled = outgoing->cancelled;
     snprintf(entry->to, sizeof entry->to, "%s", outgoing->to);
     return WP_OK;
@@ -139,15 +141,33 @@ int wp_outbox_add(struct wp_core *core, Wp__HomeOutgoing *outgoing, const Wp__Le
     return error ? error : entry_add(core, row.key, outgoing);
 }
 
+/* A page's status is "Sending" until the last statement about it has left. */
+static void answer_sent(struct wp_core *core, int64_t key)
+{
+    for (size_t i = 0; i < core->outgoing_count; i++) {
+        if (core->outgoing[i].answers == key) {
+            return;
+        }
+    }
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (wp_message_get(core, key, &row, &page) == WP_OK) {
+        wp_message_change_quietly(core, &row, page);
+    }
+}
+
 int wp_outbox_remove(struct wp_core *core, struct wp_outgoing *entry)
 {
     WP_ASSERT(entry >= core->outgoing && entry < core->outgoing + core->outgoing_count);
     int error = wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_OUTBOX, entry->key));
-    int64_t photo = entry->photo;
+    int64_t photo = entry->photo, answers = entry->answers;
     wp_outbox_unseal(entry);
     size_t behind = core->outgoing_count - (size_t)(entry - core->outgoing) - 1;
     memmove(entry, entry + 1, behind * sizeof *entry);
     core->outgoing_count--;
+    if (!error && answers != 0) {
+        answer_sent(core, answers);
+    }
     if (!error && wp_photo_release(core, photo)) {
         wp_store_forget(core->store);
     }

@@ -195,8 +195,9 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
     }
     struct wp_row row;
     Wp__HomeMessage *message;
-    if ((role || outgoing->lane == WP__LANE__STAT) &&
+    if ((role || outgoing->lane != WP__LANE__ROUTINE) &&
         wp_message_get(core, outgoing->message, &row, &message) == WP_OK) {
+        letter->was_urgent = message->lane == WP__LANE__URGENT;
         letter->planned = message->planned;
         letter->n_planned = message->n_planned;
     }

@@ -133,14 +133,6 @@ static void recipients_consider(
     }
 }
 
-static struct wp_scan scan_begin(struct wp_core *core, const char *chat)
-{
-    return (struct wp_scan){.table = WP_TABLE_MESSAGES,
-        .down = true,
-        .by_group = true,
-        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat)};
-}
-
 /* The next older message, or NULL. Resets the arena. */
 static Wp__HomeMessage *scan_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *row)
 {
@@ -154,23 +146,25 @@ static Wp__HomeMessage *scan_next(struct wp_core *core, struct wp_scan *scan, st
     return (Wp__HomeMessage *)message;
 }
 
-static void pagers_find(struct wp_core *core, const char *chat, struct wp_pagers *pagers)
+static void pagers_find(struct wp_core *core, const char *chat, bool only_plain, struct wp_pagers *pagers)
 {
-    struct wp_scan scan = scan_begin(core, chat);
+    struct wp_scan scan = wp_chat_scan(core, chat);
     const Wp__HomeMessage *message;
     struct wp_row row;
     for (unsigned i = 0; i < SCANNED_MAX && (message = scan_next(core, &scan, &row)); i++) {
         if (!message->mine && age_ms(core, message->received_ms) > PAGE_AGE_MAX_MS) {
             return;
         }
-        message_consider(core, message, false, pagers);
+        if (!only_plain || wp_message_is_plain(core, message)) {
+            message_consider(core, message, false, pagers);
+        }
     }
 }
 
 /* Notes when each last paged. That may be long ago, because a draft keeps its recipients. */
 static void page_times_find(struct wp_core *core, const char *chat, struct wp_pagers *pagers)
 {
-    struct wp_scan scan = scan_begin(core, chat);
+    struct wp_scan scan = wp_chat_scan(core, chat);
     const Wp__HomeMessage *message;
     struct wp_row row;
     for (unsigned i = 0; i < SCANNED_MAX && pagers->count > 0 && (message = scan_next(core, &scan, &row));
@@ -198,10 +192,10 @@ static json_t *list_json(struct wp_core *core, const struct wp_pagers *pagers)
     return list;
 }
 
-json_t *wp_pagers_json(struct wp_core *core, const char *chat)
+json_t *wp_pagers_json(struct wp_core *core, const char *chat, bool only_plain)
 {
     struct wp_pagers pagers = {0};
-    pagers_find(core, chat, &pagers);
+    pagers_find(core, chat, only_plain, &pagers);
     return list_json(core, &pagers);
 }
 
@@ -221,68 +215,6 @@ json_t *wp_pagers_of_thread(
         wp_scope_end(core, outer);
     }
     return list_json(core, &pagers);
-}
-
-/* When this user took the STAT, on any device, or 0. */
-static uint64_t taken_ms(const struct wp_core *core, const Wp__HomeStat *stat)
-{
-    for (size_t i = 0; stat && i < stat->n_takers; i++) {
-        if (strcmp(stat->takers[i]->name, core->identity.user) == 0) {
-            return stat->takers[i]->time_ms;
-        }
-    }
-    return stat && stat->acknowledged_here && stat->answer ? stat->answer->time_ms : 0;
-}
-
-/* Whether a person outside the team awaits replies to it, or it is a STAT that this user is dealing with. */
-static bool is_current(struct wp_core *core, const Wp__HomeMessage *message)
-{
-    struct wp_pagers pagers = {0};
-    message_consider(core, message, false, &pagers);
-    for (unsigned i = 0; i < pagers.count; i++) {
-        if (!pagers.list[i].automated) {
-            return true;
-        }
-    }
-    uint64_t since_ms = message->mine ? message->time_ms : taken_ms(core, message->stat);
-    return message->lane == WP__LANE__STAT && !(message->stat && message->stat->done) && since_ms != 0 &&
-           age_ms(core, since_ms) < WP_PAGE_RECENT_MS;
-}
-
-/* It is the newest message of a current thread, unless this user has taken a STAT since. A colleague's reply
- * to another page does not draw the user away from the one that they have just taken or answered. */
-int64_t wp_pagers_subject(struct wp_core *core, const char *chat)
-{
-    struct wp_scan scan = scan_begin(core, chat);
-    struct wp_row row;
-    Wp__HomeMessage *message;
-    int64_t subject = 0, colleagues = 0;
-    uint64_t subject_ms = 0;
-    for (unsigned i = 0; i < SCANNED_MAX && (message = scan_next(core, &scan, &row)); i++) {
-        uint64_t time_ms = message->mine ? message->time_ms : message->received_ms;
-        uint64_t took_ms = taken_ms(core, message->stat);
-        if (age_ms(core, time_ms) > PAGE_AGE_MAX_MS) {
-            break;
-        }
-        if (wp_message_is_listed(message) || (subject != 0 && took_ms <= subject_ms)) {
-            continue;
-        }
-        if (!is_current(core, message)) {
-            struct wp_thread thread;
-            wp_thread_load(core, row.key, message, &thread);
-            if (!is_current(core, thread.page)) {
-                continue;
-            }
-            if (!message->mine) {
-                colleagues = colleagues ? colleagues : row.key;
-                continue;
-            }
-        }
-        bool is_own = message->mine || took_ms != 0;
-        subject = is_own || colleagues == 0 ? row.key : colleagues;
-        subject_ms = took_ms > time_ms ? took_ms : time_ms;
-    }
-    return subject;
 }
 
 int wp_pagers_choose(struct wp_core *core, const json_t *send, struct wp_pagers *ret_pagers)

@@ -21,14 +21,13 @@ struct wp_pagers {
     } list[WP_PAGERS_MAX];
 };
 
-/* The pagers of a team's chat as JSON, newest first. Resets the arena. */
-json_t *wp_pagers_json(struct wp_core *core, const char *chat);
+/* The pagers of a team's chat as JSON, newest first. With `only_plain`, pages and their replies do not count.
+ * Resets the arena. */
+json_t *wp_pagers_json(struct wp_core *core, const char *chat, bool only_plain);
 /* Who outside the team takes part in the thread, however old it is, as JSON. `answered` is one of its
  * messages: whoever got that from this user is included. */
 json_t *wp_pagers_of_thread(
     struct wp_core *core, const struct wp_thread *thread, const Wp__HomeMessage *answered);
-/* The key of the message that an unquoted reply in a team's chat answers, or 0. Resets the arena. */
-int64_t wp_pagers_subject(struct wp_core *core, const char *chat);
 /* Who gets the message of the request `send` besides its team: the users in `also`.
  * WP_E_INVALID: `also` is malformed. Resets the arena. */
 int wp_pagers_choose(struct wp_core *core, const json_t *send, struct wp_pagers *ret_pagers);

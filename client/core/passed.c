@@ -12,6 +12,7 @@
 #include "client/core/original.h"
 #include "client/core/photos.h"
 #include "client/core/questions.h"
+#include "client/core/sequence.h"
 #include "client/core/stat.h"
 #include "client/core/thread.h"
 #include "client/core/thread_status.h"
@@ -143,6 +144,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     Wp__HomeMessage message = message_make(core, passed, letter, carrier, signer != 0);
     Wp__HomeStat stat = WP__HOME_STAT__INIT;
     int64_t page = wp_thread_file(core, letter->thread, false, &message);
+    wp_sequence_receive(core, letter, carrier->time_ms, &message);
     if (wp_message_is_listed(&message) || strcmp(message.addressed, core->identity.user) == 0) {
         message.addressed = wp_lend_text("");
     }
@@ -251,8 +253,6 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
         if (letter->answer) { /* Its sender has recalled a STAT. That stays on the user's list until it is
                                  seen. */
             wp_stat_recalled(core, row->key, message, core->now_ms);
-        } else if (message->stat) {
-            message->stat->assigned = false;
         }
         wp_message_erase(core, row, message, core->now_ms);
         wp_message_change(core, row, message, wp_slice(NULL, 0));

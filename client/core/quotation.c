@@ -10,12 +10,6 @@
 
 #define LEAD_SIZE 800U
 
-const char *wp_display_name(const struct wp_core *core, const char *address)
-{
-    const char *name = json_string_value(json_object_get(wp_name_peek(core, address), "name"));
-    return name && name[0] ? name : address;
-}
-
 static struct wp_slice joined(struct wp_core *core, const char *lead, struct wp_slice text)
 {
     size_t size = strlen(lead);

@@ -12,7 +12,5 @@ void wp_quotation_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, W
 /* The whole text of a message, after who wrote it and to whom. It does not use the store. */
 struct wp_slice wp_forward_text(
     struct wp_core *core, const Wp__HomeMessage *message, const char *address, struct wp_slice text);
-/* The display name of a user or role, or else its address. */
-const char *wp_display_name(const struct wp_core *core, const char *address);
 
 #endif

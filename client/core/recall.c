@@ -15,6 +15,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "client/core/assignment.h"
 #include "client/core/contacts.h"
 #include "client/core/copies.h"
 #include "client/core/effects.h"
@@ -147,8 +148,9 @@ static bool letter_queue(
         letter.thread = &thread;
     }
     Wp__Answer taken = WP__ANSWER__INIT;
-    if (message->stat &&
-        message->stat->n_takers > 0) { /* Somebody may be on the way, so it wakes the phone. */
+    struct wp_assignment assignment;
+    wp_assignment_get(core, message, &assignment);
+    if (assignment.was_taken) { /* Somebody may be on the way, so it wakes the phone. */
         letter.answer = &taken;
     }
     if (person &&
@@ -261,6 +263,12 @@ static void advance(struct wp_core *core, int64_t key)
     if (wp_message_owes_recalls(message)) {
         wp_copies_recall(core, message);
         wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
+    }
+    struct wp_row page_row;
+    Wp__HomeMessage *page;
+    if (wp_message_get(core, message->page_key, &page_row, &page) == WP_OK &&
+        wp_events_revoke(core, page, key, message)) {
+        wp_message_change(core, &page_row, page, wp_slice(NULL, 0));
     }
     if (wp_forward_is_void(message, NULL)) {
         wp_forward_undo(core, key, message);
@@ -487,16 +495,22 @@ static int own_get(
     return WP_OK;
 }
 
+int wp_recall_close(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    WP_TRY(wp_stat_closing_note(core, row, message));
+    if (row->state != WP__HOME_STATE__HOME_WAITING) {
+        traces_end(core, WP_STAT_CLOSE, row->key, message);
+    }
+    return core->failed;
+}
+
 int wp_recall_close_request(struct wp_core *core, struct wp_request *request)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
     WP_TRY(own_get(core, request, &row, &message));
     if (wp_stat_can_close(&row, message)) {
-        WP_TRY(wp_stat_closing_note(core, &row, message));
-        if (row.state != WP__HOME_STATE__HOME_WAITING) {
-            traces_end(core, WP_STAT_CLOSE, row.key, message);
-        }
+        WP_TRY(wp_recall_close(core, &row, message));
     } else if (message->lane != WP__LANE__STAT && !(message->stat && message->stat->overdue)) {
         return WP_REFUSE(request, WP_E_INVALID, "only a STAT can be closed");
     }

@@ -24,5 +24,7 @@ void wp_recall_repeat(struct wp_core *core, struct wp_row *row, Wp__HomeMessage 
 /* Queues what is missing for the recalled messages that have changed, and updates their outcomes. Resets the
  * arena. */
 void wp_recall_turn(struct wp_core *core);
+/* Closes this user's STAT, for which wp_stat_can_close holds. */
+int wp_recall_close(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 
 #endif

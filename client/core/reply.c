@@ -8,19 +8,18 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "client/core/groups.h"
 #include "client/core/messages.h"
 #include "client/core/names.h"
 #include "client/core/outcome.h"
 #include "client/core/pagers.h"
-#include "client/core/quotation.h"
 #include "client/core/role_status.h"
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
+#include "client/core/status.h"
 #include "client/core/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
-
-#define SKIPPED_MAX 10U /* Markers at the end of a conversation. */
 
 /* A message that is being answered. */
 struct subject {
@@ -34,24 +33,48 @@ static bool is_answerable(const Wp__HomeMessage *message)
     return !message->change && (message->mine || strcmp(message->from, WP_SERVICE_NAME) != 0);
 }
 
-/* `name` is a key, or an id as text. */
-static int subject_get(
-    struct wp_core *core, struct wp_request *request, const json_t *name, struct subject *ret_subject)
+int wp_named_message_get(struct wp_core *core, struct wp_request *request, const json_t *name,
+    struct wp_row *ret_row, Wp__HomeMessage **ret_message)
 {
-    struct wp_row row;
-    Wp__HomeMessage *message;
     uint8_t id[WP_UUID_SIZE];
     int error;
+    if (!name) {
+        name = json_object_get(request->in, json_object_get(request->in, "id") ? "id" : "key");
+    }
     if (json_is_integer(name)) {
-        error = wp_message_get(core, json_integer_value(name), &row, &message);
+        error = wp_message_get(core, json_integer_value(name), ret_row, ret_message);
     } else if (wp_uuid_parse(wp_slice(json_string_value(name), json_string_length(name)), id) == WP_OK) {
-        error = wp_message_find_any(core, wp_slice(id, sizeof id), &row, &message);
+        error = wp_message_find_any(core, wp_slice(id, sizeof id), ret_row, ret_message);
+        if (error == WP_E_NOT_FOUND) {
+            error = wp_stat_find(core, wp_slice(id, sizeof id), ret_row, ret_message);
+        }
     } else {
         return WP_REFUSE(request, WP_E_INVALID, "invalid message ID: expected a UUID");
     }
     if (error) {
         return WP_REFUSE(request, error, "there is no such message on this device");
     }
+    return WP_OK;
+}
+
+int wp_named_page_get(struct wp_core *core, struct wp_request *request, const json_t *name,
+    struct wp_row *ret_row, Wp__HomeMessage **ret_page)
+{
+    WP_TRY(wp_named_message_get(core, request, name, ret_row, ret_page));
+    int64_t key = (*ret_page)->page_key;
+    if ((key != 0 && wp_message_get(core, key, ret_row, ret_page) != WP_OK) ||
+        !wp_message_is_page(*ret_page)) {
+        return WP_REFUSE(request, WP_E_INVALID, "this message is not a page");
+    }
+    return WP_OK;
+}
+
+static int subject_get(
+    struct wp_core *core, struct wp_request *request, const json_t *name, struct subject *ret_subject)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    WP_TRY(wp_named_message_get(core, request, name, &row, &message));
     if (!is_answerable(message)) {
         return WP_REFUSE(request, WP_E_INVALID, "a notice from the service cannot be answered or forwarded");
     }
@@ -59,41 +82,6 @@ static int subject_get(
     ret_subject->message = message;
     wp_thread_load(core, row.key, message, &ret_subject->thread);
     return WP_OK;
-}
-
-static int requested_get(struct wp_core *core, struct wp_request *request, struct subject *ret_subject)
-{
-    const json_t *id = json_object_get(request->in, "id");
-    return subject_get(core, request, id ? id : json_object_get(request->in, "key"), ret_subject);
-}
-
-/* What is written next in a conversation continues a page that was talked about within the last hour. Where
- * the address is a person, it also answers their message for as long as a shift lasts. */
-static bool subject_find(struct wp_core *core, const char *chat, struct subject *ret_subject)
-{
-    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
-        .down = true,
-        .by_group = true,
-        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat)};
-    struct wp_row row;
-    Wp__HomeMessage *last = NULL;
-    for (unsigned i = 0; i < SKIPPED_MAX && (!last || last->recall); i++) {
-        if (wp_store_next(core->store, &scan, &row) != WP_OK ||
-            wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&last) != WP_OK) {
-            return false;
-        }
-    }
-    bool is_question = !last->mine && wp_address_parse_chat(chat).kind == WP_ADDRESS_USER;
-    uint64_t age_ms = wp_time_distance_ms(core->now_ms, last->mine ? last->time_ms : last->received_ms);
-    if (last->recall || !is_answerable(last) || age_ms >= (is_question ? WP_SHIFT_MS : WP_PAGE_RECENT_MS)) {
-        return false;
-    }
-    ret_subject->key = row.key;
-    ret_subject->message = last;
-    wp_thread_load(core, row.key, last, &ret_subject->thread);
-    const Wp__HomeMessage *page = ret_subject->thread.page;
-    bool is_over = last->mine && page->stat && page->stat->done;
-    return !is_over && (wp_message_is_page(page) || wp_message_is_listed(last));
 }
 
 static struct wp_people people_of(struct wp_core *core, const struct subject *subject)
@@ -145,7 +133,9 @@ static bool follows_address(
         return people->count == 1 && strcmp(people->names[0], to.name) == 0;
     }
     const struct history history = history_of(core, &subject->thread);
-    bool is_taken = page->stat && page->stat->n_takers > 0;
+    struct wp_assignment assignment;
+    wp_assignment_get(core, page, &assignment);
+    bool is_taken = assignment.was_taken;
     if (to.kind == WP_ADDRESS_ROLE) { /* Until somebody can be acting on it, it is for whoever is on call. */
         bool is_read = page->lane != WP__LANE__STAT && page->n_people > 0 &&
                        page->people[0]->state == WP__HOME_STATE__HOME_READ;
@@ -163,25 +153,6 @@ static bool is_team(const char *chat)
     return wp_address_parse_chat(chat).kind == WP_ADDRESS_TEAM && !wp_group_id_of_chat(chat);
 }
 
-/* Several matters share a team's conversation, so its last message need not be the one to answer. */
-static bool team_subject_find(struct wp_core *core, const char *chat, struct subject *subject)
-{
-    struct wp_row row;
-    int64_t key = wp_pagers_subject(core, chat);
-    if (subject_find(core, chat, subject) &&
-        (wp_message_is_listed(subject->message) || (key == 0 && subject->key == subject->thread.key))) {
-        return true;
-    }
-    if (key == 0 || wp_message_get(core, key, &row, &subject->message) != WP_OK ||
-        !is_answerable(subject->message)) {
-        return false;
-    }
-    subject->key = key;
-    wp_thread_load(core, key, subject->message, &subject->thread);
-    const struct wp_people people = people_of(core, subject);
-    return follows_address(core, subject, &people);
-}
-
 static json_t *people_json(struct wp_core *core, const struct wp_people *people)
 {
     json_t *list = json_array();
@@ -196,20 +167,20 @@ static json_t *people_json(struct wp_core *core, const struct wp_people *people)
 int wp_thread_request(struct wp_core *core, struct wp_request *request)
 {
     struct subject subject;
+    struct wp_row row;
     const char *chat = json_string_value(json_object_get(request->in, "chat"));
     if (!chat) {
-        WP_TRY(requested_get(core, request, &subject));
-    } else if (is_team(chat)) {
-        if (!team_subject_find(core, chat, &subject)) {
-            return core->failed;
-        }
-    } else if (!subject_find(core, chat, &subject)) {
+        WP_TRY(subject_get(core, request, NULL, &subject));
+    } else if (wp_open_pages_count(core, chat, &subject.key) == 1 &&
+               wp_message_get(core, subject.key, &row, &subject.message) == WP_OK &&
+               is_answerable(subject.message)) {
+        wp_thread_load(core, subject.key, subject.message, &subject.thread);
+    } else {
         return core->failed;
     }
     const struct wp_people people = people_of(core, &subject);
     /* This reads the store, which would overwrite the page's text. */
     bool to_people = !follows_address(core, &subject, &people);
-    struct wp_row row;
     Wp__HomeMessage *page;
     WP_TRY(wp_message_get(core, subject.thread.key, &row, &page));
     json_t *shown = wp_message_json(core, &row, page);
@@ -317,6 +288,30 @@ static Wp__RoleReply *role_reply(struct wp_core *core, const Wp__HomeMessage *pa
     return wp_arena_copy(core, &reply, sizeof reply, 0);
 }
 
+/* Puts a new message on the screen of the page `key`, after everything that has happened to that page. */
+static int page_attach(struct wp_core *core, const json_t *send, int64_t key, Wp__HomeMessage *message)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    struct wp_work work;
+    Wp__Thread *thread = message->thread;
+    const char *answer = json_string_value(json_object_get(send, "answer"));
+    WP_TRY(wp_message_get(core, key, &row, &page));
+    wp_work_get(core, &row, page, &work);
+    message->page_key = key;
+    message->floor_us = wp_event_clock_next(page);
+    thread->is_chosen = true;
+    thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;
+    if (page->mine && message->lane == WP__LANE__URGENT) {
+        thread->effect = WP__THREAD__EFFECT__REOPENS;
+    } else if (answer && strcmp(answer, "take") == 0) {
+        thread->effect = WP__THREAD__EFFECT__TAKES;
+    } else if (answer && strcmp(answer, "cant") == 0) {
+        thread->effect = WP__THREAD__EFFECT__DECLINES;
+    }
+    return core->failed;
+}
+
 int wp_reply_prepare(
     struct wp_core *core, struct wp_request *request, Wp__HomeMessage *message, int64_t *ret_page)
 {
@@ -324,12 +319,8 @@ int wp_reply_prepare(
     const json_t *reply_to = json_object_get(request->in, "reply_to");
     bool has_list = json_object_get(request->in, "people") != NULL;
     bool is_personal = json_is_true(json_object_get(request->in, "personal"));
-    bool to_team = wp_address_parse_chat(message->chat).kind == WP_ADDRESS_TEAM;
     struct subject subject;
     *ret_page = 0;
-    if (!is_personal && !to_team && !has_list) {
-        message->reply = wp_chat_reply(core, message->chat);
-    }
     if (!reply_to && has_list) {
         return WP_REFUSE(request, WP_E_INVALID, "\"people\" needs \"reply_to\"");
     }
@@ -347,12 +338,24 @@ int wp_reply_prepare(
     if (!json_is_false(json_object_get(request->in, "quote"))) {
         thread->quote = reference_make(core, subject.message);
     }
-    if (message->lane != WP__LANE__STAT && (has_list || !is_personal)) { /* A STAT is a page of its own. */
-        thread->page = reference_make(core, subject.thread.page);
-        message->reply = is_personal ? NULL : role_reply(core, subject.thread.page);
-        *ret_page = subject.thread.key;
+    /* A STAT is a page of its own, and so is an urgent message in a chat. */
+    bool is_on_page = subject.message->page_key != 0 || wp_message_is_page(subject.message);
+    bool is_apart =
+        is_personal ||
+        (!is_on_page && (message->lane == WP__LANE__URGENT || wp_message_is_page(subject.thread.page)));
+    if (has_list) {
+        WP_TRY(list_prepare(core, request, &subject, message));
+    } else if (is_apart || message->lane == WP__LANE__STAT) {
+        return core->failed;
     }
-    return has_list ? list_prepare(core, request, &subject, message) : core->failed;
+    thread->page = reference_make(core, subject.thread.page);
+    message->reply = is_personal ? NULL : role_reply(core, subject.thread.page);
+    *ret_page = subject.thread.key;
+    if (wp_message_is_page(subject.thread.page) || thread->n_newcomers > 0) {
+        return page_attach(core, request->in, subject.thread.key, message);
+    }
+    message->is_page = message->lane == WP__LANE__URGENT;
+    return core->failed;
 }
 
 int wp_reply_send(struct wp_core *core, int64_t key)
@@ -386,7 +389,7 @@ int wp_forward_request_read(struct wp_core *core, struct wp_request *request, js
     if (!to || !wp_address_valid(to) || strcmp(to, core->identity.user) == 0) {
         return WP_REFUSE(request, WP_E_INVALID, "\"to\" must name another user; for a role, name its holder");
     }
-    WP_TRY(requested_get(core, request, &subject));
+    WP_TRY(subject_get(core, request, NULL, &subject));
     WP_TRY(forwarding_check(request, subject.thread.page));
     struct wp_people people = {0};
     wp_people_add(core, &people, to);
@@ -402,21 +405,127 @@ int wp_forward_request_read(struct wp_core *core, struct wp_request *request, js
     return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 
-int wp_done_request(struct wp_core *core, struct wp_request *request)
+/* Whether the person's last word on the page was a reply, and not a forward or Can't. */
+static bool is_talking(struct wp_core *core, const struct wp_thread *thread, const char *person)
 {
-    struct subject subject;
-    struct wp_row row;
-    Wp__HomeMessage *page;
-    WP_TRY(requested_get(core, request, &subject));
-    WP_TRY(wp_message_get(core, subject.thread.key, &row, &page));
-    if (!page->stat || !(page->stat->assigned || page->stat->done)) {
-        return WP_REFUSE(request, WP_E_INVALID,
-            "only a page that you took, or that was forwarded to you, can be marked done");
+    bool is_found = false, is_reply = false;
+    for (size_t i = thread->count; !is_found && i-- > 0;) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        const struct wp_arena outer = wp_scope_begin(core);
+        is_found =
+            wp_message_get(core, thread->keys[i], &row, &reply) == WP_OK && strcmp(reply->from, person) == 0;
+        is_reply = is_found && (!reply->thread || (reply->thread->n_newcomers == 0 &&
+                                                      reply->thread->effect != WP__THREAD__EFFECT__DECLINES));
+        wp_scope_end(core, outer);
     }
-    if (page->stat->assigned) {
-        WP_TRY(wp_stat_done(core, &row, page));
+    return is_reply;
+}
+
+/* The members of `send` that say who gets a reply. Once the page is taken, replies no longer ring a holder
+ * who stayed silent or has gone home. */
+static json_t *route_json(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
+{
+    struct subject subject = {.key = key, .message = page};
+    struct wp_assignment assignment;
+    struct wp_people people = {0};
+    wp_thread_load(core, key, page, &subject.thread);
+    wp_assignment_get(core, page, &assignment);
+    const struct wp_people all = people_of(core, &subject);
+    bool is_settled =
+        assignment.was_taken && (page->lane != WP__LANE__STAT || !page->mine || wp_stat_is_taken(page->stat));
+    json_t *names = json_array();
+    for (size_t i = 0; is_settled && i < all.count; i++) {
+        enum wp_assignee_state state = wp_assignment_state(&assignment, all.names[i]);
+        if ((state >= WP_ASSIGNEE_ASKED && state <= WP_ASSIGNEE_DONE) ||
+            strcmp(all.names[i], page->from) == 0 || is_talking(core, &subject.thread, all.names[i])) {
+            wp_people_add(core, &people, all.names[i]);
+        }
     }
-    WP_TRY(wp_message_get(core, subject.thread.key, &row, &page));
-    return json_object_set_new(request->out, "message", wp_message_json(core, &row, page)) ? WP_E_NOMEM
-                                                                                           : WP_OK;
+    if (people.count == 0) {
+        people = all;
+    }
+    if (!follows_address(core, &subject, &people)) {
+        for (size_t i = 0; i < people.count; i++) {
+            json_array_append_new(names, json_string(people.names[i]));
+        }
+        return json_pack("{s:o}", "people", names);
+    }
+    const struct wp_address to = wp_address_parse_chat(page->chat);
+    if (to.kind != WP_ADDRESS_TEAM) {
+        json_decref(names);
+        return json_pack("{s:s}", "to", wp_address_of_chat(page->chat));
+    }
+    json_t *pagers = is_team(page->chat) ? wp_pagers_of_thread(core, &subject.thread, page) : NULL;
+    for (size_t i = 0; i < json_array_size(pagers); i++) {
+        const json_t *pager = json_array_get(pagers, i);
+        if (!json_object_get(pager, "automated")) {
+            json_array_append_new(
+                names, json_string(wp_address_of_chat(json_string_value(json_object_get(pager, "chat")))));
+        }
+    }
+    json_decref(pagers);
+    return json_pack("{s:s, s:o}", "team", to.name, "also", names);
+}
+
+static json_t *recipient_json(struct wp_core *core, const char *address)
+{
+    if (wp_group_id_of_chat(address)) {
+        return json_pack("{s:s, s:o*}", "chat", address, "group",
+            wp_groups_json(core, wp_address_parse(address).name, false));
+    }
+    json_t *out = wp_stat_peer_json(core, address);
+    wp_name_add_profile(core, out, address);
+    return out;
+}
+
+json_t *wp_reply_recipients_json(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
+{
+    json_t *out = json_array();
+    if (!is_answerable(page)) {
+        return out;
+    }
+    json_t *route = route_json(core, key, page);
+    const json_t *names = json_object_get(route, "people");
+    if (!names) {
+        json_array_append_new(out, recipient_json(core, wp_address_of_chat(page->chat)));
+        names = json_object_get(route, "also");
+    }
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        json_array_append_new(out, recipient_json(core, json_string_value(json_array_get(names, i))));
+    }
+    json_decref(route);
+    return out;
+}
+
+int wp_page_reply_read(struct wp_core *core, struct wp_request *request, json_t **ret_send)
+{
+    static const char *const excluded[] = {"to", "team", "people", "also", "personal"};
+    struct wp_row row, quoted;
+    Wp__HomeMessage *page, *other;
+    const json_t *reply_to = json_object_get(request->in, "reply_to");
+    const char *lane = json_string_value(json_object_get(request->in, "lane"));
+    for (size_t i = 0; i < sizeof excluded / sizeof excluded[0]; i++) {
+        if (json_object_get(request->in, excluded[i])) {
+            return WP_REFUSE(request, WP_E_INVALID, "\"page\" cannot be combined with \"%s\"", excluded[i]);
+        }
+    }
+    if (lane && strcmp(lane, "stat") == 0) {
+        return WP_REFUSE(request, WP_E_INVALID, "a STAT is a new page, and needs a user, team or role");
+    }
+    WP_TRY(wp_named_page_get(core, request, json_object_get(request->in, "page"), &row, &page));
+    if (reply_to &&
+        (wp_named_page_get(core, request, reply_to, &quoted, &other) != WP_OK || quoted.key != row.key)) {
+        return WP_REFUSE(request, WP_E_INVALID, "the quoted message does not belong to this page");
+    }
+    bool rings = page->mine && !json_is_true(json_object_get(request->in, "quiet"));
+    json_t *send = json_pack("{s:I, s:b, s:s}", "reply_to", (json_int_t)row.key, "quote", reply_to != NULL,
+        "lane", rings ? "urgent" : "routine");
+    if (json_object_update_new(send, route_json(core, row.key, page)) ||
+        json_object_update(send, request->in)) {
+        json_decref(send);
+        return WP_E_NOMEM;
+    }
+    *ret_send = send;
+    return WP_OK;
 }

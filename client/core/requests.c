@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "client/core/contacts.h"
 #include "client/core/copies.h"
+#include "client/core/details.h"
 #include "client/core/direct.h"
 #include "client/core/directory.h"
 #include "client/core/drafts.h"
@@ -17,14 +18,14 @@
 #include "client/core/effects.h"
 #include "client/core/fold.h"
 #include "client/core/forwards.h"
-#include "client/core/handover.h"
 #include "client/core/group_requests.h"
 #include "client/core/groups.h"
 #include "client/core/messages.h"
 #include "client/core/names.h"
 #include "client/core/outbox.h"
 #include "client/core/outcome.h"
-#include "client/core/overtaking.h"
+#include "client/core/page_actions.h"
+#include "client/core/page_lists.h"
 #include "client/core/pagers.h"
 #include "client/core/photos.h"
 #include "client/core/placeholder.h"
@@ -35,6 +36,7 @@
 #include "client/core/reply.h"
 #include "client/core/ring_callers.h"
 #include "client/core/role_requests.h"
+#include "client/core/sequence.h"
 #include "client/core/stat.h"
 #include "client/core/stat_status.h"
 #include "client/core/thread_status.h"
@@ -131,7 +133,7 @@ static int photo_read(
                : error;
 }
 
-static int do_send(struct wp_core *core, struct wp_request *request)
+static int message_send(struct wp_core *core, struct wp_request *request)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__HomeMessage message = WP__HOME_MESSAGE__INIT;
@@ -177,7 +179,8 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     letter.text = wp_binary(body);
     int64_t page;
     WP_TRY(wp_reply_prepare(core, request, &message, &page));
-    wp_thread_place(core, page, &message);
+    wp_sequence_stamp(core, &message);
+    letter.floor_us = message.floor_us;
     letter.reply = message.reply;
     letter.thread = message.thread;
     WP_TRY(wp_message_add(core, &message, WP__HOME_STATE__HOME_WAITING, body, &outgoing.message));
@@ -200,7 +203,8 @@ static int do_send(struct wp_core *core, struct wp_request *request)
         wp_copies_for_covers(core, page);
     }
     if (!error && json_is_true(json_object_get(request->in, "ends_draft"))) {
-        error = wp_draft_delete(core, message.chat);
+        error = wp_draft_delete(
+            core, json_object_get(request->in, "page") ? wp_page_draft_name(core, page) : message.chat);
     }
     struct wp_row row;
     Wp__HomeMessage *stored = NULL;
@@ -211,14 +215,39 @@ static int do_send(struct wp_core *core, struct wp_request *request)
     return error;
 }
 
+/* Runs `send` with the members that `read` makes of the request, if it makes any. */
+static int send_as(struct wp_core *core, struct wp_request *request,
+    int (*read)(struct wp_core *, struct wp_request *, json_t **), int (*send)(struct wp_core *, struct wp_request *))
+{
+    json_t *in = request->in, *members = NULL;
+    WP_TRY(read(core, request, &members));
+    if (!members) {
+        return WP_OK;
+    }
+    request->in = members;
+    int error = send(core, request);
+    request->in = in;
+    json_decref(members);
+    return error;
+}
+
+static int do_send(struct wp_core *core, struct wp_request *request)
+{
+    if (json_object_get(request->in, "page")) {
+        return send_as(core, request, wp_page_reply_read, message_send);
+    }
+    return message_send(core, request);
+}
+
 static int do_forward(struct wp_core *core, struct wp_request *request)
 {
-    json_t *in = request->in;
-    WP_TRY(wp_forward_request_read(core, request, &request->in));
-    int error = do_send(core, request);
-    json_decref(request->in);
-    request->in = in;
-    return error;
+    return send_as(core, request, wp_forward_request_read, message_send);
+}
+
+static int do_page_action(struct wp_core *core, struct wp_request *request)
+{
+    WP_TRY(send_as(core, request, wp_page_action_begin, do_send));
+    return wp_page_action_end(core, request);
 }
 
 static int do_photo(struct wp_core *core, struct wp_request *request)
@@ -280,16 +309,21 @@ static int messages_list(
     struct wp_row row;
     size_t size = 0;
     int error = list ? WP_OK : WP_E_NOMEM;
-    while (!error && count-- > 0 && size < ANSWER_SIZE_MAX) {
+    while (!error && (json_int_t)json_array_size(list) < count && size < ANSWER_SIZE_MAX) {
         Wp__HomeMessage *message;
         wp_arena_reset(&core->arena);
         error = wp_store_next(core->store, scan, &row);
         error = error ? error
                       : wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&message);
-        if (!error) {
-            size += row.head.size + row.body.size; /* the people of a team stand in its head */
-            json_array_append_new(list, wp_message_json(core, &row, message));
+        if (error) {
+            break;
         }
+        json_t *shown = wp_message_json(core, &row, message);
+        if (!json_object_get(shown, "page_key") || !json_is_false(json_object_get(request->in, "replies"))) {
+            size += row.head.size + row.body.size; /* the people of a team stand in its head */
+            json_array_append(list, shown);
+        }
+        json_decref(shown);
     }
     for (size_t i = 0, n = json_array_size(list); reverse && i < n / 2; i++) {
         json_t *first = json_incref(json_array_get(list, i)),
@@ -375,10 +409,12 @@ static bool lane_unread(struct wp_core *core, int64_t group, Wp__Lane lane, int6
     return false;
 }
 
-static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t last)
+/* For `overview`, `in_pages` has the number of unread messages that each conversation's pages account for. */
+static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t last, const json_t *in_pages)
 {
     int64_t group = wp_store_group(core->store, WP_TABLE_MESSAGES, chat->chat);
-    int64_t unread = wp_messages_unread(core, &group);
+    int64_t unread = wp_messages_unread(core, &group) - json_integer_value(json_object_get(in_pages, chat->chat));
+    bool has_lanes = unread > 0 && !in_pages;
     json_t *out = json_pack("{s:s, s:I}", "chat", chat->chat, "unread", (json_int_t)unread);
     /* This copy of the name outlasts a reset of the arena. */
     const char *copy = json_string_value(json_object_get(out, "chat"));
@@ -386,19 +422,15 @@ static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t
     if (peer.kind == WP_ADDRESS_USER || peer.kind == WP_ADDRESS_ROLE) {
         wp_name_add_profile(core, out, wp_address_of_chat(copy));
     }
-    const Wp__RoleReply *reply = chat->reply ? wp_chat_reply(core, chat->chat) : NULL;
-    if (reply) {
-        json_object_set_new(out, "as_role", wp_stat_peer_json(core, reply->role));
-    }
     int64_t stat_below = chat->stat + 1, urgent_below = chat->urgent_below;
     json_object_set_new(
-        out, "stat", json_boolean(unread > 0 && lane_unread(core, group, WP__LANE__STAT, stat_below)));
+        out, "stat", json_boolean(has_lanes && lane_unread(core, group, WP__LANE__STAT, stat_below)));
     json_object_set_new(
-        out, "urgent", json_boolean(unread > 0 && lane_unread(core, group, WP__LANE__URGENT, urgent_below)));
+        out, "urgent", json_boolean(has_lanes && lane_unread(core, group, WP__LANE__URGENT, urgent_below)));
     if (copy && wp_group_id_of_chat(copy)) {
         json_object_set_new(out, "group", wp_groups_json(core, peer.name, false));
     } else if (peer.kind == WP_ADDRESS_TEAM) {
-        json_object_set_new(out, "pagers", wp_pagers_json(core, copy));
+        json_object_set_new(out, "pagers", wp_pagers_json(core, copy, in_pages != NULL));
         wp_name_add_profile(core, out, copy);
     }
     struct wp_row row;
@@ -408,7 +440,9 @@ static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t
         json_decref(out);
         return NULL;
     }
-    json_object_set_new(out, "preview", wp_overtaking_preview(core, message));
+    if (!in_pages) {
+        json_object_set_new(out, "preview", wp_sequence_preview(core, message));
+    }
     Wp__HomeContact *contact;
     if (peer.kind == WP_ADDRESS_USER && wp_contact_load(core, peer.name, &contact) == WP_OK) {
         json_object_set_new(out, "changed", contact->changed ? json_true() : NULL);
@@ -419,7 +453,7 @@ static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t
 }
 
 /* Newest first. A chat whose messages are all gone is gone. */
-static int do_chats(struct wp_core *core, struct wp_request *request)
+static int chats_list(struct wp_core *core, struct wp_request *request, const json_t *in_pages)
 {
     struct wp_scan scan = {.table = WP_TABLE_CHATS};
     struct wp_row row;
@@ -442,7 +476,7 @@ static int do_chats(struct wp_core *core, struct wp_request *request)
             }
             chats = more;
         }
-        chats[count] = chat_json(core, head, row.group);
+        chats[count] = chat_json(core, head, in_pages ? wp_chat_last_plain(core, &row, head) : row.group, in_pages);
         count += chats[count] != NULL;
     }
     json_t *list = json_array();
@@ -454,18 +488,48 @@ static int do_chats(struct wp_core *core, struct wp_request *request)
     }
     free(chats);
     json_object_set_new(request->out, "chats", list);
-    wp_stat_lists_add(core, request->out);
-    wp_handover_mark(core, request->out);
     return error == WP_E_NOT_FOUND ? WP_OK : error;
 }
 
+static int do_chats(struct wp_core *core, struct wp_request *request)
+{
+    WP_TRY(chats_list(core, request, NULL));
+    wp_stat_lists_add(core, request->out);
+    return WP_OK;
+}
+
+static int do_overview(struct wp_core *core, struct wp_request *request)
+{
+    json_t *in_pages = wp_active_pages_add(core, request->out);
+    int error = chats_list(core, request, in_pages);
+    json_decref(in_pages);
+    wp_stat_delayed_add(core, request->out);
+    return error;
+}
+
+/* The next message in the scan's state. With `keys`, it is one of those, in any conversation, and scan->from
+ * counts them. */
+static int shown_next(struct wp_core *core, const json_t *keys, struct wp_scan *scan, struct wp_row *row)
+{
+    if (!keys) {
+        return wp_store_next(core->store, scan, row);
+    }
+    while ((size_t)scan->from < json_array_size(keys)) {
+        int64_t key = json_integer_value(json_array_get(keys, (size_t)scan->from++));
+        if (wp_store_get(core->store, WP_TABLE_MESSAGES, key, row) == WP_OK && row->state == scan->state) {
+            return WP_OK;
+        }
+    }
+    return WP_E_NOT_FOUND;
+}
+
 /* The person saw that a message could not be opened; its sender knows of that already. */
-static int unreadable_read(struct wp_core *core, struct wp_scan scan, int64_t until)
+static int unreadable_read(struct wp_core *core, const json_t *keys, struct wp_scan scan, int64_t until)
 {
     struct wp_row row;
     int error;
     scan.state = WP__HOME_STATE__HOME_UNREADABLE;
-    while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK && row.key <= until) {
+    while ((error = shown_next(core, keys, &scan, &row)) == WP_OK && row.key <= until) {
         Wp__HomeMessage *message;
         wp_arena_reset(&core->arena);
         error = wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&message);
@@ -500,11 +564,15 @@ static int do_read(struct wp_core *core, struct wp_request *request)
     size_t count = 0, marked = 0;
     bool more = false;
     struct wp_row row;
-    error = unreadable_read(core, scan, until);
+    const json_t *keys = json_object_get(request->in, "keys");
+    if (keys && (!json_is_array(keys) || json_array_size(keys) > COUNT_MAX || scan.from != 0 || until != INT64_MAX)) {
+        return WP_REFUSE(request, WP_E_INVALID, "\"keys\" must list at most %d messages, without a range", COUNT_MAX);
+    }
+    error = unreadable_read(core, keys, scan, until);
     if (error) {
         return error;
     }
-    while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
+    while ((error = shown_next(core, keys, &scan, &row)) == WP_OK) {
         Wp__HomeMessage *message;
         if (row.key > until) {
             error = WP_E_NOT_FOUND; /* came after what was shown */
@@ -550,6 +618,10 @@ static int do_read(struct wp_core *core, struct wp_request *request)
 
 static int do_draft(struct wp_core *core, struct wp_request *request)
 {
+    json_int_t page = number_get(request, "page", 0, INT64_MAX);
+    if (page != 0) {
+        return wp_draft_request(core, request, wp_page_draft_name(core, page));
+    }
     const char *chat;
     int error = chat_get(request, &chat);
     return error ? error : wp_draft_request(core, request, chat);
@@ -561,7 +633,10 @@ static int do_delete(struct wp_core *core, struct wp_request *request)
     int64_t left = 0;
     int error = chat_get(request, &chat);
     WP_TRY(error);
-    int64_t kept = json_is_true(json_object_get(request->in, "keep_open")) ? wp_stat_oldest_open(core, chat) : 0;
+    int64_t kept = 0;
+    if (json_is_true(json_object_get(request->in, "keep_open"))) {
+        wp_open_pages_count(core, chat, &kept);
+    }
     error = wp_chat_delete(core, chat, kept, &left);
     if (!error) {
         error = wp_placeholder_deletion_note(core, chat);
@@ -572,6 +647,7 @@ static int do_delete(struct wp_core *core, struct wp_request *request)
     }
     if (!error) {
         wp_groups_tidy(core);
+        wp_page_drafts_tidy(core);
         json_object_set_new(request->out, "waiting", json_integer(left));
         if (kept) {
             json_object_set_new(request->out, "open", json_true());
@@ -687,7 +763,9 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"role", wp_role_request}, {"roles", wp_roles_request}, {"plan", wp_plan_request},
         {"steps", wp_steps_request}, {"group", wp_groups_request_one}, {"groups", wp_groups_request_all},
         {"reach", wp_reach_request}, {"thread", wp_thread_request}, {"forward", do_forward},
-        {"done", wp_done_request}, {"callers", wp_ring_callers_request},
+        {"overview", do_overview}, {"pages", wp_pages_request}, {"page", wp_page_request},
+        {"take", do_page_action}, {"cant", do_page_action}, {"finish", do_page_action}, {"hide", do_page_action},
+        {"done", do_page_action}, {"details", wp_details_request}, {"callers", wp_ring_callers_request},
         {"recall", wp_recall_request}, {"previewed", wp_recall_previewed_request},
         {"close", wp_recall_close_request}, {"directory", wp_directory_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));

@@ -2,7 +2,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
-#include "client/core/stat.h"
+#include "client/core/lists.h"
 #include "proto/schema.h"
 
 #define KEYS_TRIED 20000 /* Each costs one hash, at every read of the row. */
@@ -85,7 +85,7 @@ static int reference_salvage(struct wp_store *store, struct wp_row *row, struct 
     int64_t next = wp_store_key_next(store, WP_TABLE_MESSAGES);
     for (int64_t key = next - 1; row->has_mark && key > 0 && next - key <= KEYS_TRIED; key--) {
         uint8_t mark[WP_MARK_SIZE];
-        wp_stat_entry_mark(store, row->group, key, mark);
+        wp_list_mark(store, row->group, key, mark);
         if (memcmp(mark, row->mark, sizeof mark) == 0) {
             reference.message = key;
             return head_set(row, &reference.base, spare);

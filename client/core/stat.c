@@ -9,8 +9,10 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "client/core/assignment.h"
 #include "client/core/channel.h"
 #include "client/core/effects.h"
+#include "client/core/lists.h"
 #include "client/core/messages.h"
 #include "client/core/pagers.h"
 #include "client/core/questions.h"
@@ -39,7 +41,7 @@ enum list {
     UNSENT_RECALLS = 5,
     UNSENT_CLOSES = 6,
     DELAYED = 7,
-    TAKEN = 8,
+    TAKEN = WP_LIST_TAKEN,
     AWAITING = 9,
     UNSENT_FORWARDS = 10,
     UNANSWERED = 11, /* This user's pages to a role, below STAT. */
@@ -51,15 +53,6 @@ enum list {
 static bool is_word(struct wp_slice text, const char *word)
 {
     return wp_slice_equal(text, wp_slice(word, strlen(word)));
-}
-
-Wp__HomeStat *wp_stat_ensure(struct wp_core *core, Wp__HomeMessage *message)
-{
-    static const Wp__HomeStat empty = WP__HOME_STAT__INIT;
-    if (!message->stat) {
-        message->stat = wp_arena_copy(core, &empty, sizeof empty, 0);
-    }
-    return message->stat;
 }
 
 static int64_t id_group(const struct wp_core *core, struct wp_slice id)
@@ -84,48 +77,21 @@ static void *head_next(struct wp_core *core, struct wp_scan *scan, struct wp_row
     return error ? NULL : head;
 }
 
-void wp_stat_entry_mark(
-    const struct wp_store *store, int64_t group, int64_t key, uint8_t ret_mark[WP_MARK_SIZE])
-{
-    uint8_t name[16];
-    wp_put_u64le(name, (uint64_t)group);
-    wp_put_u64le(name + 8, (uint64_t)key);
-    wp_store_mark(store, WP_TABLE_STATS, wp_slice(NULL, 0), wp_slice(name, sizeof name), ret_mark);
-}
-
-/* Adds message `key` to a group or removes it. Idempotent. */
-static void group_set(struct wp_core *core, int64_t group, int64_t key, bool member)
-{
-    struct wp_row row = {.group = group, .time_ms = core->now_ms, .has_mark = true};
-    struct wp_row old;
-    wp_stat_entry_mark(core->store, group, key, row.mark);
-    int error = wp_store_find(core->store, WP_TABLE_STATS, row.mark, &old);
-    if (error == WP_E_NOT_FOUND) {
-        Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
-        reference.message = key;
-        error = member ? wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0)) : WP_OK;
-    } else if (!error && !member) {
-        error = wp_store_delete(core->store, WP_TABLE_STATS, old.key);
-    }
-    wp_core_fail(core, error);
-}
-
 static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
     const Wp__HomeStat *stat = message->stat;
     if (message->mine) {
         bool open = wp_stat_is_unanswered(message) && !stat->closed;
-        group_set(core, OVERDUE, key, wp_stat_is_overdue(stat) && open && !stat->dismissed);
-        group_set(core, DELAYED, key, stat->delayed && !stat->dismissed);
+        wp_list_set(core, OVERDUE, key, wp_stat_is_overdue(stat) && open && !stat->dismissed);
+        wp_list_set(core, DELAYED, key, stat->delayed && !stat->dismissed);
         if (stat->delayed || wp_stat_is_overdue(stat) || stat->n_forwards > 0) {
-            group_set(core, AWAITING, key, true);
+            wp_list_set(core, AWAITING, key, true);
         }
     } else {
         /* Only a recipient silences the STAT for the recipients. */
         bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
         bool open = as_cover ? !stat->answer : wp_stat_can_acknowledge(message);
-        group_set(core, UNACKNOWLEDGED, key, open && !stat->forwarded && !wp_stat_is_set_aside(stat));
-        group_set(core, TAKEN, key, stat->assigned);
+        wp_list_set(core, UNACKNOWLEDGED, key, open && !stat->forwarded && !wp_stat_is_set_aside(stat));
     }
 }
 
@@ -271,9 +237,8 @@ static bool taker_add(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNo
     if (!takes_text(notice) || !wp_stat_list_add(core, &stat->takers, &stat->n_takers, notice)) {
         return false;
     }
-    if (strcmp(notice->name, core->identity.user) == 0) {
-        stat->assigned = !message->mine && !stat->cover_sender[0] && !stat->done;
-    } else if (stat->acknowledged_here && stat->assigned && !wp_message_unauthenticated(core, message)) {
+    if (strcmp(notice->name, core->identity.user) != 0 && stat->acknowledged_here && stat->assigned &&
+        !wp_message_unauthenticated(core, message)) {
         wp_statement_send(core, message, WP__ANSWER__KIND__TAKEN, notice->name);
     }
     return true;
@@ -330,40 +295,42 @@ static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__Hom
     return answer_merge(core, message, notice) || changed;
 }
 
-static struct wp_people people_of(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
+bool wp_stat_event_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *said)
 {
-    struct wp_thread thread;
-    struct wp_people people = {0};
-    wp_thread_load(core, key, page, &thread);
-    wp_thread_people(core, &thread, &people);
-    return people;
-}
-
-static bool done_merge(struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__HomeNotice *statement)
-{
-    const struct wp_people people = people_of(core, key, page);
-    if (strcmp(statement->name, core->identity.user) != 0 &&
-        !wp_names_have(people.names, people.count, statement->name)) {
+    Wp__HomeEvent event = *said;
+    struct wp_assignment assignment;
+    bool is_own = strcmp(event.person, core->identity.user) == 0;
+    wp_assignment_get(core, page, &assignment);
+    bool is_put_away = is_own && event.kind >= WP_EVENT(DONE) && event.kind != WP_EVENT(ENDED) &&
+                       wp_assignment_is_forwarding(&assignment, event.person);
+    if (is_put_away && event.clock == event.time_ms * 1000) { /* This is "Done for me" of release 0.4.0. */
+        event.kind = WP_EVENT(HIDDEN);
+    }
+    if ((event.kind == WP_EVENT(HIDDEN) && !is_own) || !wp_event_add(core, page, &event)) {
         return false;
     }
-    page->stat->done = statement;
-    /* Whoever else has the page is done only when they say so, or if they have handed it on. */
-    if (page->stat->handed_on || strcmp(statement->name, core->identity.user) == 0) {
-        page->stat->assigned = false;
+    wp_assignment_get(core, page, &assignment);
+    if (is_put_away || wp_assignment_state(&assignment, event.person) == WP_ASSIGNEE_DONE) {
+        Wp__HomeNotice done = WP__HOME_NOTICE__INIT;
+        done.kind = WP__HOME_NOTICE__KIND__DONE;
+        done.name = event.person;
+        done.time_ms = event.time_ms;
+        done.signed_for = page->from;
+        page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
     }
     return true;
 }
 
-static bool statement_merge(
-    struct wp_core *core, int64_t key, Wp__HomeMessage *message, Wp__HomeNotice *statement)
+static bool statement_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *statement)
 {
     Wp__HomeStat *stat = message->stat;
+    if (statement->event) { /* It is about the message itself, even if that is a notice. */
+        return strcmp(statement->signed_for, message->from) == 0 &&
+               wp_stat_event_merge(core, message, statement->event);
+    }
     /* Somebody else may have given the id to a page of their own. */
     if (strcmp(statement->signed_for, wp_stat_reference(message).sender) != 0) {
         return false;
-    }
-    if (statement->kind == WP__HOME_NOTICE__KIND__DONE) {
-        return done_merge(core, key, message, statement);
     }
     if (statement->kind == WP__HOME_NOTICE__KIND__CLOSED) {
         return answer_merge(core, message, statement);
@@ -378,7 +345,7 @@ static bool statement_merge(
 
 static void rings_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
 {
-    group_set(core, CALLING, row->key, wp_ring_is_calling(message->stat));
+    wp_list_set(core, CALLING, row->key, wp_ring_is_calling(message->stat));
     wp_message_change_quietly(core, row, message);
 }
 
@@ -407,12 +374,11 @@ static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notic
         }
         return;
     }
-    if (!(message->mine || message->stat || notice->kind == WP__HOME_NOTICE__KIND__DONE ||
-            is_closure_of(notice, message)) ||
+    if (!(message->mine || message->stat || notice->event || is_closure_of(notice, message)) ||
         !wp_stat_ensure(core, message)) {
         return;
     }
-    if (notice->signed_for[0] ? statement_merge(core, key, message, notice)
+    if (notice->signed_for[0] ? statement_merge(core, message, notice)
                               : notice_merge(core, message, notice)) {
         wp_stat_save(core, &row, message);
     }
@@ -680,26 +646,28 @@ void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id
     }
     wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
     lists_update(core, key, message);
-    group_set(core, id_group(core, wp_binary_slice(message->id)), key, true);
+    wp_list_set(core, id_group(core, wp_binary_slice(message->id)), key, true);
     for (size_t i = known; i < stat->n_ids; i++) {
-        group_set(core, id_group(core, wp_binary_slice(stat->ids[i])), key, true);
+        wp_list_set(core, id_group(core, wp_binary_slice(stat->ids[i])), key, true);
         wp_stat_catch_up(core, key, wp_binary_slice(stat->ids[i]));
     }
 }
 
-/* Sends a statement to the people of a page's thread, except one. */
-static void thread_tell(
-    struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__Answer__Kind kind, const char *except)
+/* Tells the people of a STAT's thread, apart from its sender, that this user has taken it. */
+static void thread_tell(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
 {
-    const struct wp_people people = people_of(core, key, page);
+    struct wp_thread thread;
+    struct wp_people people = {0};
+    wp_thread_load(core, key, page, &thread);
+    wp_thread_people(core, &thread, &people);
     for (size_t i = 0; i < people.count; i++) {
-        if (strcmp(people.names[i], except) != 0) {
-            wp_statement_send(core, page, kind, people.names[i]);
+        if (strcmp(people.names[i], page->from) != 0) {
+            wp_statement_send(core, page, WP__ANSWER__KIND__TAKEN, people.names[i]);
         }
     }
 }
 
-static int own_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
 {
     Wp__HomeNotice answer =
         provisional_answer(wp_stat_own_role(message->stat), core->identity.user, core->now_ms);
@@ -712,47 +680,34 @@ static int own_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMes
     rpcs_queue(core, UNSENT, row->key, message, 0);
     wp_channel_acknowledge(core, message);
     statements_send(core, message);
-    if (message->stat->assigned && message->sealing == WP__SEALING__DEVICE) {
-        thread_tell(core, row->key, message, WP__ANSWER__KIND__TAKEN, message->from);
+    if (message->sealing == WP__SEALING__DEVICE) {
+        thread_tell(core, row->key, message);
     }
     return wp_stat_save(core, row, message);
-}
-
-int wp_stat_done(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page)
-{
-    Wp__HomeNotice done = provisional_answer(WP__HOME_NOTICE__KIND__DONE, core->identity.user, core->now_ms);
-    done.signed_for = page->from;
-    page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
-    page->stat->assigned = false;
-    if (!page->recall && !wp_message_unauthenticated(core, page) && !page->stat->handed_on) {
-        thread_tell(core, row->key, page, WP__ANSWER__KIND__DONE, "");
-    }
-    wp_statement_send(core, page, WP__ANSWER__KIND__DONE, core->identity.user);
-    return wp_stat_save(core, row, page);
 }
 
 void wp_stat_stored(struct wp_core *core, int64_t key, int64_t page, const Wp__HomeMessage *message)
 {
     if (message->lane == WP__LANE__STAT && message->mine) {
-        group_set(core, AWAITING, key, true);
+        wp_list_set(core, AWAITING, key, true);
     } else if (page != 0 && !message->mine) {
-        group_set(core, UNANSWERED, page, false);
+        wp_list_set(core, UNANSWERED, page, false);
     } else if (page == 0 && message->mine && wp_message_address(message).kind == WP_ADDRESS_ROLE) {
-        group_set(core, UNANSWERED, key, true);
+        wp_list_set(core, UNANSWERED, key, true);
     } else if (page == 0 && message->lane != WP__LANE__STAT &&
                wp_address_parse(message->addressed).kind == WP_ADDRESS_ROLE) {
         struct wp_thread thread;
         Wp__HomeMessage loaded = *message;
         wp_thread_load(core, key, &loaded, &thread);
         for (size_t i = 0; i < thread.count; i++) { /* These overtook it, and stood in for it. */
-            group_set(core, ROLE_PAGES, thread.keys[i], false);
+            wp_list_set(core, ROLE_PAGES, thread.keys[i], false);
         }
-        group_set(core, ROLE_PAGES, key, true);
+        wp_list_set(core, ROLE_PAGES, key, true);
     }
 }
 
 /* A decline that the cluster has refused can be tried again. */
-static int own_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
 {
     if (wp_stat_is_declined(message->stat)) {
         return WP_OK;
@@ -823,7 +778,7 @@ static int answer_request(struct wp_core *core, struct wp_request *request,
             error == WP_E_INVALID ? "invalid message ID: expected a UUID"
                                   : "this device has not received such a STAT message");
     }
-    if (row.is_damaged && answer == own_acknowledge) {
+    if (row.is_damaged && answer == wp_stat_acknowledge) {
         return WP_REFUSE(
             request, WP_E_INVALID, "this STAT cannot be shown, so decline it and call its sender");
     }
@@ -836,12 +791,20 @@ static int answer_request(struct wp_core *core, struct wp_request *request,
 
 int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request)
 {
-    return answer_request(core, request, own_acknowledge);
+    return answer_request(core, request, wp_stat_acknowledge);
 }
 
 int wp_stat_decline_request(struct wp_core *core, struct wp_request *request)
 {
-    return answer_request(core, request, own_decline);
+    return answer_request(core, request, wp_stat_decline);
+}
+
+static bool needs_call(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    const Wp__HomeStat *stat = message->stat;
+    return message->mine && (has_failed(row) || message->n_events > 0 ||
+                                (stat && (wp_stat_is_overdue(stat) || stat->delayed || stat->n_declines > 0 ||
+                                             (stat->answer && stat->answer->notice_only))));
 }
 
 int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
@@ -849,7 +812,7 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
     struct wp_row row;
     Wp__HomeMessage *message = NULL;
     int error = requested_get(core, request, &row, &message);
-    if (error || !message->stat || !(wp_stat_is_overdue(message->stat) || message->stat->delayed)) {
+    if (error || !needs_call(&row, message) || !wp_stat_ensure(core, message)) {
         return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "there is no such overdue message");
     }
     message->stat->dismissed = true;
@@ -1026,6 +989,9 @@ static void list_add(struct wp_core *core, enum list list, const char *member, u
     json_t *messages = json_array();
     json_t *message;
     for (unsigned i = 0; i < count && (message = listed_next(core, &scan, &entry)); i++) {
+        if (list == ROLE_PAGES) {
+            json_object_set(message, "open", json_object_get(json_object_get(message, "work"), "open"));
+        }
         json_array_append_new(messages, message);
     }
     if (json_array_size(messages) > 0) {
@@ -1034,33 +1000,20 @@ static void list_add(struct wp_core *core, enum list list, const char *member, u
     json_decref(messages);
 }
 
+void wp_stat_delayed_add(struct wp_core *core, json_t *out)
+{
+    list_add(core, DELAYED, "delayed", LISTED_MAX, out);
+}
+
 void wp_stat_lists_add(struct wp_core *core, json_t *out)
 {
     list_add(core, UNACKNOWLEDGED, "unacknowledged", LISTED_MAX, out);
     list_add(core, OVERDUE, "overdue", LISTED_MAX, out);
-    list_add(core, DELAYED, "delayed", LISTED_MAX, out);
+    wp_stat_delayed_add(core, out);
     list_add(core, TAKEN, "taken", OPEN_LISTED_MAX, out);
     list_add(core, AWAITING, "awaiting", OPEN_LISTED_MAX, out);
     list_add(core, UNANSWERED, "unanswered", OPEN_LISTED_MAX, out);
     list_add(core, ROLE_PAGES, "role_pages", OPEN_LISTED_MAX, out);
-}
-
-int64_t wp_stat_oldest_open(struct wp_core *core, const char *chat)
-{
-    static const enum list lists[] = {UNACKNOWLEDGED, OVERDUE, TAKEN, AWAITING, UNANSWERED};
-    int64_t oldest = 0;
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = lists[i]};
-        struct wp_row entry;
-        for (json_t *message; (message = listed_next(core, &scan, &entry)); json_decref(message)) {
-            int64_t key = json_integer_value(json_object_get(message, "key"));
-            if (strcmp(json_string_value(json_object_get(message, "chat")), chat) == 0 &&
-                (oldest == 0 || key < oldest)) {
-                oldest = key;
-            }
-        }
-    }
-    return oldest;
 }
 
 static void calls_expire(struct wp_core *core)
@@ -1098,7 +1051,7 @@ void wp_stat_ring_again(struct wp_core *core, int64_t key)
     json_t *shown = wp_message_json(core, &row, message);
     reminder_emit(core, shown);
     json_decref(shown);
-    group_set(core, UNACKNOWLEDGED, key, false);
+    wp_list_set(core, UNACKNOWLEDGED, key, false);
     lists_update(core, key, message);
 }
 
@@ -1107,7 +1060,10 @@ static void reminder_send(struct wp_core *core)
 {
     struct wp_scan scan = {.table = WP_TABLE_STATS, .down = true, .by_group = true, .group = UNACKNOWLEDGED};
     struct wp_row entry;
-    json_t *message = listed_next(core, &scan, &entry);
+    json_t *message;
+    while ((message = listed_next(core, &scan, &entry)) && json_object_get(message, "takers")) {
+        json_decref(message); /* A cover has taken it. */
+    }
     if (message && entry.state < WP_REMINDERS_MAX &&
         wp_time_distance_ms(entry.time_ms, core->now_ms) >= WP_REMIND_MS) {
         Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;

@@ -26,13 +26,8 @@ void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id
 void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id);
 void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *receipt);
 void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice);
-/* The message's `stat`, which is added if need be. NULL after a failure. */
-Wp__HomeStat *wp_stat_ensure(struct wp_core *core, Wp__HomeMessage *message);
 /* Adds a notice to one of its lists, unless that is full or has the same answer of that person. */
 bool wp_stat_list_add(struct wp_core *core, Wp__HomeNotice ***list, size_t *count, Wp__HomeNotice *notice);
-/* The mark of the row that puts message `key` into a group of the table STATS. */
-void wp_stat_entry_mark(
-    const struct wp_store *store, int64_t group, int64_t key, uint8_t ret_mark[WP_MARK_SIZE]);
 /* Saves a message whose `stat` has changed, and updates the lists. */
 int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message);
 /* Saves this user's message after its state has changed. An urgent one that has failed is listed as delayed,
@@ -51,12 +46,11 @@ bool wp_stat_notice_find(
     struct wp_core *core, const Wp__HomeMessage *text, struct wp_row *ret_row, Wp__HomeMessage **ret_notice);
 /* Updates the lists of open pages for the new message `key`. `page` is that of its thread, or 0. */
 void wp_stat_stored(struct wp_core *core, int64_t key, int64_t page, const Wp__HomeMessage *message);
-/* This user has dealt with a page that they took or were forwarded. The people of its thread are told, unless
- * the user has handed it on.
- */
-int wp_stat_done(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *page);
-/* The lowest key of a conversation's pages that are unanswered or not done; 0: none. Resets the arena. */
-int64_t wp_stat_oldest_open(struct wp_core *core, const char *chat);
+/* Adds a statement's event to a page that has a `stat`. Returns whether the caller has to save the page. */
+bool wp_stat_event_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *said);
+/* This user answers a STAT that they can acknowledge. */
+int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
+int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 
 /* Ends the reminders and warnings for message `key`, which is being recalled. The caller saves `message`. */
 void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *message, uint64_t time_ms);
@@ -78,6 +72,8 @@ int wp_stat_decline_request(struct wp_core *core, struct wp_request *request);
 int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request);
 /* Adds the lists of open pages to the reply to `chats`, unless they are empty. Resets the arena. */
 void wp_stat_lists_add(struct wp_core *core, json_t *out);
+/* The same for the list `delayed` alone. */
+void wp_stat_delayed_add(struct wp_core *core, json_t *out);
 /* Sends the event `remind` when it is due, and ends the calls that have lasted too long. Resets the arena. */
 void wp_stat_tick(struct wp_core *core);
 /* It is this user's turn for a STAT that was here before. Unless it needs no answer, it reminds at once, and

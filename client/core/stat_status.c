@@ -45,6 +45,12 @@ bool wp_stat_has_answer(const Wp__HomeStat *stat, Wp__HomeNotice__Kind least)
     return stat->answer && stat->answer->kind >= least;
 }
 
+bool wp_stat_is_taken(const Wp__HomeStat *stat)
+{
+    return stat->n_takers > 0 ||
+           (wp_stat_has_answer(stat, WP__HOME_NOTICE__KIND__BY_COVER) && !stat->answer->notice_only);
+}
+
 bool wp_stat_is_unanswered(const Wp__HomeMessage *message)
 {
     return !message->stat->answer || (message->mine && message->stat->answer->notice_only);

@@ -17,6 +17,8 @@ bool wp_notices_have(Wp__HomeNotice *const *list, size_t count, const Wp__HomeNo
 bool wp_stat_has_taker(const Wp__HomeStat *stat, const char *person);
 /* Whether it was acknowledged in the role `least` or a higher one. */
 bool wp_stat_has_answer(const Wp__HomeStat *stat, Wp__HomeNotice__Kind least);
+/* Whether any person has acknowledged its text. */
+bool wp_stat_is_taken(const Wp__HomeStat *stat);
 /* Whether it has no answer, or is this user's own and only a notice about it was acknowledged. */
 bool wp_stat_is_unanswered(const Wp__HomeMessage *message);
 /* Whether its sender is to be warned while it is open. */

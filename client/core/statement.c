@@ -5,12 +5,14 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "client/core/assignment.h"
 #include "client/core/messages.h"
 #include "client/core/outbox.h"
 #include "client/core/stat_status.h"
 #include "client/core/thread_status.h"
 #include "proto/address.h"
 
+#define CLOCK_LEAD_MS 5000U /* A clock further ahead would outrank the events that follow it. */
 #define NOTICE(name) WP__HOME_NOTICE__KIND__##name
 
 Wp__Reference wp_stat_reference(const Wp__HomeMessage *message)
@@ -50,7 +52,7 @@ static void statement_queue(struct wp_core *core, const Wp__HomeMessage *message
         const Wp__HomeNotice *closed = message->stat->closed;
         letter.written_ms = closed ? closed->time_ms : message->stat->close_ms;
         answer.by_operator = closed && !closed->by_sender;
-    } else if (message->stat->answer && kind != WP__ANSWER__KIND__DONE) {
+    } else if (message->stat->answer) {
         letter.written_ms = message->stat->answer->time_ms;
     }
     wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the report stays unconfirmed. */
@@ -75,8 +77,64 @@ void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const ch
     }
 }
 
-bool wp_statement_read(
-    const char *person, const Wp__Letter *letter, uint64_t time_ms, Wp__HomeNotice *ret_notice)
+static const struct {
+    Wp__HomeEvent__Kind event;
+    Wp__Answer__Kind answer;
+} event_kinds[] = {
+    {WP_EVENT(TAKEN), WP__ANSWER__KIND__ACCEPTED},
+    {WP_EVENT(DONE), WP__ANSWER__KIND__DONE},
+    {WP_EVENT(ENDED), WP__ANSWER__KIND__ENDED},
+    {WP_EVENT(HIDDEN), WP__ANSWER__KIND__HIDDEN},
+};
+
+void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const Wp__HomeEvent *event,
+    const char *person)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Answer answer = WP__ANSWER__INIT;
+    Wp__Reference reference = wp_message_reference(page);
+    for (size_t i = 0; i < sizeof event_kinds / sizeof event_kinds[0]; i++) {
+        if (event_kinds[i].event == event->kind) {
+            answer.kind = event_kinds[i].answer;
+        }
+    }
+    WP_ASSERT(answer.kind != WP__ANSWER__KIND__TAKEN); /* The other events travel as replies. */
+    answer.page = &reference;
+    answer.clock = event->clock;
+    outgoing.to = wp_lend_text(person);
+    outgoing.answers = strcmp(person, core->identity.user) != 0 ? key : 0;
+    letter.kind = WP__LETTER__KIND__ANSWER;
+    letter.answer = &answer;
+    letter.read = &reference.id;
+    letter.n_read = 1;
+    letter.written_ms = event->time_ms;
+    wp_outbox_add(core, &outgoing, &letter);
+}
+
+/* NULL if the answer is no event, or not this person's to give. */
+static Wp__HomeEvent *event_read(
+    struct wp_core *core, const char *person, const Wp__Answer *answer, uint64_t time_ms)
+{
+    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
+    event.person = wp_lend_text(person);
+    event.time_ms = time_ms;
+    event.clock = answer->clock;
+    if (event.clock == 0 || event.clock / 1000 > core->now_ms + CLOCK_LEAD_MS) {
+        event.clock = time_ms * 1000;
+    }
+    for (size_t i = 0; i < sizeof event_kinds / sizeof event_kinds[0]; i++) {
+        event.kind = event_kinds[i].event;
+        if (event_kinds[i].answer == answer->kind &&
+            (event.kind == WP_EVENT(ENDED)) == (strcmp(person, answer->page->sender) == 0)) {
+            return wp_arena_copy(core, &event, sizeof event, 0);
+        }
+    }
+    return NULL;
+}
+
+bool wp_statement_read(struct wp_core *core, const char *person, const Wp__Letter *letter, uint64_t time_ms,
+    Wp__HomeNotice *ret_notice)
 {
     const Wp__Answer *answer = letter->answer;
     if (!answer || !answer->page || answer->page->id.len != WP_UUID_SIZE ||
@@ -93,9 +151,6 @@ bool wp_statement_read(
     case WP__ANSWER__KIND__DECLINED:
         notice.kind = NOTICE(DECLINED);
         break;
-    case WP__ANSWER__KIND__DONE:
-        notice.kind = NOTICE(DONE);
-        break;
     case WP__ANSWER__KIND__CLOSED:
         if (strcmp(person, answer->page->sender) != 0) {
             return false;
@@ -104,7 +159,11 @@ bool wp_statement_read(
         notice.by_sender = !answer->by_operator;
         break;
     default:
-        return false;
+        notice.kind = NOTICE(EVENT);
+        notice.event = event_read(core, person, answer, time_ms);
+        if (!notice.event) {
+            return false;
+        }
     }
     notice.name = wp_lend_text(person);
     notice.time_ms = time_ms;

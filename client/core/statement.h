@@ -17,9 +17,12 @@ void wp_statement_send(
 void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
 /* Says that this user's page is closed, ahead of the replay that has just been queued for the person. */
 void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
+/* Queues this user's event on the page `key` for one person, who may be this user (assignment.h). */
+void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const Wp__HomeEvent *event,
+    const char *person);
 /* Turns the signed letter of `person` into a notice, which borrows from both. False: it is no statement. */
-bool wp_statement_read(
-    const char *person, const Wp__Letter *letter, uint64_t time_ms, Wp__HomeNotice *ret_notice);
+bool wp_statement_read(struct wp_core *core, const char *person, const Wp__Letter *letter, uint64_t time_ms,
+    Wp__HomeNotice *ret_notice);
 /* Whether a statement about this message counts without the cluster's report. If so, its role is corrected
  * to what this device knows. */
 bool wp_statement_counts(

@@ -5,13 +5,17 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "client/core/lists.h"
 #include "client/core/messages.h"
+#include "client/core/stat_status.h"
+#include "client/core/status.h"
 #include "client/core/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
 
 /* A device that lacks a page takes a later message for it, and names that in its replies. */
 #define DEPTH_MAX 4U
+#define PAGES_COMPARED_MAX 200U
 
 /* The message that this one names as its page. A reply from release 0.3.0 names only a role's message.
  * *key is that of the message, or 0 if it is not stored yet, and becomes the page's. */
@@ -21,7 +25,7 @@ static bool parent_find(
     Wp__Reference reference = WP__REFERENCE__INIT;
     struct wp_row row;
     Wp__HomeMessage *parent;
-    if (*key != 0 && message->lane == WP__LANE__STAT) {
+    if (*key != 0 && message->page_key == 0 && (message->lane == WP__LANE__STAT || message->is_page)) {
         return false; /* It may be filed as an answer to a role's message, but is a page of its own. */
     }
     if (message->thread && message->thread->page) {
@@ -35,7 +39,7 @@ static bool parent_find(
     if (wp_reference_find(core, &reference, &row, &parent) != WP_OK) {
         return false;
     }
-    if (*key != 0 && strcmp(parent->chat, message->chat) != 0) {
+    if (*key != 0 && message->page_key == 0 && strcmp(parent->chat, message->chat) != 0) {
         return false; /* It was not filed with that page. */
     }
     *key = row.key;
@@ -79,45 +83,6 @@ static int64_t orphans_group(const struct wp_core *core, const char *sender, Pro
     uint8_t mark[WP_MARK_SIZE];
     wp_message_mark(core, sender, wp_binary_slice(id), mark);
     return (int64_t)wp_get_u64le(mark);
-}
-
-/* Moves an orphan, and the replies that took it for their page, to the thread that it now leads to. */
-static void orphan_adopt(struct wp_core *core, int64_t key)
-{
-    struct wp_row row;
-    Wp__HomeMessage *message;
-    int64_t page = key;
-    if (wp_message_get(core, key, &row, &message) == WP_OK) {
-        page_find(core, &page, &message);
-    }
-    if (page == key) {
-        return;
-    }
-    reference_add(core, -page, key);
-    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = -key};
-    while (wp_store_next(core->store, &scan, &row) == WP_OK) {
-        reference_add(core, -page, row.state);
-        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, row.key));
-    }
-}
-
-void wp_thread_add(struct wp_core *core, int64_t page, int64_t key, const Wp__HomeMessage *message)
-{
-    if (page == 0 && message->thread && message->thread->page) {
-        const Wp__Reference *missing = message->thread->page;
-        reference_add(core, orphans_group(core, missing->sender, missing->id), key);
-    } else if (page != 0 && page != key) {
-        reference_add(core, -page, key);
-    }
-    struct wp_scan scan = {
-        .table = WP_TABLE_STATS, .by_group = true, .group = orphans_group(core, message->from, message->id)};
-    struct wp_row row;
-    while (wp_store_next(core->store, &scan, &row) == WP_OK) {
-        const struct wp_arena outer = wp_scope_begin(core);
-        orphan_adopt(core, row.state);
-        wp_scope_end(core, outer);
-        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, row.key));
-    }
 }
 
 void wp_people_add(const struct wp_core *core, struct wp_people *people, const char *name)
@@ -166,8 +131,13 @@ void wp_thread_people(struct wp_core *core, const struct wp_thread *thread, stru
 {
     const Wp__HomeMessage *page = thread->page;
     message_people(core, page, people);
-    for (size_t i = 0; page->stat && i < page->stat->n_takers; i++) {
-        wp_people_add(core, people, page->stat->takers[i]->name);
+    struct wp_assignment assignment;
+    wp_assignment_get(core, page, &assignment);
+    for (size_t i = 0; i < assignment.count; i++) {
+        if (assignment.people[i].state >= WP_ASSIGNEE_ASKED &&
+            assignment.people[i].state <= WP_ASSIGNEE_DONE) {
+            wp_people_add(core, people, assignment.people[i].person);
+        }
     }
     addressees_add(core, page, people);
     for (size_t i = thread->count; i-- > 0;) {
@@ -187,12 +157,33 @@ void wp_thread_people(struct wp_core *core, const struct wp_thread *thread, stru
     }
 }
 
-bool wp_message_is_page(const Wp__HomeMessage *message)
+bool wp_page_can_travel(const Wp__HomeMessage *message)
 {
-    bool is_notice = message->stat && message->stat->cover_sender[0];
-    return !is_notice && !wp_group_id_of_chat(message->chat) &&
-           (message->lane == WP__LANE__STAT || message->addressed[0] || message->passed_by[0] ||
-               wp_address_parse_chat(message->chat).kind == WP_ADDRESS_ROLE);
+    return wp_message_is_page(message) && strcmp(message->from, WP_SERVICE_NAME) != 0 &&
+           !wp_group_id_of_chat(message->chat);
+}
+
+size_t wp_open_pages_count(struct wp_core *core, const char *chat, int64_t *ret_oldest)
+{
+    struct wp_scan scan = wp_list_scan(WP_LIST_ACTIVE_PAGES);
+    size_t count = 0;
+    *ret_oldest = 0;
+    for (int64_t key; (key = wp_list_next(core, &scan));) {
+        struct wp_row row;
+        Wp__HomeMessage *page;
+        struct wp_work work = {0};
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_message_get(core, key, &row, &page) == WP_OK && wp_message_is_page(page) &&
+            strcmp(page->chat, chat) == 0) {
+            wp_work_get(core, &row, page, &work);
+        }
+        wp_scope_end(core, outer);
+        count += work.is_open;
+        if (work.is_open && (count == 1 || key < *ret_oldest)) {
+            *ret_oldest = key;
+        }
+    }
+    return count;
 }
 
 /* Unknown fields are left out of this and the following copies, because they would be stored. */
@@ -220,6 +211,9 @@ static Wp__Thread *thread_copy(struct wp_core *core, const Wp__Thread *said)
 {
     Wp__Thread thread = WP__THREAD__INIT;
     thread.page = reference_copy(core, said->page);
+    thread.is_chosen = said->is_chosen;
+    thread.effect = said->effect;
+    thread.is_escalating = said->is_escalating;
     thread.quote = reference_copy(core, said->quote);
     if (thread.page && names_valid(said->people, said->n_people) &&
         names_valid(said->newcomers, said->n_newcomers)) {
@@ -239,7 +233,7 @@ static bool admits(struct wp_core *core, const struct wp_thread *thread, const W
     if (wp_group_id_of_chat(thread->page->chat) || wp_group_id_of_chat(message->chat)) {
         return false;
     }
-    if (message->mine || wp_message_is_page(thread->page)) {
+    if (message->mine || wp_page_can_travel(thread->page)) {
         return true;
     }
     wp_thread_people(core, thread, &people);
@@ -247,30 +241,55 @@ static bool admits(struct wp_core *core, const struct wp_thread *thread, const W
         people.names, people.count, message->passed_by[0] ? message->passed_by : message->from);
 }
 
-void wp_thread_place(struct wp_core *core, int64_t page, Wp__HomeMessage *reply)
+static bool involves(const struct wp_core *core, const Wp__HomeMessage *page, const char *person)
 {
-    if (!reply->thread || !reply->thread->page) {
-        return;
+    struct wp_assignment assignment;
+    wp_assignment_get(core, page, &assignment);
+    if (strcmp(page->from, person) == 0 || wp_assignment_state(&assignment, person) != WP_ASSIGNEE_NONE) {
+        return true;
     }
-    struct wp_scan scan = {.table = WP_TABLE_MESSAGES,
-        .down = true,
-        .by_group = true,
-        .group = wp_store_group(core->store, WP_TABLE_MESSAGES, reply->chat)};
-    struct wp_row row;
-    Wp__HomeMessage *above;
-    reply->apart = true;
-    if (page != 0 && wp_store_next(core->store, &scan, &row) == WP_OK &&
-        wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&above) == WP_OK) {
-        page_find(core, &row.key, &above);
-        reply->apart = row.key != page;
-    }
+    return page->mine &&
+           (wp_message_had(page, person) || (page->n_people == 0 && wp_message_plans_for(page, person)) ||
+               (page->stat && wp_names_have(page->stat->covers, page->stat->n_covers, person)));
 }
 
+/* Whether the reply's writer had another page with this user in the 12 hours before. Release 0.4.0 guesses
+ * among those, finished or not. */
+static bool has_other_page(struct wp_core *core, int64_t page, const Wp__HomeMessage *reply)
+{
+    struct wp_scan scan = wp_list_scan(WP_LIST_PAGES);
+    uint64_t written_ms = wp_message_written_ms(reply);
+    bool found = false;
+    int64_t key;
+    for (unsigned i = 0; i < PAGES_COMPARED_MAX && !found && (key = wp_list_next(core, &scan)); i++) {
+        struct wp_row row;
+        Wp__HomeMessage *other;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (key != page && wp_message_get(core, key, &row, &other) == WP_OK && wp_message_is_page(other) &&
+            !other->lacks_page) {
+            uint64_t other_ms = wp_message_written_ms(other);
+            bool is_current = other_ms + WP_SHIFT_MS > written_ms || (other->stat && other->stat->assigned);
+            bool shares_team = wp_message_address(other).kind == WP_ADDRESS_TEAM &&
+                               strcmp(other->chat, reply->chat) == 0 && !reply->non_member;
+            found =
+                other_ms <= written_ms && is_current && (shares_team || involves(core, other, reply->from));
+        }
+        wp_scope_end(core, outer);
+    }
+    return found;
+}
+
+/* Returns the key of the first message of the thread that `message` joins, or 0. If that is a page, the
+ * message stands on its screen. */
 static int64_t page_join(struct wp_core *core, bool stays, Wp__HomeMessage *message)
 {
     struct wp_thread thread;
+    const Wp__Thread *said = message->thread;
     wp_thread_load(core, 0, message, &thread);
-    if (thread.key == 0) {
+    message->lacks_page = said && said->page;
+    bool is_itself = strcmp(thread.page->from, message->from) == 0 &&
+                     wp_slice_equal(wp_binary_slice(thread.page->id), wp_binary_slice(message->id));
+    if (is_itself || thread.page->page_key != 0 || thread.page->change) {
         return 0;
     }
     if (strcmp(message->chat, thread.page->chat) != 0) {
@@ -278,6 +297,14 @@ static int64_t page_join(struct wp_core *core, bool stays, Wp__HomeMessage *mess
             return 0;
         }
         message->chat = thread.page->chat;
+    }
+    message->lacks_page = false;
+    bool is_chosen = said && (said->is_chosen || said->n_newcomers > 0);
+    if (message->lane != WP__LANE__STAT && (is_chosen || wp_message_is_page(thread.page))) {
+        message->page_key = thread.key;
+        message->is_ambiguous = !is_chosen && !message->mine && has_other_page(core, thread.key, message);
+    } else if (message->lane == WP__LANE__URGENT) {
+        message->is_page = true;
     }
     return thread.key;
 }
@@ -287,7 +314,118 @@ int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays,
     if (said) {
         message->thread = thread_copy(core, said);
     }
-    int64_t page = page_join(core, stays, message);
-    wp_thread_place(core, page, message);
-    return page;
+    return page_join(core, stays, message);
+}
+
+/* Records in its page what the stored reply `key` does to that page. */
+static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    const Wp__Thread *thread = reply->thread;
+    if (!thread || wp_message_get(core, reply->page_key, &row, &page) != WP_OK) {
+        return;
+    }
+    bool changed = !wp_message_is_page(page);
+    bool counts = reply->sealing == WP__SEALING__DEVICE && !reply->recall && !page->recall;
+    bool by_sender = strcmp(reply->from, page->from) == 0;
+    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
+    page->is_page = page->is_page || changed;
+    event.kind = WP_EVENT(FORWARDED);
+    event.person = reply->from;
+    event.clock = wp_message_order(reply);
+    event.time_ms = wp_message_written_ms(reply);
+    event.reply = key;
+    for (size_t i = 0; counts && i < thread->n_newcomers; i++) {
+        event.to = thread->newcomers[i];
+        changed = (!wp_forward_is_void(reply, event.to) && wp_event_add(core, page, &event)) || changed;
+    }
+    if (wp_message_introduces(reply, core->identity.user)) {
+        page->was_escalating = thread->is_escalating;
+    }
+    if (by_sender) { /* From release 0.4.0, any text may be the next patient. */
+        event.kind = WP_EVENT(FOLLOWED_UP);
+        counts = counts && (thread->effect == WP__THREAD__EFFECT__REOPENS ||
+                               (!thread->is_chosen && !core->is_upgrading));
+    } else {
+        event.kind = thread->effect == WP__THREAD__EFFECT__TAKES ? WP_EVENT(TAKEN) : WP_EVENT(DECLINED);
+        counts = counts && (thread->effect == WP__THREAD__EFFECT__TAKES ||
+                               thread->effect == WP__THREAD__EFFECT__DECLINES);
+    }
+    changed = (counts && thread->n_newcomers == 0 && wp_event_add(core, page, &event)) || changed;
+    if (changed && wp_stat_ensure(core, page)) {
+        page->stat->dismissed = page->stat->dismissed && thread->effect != WP__THREAD__EFFECT__DECLINES;
+        wp_message_change_quietly(core, &row, page);
+    }
+}
+
+/* Files a stored message again. Returns whether it has joined a thread. */
+static bool refile(struct wp_core *core, int64_t key)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    int64_t page = 0;
+    const struct wp_arena outer = wp_scope_begin(core);
+    if (wp_message_get(core, key, &row, &message) == WP_OK) {
+        const char *chat = message->chat;
+        enum wp_address_kind kind = wp_message_address(message).kind;
+        page =
+            page_join(core, kind == WP_ADDRESS_TEAM || (message->mine && kind != WP_ADDRESS_NONE), message);
+        if (page != 0) {
+            reference_add(core, -page, key);
+            wp_message_replace(core, &row, chat, message, wp_slice(NULL, 0));
+            effects_record(core, key, message);
+        }
+    }
+    wp_scope_end(core, outer);
+    return page != 0;
+}
+
+/* Moves the orphans that name a message, and the replies that took them for their page, to its thread. */
+static void orphans_adopt(struct wp_core *core, const char *sender, ProtobufCBinaryData id)
+{
+    struct wp_scan orphans = {
+        .table = WP_TABLE_STATS, .by_group = true, .group = orphans_group(core, sender, id)};
+    struct wp_row orphan, reply;
+    while (wp_store_next(core->store, &orphans, &orphan) == WP_OK) {
+        if (!refile(core, orphan.state)) {
+            continue;
+        }
+        int64_t end = wp_store_key_next(core->store, WP_TABLE_STATS);
+        struct wp_scan replies = {.table = WP_TABLE_STATS, .by_group = true, .group = -orphan.state};
+        while (wp_store_next(core->store, &replies, &reply) == WP_OK && reply.key < end) {
+            if (refile(core, reply.state)) {
+                wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, reply.key));
+            }
+        }
+        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, orphan.key));
+    }
+}
+
+void wp_thread_add(struct wp_core *core, int64_t page, int64_t key, const Wp__HomeMessage *message)
+{
+    const Wp__Reference *named = message->thread ? message->thread->page : NULL;
+    if (page == 0 && named) {
+        reference_add(core, orphans_group(core, named->sender, named->id), key);
+    } else if (page != 0 && page != key) {
+        reference_add(core, -page, key);
+        effects_record(core, key, message);
+    }
+    if (page != 0 && named &&
+        message->thread->n_newcomers > 0) { /* A newcomer's reply can overtake the forward. */
+        orphans_adopt(core, named->sender, named->id);
+    }
+    orphans_adopt(core, message->from, message->id);
+}
+
+void wp_thread_upgrade(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    page_join(core, true, message);
+    if (message->page_key != 0 && !message->thread) { /* Release 0.3.0 kept no references. */
+        reference_add(core, -message->page_key, row->key);
+    }
+    if (message->page_key != 0 || message->lacks_page || wp_message_is_page(message)) {
+        wp_message_change_quietly(core, row, message);
+        effects_record(core, row->key, message);
+    }
 }

@@ -30,17 +30,18 @@ void wp_thread_load(
 void wp_people_add(const struct wp_core *core, struct wp_people *people, const char *name);
 /* Adds the page's sender and addressee, whoever took it, and whoever has written or been written to since. */
 void wp_thread_people(struct wp_core *core, const struct wp_thread *thread, struct wp_people *people);
-/* Whether it is a matter that several people may deal with: a STAT, a role's message, or one passed on. */
-bool wp_message_is_page(const Wp__HomeMessage *message);
+/* Whether it is a page that can reach further people: not a notice, and not a group's. */
+bool wp_page_can_travel(const Wp__HomeMessage *message);
+/* Counts a conversation's open pages, and finds the lowest key among them, or 0. */
+size_t wp_open_pages_count(struct wp_core *core, const char *chat, int64_t *ret_oldest);
 
 /* Sets message->thread from an authenticated letter, and moves the message to its page's conversation unless
  * `stays`. Returns the key of the page, or 0. */
 int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays, Wp__HomeMessage *message);
-/* Sets reply->apart, just before it is stored. `page` is 0 if the device lacks it. wp_thread_file does this.
- */
-void wp_thread_place(struct wp_core *core, int64_t page, Wp__HomeMessage *reply);
 /* Records that the stored message `key` belongs to `page`, or with 0 that it has none yet. Replies that
  * name it and arrived before it join its thread. */
 void wp_thread_add(struct wp_core *core, int64_t page, int64_t key, const Wp__HomeMessage *message);
+/* Files a message that release 0.4.0 or earlier has stored. */
+void wp_thread_upgrade(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 
 #endif

@@ -48,15 +48,28 @@ bool wp_names_have(char *const *names, size_t count, const char *name)
     return false;
 }
 
+bool wp_message_had(const Wp__HomeMessage *message, const char *person)
+{
+    struct wp_address to = wp_message_address(message);
+    bool had = to.kind == WP_ADDRESS_USER && strcmp(to.name, person) == 0;
+    for (size_t i = 0; i < message->n_people && !had; i++) {
+        had = strcmp(message->people[i]->person, person) == 0;
+    }
+    return had;
+}
+
+bool wp_message_plans_for(const Wp__HomeMessage *message, const char *person)
+{
+    bool found = false;
+    for (size_t i = 0; i < message->n_planned && !found; i++) {
+        found = strcmp(message->planned[i], person) == 0;
+    }
+    return found;
+}
+
 const Wp__Reference *wp_message_quote(const Wp__HomeMessage *message)
 {
-    if (!message->thread) {
-        return NULL;
-    }
-    if (message->apart && !message->thread->quote) {
-        return message->thread->page;
-    }
-    return message->thread->quote;
+    return message->thread ? message->thread->quote : NULL;
 }
 
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person)
@@ -67,6 +80,12 @@ bool wp_message_introduces(const Wp__HomeMessage *message, const char *person)
 uint64_t wp_message_written_ms(const Wp__HomeMessage *message)
 {
     return message->written_ms ? message->written_ms : message->time_ms;
+}
+
+uint64_t wp_message_order(const Wp__HomeMessage *message)
+{
+    uint64_t written_us = wp_message_written_ms(message) * 1000;
+    return written_us > message->floor_us ? written_us : message->floor_us;
 }
 
 bool wp_message_has_copies(const Wp__HomeMessage *message)

@@ -11,6 +11,11 @@ static inline bool wp_message_is_listed(const Wp__HomeMessage *message)
     return message->thread && message->thread->n_people > 0;
 }
 
+static inline bool wp_row_is_unread(const struct wp_row *row)
+{
+    return row->state == WP__HOME_STATE__HOME_NEW || row->state == WP__HOME_STATE__HOME_UNREADABLE;
+}
+
 /* To whom this user's message went. The kind is WP_ADDRESS_NONE for a list, whatever its conversation. */
 struct wp_address wp_message_address(const Wp__HomeMessage *message);
 /* Names, in the letter for one person, the conversation to which this user's message belongs. */
@@ -18,12 +23,18 @@ void wp_resend_address(const Wp__HomeMessage *message, const char *person, Wp__L
 /* How other devices know the message. It borrows from it. */
 Wp__Reference wp_message_reference(const Wp__HomeMessage *message);
 bool wp_names_have(char *const *names, size_t count, const char *name);
-/* What is shown as its quotation, or NULL. A reply that stands below another matter quotes its page. */
+/* Whether `person` was the recipient, or a member of the team when the message was sent. */
+bool wp_message_had(const Wp__HomeMessage *message, const char *person);
+/* Whether a key part was held for this person. */
+bool wp_message_plans_for(const Wp__HomeMessage *message, const char *person);
+/* What its writer chose to quote, or NULL. */
 const Wp__Reference *wp_message_quote(const Wp__HomeMessage *message);
 /* Whether the message forwards its page to this person. */
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person);
 /* When it was written. The `time_ms` of a copy that was passed on or resent is that of the copy. */
 uint64_t wp_message_written_ms(const Wp__HomeMessage *message);
+/* Its place in its conversation, in microseconds (sequence.h). */
+uint64_t wp_message_order(const Wp__HomeMessage *message);
 /* Whether its text is known to have been given to somebody, so that a recall may not reach every copy. */
 bool wp_message_has_copies(const Wp__HomeMessage *message);
 /* The lane of one person's copy. A forward makes a page theirs, so it rings even if they are off duty. */
