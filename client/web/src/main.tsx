@@ -1,6 +1,6 @@
 import { render } from "preact";
 
-import { App } from "./pages/App";
+import { App } from "./screens/App";
 import { veilWhileHidden } from "./platform/veil";
 import { followViewport } from "./platform/viewport";
 import { ignoreCompositionKeys } from "./ui/composition";

@@ -1,6 +1,6 @@
 // How names, times and people's text are shown.
-import { isGroup, parseAddress, SERVICE_CHAT } from "./address";
-import type { Lane, Message, Peer, Profile } from "./device/api";
+import { isGroup, parseAddress, SERVICE_CHAT, userChat } from "./address";
+import type { Lane, Message, Peer, Person, Profile } from "./device/api";
 
 const DAY_MS = 86_400_000;
 const PREVIEW_MAX = 200;
@@ -53,6 +53,9 @@ export function distinctNames(peers: Peer[]): (peer: Peer) => string {
   return (peer) => peerName(peer) + (hasNamesake(peer) ? ` (${parseAddress(peer.chat).name})` : "");
 }
 
+export const peerOf = ({ person, name }: Person): Peer => ({ chat: userChat(person), name });
+export const personName = (person: Person): string => peerName(peerOf(person));
+export const senderOf = ({ from, from_name }: Message): Peer => ({ chat: userChat(from), name: from_name });
 export const senderName = (message: Message): string => visible(message.from_name || message.from);
 export const job = (profile: Profile): string => visible([profile.title, profile.department].filter(Boolean).join(", "));
 export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
@@ -86,12 +89,20 @@ export function textOf({ cover, service, text, written, mine, recalled, withdraw
   if (unreached) return `${peerName(cover.to)} has not got ${stat}, and this device cannot show it. Contact the sender now.`;
   return cover.followed
     ? `${peerName(cover.to)} has ${stat} that this device cannot show. Contact the sender now.`
-    : `${peerName(cover.to)} has not acknowledged ${stat}. You are the cover: contact the sender now.`;
+    : `${peerName(cover.to)} has not taken ${stat}. You are the cover: contact the sender now.`;
 }
+
+/** The text of a corrected page is shown only on request. */
+export const isOutdated = ({ withdrawn, cover }: Message): boolean => withdrawn?.reason === "replaced" && !cover;
+
+/** No word is cut, because that could turn "100 mg" into "10…". */
+export const shortened = (text: string, most: number): string => `${text.slice(0, most + 1).replace(/\s+\S*$/, "")} …`;
 
 export function preview(message: Message): string {
   if (message.state === "unreadable") return "This message could not be decrypted";
-  const text = visible(textOf(message).slice(0, PREVIEW_MAX));
+  if (isOutdated(message)) return "Outdated text";
+  const whole = textOf(message);
+  const text = visible(whole.length > PREVIEW_MAX ? shortened(whole, PREVIEW_MAX) : whole);
   return message.photo ? `Photo${text && ": "}${text}` : text;
 }
 

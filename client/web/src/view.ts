@@ -1,12 +1,18 @@
-// Where the user is in the app, and how a page leads elsewhere.
-import type { Peer } from "./device/api";
+// Where the user is in the app, and how one screen leads to another.
+import type { Message, Peer } from "./device/api";
 
-/** With no member, it is the conversation list. */
+/** With no member, it is the list of pages and chats. */
 export interface View {
-  searching?: boolean;
+  /** What takes the place of that list. */
+  list?: "search" | "finished" | "forwarded";
   peer?: Peer;
+  /** The open page. With `list` or `peer`, Back returns there. */
+  page?: { key: number; chat: string };
   /** The key of a message to show instead of the newest. */
   at?: number;
 }
 
 export type Open = (peer: Peer, at?: number) => void;
+
+/** Opens the screen of a page, of a reply's page, or of a chat message's conversation. */
+export type Show = (message: Message) => void;

@@ -112,14 +112,15 @@ test("inactivity locks the screen, keeps the draft, and still announces a STAT",
   });
   await ann.sees("Enter your PIN");
   await cy.wardpost("send", "ann", "secret two", "--lane", "stat");
-  await ann.sees("including STAT");
+  await ann.sees("A STAT is waiting for you");
   await hides(ann, "secret");
   await ann.unlock("000000");
   await ann.sees("Wrong PIN");
   await ann.audit();
   await eventually(async () => assert.equal((await cy.history("ann")).at(-1).state, "delivered"));
   await ann.unlock();
-  await ann.shows(["secret one", "secret two"]);
+  await ann.shows(["secret one"]);
+  await ann.pageRow("secret two").waitFor();
   assert.equal(await ann.field.inputValue(), "half a thought");
 });
 
@@ -172,10 +173,11 @@ test("a remote lock closes the app until it is lifted, and a wipe for good", asy
   await ann.choosePin(PIN);
   // The open STAT follows to the new device. Nothing else is left of the old one.
   await ann.sees("secret two");
-  await ann.open("cy");
-  await ann.shows(["secret two"]);
+  await ann.find("cy");
+  await ann.pageRow("secret two").waitFor();
+  await ann.shows([]);
   assert.equal(await ann.field.inputValue(), "");
-  await ann.message("secret two").getByRole("button", { name: "Acknowledge" }).tap();
+  await ann.tap("Take");
   await eventually(async () => assert.equal((await cy.history("ann")).at(-1).acknowledged?.person, "ann"));
 });
 

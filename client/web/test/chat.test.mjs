@@ -36,18 +36,21 @@ test("a STAT to a colleague found by name takes four taps, and is delivered, rea
   await ann.button("STAT").tap();
   await ann.page.locator("textarea:focus").pressSequentially("Bed 4: K 6.1");
   await ann.button("Send").tap();
-  await ann.status("Bed 4", "Delivered");
-  assert.equal(await ann.button("STAT").getAttribute("aria-pressed"), "false");
+  await ann.status("Bed 4", "Waiting for Ben Okafor");
 
-  await ben.row("Ann Öberg").getByText("STAT").waitFor();
-  await ben.open("Ann Öberg");
-  await ann.status("Bed 4", "Read");
+  await ben.openPage("Bed 4");
+  await ann.explains("Bed 4", /^Read$/);
   await ben.audit();
-  await ben.tap("Acknowledge");
-  await ben.button("Acknowledge").waitFor({ state: "detached" });
+  await ben.tap("Take");
+  await ben.button("Take").waitFor({ state: "detached" });
   await ben.quickReply("On my way");
   await ann.shows(["Bed 4: K 6.1", "On my way"]);
   await ann.audit();
+  await ann.menu("Open the conversation");
+  assert.equal(await ann.button("STAT").getAttribute("aria-pressed"), "false");
+  await ben.menu("Open the conversation");
+  await ben.send("Good evening");
+  await ann.shows(["Good evening"]);
 });
 
 // Only CI runs the tests below.
@@ -79,26 +82,33 @@ test("an integration's STAT stays on top of newer messages, with unread counts",
   await cy.wardpost("send", "ben", "one");
   await cy.wardpost("send", "ben", "two");
   await eventually(async () => {
-    assert.deepEqual(await ben.page.locator(".row .name").allTextContents(), ["lab", "Ann Öberg", "李 静"]); // Ann's STAT is not done.
-    assert.deepEqual(await ben.page.locator(".row .count").allTextContents(), ["1 unread", "2 unread"]);
+    assert.deepEqual(await ben.page.locator(".subject, .row .name").allTextContents(), [
+      "Troponin 412",
+      "Bed 4: K 6.1",
+      "李 静",
+      "Ann Öberg",
+    ]);
+    assert.deepEqual(await ben.page.locator(".rows .count").allTextContents(), ["1 unread", "2 unread"]);
     assert.equal(await ben.page.title(), "(3) Wardpost");
   });
   await ben.audit();
   await ben.open("李 静");
-  await ben.tap("Unread STAT: lab");
+  await ben.tap("STAT from lab");
   await ben.message("Troponin 412").getByText("Automated message").waitFor();
 });
 
 test("a team message shows each member's progress", async () => {
   await ben.toList();
   await ann.find("#icu");
-  await ann.send("Handover at 14:00", "Urgent");
+  await ann.send("Handover at 14:00");
   await ben.open("#icu");
   await ben.message("Handover").getByText("Ann Öberg").waitFor();
-  await ann.tap("Read by 1 of 3");
+  await ann.status("Handover", "2 of 3");
+  await ann.details("Handover");
+  await ann.sees(/Dee Newcomer.*not set up/);
   await eventually(async () => {
     const rows = await ann.page.locator(".members li").allTextContents();
-    assert.match(rows.join("|"), /^Dee NewcomerNot delivered.*not set up.*\|李 静Delivered.*\|Ben OkaforRead/);
+    assert.deepEqual(rows.sort(), ["Ben OkaforRead", "Dee NewcomerNot delivered: call", "李 静Delivered"]);
   });
   await ann.audit();
   await ann.tap("Close");
@@ -112,16 +122,16 @@ test("a reply to a team page reaches the outsider who paged, whose urgent messag
   await ann.sees("Fall in room 3");
   await fay.wardpost("send", "--team", "icu", "thank you");
   await ann.row("#icu").getByText("thank you").waitFor();
-  await ann.row("#icu").getByText("Urgent").waitFor();
-  await ann.open("#icu");
-  await ann.sees("fay is outside this team and also gets your reply");
+  await ann.pageRow("Fall in room 3").getByText("Urgent").waitFor();
+  await ann.openPage("Fall in room 3");
+  await ann.page.locator(".audience", { hasText: "fay" }).waitFor();
   await ann.audit();
-  await ann.quickReply("On my way");
-  await eventually(async () => assert.equal((await fay.texts("#icu")).at(-1), "On my way"));
-  await ann.row("#icu").getByText("Urgent").waitFor({ state: "detached" });
+  await ann.quickReply("On my way", TAKE);
+  await eventually(async () => assert.ok((await fay.texts("#icu")).includes("On my way")));
+  await ann.status("Fall in room 3", "Taken by you");
 });
 
-test("a team reply reaches no later pager, none with Team only, and only the one whose STAT it answers", async () => {
+test("a team's message reaches an outsider only if it quotes theirs, or is typed on their page", async () => {
   const [gus, hal] = [await ward.terminal("gus"), await ward.terminal("hal")];
   const page = (pager, text, lane) => pager.wardpost("send", "--team", "icu", text, "--lane", lane);
   const replies = async (pager) => (await pager.history("#icu")).filter(({ mine }) => !mine).map(({ text }) => text);
@@ -129,15 +139,15 @@ test("a team reply reaches no later pager, none with Team only, and only the one
   await page(gus, "Is bed 2 free?", "routine");
   await ann.toList();
   await ann.open("#icu");
-  await ann.sees("gus is outside this team and also gets your reply");
+  await ann.details("Is bed 2 free?");
+  await ann.tap("Reply");
+  await ann.page.locator("textarea:focus").waitFor();
+  await ann.sees("Also to gus, outside this team");
   await ann.field.fill("Bed 2 is free");
   await page(hal, "Is bed 9 free?", "routine");
   await ann.message("Is bed 9 free?").waitFor();
   await ann.tap("Send");
-  await ann.sees("Not to hal, fay.");
-
-  await ann.tap("Team only");
-  await ann.sees("gus is outside this team and does not get your reply");
+  await ann.sees(/Team only. To answer .*hal/);
   await ann.audit();
   await ann.send("Between us");
 
@@ -146,19 +156,18 @@ test("a team reply reaches no later pager, none with Team only, and only the one
     [hal, "Seizure in bed 9"],
   ]) {
     await page(pager, text, "stat");
-    await ann.message(text).getByRole("button", { name: "Acknowledge", disabled: false }).waitFor();
+    await ann.pageRow(text).waitFor();
   }
-  await ann.sees("This answers the STAT from hal");
-  await ann.quickReply("On my way", TAKE);
-  await ann.sees("This answers the STAT from gus");
-  await ann.tap("Team only");
-  await ann.sees("This message does not answer the STAT from gus");
   await ann.send("Who can take this?");
-  await ann.sees("This answers the STAT from gus");
+  await ann.pageRow("Seizure").tap();
+  await ann.quickReply("On my way", TAKE);
+  await ann.tap("Back");
+  await ann.pageRow("Bleeding").press("Enter");
+  await ann.shows(["Bleeding in bed 2"]);
   await ann.send("Ben is coming", undefined, TAKE);
   await eventually(async () => assert.deepEqual(await replies(hal), ["On my way"]));
   await eventually(async () => assert.deepEqual(await replies(gus), ["Bed 2 is free", "Ben is coming"]));
-  await ann.button("Acknowledge").waitFor({ state: "detached" });
+  await ann.button("Take").waitFor({ state: "detached" });
 });
 
 test("read is sent only for a message on screen in a visible, focused page", async () => {
@@ -182,7 +191,7 @@ test("read is sent only for a message on screen in a visible, focused page", asy
   await staysUnread("while hidden");
   await pretend(false, false);
   await staysUnread("while hidden");
-  await ann.send(`long${"\nline".repeat(60)}`, "Urgent"); // An unread urgent message is not folded.
+  for (const number of [1, 2, 3]) await ann.send(`long ${number}${"\nline".repeat(9)}`);
   await ann.send("below the edge");
   await ben.message("below the edge").waitFor();
   await pretend(false, true);
@@ -229,8 +238,8 @@ test("search finds an old message, earlier ones load, and delete removes them", 
   await ann.page.getByRole("region", { name: "Messages" }).evaluate((list) => list.scrollTo(0, 0));
   await ann.shows(texts.slice(0, 85));
   await publish("ann", "asystole", "stat");
-  await ann.tap("Unread STAT: monitor");
-  await ann.message("asystole").waitFor();
+  await ann.tap("STAT from monitor");
+  await ann.menu("Open the conversation");
 
   await ann.tap("Details");
   await ann.tap("Delete conversation");
@@ -238,10 +247,11 @@ test("search finds an old message, earlier ones load, and delete removes them", 
   await ann.tap("Delete");
   await ann.sees("A page here is still open");
   await ann.tap("Close");
-  await ann.shows(["asystole"]);
-  await ann.message("asystole").getByRole("button", { name: "Acknowledge" }).tap();
+  await ann.shows([]);
+  await ann.tap("Take");
   await ann.tap("Done");
-  await ann.sees("Marked done by");
+  await ann.status("asystole", "Done");
+  await ann.menu("Open the conversation");
   for (const button of ["Details", "Delete conversation", "Delete"]) await ann.tap(button);
   await ann.button("New message").waitFor();
   await ann.toList(); // The browser's step back comes later, and would close the search.
@@ -281,7 +291,7 @@ test("a reused username shows its new holder, and marks the earlier one's messag
   await ann.send("for the registrar");
   await ann.status("for the registrar", "Not delivered");
   await ann.page.getByRole("heading", { name: "Ben Newman" }).waitFor();
-  await ann.message("On my way").getByText("From somebody else").waitFor();
+  await ann.page.locator(".message:has-text('Good evening') + .change", { hasText: "From somebody else" }).waitFor();
   await ann.tap("Safety number changed. Tap for details");
   await ann.sees("This number has changed");
   await ann.tap("Close");

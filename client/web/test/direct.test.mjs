@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { burst, Pair } from "./pair.mjs";
 import { eventually, ROOT } from "./ward.mjs";
 
+const DIRECT = "It went directly from phone to phone.";
 const pair = new Pair();
 const needs = { skip: process.env.WP_EFFORT !== "ci" && (await pair.refused) };
 let ward, ann, bob;
@@ -82,7 +83,7 @@ test("bad direct frames are dropped and never suppress the routed copy", needs, 
     window.probe.change = (piece) => [piece, piece, (window.replay = piece)];
   });
   await ann.send("frame replayed");
-  await ann.status("frame replayed", "On their phone");
+  await ann.explains("frame replayed", DIRECT);
   await ann.page.evaluate(() => {
     window.probe.change = (piece) => {
       window.probe.change = (next) => [next];
@@ -94,12 +95,17 @@ test("bad direct frames are dropped and never suppress the routed copy", needs, 
   await ann.send("frame damaged");
   // The channel is ordered, so Bob has handled all of those when this one shows.
   await ann.send("in another lane", "Urgent");
-  await ann.status("in another lane", "On their phone");
-  await ann.status("frame damaged", "Queued");
+  await ann.explains("in another lane", DIRECT);
+  await ann.menu("Open the conversation");
+  await ann.status("frame damaged", "Sending");
   await showsOnce(bob, "frame", ["frame replayed"]);
   await ward.gateways("start");
   await ann.status("frame damaged", /Delivered|Read/);
   await showsOnce(bob, "frame", ["frame replayed", "frame damaged"]);
+  // An open page would outlast the deletion of its conversation.
+  await ann.pageRow("in another lane").click();
+  await ann.menu("Recall");
+  await ann.tap("Back");
   await eventually(async () => assert.ok((await pair.metric("copies_won")) >= 2));
   await noWarnings();
 });
@@ -134,7 +140,7 @@ test("the conversation outlives the cluster, and is then recorded once", needs, 
     for (const user of ["ann", "bob"]) {
       texts.push(`outage ${user} ${round}`);
       await pair[user].send(texts.at(-1));
-      await pair[user].status(texts.at(-1), "On their phone");
+      await pair[user].explains(texts.at(-1), DIRECT);
     }
     if (round === 1) await skew(11);
   }
@@ -142,18 +148,19 @@ test("the conversation outlives the cluster, and is then recorded once", needs, 
   await ann.button("Remove photo").waitFor();
   await ann.send("a photo");
   await bob.message("a photo").locator("canvas[data-drawn]").waitFor();
-  // This banner comes after a delay, and Acknowledge ignores a tap if it has just been moved.
+  // This banner comes after a delay, and Take ignores a tap if it has just been moved.
   for (const phone of [ann, bob]) await phone.sees("Direct connection only");
   await ann.send("bed 4 now", "STAT");
-  await ann.status("bed 4 now", "On their phone");
-  await bob.message("bed 4 now").scrollIntoViewIfNeeded();
-  await bob.message("bed 4 now").getByRole("button", { name: "Acknowledge" }).click();
-  await ann.sees("Acknowledged by bob");
-  await bob.tap("Done"); // An open page would outlast the deletion of its conversation.
+  await ann.explains("bed 4 now", DIRECT);
+  await bob.tap("Take");
+  await ann.explains("bed 4 now", "bob took it");
   await ann.audit();
   await ann.page.screenshot({ path: join(ROOT, "build/screenshots/direct.png") });
 
   await ward.ctl("playground", "up");
+  await bob.tap("Done");
+  await ann.status("bed 4 now", "Done");
+  for (const phone of [ann, bob]) await phone.menu("Open the conversation");
   for (const user of ["ann", "bob"]) await pair[user].status(`outage ${user} 3`, /Delivered|Read/);
   for (const phone of [ann, bob]) await showsOnce(phone, "outage", texts);
   for (const [peer, desk] of Object.entries(desks)) {
@@ -174,12 +181,12 @@ test("without routers, the channel works until the grace period ends", needs, as
   await ward.ctl("playground", "kill", "--node", "router-1");
   for (const phone of [ann, bob]) await phone.sees("Direct connection only");
   await ann.send("gateways alone");
-  await ann.status("gateways alone", "On their phone");
+  await ann.explains("gateways alone", DIRECT);
   await ward.gateways("kill");
   await skew(15);
   await pair.linked(false);
   await ann.send("after the grace");
-  await ann.status("after the grace", "Queued");
+  await ann.status("after the grace", "Sending");
   await ward.ctl("playground", "up");
   await showsOnce(bob, "after the grace", ["after the grace"]);
 });
@@ -252,7 +259,7 @@ test("a locked phone that cannot hear of its lock is cut off by its peer", needs
   const frames = await ann.page.evaluate(() => window.probe.sent);
   await ann.send("after the lock");
   await bob.send("from the locked phone");
-  await ann.status("after the lock", /Sent|Delivered/);
+  await ann.status("after the lock", /Sent|[Dd]elivered/);
   await pair.linked(false);
   assert.equal(await ann.page.evaluate(() => window.probe.sent), frames);
   assert.equal(await bob.message("after the lock").count(), 0);

@@ -62,7 +62,7 @@ test("an offline cold start shows the history, and what is written leaves by its
   await resume();
   await ann.shows(expected);
   await write("written offline");
-  await ann.status("written offline", "Queued");
+  await ann.status("written offline", "Sending");
   assert.equal(await ann.page.getByRole("alert").count(), 0, "a short outage shows nothing alarming");
   await ann.sees("Not connected. If it is urgent, call.");
   await ann.audit();

@@ -95,8 +95,11 @@ test("in Firefox, a nurse enrols, writes, restarts, unlocks and acknowledges a S
   ann = await launch(ward.url, faults);
   await ann.type(".pin", `${PIN}\n`);
   await ann.sees("Give calcium now");
-  await ann.click('button.acknowledge[aria-disabled="false"]');
+  await ann.click('.answers .primary[aria-disabled="false"]');
   await eventually(async () => assert.equal((await cy.history("ann")).at(-1).acknowledged?.person, "ann"));
+  await ann.sees("Taken by you");
+  await ann.click(".page .back");
+  await ann.click(".row");
   await ann.sees("Bed 4 – K 6.1");
   assert.deepEqual(faults, []);
 });

@@ -48,7 +48,7 @@ test("a group of three is started and written to in six taps", async () => {
     await finger.write("Review at three?");
     await finger.tap("Send");
   });
-  await ann.status("Review at three?", "Delivered to 2 of 2");
+  await ann.status("Review at three?", /^Delivered$/);
   await lines(["You started the group with Bob Okafor and Cem Yilmaz.", "Review at three?"]);
   await ann.sees("Group of 3");
   assert.doesNotMatch(await ann.page.locator("body").innerText(), /group-/);
@@ -117,7 +117,7 @@ test("the last member is told why a message goes nowhere", async () => {
   await ann.sees("Group of 1");
   await ann.field.fill("Anybody?");
   await ann.tap("Send");
-  await ann.sees("The group has no other members.");
+  await ann.explains("Anybody?", "the group has no other members.");
 });
 
 test("people of one name are told apart", async () => {
@@ -133,7 +133,7 @@ test("people of one name are told apart", async () => {
   await ann.tap("Close");
   await ann.message("Welcome back").getByText("Registrar, Cardiology").waitFor();
   await ann.send("Which of you?");
-  await ann.message("Which of you?").getByRole("button", { name: "Delivered to 2 of 2" }).tap();
+  await ann.details("Which of you?");
   await ann.page.locator(".members").getByText("Bob Okafor (bob2)").waitFor();
   await ann.tap("Close");
   await ann.audit();

@@ -106,7 +106,7 @@ test("a draft survives a restart with its priority, and ends when it is sent", a
   await openSam();
   assert.equal(await ann.field.inputValue(), "Bed 4 has fallen");
   await ann.tap("Send");
-  await ann.status("Bed 4", "Delivered");
+  await received(["Bed 4 has fallen"]);
   assert.equal((await sam.history("ann")).at(-1).lane, "stat");
   await ann.toList();
   await ann.page.reload();
@@ -137,11 +137,11 @@ test("times follow the device's zone, also those already on screen", async () =>
 });
 
 test("under every banner, a cramped screen keeps the name, the messages and Send", async () => {
-  await ann.sees("STAT not acknowledged");
+  await ann.sees("No answer: call");
   await ann.send("Any news?");
   await sam.wardpost("duty", "off", "sam2");
   await namesake.wardpost("send", "ann", "Bed 7 has a raised troponin, please call", "--lane", "stat");
-  await ann.sees("Also: Your STAT to Sam Haddad is overdue");
+  await ann.sees("Also: Your STAT to Sam Haddad (sam): No answer: call");
   await ann.field.blur(); // The duty status is fetched when the focus moves.
   await ann.field.fill("A reply that is long enough to need several lines of the field. ".repeat(3));
   await ann.sees("is off duty");

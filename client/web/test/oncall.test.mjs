@@ -49,7 +49,7 @@ test("every role is listed with its holder, to call or to write to", async () =>
   }
   await ann.row(ROLE).tap();
   await ann.send("Bed 4: new AF");
-  await ann.status("Bed 4", "Delivered to Omar Haddad");
+  await ann.status("Bed 4", "Waiting for Omar Haddad");
 });
 
 test("the terminal lists the same roles", async () => {

@@ -30,7 +30,7 @@ function instrument() {
   };
   new MutationObserver((changes) => {
     for (const node of changes.flatMap(({ addedNodes }) => [...addedNodes])) {
-      if (/is missing|not be decrypted/.test(node.textContent)) probe.notes.push(node.textContent);
+      if (/Check with the sender|not be decrypted/.test(node.textContent)) probe.notes.push(node.textContent);
       if (node.matches?.(".message")) probe.shown[node.querySelector(".text")?.textContent] = Date.now();
     }
   }).observe(document.body, { childList: true, subtree: true });

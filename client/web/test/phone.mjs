@@ -10,7 +10,7 @@ import { eventually, WAIT_MS } from "./ward.mjs";
 
 export const PIN = "246810";
 export const TAKE = "Send and take it";
-export const PASS = "Send and pass it on";
+export const ONLY_SEND = "Send without taking it";
 export const PHONE = { ...devices["Pixel 7"], viewport: { width: 360, height: 740 }, deviceScaleFactor: 1 };
 export const DESKTOP = { viewport: { width: 1200, height: 760 } };
 
@@ -103,7 +103,7 @@ export class Phone {
   }
 
   async toList() {
-    if (await this.button("Back").isVisible()) await this.tap("Back");
+    while (await this.button("Back").isVisible()) await this.button("Back").press("Enter");
     await this.button("New message").waitFor();
     await this.page.waitForFunction(() => history.state === null || innerWidth > 720);
   }
@@ -120,6 +120,50 @@ export class Phone {
     await this.toList();
     await this.row(name).press("Enter");
     await this.page.locator(".message, .timeline .change").first().waitFor();
+  }
+
+  /** A page's row in a list, or its card in a conversation. */
+  pageRow(text) {
+    return this.page.locator(".page-row", { hasText: text }).filter({ visible: true }).first();
+  }
+
+  /** Opens a page's screen from the list, or from "Finished pages". */
+  async openPage(text, { finished = false } = {}) {
+    await this.toList();
+    if (finished) await this.button("Finished pages").press("Enter");
+    await this.pageRow(text).press("Enter");
+    await this.page.locator(".page-head").waitFor();
+  }
+
+  /** Waits until the list has exactly these pages, in any order. */
+  async lists(texts) {
+    await this.toList();
+    await eventually(async () =>
+      assert.deepEqual((await this.page.locator(".list-pane .subject").allTextContents()).sort(), [...texts].sort()),
+    );
+  }
+
+  /** Taps a button of the uppermost dialog. */
+  choose(name) {
+    return this.page.getByRole("dialog").last().getByRole("button", { name, exact: true }).click();
+  }
+
+  /** Chooses from the menu of the open page. */
+  async menu(name) {
+    await this.button("More actions").press("Enter");
+    await this.choose(name);
+  }
+
+  /** Opens the details of a message or of the open page. It uses a key, because a receipt can move the button. */
+  details(text) {
+    return this.message(text).last().locator(".meta, :scope > .line").press("Enter");
+  }
+
+  /** Waits until the details of a message have each of `sentences`. */
+  async explains(text, ...sentences) {
+    await this.details(text);
+    for (const sentence of sentences) await this.sees(sentence);
+    await this.tap("Close");
   }
 
   /** Waits for the directory's answer to the typed text. Until then the recent contacts are listed, and rows will move. */
@@ -140,8 +184,9 @@ export class Phone {
     return this.page.getByRole("textbox", { name: "Message" });
   }
 
+  /** A bubble, or the head of the open page. */
   message(text) {
-    return this.page.locator(".message", { hasText: text });
+    return this.page.locator(".message, .page-head", { hasText: text });
   }
 
   /** Takes one of CRAMPED, PHONE or DESKTOP. Returns the part of the page that is on screen. */
@@ -172,15 +217,19 @@ export class Phone {
     await this.message(text).last().waitFor();
   }
 
-  status(text, status) {
-    return this.message(text).locator(".status", { hasText: status }).waitFor();
+  async status(text, status) {
+    try {
+      await this.message(text).locator(".status", { hasText: status }).first().waitFor();
+    } catch (cause) {
+      throw new Error(`"${text}" is not "${status}": ${JSON.stringify(await this.message(text).allInnerTexts())}`, { cause });
+    }
   }
 
   texts() {
-    return this.page.locator(".message .text").allTextContents();
+    return this.page.locator(":is(.page-head, .message) .text").allTextContents();
   }
 
-  /** Waits until the conversation is exactly `texts`: none lost, repeated or out of order. */
+  /** Waits until the conversation, or the page with its replies, is exactly `texts`: none lost, repeated or out of order. */
   shows(texts) {
     return eventually(async () => assert.deepEqual(await this.texts(), texts));
   }

@@ -162,9 +162,26 @@ test("each STAT keeps one notification until it is acknowledged", async () => {
     await eventually(() => assert.ok(times("STAT message") > before, "each repeat rings"));
   }
   await eventually(async () => assert.equal(await standing("STAT message"), 2));
-  await ann.tap("Acknowledge");
+  await ann.tap("Take");
   await eventually(async () => assert.equal(await standing("STAT message"), 0));
   titles.length = 0;
+});
+
+test("the pushes of a hand-over ring once, and do not silence a STAT", async () => {
+  const rang = await ann.context
+    .serviceWorkers()
+    .at(-1)
+    .evaluate(async () => {
+      const loud = [];
+      self.registration.showNotification = async (_title, { silent, renotify }) => void loud.push(!silent || renotify);
+      for (const data of ["urgent", "urgent", "routine", "stat", "urgent"]) {
+        const event = new self.PushEvent("push", { data: JSON.stringify({ notification: { data } }) });
+        await new Promise((waitUntil) => self.dispatchEvent(Object.assign(event, { waitUntil })));
+      }
+      delete self.registration.showNotification;
+      return loud;
+    });
+  assert.deepEqual(rang, [true, false, false, true, false]);
 });
 
 test("a STAT that has not left when the app is hidden warns its writer", async () => {
@@ -177,7 +194,7 @@ test("a STAT that has not left when the app is hidden warns its writer", async (
   await hide(true);
   await displayed("STAT not sent yet");
   await ward.gateways("start");
-  await ann.status("bed 6 now", "Delivered");
+  await ann.status("bed 6 now", "Waiting for cy");
   await eventually(async () => assert.equal(await standing("STAT not sent yet"), 0));
   await hide(false);
   await ann.toList();
@@ -210,8 +227,7 @@ test("the app replaces a subscription that is gone, and has every message", asyn
   await listed("gone");
   await ann.page.goto(ward.url);
   await listed("on");
-  await ann.open("lab");
-  await eventually(async () => assert.deepEqual((await ann.texts()).sort(), ["potassium 6.9", "repeat sample", "sodium 128"]));
+  await ann.lists(["asystole", "bed 6 now", "potassium 6.9", "repeat sample", "sodium 128"]);
 });
 
 test("a hidden app waits for a restore, and renews the subscription that the backup lacks", async () => {
@@ -227,7 +243,7 @@ test("a hidden app waits for a restore, and renews the subscription that the bac
   await ward.ctl("device", "release", "--all");
   await listed("on");
   await lab("ann", "after the restore");
-  await ann.message("after the restore").waitFor();
+  await ann.sees("after the restore");
 });
 
 test("an app with a PIN deposits the key share that a restore has lost", async () => {

@@ -9,7 +9,7 @@ import { eventually, Ward } from "./ward.mjs";
 const ward = new Ward();
 let ann, ben, cy;
 
-const recallButton = () => ann.button("More actions").last();
+const recallButton = () => ann.page.locator(".meta").last();
 const marker = () => ann.page.locator(".message.recalled").last();
 
 before(async () => {
@@ -39,7 +39,8 @@ test("the last message is recalled in three taps", async () => {
     await finger.tap("Recall");
   });
   await ann.shows(["Bed 4 needs you", "You recalled this message"]);
-  await marker().getByText("Removed unread").waitFor();
+  await ann.status("You recalled", /^Withdrawn$/);
+  await ann.explains("You recalled", "It was removed before Ben Okafor read it.");
   assert.deepEqual(await ben.texts("ann"), ["Bed 4 needs you", ""]);
 });
 
@@ -48,14 +49,12 @@ test("the last message is recalled in three taps", async () => {
 test("a recall from a team shows who had read it", async () => {
   await ann.find("#icu");
   await ann.send("Wrong ward");
-  await ann.status("Wrong ward", "Delivered to 2 of 2");
+  await ann.status("Wrong ward", /^Delivered$/);
   await cy.wardpost("inbox");
   await recallButton().tap();
   await ann.tap("Recall");
-  await ann.tap("Already read: 1 of 2");
-  await ann.page.locator(".members li", { hasText: "Cy Lindqvist" }).getByText("Already read").waitFor();
-  await ann.page.locator(".members li", { hasText: "Ben Okafor" }).getByText("Removed unread").waitFor();
-  await ann.tap("Close");
+  await ann.explains("You recalled", "Cy Lindqvist had already read it", "It was removed before Ben Okafor read it.");
+  await ann.status("You recalled", "may have been seen");
   await ann.audit();
 });
 
@@ -71,23 +70,23 @@ test("a message that was seen in the list is not called unread", async () => {
   await eventually(async () => assert.match(await cy.wardpost("status", id), /already read/));
 });
 
-test("a STAT that was taken stays on top, and its recall has a banner until Done", async () => {
+test("a STAT that was taken stays on top, and its recall has a banner until that is confirmed", async () => {
   const { id } = JSON.parse(await cy.wardpost("send", "ann", "Bay 5 now", "--lane", "stat", "-o", "json"));
-  await ann.tap("Acknowledge");
-  await ann.message("Bay 5 now").getByText("Acknowledged by").waitFor();
+  await ann.tap("Take");
+  await ann.message("Bay 5 now").getByText("Taken by you").waitFor();
   await ben.wardpost("send", "--team", "icu", "Cake in the office");
-  await ann.sees("unread in other conversations");
+  await ann.sees("unread elsewhere");
   await ann.audit();
   await ann.toList();
-  const first = ann.page.locator(".rows > li").first();
-  await first.filter({ hasText: "Bay 5 now" }).getByText("Not done yet").waitFor();
+  await ann.lists(["Bay 5 now"]);
   await cy.wardpost("recall", id);
-  const banner = ann.page.getByRole("alert").filter({ hasText: "Cy Lindqvist recalled a STAT that you took." });
+  const banner = ann.page.getByRole("alert").filter({ hasText: "The STAT from Cy Lindqvist Withdrawn" });
   await banner.waitFor();
   await ann.audit();
-  await banner.getByRole("button", { name: "Done" }).tap();
-  await banner.waitFor({ state: "detached" });
-  await first.getByText("Cake in the office").waitFor();
+  await ann.tap("Open");
+  await ann.tap("I have seen this");
+  await ann.lists([]);
+  assert.equal(await banner.count(), 0);
   await ann.open("#icu");
   await eventually(async () => assert.equal(await ann.page.title(), "Wardpost")); // Nothing is left unread.
 });
@@ -118,9 +117,10 @@ test("a recalled STAT leaves a marker, and no banner or notification", async () 
     await ben.wardpost("recall", id);
     await standing([]);
   }
-  await ann.button("Acknowledge").waitFor({ state: "detached" });
+  await ann.button("Take").waitFor({ state: "detached" });
   await ann.open("Ben Okafor");
-  await ann.shows(["Bed 4 needs you", "You recalled this message", "This message was recalled", "This message was recalled"]);
+  await ann.shows(["Bed 4 needs you", "You recalled this message", "This message was recalled"]);
+  await ann.pageRow("This message was recalled").getByText("Withdrawn").waitFor();
 });
 
 test("a recall without a connection says that it must wait", async () => {
@@ -131,5 +131,5 @@ test("a recall without a connection says that it must wait", async () => {
   await recallButton().tap();
   await ann.sees("They keep it until Wardpost is open and connected again.");
   await ann.tap("Recall");
-  await marker().getByText("Not confirmed").waitFor();
+  await marker().getByText("may have been seen").waitFor();
 });

@@ -64,26 +64,23 @@ test("a STAT to a role reaches its second step with the text while the sender's 
   await header(/Omar Haddad until \d\d:\d\d/);
   assert.equal(await ann.page.getByRole("link", { name: `Call ${ROLE}` }).getAttribute("href"), "tel:4711");
   await stat(text, "Omar Haddad, Sam Berg, Priya Raman");
-  await ann.status(text, "Delivered to Omar Haddad");
+  await received(omar, text);
   await ann.close();
 
   await received(sam, text);
   await priya.launch();
   const banner = priya.page.locator(".unanswered", { hasText: text });
-  await banner.getByText(`For ${ROLE}. It was not acknowledged, and you are the cover.`).waitFor();
+  await banner.getByText(`You cover for ${ROLE}`).waitFor();
   await priya.audit();
-  await banner.getByRole("button", { name: "Acknowledge" }).tap();
-  await priya.sees("Acknowledged by Priya Raman (cover)");
+  await banner.getByRole("button", { name: "Take" }).tap();
+  await priya.status(text, "Taken by you");
 
   await ann.launch();
-  await ann.open(ROLE);
-  await ann.sees("Acknowledged by Priya Raman (cover)");
-  assert.doesNotMatch(await ann.message(text).innerText(), /notice|without the text/);
-  await ann.message(text).locator(".status").press("Enter"); // A late receipt could move it during a tap.
-  await ann.page
-    .getByRole("dialog")
-    .getByText(/Sam Berg, Priya Raman|Priya Raman, Sam Berg/)
-    .waitFor();
+  await ann.openPage(text);
+  await ann.status(text, "Taken by Priya Raman");
+  await ann.details(text);
+  for (const name of ["Sam Berg", "Priya Raman"]) await ann.sees(`The cover ${name} was told.`);
+  assert.doesNotMatch(await ann.page.getByRole("dialog").innerText(), /only a notice/);
   await ann.audit();
   await ann.tap("Close");
   assert.deepEqual(filesWith(ward.cluster, [text]).found, []);
@@ -91,15 +88,16 @@ test("a STAT to a role reaches its second step with the text while the sender's 
 
 test("a STAT to a role can be called about and recalled, also from its covers", async () => {
   await priya.toList();
+  await ann.tap("New page");
   await stat("Wrong patient", "Omar Haddad, Sam Berg, Priya Raman");
   await priya.sees("Wrong patient");
   for (const person of [omar, sam]) await received(person, "Wrong patient");
-  const call = ann.page.getByRole("link", { name: "Call now" }); // There is only one.
+  const call = ann.page.locator(".page-actions").getByRole("link", { name: `Call ${ROLE}` });
   assert.equal(await call.getAttribute("href"), "tel:4711");
-  await ann.button("More actions").last().press("Enter"); // Each cover's receipt moves it.
-  await ann.tap("Recall");
+  await ann.menu("Recall");
   await call.waitFor({ state: "detached" });
-  await priya.button("Acknowledge").waitFor({ state: "detached" });
+  await priya.button("Take").waitFor({ state: "detached" });
+  await priya.tap("Finished pages");
   await priya.sees("This message was recalled");
   for (const person of [omar, sam]) await eventually(async () => assert.ok(!(await person.texts("ann")).includes("Wrong patient")));
 });
@@ -110,6 +108,7 @@ test("a role is taken in two taps, with its open STAT, and a reply shows role an
   await priya.toList();
   await role("escalate", "sam:1h");
   await role("assign", "priya", "--from", "7h", "--until", "13h"); // It ends today or tomorrow, at any hour.
+  await ann.tap("New page");
   await stat("Bed 9: new murmur", "Omar Haddad, Priya Raman, Sam Berg");
   await received(omar, "Bed 9: new murmur");
   await countTaps(priya, TASKS.take, async (finger) => {
@@ -120,20 +119,16 @@ test("a role is taken in two taps, with its open STAT, and a reply shows role an
   await roleBar(/Cardiology on call is yours until \d\d:\d\d/);
   await priya.sees(`You were given the role ${ROLE}, until`);
   await priya.sees("Bed 9: new murmur");
-  await priya.open("Ann Lee");
-  assert.equal(await priya.message("Bed 9").locator(".addressed").innerText(), `For ${ROLE}`);
-  await priya.sees("This answers");
+  await priya.openPage("Bed 9");
+  await priya.message("Bed 9").getByText(`For ${ROLE}`).waitFor();
   await priya.audit();
   await priya.quickReply("On my way", TAKE);
-  await ann
-    .message("Bed 9")
-    .getByText(/Acknowledged by Priya Raman, /)
-    .waitFor();
-  await ann.message("On my way").getByText(`As ${ROLE}`).waitFor();
+  await ann.status("Bed 9", "Taken by Priya Raman");
+  await ann.explains("On my way", `It answers for ${ROLE}.`);
   assert.equal(await ann.message("On my way").locator(".sender").innerText(), "Priya Raman");
+  await ann.tap("New page");
   await header("Priya Raman until");
-  await priya.sees(`To Ann Lee, for ${ROLE}`);
-  await priya.tap("New topic");
+  await priya.menu("Open the conversation");
   await priya.send("Coffee later?");
   await ann.toList();
   await ann.row("Priya Raman").getByText("Coffee later?").waitFor();
@@ -147,7 +142,7 @@ test("going off duty keeps the role and says so, and two taps hand it over", asy
   await priya.audit();
   await priya.tap("Use my usual cover");
   await roleBar("Its messages come to you even off duty.");
-  await ann.open(ROLE);
+  await ann.find(ROLE);
   await ann.sees("Priya Raman holds it, but is off duty");
   await countTaps(priya, TASKS.handOver, async (finger) => {
     await finger.tap(`Hand over ${ROLE}`);
@@ -157,7 +152,7 @@ test("going off duty keeps the role and says so, and two taps hand it over", asy
   });
   await roleBar(/Cardiology on call is no longer yours\. Now: Omar Haddad until/);
   await priya.sees(`You no longer hold the role ${ROLE}`);
-  await roleBar("You passed on 2 pages.");
+  await roleBar("You forwarded 2 pages.");
   await eventually(async () => assert.ok((await received(omar, "Bed 9: new murmur")).taken));
   await priya.audit();
   await role("assign", "sam", "--until", "1h"); // Priya's app finds that out during the next test.
@@ -169,7 +164,7 @@ test("a vacant role says where a message goes, and the sender learns that only a
   await ann.find("Renal on call");
   await ann.sees("Nobody holds this role. A message reaches nobody.");
   await ann.send("Anybody there?");
-  await ann.sees("nobody could take it instead");
+  await ann.explains("Anybody there?", "nobody could take it instead");
 
   await renal("escalate", "sam:1h", "dev:1h");
   await ann.toList();
@@ -178,7 +173,8 @@ test("a vacant role says where a message goes, and the sender learns that only a
   await ann.searched();
   await ann.row("Renal on call").getByText("Nobody holds it. Messages go to Sam Berg, or else Dev Patel.").tap();
   await ann.send("Dialysis tomorrow?");
-  await ann.status("Dialysis tomorrow?", "Delivered to Sam Berg");
+  await ann.status("Dialysis tomorrow?", "Waiting for Sam Berg");
+  await ann.tap("New page");
   await ann.tap("STAT");
   await ann.tap("May reach Sam Berg, Dev Patel");
   await ann.page.locator(".members li", { hasText: "Dev Patel" }).getByText("without your text").waitFor();
@@ -193,9 +189,10 @@ test("a vacant role says where a message goes, and the sender learns that only a
   await eventually(() => dev.wardpost("ack", id));
   await dev.wardpost("stop");
   await ann.launch();
-  await ann.open("Renal on call");
-  await ann.sees("Dev Patel saw only a notice, not your text.");
-  const call = ann.message("Bed 2: K 7.2").getByRole("link", { name: "Call Dev Patel" });
+  await ann.openPage("Bed 2: K 7.2");
+  await ann.explains("Bed 2", "Dev Patel saw only a notice");
+  await ann.status("Bed 2", "No answer: call");
+  const call = ann.page.locator(".page-actions").getByRole("link", { name: "Call Dev Patel" });
   assert.equal(await call.getAttribute("href"), "tel:4712");
   await ann.audit();
 });
@@ -206,16 +203,16 @@ test("a shift that ended while the app was closed offers to pass on its open pag
   await role("assign", "priya", "--until", "1h");
   await roleBar("is yours until");
   await sam.wardpost("send", "%cardio", "Bed 5: VT", "--lane", "stat");
-  await priya.tap("Acknowledge");
-  await priya.message("Bed 5: VT").getByText("Acknowledged by").waitFor();
+  await priya.tap("Take");
+  await priya.message("Bed 5: VT").getByText("Taken by you").waitFor();
   await priya.close();
   await role("assign", "omar", "--until", "1h");
   await priya.launch();
-  await priya.tap("Pass on 1 open page");
+  await priya.tap("Forward 1 open page");
   await priya.page.getByRole("checkbox", { name: "Bed 5: VT", checked: true }).waitFor();
   await priya.audit();
-  await priya.tap("Pass on 1 page to Omar Haddad");
-  await roleBar("You passed on 1 page.");
+  await priya.tap("Forward 1 page to Omar Haddad");
+  await roleBar("You forwarded 1 page.");
   await eventually(async () => assert.ok((await omar.history("sam")).find(({ text }) => text === "Bed 5: VT")?.taken));
 });
 
@@ -233,16 +230,17 @@ test("a hand-over to somebody who cannot be woken is questioned, and the role's 
   await priya.tap("Hand over to Omar Haddad");
   await priya.tap("Hand over anyway");
   await roleBar("is no longer yours");
-  await ann.open(ROLE);
+  await ann.find(ROLE);
   await ann.sees("Omar Haddad holds it, but is offline and cannot be woken.");
   await ann.send("Bed 3: K 6.4");
-  await ann.message("Bed 3: K 6.4").getByText("All devices of Omar Haddad are offline").waitFor();
+  await ann.status("Bed 3", "Not delivered: call");
+  await ann.explains("Bed 3", "All devices of Omar Haddad are offline");
   await ann.audit();
   await omar.wardpost("inbox");
 });
 
 test("without a connection the holder still sees the role, also after a restart, and a sender sees no old holder", async () => {
-  await ann.open(ROLE);
+  await ann.find(ROLE);
   await header("until");
   await role("assign", "priya", "--until", "2h");
   await roleBar("is yours until");

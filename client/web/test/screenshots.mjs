@@ -3,11 +3,9 @@
 // The pictures of the README and the clinician's guide (story.mjs) go into docs/images, and have the name `readme`.
 //
 // Usage: node test/screenshots.mjs [NAME...]     With names, it saves only those, only cramped, and stops after the last.
-import assert from "node:assert/strict";
-
 import { Authenticator } from "./authenticator.mjs";
 import { Camera } from "./camera.mjs";
-import { Phone, PHONE, PIN, PASS, TAKE } from "./phone.mjs";
+import { Phone, PHONE, PIN, TAKE } from "./phone.mjs";
 import { saveStory } from "./story.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
@@ -92,15 +90,28 @@ try {
   await maya.tap("Urgent or photo");
   await shoot("attachment");
   await maya.send("Bed 4: K 6.1, peaked T waves. Please review.");
-  await omar.open("Maya");
-  await omar.sees("This answers");
+  await omar.openPage("Bed 4");
   await omar.send("Two minutes away. Please repeat the gas.", undefined, TAKE);
-  await maya.status("Bed 4", "Read");
+  await maya.status("Bed 4", "Taken by");
   await maya.sees("Two minutes");
-  await shoot("conversation");
+  await shoot("page");
   await maya.page.locator(".photo").click();
   await shoot("photo");
   await maya.tap("Close");
+  await maya.details("Bed 4");
+  await maya.sees("took it");
+  await shoot("history");
+  await maya.tap("Close");
+  await maya.tap("More actions");
+  await shoot("menu");
+  await maya.choose("Send as STAT");
+  await maya.page.getByText("As before").click();
+  await maya.sees("New STAT to");
+  await shoot("send-as-stat");
+  await maya.tap("Close");
+  await maya.menu("Open the conversation");
+  await maya.send("Are you on tomorrow?");
+  await shoot("conversation");
   await maya.tap("Details");
   await maya.sees("Safety number");
   await shoot("details");
@@ -109,13 +120,13 @@ try {
   await priya.wardpost("send", "--team", "icu", "Ward round moves to 14:00 today.");
   await tom.wardpost("send", "--team", "icu", "Noted. I will bring the updated charts.");
   await maya.open("#icu");
-  await maya.send("Admission from theatre in 20 minutes. Who can take bed 9?", "Urgent");
+  await maya.send("Admission from theatre in 20 minutes. Who can take bed 9?");
   await omar.open("#icu");
-  await maya.status("Admission", "Read by 1");
+  await maya.status("Admission", /Delivered|Read/);
   await omar.send("I can, after bed 4.");
   await maya.sees("I can, after bed 4.");
   await shoot("team");
-  await maya.tap("Read by 1 of 3");
+  await maya.details("Admission");
   await maya.sees("Delivered");
   await shoot("receipts");
   await maya.tap("Close");
@@ -130,19 +141,27 @@ try {
   await shoot("settings");
   await maya.tap("Close");
   await maya.tap("Lock");
-  await maya.sees("including STAT");
+  await maya.sees("A STAT is waiting");
   await shoot("lock");
   await maya.unlock();
 
-  await maya.page.locator(".unanswered").getByRole("button", { name: "Acknowledge" }).click();
-  await maya.sees("Acknowledged by");
-  await shoot("acknowledged");
+  await maya.page.locator(".unanswered").getByRole("button", { name: "Take" }).click();
+  await maya.sees("Taken by you");
+  await shoot("taken");
+  await maya.tap("Done");
+  await maya.status("Bed 7", "Done");
+  await shoot("done");
+  await maya.toList();
+  await maya.tap("Finished pages");
+  await shoot("finished");
   await priya.wardpost("send", "maya", "Bed 2: please come now", "--lane", "stat");
-  await maya.open("Priya");
-  await maya.sees("This answers");
+  await maya.openPage("please come now");
   await shoot("answer");
-  await maya.quickReply("Busy", PASS);
-  await maya.sees("You declined");
+  await maya.field.fill("Which side?");
+  await shoot("choice");
+  await maya.field.clear();
+  await maya.tap("Can't");
+  await maya.sees("somebody else");
   await shoot("declined");
   await maya.toList();
   await maya.tap("Settings");
@@ -158,11 +177,11 @@ try {
   await maya.sees("is off duty");
   await shoot("folded");
   await maya.send("Bed 3 has fallen", "STAT");
-  await maya.sees("STAT not acknowledged");
+  await maya.sees("No answer: call");
   await shoot("overdue");
   await ward.ctl("policy", "set", "stat_deadline_s", "600");
   await priya.wardpost("send", "maya", "Bed 9 needs a second pair of hands", "--lane", "stat");
-  await maya.sees("Bed 9 needs");
+  await maya.sees("Another STAT");
   await maya.field.fill("Please bring the hoist, and tell me when you are on your way");
   await shoot("banners");
   await maya.toList();
@@ -170,7 +189,7 @@ try {
   await maya.allBanners();
   await shoot("expanded");
   await maya.tap("Dismiss");
-  await maya.tap("Acknowledge");
+  await maya.tap("Take");
 
   const cardio = (verb, ...words) => ward.ctl("role", verb, "cardio", ...words);
   await cardio("add", "--name", "Cardiology on call", "--phone", "4711");
@@ -191,25 +210,22 @@ try {
   await shoot("roles");
   await maya.row("Renal on call").click();
   await maya.send("Bed 2: can dialysis start earlier?");
-  await maya.status("Bed 2", "Delivered to");
+  await maya.status("Bed 2", "Waiting for");
+  await maya.tap("New page");
   await maya.tap("STAT");
   await maya.sees("May reach");
   await shoot("vacant");
   await maya.tap("STAT");
   await maya.find("Cardiology on call");
   await maya.send("Bed 4: new AF at 150");
-  await eventually(async () => assert.ok((await priya.texts("maya")).includes("Bed 4: new AF at 150")));
-  await priya.wardpost("send", "maya", "Check the magnesium, I am coming");
-  await maya.sees("Check the magnesium");
+  await maya.tap("New page");
   await shoot("role");
   await maya.toList();
   const { id } = JSON.parse(await namesake.wardpost("send", "%cardio", "Bed 3: chest pain", "--lane", "stat", "-o", "json"));
   await eventually(() => priya.wardpost("decline", id));
-  await maya.sees("you are the cover");
+  await maya.sees("You cover for");
   await shoot("escalated");
-  await maya.page.locator(".row.stat", { hasText: "chest pain" }).click();
-  await maya.field.clear();
-  await maya.sees("This answers");
+  await maya.openPage("chest pain");
   await shoot("covering");
   await maya.quickReply("On my way", TAKE);
   await maya.toList();
@@ -239,8 +255,18 @@ try {
   await ward.ctl("policy", "set", "ring_after_s", "1");
   await maya.find("Eve Adler");
   await maya.send("Bed 6 needs the antidote", "STAT");
+  await maya.details("Bed 6");
   await maya.sees("Somebody took the call");
   await shoot("rings");
+  await maya.tap("Close");
+
+  for (const text of ["Bed 11: warfarin is not charted", "Bed 12: gentamicin level is 2.4"]) {
+    const page = JSON.parse(await tom.wardpost("send", "priya", text, "--lane", "urgent", "-o", "json"));
+    await eventually(() => priya.wardpost("forward", page.id, "maya"));
+  }
+  await maya.toList();
+  await maya.tap("Review and take 2 forwarded pages");
+  await shoot("forwarded");
 
   await ward.gateways("kill");
   await maya.open("Priya");

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 
-import { PASS, Phone, TAKE } from "./phone.mjs";
+import { ONLY_SEND, Phone, TAKE } from "./phone.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
 const ward = new Ward();
@@ -68,37 +68,37 @@ test("an overdue STAT warns its sender everywhere, and its cover is reminded unt
     window.rings = 0;
     navigator.vibrate = () => ++window.rings;
   });
-  await ward.ctl("policy", "set", "stat_deadline_s", "600");
+  await ward.ctl("policy", "set", "stat_deadline_s", "10");
   await ann.find("Cy Lindqvist");
   await ann.send("Bed 4: K 6.1", "STAT");
   // Ben becomes the cover only after it was encrypted, so the text has to be passed on to him.
   await eventually(async () => assert.equal((await cy.history("ann")).length, 1));
   await cy.wardpost("duty", "off", "ben");
-  await cy.wardpost("decline", (await cy.history("ann"))[0].id);
-  await ann.sees("Not acknowledged. Cover told: Ben Okafor.");
+  await ann.status("Bed 4", "No answer: call");
+  await ann.explains("Bed 4", "The cover Ben Okafor was told.");
   await ann.audit();
   await ann.toList();
-  await ann.sees("STAT not acknowledged. Call Cy Lindqvist now.");
+  await ann.sees("Your STAT to Cy Lindqvist");
   await ann.tap("Lock");
-  await ann.sees("Your STAT was not acknowledged");
+  await ann.sees("Your STAT has no answer");
   await ann.unlock();
   await ann.tap("Dismiss");
   await ann.button("Dismiss").waitFor({ state: "detached" });
-  await ann.row("Cy Lindqvist").getByText("Not acknowledged:").waitFor();
+  await ann.pageRow("Bed 4").getByText("No answer: call").waitFor();
 
-  await ben.sees("For Cy Lindqvist. It was not acknowledged, and you are the cover.");
+  await ben.sees("You cover for Cy Lindqvist");
   await ben.audit();
-  await ben.open("Ann Öberg");
+  await ben.openPage("Bed 4");
   await ben.shows(["Bed 4: K 6.1"]);
   await ben.audit();
   await ben.page.waitForFunction(() => window.rings >= 2, undefined, { timeout: 90_000, polling: 500 });
-  await ben.tap("Acknowledge");
-  await ann.open("Cy Lindqvist");
-  await ann.sees("Acknowledged by Ben Okafor (cover)");
+  await ben.tap("Take");
+  await ann.openPage("Bed 4");
+  await ann.status("Bed 4", "Taken by Ben Okafor");
   await ann.audit();
 
   await cy.wardpost("ack", (await cy.history("ann"))[0].id);
-  for (const phone of [ann, ben]) await phone.sees("Acknowledged by Cy Lindqvist");
+  for (const phone of [ann, ben]) await phone.explains("Bed 4", "Cy Lindqvist took it");
 });
 
 // Only CI runs the tests below.
@@ -107,39 +107,33 @@ test("the first acknowledgement in a team clears the others' banners", async () 
   await ward.ctl("policy", "set", "stat_deadline_s", "600");
   for (const phone of [ann, ben]) await phone.toList();
   await cy.wardpost("send", "--team", "icu", "Arrest in bay 2", "--lane", "stat");
-  await ann.button("Acknowledge").waitFor();
-  await ben.tap("Acknowledge");
+  await ann.button("Take").waitFor();
+  await ben.tap("Take");
   await ben.message("Arrest in bay 2").waitFor();
-  await ann.button("Acknowledge").waitFor({ state: "detached" });
-  await ann.open("#icu");
-  await ann.sees("Acknowledged by Ben Okafor");
+  await ann.button("Take").waitFor({ state: "detached" });
+  await ann.openPage("Arrest");
+  await ann.status("Arrest", "Taken by Ben Okafor");
   await eventually(async () => assert.equal((await cy.history("#icu"))[0].acknowledged?.person, "ben"));
 });
 
-test("a reply takes a STAT or passes it on, but not one that came while it was written", async () => {
+test("a reply takes its own STAT only if that is chosen, and never one that came while it was written", async () => {
   await calm();
-  await stat("bed 1");
-  await ben.open("Cy Lindqvist");
-  await ben.sees("This answers the STAT from Cy Lindqvist");
-  await ben.audit();
-  await ben.quickReply("On my way", TAKE);
-  await acknowledged("bed 1");
-
   await stat("bed 2");
-  await ben.sees("This answers");
-  const left = async (text) => (await ben.message(text).first().locator(".bubble").boundingBox()).x;
-  assert.equal(await left("bed 1"), await left("bed 2"), "an answered STAT stays on its sender's side");
-  await ben.field.fill("about the second");
+  await ben.openPage("bed 2");
+  await ben.field.fill("Sorry, I cannot come");
   await stat("bed 3");
-  await ben.message("bed 3").getByRole("button", { name: "Acknowledge", disabled: false }).waitFor();
+  await ben.sees("Another STAT from Cy Lindqvist");
+  await ben.audit();
   await ben.tap(TAKE);
   await acknowledged("bed 2");
-  await inBanner("bed 3", "Acknowledge").waitFor();
 
-  await ben.send("Sorry, I cannot come", undefined, PASS);
+  await ben.page.getByText("Another STAT").tap();
+  await ben.quickReply("On my way", ONLY_SEND);
+  await ben.status("On my way", /Delivered|Read/);
+  await ben.status("bed 3", "Waiting for you");
+  await ben.tap("Can't");
   await declined("bed 3");
   assert.equal((await sent("bed 3")).acknowledged, undefined);
-  await ben.sees(/You declined/);
 });
 
 test("neither a double tap nor a tap under a new banner acknowledges, and a banner can decline", async () => {
@@ -154,7 +148,7 @@ test("neither a double tap nor a tap under a new banner acknowledges, and a bann
           const next = document.querySelector(".unanswered");
           if (!next?.textContent.includes(wanted)) return;
           observer.disconnect();
-          next.querySelector(".acknowledge").click();
+          next.querySelector(".primary").click();
           resolve();
         });
         observer.observe(document.body, { childList: true, subtree: true });
@@ -164,24 +158,28 @@ test("neither a double tap nor a tap under a new banner acknowledges, and a bann
   await stat("newer page");
   await ben.page.evaluate(() => window.tapped);
   await tapNext("older page");
-  await inBanner("newer page", "Acknowledge").tap();
+  await inBanner("newer page", "Can't").tap();
   await ben.page.evaluate(() => window.tapped);
-  await acknowledged("newer page");
-  await inBanner("older page", "Decline").tap();
+  await declined("newer page");
+  await inBanner("older page", "Can't").tap();
   await declined("older page");
-  assert.equal((await sent("older page")).acknowledged, undefined);
+  for (const text of ["older page", "newer page"]) assert.equal((await sent(text)).acknowledged, undefined);
 });
 
 test("a long STAT can be acknowledged only after all of it was on screen", async () => {
   await calm();
   await stat(`long page${"\nand more".repeat(60)}\nthe end`);
   await inBanner("long page", "Read it all").waitFor();
-  assert.equal(await ben.button("Acknowledge").count(), 0);
+  assert.equal(await ben.button("Take").count(), 0);
   await inBanner("long page", "Read it all").tap();
-  await ben.message("long page").getByText("Read it all").waitFor();
-  assert.equal(await ben.page.getByText("This answers").count(), 0);
-  await ben.page.getByRole("region", { name: "Messages" }).evaluate((list) => list.scrollTo(0, list.scrollHeight));
-  await ben.message("long page").getByRole("button", { name: "Acknowledge" }).tap();
+  await ben.field.fill("Coming");
+  await ben.page.locator(".composer").getByText("Read it all").waitFor();
+  await ben.field.clear();
+  assert.equal(await ben.button("Take").count(), 0);
+  await ben.tap("Read it all");
+  await ben.page.waitForFunction(() => document.querySelector(".page-head .scroll").scrollTop > 0);
+  await ben.page.getByRole("region", { name: "Text of the page" }).evaluate((text) => text.scrollTo(0, text.scrollHeight));
+  await ben.tap("Take");
   await acknowledged("long page");
 });
 
@@ -189,19 +187,23 @@ test("the sender sees a decline, a closure, and a recipient who cannot be woken"
   await calm();
   await ann.find("Ben Okafor");
   await ann.send("can you come?", "STAT");
-  await inBanner("can you come?", "Decline").tap();
-  await ann.message("can you come?").getByText("Declined by Ben Okafor").waitFor();
+  await inBanner("can you come?", "Can't").tap();
+  await ann.status("can you come?", "No answer: call");
+  await ann.explains("can you come?", "Ben Okafor can't take it");
   await ann.audit();
 
   await ben.page.getByText("This device will not ring while Wardpost is closed. Keep it open.").waitFor({ state: "attached" });
   await ben.close();
   await eventually(async () => assert.equal((await ward.ctl("device", "list", "ben")).devices[0].attached, false));
-  await ann.send("anybody there?", "STAT");
-  await ann.message("anybody there?").getByText("offline and cannot be woken").waitFor();
+  await ann.tap("New page");
+  await ann.send("anybody there?");
+  await ann.status("anybody there?", "Not delivered: call");
+  await ann.explains("anybody there?", "offline and cannot be woken");
   const messages = await ward.ctl("message", "list", "--sender", "ann", "--user", "ben");
   const [{ id }] = messages.sort((one, other) => other.time_ms - one.time_ms);
   await ward.ctl("message", "close", id, "--reason", "reached by telephone");
-  await ann.message("anybody there?").getByText("Closed by an administrator").waitFor();
+  await ann.status("anybody there?", "Closed, not taken");
+  await ann.explains("anybody there?", "An administrator closed it");
   await ann.audit();
 });
 
@@ -216,17 +218,17 @@ test("the sender closes a STAT that went to the cover of somebody without a devi
   await ann.page.locator(".members li", { hasText: "Cy Lindqvist", hasNotText: "At most a notice" }).waitFor();
   await ann.tap("Close");
   await ann.send("bed 9 is bleeding");
-  const overdue = ann.page.locator(".banner.overdue", { hasText: "Dee Marsh" });
-  await overdue.getByText("“bed 9 is bleeding” This person has not set up Wardpost. Cover told: Cy Lindqvist.").waitFor();
+  await ann.explains("bed 9", "has not set up Wardpost", "The cover Cy Lindqvist was told.");
+  await ann.menu("End this page");
+  await ann.sees("End a STAT that nobody has taken?");
   await ann.audit();
-  await overdue.getByRole("button", { name: "Handled: close STAT" }).tap();
-  await ann.message("bed 9 is bleeding").getByText("You closed it").waitFor();
-  await overdue.waitFor({ state: "detached" });
+  await ann.tap("End the STAT");
+  await ann.status("bed 9", "Closed, not taken");
   await eventually(async () => assert.equal((await cy.history("ann")).at(-1).closed?.by, "sender"));
   await ann.audit();
 });
 
-test("the recipient's banner says that the cover has taken the STAT, and a correction hides the outdated text", async () => {
+test("the recipient's row says that the cover has taken the STAT, and a correction hides the outdated text", async () => {
   await ward.ctl("user", "cover", "ann", "cy");
   await ward.ctl("policy", "set", "stat_deadline_s", "1");
   await ann.toList();
@@ -234,17 +236,21 @@ test("the recipient's banner says that the cover has taken the STAT, and a corre
   await lab("ann", "K 7.2", "stat", "k");
   await eventually(async () => cy.wardpost("ack", (await cy.history("lab"))[0].id));
   const waiting = ann.page.locator(".banner.stat.unanswered");
-  await waiting.getByText(/cknowledged by Cy Lindqvist \(cover\)/).waitFor();
+  await ann.pageRow("K 7.2").getByText("Taken by Cy Lindqvist").waitFor();
   await ann.audit();
 
   await lab("ann", `K 3.6 ${"corrected ".repeat(25)}`, "stat", "k");
   await waiting.getByRole("button", { name: "Read it all" }).tap();
   await ann.message("K 3.6").waitFor();
+  await ann.menu("Open the conversation");
+  await ann.pageRow("Outdated text").press("Enter");
   await ann.button("Show the outdated text").waitFor();
-  assert.equal(await ann.message("K 7.2").count(), 0);
+  assert.equal(await ann.page.getByText("K 7.2").count(), 0);
   await ann.audit();
   await ann.tap("Show the outdated text");
-  await ann.message("K 7.2").getByText("Replaced by a later message").waitFor();
+  await ann.status("K 7.2", "Corrected");
+  await ann.tap("Show later pages");
+  await ann.pageRow("K 3.6").waitFor();
 });
 
 test("the app offers the calling number as a contact, and a call that was taken is no acknowledgement", async () => {
@@ -268,7 +274,7 @@ test("the app offers the calling number as a contact, and a call that was taken 
   await ward.ctl("policy", "set", "ring_after_s", "1");
   await ann.find("Eve Adler");
   await ann.send("bed 12 is fitting", "STAT");
-  await ann.sees("Somebody took the call. Not acknowledged yet. Pager or SMS sent");
-  await ann.status("bed 12 is fitting", "Delivered");
+  await ann.explains("bed 12", "Somebody took the call", "A pager or SMS notice was sent");
+  await ann.status("bed 12 is fitting", "No answer: call");
   await ann.audit();
 });

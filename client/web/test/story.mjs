@@ -1,5 +1,5 @@
 // The pictures of the README and the clinician's guide: a STAT that its recipient leaves unanswered, and that the cover
-// then acknowledges. The cover goes on to hold the role, and the nurse loses her connection.
+// then takes. The cover goes on to hold the role, and the nurse loses her connection.
 import { join } from "node:path";
 
 import { Phone, PHONE, TAKE } from "./phone.mjs";
@@ -8,7 +8,7 @@ import { ROOT, Ward } from "./ward.mjs";
 // Twice the width at which the README shows them, and just tall enough for the roomy layout (style/cramped.css).
 const SCREEN = { ...PHONE, viewport: { width: 360, height: 600 }, deviceScaleFactor: 4 / 3 };
 const ROLE = "Cardiology on call";
-const PAGE = "Bed 4: chest pain, ST elevation. Please come now.";
+const PAGE = "Bed 4 Mr Gale: chest pain, ST elevation. Please come now.";
 
 async function save(phone, name) {
   await phone.page.evaluate(() => document.activeElement.blur());
@@ -21,16 +21,12 @@ async function save(phone, name) {
 async function saveShift(ward, maya, priya) {
   await ward.ctl("role", "eligible", "cardio", "omar", "priya");
   await ward.ctl("role", "assign", "cardio", "priya", "--until", "4h");
+  await maya.tap("New page");
+  await maya.send("Bed 2 Mrs Hurd: BP 90/50. Please review.", "Urgent");
   await priya.toList();
-  await priya.sees("is yours");
+  await priya.sees("BP 90/50");
   await save(priya, "app-list");
-  await priya.tap("Done");
-
-  await maya.find("Priya Raman");
-  await maya.send("Bed 2: BP 70/40. Please review.", "STAT");
-  await priya.sees("BP 70/40");
-  await priya.open("Maya");
-  await priya.sees("This answers");
+  await priya.openPage("Bed 2");
   await priya.field.fill("On my way");
   await save(priya, "stat-reply");
   await priya.send("On my way", undefined, TAKE);
@@ -69,22 +65,25 @@ export async function saveStory() {
     await maya.field.fill(PAGE);
     await save(maya, "stat-write");
     await maya.send(PAGE);
-    await maya.sees("Cover told: Priya Raman");
-    await maya.status(PAGE, "Delivered to Omar Haddad");
+    await maya.status(PAGE, "No answer: call");
     await save(maya, "stat-overdue");
-    await priya.sees("you are the cover");
+    await priya.toList();
+    await priya.sees("You cover for");
     await save(priya, "stat-cover");
 
-    await priya.tap("Acknowledge");
-    await maya.sees("Acknowledged by Priya Raman");
-    await maya.status(PAGE, "Read by Priya Raman");
-    await maya.page.locator(".overdue").waitFor({ state: "detached" });
+    await priya.tap("Take");
+    await priya.status(PAGE, "Taken by you");
+    await priya.send("Two minutes away. Please repeat the ECG.");
+    await maya.sees("Two minutes");
+    await maya.send("Doing it now");
+    await maya.status("Doing it now", /Delivered|Read/);
     await save(maya, "stat-answered");
 
     await saveShift(ward, maya, priya);
     await ward.gateways("kill");
-    await maya.send("Bed 2 is getting worse.", "STAT");
-    await maya.sees("Not connected");
+    await maya.tap("New page");
+    await maya.send("Bed 7 Mr Eyre: fitting", "STAT");
+    await maya.sees("has not been sent yet");
     await save(maya, "stat-not-sent");
   } finally {
     await ward.stop();

@@ -9,6 +9,9 @@ const MANUAL = "docs/clinician/app.md";
 
 /** Each task's row in the manual, and the most taps that it may ever take. */
 export const TASKS = {
+  stat: { row: "Send a first STAT to a person or role", limit: 4 },
+  takePage: { row: "Take a STAT", limit: 1 },
+  replyAndTake: { row: "Open a page, reply and take it", limit: 3 },
   quickReply: { row: "Answer a notification with a quick reply, after a restart", limit: 3 },
   typedReply: { row: "Answer a notification with your own text, after a restart", limit: 4 },
   recent: { row: "Write to a recent contact", limit: 3 },

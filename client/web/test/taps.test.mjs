@@ -115,13 +115,13 @@ test("an urgent notification leads past a newer routine message, to a typed repl
     await finger.tapOutside(() => tapNotification(notification));
     await finger.tap(ann.field);
     await finger.write("Repeat it, please");
-    await finger.tap("Send");
+    await finger.tap(TAKE);
   });
   await lastText(ben, "Repeat it, please");
 });
 
 test("a conversation and a number in a message can be called, and other numbers are text", async () => {
-  assert.deepEqual(await ann.page.locator(".message a").allTextContents(), ["020 7946 0123"]);
+  assert.deepEqual(await ann.page.locator(".text a").allTextContents(), ["020 7946 0123"]);
   assert.equal(await dialled(() => link("020 7946 0123").tap()), "tel:02079460123");
   assert.equal(await dialled(() => link("Call Ben Okafor").tap()), BEN);
   await ann.audit();
@@ -151,17 +151,17 @@ test("a notification leads out of another conversation, also where only the addr
 
 test("the recipient of an overdue STAT is one tap away, in the banner, the message and the lock screen", async () => {
   await ann.send("Bed 4 now", "STAT");
-  await ann.status("Bed 4 now", /Delivered/);
+  await lastText(ben, "Bed 4 now");
   await ben.wardpost("decline", (await ben.history("ann")).at(-1).id); // It is then overdue at once.
-  await link("Call now", ".message").waitFor();
+  await link("Call Ben Okafor", ".page-actions").waitFor();
   await ann.audit();
-  assert.equal(await dialled(() => link("Call now", ".message").tap()), BEN);
+  assert.equal(await dialled(() => link("Call Ben Okafor", ".page-actions").tap()), BEN);
   await ann.toList();
-  await countTaps(ann, TASKS.call, async (finger) => assert.equal(await dialled(() => finger.tap(link("Call now"))), BEN));
+  await countTaps(ann, TASKS.call, async (finger) => assert.equal(await dialled(() => finger.tap(link("Call Ben Okafor"))), BEN));
 
   await cy.wardpost("send", "ann", "Arrest in bay 2", "--lane", "stat");
-  await ann.button("Acknowledge").waitFor();
-  assert.equal(await dialled(() => link("Call now").tap()), BEN);
+  await ann.button("Take").waitFor();
+  assert.equal(await dialled(() => link("Call Ben Okafor").tap()), BEN);
   await ann.audit();
   await ann.tap("Lock");
   await ann.sees("Unlock Wardpost");
@@ -170,24 +170,31 @@ test("the recipient of an overdue STAT is one tap away, in the banner, the messa
 
   // A STAT rings again although the device has it. The page is running, so it hears of the tap from the service worker.
   await tapNotification(await push("stat"));
-  await heading("Cy Lindqvist");
+  await ann.shows(["Arrest in bay 2"]);
 });
 
 test("without the recipient's number it calls a cover, and a cover can call the sender", async () => {
   await ward.ctl("user", "cover", "cy", "#icu");
-  await ann.send("Bed 6 now", "STAT", TAKE);
-  await ann.status("Bed 6 now", /Delivered/);
-  await cy.wardpost("decline", (await cy.history("ann")).at(-1).id);
-  assert.equal(await dialled(() => link("Call #icu", ".message").tap()), ICU);
+  await ann.tap("Take");
+  await ann.menu("Open the conversation");
+  await ward.ctl("policy", "set", "stat_deadline_s", "1");
+  await ann.send("Bed 6 now", "STAT");
+  assert.equal(await dialled(() => link("Call #icu", ".page-actions").tap()), ICU);
 
   // Ann gets only the notice, because everybody who has the text is offline when the page reaches her.
+  await ward.ctl("policy", "set", "stat_deadline_s", "600");
   await ward.ctl("role", "add", "cardio");
   await ward.ctl("role", "assign", "cardio", "cy", "--until", "1h");
   await ben.wardpost("send", "%cardio", "Bed 7 now", "--lane", "stat");
   await eventually(async () => assert.deepEqual(await cy.texts("ben"), ["Bed 7 now"]));
   for (const terminal of [ben, cy]) await terminal.wardpost("stop");
   await ward.ctl("role", "assign", "cardio", "ann", "--until", "1h");
-  await ann.open("wardpost");
-  assert.equal(await dialled(() => link("Call Ben Okafor").tap()), BEN);
+  await ann.openPage("a STAT from Ben Okafor");
+  assert.equal(await dialled(() => link("Call Ben Okafor", ".page-actions").tap()), BEN);
+  assert.equal(await ann.field.count(), 0);
   await ann.audit();
+
+  // The text takes the notice's place on the open screen.
+  await ben.history("%cardio");
+  await ann.shows(["Bed 7 now"]);
 });

@@ -2,15 +2,17 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 
-import { formatAddress, parseAddress } from "../address";
-import type { Message, Peer, Person } from "../device/api";
-import { ask, useLoaded, usePerson } from "../session";
+import { formatAddress, isGroup, parseAddress } from "../address";
+import type { Peer } from "../device/api";
+import { ask, useLoaded } from "../session";
 import { peerName } from "../text";
 import { Dialog } from "../ui/Dialog";
 import { hasKeyboard } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
-import { calleeOf, NO_NUMBER } from "./callee";
 import { dialAddress, splitAtNumbers } from "./numbers";
+
+const NO_NUMBER = "No telephone number is listed. Ask your hospital's switchboard.";
+const NO_GROUP_NUMBER = "A group has no telephone number. To call a member, open the group's Details.";
 
 interface DialProps {
   number: string;
@@ -40,26 +42,10 @@ function CallButton({ number, children }: { number: string; children: ComponentC
   );
 }
 
-/** Nothing if there is no number: show `noNumberFor` then. `discreet` leaves out a cover's name. */
-export function CallNow({ message, discreet = false }: { message: Message; discreet?: boolean }): VNode | null {
-  const { number, cover } = calleeOf(message) ?? {};
-  if (!number) return null;
-  if (!cover) return <CallButton number={number}>Call now</CallButton>;
-  return <CallButton number={number}>Call {discreet ? "the cover" : <bdi>{peerName(cover)}</bdi>}</CallButton>;
-}
-
-/** Below a message. */
-export function CallPeer({ peer }: { peer: Peer }): VNode {
-  if (!peer.phone) return <p class="note">{NO_NUMBER}</p>;
-  return (
-    <CallButton number={peer.phone}>
-      Call <bdi>{peerName(peer)}</bdi>
-    </CallButton>
-  );
-}
-
-export function CallPerson({ person }: { person: Person }): VNode {
-  return <CallPeer peer={usePerson(person)} />;
+/** `discreet` leaves out the name. */
+export function CallPeer({ peer, discreet = false }: { peer: Peer; discreet?: boolean }): VNode {
+  if (!peer.phone) return <p class="no-number extra">{isGroup(peer.chat) ? NO_GROUP_NUMBER : NO_NUMBER}</p>;
+  return <CallButton number={peer.phone}>Call {discreet ? "now" : <bdi>{peerName(peer)}</bdi>}</CallButton>;
 }
 
 /** For the header of a conversation. */

@@ -1,44 +1,23 @@
-import type { VNode } from "preact";
-import { useLayoutEffect, useState } from "preact/hooks";
+// The text field of a conversation or a page. Its screen says where the text goes.
+import type { ComponentChildren, VNode } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import { isRole } from "../address";
-import type { Lane, Message, Pager } from "../device/api";
+import type { Lane, Message } from "../device/api";
 import { explain } from "../errors";
 import { pictureOf } from "../platform/picture";
-import type { Holding } from "../roles/Holder";
 import { ask } from "../session";
 import { LANES, type Phrase } from "../text";
 import { Problem } from "../ui/action";
 import { hasKeyboard, useFocus } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
 import { Named } from "../ui/Named";
-import { useSteady } from "../ui/steady";
-import { coverHint, offDutyHint } from "./audience";
-import {
-  afterFailure,
-  afterOpening,
-  afterQuoting,
-  answeredKey,
-  afterQuickReply,
-  afterWriting,
-  canSend,
-  type Context,
-  type Draft,
-  EMPTY,
-  type Hints,
-  hintsOf,
-  placeholderOf,
-  planOf,
-  quickRepliesOf,
-  settledSubject,
-} from "./compose";
-import { draftOf, releaseDraft, useDraft } from "./drafts";
+import { afterFailure, type Destination, type Draft, EMPTY, isEmpty, isWorthKeeping, QUICK_REPLIES } from "./compose";
+import { changeDraft, draftOf, releaseDraft, type Slot, useDraft } from "./drafts";
 import { quoteOf } from "./message";
 import { Canvas } from "./Photo";
 import { Quotation } from "./Quotation";
-import { MayReach } from "./Reach";
-import { type Answer, QUICK_REPLIES } from "./reply";
-import { useQuestion, useThread } from "./thread";
+
+const TEXT_BYTES_MAX = 65_536;
 
 // "off" keeps the text out of the browser's saved session. In Chrome for Android it also turns off the keyboard's word
 // suggestions, unless only the form has it, which is enough there.
@@ -48,10 +27,6 @@ const ONE_PHOTO = "The second photo was not added. A message holds one photo, so
 
 /** Keeps the focus, and so the phone's keyboard, in the text field. */
 const keepFocus = (event: Event): void => event.preventDefault();
-
-async function answer(answers: Answer[]): Promise<void> {
-  for (const { request, key } of answers) await ask(request, { key });
-}
 
 function Picker({ camera, onFile }: { camera?: boolean; onFile: (file: File) => void }): VNode {
   const label = camera ? "Take a photo" : "Choose a photo";
@@ -73,86 +48,48 @@ function Picker({ camera, onFile }: { camera?: boolean; onFile: (file: File) => 
   );
 }
 
-function Hint({ phrase, look = "" }: { phrase: Phrase; look?: string }): VNode {
-  return (
-    <p class={`hint ${look}`}>
-      <Named phrase={phrase} />
-    </p>
-  );
-}
-
-function Toggle({ label, pressed, onToggle }: { label: string; pressed: boolean; onToggle: () => void }): VNode {
-  return (
-    <button type="button" class="toggle" aria-pressed={pressed} onMouseDown={keepFocus} onClick={onToggle}>
-      {label}
-    </button>
-  );
-}
-
-/** Says who outside the team gets the reply. */
-function Pagers({ hints, teamOnly, onToggle }: { hints: Hints; teamOnly: boolean; onToggle: () => void }): VNode {
-  return (
-    <div class="pagers">
-      <div>
-        {hints.pagers.map(({ chat, phrase }) => (
-          <Hint key={chat} phrase={phrase} />
-        ))}
-      </div>
-      {hints.offersTeamOnly && <Toggle label="Team only" pressed={teamOnly} onToggle={onToggle} />}
-    </div>
-  );
-}
-
 interface Props {
-  chat: string;
-  name: string;
-  /** The key of the last message. With 0, nothing has been exchanged yet, so the user has come to write. */
-  newest: number;
-  /** The last message is somebody else's. */
-  answerable: boolean;
-  /** It is a group in which nothing has happened since its start. */
-  started: boolean;
-  /** The open STAT messages that have been on screen. */
-  shown: Message[];
-  pagers?: Pager[];
-  /** In a role's conversation. */
-  role?: Holding;
-  /** Those that are loaded. */
+  slot: Slot;
+  /** Absent until the recipients can be named. */
+  destination?: Destination;
+  audience?: Phrase;
+  placeholder: string;
+  /** The user has come to write. */
+  focused: boolean;
+  quickReplies?: boolean;
+  /** The messages that may be quoted. */
   messages?: Message[];
-  /** A new object each time that the user chooses Reply. */
-  replying?: { message: Message };
-  onSent: () => void;
+  /** Buttons that take the place of Send. Each passes what is to follow once the message is stored. */
+  choice?: (send: (then?: () => void) => void) => VNode;
+  /** Not called once the user has left the screen. */
+  onSent: (message: Message) => void;
+  /** Further lines above the field. */
+  children?: ComponentChildren;
 }
 
-export function Composer(props: Props): VNode {
-  const { chat, name, newest, answerable, started, shown, pagers = [], messages, replying, onSent } = props;
-  const [draft, change] = useDraft(chat);
-  const [answered, setAnswered] = useState(false);
+export function Composer({
+  slot,
+  destination,
+  audience,
+  placeholder,
+  focused,
+  quickReplies,
+  messages,
+  choice,
+  onSent,
+  children,
+}: Props): VNode {
+  const draft = useDraft(slot, (whole) => whole);
+  const change = (members: Partial<Draft>): void => changeDraft(slot, members);
   const [options, setOptions] = useState(false);
-  const field = useFocus<HTMLTextAreaElement>(newest === 0 || started || hasKeyboard());
-  const question = useQuestion(messages);
-  const screen: Context = { chat, name, newest, awaitsReply: answerable && !answered, shown, pagers, question, last: messages?.at(-1) };
-  const { offDuty, ...found } = useThread(chat, answeredKey(draft, screen), newest, props.role);
-  const context: Context = { ...screen, ...found, lookup: messages && found.lookup };
-  const hints = hintsOf(draft, context);
-  const quick = quickRepliesOf(draft, context);
-  const replies = useSteady<HTMLDivElement>(quick?.affected);
-  const choice = useSteady<HTMLDivElement>(hints.choice?.subject);
-  const write = (members: Partial<Draft>): void => change(afterWriting(draftOf(chat), context, members));
+  const field = useFocus<HTMLTextAreaElement>(focused || hasKeyboard());
+  const quoting = useRef(draft.quote);
 
-  useLayoutEffect(() => setAnswered(false), [newest]);
   useLayoutEffect(() => {
-    if (shown.length > 0 && draft.fresh) change(afterOpening(draftOf(chat), false));
-  }, [shown.at(-1)?.key]);
-  useLayoutEffect(() => {
-    if (!replying) return;
-    change(afterQuoting(context, replying.message));
-    field.current?.focus();
-  }, [replying]);
-  useLayoutEffect(() => {
-    const subject = settledSubject(draftOf(chat), context);
-    if (subject) change({ subject });
-  });
+    // The dialog in which Reply was chosen has to close first.
+    if (draft.quote && draft.quote !== quoting.current) queueMicrotask(() => field.current?.focus());
+    quoting.current = draft.quote;
+  }, [draft.quote]);
   useLayoutEffect(() => {
     function fit(): void {
       field.current?.style.setProperty("height", "auto");
@@ -164,34 +101,31 @@ export function Composer(props: Props): VNode {
   }, [draft.text]);
 
   /** The field empties at once, so that a second tap sends nothing, and fills again if the message was not stored. */
-  function send(chosen?: Answer["request"]): void {
-    const written = draftOf(chat);
-    const plan = planOf(written, context, chosen);
-    if (!plan) return;
-    if ("problem" in plan) return change(plan);
+  function send(then?: () => void): void {
+    const written = draftOf(slot);
+    const { text, lane, picture, quote } = written;
+    if (!destination || isEmpty(written) || written.scaling) return;
+    if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) return change({ problem: "This message is too long. Send it in parts." });
     change(EMPTY);
-    releaseDraft(chat);
-    setAnswered(true);
+    releaseDraft(slot);
     setOptions(false);
-    ask("send", plan.request).then(
-      () =>
-        answer(plan.answers).then(onSent, (error: unknown) =>
-          change({ problem: `Your reply was sent, but the STAT is still open. ${explain(error)}` }),
-        ),
-      (error: unknown) => {
-        change(afterFailure({ ...written, subject: plan.subject }, draftOf(chat), error));
-        setAnswered(false);
+    const content = { text: text.trim(), photo: picture, reply_to: quote, lane: destination.page ? undefined : lane };
+    ask("send", { ...destination, ...content, ends_draft: typeof slot !== "symbol" || undefined }).then(
+      ({ message }) => {
+        then?.();
+        if (field.current) onSent(message);
       },
+      (error: unknown) => change(afterFailure(written, draftOf(slot), error)),
     );
   }
 
   function attach(file: File): void {
     const finish = (result: Partial<Draft>): void => {
-      if (draftOf(chat).scaling === file) change({ ...result, scaling: undefined });
+      if (draftOf(slot).scaling === file) change({ ...result, scaling: undefined });
     };
     setOptions(false);
-    if (draftOf(chat).picture ?? draftOf(chat).scaling) return change({ problem: ONE_PHOTO });
-    write({ scaling: file, problem: "" });
+    if (draftOf(slot).picture ?? draftOf(slot).scaling) return change({ problem: ONE_PHOTO });
+    change({ scaling: file, problem: "" });
     pictureOf(file).then(
       (picture) => finish({ picture }),
       (error: unknown) => finish({ problem: explain(error) }),
@@ -201,7 +135,8 @@ export function Composer(props: Props): VNode {
   function onKeyDown(event: KeyboardEvent): void {
     if (event.key !== "Enter" || event.shiftKey || !hasKeyboard()) return;
     event.preventDefault();
-    send();
+    if (!choice) send();
+    else if (!isEmpty(draft)) change({ problem: "Choose below whether you take this page." });
   }
 
   function laneToggle(lane: Lane): VNode {
@@ -213,39 +148,26 @@ export function Composer(props: Props): VNode {
     );
   }
 
-  const { picture, teamOnly } = draft;
-  const { line, leave, holder } = hints.audience;
-  const uncovered = draft.text ? coverHint(hints.audience, draft.lane) : undefined;
-  const caution = offDutyHint(hints.audience, draft.lane, offDuty, context.role) ?? uncovered;
+  const { picture } = draft;
+  const hasLanes = typeof slot === "string";
+  const extras = hasLanes ? "Urgent or photo" : "Photo";
   const quoted = messages?.find(({ key }) => key === draft.quote);
-  const sendable = canSend(draft, context);
+  const sendable = destination && !isEmpty(draft) && !draft.scaling;
   const urgent = draft.lane === "urgent"; // The chosen priority always stands beside the text.
   return (
     <div class={`composer ${draft.lane}`}>
-      <div class="notes" tabIndex={draft.problem || line || hints.stat || hints.pagers.length > 0 ? 0 : undefined}>
+      <div class="notes" tabIndex={draft.problem || audience ? 0 : undefined}>
         <Problem text={draft.problem} />
-        {line && (
-          <div class="pagers">
-            <Hint phrase={line} look="audience" />
-            {leave && <Toggle label={leave} pressed={!!draft.fresh} onToggle={() => change({ fresh: !draft.fresh })} />}
-          </div>
+        {audience && (
+          <p class="hint audience">
+            <Named phrase={audience} />
+          </p>
         )}
-        {holder && (
-          <div class="pagers">
-            <Hint phrase={holder.phrase} look={holder.added ? "" : "caution"} />
-            <Toggle label="Add them" pressed={holder.added} onToggle={() => change({ added: holder.added ? undefined : holder.person })} />
-          </div>
-        )}
-        {caution && <Hint phrase={caution} look="caution" />}
-        {hints.stat && <Hint phrase={hints.stat} />}
-        {hints.pagers.length > 0 && <Pagers hints={hints} teamOnly={teamOnly} onToggle={() => change({ teamOnly: !teamOnly })} />}
-        {(draft.lane === "stat" || isRole(chat)) && (
-          <MayReach chat={chat} shown={draft.lane === "stat"} holder={context.role?.holder?.person} />
-        )}
+        {children}
         {draft.quote !== undefined && (
-          <div class="pagers">
+          <div class="beside">
             {quoted ? <Quotation quote={quoteOf(quoted)} /> : <p class="quotation">An earlier message</p>}
-            <IconButton name="close" label="Remove quotation" onClick={() => change(afterQuoting(context))} />
+            <IconButton name="close" label="Remove quotation" onClick={() => change({ quote: undefined })} />
           </div>
         )}
         {picture && (
@@ -256,15 +178,14 @@ export function Composer(props: Props): VNode {
         )}
       </div>
       {/* A quick reply only fills the field, so that a slip sends nothing. */}
-      {quick && (
-        <div ref={replies.ref} class="replies" role="group" aria-label="Quick replies" hidden={options}>
+      {quickReplies && !isWorthKeeping(draft) && (
+        <div class="replies" role="group" aria-label="Quick replies" hidden={options}>
           {QUICK_REPLIES.map((text) => (
             <button
               key={text}
               type="button"
-              aria-pressed={text === quick.chosen}
-              aria-disabled={!replies.steady}
-              onClick={replies.guard(() => change(afterQuickReply(draft, context, text)))}
+              aria-pressed={text === draft.text}
+              onClick={() => change({ text: text === draft.text ? "" : text })}
             >
               {text}
             </button>
@@ -272,7 +193,7 @@ export function Composer(props: Props): VNode {
         </div>
       )}
       <div class="options" hidden={!options}>
-        {laneToggle(urgent ? "stat" : "urgent")}
+        {hasLanes && laneToggle(urgent ? "stat" : "urgent")}
         <Picker camera onFile={attach} />
         <Picker onFile={attach} />
       </div>
@@ -280,25 +201,25 @@ export function Composer(props: Props): VNode {
         <button
           type="button"
           class="icon-button plus"
-          aria-label="Urgent or photo"
-          title="Urgent or photo"
+          aria-label={extras}
+          title={extras}
           aria-expanded={options}
           onMouseDown={keepFocus}
           onClick={() => setOptions(!options)}
         >
           <Icon name="plus" />
         </button>
-        {laneToggle(urgent ? "urgent" : "stat")}
+        {hasLanes && laneToggle(urgent ? "urgent" : "stat")}
         <textarea
           ref={field}
           rows={1}
           dir="auto"
           aria-label="Message"
-          placeholder={placeholderOf(draft)}
+          placeholder={picture ? "Caption" : placeholder}
           autocomplete={FIELD_AUTOCOMPLETE}
           spellcheck={!hasKeyboard()} // Some desktop browsers check spelling on their maker's servers.
           value={draft.text}
-          onInput={(event) => write({ text: event.currentTarget.value })}
+          onInput={(event) => change({ text: event.currentTarget.value })}
           onKeyDown={onKeyDown}
         />
         <button
@@ -306,29 +227,14 @@ export function Composer(props: Props): VNode {
           class="icon-button send"
           aria-label="Send"
           aria-disabled={!sendable}
-          hidden={hints.choice !== undefined}
+          hidden={choice !== undefined}
           onMouseDown={keepFocus}
           onClick={() => send()}
         >
           <Icon name="send" />
         </button>
       </form>
-      {hints.choice && (
-        <div ref={choice.ref} class={`send-choice${sendable ? "" : " idle"}`}>
-          {(["acknowledge", "decline"] as const).map((request) => (
-            <button
-              key={request}
-              type="button"
-              class={request === "acknowledge" ? "button primary" : "button"}
-              aria-disabled={!sendable || !choice.steady}
-              onMouseDown={keepFocus}
-              onClick={choice.guard(() => send(request))}
-            >
-              {hints.choice?.labels[request]}
-            </button>
-          ))}
-        </div>
-      )}
+      {choice && !isEmpty(draft) && <div onMouseDown={keepFocus}>{choice(send)}</div>}
     </div>
   );
 }

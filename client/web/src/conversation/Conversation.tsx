@@ -1,30 +1,31 @@
+// The chat with a person, team or group, in which pages are cards; or the pages to a role. Nothing typed here joins a page.
 import type { VNode } from "preact";
-import { useCallback, useRef, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 
-import { parseAddress, SERVICE_CHAT } from "../address";
+import { isRole, isTeam, parseAddress, SERVICE_CHAT } from "../address";
 import { CallIcon } from "../call/Call";
-import type { Chat, Message, Peer } from "../device/api";
-import { useDirect, useDirectChat } from "../direct/direct";
+import type { Chat, Page, Peer } from "../device/api";
+import { useDirectChat } from "../direct/direct";
 import { groupSize } from "../groups/Members";
-import { PeerOffDuty } from "../pages/Duty";
+import { PageRow } from "../page/PageRow";
 import { Holder, RoleWarning, useHolding } from "../roles/Holder";
-import { ask, refresh } from "../session";
+import { PeerOffDuty } from "../screens/Duty";
+import { ask, useLoaded } from "../session";
 import { peerName } from "../text";
 import { Avatar } from "../ui/Avatar";
 import { Banners } from "../ui/Banners";
 import { hasKeyboard, useFocus } from "../ui/focus";
 import { IconButton } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
-import type { Open } from "../view";
+import type { Open, Show } from "../view";
+import { About } from "./About";
+import { audienceOf, destinationOf } from "./compose";
 import { Composer } from "./Composer";
-import { About, Receipts } from "./Details";
-import { moveDraft } from "./drafts";
-import { endingOf } from "./entries";
-import { Forward } from "./Forward";
+import { changeDraft, moveDraft, useDraft } from "./drafts";
+import { inOrder } from "./entries";
 import { useHistory } from "./history";
-import { Menu } from "./Menu";
-import { type Act, noticeSender } from "./message";
-import { useShown } from "./reading";
+import { noticeSender } from "./message";
+import { MayReach } from "./Reach";
 import { Timeline } from "./Timeline";
 
 interface Props {
@@ -32,39 +33,38 @@ interface Props {
   /** Absent until the first message. */
   chat?: Chat;
   at?: number;
+  /** The pages on the list, whose cards show what is unread. */
+  pages: Page[];
   open: Open;
+  show: Show;
+  /** Like `show`, but Back returns here. */
+  enter: Show;
   onBack: () => void;
   /** What Back leads to: the count of messages that are unread elsewhere. */
   badge?: VNode;
 }
 
-export function Conversation({ peer, chat, at, open, onBack, badge }: Props): VNode {
+export function Conversation({ peer, chat, at, pages, open, show, enter, onBack, badge }: Props): VNode {
   const history = useHistory(peer.chat, chat?.unread ?? 0, chat?.last.key ?? 0, at);
-  const list = useRef<HTMLDivElement>(null);
-  const shown = useShown(list, history.messages);
+  const messages = useMemo(() => history.messages && inOrder(history.messages), [history.messages]);
   const [about, setAbout] = useState(false);
-  const [dialog, setDialog] = useState<{ action: string; key: number }>();
-  const [replying, setReplying] = useState<{ message: Message }>();
-  const chosen = history.messages?.find(({ key }) => key === dialog?.key);
-  // The menu reports that it has closed after the dialog that it leads to has opened.
-  const close = (): void => setDialog((now) => (now === dialog ? undefined : now));
-  const act = useCallback<Act>((action, message) => {
-    const key = message.quote?.key;
-    setDialog({ action, key: message.key });
-    if (action === "reply") setReplying({ message });
-    if (action === "quoted" && key) ask("thread", { key }).then(({ thread }) => thread && open({ chat: thread.chat }, key), refresh);
-  }, []);
-  const started = chat?.last.change === "create" && chat.unread === 0; // Its starter has come to write.
-  const title = useFocus<HTMLHeadingElement>(chat !== undefined && !started && !hasKeyboard());
-  const last = history.messages?.at(-1);
-  const { newest, behind, answerable } = endingOf(chat, history.messages ?? [], at);
+  const lane = useDraft(peer.chat, (draft) => draft.lane);
+  const quote = useDraft(peer.chat, (draft) => (isTeam(peer.chat) ? draft.quote : undefined));
+  const { value: lookup } = useLoaded(
+    async () => ({ quote, ...(quote && (await ask("thread", { key: quote }).catch(() => undefined))?.thread) }),
+    [quote],
+    ({ event }) => event === "names",
+  );
+  const outsiders = quote ? lookup?.pagers : undefined;
+  const writes = !chat || isRole(peer.chat) || lane !== "routine" || (chat.last.change === "create" && chat.unread === 0);
+  const title = useFocus<HTMLHeadingElement>(!writes && !hasKeyboard());
+  const last = messages?.filter(({ change }) => !change).at(-1);
   const outside = peer.group?.member === false;
   const service = peer.chat === SERVICE_CHAT;
   const writable = !service && !outside;
   const caller = last && noticeSender(last);
   const role = useHolding(peer.chat, chat?.last.key);
   const showNewest = (): void => open(peer);
-  useDirect(peer.chat);
   const direct = useDirectChat() === peer.chat;
 
   const writeToCover: Open = (cover) => {
@@ -96,16 +96,22 @@ export function Conversation({ peer, chat, at, open, onBack, badge }: Props): VN
       <Timeline
         reused={chat?.reused}
         chat={peer.chat}
-        list={list}
-        shown={shown}
-        history={history}
+        messages={messages}
+        more={history.more}
+        problem={history.problem}
         at={at}
-        showNewest={behind ? showNewest : undefined}
-        writable={writable}
-        act={act}
+        showNewest={history.behind ? showNewest : undefined}
+        showEarlier={(key) =>
+          void ask("page", { key }).then(
+            ({ page }) => enter(page),
+            () => open(peer, key),
+          )
+        }
+        onReply={writable && !role ? ({ key }) => changeDraft(peer.chat, { quote: key }) : undefined}
+        card={(page) => <PageRow card page={pages.find(({ key }) => key === page.key) ?? page} peers={[peer]} show={enter} />}
       />
       <Banners>
-        {chat?.changed && (
+        {chat?.changed && !messages?.some(({ changed }) => changed) && (
           <button type="button" class="banner warning" data-brief="Safety number changed" onClick={() => setAbout(true)}>
             Safety number changed. Tap for details
           </button>
@@ -123,23 +129,22 @@ export function Conversation({ peer, chat, at, open, onBack, badge }: Props): VN
       {outside && <p class="banner calm">You are not in this group, so you cannot write to it.</p>}
       {writable && (
         <Composer
-          chat={peer.chat}
-          name={peerName(peer)}
-          newest={newest}
-          answerable={answerable}
-          started={started}
-          shown={shown}
-          pagers={chat?.pagers}
-          role={role}
-          messages={history.messages}
-          replying={replying}
-          onSent={() => at && showNewest()}
-        />
+          slot={peer.chat}
+          destination={!quote || lookup?.quote === quote ? destinationOf(peer.chat, outsiders) : undefined}
+          audience={audienceOf(peer, lane, outsiders)}
+          placeholder={role || lane !== "routine" ? "New page" : "Message"}
+          focused={writes}
+          quickReplies={!role && lane === "routine" && !history.behind && last?.mine === false && !last.work && last.sealing === "device"}
+          messages={messages}
+          onSent={(message) => (message.work ? show(message) : at && showNewest())}
+        >
+          {!role && lane === "routine" && last?.work?.open && <p class="hint">This is chat. To reply about a page, open it.</p>}
+          {(lane === "stat" || role) && (
+            <MayReach chat={peer.chat} shown={lane === "stat"} holder={typeof role === "object" ? role.holder?.person : undefined} />
+          )}
+        </Composer>
       )}
       {about && <About peer={peer} role={role} stored={chat !== undefined} onClose={() => setAbout(false)} onDeleted={onBack} />}
-      {chosen && dialog?.action === "receipts" && <Receipts id={chosen.id} peer={peer} onClose={close} />}
-      {chosen && dialog?.action === "menu" && <Menu message={chosen} writable={writable} act={act} onClose={close} />}
-      {chosen && dialog?.action === "forward" && <Forward message={chosen} onClose={close} />}
     </section>
   );
 }

@@ -1,17 +1,15 @@
-// Whom a message may reach through a role or an escalation, before and after it is sent.
+// Whom a message may reach through a role or an escalation.
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { isRole } from "../address";
-import type { Message } from "../device/api";
 import { useRecheck } from "../platform/recheck";
 import { ask, useLoaded } from "../session";
-import { peerName } from "../text";
+import { personName } from "../text";
 import { Dialog } from "../ui/Dialog";
-import { standbyOf } from "./recipients";
-import { memberName, names } from "./status";
 
 const RECHECK_MS = 15_000;
+const NAMED = 3;
 
 /** Asking also fetches those people's keys, so the message need not wait for them. `holder` changes with the role's. */
 export function MayReach({ chat, shown, holder }: { chat: string; shown: boolean; holder?: string }): VNode | null {
@@ -31,46 +29,21 @@ export function MayReach({ chat, shown, holder }: { chat: string; shown: boolean
   return (
     <>
       <button type="button" class="hint reach" aria-haspopup="dialog" onClick={() => setListing(true)}>
-        May {!isRole(chat) && "also "}reach <bdi>{names(people)}</bdi>
+        May {!isRole(chat) && "also "}reach <bdi>{people.slice(0, NAMED).map(personName).join(", ")}</bdi>
+        {people.length > NAMED && " and others"}
       </button>
       {listing && (
         <Dialog title="Who may get it" onClose={() => setListing(false)}>
-          <p class="hint">Until somebody acknowledges a STAT, it goes on to these people, even while your phone is off.</p>
+          <p class="hint">Until somebody takes a STAT, it goes on to these people, even while your phone is off.</p>
           <ul class="members">
             {people.map((person) => (
               <li key={person.person}>
-                <bdi>{memberName(person)}</bdi>
+                <bdi>{personName(person)}</bdi>
                 {!person.text && <small>At most a notice, without your text.</small>}
               </li>
             ))}
           </ul>
         </Dialog>
-      )}
-    </>
-  );
-}
-
-/** Below the recipients of a message that has been sent. */
-export function Reached({ message }: { message: Message }): VNode {
-  const { told = [] } = message;
-  const standby = standbyOf(message);
-  return (
-    <>
-      {told.length > 0 && (
-        <>
-          <h3>Covers who were told</h3>
-          <p>
-            <bdi>{told.map(peerName).join(", ")}</bdi>
-          </p>
-        </>
-      )}
-      {standby.people.length > 0 && (
-        <>
-          <h3>{standby.heading}</h3>
-          <p>
-            <bdi>{standby.people.map(memberName).join(", ")}</bdi>
-          </p>
-        </>
       )}
     </>
   );

@@ -3,12 +3,10 @@ import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
 import { isGroup, parseAddress, userChat } from "../address";
-import type { Message, Peer } from "../device/api";
+import type { Message } from "../device/api";
 import { ask, useLoaded, usePerson } from "../session";
-import { namesakesAmong } from "../text";
+import { namesakesAmong, senderOf } from "../text";
 import { Identity } from "../ui/Identity";
-
-const senderOf = ({ from, from_name }: Message): Peer => ({ chat: userChat(from), name: from_name });
 
 /** Returns a test for whether a message's sender has the name of another sender, or of another member of the group. */
 export function useNamesakes(chat: string, messages: Message[] = []): (message: Message) => boolean {

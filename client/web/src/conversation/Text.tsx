@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 
 import { Linked } from "../call/Call";
 import { isUnread, type Message } from "../device/api";
-import { textOf, visible } from "../text";
+import { isOutdated, preview, textOf, visible } from "../text";
 
 // Even in the widest bubble, such a text is longer than the eight lines that stay visible.
 const LINES_MAX = 10;
@@ -13,23 +13,24 @@ const LINE_CHARACTERS = 70;
 const isLong = (text: string): boolean =>
   text.split("\n").reduce((lines, line) => lines + (Math.ceil(line.length / LINE_CHARACTERS) || 1), 0) > LINES_MAX;
 
-/** An open STAT is never folded, because having been on screen is what allows acknowledging it (reading.ts). */
-export function Text({ message, found }: { message: Message; found: boolean }): VNode {
-  const text = visible(textOf(message));
-  const pressing = message.acknowledgeable === true || (message.lane !== "routine" && isUnread(message));
+/** A page is never folded, because having been on screen is what allows taking it (reading.ts). */
+export function Text({ message, found = false }: { message: Message; found?: boolean }): VNode | null {
+  const text = message.state === "unreadable" ? preview(message) : visible(textOf(message));
+  const pressing = message.work !== undefined || (message.lane !== "routine" && isUnread(message));
   const [whole, setWhole] = useState(found || pressing);
   const [revealed, setRevealed] = useState(found && !pressing);
   const foldable = !pressing && isLong(text);
-  if (message.withdrawn?.reason === "replaced" && !message.cover && !revealed) {
+  if (isOutdated(message) && !revealed) {
     return (
       <button type="button" class="fold" aria-expanded={false} onClick={() => setRevealed(true)}>
         Show the outdated text
       </button>
     );
   }
+  if (!text) return null;
   return (
     <>
-      <p class={`text${foldable && !whole ? " folded" : ""}`} dir="auto">
+      <p class={`text${foldable && !whole ? " folded" : ""}${isOutdated(message) ? " outdated" : ""}`} dir="auto">
         <Linked text={text} />
       </p>
       {foldable && (

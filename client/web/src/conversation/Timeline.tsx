@@ -1,37 +1,37 @@
-import { type ComponentProps, Fragment, type RefObject, type VNode } from "preact";
+// The messages of a conversation, or the replies to a page.
+import { type ComponentProps, Fragment, type VNode } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 
-import { isUnread, type Message } from "../device/api";
-import { clock, moment, visible } from "../text";
+import { isPage, isUnread, type Message, type Page } from "../device/api";
+import { Forward } from "../page/Forward";
+import { clock, count, moment, senderName, visible } from "../text";
 import { Problem } from "../ui/action";
 import { Icon } from "../ui/Icon";
-import { scrollList } from "../ui/steady";
-import { Bubble } from "./Bubble";
-import { entriesOf, jumpLabel, openingOf, pressingOf } from "./entries";
+import { type Act, Bubble } from "./Bubble";
+import { Details } from "./Details";
+import { entriesOf } from "./entries";
 import type { History } from "./history";
-import type { Act } from "./message";
+import { isForwardable, isQuotable } from "./message";
 import { useReading } from "./reading";
+import { Recall } from "./Recall";
 import { useNamesakes } from "./Sender";
 
 const NEAR_PX = 60;
 
-interface Props {
+/** `messages` are in the order to show. */
+interface Props extends History {
   chat: string;
-  /** Receives the element that scrolls. */
-  list: RefObject<HTMLDivElement | null>;
-  /** The STAT messages that may be acknowledged. */
-  shown: Message[];
-  history: History;
   /** When the username passed to another person. */
   reused?: number;
   /** The key of a message that a search found. */
   at?: number;
   /** Present if the history ends before the newest message. */
   showNewest?: () => void;
-  /** The user can write in the conversation. */
-  writable: boolean;
-  /** It must not change. It is asked to show a quoted message only if that is not loaded. */
-  act: Act;
+  /** Leads to a quoted message that is not loaded. */
+  showEarlier?: (key: number) => void;
+  /** Absent if the screen has no text field. */
+  onReply?: (message: Message) => void;
+  card?: (page: Page) => VNode;
 }
 
 /** Draws a message again only when it or the way its time reads has changed. */
@@ -39,18 +39,23 @@ function CachedBubble(props: ComponentProps<typeof Bubble>): VNode {
   return useMemo(() => <Bubble {...props} />, [...Object.values<unknown>({ ...props }), moment(props.message.written)]);
 }
 
-export function Timeline({ chat, list, shown, history, reused = 0, at, showNewest, writable, act }: Props): VNode {
-  const { messages, more, problem } = history;
-  const latest = useRef(messages);
-  latest.current = messages;
+export function Timeline(props: Props): VNode {
+  const { chat, messages, more, problem, reused = 0, at, showNewest, onReply, card } = props;
+  const list = useRef<HTMLDivElement>(null);
+  // A page is read only on its own screen.
+  const unread = messages?.filter((message) => isUnread(message) && !message.work) ?? [];
+  const latest = useRef({ ...props, unread });
+  latest.current = { ...props, unread };
   const place = useRef({ begun: false, atEnd: true, first: 0, last: 0, height: 0, room: 0, firstUnread: 0 }).current;
   const [atEnd, setAtEnd] = useState(true);
+  const [missed, setMissed] = useState<number>();
   const [found, setFound] = useState(at);
-  useReading(list, chat, latest);
+  const [dialog, setDialog] = useState<{ action: string; key: number }>();
+  const chosen = messages?.find(({ key }) => key === dialog?.key);
+  // A dialog reports that it has closed after the one that it leads to has opened.
+  const close = (): void => setDialog((now) => (now === dialog ? undefined : now));
+  useReading(list, unread);
   const hasNamesake = useNamesakes(chat, messages);
-
-  const unread = messages?.filter(isUnread) ?? [];
-  const pressing = pressingOf(unread);
   if (!place.begun) place.firstUnread = unread[0]?.key ?? 0;
 
   function measure(): void {
@@ -60,22 +65,25 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
     place.height = frame.scrollHeight;
     place.room = frame.clientHeight;
     setAtEnd(place.atEnd);
+    // A message that came late can stand above what is on screen.
+    const first = latest.current.unread[0]?.key;
+    setMissed(place.atEnd && first && !isAhead(first) ? first : undefined);
   }
 
   function show(key?: number): void {
     const frame = list.current;
     const target = frame?.querySelector<HTMLElement>(`[data-key="${key}"]`);
-    if (frame) scrollList(frame, target ? target.offsetTop - Math.min(NEAR_PX, frame.clientHeight / 6) : frame.scrollHeight);
+    if (frame) frame.scrollTop = target ? target.offsetTop - Math.min(NEAR_PX, frame.clientHeight / 6) : frame.scrollHeight;
     measure();
   }
 
   useLayoutEffect(() => {
     if (!messages || !list.current) return;
-    const first = messages[0]?.key ?? 0;
+    const first = Math.min(...messages.map(({ key }) => key));
     const last = messages.at(-1);
     const grown = (last?.key ?? 0) > place.last;
-    if (!place.begun) show(at ?? openingOf(unread)?.key);
-    else if (first < place.first) scrollList(list.current, list.current.scrollTop + list.current.scrollHeight - place.height);
+    if (!place.begun) show(at ?? unread.find(({ withdrawn }) => !withdrawn)?.key);
+    else if (place.last > 0 && first < place.first) list.current.scrollTop += list.current.scrollHeight - place.height;
     else if (grown && last?.mine) show();
     else follow();
     measure();
@@ -84,7 +92,10 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
 
   const onAction = useCallback<Act>((action, message) => {
     const quoted = message.quote?.key;
-    if (action !== "quoted" || !latest.current?.some(({ key }) => key === quoted)) return act(action, message);
+    setDialog({ action, key: message.key });
+    if (action === "reply") latest.current.onReply?.(message);
+    if (action !== "quoted" || !quoted) return;
+    if (!latest.current.messages?.some(({ key }) => key === quoted)) return latest.current.showEarlier?.(quoted);
     setFound(quoted);
     show(quoted);
   }, []);
@@ -96,7 +107,7 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
 
   /** Stays at the end, but stops at the first unread message, so that none is pushed off the screen unseen. */
   function follow(): void {
-    if (place.atEnd) show(latest.current?.find((message) => isUnread(message) && !message.withdrawn && isAhead(message.key))?.key);
+    if (place.atEnd) show(latest.current.unread.find((message) => !message.withdrawn && isAhead(message.key))?.key);
   }
 
   // The keyboard and the composer change the list's height.
@@ -127,35 +138,59 @@ export function Timeline({ chat, list, shown, history, reused = 0, at, showNewes
             <Fragment key={message.key}>
               {day && <li class="divider">{day}</li>}
               {firstNew && <li class="divider new">New</li>}
-              {message.change ? (
+              {message.changed && (
+                <li class="change">
+                  Safety number changed for <bdi>{senderName(message)}</bdi>
+                </li>
+              )}
+              {card && isPage(message) ? (
+                card(message)
+              ) : message.change ? (
                 <li class="change" data-key={message.key}>
                   {visible(message.text)} <time>{clock(message.written)}</time>
                 </li>
               ) : (
                 <CachedBubble
                   message={message}
-                  inherited={message.written < reused}
-                  shown={shown.includes(message)}
                   found={message.key === found}
                   follows={follows}
                   namesake={hasNamesake(message)}
-                  writable={writable}
+                  writable={onReply !== undefined}
                   act={onAction}
                 />
+              )}
+              {message.written < reused && (
+                <li class="change">{message.mine ? "To" : "From"} somebody else, who had this username before.</li>
               )}
             </Fragment>
           ))}
         </ol>
       </div>
-      {(showNewest ?? (!atEnd || (pressing && !isAhead(pressing.key)))) && (
-        <button
-          type="button"
-          class={`jump${pressing?.lane === "stat" ? " stat" : ""}`}
-          onClick={pressing || !showNewest ? () => show(pressing?.key) : showNewest}
-        >
-          <Icon name="down" />
-          {jumpLabel(unread)}
+      {(showNewest ?? missed ?? !atEnd) && (
+        <button type="button" class="jump" onClick={showNewest ?? (() => show(missed))}>
+          <Icon name={missed && !showNewest ? "send" : "down"} />
+          {unread.length > 0 ? count(unread.length, "unread message") : "Newest"}
         </button>
+      )}
+      {chosen && dialog?.action === "forward" && <Forward message={chosen} onClose={close} />}
+      {chosen && dialog?.action === "details" && (
+        <Details message={chosen} onClose={close}>
+          {onReply && isQuotable(chosen) && (
+            <div class="actions">
+              <button type="button" class="button" onClick={() => onAction("reply", chosen)}>
+                <Icon name="reply" />
+                Reply
+              </button>
+              {isForwardable(chosen) && (
+                <button type="button" class="button" onClick={() => onAction("forward", chosen)}>
+                  <Icon name="forward" />
+                  Forward
+                </button>
+              )}
+            </div>
+          )}
+          {chosen.mine && !chosen.recalled && <Recall message={chosen} onDone={close} />}
+        </Details>
       )}
     </div>
   );

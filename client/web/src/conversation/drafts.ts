@@ -1,24 +1,28 @@
 // What has been typed but not sent. It follows the typing into the device's encrypted store, and is kept nowhere else.
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 
-import { isRole } from "../address";
 import { ask } from "../session";
-import { afterMoving, afterOpening, type Draft, EMPTY, isWorthKeeping } from "./compose";
+import { type Draft, EMPTY, isEmpty, isWorthKeeping, restored } from "./compose";
 
 const SAVE_MS = 500;
 
-const drafts = new Map<string, Draft>();
+/** Where a draft was typed: a chat, or the key of a page. A symbol stands for a dialog, whose draft is not stored. */
+export type Slot = string | number | symbol;
+
+const nameOf = (slot: Slot): { chat?: string; page?: number } => (typeof slot === "number" ? { page: slot } : { chat: String(slot) });
+
+const drafts = new Map<Slot, Draft>();
 /** The drafts that the store has, or has been sent. */
-const stored = new Map<string, Draft>();
-/** The chats whose draft has changed since. */
-const unsaved = new Set<string>();
-/** The chats whose draft the store has refused. */
-const refused = new Set<string>();
+const stored = new Map<Slot, Draft>();
+/** The slots whose draft has changed since. */
+const unsaved = new Set<Slot>();
+/** The slots whose draft the store has refused. */
+const refused = new Set<Slot>();
 const changes = new EventTarget();
 let timer: number | undefined;
 let loading: Promise<void> | undefined;
 
-export const draftOf = (chat: string): Draft => drafts.get(chat) ?? EMPTY;
+export const draftOf = (slot: Slot): Draft => drafts.get(slot) ?? EMPTY;
 export const hasUnsavedDrafts = (): boolean => unsaved.size + refused.size > 0;
 
 /**
@@ -28,19 +32,19 @@ export const hasUnsavedDrafts = (): boolean => unsaved.size + refused.size > 0;
 export function saveDrafts(): void {
   clearTimeout(timer);
   timer = undefined;
-  for (const chat of unsaved) {
-    const draft = draftOf(chat);
-    const before = stored.get(chat);
+  for (const slot of unsaved) {
+    const draft = draftOf(slot);
+    const before = stored.get(slot);
     const keep = isWorthKeeping(draft);
-    if (keep ? refused.has(chat) : !before) continue;
-    refused.delete(chat);
-    const { text, lane, subject, teamOnly, quote, fresh, added, picture = "" } = draft;
+    if (keep ? refused.has(slot) : !before) continue;
+    refused.delete(slot);
+    const { text, lane, quote, picture = "" } = draft;
     const photo = picture === before?.picture ? undefined : picture;
-    if (keep) stored.set(chat, draft);
-    else stored.delete(chat);
-    ask("draft", { chat, draft: keep ? { text, lane, subject, teamOnly, quote, fresh, added } : null, photo }).catch(() => {
-      stored.set(chat, EMPTY); // What the store has is unknown, so the next save replaces all of it.
-      refused.add(chat);
+    if (keep) stored.set(slot, draft);
+    else stored.delete(slot);
+    ask("draft", { ...nameOf(slot), draft: keep ? { text, lane, quote } : null, photo }).catch(() => {
+      stored.set(slot, EMPTY); // What the store has is unknown, so the next save replaces all of it.
+      refused.add(slot);
     });
   }
   unsaved.clear();
@@ -48,7 +52,7 @@ export function saveDrafts(): void {
 }
 
 function saveEveryDraft(): void {
-  for (const chat of refused) unsaved.add(chat);
+  for (const slot of refused) unsaved.add(slot);
   refused.clear();
   saveDrafts();
 }
@@ -57,30 +61,28 @@ function saveEveryDraft(): void {
 document.addEventListener("visibilitychange", () => document.hidden && saveEveryDraft());
 addEventListener("pagehide", saveEveryDraft);
 
-export function changeDraft(chat: string, members: Partial<Draft>): void {
-  drafts.set(chat, { ...draftOf(chat), ...members });
-  unsaved.add(chat);
+export function changeDraft(slot: Slot, members: Partial<Draft>): void {
+  drafts.set(slot, { ...draftOf(slot), ...members });
+  changes.dispatchEvent(new Event("edit"));
+  if (typeof slot === "symbol") return;
+  unsaved.add(slot);
   timer ??= setTimeout(saveDrafts, SAVE_MS);
 }
 
-/** Call it when the user opens a conversation. A role that they have `searched` for starts a new page. */
-export function openDraft(chat: string, searched: boolean): void {
-  const fresh = searched && isRole(chat);
-  if (fresh || drafts.has(chat)) changeDraft(chat, afterOpening(draftOf(chat), fresh));
-}
-
-export function moveDraft(from: string, to: string): void {
-  const moved = afterMoving(draftOf(from), draftOf(to));
-  if (!moved) return;
-  changeDraft(to, moved);
+/** Does nothing if either draft could be spoiled. */
+export function moveDraft(from: Slot, to: Slot): void {
+  const moved = draftOf(from);
+  if (moved === EMPTY || moved.scaling || !isEmpty(draftOf(to))) return;
+  changeDraft(to, { ...moved, quote: undefined });
   changeDraft(from, EMPTY);
+  drafts.delete(from);
 }
 
 /** Leaves the stored draft to `send`, which deletes it in the message's commit. After a crash, exactly one of them is there. */
-export function releaseDraft(chat: string): void {
-  unsaved.delete(chat);
-  refused.delete(chat);
-  if (stored.has(chat)) stored.set(chat, EMPTY);
+export function releaseDraft(slot: Slot): void {
+  unsaved.delete(slot);
+  refused.delete(slot);
+  if (stored.has(slot)) stored.set(slot, EMPTY);
   changes.dispatchEvent(new Event("change"));
 }
 
@@ -91,33 +93,36 @@ export function forgetDrafts(): void {
 }
 
 async function load(): Promise<void> {
-  for (const chat of (await ask("drafts", {})).chats) {
-    const { draft, photo } = await ask("draft", { chat });
-    const restored = { ...EMPTY, ...draft, picture: photo };
-    if (!stored.has(chat)) stored.set(chat, restored);
-    if (!drafts.has(chat)) drafts.set(chat, restored);
+  const { chats, pages = [] } = await ask("drafts", {});
+  for (const slot of [...chats, ...pages]) {
+    const { draft, photo } = await ask("draft", nameOf(slot));
+    if (!stored.has(slot)) stored.set(slot, restored(draft, photo));
+    if (!drafts.has(slot)) drafts.set(slot, restored(draft, photo));
   }
 }
 
-/** Returns the chats that have a draft, or undefined until the store has been read. */
-export function useDrafts(): string[] | undefined {
-  const [chats, setChats] = useState<string[]>();
+/** Returns the slots that have a draft, or undefined until the store has been read. */
+export function useDrafts(): Slot[] | undefined {
+  const [slots, setSlots] = useState<Slot[]>();
   useEffect(() => {
-    const update = (): void => setChats([...drafts.keys()].filter((chat) => isWorthKeeping(draftOf(chat))));
+    const update = (): void => setSlots([...drafts.keys()].filter((slot) => isWorthKeeping(draftOf(slot))));
     // Messages must be readable even if the drafts are not.
     loading ??= load().catch(() => (loading = undefined));
     void loading.then(update);
     changes.addEventListener("change", update);
     return () => changes.removeEventListener("change", update);
   }, []);
-  return chats;
+  return slots;
 }
 
-export function useDraft(chat: string): [Draft, (change: Partial<Draft>) => void] {
-  const [, show] = useState<Draft>();
-  function change(members: Partial<Draft>): void {
-    changeDraft(chat, members);
-    show(draftOf(chat));
-  }
-  return [draftOf(chat), change];
+/** Follows one fact about a draft, so that typing redraws only what depends on the text. */
+export function useDraft<Fact>(slot: Slot, factOf: (draft: Draft) => Fact): Fact {
+  const [, show] = useState<Fact>(factOf(draftOf(slot)));
+  useLayoutEffect(() => {
+    const update = (): void => show(factOf(draftOf(slot)));
+    update();
+    changes.addEventListener("edit", update);
+    return () => changes.removeEventListener("edit", update);
+  }, [slot]);
+  return factOf(draftOf(slot));
 }

@@ -11,9 +11,11 @@ const LOADED_MAX = 3000;
 const AFTER_FOUND = 30;
 
 export interface History {
-  /** Oldest first; undefined until the first page has loaded. */
+  /** In the order of arrival; undefined until the first page has loaded. */
   messages?: Message[];
   problem: string;
+  /** It ends before the newest message. */
+  behind?: boolean;
   /** Loads earlier messages. It is absent when there are none. */
   more?: () => void;
 }
@@ -45,9 +47,9 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
     work.queue = work.queue
       .then(async () => {
         work.changed = [];
-        const page = (await ask("messages", { chat, before, count })).messages;
+        const page = (await ask("messages", { chat, before, count, replies: false })).messages;
         // A short page can also mean long texts, so only the device can say that nothing precedes it.
-        const earlier = page[0] ? (await ask("messages", { chat, before: page[0].key, count: 1 })).messages : [];
+        const earlier = page[0] ? (await ask("messages", { chat, before: page[0].key, count: 1, replies: false })).messages : [];
         const changed = work.changed.splice(0).filter(({ key }) => key >= (page[0]?.key ?? 0) && key < (end ?? Infinity));
         setMessages((known = []) => merge(keep ? known : [], merge(page, changed)));
         setComplete(earlier.length === 0);
@@ -62,14 +64,14 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
   useEvents((event) => {
     if (event.event === "message") {
       const message = event.message as Message;
-      if (work.loads > 0 && message.chat === chat) work.changed.push(message);
+      const belongs = message.chat === chat && !message.page_key;
+      if (work.loads > 0 && belongs) work.changed.push(message);
       // A conversation that stays open drops its oldest messages.
       if (message.chat === chat && work.loads === 0 && (messages?.length ?? 0) > LOADED_MAX) reload();
-      else if (messages?.some(({ quote }) => quote && isOutdated(quote, message))) reload();
+      else if (messages?.some(({ key, quote }) => key === message.page_key || (quote && isOutdated(quote, message)))) reload();
       setMessages((known) => {
-        // An authentic message can replace a forged one in another conversation.
-        if (message.chat !== chat)
-          return known?.some(({ key }) => key === message.key) ? known.filter(({ key }) => key !== message.key) : known;
+        // An authentic message can replace a forged one in another conversation, and a reply can join a page that came late.
+        if (!belongs) return known?.some(({ key }) => key === message.key) ? known.filter(({ key }) => key !== message.key) : known;
         const inside = message.key >= (known?.[0]?.key ?? 0) && (!end || message.key < end);
         return known && inside ? merge(known, [message]) : known;
       });
@@ -79,5 +81,5 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
   });
 
   const more = (): void => void (work.loads > 0 || load(messages?.[0]?.key, PAGE, true));
-  return { messages, problem, more: complete || !messages ? undefined : more };
+  return { messages, problem, behind: end !== undefined, more: complete || !messages ? undefined : more };
 }

@@ -1,4 +1,4 @@
-// What somebody could have seen: messages to report as read, and STAT messages that may be acknowledged.
+// What somebody could have seen: messages to report as read, and pages that may be taken.
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
@@ -21,6 +21,12 @@ export function endsInView(box: DOMRect | undefined, frame?: DOMRect): boolean[]
   return box?.height ? [box.top, box.bottom].map((edge) => edge >= top - 1 && edge <= bottom + 1) : [false, false];
 }
 
+/** The element of a message, unless its photo is still blank. */
+function drawn(frame: Element, key: number): Element | null {
+  const element = frame.querySelector(`[data-key="${key}"]`);
+  return element?.querySelector("canvas:not([data-drawn])") ? null : element;
+}
+
 /** Most of the element is inside the frame, or it fills half of it. */
 function isShown(element: Element | null, frame: DOMRect): boolean {
   const box = element?.getBoundingClientRect();
@@ -31,26 +37,24 @@ function isShown(element: Element | null, frame: DOMRect): boolean {
 }
 
 /** A message counts once it was on screen at two looks in a row, so scrolling past it does not. */
-export function useReading(list: RefObject<HTMLElement | null>, chat: string, latest: RefObject<Message[] | undefined>): void {
+export function useReading(list: RefObject<HTMLElement | null>, unread: Message[]): void {
+  const latest = useRef(unread);
+  latest.current = unread;
   useEffect(() => {
     let before = new Set<number>();
     const timer = setInterval(() => {
-      const unread = latest.current?.filter(isUnread) ?? [];
       const frame = list.current;
-      if (!frame || unread.length === 0 || !document.hasFocus() || isPageObscured()) return before.clear();
-      // A group's change has no bubble and sends no receipt. It may stand apart from the keys around it.
-      for (const { key } of unread.filter(({ change }) => change)) ask("read", { chat, from: key, until: key }).catch(() => undefined);
+      if (!frame || latest.current.length === 0 || !document.hasFocus() || isPageObscured()) return before.clear();
       const box = frame.getBoundingClientRect();
-      const now = unread.map(({ key }) => key).filter((key) => isShown(frame.querySelector(`[data-key="${key}"] .bubble`), box));
-      // One range names them all, because they are neighbours. It stops at a photo that has not been drawn yet.
-      const blank = now.find((key) => frame.querySelector(`[data-key="${key}"] canvas:not([data-drawn])`)) ?? Infinity;
-      const seen = now.filter((key) => before.has(key) && key < blank);
-      before = new Set(now);
+      // A line about a group's members sends no receipt, so it need not be found.
+      const now = latest.current.filter(({ key, change }) => change ?? isShown(drawn(frame, key), box));
+      const seen = now.filter(({ key }) => before.has(key));
+      before = new Set(now.map(({ key }) => key));
       // After a failure they stay unread, and the next look tries again.
-      if (seen.length > 0) ask("read", { chat, from: Math.min(...seen), until: Math.max(...seen) }).catch(() => undefined);
+      if (seen[0]) ask("read", { chat: seen[0].chat, keys: seen.map(({ key }) => key) }).catch(() => undefined);
     }, LOOK_MS);
     return () => clearInterval(timer);
-  }, [chat]);
+  }, []);
 }
 
 /** Tells the device when any of an unread message comes on screen, so that a recall does not say "removed unread". */
@@ -76,36 +80,36 @@ export function usePreviewed(element: RefObject<Element | null>, message: Messag
   }, [versionOf(message)]);
 }
 
-/** Returns the open STAT messages whose text and photo have been on screen from beginning to end. */
-export function useShown(list: RefObject<HTMLElement | null>, messages: Message[] = []): Message[] {
-  const open = messages.filter(({ acknowledgeable }) => acknowledgeable);
-  const seen = useRef(new Map<string, boolean[]>());
-  const [, redraw] = useState("");
-
-  function look(frame: HTMLElement, stat: Message): boolean[] {
-    const bubble = frame.querySelector(`[data-key="${stat.key}"] .bubble`);
-    const content = [...(bubble?.querySelectorAll(stat.text || stat.photo ? ".photo, .text" : ".tag") ?? [])];
-    const earlier = seen.current.get(versionOf(stat)) ?? [];
-    const drawn = bubble !== null && !bubble.querySelector("canvas:not([data-drawn])");
-    const ends = content.flatMap((part) => endsInView(part.getBoundingClientRect(), frame.getBoundingClientRect()));
-    return ends.map((inView, index) => (inView && drawn) || earlier[index] === true);
-  }
+/** Returns the pages whose text and photo have been on screen from beginning to end. */
+export function useShown(list: RefObject<HTMLElement | null>, pages: Message[]): Message[] {
+  const seen = useRef(new Set<string>()).current;
+  const [, redraw] = useState(0);
+  const partsOf = (page: Message): string[] => ["top", "bottom", "photo"].map((part) => `${versionOf(page)} ${part}`);
+  const unseen = pages.filter((page) => !partsOf(page).every((part) => seen.has(part)));
 
   useLayoutEffect(() => {
-    if (open.length === 0) return seen.current.clear();
-    function update(): void {
+    if (unseen.length === 0) return;
+    function look(): void {
       const frame = list.current;
       if (!frame || isPageObscured()) return;
-      seen.current = new Map(open.map((stat) => [versionOf(stat), look(frame, stat)]));
-      redraw([...seen.current].join());
+      for (const page of unseen) {
+        const box = frame.querySelector(`[data-key="${page.key}"]`)?.getBoundingClientRect();
+        const inView = [...endsInView(box, frame.getBoundingClientRect()), drawn(frame, page.key) !== null];
+        partsOf(page).forEach((part, place) => inView[place] && seen.add(part));
+      }
+      redraw(seen.size);
     }
-    update();
-    const timer = setInterval(update, LOOK_MS);
+    look();
+    const timer = setInterval(look, LOOK_MS);
     return () => clearInterval(timer);
-  }, [open.map(versionOf).join()]);
+  }, [unseen.map(versionOf).join()]);
 
-  return open.filter((stat) => {
-    const ends = seen.current.get(versionOf(stat)) ?? [];
-    return ends.length > 0 && ends.every(Boolean);
-  });
+  return pages.filter((page) => !unseen.includes(page));
+}
+
+/** Scrolls on by a little less than one screen, or from the end back to the start. */
+export function readOn(frame: HTMLElement | null): void {
+  if (!frame) return;
+  const atEnd = frame.scrollTop + frame.clientHeight >= frame.scrollHeight - 1;
+  frame.scrollTop = atEnd ? 0 : frame.scrollTop + frame.clientHeight * 0.8;
 }

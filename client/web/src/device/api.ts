@@ -1,4 +1,4 @@
-// The requests that the pages use, with the shapes of docs/integrator/agent.md.
+// The requests that the screens use, with the shapes of docs/integrator/agent.md.
 
 export type Lane = "routine" | "urgent" | "stat";
 export type Progress = "waiting" | "sent" | "delivered" | "read" | "expired" | "refused";
@@ -36,15 +36,20 @@ export interface Profile {
   cover_name?: string;
 }
 
-export interface Member {
-  person: string;
+export interface Status {
+  code: string;
+  text: string;
+  /** The end of `text`, if that is a name. */
   name?: string;
+  note?: string;
+  failed?: boolean;
+}
+
+export interface Member extends Person {
   state: Progress;
+  status?: Status;
   time: number;
   error?: string;
-  warning?: string;
-  notified?: boolean;
-  outsider?: boolean;
 }
 
 export interface Person {
@@ -58,9 +63,6 @@ export interface Reachability extends Person {
   off_duty?: boolean;
 }
 
-/** Without `verified`, only the cluster says that the person gave this answer. */
-export type Statement = Person & { time: number; verified?: boolean };
-
 export type GroupMember = Profile & { user: string; owner: boolean };
 
 export interface Group {
@@ -72,19 +74,6 @@ export interface Group {
   owner: boolean;
   members: number;
   people?: GroupMember[];
-}
-
-export type Outcome = "undelivered" | "removed" | "read" | "unconfirmed";
-
-/** All but `time` are only for the user's own messages. */
-export interface Recall {
-  time: number;
-  outcome?: Outcome | "cancelled";
-  counts?: Record<Outcome, number>;
-  people?: { person: string; name?: string; outcome: Outcome }[];
-  partial?: boolean;
-  /** It was passed on or quoted, and not every copy may be gone. */
-  copies?: boolean;
 }
 
 /** Without `key`, the quoted message is not on this device. */
@@ -101,16 +90,17 @@ export interface Quote {
   unauthenticated?: boolean;
 }
 
-export interface Thread {
-  page: Message;
-  replies: number;
-  reply_to: number;
-  chat: string;
-  people: (Person & Profile)[];
-  /** A reply should go to `people`, and not to the conversation's address. */
-  to_people: boolean;
-  /** In a team: who outside it takes part. */
-  pagers?: Pager[];
+/** What a page asks of this user. */
+export interface Work {
+  open?: boolean;
+  finished?: boolean;
+  untaken?: boolean;
+  actions: ("take" | "cant" | "forward" | "finish" | "hide" | "reopen")[];
+  alert?: "answer" | "call" | "changed";
+  forwarded_by?: Person;
+  hand_over?: "forward" | "answer" | "confirm";
+  call?: Peer;
+  version: number;
 }
 
 export interface Message {
@@ -126,71 +116,38 @@ export interface Message {
   /** When the cluster accepted it; for the user's own message, when it was written. */
   time: number;
   received?: number;
-  claimed?: number;
+  order: number;
+  status?: Status;
+  caution?: { code: "written" | "check"; text: string; time?: number };
+  /** A page has `work`, a reply to one has `page_key`, and chat has neither. */
+  work?: Work;
+  page_key?: number;
+  /** Of a page in the overview. */
+  unread?: number;
+  last_reply?: Message;
   lane: Lane;
   sealing: "device" | "gateway" | "plain";
   state: Progress | "new" | "unreadable";
   error?: string;
-  reason?: string;
-  warning?: string;
   notice?: string;
   people?: Member[];
-  reach?: { all: number; delivered: number; read: number; failed: number };
   new?: boolean;
   changed?: boolean;
-  direct?: boolean;
-  missing?: boolean;
   unauthenticated?: boolean;
   replaced?: boolean;
-  late?: boolean;
-  /** The lane of a newer message that arrived first. */
-  overtaken?: Lane;
-  overtaken_elsewhere?: boolean;
-  /** It was resent because it was unread on a lost device, where its correction may remain. */
-  recovered?: boolean;
   non_member?: boolean;
-  notified?: boolean;
-  acknowledgeable?: boolean;
-  acknowledged?: Statement & {
-    by: "recipient" | "cover" | "delivery";
-    unsent?: "queued" | "refused";
-    notice_only?: boolean;
-  };
-  declinable?: boolean;
-  declined_here?: { time: number; unsent?: "queued" | "unavailable" | "refused" };
-  declined?: Statement[];
-  takers?: Statement[];
-  /** The user took this page or was forwarded it, and it is not done. */
-  taken?: boolean;
-  /** In `role_pages`: it certainly needs attention. */
-  open?: boolean;
-  done?: Statement;
-  page?: { from: string; id: string };
   quote?: Quote;
-  to?: Person[];
   forwarded_to?: Person[];
   passed_by?: Person;
   passed_to?: Person[];
-  /** The user has forwarded it. Their Done then only clears their own list. */
   handed_on?: boolean;
-  /** To whom anybody has forwarded the user's own page. */
-  forwards?: (Person & { read: boolean })[];
-  closed?: { time: number; by?: "sender" };
-  closable?: boolean;
-  closing?: { time: number; unsent: "queued" | "unavailable" | "refused" };
-  delayed?: { dismissed: boolean; phone?: string };
+  closed?: { by?: "sender" };
   unreached?: boolean;
-  recalled?: Recall;
-  withdrawn?: { reason: "recalled" | "cancelled" | "replaced"; time: number };
-  overdue?: { told: Peer[]; dismissed: boolean; restored?: boolean; phone?: string };
-  /** For the user's open STAT: the newest outcomes of each address that was called or sent a text. */
-  rings?: (Peer & { call?: string; text?: string })[];
+  recalled?: object;
+  withdrawn?: { reason: "recalled" | "cancelled" | "replaced" };
   cover?: { sender: Peer; to: Peer; time: number; followed?: boolean };
   addressed?: Peer;
-  as_role?: Peer;
   as_cover?: boolean;
-  planned?: Person[];
-  told?: Peer[];
   service?:
     | { kind: "role" | "role-ended" | "message"; role: Peer; until?: number; sender?: Peer }
     | { kind: "unreached" | "flood"; sender: Peer; to?: Peer; time?: number }
@@ -201,6 +158,8 @@ export interface Message {
   /** It is a line about the group's members, and `text` is its sentence. */
   change?: string;
 }
+
+export type Page = Message & { work: Work };
 
 /** `chat` is `@user`, `#team` or `%role`. */
 export interface Peer extends Profile {
@@ -222,27 +181,18 @@ export type Pager = Peer & { automated?: boolean };
 
 export interface Chat extends Peer {
   unread: number;
-  stat: boolean;
-  urgent: boolean;
-  /** Those outside the team who paged it and await a reply. */
+  /** Those outside the team who have recently written to it. */
   pagers?: Pager[];
   changed?: boolean;
   reused?: number;
   last: Message;
-  /** The newer message that overtook `last`. */
-  preview?: Message;
 }
 
-/** A list of STAT messages is absent if it would be empty. */
-export interface Lists {
+export interface Overview {
+  pages: Page[];
+  more?: boolean;
   chats: Chat[];
-  unacknowledged?: Message[];
-  overdue?: Message[];
   delayed?: Message[];
-  taken?: Message[];
-  awaiting?: Message[];
-  unanswered?: Message[];
-  role_pages?: Message[];
 }
 
 export interface PushStatus {
@@ -283,20 +233,25 @@ export interface Requests {
   unlock: [{ pin?: string; secret?: string; check: true }, unknown];
   biometric: [{ pin: string; credential: string; secret: string } | Nothing, unknown];
   pin: [{ old?: string; new: string }, unknown];
-  chats: [Nothing, Lists];
-  acknowledge: [{ key: number }, unknown];
-  decline: [{ key: number }, unknown];
-  close: [{ key: number }, unknown];
+  chats: [Nothing, { chats: Chat[] }];
+  overview: [Nothing, Overview];
+  pages: [{ before?: number; count: number }, { pages: Page[] }];
+  page: [{ key: number } | { id: string }, { page: Page; replies: Message[]; to: Peer[] }];
+  details: [{ key: number }, { message: Message; reasons: string[]; history: { text: string; time: number }[] }];
+  take: [{ key: number }, unknown];
+  cant: [{ key: number }, unknown];
+  finish: [{ key: number; version: number }, unknown];
+  hide: [{ key: number }, unknown];
   dismiss: [{ key: number }, unknown];
   recall: [{ key: number }, unknown];
   previewed: [{ key: number }, unknown];
   duty: [{ off_duty: boolean; cover?: string; until?: number }, unknown];
-  drafts: [Nothing, { chats: string[] }];
-  draft: [{ chat: string; draft?: object | null; photo?: string }, { draft?: object; photo?: string }];
+  drafts: [Nothing, { chats: string[]; pages?: number[] }];
+  draft: [{ chat?: string; page?: number; draft?: object | null; photo?: string }, { draft?: object; photo?: string }];
   profile: [{ user: string }, Profile];
   callers: [{ dismiss?: true; refresh?: true }, Callers];
   push: [{ subscription?: unknown; app?: string; denied?: boolean; test?: true }, PushStatus];
-  messages: [{ chat: string; before?: number; count: number }, { messages: Message[] }];
+  messages: [{ chat: string; before?: number; count: number; replies?: false }, { messages: Message[] }];
   message: [{ id: string }, { message: Message }];
   send: [
     {
@@ -304,22 +259,20 @@ export interface Requests {
       team?: string;
       also?: string[];
       text: string;
-      lane: Lane;
+      lane?: Lane;
       photo?: string;
-      personal?: boolean;
+      page?: number;
+      quiet?: boolean;
       ends_draft?: true;
       reply_to?: number;
-      quote?: boolean;
-      people?: string[];
     },
     { message: Message },
   ];
-  thread: [{ key: number } | { chat: string }, { thread?: Thread }];
+  thread: [{ key: number }, { thread?: { pagers?: Pager[] } }];
   forward: [{ key: number; to: string; text?: string }, { message: Message }];
-  done: [{ key: number }, unknown];
   plain: [{ id: string }, unknown];
   photo: [{ key: number }, { data: string }];
-  read: [{ chat: string; from: number; until: number }, unknown];
+  read: [{ chat: string; keys: number[] }, unknown];
   delete: [{ chat: string; keep_open?: true }, { waiting: number; open?: boolean }];
   search: [{ text: string; count: number }, { messages: Message[] }];
   direct: [{ user?: string; device?: string; signal?: string; open?: boolean; frame?: string }, { devices?: number }];
@@ -338,10 +291,9 @@ export interface Requests {
   verify: [{ user: string; verified: boolean; safety: string }, unknown];
 }
 
-export const hasDeclined = ({ declined_here: own }: Message): boolean => !!own && (own.unsent ?? "queued") === "queued";
+export const isPage = (message: Message): message is Page => message.work !== undefined;
+export const offers = ({ work }: Message, action: Work["actions"][number]): boolean => work?.actions.includes(action) === true;
 export const isUnread = (message: Message): boolean => message.state === "new" || message.new === true;
 
 /** Changes with a message's content, which an authentic or a readable copy can replace. */
 export const versionOf = ({ key, id, state, replaced }: Message): string => [key, id, state === "unreadable", replaced].join();
-
-export const hasFailed = ({ state }: Message): boolean => state === "refused" || state === "expired";

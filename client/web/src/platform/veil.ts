@@ -1,4 +1,4 @@
-// App switchers keep a picture of the last screen, so the page shows only its name while it is hidden (style/pages.css).
+// App switchers keep a picture of the last screen, so the page shows only its name while it is hidden (style/screens.css).
 
 export function veilWhileHidden(): void {
   // A hidden page may not run again, so this cannot wait for a render.

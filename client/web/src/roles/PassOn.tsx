@@ -8,7 +8,7 @@ import { ask, refresh, useLoaded, usePerson } from "../session";
 import { count, peerName, preview, senderName } from "../text";
 import { useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
-import { forwardFailure, isFor, leftOver, pagesOf, passable } from "./handover";
+import { forwardFailure, isFor, leftOver, passable } from "./handover";
 
 interface Attempt {
   page: Message;
@@ -42,21 +42,22 @@ async function followUp(attempt: Attempt): Promise<Attempt> {
 function Excerpt({ page }: { page: Message }): VNode {
   return (
     <span class="excerpt">
-      <bdi>{senderName(page)}</bdi>: <bdi>{preview(page)}</bdi>
+      <bdi>{preview(page)}</bdi> <bdi class="detail">({senderName(page)})</bdi>
     </span>
   );
 }
 
 /** Returns the chosen pages and their checkboxes. At first, those for the role are chosen that `role.holder` lacks. */
 export function usePageChoice(role: Pick<Role, "chat" | "holder">): [Message[], VNode | false] {
-  const offered = pagesOf(useLoaded(() => ask("chats", {}), []).value);
+  const offered = useLoaded(() => ask("overview", {}), []).value?.pages ?? [];
+  const fixed = offered.filter(({ work }) => work.hand_over && work.hand_over !== "forward");
   const [changed, setChanged] = useState<Record<number, boolean>>({});
   const usual = leftOver(offered, role);
   const pages = passable(offered).sort((one, other) => Number(isFor(other, role)) - Number(isFor(one, role)));
   const chosen = pages.filter((page) => changed[page.key] ?? usual.includes(page));
-  const boxes = pages.length > 0 && (
+  const boxes = pages.length + fixed.length > 0 && (
     <fieldset class="pages">
-      <legend>Pages to pass on</legend>
+      <legend>Unfinished pages to forward</legend>
       {pages.map((page) => (
         <label key={page.key}>
           <input
@@ -66,6 +67,12 @@ export function usePageChoice(role: Pick<Role, "chat" | "holder">): [Message[], 
           />
           <Excerpt page={page} />
         </label>
+      ))}
+      {fixed.map((page) => (
+        <p key={page.key}>
+          <b>{page.work.hand_over === "answer" && isFor(page, role) ? "Goes with the role:" : "Stays with you until you answer it:"}</b>
+          <Excerpt page={page} />
+        </p>
       ))}
     </fieldset>
   );
@@ -80,7 +87,7 @@ function Offer({ role, holder, onClose }: { role: Role; holder: Person; onClose:
     <Dialog title={peerName(role)} onClose={onClose}>
       <button type="button" class="button primary" aria-disabled={chosen.length === 0} onClick={send}>
         <span>
-          Pass on {count(chosen.length, "page")} to <bdi>{peerName(usePerson(holder))}</bdi>
+          Forward {count(chosen.length, "page")} to <bdi>{peerName(usePerson(holder))}</bdi>
         </span>
       </button>
       {boxes}
@@ -92,22 +99,22 @@ function Offer({ role, holder, onClose }: { role: Role; holder: Person; onClose:
 export function OpenPages({ role }: { role: Role }): VNode {
   const [offering, setOffering] = useState(false);
   const { value: [lists, tried] = [undefined, []] } = useLoaded(
-    () => Promise.all([ask("chats", {}), Promise.all((attempts.get(role.chat) ?? []).map(followUp))]),
+    () => Promise.all([ask("overview", {}), Promise.all((attempts.get(role.chat) ?? []).map(followUp))]),
     [],
   );
-  const left = leftOver(pagesOf(lists), role).length;
+  const left = leftOver(lists?.pages, role).length;
   const failed = tried.filter(({ problem }) => problem);
   return (
     <>
-      {tried.length > failed.length && <p role="status">You passed on {count(tried.length - failed.length, "page")}.</p>}
+      {tried.length > failed.length && <p role="status">You forwarded {count(tried.length - failed.length, "page")}.</p>}
       {failed.map(({ page, problem }) => (
         <p key={page.key} class="problem" role="alert">
-          <b>Not passed on. Call the new holder.</b> <Excerpt page={page} /> {problem}
+          <b>Not forwarded. Call the new holder.</b> <Excerpt page={page} /> {problem}
         </p>
       ))}
       {left > 0 && role.holder && (
         <button type="button" class="button" aria-haspopup="dialog" onClick={() => setOffering(true)}>
-          Pass on {count(left, "open page")}
+          Forward {count(left, "open page")}
         </button>
       )}
       {offering && role.holder && <Offer role={role} holder={role.holder} onClose={() => setOffering(false)} />}

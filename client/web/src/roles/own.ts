@@ -5,7 +5,7 @@ import { useRecheck } from "../platform/recheck";
 import { ask, refresh, useLoaded } from "../session";
 import { now } from "../text";
 import { afterAnswer, announcedIn, NONE, type OwnRoles, without } from "./held";
-import { endedWithPages, pagesOf } from "./handover";
+import { endedWithPages } from "./handover";
 
 // The request goes to every shard, so those without a role ask seldom. A new holder is told by an event.
 const RECHECK_MS = 60_000;
@@ -19,7 +19,7 @@ let last = { user: "", own: NONE, partial: false, noticed: 0 };
 async function load(user: string): Promise<void> {
   const answer = await ask("roles", {}).catch(() => ({ roles: [], partial: true }));
   const first = last.user !== user;
-  const pages = pagesOf(await ask("chats", {}));
+  const { pages } = await ask("overview", {});
   const notices = (await ask("messages", { chat: SERVICE_CHAT, count: NOTICES_READ })).messages;
   // Each notice counts once, so that a dismissal lasts.
   const fresh = notices.filter(({ key }) => first || key > last.noticed);

@@ -6,8 +6,9 @@ export {};
 declare const self: ServiceWorkerGlobalScope;
 
 const RENEWAL_WAIT_MS = 10_000;
+const BURST_MS = 15_000;
 
-// The gateway sends the same words for Safari to display by itself (gateway/push/request.c). Only pages use the last three.
+// The gateway sends the same words for Safari to display by itself (gateway/push/request.c). Only the app uses the last five.
 const ROUTINE = { title: "New message", body: "Open Wardpost to read it." };
 const WORDS = new Map<string, { title: string; body: string; stays?: true }>([
   ["urgent", { ...ROUTINE, title: "Urgent message" }],
@@ -18,6 +19,8 @@ const WORDS = new Map<string, { title: string; body: string; stays?: true }>([
   ["recalled", { title: "STAT taken back", body: "Open Wardpost to see which." }],
   ["ended", { title: "STAT taken back", body: "No STAT is waiting for you." }],
   ["test", { title: "Test notification", body: "Wardpost can wake this device." }],
+  ["unanswered", { title: "Page not answered", body: "Nobody has taken it. Call now.", stays: true }],
+  ["changed", { title: "Page withdrawn or corrected", body: "Open Wardpost to see which.", stays: true }],
   ["unsent", { title: "STAT not sent yet", body: "Keep Wardpost open until it is sent, or call.", stays: true }],
   ["failed", { title: "STAT not delivered", body: "It will not arrive. Call now.", stays: true }],
   ["reopen", { title: "Open Wardpost", body: "Until you do, messages may not ring on this device.", stays: true }],
@@ -37,6 +40,17 @@ async function close(matches: (cause: Partial<Cause>) => boolean): Promise<void>
     if (matches((shown.data as Cause | null) ?? {})) shown.close();
 }
 
+/** When a push last rang as urgent. A tap ends the burst that it began. */
+let rang = 0;
+
+/** A hand-over causes several pushes, which name no message. So those below STAT that closely follow an urgent one are silent. */
+function isInBurst({ kind, pushed }: Cause): boolean {
+  if (!pushed || (kind !== "urgent" && kind !== "routine")) return false;
+  if (Math.abs(Date.now() - rang) < BURST_MS) return true;
+  if (kind === "urgent") rang = Date.now();
+  return false;
+}
+
 async function show(cause: Cause): Promise<void> {
   const { kind, name, pushed } = cause;
   const { title, body, stays = false } = WORDS.get(kind) ?? { ...ROUTINE, stays: false };
@@ -44,9 +58,10 @@ async function show(cause: Cause): Promise<void> {
   const replaces = "renotify" in Notification.prototype;
   if (stays || !replaces) await close((other) => other.kind === kind && (other.pushed !== pushed || (!replaces && other.name === name)));
   if (kind === "ended") await close((other) => other.kind === "stat");
-  const manner = { requireInteraction: stays, ...(replaces && { tag: name ?? kind, renotify: true }) };
+  const silent = isInBurst(cause);
+  const manner = { requireInteraction: stays, ...(replaces && { tag: name ?? kind, renotify: !silent }) };
   const data = { ...cause, at: Date.now() };
-  await self.registration.showNotification(title, { body, icon: "icon-192.png", silent: false, data, ...manner });
+  await self.registration.showNotification(title, { body, icon: "icon-192.png", silent, data, ...manner });
   if (kind === "test") new BroadcastChannel("push-test").postMessage(kind);
 }
 
@@ -100,5 +115,6 @@ self.addEventListener("message", (event) => {
 });
 self.addEventListener("notificationclick", (event) => {
   event.notification.close();
+  rang = 0;
   event.waitUntil(openApp(event.notification.data as Cause | null));
 });

@@ -9,23 +9,6 @@ const SHIFT_PX = 8;
 
 export const isPageObscured = (): boolean => document.hidden || document.querySelector("dialog[open]") !== null;
 
-/** How far the app itself has scrolled each list. */
-const scrolled = new WeakMap<Element, number>();
-
-/** Scrolls a list on the app's behalf. Unlike the user's own scrolling, that counts as moving its controls. */
-export function scrollList(list: Element, top: number): void {
-  const before = list.scrollTop;
-  list.scrollTop = top;
-  scrolled.set(list, (scrolled.get(list) ?? 0) + list.scrollTop - before);
-}
-
-/** Where the element would be if the user had not scrolled. Undefined while it is not displayed. */
-function placeOf(element: Element | null): { x: number; y: number } | undefined {
-  const box = element?.getBoundingClientRect();
-  const list = element?.closest(".scroll");
-  return box?.height ? { x: box.x, y: box.y + (list ? list.scrollTop - (scrolled.get(list) ?? 0) : 0) } : undefined;
-}
-
 export interface Steady<Target> {
   ref: RefObject<Target | null>;
   /** The element has stood in one place, for one subject, for long enough to be seen. */
@@ -46,10 +29,10 @@ export function useSteady<Target extends HTMLElement>(subject: string | undefine
   }
 
   function look(): boolean {
-    const place = placeOf(ref.current);
-    if (!place || isPageObscured() || !ready()) return (restart(), false);
+    const place = ref.current?.getBoundingClientRect();
+    if (!place?.height || isPageObscured() || !ready()) return (restart(), false);
     if (!rest.current || Math.hypot(place.x - rest.current.x, place.y - rest.current.y) > SHIFT_PX)
-      rest.current = { since: performance.now(), ...place };
+      rest.current = { since: performance.now(), x: place.x, y: place.y };
     const steady = performance.now() - rest.current.since >= STEADY_MS;
     setSettled(steady ? subject : undefined);
     return steady;

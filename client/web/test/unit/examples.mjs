@@ -24,11 +24,12 @@ export const incoming = (members) => ({
 
 export const outgoing = (members) => incoming({ from: "me", from_name: "Me", mine: true, state: "sent", ...members });
 
-/** An incoming STAT that nobody has answered. */
-export const stat = (members) => incoming({ lane: "stat", acknowledgeable: true, declinable: true, ...members });
+/** An incoming STAT that awaits the user's answer. */
+export const stat = (members) =>
+  incoming({ lane: "stat", work: { open: true, untaken: true, actions: ["take", "cant"], alert: "answer" }, ...members });
 
 /** A conversation that ends with the message `last`. */
-export const chat = (last, members) => ({ chat: last.chat, unread: 0, stat: false, urgent: false, last, ...members });
+export const chat = (last, members) => ({ chat: last.chat, unread: 0, last, ...members });
 
 /** A recipient of the user's message. The username is the name in lower case. */
 export const member = (name, state, members) => ({ person: name.toLowerCase(), name, state, time: at(9, 1), ...members });

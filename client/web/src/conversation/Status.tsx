@@ -1,0 +1,37 @@
+// A message's status and caution, in the words that the device has chosen.
+import type { VNode } from "preact";
+
+import type { Message } from "../device/api";
+import { moment, visible } from "../text";
+import { Icon, type IconName } from "../ui/Icon";
+
+const ICONS: Record<string, IconName> = {
+  sending: "waiting",
+  waiting: "waiting",
+  sent: "sent",
+  delivered: "delivered",
+  read: "delivered",
+  taken: "person",
+  done: "sent",
+};
+
+export function Status({ of: { status } }: { of: Pick<Message, "status"> }): VNode | null {
+  if (!status) return null;
+  const { code, text, name = "", note, failed } = status;
+  return (
+    <span class={`status ${failed ? "failed" : `is-${code}`}`}>
+      <Icon name={failed ? "warning" : (ICONS[code] ?? "close")} />
+      <span>
+        {text.slice(0, text.length - name.length)}
+        <bdi>{visible(name)}</bdi>
+        {note && ` (${visible(note)})`}
+      </span>
+    </span>
+  );
+}
+
+export function Caution({ of: { caution } }: { of: Message }): VNode | null {
+  if (!caution) return null;
+  const { code, text, time } = caution;
+  return <span class={`caution ${code}`}>{code === "written" && time ? `${text} ${moment(time)}` : text}</span>;
+}

@@ -1,0 +1,93 @@
+// Passing a page and its replies on to a colleague, or to whoever holds a role.
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+
+import { isRole, parseAddress, userChat } from "../address";
+import { quoteOf } from "../conversation/message";
+import { Quotation } from "../conversation/Quotation";
+import type { Message, Peer, Person } from "../device/api";
+import { useHolding } from "../roles/Holder";
+import { checkObstacle } from "../roles/reach";
+import { ask } from "../session";
+import { peerName, personName } from "../text";
+import { Problem, useAction } from "../ui/action";
+import { Dialog } from "../ui/Dialog";
+import { Choose } from "./Choose";
+
+/** `obstacle` is from `checkObstacle`. */
+type Target = Person & { obstacle: string };
+
+/** A role's holder is asked for afresh, because the search may have shown an earlier one. */
+async function personOf(peer: Peer): Promise<Person> {
+  if (!isRole(peer.chat)) return { person: parseAddress(peer.chat).name, name: peer.name };
+  const role = await ask("role", { role: peer.chat }).catch(() => undefined);
+  if (!role) throw new Error(`Wardpost cannot find out who holds ${peerName(peer)} now. Choose a person, or call.`);
+  if (role.mine) throw new Error(`You hold ${peerName(peer)} yourself.`);
+  if (!role.holder) throw new Error(`Nobody holds ${peerName(peer)}. Choose a person, or call.`);
+  return role.holder;
+}
+
+const targetOf = async (person: Person): Promise<Target> => ({ ...person, obstacle: await checkObstacle(person.person) });
+
+function Confirmation({ message, target, onDone }: { message: Message; target: Target; onDone: () => void }): VNode {
+  const [note, setNote] = useState("");
+  const action = useAction();
+  const name = <bdi>{personName(target)}</bdi>;
+  const forward = (): void => action.run(() => ask("forward", { key: message.key, to: target.person, text: note.trim() }).then(onDone));
+  return (
+    <>
+      <p>{name} gets it with its replies. It stays yours until they take it. Everybody who takes part is told, and can read your note.</p>
+      {target.obstacle && (
+        <p class="banner warning" role="alert">
+          <span>
+            {name} {target.obstacle}. If it is urgent, call.
+          </span>
+        </p>
+      )}
+      <form autocomplete="off" onSubmit={(event) => event.preventDefault()}>
+        <label>
+          Note (optional)
+          <input dir="auto" autocomplete="off" spellcheck={false} onInput={(event) => setNote(event.currentTarget.value)} />
+        </label>
+      </form>
+      <Problem text={action.problem} />
+      <button type="button" class="button primary" aria-disabled={action.busy} onClick={forward}>
+        <span>Forward to {name}</span>
+      </button>
+    </>
+  );
+}
+
+export function Forward({ message, to, onClose }: { message: Message; to?: Target; onClose: () => void }): VNode {
+  const [target, setTarget] = useState(to);
+  return (
+    <Dialog title="Forward" onClose={onClose}>
+      <Quotation quote={quoteOf(message)} />
+      {target ? (
+        <Confirmation message={message} target={target} onDone={onClose} />
+      ) : (
+        <Choose onChosen={(peer) => personOf(peer).then(targetOf).then(setTarget)} />
+      )}
+    </Dialog>
+  );
+}
+
+/** Offers to forward a role's page if replies, which go `to` these, no longer reach the role's holder. */
+export function PresentHolder({ page, to }: { page: Message; to: Peer[] }): VNode | null {
+  const role = useHolding(page.addressed?.chat ?? page.chat);
+  const [target, setTarget] = useState<Target>();
+  if (typeof role !== "object" || role.mine) return null;
+  const { holder } = role;
+  if (!holder || to.some(({ chat }) => chat === role.chat || chat === userChat(holder.person))) return null;
+  return (
+    <div class="beside">
+      <p class="hint">
+        <bdi>{personName(holder)}</bdi> now holds <bdi>{peerName(role)}</bdi>.
+      </p>
+      <button type="button" class="toggle" onClick={() => void targetOf(holder).then(setTarget)}>
+        Forward to them
+      </button>
+      {target && <Forward message={page} to={target} onClose={() => setTarget(undefined)} />}
+    </div>
+  );
+}

@@ -1,0 +1,60 @@
+// A page in a list, or its card in a conversation. Neither marks it as read.
+import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
+
+import { isWorthKeeping } from "../conversation/compose";
+import { draftOf } from "../conversation/drafts";
+import { usePreviewed } from "../conversation/reading";
+import { Caution, Status } from "../conversation/Status";
+import type { Page, Peer } from "../device/api";
+import { brief, LANES, preview } from "../text";
+import { Count } from "../ui/Row";
+import type { Show } from "../view";
+import { toneOf, whoOf } from "./heading";
+
+export function Priority({ page }: { page: Page }): VNode {
+  return <span class={`tag ${toneOf(page)}`}>{page.lane === "routine" ? "Page" : LANES[page.lane]}</span>;
+}
+
+export function PageRow({
+  page,
+  peers,
+  card,
+  current,
+  show,
+}: {
+  page: Page;
+  peers: Peer[];
+  card?: boolean;
+  current?: boolean;
+  show: Show;
+}): VNode {
+  const text = useRef<HTMLSpanElement>(null);
+  usePreviewed(text, page);
+  return (
+    <li class={card ? "card" : undefined} data-key={page.key}>
+      <button
+        type="button"
+        class={`page-row${page.work.alert === "answer" ? " stat" : ""}`}
+        aria-current={current || undefined}
+        onClick={() => show(page)}
+      >
+        <span ref={text} class="excerpt">
+          <Priority page={page} /> <bdi class="subject">{preview(page)}</bdi>
+        </span>
+        <span class="line detail">
+          <bdi class="preview">{whoOf(page, peers)}</bdi>
+          <time>{brief(page.written)}</time>
+        </span>
+        <span class="line">
+          <span class="standing">
+            <Status of={page} />
+            <Caution of={page} />
+          </span>
+          {isWorthKeeping(draftOf(page.key)) && <span class="tag">Draft</span>}
+          <Count unread={page.unread} />
+        </span>
+      </button>
+    </li>
+  );
+}

@@ -1,0 +1,112 @@
+import type { VNode } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+
+import { isUnread, type Lane, type Message, type Overview, type State } from "../device/api";
+import { clearNotifications, type Kind, notify, withdraw } from "../platform/notify";
+import { ring } from "../platform/ring";
+import { heldRoles } from "../roles/own";
+import { ask, useEvents } from "../session";
+import { alerting } from "./alerts";
+import { type Alarm, alarmsOf, isHandOver, isTakenBack, occasionOf, settledLanes, spokenText, toneOf } from "./announcements";
+
+const REMEMBERED_MAX = 1000;
+const HAND_OVER_MS = 15_000;
+
+/** A hidden page that still runs takes its messages, so the cluster sends no wake-up for them. */
+function announce(lane: Lane, kind: Kind, key: number): void {
+  const { hidden } = document;
+  if (hidden) notify(kind, key);
+  void ring(lane).then((played) => played || hidden || notify(kind, key));
+}
+
+/** Closes the notifications of a kind when their reason ends. `holds` is undefined while that is unknown. */
+function useWithdrawal(kind: Kind, holds: boolean | undefined): void {
+  const held = useRef(false);
+  useEffect(() => {
+    if (held.current && holds === false) withdraw(kind);
+    held.current = holds ?? held.current;
+  }, [holds]);
+}
+
+/** Closes the notification of a message that was taken back or has given way to its text, unless it also stands for others. */
+async function withdrawFor(key: number): Promise<void> {
+  withdraw("stat", key);
+  for (const lane of settledLanes(await ask("overview", {}))) withdraw(lane);
+}
+
+/** A queued STAT leaves only while the page runs, and a phone suspends a hidden page. */
+function useUnsentWarning(unsent: boolean): void {
+  useEffect(() => {
+    if (!unsent) return;
+    const end = new AbortController();
+    const warn = (): void => void (document.hidden && announce("urgent", "unsent", 0));
+    document.addEventListener("visibilitychange", warn, { signal: end.signal });
+    addEventListener("beforeunload", (event) => event.preventDefault(), { signal: end.signal });
+    warn();
+    return () => end.abort();
+  }, [unsent]);
+}
+
+function useAlarms(lists?: Overview): void {
+  const ringing = useRef<Alarm[]>([]);
+  useLayoutEffect(() => {
+    if (!lists) return;
+    const [before, now] = [ringing.current, alarmsOf(lists)];
+    for (const { tone, kind, key } of now) if (!before.some((old) => old.key === key && old.kind === kind)) announce(tone, kind, key);
+    for (const { kind } of before) if (!now.some((alarm) => alarm.kind === kind)) withdraw(kind);
+    ringing.current = now;
+  }, [lists]);
+}
+
+/** Tells of new messages by sound, to screen readers, and in the title and icon. `discreet` leaves out the sender. */
+export function Announcer({ state, lists, discreet }: { state: State; lists?: Overview; discreet: boolean }): VNode {
+  const [latest, setLatest] = useState<Message>();
+  const told = useRef(new Set<string>()).current;
+  const handedOver = useRef(-Infinity);
+
+  async function hear(message: Message): Promise<void> {
+    const { key, page_key } = message;
+    const about = page_key && isUnread(message) ? await ask("page", { key }).catch(() => undefined) : undefined;
+    const tone = toneOf(message, { ...state, roles: heldRoles() }, about?.page);
+    if (!tone || told.has(occasionOf(message))) return;
+    if (told.size >= REMEMBERED_MAX) told.clear();
+    told.add(occasionOf(message));
+    if (isHandOver(message, state.user)) {
+      if (Math.abs(Date.now() - handedOver.current) < HAND_OVER_MS) return;
+      handedOver.current = Date.now();
+    }
+    announce(tone, tone, page_key ?? key);
+    setLatest(message);
+  }
+
+  useEvents((event) => {
+    if (event.event === "remove") withdrawFor(event.key as number).catch(() => undefined);
+    if (event.event === "remind") announce("stat", "stat", (event.stat as Message).key);
+    if (event.event !== "message" || event.quiet) return;
+    const message = event.message as Message;
+    if (isTakenBack(message)) withdrawFor(message.key).catch(() => undefined);
+    void hear(message);
+  });
+  useUnsentWarning(state.waiting_stat > 0);
+  useWithdrawal("unsent", state.locked ? undefined : state.waiting_stat > 0);
+  useWithdrawal("stat", lists && alerting(lists, "answer").length > 0);
+  useAlarms(lists);
+  useWithdrawal("reopen", state.locked);
+  // A tab that takes over in the background receives nothing until the PIN is entered.
+  useEffect(() => {
+    if (state.locked && document.hidden) notify("reopen");
+  }, [state.locked]);
+  useEffect(() => {
+    document.title = state.unread ? `(${state.unread}) Wardpost` : "Wardpost";
+    if ("setAppBadge" in navigator && !state.locked) navigator.setAppBadge(state.unread).catch(() => undefined);
+  }, [state.unread, state.locked]);
+  useEffect(() => {
+    if (!discreet && !state.unread && !document.hidden) void clearNotifications();
+  }, [state.unread, discreet]);
+
+  return (
+    <div class="reader-only" aria-live={latest?.lane === "stat" ? "assertive" : "polite"}>
+      {latest && <p key={latest.key}>{spokenText(latest, discreet)}</p>}
+    </div>
+  );
+}

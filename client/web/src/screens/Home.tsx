@@ -1,0 +1,213 @@
+// The list beside the open page or conversation. A narrow screen shows one of them.
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+import { CallPeer } from "../call/Call";
+import { CallersBanner, CallersDialog, CallersSetting, useCallers } from "../call/Callers";
+import { Conversation } from "../conversation/Conversation";
+import { hasUnsavedDrafts, useDrafts } from "../conversation/drafts";
+import type { State } from "../device/api";
+import { useDirect } from "../direct/direct";
+import { Finished } from "../page/Finished";
+import { Undo, useFinishes } from "../page/finishing";
+import { Forwarded } from "../page/Forwarded";
+import { PageScreen } from "../page/PageScreen";
+import { useCalendar } from "../platform/calendar";
+import { usePush } from "../platform/push";
+import { forwardedIn } from "../roles/handover";
+import { useOwnRoles } from "../roles/own";
+import { RoleBar } from "../roles/OwnRoles";
+import { Banners } from "../ui/Banners";
+import { Icon, IconButton } from "../ui/Icon";
+import type { Open, Show, View } from "../view";
+import { type Alert, alerting } from "./alerts";
+import { OwnOffDuty } from "./Duty";
+import { List } from "./List";
+import type { Lists } from "./lists";
+import { SoundWarning, WakeWarning } from "./Notifications";
+import { useNotified } from "./notified";
+import { Outage } from "./Outage";
+import { Another, Awaiting, Troubled, Unsent } from "./PageBanners";
+import { Search } from "./Search";
+import { Settings } from "./Settings";
+
+// It outlives the lock screen, so that unlocking returns to the same place.
+let lastView: View = {};
+
+/** Any view but the list has one history entry, so that the phone's Back returns to the list. The entry names nobody. */
+function useView(): [View, (view: View) => void, () => void] {
+  const [view, setView] = useState(lastView);
+  lastView = view;
+  useEffect(() => {
+    const toList = (): void => setView({});
+    addEventListener("popstate", toList);
+    return () => removeEventListener("popstate", toList);
+  }, []);
+  function go(next: View): void {
+    if (history.state !== "inside") history.pushState("inside", "");
+    setView(next);
+  }
+  function back(): void {
+    if (history.state === "inside") history.back();
+    setView({});
+  }
+  return [view, go, back];
+}
+
+const TWO_PANES = matchMedia("(min-width: 720px)"); // As in style/screens.css.
+
+function useTwoPanes(): boolean {
+  const [wide, setWide] = useState(TWO_PANES.matches);
+  useEffect(() => {
+    const update = (): void => setWide(TWO_PANES.matches);
+    TWO_PANES.addEventListener("change", update);
+    return () => TWO_PANES.removeEventListener("change", update);
+  }, []);
+  return wide;
+}
+
+export function Home({ state, lists, update, onLock }: { state: State; lists?: Lists; update?: () => void; onLock: () => void }): VNode {
+  const { pages = [], chats = [], peers = [] } = lists ?? {};
+  const [view, go, back] = useView();
+  const drafts = useDrafts();
+  const twoPanes = useTwoPanes();
+  const searching = view.list === "search";
+  const roles = useOwnRoles(state, searching);
+  const finishes = useFinishes();
+  // The channel must outlast the step from a conversation to one of its pages: in an outage, it cannot be opened again.
+  const inside = view.page ?? view.peer;
+  useDirect(inside?.chat ?? "");
+  useCalendar();
+  const push = usePush(state.online);
+  const [settings, setSettings] = useState(false);
+  const callers = useCallers();
+  const [showsCallers, setShowsCallers] = useState(false);
+  const open: Open = ({ chat, name, title, department, group }, at) => go({ peer: { chat, name, title, department, group }, at });
+  const show: Show = ({ key, chat, work, page_key }) => {
+    if (work ?? page_key) go({ page: { key: page_key ?? key, chat }, at: page_key && searching ? key : undefined });
+    else open({ chat }, searching ? key : undefined);
+  };
+  const enter =
+    (from: View): Show =>
+    ({ key, chat }) =>
+      go({ ...from, page: { key, chat } });
+  function toList(): void {
+    setSettings(false);
+    setShowsCallers(false);
+    if (inside ?? view.list) go({});
+  }
+  useNotified(lists, state.clock_offset, { toList, show });
+  const search = (): void => go({ ...view, list: "search" });
+  const covered = searching && !twoPanes;
+  const current = covered ? undefined : view.page?.key;
+  const listed = !view.list && (!inside || twoPanes);
+
+  function banner(alert: Alert): VNode | undefined {
+    const [message, ...others] = alerting(lists, alert, current);
+    if (!message) return undefined;
+    const Banner = current && message.page_key !== current ? Another : alert === "answer" ? Awaiting : Troubled;
+    return <Banner key={message.key} message={message} peers={peers} more={others.length} show={() => show(message)} />;
+  }
+  const [answer, changed] = [banner("answer"), banner("changed")];
+  // The call button stays in view when another banner comes before its own.
+  const callee = !current && (answer ?? changed) ? alerting(lists, "call")[0]?.work?.call : undefined;
+
+  function listPane(): VNode {
+    const ways = { peers, show: enter({ list: view.list }), onBack: back };
+    if (searching) return <Search user={state.user} chats={peers} open={open} show={show} onBack={back} />;
+    if (view.list === "finished") return <Finished current={current} {...ways} />;
+    if (view.list === "forwarded") return <Forwarded pages={forwardedIn(pages)} {...ways} />;
+    return (
+      <>
+        <header class="bar">
+          <h1>Messages</h1>
+          <IconButton name="search" label="Search" onClick={search} />
+          {state.pin && <IconButton name="lock" label="Lock" onClick={onLock} />}
+          <IconButton name="settings" label="Settings" onClick={() => setSettings(true)} />
+        </header>
+        <RoleBar own={roles} offDuty={state.off_duty} />
+        {lists && <List lists={lists} drafts={drafts ?? []} view={view} go={go} open={open} show={show} />}
+        <button type="button" class="button primary compose" onClick={search}>
+          <Icon name="write" />
+          New message
+        </button>
+      </>
+    );
+  }
+
+  function mainPane(): VNode {
+    if (!inside || !lists || !drafts) return <p class="conversation empty">Choose a page or a chat, or start a new one.</p>;
+    const { page, peer, list, at } = view;
+    const here = page ? pages.find(({ key }) => key === page.key) : chats.find(({ chat }) => chat === inside.chat);
+    const unread = [...pages, ...chats].reduce((sum, row) => sum + (row === here ? 0 : (row.unread ?? 0)), 0);
+    const badge = (
+      <span class="count elsewhere">
+        {unread > 99 ? "99+" : unread}
+        <span class="reader-only"> unread elsewhere</span>
+      </span>
+    );
+    const ways = { at, open, show, badge: twoPanes || unread === 0 ? undefined : badge };
+    if (page) {
+      const finish = finishes.find(({ key }) => key === page.key);
+      return (
+        <PageScreen
+          key={`${page.key} ${at}`}
+          pageKey={page.key}
+          peers={peers}
+          finish={finish}
+          onBack={(peer ?? list) ? () => go({ peer, list }) : back}
+          {...ways}
+        />
+      );
+    }
+    const known = peers.find(({ chat }) => chat === inside.chat);
+    const chat = known && { ...known, pagers: chats.find((row) => row === here)?.pagers };
+    return (
+      <Conversation
+        key={`${inside.chat} ${at}`}
+        peer={chat ?? inside}
+        chat={chat}
+        pages={pages}
+        enter={enter({ peer })}
+        onBack={back}
+        {...ways}
+      />
+    );
+  }
+
+  return (
+    <div class={`home${inside && !searching ? " in-conversation" : ""}${(inside ?? view.list) ? " working" : ""}`}>
+      <aside aria-label="Alerts">
+        <Banners place={view} beside={callee?.phone && <CallPeer peer={callee} />}>
+          {answer}
+          {changed}
+          {state.waiting_stat > 0 && <Unsent />}
+          {banner("call")}
+          <Outage state={state} chats={peers} />
+          <SoundWarning />
+          {state.off_duty && !inside && <OwnOffDuty profile={state} />}
+          {update && !inside && !hasUnsavedDrafts() && (
+            <button type="button" class="banner calm" data-brief="A new version is ready" onClick={update}>
+              A new version is ready. Restart now
+            </button>
+          )}
+          {listed && <WakeWarning push={push} onOpen={() => setSettings(true)} />}
+          {listed && callers.new && <CallersBanner onOpen={() => setShowsCallers(true)} />}
+        </Banners>
+        {finishes.map((finish) => finish.key !== current && <Undo key={finish.key} finish={finish} onOpen={() => go({ page: finish })} />)}
+      </aside>
+      <main>
+        <section class="list-pane" aria-label="Pages and chats">
+          {listPane()}
+        </section>
+        {mainPane()}
+      </main>
+      {settings && (
+        <Settings state={state} held={roles.held} push={push} onClose={() => setSettings(false)}>
+          <CallersSetting callers={callers} onOpen={() => setShowsCallers(true)} />
+        </Settings>
+      )}
+      {showsCallers && <CallersDialog numbers={callers.numbers} onClose={() => setShowsCallers(false)} />}
+    </div>
+  );
+}

@@ -1,0 +1,115 @@
+// The main list: open pages in the device's order, and then the chats.
+import type { VNode } from "preact";
+import { useRef } from "preact/hooks";
+
+import { formatAddress, parseAddress, userChat } from "../address";
+import { draftOf, type Slot } from "../conversation/drafts";
+import { usePreviewed } from "../conversation/reading";
+import { Caution, Status } from "../conversation/Status";
+import type { Message, Peer } from "../device/api";
+import { PageRow } from "../page/PageRow";
+import { forwardedIn } from "../roles/handover";
+import { ask, useLoaded } from "../session";
+import { namesakesAmong, preview, senderName } from "../text";
+import { Icon } from "../ui/Icon";
+import { Identity } from "../ui/Identity";
+import { Named } from "../ui/Named";
+import { Count, Row } from "../ui/Row";
+import type { Open, Show, View } from "../view";
+import type { Lists } from "./lists";
+
+export function Preview({ message }: { message: Message }): VNode {
+  const text = useRef<HTMLSpanElement>(null);
+  usePreviewed(text, message);
+  const named = !message.mine && !message.change && message.chat !== userChat(message.from);
+  return (
+    <>
+      <Status of={message} />
+      <span ref={text} class="preview">
+        <Caution of={message} /> {named && <Named phrase={["", senderName(message), ": "]} />}
+        <bdi>{preview(message)}</bdi>
+      </span>
+    </>
+  );
+}
+
+/** A draft to somebody with whom there is no chat yet. */
+function DraftRow({ chat, known, current, open }: { chat: string; known?: Peer; current: boolean; open: Open }): VNode {
+  const address = parseAddress(chat);
+  const { value } = useLoaded(
+    async () => (address.kind === "team" ? {} : ask("profile", { user: formatAddress(address) })),
+    [],
+    ({ event }) => event === "names",
+  );
+  const peer = { ...known, ...value, chat };
+  return (
+    <Row peer={peer} current={current} onClick={() => open(peer)}>
+      {address.kind === "user" && <Identity peer={peer} />}
+      <DraftTag chat={chat} />
+    </Row>
+  );
+}
+
+function DraftTag({ chat }: { chat: string }): VNode {
+  return <span class="tag">{draftOf(chat).lane === "stat" ? "Unsent STAT draft" : "Draft"}</span>;
+}
+
+interface Props {
+  lists: Lists;
+  drafts: Slot[];
+  view: View;
+  go: (view: View) => void;
+  open: Open;
+  show: Show;
+}
+
+export function List({ lists: { pages, more, chats, peers }, drafts, view, go, open, show }: Props): VNode {
+  const unbegun = drafts.filter((slot) => typeof slot === "string").filter((slot) => !chats.some(({ chat }) => chat === slot));
+  if (peers.length + unbegun.length === 0)
+    return <p class="scroll empty">No messages yet. Find a colleague or a team by name to write the first.</p>;
+  const hasNamesake = namesakesAmong(peers);
+  const forwarded = forwardedIn(pages).length;
+  const current = view.page ? undefined : view.peer?.chat;
+  return (
+    <div class="scroll rows">
+      <h2 class="group">{pages.length > 0 ? "Pages" : "No open pages"}</h2>
+      {forwarded > 1 && (
+        <button type="button" class="link-row calm" onClick={() => go({ list: "forwarded" })}>
+          Review and take {forwarded} forwarded pages
+          <Icon name="next" />
+        </button>
+      )}
+      <ul aria-label="Pages">
+        {pages.map((page) => (
+          <PageRow key={page.key} page={page} peers={peers} current={page.key === view.page?.key} show={show} />
+        ))}
+      </ul>
+      {more && <p class="group">More pages appear as you finish these.</p>}
+      <button type="button" class="link-row" onClick={() => go({ list: "finished" })}>
+        Finished pages
+        <Icon name="next" />
+      </button>
+      {chats.length + unbegun.length > 0 && <h2 class="group">Chats</h2>}
+      <ul aria-label="Chats">
+        {chats.map((chat) => (
+          <Row
+            key={chat.chat}
+            peer={chat}
+            style={chat.unread ? "unread" : ""}
+            time={chat.last.written}
+            current={chat.chat === current}
+            namesake={hasNamesake(chat)}
+            onClick={() => open(chat)}
+          >
+            <Preview message={chat.last} />
+            {drafts.includes(chat.chat) && <DraftTag chat={chat.chat} />}
+            <Count unread={chat.unread} />
+          </Row>
+        ))}
+        {unbegun.map((chat) => (
+          <DraftRow key={chat} chat={chat} known={peers.find((peer) => peer.chat === chat)} current={chat === current} open={open} />
+        ))}
+      </ul>
+    </div>
+  );
+}

@@ -1,0 +1,130 @@
+// The banners that stay above every screen while a page has an alert.
+import type { VNode } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+
+import { CallPeer } from "../call/Call";
+import { endsInView, usePreviewed } from "../conversation/reading";
+import { Caution, Status } from "../conversation/Status";
+import { type Message, offers, type Peer, versionOf } from "../device/api";
+import { Answers } from "../page/Answers";
+import { capacityOf, counterpartOf } from "../page/heading";
+import { ask } from "../session";
+import { distinctNames, isPreviewWhole, preview } from "../text";
+import { Problem, useAction } from "../ui/action";
+import { Icon } from "../ui/Icon";
+
+const UNSENT_MS = 3000;
+
+interface Props {
+  message: Message;
+  peers: Peer[];
+  /** How many more have the same alert. */
+  more: number;
+  show: () => void;
+}
+
+function titleOf({ message, peers, more }: Props): string {
+  const { lane, mine, page_key } = message;
+  const noun = page_key ? "follow-up" : lane === "stat" ? "STAT" : "page";
+  return `${noun} ${mine ? "to" : "from"} ${distinctNames(peers)(counterpartOf(message, peers))}${more > 0 ? `, and ${more} more` : ""}`;
+}
+
+/** Above a page's screen, a banner has neither a patient's text nor an action, so that only one patient is in view. */
+export function Another(props: Props): VNode {
+  const { message, show } = props;
+  const awaited = message.work?.alert === "answer";
+  const title = `Another ${titleOf(props)}`;
+  return (
+    <button type="button" class={`banner another ${awaited ? "stat" : "overdue"}`} data-brief={title} onClick={show}>
+      <span role="alert">
+        <bdi>{title}</bdi> {!awaited && <Status of={message} />}
+      </span>
+      <b>Open</b>
+    </button>
+  );
+}
+
+/** It offers Take only if it shows the whole page. Taking opens the page's screen. */
+export function Awaiting(props: Props): VNode {
+  const { message, peers, show } = props;
+  const { key } = message;
+  const action = useAction();
+  const excerpt = useRef<HTMLParagraphElement>(null);
+  usePreviewed(excerpt, message);
+  const [clipped, setClipped] = useState(false);
+  useLayoutEffect(() => {
+    const text = excerpt.current;
+    if (!text) return;
+    const measure = (): void => setClipped(text.scrollHeight > text.clientHeight + 1);
+    const observer = new ResizeObserver(measure);
+    observer.observe(text);
+    measure();
+    return () => observer.disconnect();
+  }, [message]);
+  function inView(): boolean {
+    const text = excerpt.current;
+    return endsInView(text?.getBoundingClientRect(), text?.closest(".banner-list")?.getBoundingClientRect()).every(Boolean);
+  }
+  const take = { label: "Take", act: () => action.run(() => ask("take", { key }).then(show)), primary: true };
+  const cant = { label: "Can't", act: () => action.run(() => ask("cant", { key })) };
+  const first = clipped || !isPreviewWhole(message) ? { label: "Read it all", act: show, harmless: true } : take;
+  return (
+    <div class="banner stat unanswered" data-brief={titleOf(props)}>
+      <Icon name="bell" />
+      <div class="words">
+        <button type="button" onClick={show}>
+          <bdi>{titleOf(props)}</bdi>
+        </button>
+        <p ref={excerpt} class="excerpt">
+          <Caution of={message} /> <bdi>{preview(message)}</bdi>
+        </p>
+        <small class="extra">
+          <bdi>{capacityOf(message, peers)}</bdi> {message.status?.code !== "waiting" && <Status of={message} />}
+        </small>
+      </div>
+      <Answers subject={versionOf(message)} ready={inView} of={[first, offers(message, "cant") && cant]} />
+      <Problem text={action.problem} />
+    </div>
+  );
+}
+
+/** For the user's own page that needs a call, and for somebody else's that was withdrawn or corrected. */
+export function Troubled(props: Props): VNode {
+  const { message, peers, show } = props;
+  const { key, mine } = message;
+  const action = useAction();
+  const title = `${mine ? "Your" : "The"} ${titleOf(props)}`;
+  const dismiss = { label: "Dismiss", act: () => action.run(() => ask("dismiss", { key })) };
+  return (
+    <div class="banner overdue unanswered" role="alert" data-brief={`${title}: ${message.status?.text}`}>
+      <div class="words">
+        <button type="button" onClick={show}>
+          <bdi>{title}</bdi> <Status of={message} />
+        </button>
+        <p class="excerpt extra" dir="auto">
+          {preview(message)}
+        </p>
+      </div>
+      {mine && <CallPeer peer={message.work?.call ?? counterpartOf(message, peers)} />}
+      <Answers subject={message.id} of={[mine ? dismiss : { label: "Open", act: show, harmless: true }]} />
+      <Problem text={action.problem} />
+    </div>
+  );
+}
+
+/** For as long as one of the user's own is queued. It stays silent for the time that sending normally takes. */
+export function Unsent(): VNode | null {
+  const [long, setLong] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setLong(true), UNSENT_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  if (!long) return null;
+  return (
+    <p class="banner overdue" role="alert" data-brief="Your STAT has not been sent yet">
+      <span>
+        <b>Your STAT has not been sent yet.</b> Keep Wardpost open, or call.
+      </span>
+    </p>
+  );
+}

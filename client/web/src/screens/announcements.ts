@@ -1,0 +1,69 @@
+// What rings, what a screen reader says, and which notifications end.
+import { isUnread, type Lane, type Message, type Overview, type Role, type State } from "../device/api";
+import type { Kind } from "../platform/notify";
+import { LANES, senderName } from "../text";
+import { alerting, hasUrgent } from "./alerts";
+
+type Listener = Pick<State, "user" | "off_duty"> & { roles?: Role[] };
+
+export interface Alarm {
+  tone: Lane;
+  /** The notification that appears if the app is hidden or cannot play the tone. */
+  kind: Kind;
+  key: number;
+}
+
+/** Each rings once, when it begins. A STAT that awaits the user rings as a message does, and the device reminds of it. */
+export function alarmsOf(overview?: Overview): Alarm[] {
+  const calls = alerting(overview, "call").map(({ key, lane, state, status }): Alarm => {
+    if (lane === "stat") return { tone: "stat", kind: state === "refused" || state === "expired" ? "failed" : "overdue", key };
+    return { tone: "urgent", kind: status?.code === "unanswered" ? "unanswered" : "delayed", key };
+  });
+  return [...calls, ...alerting(overview, "changed").map(({ key }): Alarm => ({ tone: "urgent", kind: "changed", key }))];
+}
+
+/** Whether a routine message rings for somebody who is off duty. */
+function isWork({ addressed, unreached, service }: Message, { roles = [] }: Listener, page?: Message): boolean {
+  if (service) return service.kind !== "role-ended";
+  const aboutOwnRole = roles.some(({ chat }) => chat === page?.addressed?.chat);
+  return addressed !== undefined || unreached === true || page?.work?.hand_over !== undefined || aboutOwnRole;
+}
+
+/** The priority with which a message rings when it arrives or changes, if it does. `page` is the one that it replies to. */
+export function toneOf(message: Message, listener: Listener, page?: Message): Lane | undefined {
+  const { lane, passed_by, work } = message;
+  if (!isUnread(message) || work?.alert === "changed") return undefined;
+  if (work?.alert === "answer") return "stat";
+  if (work && !work.open && !work.untaken) return undefined;
+  // A forward rings for the page and the replies that it brings. Only those that follow a Take come alone.
+  if (passed_by && (page?.work?.hand_over !== "forward" || page.passed_by)) return undefined;
+  if (lane === "stat") return work?.open ? "stat" : undefined;
+  return lane === "urgent" || !listener.off_duty || isWork(message, listener, page) ? lane : undefined;
+}
+
+/** Each of these is announced once. A page rings again when it turns out to have reached nobody. Replies that are passed on ring together. */
+export function occasionOf({ key, id, page_key, passed_by, unreached = false }: Message): string {
+  return page_key && passed_by ? `${page_key} ${passed_by.person}` : `${key} ${id} ${unreached}`;
+}
+
+/** A hand-over is the notice about the role and a forward for each page. */
+export const isHandOver = ({ service, forwarded_to = [] }: Message, user: string): boolean =>
+  service?.kind === "role" || forwarded_to.some(({ person }) => person === user);
+
+/** `discreet` leaves out the sender. */
+export function spokenText(message: Message, discreet: boolean): string {
+  if (message.change) return "A group has changed";
+  const text = `${LANES[message.lane]} message`;
+  return discreet ? text : `${text} from ${senderName(message)}`;
+}
+
+export const isTakenBack = ({ mine, recalled, withdrawn }: Message): boolean => !mine && (recalled ?? withdrawn) !== undefined;
+
+/** The lanes whose notification no longer stands for any message. */
+export function settledLanes(overview: Overview): Lane[] {
+  const lanes: Lane[] = [];
+  if (alerting(overview, "answer").length === 0) lanes.push("stat");
+  if (!hasUrgent(overview)) lanes.push("urgent");
+  if (![...overview.pages, ...overview.chats].some(({ unread }) => unread)) lanes.push("routine");
+  return lanes;
+}

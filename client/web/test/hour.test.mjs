@@ -1,0 +1,255 @@
+// An hour on call, over a slow network: two nurses page a role about three patients, and its holder, her cover and her successor
+// answer. Their steps are interleaved, and each text must appear only under the page on whose screen it was typed.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, createServer } from "node:net";
+import { after, before, test } from "node:test";
+
+import { CRAMPED, DESKTOP, Phone, PHONE, TAKE } from "./phone.mjs";
+import { countTaps, TASKS } from "./taps.mjs";
+import { eventually, Ward } from "./ward.mjs";
+
+const ROUND_TRIP_MS = 700;
+const ROLE = "Cardiology on call";
+const [GALE, HURD, EYRE] = ["Bed 14 Mr Gale: pulse 150", "Bed 15 Mrs Hurd: pulse 38", "Bed 2 Mr Eyre: short of breath"];
+const NEXT = "Bed 14 Mr Gale: chart needs signing";
+const ward = new Ward();
+/** Each page's text, followed by all that has been typed on its screen. */
+const threads = Object.fromEntries([GALE, HURD, EYRE, NEXT].map((page) => [page, [page]]));
+let noor, lena, holder, cover, successor, wire;
+
+/** Relays a port of the gateway, and holds everything back for `delayMs` each way. */
+async function relay(port) {
+  const state = { delayMs: 0, connections: 0 };
+  const server = createServer((near) => {
+    const far = connect(port, "127.0.0.1");
+    state.connections++;
+    for (const [from, to] of [
+      [near, far],
+      [far, near],
+    ]) {
+      from.on("data", (bytes) => setTimeout(() => to.write(bytes), state.delayMs));
+      from.on("close", () => setTimeout(() => to.end(), state.delayMs));
+      from.on("error", () => undefined);
+    }
+  });
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  return Object.assign(state, { port: server.address().port });
+}
+
+const bubble = (phone, text) => phone.page.locator(".message", { has: phone.page.locator(".text", { hasText: text }) });
+const all = (phones, check) => Promise.all(phones.map(check));
+const banners = (phone) => phone.page.locator("aside .banner:is(.stat, .overdue)");
+
+/** Types on the screen that is open, which is to be that of `page`. */
+async function reply(phone, page, text, button) {
+  await phone.shows(threads[page]);
+  await phone.send(text, undefined, button);
+  threads[page].push(text);
+}
+
+async function reads(phone, page, options) {
+  await phone.openPage(page, options);
+  await phone.shows(threads[page]);
+}
+
+async function swipe(phone, text) {
+  const { x, y } = await bubble(phone, text).locator(".text").boundingBox();
+  const devtools = await phone.context.newCDPSession(phone.page);
+  const touch = (type, ...offsets) =>
+    devtools.send("Input.dispatchTouchEvent", { type, touchPoints: offsets.map((offset) => ({ x: x + offset, y: y + 8 })) });
+  await touch("touchStart", 10);
+  for (const offset of [40, 70, 100]) await touch("touchMove", offset);
+  await touch("touchEnd");
+}
+
+/** With little room, the whole text of the page, the recipients and the button that sends are on screen. */
+async function fits(phone, button) {
+  for (const layout of [...Object.values(CRAMPED), { ...CRAMPED.large, keyboard: 280 }]) {
+    const view = await phone.layout(layout);
+    await eventually(async () => {
+      const parts = [".page-head .text", ".page-head .scroll", ".audience", ".composer .notes"].map((part) => phone.page.locator(part));
+      const [text, frame, names, notes, send] = await all([...parts, phone.button(button)], (part) => part.boundingBox());
+      for (const [inner, outer] of [
+        [text, frame],
+        [frame, view],
+        [names, notes],
+        [send, view],
+      ])
+        assert.ok(inner.y >= outer.y - 3 && inner.y + inner.height <= outer.y + outer.height + 3, JSON.stringify({ layout, inner, outer }));
+    });
+    if (layout === CRAMPED.large) await phone.audit();
+  }
+  await phone.layout(PHONE);
+}
+
+before(async () => {
+  await ward.start();
+  await ward.staff(
+    ["noor", "Noor Vance", "Nurse", "Ward 4"],
+    ["lena", "Lena Roth", "Nurse", "Ward 6"],
+    ["mira", "Mira Holt", "Registrar", "Cardiology"],
+    ["otto", "Otto Brandt", "Consultant", "Cardiology"],
+    ["sam", "Sam Berg", "Registrar", "Cardiology"],
+  );
+  await ward.ctl("role", "add", "cardio", "--name", ROLE);
+  await ward.ctl("role", "assign", "cardio", "mira", "--until", "8h");
+  await ward.ctl("role", "escalate", "cardio", "otto:1h");
+  await ward.ctl("role", "eligible", "cardio", "mira", "sam");
+  wire = await relay(Number(ward.info.gateways[0].ws.split(":")[1]));
+  await ward.reconfigure((text) => text.replace(/^( +gateways:).*/m, `$1 ws://127.0.0.1:${wire.port}/mqtt`));
+  [noor, lena, holder, cover, successor] = await all(["noor", "lena", "mira", "otto", "sam"], (user) =>
+    Phone.enrolled(ward, user, { pin: "" }),
+  );
+  assert.ok(wire.connections >= 5, "every phone is connected through the relay");
+  wire.delayMs = ROUND_TRIP_MS / 2;
+});
+after(() => ward.stop());
+
+// Only CI runs the tests below.
+
+test("of two STATs from one nurse, a reply belongs to the one that was taken", async () => {
+  await countTaps(noor, TASKS.stat, async (finger) => {
+    await finger.tap("New message");
+    await noor.searched();
+    await finger.tap(noor.row(ROLE));
+    await finger.tap("STAT");
+    await finger.write(GALE);
+    await noor.sees("May reach");
+    await finger.tap("Send");
+  });
+  await noor.status(GALE, "Waiting for Mira Holt");
+  await noor.tap("New page");
+  await noor.send(HURD, "STAT");
+  await banners(holder).getByText(HURD).waitFor();
+  await holder.audit();
+  await countTaps(holder, TASKS.takePage, (finger) => finger.tap("Take"));
+  await holder.status(HURD, "Taken by you");
+  await holder.field.fill("Give atropine");
+  await holder.sees("Another STAT from Noor Vance");
+  assert.doesNotMatch(await holder.page.locator("body").innerText(), /Gale/, "only one patient is in view");
+  await fits(holder, "Send");
+
+  // She leaves her draft, and answers about the other patient first.
+  await holder.toList();
+  await countTaps(holder, TASKS.replyAndTake, async (finger) => {
+    await finger.tap(holder.pageRow(GALE));
+    await finger.tap(holder.field);
+    await finger.write("Give metoprolol");
+    await fits(holder, TAKE);
+    await finger.tap(TAKE);
+  });
+  threads[GALE].push("Give metoprolol");
+  await holder.status(GALE, "Taken by you");
+  await holder.toList();
+  await holder.page.reload();
+  await reads(holder, HURD);
+  await reply(holder, HURD, await holder.field.inputValue());
+  await noor.shows([HURD, "Give atropine"]);
+  assert.equal(await noor.page.locator(".quotation").count(), 0);
+  await reads(noor, GALE);
+});
+
+test("a STAT that the cover has finished does not look new to the silent holder", async () => {
+  await ward.ctl("role", "escalate", "cardio", "otto:2s");
+  await lena.find(ROLE);
+  await lena.send(EYRE, "STAT");
+  await reply(noor, GALE, "Which dose?");
+  await holder.sees("Another STAT from Lena Roth");
+  await lena.status(EYRE, "No answer: call");
+  await cover.openPage(EYRE);
+  await reply(cover, EYRE, "What is his saturation?", TAKE);
+  await reply(holder, HURD, "Repeat it after five minutes");
+  await lena.status(EYRE, "Taken by Otto Brandt");
+  await swipe(lena, "What is his saturation?");
+  await lena.page.locator(".composer .quotation").waitFor();
+  await reply(lena, EYRE, "It is 96 now");
+  await reads(holder, GALE);
+  await reply(holder, GALE, "5 mg, slowly");
+  await bubble(cover, "It is 96 now").locator(".quotation").tap();
+  await cover.page.locator(".found .text", { hasText: "saturation" }).waitFor();
+  await cover.tap("Done");
+  await lena.status(EYRE, "Done");
+  await holder.toList();
+  await holder.pageRow(EYRE).getByText("Done").waitFor();
+  assert.equal(await banners(holder).count(), 0);
+  await reads(holder, EYRE);
+});
+
+test("Done can be undone, and the next page does not join the finished one", async () => {
+  await reads(holder, HURD);
+  await holder.tap("Done");
+  await holder.tap("Undo");
+  await reads(holder, GALE);
+  await holder.tap("Done");
+  await noor.status(GALE, "Done");
+  await noor.shows(threads[GALE]);
+  assert.equal(await noor.field.count(), 0);
+  await noor.audit();
+  await noor.tap("New page");
+  await noor.pageRow(HURD).getByText("Taken by Mira Holt").waitFor();
+  await noor.audit();
+  await noor.send(NEXT);
+  await noor.shows([NEXT]);
+  await noor.find("Mira Holt");
+  await noor.send("Coffee later?");
+  await holder.open("Noor Vance");
+  await holder.shows(["Coffee later?"]);
+  await holder.pageRow(NEXT).getByText("1 unread").waitFor();
+});
+
+test("a hand-over offers exactly the unfinished pages, rings once, and is taken from one list", async () => {
+  await successor.sees("No messages yet");
+  await successor.page.evaluate(() => {
+    window.rings = 0;
+    navigator.vibrate = () => ++window.rings;
+  });
+  await holder.toList();
+  await holder.tap(`Hand over ${ROLE}`);
+  await holder.page.getByRole("checkbox", { name: NEXT, checked: true }).waitFor();
+  assert.deepEqual(await holder.page.locator(".pages .excerpt > :first-child").allTextContents(), [HURD, NEXT]);
+  await holder.tap("Hand over to Sam Berg");
+  for (const page of [HURD, NEXT]) {
+    threads[page].push("Forwarded to Sam Berg.");
+    await holder.pageRow(page).getByText("Waiting for Sam Berg").waitFor();
+  }
+  await successor.tap("Review and take 2 forwarded pages");
+  assert.deepEqual(await successor.page.locator(".forwarded .text").allTextContents(), [HURD, NEXT]);
+  await successor.audit();
+  await successor.tap("Take 2 pages");
+  await holder.lists([]);
+  await reads(successor, HURD);
+  assert.equal(await successor.page.evaluate(() => window.rings), 1);
+  await reads(noor, HURD);
+  await noor.status(HURD, "Taken by Sam Berg");
+  await reply(noor, HURD, "Her pulse is 58 now");
+});
+
+test("a reopened page is forwarded to the new holder, and everybody ends with the same pages", async () => {
+  await lena.tap("Reopen");
+  await reply(lena, EYRE, "He is worse again");
+  await cover.shows(threads[EYRE]);
+  await cover.sees(`Sam Berg now holds ${ROLE}.`);
+  await cover.tap("Forward to them");
+  await cover.page.getByLabel("Note").fill("Please repeat the gas");
+  await cover.audit();
+  await cover.tap("Forward to Sam Berg");
+  threads[EYRE].push("Please repeat the gas");
+
+  // At a desk, the list stands beside the page.
+  await successor.layout(DESKTOP);
+  await reply(successor, HURD, "Good, no more atropine");
+  await successor.pageRow(EYRE).click();
+  await reply(successor, EYRE, "Coming up", TAKE);
+  await successor.lists([HURD, EYRE, NEXT]);
+  await successor.audit();
+  await all([lena, cover], (phone) => phone.status(EYRE, "Taken by Sam Berg"));
+  await all([lena, cover], (phone) => phone.shows(threads[EYRE]));
+  for (const page of [HURD, NEXT]) await all([noor, successor], (phone) => reads(phone, page));
+  await all([noor, holder], (phone) => reads(phone, GALE, { finished: true }));
+  for (const phone of [noor, lena, holder, cover, successor]) {
+    await phone.toList();
+    assert.deepEqual(await phone.page.locator(".caution, .status.failed").allTextContents(), []);
+    assert.deepEqual(phone.faults, []);
+  }
+});

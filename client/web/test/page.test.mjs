@@ -1,0 +1,121 @@
+// Pages below STAT: Take, Can't and Done, sending one on as a STAT, a system's pages, and finding one again.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+
+import { Phone } from "./phone.mjs";
+import { eventually, ROOT, Ward } from "./ward.mjs";
+
+const ward = new Ward();
+let ann, ben;
+
+before(async () => {
+  await ward.start();
+  await ward.staff(["ann", "Ann Öberg", "Nurse", "Ward 4"], ["ben", "Ben Okafor", "Registrar", "Cardiology"]);
+  [ann, ben] = await Promise.all([Phone.enrolled(ward, "ann", { pin: "" }), Phone.enrolled(ward, "ben")]);
+});
+after(() => ward.stop());
+
+// Only CI runs the tests below.
+
+test("a follow-up during the wait for Undo keeps the page open, and locking ends the wait", async () => {
+  await ann.find("Ben Okafor");
+  await ann.send("Bed 1: fever", "Urgent");
+  await ben.openPage("Bed 1");
+  await ben.tap("Take");
+  await ann.status("Bed 1", "Taken by Ben Okafor");
+  // From here on, the wait does not end by itself.
+  await ben.page.evaluate(() => {
+    const { setTimeout } = window;
+    window.setTimeout = (work, ms, ...rest) => setTimeout(work, ms === 5000 ? 3_600_000 : ms, ...rest);
+  });
+  await ben.tap("Done");
+  await ann.send("Now rigors too");
+  await ben.sees("Now rigors too");
+  await ben.toList();
+  await ben.tap("Lock");
+  await ben.unlock();
+  await ben.sees("is not done. It has changed");
+  await ben.audit();
+  await ben.tap("Open");
+  await ben.tap("Done");
+  await ben.toList();
+  await ben.tap("Lock");
+  await ann.status("Bed 1", "Done");
+  await ben.unlock();
+});
+
+test("a quiet reply leaves a page finished, and the search opens its page", async () => {
+  await ann.tap("Quiet reply");
+  await ann.send("Thank you");
+  await ann.field.waitFor({ state: "detached" });
+  await ben.pageRow("Bed 1").getByText("unread").waitFor();
+  await ben.tap("Search");
+  await ben.page.getByRole("searchbox").fill("rigors");
+  await ben.searched();
+  await ben.page.getByText("Now rigors too").click();
+  await ben.shows(["Bed 1: fever", "Now rigors too", "Thank you"]);
+  await ben.status("Bed 1", "Done");
+});
+
+test("after Can't the sender is told to call, and Send as STAT carries text and photo past another draft", async () => {
+  await ann.tap("New page");
+  await ann.attach(join(ROOT, "tests/fuzz/corpus/jpeg/baseline"));
+  await ann.button("Remove photo").waitFor();
+  await ann.send("Bed 2: rash");
+  await ann.menu("Open the conversation");
+  await ann.field.fill("About the rota");
+  await ben.openPage("Bed 2");
+  await ben.tap("Can't");
+  await ann.page.locator(".banner.overdue").getByText("No answer: call").click();
+  await ann.tap("Send as STAT");
+  await ann.page.getByText("As before").click();
+  await ann.page.locator("dialog textarea:focus").waitFor();
+  await ann.page.keyboard.insertText("Now wheezing");
+  await ann.audit();
+  await ann.choose("Send");
+  await ann.status("Now wheezing", "Waiting for Ben Okafor");
+  await ben.page.getByText("Another STAT from Ann Öberg").click();
+  await ben
+    .message(/^STATBed 2: rash \(written .*\)\sNow wheezing/)
+    .locator("canvas[data-drawn]")
+    .waitFor();
+  await ben.button("Take").waitFor();
+  await ben.menu("Take and mark done");
+  await ben.toList();
+  await ben.tap("Lock");
+  await ann.status("Now wheezing", "Done");
+  await ann.openPage("No answer");
+  await ann.menu("End this page");
+  await ann.lists([]);
+  await ann.row("Ben Okafor").click();
+  assert.equal(await ann.field.inputValue(), "About the rota");
+});
+
+test("a system's page is finished by opening it, unless its reader keeps it", async () => {
+  const lab = await ward.integration("lab");
+  await lab("ann", ["Na 128", "Hb 79"], "urgent");
+  for (const text of ["Na 128", "Hb 79"]) {
+    await ann.openPage(text);
+    await ann.status(text, "Done");
+  }
+  await ann.tap("Keep on my list");
+  await ann.lists(["Hb 79"]);
+});
+
+test("a message that was written earlier stands above later ones, and is found while it is unread", async () => {
+  const cy = await ward.terminal("cy");
+  await cy.wardpost("send", "ann", "hello", "--wait");
+  await ann.open("cy");
+  await ward.gateways("kill");
+  await cy.wardpost("send", "ann", "written first");
+  await cy.wardpost("stop");
+  await ward.gateways("start");
+  const later = [1, 2, 3, 4].map((number) => `later ${number}${"\nline".repeat(8)}`);
+  for (const text of later) await ann.send(text);
+  await ann.status("later 4", /Sent|Not delivered/);
+  await cy.history("ann");
+  await ann.shows(["hello", "written first", ...later]);
+  await ann.tap("1 unread message");
+  await eventually(async () => assert.equal((await cy.history("ann")).find(({ text }) => text === "written first").state, "read"));
+});
