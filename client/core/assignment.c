@@ -197,8 +197,8 @@ static void forward_apply(
     }
 }
 
-/* Anybody who knows a page's id can write a statement, so the sender counts only people who were given the
- * page. A reader cannot know who else was, unless the page was written to that reader alone. */
+/* Anybody who knows a page's id can write a statement, so only people who were given the page count. A member
+ * cannot know who else was in the team at the time. */
 static bool may_answer(const Wp__HomeMessage *page, const struct wp_assignee *assignee)
 {
     if (is_same(assignee->person, page->from)) {
@@ -210,7 +210,7 @@ static bool may_answer(const Wp__HomeMessage *page, const struct wp_assignee *as
     if (page->mine) {
         return wp_message_had(page, assignee->person) || wp_message_plans_for(page, assignee->person);
     }
-    return page->addressed[0] || wp_message_address(page).kind == WP_ADDRESS_TEAM;
+    return wp_message_address(page).kind == WP_ADDRESS_TEAM;
 }
 
 static void event_apply(

@@ -72,7 +72,7 @@ void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const 
 void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const char *person)
 {
     WP_ASSERT(page->mine && page->stat);
-    if (page->stat->closed && page->stat->closed->by_sender) {
+    if (page->stat->closed && page->stat->closed->by_sender && !wp_stat_is_taken(page->stat)) {
         wp_statement_send(core, page, WP__ANSWER__KIND__CLOSED, person);
     }
 }

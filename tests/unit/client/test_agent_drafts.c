@@ -75,7 +75,7 @@ static void a_draft_survives_a_restart_encrypted(void **state)
     rig_run(rig);
     rig_kill(ann);
     assert_false(rig_home_has(ann, "canar"));
-    assert_string_equal(listed(), "{\"chats\":[\"@bob\",\"#canaries\"]}");
+    assert_string_equal(listed(), "{\"chats\":[\"@bob\",\"#canaries\"],\"pages\":[]}");
     assert_string_equal(
         draft_of("@bob"), "{\"draft\":{\"text\":\"bed 4 canary\"},\"photo\":\"photo-canary\"}");
     assert_int_equal(save("@bob", text("no photo"), ""), WP_OK);
@@ -93,10 +93,10 @@ static void a_draft_goes_with_its_conversation_and_with_age(void **state)
     save("@bob", text("one"), NULL);
     save("@cem", text("two"), NULL);
     rig_ask(ann, json_pack("{s:s, s:s}", "do", "delete", "chat", "@bob"), NULL);
-    assert_string_equal(listed(), "{\"chats\":[\"@cem\"]}");
+    assert_string_equal(listed(), "{\"chats\":[\"@cem\"],\"pages\":[]}");
     rig->now_ms += UINT64_C(86400000) * (ann->core->settings.keep_days + 1);
     rig_run(rig);
-    assert_string_equal(listed(), "{\"chats\":[]}");
+    assert_string_equal(listed(), "{\"chats\":[],\"pages\":[]}");
     assert_string_equal(draft_of("@cem"), "{}");
 }
 
@@ -115,11 +115,11 @@ static void a_draft_ends_only_with_its_stored_message(void **state)
     save("#bob", text("other"), NULL);
     rig_send(ann, "bob", "from another program");
     assert_int_equal(send_ending_draft(""), WP_E_INVALID);
-    assert_string_equal(listed(), "{\"chats\":[\"@bob\",\"#bob\"]}");
+    assert_string_equal(listed(), "{\"chats\":[\"@bob\",\"#bob\"],\"pages\":[]}");
     assert_int_equal(send_ending_draft("bed 4"), WP_OK);
     rig_run(rig);
     rig_kill(ann);
-    assert_string_equal(listed(), "{\"chats\":[\"#bob\"]}");
+    assert_string_equal(listed(), "{\"chats\":[\"#bob\"],\"pages\":[]}");
 }
 
 static void a_refused_draft_leaves_the_last_one(void **state)

@@ -71,24 +71,30 @@ static void test_the_holder_sees_the_role_and_the_sender_sees_the_holder(void **
     assert_string_equal(rig_chat(ann, "%cardio"), "read see bed 4");
 }
 
+static void page_answer(struct rig_device *device, const char *text)
+{
+    json_int_t key = json_integer_value(at(rig_last(device), "key"));
+    rig_ask(device, json_pack("{s:s, s:I, s:s}", "do", "send", "page", key, "text", text), NULL);
+    rig_run(rig);
+}
+
 static void test_a_reply_shows_role_and_person(void **state)
 {
     (void)state;
     rig_write(ann, "%cardio", "stat", "arrest");
     page_release(bob, 0, "role");
     page_release(cat, 1, "overdue");
-    rig_write(bob, "ann", "routine", "coming");
+    page_answer(bob, "coming");
     assert_string_equal(text_at(rig_last(bob), "as_role.chat"), "%cardio");
     assert_string_equal(text_at(rig_last(ann), "chat"), "%cardio");
     assert_string_equal(text_at(rig_last(ann), "from"), "bob");
     assert_string_equal(text_at(rig_last(ann), "as_role.chat"), "%cardio");
 
-    rig_write(cat, "ann", "routine", "me too");
+    page_answer(cat, "me too");
     assert_string_equal(text_at(rig_last(ann), "chat"), "%cardio");
     assert_string_equal(text_at(rig_last(ann), "as_role.chat"), "%cardio");
     assert_true(json_is_true(at(rig_last(ann), "as_cover")));
 
-    pass(13ULL * 3600 * 1000);
     rig_write(bob, "ann", "routine", "lunch?");
     assert_string_equal(rig_chat(ann, "@bob"), "new lunch?");
     assert_null(at(rig_last(ann), "as_role"));

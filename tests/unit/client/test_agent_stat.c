@@ -178,7 +178,7 @@ static void the_recipient_can_acknowledge_after_a_cover(void **state)
     reconnect(bob);
     notify(bob, "acknowledged", "cem", "cover");
     assert_string_equal(answer(bob, "person"), "cem");
-    assert_int_equal(reminders_within(bob, 60), 2);
+    assert_int_equal(reminders_within(bob, 60), 0);
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
     notify(bob, "acknowledged", "cem", "cover");
     assert_string_equal(answer(bob, "person"), "bob");
@@ -388,8 +388,8 @@ static void a_notice_in_place_of_the_text_is_answered_as_a_recipient(void **stat
             "cover", "wp-notice-id", id_text, "wp-notice-sender", "ann", "wp-notice-to", "#icu",
             "wp-notice-reason", "joined", NULL});
     assert_true(json_is_true(json_object_get(json_object_get(last(cem), "cover"), "followed")));
-    notify(cem, "acknowledged", "dee", "cover");
     assert_int_equal(reminders_within(cem, 40), 1);
+    notify(cem, "acknowledged", "dee", "cover");
     assert_int_equal(act(cem, "acknowledge"), WP_OK);
     assert_string_equal(answer(cem, "by"), "recipient");
     assert_memory_equal(rig->acknowledged_id, id, sizeof id);

@@ -11,62 +11,9 @@
 
 #include "base/error.h"
 #include "client/core/outbox.h"
-#include "tests/unit/client/page_rig.h"
+#include "tests/unit/client/page_steps.h"
 
 #define HOUR_MS (3600ULL * 1000)
-
-static struct rig_device *dan;
-static char page_id[WP_UUID_TEXT_SIZE];
-
-static int setup(void **state)
-{
-    page_setup_4(state);
-    dan = rig_add(rig, "dan", "phone");
-    return 0;
-}
-
-/* Takes the request. */
-static const json_t *ask(struct rig_device *device, json_t *request)
-{
-    rig->now_ms++;
-    const json_t *reply = rig_ask(device, request, NULL);
-    rig_run(rig);
-    return reply;
-}
-
-static int refusal(struct rig_device *device, json_t *request)
-{
-    int error;
-    rig_ask(device, request, &error);
-    return error;
-}
-
-static const json_t *search(struct rig_device *device, const char *text)
-{
-    return at(
-        rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "search", "text", text, "count", 1000), NULL),
-        "messages");
-}
-
-/* The message whose text contains `text`, or NULL. */
-static const json_t *found(struct rig_device *device, const char *text)
-{
-    const json_t *messages = search(device, text);
-    assert_true(json_array_size(messages) <= 1);
-    return json_array_get(messages, 0);
-}
-
-static json_int_t key_of(struct rig_device *device, const char *text)
-{
-    const json_t *message = found(device, text);
-    assert_non_null(message);
-    return json_integer_value(at(message, "key"));
-}
-
-static void act(struct rig_device *device, const char *verb, const char *text)
-{
-    ask(device, json_pack("{s:s, s:I}", "do", verb, "key", key_of(device, text)));
-}
 
 /* Returns the key of the recalled message. */
 static json_int_t recall(struct rig_device *device, const char *text)
@@ -79,23 +26,6 @@ static json_int_t recall(struct rig_device *device, const char *text)
 static const json_t *recalled(struct rig_device *device, json_int_t key)
 {
     return at(ask(device, json_pack("{s:s, s:I}", "do", "recall", "key", key)), "message.recalled");
-}
-
-static void forward(struct rig_device *device, const char *text, const char *to)
-{
-    ask(device, json_pack("{s:s, s:I, s:s}", "do", "forward", "key", key_of(device, text), "to", to));
-}
-
-/* The values at `path` of a list's members, with spaces between. */
-static const char *joined(const json_t *list, const char *path)
-{
-    static char text[2000];
-    text[0] = '\0';
-    for (size_t i = 0, used = 0; i < json_array_size(list); i++) {
-        used += (size_t)snprintf(
-            text + used, sizeof text - used, "%s%s", i ? " " : "", text_at(json_array_get(list, i), path));
-    }
-    return text;
 }
 
 static const char *texts(struct rig_device *device, const char *chat)
@@ -147,24 +77,6 @@ static const char *reply(struct rig_device *device, const char *quoted, const ch
     return compose(device, json_pack("{s:s, s:I}", "do", "thread", "key", key_of(device, quoted)), "", text);
 }
 
-static void notify(struct rig_device *device, const char *state, const char *person, const char *by)
-{
-    char topic[100];
-    (void)snprintf(topic, sizeof topic, "wp/v1/notices/%s/%s", state, person);
-    page_publish(device, topic, (const char *[]){"wp-id", page_id, "wp-by", by, NULL}, wp_text_slice(""), "");
-}
-
-/* Ann pages the role, and Bob gets it as its holder. */
-static void page(const char *lane, const char *text)
-{
-    rig->accept = page_accept;
-    rig_write(ann, "%cardio", lane, text);
-    rig->accept = NULL; /* Later notices are about this message. */
-    wp_uuid_format(cluster.id, page_id);
-    notify(ann, "routed", "bob", "");
-    page_release(bob, 0, "role");
-}
-
 static unsigned reminders(const struct rig_device *device)
 {
     unsigned count = 0;
@@ -172,14 +84,6 @@ static unsigned reminders(const struct rig_device *device)
         count += strcmp(text_at(json_array_get(device->events, i), "event"), "remind") == 0;
     }
     return count;
-}
-
-static void cover_takes(const char *text)
-{
-    page_release(cat, 1, "overdue");
-    act(cat, "acknowledge", text);
-    notify(ann, "acknowledged", "cat", "cover");
-    notify(bob, "acknowledged", "cat", "cover");
 }
 
 static void everybody_of_a_page_sees_the_same_exchange(void **state)
@@ -203,7 +107,7 @@ static void everybody_of_a_page_sees_the_same_exchange(void **state)
     assert_null(at(found(dan, "pulse"), "acknowledgeable"));
     assert_string_equal(text_at(found(dan, "pulse"), "addressed.chat"), "%cardio");
     assert_string_equal(joined(search(dan, "s"), "sealing"), "device device");
-    assert_string_equal(say(dan, "@ann", "coming"), "cat ann bob");
+    assert_string_equal(say(dan, "@ann", "coming"), "ann cat bob");
 
     const char *all = "pulse potassium? 6.9 Forwarded to dan. coming";
     assert_string_equal(texts(ann, "%cardio"), all);
@@ -230,8 +134,7 @@ static void an_answer_follows_its_question_and_a_new_page_the_role(void **state)
     assert_non_null(found(bob, "yes"));
     assert_null(found(dan, "yes"));
 
-    rig->now_ms += HOUR_MS;
-    assert_string_equal(say(ann, "%cardio", "another patient"), "%cardio");
+    rig_write(ann, "%cardio", "routine", "another patient");
     assert_null(at(found(ann, "another patient"), "page"));
     assert_string_equal(reply(ann, "bleeding?", "still"), "bob");
 }
@@ -286,17 +189,18 @@ static void the_holder_gives_a_taker_the_replies_while_the_sender_is_offline(voi
     assert_null(found(dan, "no, 17"));
 }
 
-static void a_reply_below_another_page_quotes_its_own(void **state)
+static void a_reply_names_its_page_and_quotes_only_by_choice(void **state)
 {
     (void)state;
     page("stat", "bed 21");
     cover_takes("bed 21");
     page("stat", "bed 22");
-    say(cat, "@ann", "lorazepam");
+    reply(cat, "bed 21", "lorazepam");
     say(cat, "@ann", "4 mg");
     assert_string_equal(text_at(found(ann, "lorazepam"), "quote.text"), "bed 21");
     assert_null(at(found(ann, "4 mg"), "quote"));
-    assert_null(at(found(cat, "lorazepam"), "quote"));
+    json_int_t first = key_of(ann, "bed 21");
+    assert_int_equal(json_integer_value(at(found(ann, "4 mg"), "page_key")), first);
     act(ann, "recall", "bed 21");
     assert_true(json_is_true(at(found(ann, "lorazepam"), "quote.recalled")));
 }
@@ -347,9 +251,11 @@ static void a_follow_up_goes_to_whoever_has_read_the_page(void **state)
     (void)state;
     page("urgent", "K 2.9");
     ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    act(bob, "finish", "K 2.9");
     assert_null(at(ask(bob, json_pack("{s:s}", "do", "chats")), "role_pages.0.open"));
     cluster.holder = "dan";
     assert_string_equal(reply(ann, "K 2.9", "no, 5.9"), "bob");
+    ask(ann, json_pack("{s:s, s:I, s:s}", "do", "send", "page", key_of(ann, "K 2.9"), "text", "treat?"));
     assert_true(json_is_true(at(ask(bob, json_pack("{s:s}", "do", "chats")), "role_pages.0.open")));
 }
 
@@ -401,27 +307,6 @@ static void a_correction_is_passed_on_after_the_reply_that_it_overtook(void **st
     assert_string_equal(texts(ann, "%cardio"), "insulin? four ten");
     forward(ann, "insulin?", "dan");
     assert_string_equal(texts(dan, "@ann"), "insulin? ten four Forwarded to dan.");
-}
-
-static void an_unread_answer_points_to_its_writers_stat_in_another_conversation(void **state)
-{
-    (void)state;
-    page("routine", "insulin?");
-    say(bob, "@ann", "looking");
-    ask(ann, json_pack("{s:s, s:s}", "do", "read", "chat", "%cardio"));
-    say(bob, "@ann", "give 12");
-    rig_down(bob);
-    say(bob, "@ann", "give 10");
-    ask(bob, json_pack("{s:s, s:s, s:s, s:s, s:b}", "do", "send", "to", "ann", "lane", "stat", "text",
-                 "give 4", "personal", true));
-    rig_up(bob);
-    rig_run(rig);
-    reply(bob, "insulin?", "recheck");
-    assert_string_equal(texts(ann, "@bob"), "give 4");
-    assert_string_equal(joined(search(ann, "give 1"), "overtaken"), "stat stat");
-    assert_true(json_is_true(at(found(ann, "give 10"), "overtaken_elsewhere")));
-    assert_null(at(found(ann, "looking"), "overtaken"));
-    assert_null(at(found(ann, "recheck"), "overtaken"));
 }
 
 static void a_page_stays_while_one_of_two_forwards_stands(void **state)
@@ -879,16 +764,6 @@ static void a_forwarded_stat_rings_when_the_cluster_brings_it(void **state)
     assert_string_equal(listed(cat, "unacknowledged"), "pulse");
 }
 
-static void system_page(const char *text)
-{
-    uint8_t id[WP_UUID_SIZE];
-    wp_id_make(bob->core, id);
-    wp_uuid_format(id, page_id);
-    rig->integration = "lab";
-    page_publish(bob, "wp/v1/inbox/stat/lab", (const char *[]){"wp-id", page_id, "wp-from", "lis", NULL},
-        wp_text_slice(text), "");
-}
-
 static void a_systems_page_says_who_passed_it_on_and_that_it_was_replaced(void **state)
 {
     (void)state;
@@ -929,23 +804,6 @@ static void the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end(
     notify(bob, "replaced", "lab", "");
     assert_string_equal(text_at(found(dan, "K 7.2"), "state"), "read");
     assert_string_equal(cluster.forwarded, "dan ann -ann ");
-}
-
-static void a_hand_over_proposes_the_correction_of_a_taken_page(void **state)
-{
-    (void)state;
-    page("stat", "K 2.1");
-    act(bob, "acknowledge", "K 2.1");
-    char first[WP_UUID_TEXT_SIZE];
-    memcpy(first, page_id, sizeof first);
-    page("urgent", "K 7.1");
-    ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
-    assert_null(at(ask(bob, json_pack("{s:s}", "do", "chats")), "role_pages.0.open"));
-    char time[24];
-    (void)snprintf(time, sizeof time, "%lld", json_integer_value(at(found(bob, "K 7.1"), "time")));
-    page_publish(bob, "wp/v1/notices/replaced/ann", (const char *[]){"wp-id", first, "wp-time", time, NULL},
-        wp_text_slice(""), "");
-    assert_true(json_is_true(at(ask(bob, json_pack("{s:s}", "do", "chats")), "role_pages.0.open")));
 }
 
 static void a_photo_is_still_verified_after_two_forwards(void **state)
@@ -1117,20 +975,12 @@ static void a_team_reply_is_for_the_outsiders_of_one_page(void **state)
     rig_write(eve, "#" RIG_TEAM, "stat", "pulse");
     rig_write(ann, "#" RIG_TEAM, "routine", "insulin?");
     rig_write(eve, "#" RIG_TEAM, "routine", "lunch?");
-    assert_string_equal(outsiders(bob, NULL), "@ann");
+    assert_string_equal(outsiders(bob, "morphine?"), "@ann");
     assert_string_equal(outsiders(bob, "lunch?"), "");
-
-    rig->now_ms += 1000;
-    act(bob, "acknowledge", "pulse");
-    assert_string_equal(outsiders(bob, NULL), "");
-    rig->now_ms += 1000;
+    assert_string_equal(outsiders(bob, "pulse"), "");
     reply(eve, "insulin?", "10 units");
-    assert_string_equal(outsiders(bob, NULL), "");
-    assert_string_equal(outsiders(eve, NULL), "@ann");
-
-    /* Replies do not prolong the hour, but a correction outlasts it. */
-    rig->now_ms += 3599ULL * 1000;
     assert_string_equal(outsiders(eve, NULL), "");
+    rig->now_ms += 2 * HOUR_MS;
     assert_string_equal(outsiders(eve, "10 units"), "@ann");
     assert_string_equal(outsiders(bob, "10 units"), "@ann");
 }
@@ -1335,7 +1185,7 @@ int main(void)
         TEST(whoever_takes_a_stat_gets_what_was_written_before),
         TEST(a_cover_gets_the_replies_before_deciding),
         TEST(the_holder_gives_a_taker_the_replies_while_the_sender_is_offline),
-        TEST(a_reply_below_another_page_quotes_its_own),
+        TEST(a_reply_names_its_page_and_quotes_only_by_choice),
         TEST(each_page_to_a_role_waits_for_its_own_answer),
         TEST(a_routine_reply_tells_the_cluster_the_role_of_its_page),
         TEST(a_member_of_a_covering_team_gets_the_replies_on_reading),
@@ -1343,7 +1193,6 @@ int main(void)
         TEST(a_new_holder_gets_the_page_with_its_follow_up),
         TEST(a_follow_up_that_overtook_its_page_is_passed_on_with_it),
         TEST(a_correction_is_passed_on_after_the_reply_that_it_overtook),
-        TEST(an_unread_answer_points_to_its_writers_stat_in_another_conversation),
         TEST(a_page_stays_while_one_of_two_forwards_stands),
         TEST(an_authors_recall_reaches_the_taker_without_its_passer),
         TEST(a_plain_message_is_not_shared_with_the_thread),
@@ -1378,7 +1227,6 @@ int main(void)
         TEST(a_forwarded_stat_rings_when_the_cluster_brings_it),
         TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced),
         TEST(the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end),
-        TEST(a_hand_over_proposes_the_correction_of_a_taken_page),
         TEST(a_photo_is_still_verified_after_two_forwards),
         TEST(a_replaced_phone_gets_the_page_again_with_its_forward),
         TEST(a_forward_that_a_restore_has_lost_is_sent_again_in_order),

@@ -206,7 +206,7 @@ static void every_message_that_a_correction_overtook_is_marked(void **state)
     rig_destroy(rig);
 }
 
-static void a_colleague_overtakes_only_beyond_the_error_of_the_clocks(void **state)
+static void the_message_that_was_written_last_is_the_preview(void **state)
 {
     (void)state;
     struct rig *rig = rig_create();
@@ -220,7 +220,7 @@ static void a_colleague_overtakes_only_beyond_the_error_of_the_clocks(void **sta
         rig_write(cat, "#" RIG_TEAM, "routine", "hold it");
         rig_up(ann);
         rig_run(rig);
-        assert_string_equal(preview_of(bob), minutes ? "hold it" : "");
+        assert_string_equal(preview_of(bob), "hold it");
     }
     rig_destroy(rig);
 }
@@ -234,7 +234,7 @@ int main(void)
         cmocka_unit_test(a_wrong_clock_neither_expires_nor_misdates_a_message),
         cmocka_unit_test(a_message_is_never_dated_in_the_future),
         cmocka_unit_test(every_message_that_a_correction_overtook_is_marked),
-        cmocka_unit_test(a_colleague_overtakes_only_beyond_the_error_of_the_clocks),
+        cmocka_unit_test(the_message_that_was_written_last_is_the_preview),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,308 @@
+/* Taking, forwarding and finishing pages, and the status that each person sees. */
+#include "base/error.h"
+#include "client/core/outbox.h"
+#include "tests/unit/client/page_steps.h"
+
+#define SHOWS(device, about, words) assert_string_equal(text_at(found(device, about), "status.text"), words)
+#define LISTS(device, texts) assert_string_equal(joined(at(overview(device), "pages"), "text"), texts)
+#define OFFERS(device, about, words)                                                                         \
+    assert_string_equal(joined(at(found(device, about), "work.actions"), ""), words)
+#define ALERTS(device, about, word) assert_string_equal(text_at(found(device, about), "work.alert"), word)
+
+static const json_t *overview(struct rig_device *device)
+{
+    return rig_ask(device, json_pack("{s:s}", "do", "overview"), NULL);
+}
+
+static void chat_read(struct rig_device *device, const char *chat)
+{
+    ask(device, json_pack("{s:s, s:s}", "do", "read", "chat", chat));
+}
+
+static void wake(struct rig_device *device)
+{
+    rig_up(device);
+    rig_run(rig);
+}
+
+static void a_page_below_stat_is_taken_and_finished(void **state)
+{
+    (void)state;
+    page("routine", "bed 2");
+    chat_read(bob, "@ann");
+    SHOWS(ann, "bed 2", "Waiting for bob");
+    SHOWS(bob, "bed 2", "Waiting for you");
+    OFFERS(bob, "bed 2", "take cant forward finish");
+    type(bob, "bed 2", "On my way");
+    SHOWS(ann, "bed 2", "Waiting for bob");
+    rig_down(bob);
+    act(bob, "take", "bed 2");
+    SHOWS(bob, "bed 2", "Sending");
+    wake(bob);
+    SHOWS(bob, "bed 2", "Taken by you");
+    SHOWS(ann, "bed 2", "Taken by bob");
+    act(bob, "finish", "bed 2");
+    act(bob, "finish", "bed 2");
+    SHOWS(ann, "bed 2", "Done");
+    LISTS(bob, "");
+    LISTS(ann, "bed 2");
+    chat_read(ann, "%cardio");
+    LISTS(ann, "");
+    assert_string_equal(joined(at(ask(ann, json_pack("{s:s}", "do", "pages")), "pages"), "text"), "bed 2");
+    const json_t *details = ask(ann, json_pack("{s:s, s:I}", "do", "details", "key", key_of(ann, "bed 2")));
+    assert_string_equal(joined(at(details, "history"), "text"), "Written bob took it bob finished");
+    assert_int_equal(rig->acknowledged_count, 0);
+}
+
+static void done_finishes_only_ones_own_part(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    cover_takes("pulse");
+    SHOWS(bob, "pulse", "Taken by cat");
+    ALERTS(bob, "pulse", "");
+    assert_null(at(found(bob, "pulse"), "caution"));
+    assert_string_equal(joined(at(screen(ann, "pulse"), "to"), "chat"), "@cat");
+    act(bob, "take", "pulse");
+    act(cat, "finish", "pulse");
+    SHOWS(ann, "pulse", "Taken by bob");
+    act(bob, "finish", "pulse");
+    SHOWS(ann, "pulse", "Done");
+}
+
+static void finishing_an_untaken_stat_takes_it(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    ALERTS(bob, "pulse", "answer");
+    OFFERS(bob, "pulse", "take cant finish");
+    act(bob, "finish", "pulse");
+    assert_int_equal(rig->acknowledged_count, 1);
+    SHOWS(ann, "pulse", "Done");
+}
+
+static void a_follow_up_that_crosses_done_reopens_the_page(void **state)
+{
+    (void)state;
+    page("urgent", "bed 5");
+    act(bob, "take", "bed 5");
+    json_int_t version = json_integer_value(at(found(bob, "bed 5"), "work.version"));
+    rig_down(bob);
+    type(ann, "bed 5", "BP now 70");
+    rig->now_ms += 5000;
+    act(bob, "finish", "bed 5");
+    wake(bob);
+    assert_string_equal(text_at(found(bob, "BP now"), "lane"), "urgent");
+    LISTS(bob, "bed 5");
+    SHOWS(ann, "bed 5", "Waiting for bob");
+    assert_int_equal(refusal(bob, json_pack("{s:s, s:I, s:I}", "do", "finish", "key", key_of(bob, "bed 5"),
+                                      "version", version)),
+        WP_E_EXISTS);
+    act(bob, "finish", "bed 5");
+    ask(ann, json_pack("{s:s, s:I, s:s, s:b}", "do", "send", "page", key_of(ann, "bed 5"), "text", "thanks",
+                 "quiet", true));
+    SHOWS(bob, "bed 5", "Done");
+}
+
+static void a_forwarded_page_stays_the_forwarders_until_it_is_taken(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    act(bob, "take", "pulse");
+    forward(bob, "pulse", "dan");
+    SHOWS(bob, "pulse", "Waiting for dan");
+    SHOWS(ann, "pulse", "Waiting for dan");
+    OFFERS(bob, "pulse", "forward");
+    assert_string_equal(text_at(found(dan, "pulse"), "work.forwarded_by.person"), "bob");
+    act(dan, "cant", "pulse");
+    SHOWS(ann, "pulse", "Taken by bob");
+    assert_string_equal(text_at(found(bob, "can't"), "lane"), "urgent");
+    assert_string_equal(text_at(found(bob, "pulse"), "work.hand_over"), "forward");
+    forward(bob, "pulse", "cat");
+    act(cat, "take", "pulse");
+    chat_read(bob, "@ann");
+    LISTS(bob, "");
+    SHOWS(ann, "pulse", "Taken by cat");
+    assert_string_equal(joined(at(screen(ann, "pulse"), "to"), "chat"), "@cat");
+    act(cat, "finish", "pulse");
+    SHOWS(ann, "pulse", "Done");
+}
+
+static void a_stat_is_not_taken_or_done_while_it_escalates(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    forward(bob, "pulse", "cat");
+    act(cat, "finish", "pulse");
+    SHOWS(ann, "pulse", "Waiting for bob");
+    SHOWS(cat, "pulse", "Waiting for somebody else");
+    ALERTS(bob, "pulse", "answer");
+}
+
+static void the_sender_is_told_to_call_when_nobody_is_left(void **state)
+{
+    (void)state;
+    page("urgent", "bed 5");
+    act(bob, "cant", "bed 5");
+    SHOWS(ann, "bed 5", "No answer: call");
+    ALERTS(ann, "bed 5", "call");
+    act(ann, "dismiss", "bed 5");
+    ALERTS(ann, "bed 5", "");
+
+    page("stat", "pulse");
+    act(bob, "cant", "pulse");
+    notify(ann, "covered", "cat", "");
+    SHOWS(ann, "pulse", "Waiting for cat");
+    rig->now_ms += 120000;
+    rig_run(rig);
+    SHOWS(ann, "pulse", "No answer: call");
+}
+
+static void the_sender_ends_a_page(void **state)
+{
+    (void)state;
+    page("urgent", "bed 5");
+    page("urgent", "bed 6");
+    act(bob, "take", "bed 6");
+    act(ann, "finish", "bed 5");
+    act(ann, "finish", "bed 6");
+    SHOWS(bob, "bed 5", "Closed, not taken");
+    SHOWS(bob, "bed 6", "Done");
+    assert_int_equal(
+        refusal(bob, json_pack("{s:s, s:I}", "do", "take", "key", key_of(bob, "bed 5"))), WP_E_INVALID);
+}
+
+static void opening_finishes_a_systems_page_unless_it_is_kept(void **state)
+{
+    (void)state;
+    system_send("wp/v1/inbox/urgent/lab", "Na 128");
+    system_send("wp/v1/inbox/urgent/lab", "K 5.9");
+    ask(bob, json_pack("{s:s, s:s, s:[I]}", "do", "read", "chat", "@ann", "keys", key_of(bob, "K 5.9")));
+    LISTS(bob, "Na 128");
+    act(bob, "take", "K 5.9");
+    chat_read(bob, "@lab");
+    LISTS(bob, "K 5.9");
+    notify(bob, "replaced", "lab", "");
+    SHOWS(bob, "K 5.9", "Corrected");
+    ALERTS(bob, "K 5.9", "changed");
+    assert_string_equal(text_at(found(bob, "K 5.9"), "work.hand_over"), "confirm");
+    act(bob, "finish", "K 5.9");
+    LISTS(bob, "");
+}
+
+static void a_team_sees_who_has_taken_its_page(void **state)
+{
+    (void)state;
+    struct rig_device *eve = rig_add(rig, "eve", "phone");
+    rig_write(ann, "#" RIG_TEAM, "urgent", "bed 9");
+    chat_read(eve, "#" RIG_TEAM);
+    act(eve, "hide", "bed 9");
+    LISTS(eve, "");
+    SHOWS(ann, "bed 9", "Waiting for #" RIG_TEAM);
+    act(bob, "take", "bed 9");
+    SHOWS(dan, "bed 9", "Taken by bob");
+    assert_null(at(found(dan, "bed 9"), "work.open"));
+    act(bob, "finish", "bed 9");
+    SHOWS(ann, "bed 9", "Done");
+}
+
+static void a_take_without_a_signature_gets_a_caution(void **state)
+{
+    (void)state;
+    page("stat", "pulse");
+    notify(ann, "acknowledged", "bob", "recipient");
+    rig->now_ms += 15000;
+    rig_run(rig);
+    assert_string_equal(text_at(found(ann, "pulse"), "caution.text"), "Check with bob");
+    act(bob, "take", "pulse");
+    assert_null(at(found(ann, "pulse"), "caution"));
+}
+
+static void a_stranger_cannot_take_finish_end_or_hide_a_page(void **state)
+{
+    (void)state;
+    static const Wp__Answer__Kind kinds[] = {WP__ANSWER__KIND__ACCEPTED, WP__ANSWER__KIND__DONE,
+        WP__ANSWER__KIND__ENDED, WP__ANSWER__KIND__HIDDEN};
+    page("urgent", "bed 5");
+    for (size_t i = 0; i < 8; i++) {
+        Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+        Wp__Letter letter = WP__LETTER__INIT;
+        Wp__Answer answer = WP__ANSWER__INIT;
+        Wp__Reference reference = WP__REFERENCE__INIT;
+        reference.sender = ann->identity.user;
+        reference.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
+        answer.kind = kinds[i / 2];
+        answer.page = &reference;
+        letter.kind = WP__LETTER__KIND__ANSWER;
+        letter.answer = &answer;
+        outgoing.to = i % 2 ? ann->identity.user : bob->identity.user;
+        assert_int_equal(wp_outbox_add(dan->core, &outgoing, &letter), WP_OK);
+        rig_run(rig);
+        SHOWS(ann, "bed 5", "Waiting for bob");
+        SHOWS(bob, "bed 5", "Waiting for you");
+    }
+}
+
+static void a_chat_keeps_its_own_messages_count_and_draft(void **state)
+{
+    (void)state;
+    rig_write(ann, "bob", "routine", "lunch?");
+    rig_write(ann, "bob", "urgent", "bed 5");
+    for (int i = 0; i < 20; i++) {
+        type(ann, "bed 5", "more");
+        assert_string_equal(text_at(overview(bob), "chats.0.last.text"), "lunch?");
+    }
+    assert_int_equal(json_integer_value(at(overview(bob), "chats.0.unread")), 1);
+    assert_int_equal(json_integer_value(at(overview(bob), "pages.0.unread")), 21);
+    const json_t *chat =
+        ask(bob, json_pack("{s:s, s:s, s:b}", "do", "messages", "chat", "@ann", "replies", false));
+    assert_string_equal(joined(at(chat, "messages"), "text"), "lunch? bed 5");
+
+    json_int_t key = key_of(bob, "bed 5");
+    ask(bob, json_pack("{s:s, s:s, s:{s:s}}", "do", "draft", "chat", "@ann", "draft", "text", "noon"));
+    ask(bob, json_pack("{s:s, s:I, s:{s:s}}", "do", "draft", "page", key, "draft", "text", "oxygen"));
+    assert_int_equal(json_integer_value(at(ask(bob, json_pack("{s:s}", "do", "drafts")), "pages.0")), key);
+    ask(bob,
+        json_pack("{s:s, s:I, s:s, s:b}", "do", "send", "page", key, "text", "oxygen", "ends_draft", true));
+    const json_t *drafts = ask(bob, json_pack("{s:s}", "do", "drafts"));
+    assert_null(at(drafts, "pages.0"));
+    assert_string_equal(text_at(drafts, "chats.0"), "@ann");
+    assert_int_equal(refusal(bob, json_pack("{s:s, s:I, s:s, s:I}", "do", "send", "page", key, "text", "yes",
+                                      "reply_to", key_of(bob, "lunch?"))),
+        WP_E_INVALID);
+}
+
+static void an_answer_stays_below_its_question_when_the_time_goes_back(void **state)
+{
+    (void)state;
+    rig_write(ann, "bob", "urgent", "bed 5");
+    type(ann, "bed 5", "4 units?");
+    rig->now_ms -= 60000;
+    rig_run(rig);
+    type(bob, "bed 5", "yes");
+    assert_string_equal(joined(at(screen(ann, "bed 5"), "replies"), "text"), "4 units? yes");
+    assert_string_equal(joined(at(screen(bob, "bed 5"), "replies"), "text"), "4 units? yes");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, page_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_page_below_stat_is_taken_and_finished),
+        TEST(done_finishes_only_ones_own_part),
+        TEST(finishing_an_untaken_stat_takes_it),
+        TEST(a_follow_up_that_crosses_done_reopens_the_page),
+        TEST(a_forwarded_page_stays_the_forwarders_until_it_is_taken),
+        TEST(a_stat_is_not_taken_or_done_while_it_escalates),
+        TEST(the_sender_is_told_to_call_when_nobody_is_left),
+        TEST(the_sender_ends_a_page),
+        TEST(opening_finishes_a_systems_page_unless_it_is_kept),
+        TEST(a_team_sees_who_has_taken_its_page),
+        TEST(a_take_without_a_signature_gets_a_caution),
+        TEST(a_stranger_cannot_take_finish_end_or_hide_a_page),
+        TEST(a_chat_keeps_its_own_messages_count_and_draft),
+        TEST(an_answer_stays_below_its_question_when_the_time_goes_back),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
