@@ -59,6 +59,15 @@ static void cell_join(struct wp_cell *row, unsigned column, const char *text, si
     }
 }
 
+/* Replaces the character before `column`, so that "pulse 150" cannot be cut to "pulse 15". */
+static void cut_mark(struct wp_cell *row, unsigned column, enum wp_look look)
+{
+    if (column > 1 && row[column - 1].size == 0) {
+        cell_set(&row[--column], look, " ", 1);
+    }
+    cell_set(&row[column - 1], look, "…", strlen("…"));
+}
+
 unsigned wp_canvas_put(struct wp_canvas *canvas, int row, unsigned column, unsigned end, enum wp_look look,
     const char *text, size_t size)
 {
@@ -70,11 +79,14 @@ unsigned wp_canvas_put(struct wp_canvas *canvas, int row, unsigned column, unsig
     size_t taken;
     for (size_t i = 0; i < size; i += taken) {
         int wide = wp_text_rune_columns(wp_text_rune(text + i, size - i, &taken));
-        if (wide == 0) {
+        if (wide == 0 && column <= end) {
             cell_join(cells, column, text + i, taken);
             continue;
         }
         if (wide < 0 || column + (unsigned)wide > end) {
+            if (i > 0 && column > 0 && column <= end) {
+                cut_mark(cells, column, look);
+            }
             break;
         }
         cell_set(&cells[column], look, text + i, taken);

@@ -43,8 +43,8 @@ struct wp_canvas {
 int wp_canvas_reset(struct wp_canvas *canvas, unsigned rows, unsigned columns);
 void wp_canvas_free(struct wp_canvas *canvas);
 
-/* Writes clean text from `column` on and up to, not including, `end`; what does not fit is cut. A row outside
- * of the canvas is allowed and does nothing. Returns the column after it. */
+/* Writes clean text from `column` on and up to, not including, `end`; what does not fit is cut, with an ellipsis.
+ * A row outside of the canvas is allowed and does nothing. Returns the column after it. */
 unsigned wp_canvas_put(struct wp_canvas *canvas, int row, unsigned column, unsigned end, enum wp_look look,
     const char *text, size_t size);
 

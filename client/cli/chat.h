@@ -22,8 +22,8 @@ struct wp_chat;
 int wp_chat_create(const char *open, struct wp_chat **ret_chat);
 void wp_chat_destroy(struct wp_chat **chat);
 
-/* Sets the monotonic time, by which a repeated key is told from a deliberate one. Call it before keys and
- * before drawing. */
+/* Sets the monotonic time, which ends Undo and tells a repeated key from a deliberate one. Call it before
+ * keys, before drawing, and once a second. */
 void wp_chat_clock(struct wp_chat *chat, uint64_t mono_ms);
 
 /* A character (any below WP_KEY_NONE) or a key. */
@@ -33,7 +33,7 @@ void wp_chat_key(struct wp_chat *chat, uint32_t key);
 void wp_chat_event(struct wp_chat *chat, const json_t *event);
 
 /* What the agent is to be asked next, a new reference; NULL: nothing. Drawing may want more (older messages).
- */
+ * Its member `context` is only for wp_chat_answer. */
 json_t *wp_chat_request(struct wp_chat *chat);
 
 /* Whether there is such a request. */
@@ -46,14 +46,14 @@ void wp_chat_refresh(struct wp_chat *chat);
 void wp_chat_answer(
     struct wp_chat *chat, const json_t *request, int error, const char *text, const json_t *answer);
 
-/* The conversation in which the request `send` was typed. */
-void wp_chat_of_send(const json_t *request, char ret_name[WP_ADDRESS_SIZE]);
+/* Stops waiting for Undo: queues the request that finishes the page. Call it before the screen goes away. */
+void wp_chat_commit(struct wp_chat *chat);
 
 /* Draws on the canvas as it was reset: its size is that of the terminal. */
 void wp_chat_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_ms);
 
-/* What was typed and not sent, borrowed: {"@bob": {"text", "lane"}}; "error" and "why" when it was
- * refused. */
+/* What was typed and not sent on each screen, borrowed: {"@bob": {"text", "lane"}}; "error", "why" and "to"
+ * when it was refused. */
 json_t *wp_chat_drafts(struct wp_chat *chat);
 
 /* Whether the person or the agent ended it; then `ret_why` is a sentence to leave behind, or "". */

@@ -1,22 +1,20 @@
-/* The screen of a conversation, from its end upwards, and of the list. A wide terminal shows both beside each
- * other. */
+/* The screen, from top to bottom: banners, the title, a page's text, messages, the entry line and the keys. A
+ * wide terminal shows the list beside them. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "client/cli/chat_message.h"
+#include "client/cli/chat_compose.h"
+#include "client/cli/chat_list.h"
 #include "client/cli/chat_new.h"
-#include "client/cli/chat_state.h"
-#include "client/cli/chat_target.h"
-#include "client/cli/people.h"
-#include "client/cli/show.h"
+#include "client/cli/chat_page.h"
+#include "client/cli/label.h"
 #include "client/cli/show_role.h"
-#include "client/cli/show_stat.h"
 #include "client/cli/text.h"
-#include "proto/address.h"
 
 #define BESIDE_COLUMNS 100u /* from here on the list stays beside the conversation */
-#define LIST_COLUMNS 28u
+#define LIST_COLUMNS 34u
 #define NAME_COLUMNS_MAX 14u
 #define BESIDE_TEXT_COLUMNS 28U /* Recipients precede the prompt if they need at most half of the rest. */
 #define INPUT_ROWS_MAX 6
@@ -38,20 +36,44 @@ static int wrap(struct wp_canvas *canvas, int top, int rows_max, unsigned left, 
     return rows;
 }
 
-/* In other conversations than the open one; `ret_stat` is one with a STAT message, or NULL. */
-static json_int_t unread_elsewhere(const struct wp_chat *chat, const json_t **ret_stat)
+/* Likewise for keys, which are separated by two spaces. A line breaks between keys where it can. */
+static int keys_wrap(struct wp_canvas *canvas, int top, const struct wp_area *area, enum wp_look look, const char *text)
+{
+    int rows = 0;
+    for (size_t size = strlen(text), next; size > 0; text += next, size -= next, rows++) {
+        size_t line = wp_text_line(text, size, area->right > area->left ? area->right - area->left : 1, &next);
+        for (size_t end = line; next < size && end > 0; end--) {
+            if (strncmp(text + end, "  ", 2) == 0) {
+                line = next = end;
+                break;
+            }
+        }
+        next += strspn(text + next, " ");
+        if (canvas && top + rows < area->bottom) {
+            wp_canvas_put(canvas, top + rows, area->left, area->right, look, text, line);
+        }
+    }
+    return rows;
+}
+
+/* Draws keys in at most `rows_max` rows at the bottom of the area, and takes those rows from it. */
+static void foot_draw(struct wp_canvas *canvas, struct wp_area *area, int rows_max, enum wp_look look, const char *text)
+{
+    int rows = keys_wrap(NULL, 0, area, look, text);
+    rows = rows < rows_max ? rows : rows_max;
+    keys_wrap(canvas, area->bottom - rows, area, look, text);
+    area->bottom -= rows;
+}
+
+static json_int_t unread_elsewhere(const struct wp_chat *chat)
 {
     json_int_t count = 0;
-    const json_t *row;
+    const json_t *row, *open = wp_chat_open_row(chat);
     size_t i;
-    *ret_stat = NULL;
-    json_array_foreach(chat->chats, i, row)
+    json_array_foreach(chat->list, i, row)
     {
-        const char *name = wp_json_text(row, "chat");
-        json_int_t unread = wp_json_number(row, "unread");
-        if (unread > 0 && chat->mode == WP_CHAT_TALK && strcmp(name, chat->name) != 0) {
-            count += unread;
-            *ret_stat = wp_json_true(row, "stat") ? row : *ret_stat;
+        if (row != open && !(wp_show_work(row) && wp_json_number(row, "key") == chat->place.page_key)) {
+            count += wp_json_number(row, "unread");
         }
     }
     return count;
@@ -59,10 +81,10 @@ static json_int_t unread_elsewhere(const struct wp_chat *chat, const json_t **re
 
 static const json_t *contact_of(const struct wp_chat *chat)
 {
-    struct wp_address peer = wp_address_parse_chat(chat->name);
+    struct wp_address peer = wp_address_parse_chat(chat->place.name);
     const json_t *contact;
     size_t i;
-    json_array_foreach(chat->contacts, i, contact)
+    json_array_foreach(json_object_get(chat->contacts, "contacts"), i, contact)
     {
         if (peer.kind == WP_ADDRESS_USER && strcmp(wp_json_text(contact, "user"), peer.name) == 0) {
             return contact;
@@ -71,237 +93,244 @@ static const json_t *contact_of(const struct wp_chat *chat)
     return NULL;
 }
 
-/* Tells the agent, once, that an unread message's text is on the screen. */
-static void preview_note(struct wp_chat *chat, const json_t *message)
+/* Whether the screen is about one page, or shows details. No banner may then bring another patient's text. */
+static bool is_focused(const struct wp_chat *chat)
 {
-    if (wp_show_new(message) && !wp_json_true(message, "previewed")) {
-        json_object_set_new((json_t *)(uintptr_t)message, "previewed", json_true());
-        wp_chat_ask(chat, json_pack("{s:s, s:I}", "do", "previewed", "key", wp_json_number(message, "key")));
+    if (chat->mode == WP_CHAT_NAME) {
+        return chat->purpose != WP_CHAT_FOR_CHAT;
     }
+    return chat->details || (chat->mode == WP_CHAT_TALK && chat->place.page_key);
 }
 
-/* The newest STAT that awaits this user's answer. Returns the next free row. */
-static int stat_banner_draw(struct wp_chat *chat, struct wp_canvas *canvas, int row)
+/* The first message in a list of the overview with this alert, other than the open page and its replies. */
+static json_t *alert_find(const struct wp_chat *chat, const char *list, const char *alert)
 {
-    static const char answer_tag[] = " STAT  Ctrl-G acknowledge ", show_tag[] = " STAT  Ctrl-G show ";
-    const json_t *waiting = wp_chat_acknowledgeable(chat);
-    wp_answers_banner(&chat->answers, waiting);
-    char *text = waiting ? wp_show_text(waiting, false) : NULL, *line;
-    char addressed[WP_ROLE_TEXT_SIZE];
-    wp_show_addressed(waiting, addressed);
-    if (json_object_get(waiting, "group")) {
-        char group[WP_LABEL_SIZE];
-        wp_label_chat(waiting, group);
-        snprintf(addressed, sizeof addressed, " in %.600s", group);
+    json_int_t open = wp_chat_on_page(chat) ? chat->place.page_key : -1;
+    json_t *message;
+    size_t i;
+    json_array_foreach(json_object_get(chat->overview, list), i, message)
+    {
+        json_int_t key = wp_json_number(message, wp_show_work(message) ? "key" : "page_key");
+        if (wp_json_is(wp_show_work(message), "alert", alert) && key != open && key != wp_json_number(chat->finishing, "key")) {
+            return message;
+        }
     }
-    char taken[WP_NAME_SIZE_MAX + 40] = "";
-    if (wp_show_taker(waiting)[0]) {
-        bool verified = wp_json_true(json_object_get(waiting, "acknowledged"), "verified");
-        snprintf(taken, sizeof taken, " (%sacknowledged by %.64s)", verified ? "" : "server: ", wp_show_taker(waiting));
-    }
-    if (!text || asprintf(&line, "%s%s%s: %s%s", wp_json_text(waiting, "from"), addressed, taken,
-                     wp_show_caution(waiting), text) < 0) {
+    return NULL;
+}
+
+/* A STAT that awaits this user's answer, in the first rows. Returns their number. */
+static int stat_banner_draw(struct wp_chat *chat, struct wp_canvas *canvas, json_t *page)
+{
+    char route[WP_LINE_SIZE], caution[WP_STATUS_SIZE], *text = wp_show_text(page, false), *line;
+    wp_show_route(page, route);
+    wp_show_caution(page, caution);
+    wp_show_clean(route, sizeof route, ". ", caution);
+    if (!text || asprintf(&line, "%s: %s", route, text) < 0) {
         free(text);
-        return row;
+        return 0;
     }
     int rows_max = canvas->rows >= 16 ? BANNER_ROWS_MAX : 1;
-    unsigned left = sizeof answer_tag + 1;
-    preview_note(chat, waiting);
-    if (canvas->columns >= left + BANNER_COLUMNS_MIN && row + rows_max <= (int)canvas->rows &&
-        wrap(NULL, 0, rows_max + 1, left, canvas->columns, WP_LOOK_STRONG, line) <= rows_max) {
-        wp_answers_shown(&chat->answers, waiting, WP_SHOWN_WHOLE);
+    unsigned left = wp_canvas_say(canvas, 0, 1, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
+    wp_chat_previewed(chat, page);
+    wp_page_drawn(chat, page, canvas->columns >= left + BANNER_COLUMNS_MIN && canvas->rows > 4 &&
+        wrap(NULL, 0, rows_max + 1, left, canvas->columns, WP_LOOK_STRONG, line) <= rows_max);
+    int rows = wrap(canvas, 0, rows_max, left, canvas->columns, WP_LOOK_STRONG, line);
+    if (chat->subject_seen) {
+        left = wp_canvas_say(canvas, rows, left, canvas->columns, WP_LOOK_PLAIN,
+            wp_show_offers(page, "cant") ? "Ctrl-G take  Ctrl-R can't  " : "Ctrl-G take  ");
     }
-    bool seen = wp_answers_seen(&chat->answers, wp_json_number(waiting, "key"));
-    left = wp_canvas_say(canvas, row, 1, canvas->columns, WP_LOOK_STAT, seen ? answer_tag : show_tag) + 1;
-    int rows = wrap(canvas, row, rows_max, left, canvas->columns, WP_LOOK_STRONG, line);
-    if (seen && rows_max > 1 && wp_json_true(waiting, "declinable")) {
-        wp_canvas_say(canvas, row + 1, 8, left, WP_LOOK_STRONG, "Ctrl-R decline");
-        rows = rows > 1 ? rows : 2;
-    }
+    wp_canvas_say(canvas, rows, left, canvas->columns, WP_LOOK_PLAIN, chat->subject_seen ? "Ctrl-O open" : "… Ctrl-O read it");
     free(line);
     free(text);
-    return row + rows;
+    return rows + 1;
 }
 
-/* The STAT messages without an answer, and the recipient's duty status. Returns the next free row. */
-static int banners_draw(struct wp_chat *chat, struct wp_canvas *canvas, int row)
+/* Any other banner. Returns its number of rows. */
+static int banner_draw(struct wp_chat *chat, struct wp_canvas *canvas, int row, json_t *message)
 {
-    int rows_max = canvas->rows >= 16 ? 3 : 1;
-    char text[WP_STAT_TEXT_SIZE], line[WP_STAT_TEXT_SIZE + 32];
-    row = stat_banner_draw(chat, canvas, row);
-    if (chat->overdue) {
-        const json_t *message = json_array_get(chat->overdue, 0);
-        bool stat = json_object_get(message, "overdue");
-        wp_show_acknowledgement(message, text);
-        snprintf(line, sizeof line, "%s  Ctrl-X dismiss%s", text,
-            wp_json_true(message, "closable") ? "  Ctrl-T close" : "");
-        unsigned column = wp_canvas_say(canvas, row, 1, canvas->columns, stat ? WP_LOOK_STAT : WP_LOOK_URGENT,
-                              stat ? " STAT " : "urgent") +
-                          1;
-        row += wrap(canvas, row, rows_max, column, canvas->columns, WP_LOOK_FAILED, line);
+    char text[WP_LINE_SIZE] = "", words[WP_LINE_SIZE];
+    const struct wp_area area = {row, row + (canvas->rows >= 16 ? 2 : 1), 1, canvas->columns};
+    bool is_stat = wp_json_is(wp_show_work(message), "alert", "answer");
+    wp_show_status(message, words);
+    wp_show_append(text, sizeof text, "%s%s  ", is_focused(chat) ? "ANOTHER PAGE: " : "", is_stat ? "STAT" : words);
+    if (!is_focused(chat)) {
+        wp_chat_previewed(chat, message);
+        wp_show_excerpt(text, message, 24);
+        wp_show_append(text, sizeof text, "  ");
     }
-    if (chat->mode == WP_CHAT_TALK && json_object_get(chat->profile, "role")) {
-        char holder[WP_ROLE_TEXT_SIZE];
-        wp_show_holder(chat->profile, holder);
-        const json_t *person = json_object_get(chat->profile, "holder");
-        bool is_ready = person && !json_object_get(person, "warning") && !wp_json_true(person, "off_duty");
-        enum wp_look look = is_ready ? WP_LOOK_FAINT : WP_LOOK_WARNING;
-        return row + wrap(canvas, row, rows_max, 1, canvas->columns, look, holder);
+    wp_show_append(text, sizeof text, "%s", chat->banner_key ? "" : "Ctrl-O open  ");
+    if (!is_focused(chat) && !chat->selected && wp_json_true(message, "mine")) {
+        chat->warning_key = wp_json_number(message, "key");
+        wp_show_append(text, sizeof text, "Ctrl-X dismiss");
     }
-    wp_show_duty(wp_address_of_chat(chat->name), chat->mode == WP_CHAT_TALK ? chat->profile : NULL, text);
-    return row + wrap(canvas, row, rows_max, 1, canvas->columns, WP_LOOK_WARNING, text);
+    int rows = keys_wrap(canvas, row, &area, is_stat ? WP_LOOK_STAT : WP_LOOK_FAILED, text);
+    return rows < area.bottom - row ? rows : area.bottom - row;
 }
 
-/* The first row, and below it what a person must know: STAT elsewhere, no connection. Returns the rows taken.
- */
-static int head_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_ms)
+/* Banners stand above the title, which separates them from the screen's own text. Returns their rows. */
+static int banners_draw(struct wp_chat *chat, struct wp_canvas *canvas)
 {
-    const json_t *contact = chat->mode == WP_CHAT_TALK ? contact_of(chat) : NULL;
-    const json_t *stat;
-    const char *you = canvas->columns < 40 ? "" : "you are "; /* else it seems to be said of the name */
-    char right[96] = "", count[40] = "", left[WP_LABEL_SIZE + 32], offline[400];
-    json_int_t unread = unread_elsewhere(chat, &stat);
-    if (unread > 0 && canvas->columns >= 50) {
-        snprintf(count, sizeof count, "%lld unread elsewhere  ", (long long)unread);
+    json_t *call = alert_find(chat, "pages", "call");
+    json_t *alerts[] = {alert_find(chat, "pages", "answer"), alert_find(chat, "pages", "changed"),
+        call ? call : alert_find(chat, "delayed", "")};
+    bool can_answer = alerts[0] && !is_focused(chat);
+    int row = 0;
+    chat->banner_key = chat->warning_key = 0;
+    if (!can_answer && !wp_chat_on_page(chat)) {
+        wp_page_drawn(chat, NULL, false);
     }
-    if (chat->state) {
-        const char *connection = wp_json_true(chat->state, "online") ? "online" : "offline";
-        snprintf(right, sizeof right, "%s%s%s ", count, you, connection);
-    }
-    if (chat->mode == WP_CHAT_TALK) {
-        char label[WP_LABEL_SIZE];
-        wp_label_user(chat->name, wp_chat_open_row(chat), label);
-        const json_t *group = json_object_get(wp_chat_open_row(chat), "group");
-        long long members = wp_json_number(group, "members");
-        if (members > 0) {
-            snprintf(left, sizeof left, " %s  %lld member%s", label, members, members == 1 ? "" : "s");
-        } else {
-            snprintf(
-                left, sizeof left, " %s%s", label, wp_json_true(contact, "verified") ? "  ✓ verified" : "");
+    for (size_t i = 0; i < sizeof alerts / sizeof alerts[0]; i++) {
+        if (i == 0 && can_answer) {
+            row = stat_banner_draw(chat, canvas, alerts[i]);
+        } else if (alerts[i]) {
+            row += banner_draw(chat, canvas, row, alerts[i]);
         }
+        if (!chat->banner_key) {
+            chat->banner_key = wp_json_number(alerts[i], "key");
+        }
+    }
+    if (wp_json_number(chat->state, "waiting_stat") > 0 && !wp_json_true(chat->state, "online")) {
+        row += wrap(canvas, row, 2, 1, canvas->columns, WP_LOOK_STAT, "Your STAT has not been sent. Call now.");
+    }
+    row += wrap(canvas, row, 3, 1, canvas->columns, WP_LOOK_FAILED, chat->refusal);
+    if (chat->finishing && !chat->proposal && !chat->asks_take) { /* A question also takes Ctrl-Y. */
+        char text[WP_LINE_SIZE] = "Ctrl-Y undo  Done: ";
+        if (is_focused(chat)) {
+            snprintf(text, sizeof text, "Ctrl-Y undo your last Done");
+        } else {
+            wp_show_excerpt(text, chat->finishing, canvas->columns);
+        }
+        wp_canvas_say(canvas, row++, 1, canvas->columns, WP_LOOK_STRONG, text);
+    }
+    return row;
+}
+
+static void title_write(const struct wp_chat *chat, uint64_t now_ms, char ret_text[WP_LINE_SIZE])
+{
+    const json_t *page = json_object_get(chat->page, "page"), *row = wp_chat_open_row(chat);
+    ret_text[0] = '\0';
+    if (wp_chat_on_page(chat)) {
+        char route[WP_LINE_SIZE], when[WP_TIME_SIZE];
+        wp_show_route(page, route);
+        wp_show_when(wp_show_written_ms(page), wp_show_now_ms(chat->state, now_ms), when, sizeof when);
+        wp_show_append(ret_text, WP_LINE_SIZE, page ? "Page from %s, %s" : "Page", route, when);
+    } else if (chat->mode == WP_CHAT_TALK) {
+        long long members = wp_json_number(json_object_get(row, "group"), "members");
+        wp_label_user(chat->place.name, row ? row : chat->profile, ret_text);
+        if (members > 0) {
+            wp_show_append(ret_text, WP_LINE_SIZE, "  %lld member%s", members, members == 1 ? "" : "s");
+        } else if (wp_json_true(contact_of(chat), "verified")) {
+            wp_show_append(ret_text, WP_LINE_SIZE, "  ✓ verified");
+        }
+    } else if (chat->details) {
+        wp_show_append(ret_text, WP_LINE_SIZE, "Pages handed over to you");
+    } else if (is_focused(chat)) {
+        wp_show_append(ret_text, WP_LINE_SIZE, chat->purpose == WP_CHAT_FOR_STAT ? "Send as STAT: " : "Forward: ");
+        wp_show_excerpt(ret_text, page, 40);
     } else if (chat->found) {
-        snprintf(left, sizeof left, " %zu found", json_array_size(chat->found));
+        wp_show_append(ret_text, WP_LINE_SIZE, chat->is_archive ? "Finished and hidden pages" : "%zu found", json_array_size(chat->found));
     } else {
-        snprintf(left, sizeof left, " wardpost  %s", wp_json_text(chat->state, "user"));
+        wp_show_append(ret_text, WP_LINE_SIZE, "wardpost  %s", wp_json_text(chat->state, "user"));
+    }
+}
+
+/* The title from column `left` on, and below it what hinders a message. Returns the next free row. */
+static int head_draw(struct wp_chat *chat, struct wp_canvas *canvas, int row, unsigned left, uint64_t now_ms)
+{
+    const char *you = canvas->columns < 40 ? "" : "you are "; /* else it seems to be said of the name */
+    char right[96] = "", text[WP_LINE_SIZE];
+    json_int_t unread = chat->mode == WP_CHAT_TALK ? unread_elsewhere(chat) : 0;
+    if (unread > 0 && canvas->columns >= 50) {
+        snprintf(right, sizeof right, "%lld unread elsewhere  ", (long long)unread);
+    }
+    if (chat->state && !is_focused(chat)) {
+        wp_show_append(right, sizeof right, "%s%s ", you, wp_json_true(chat->state, "online") ? "online" : "offline");
     }
     unsigned columns = wp_text_columns(right, strlen(right)), end = canvas->columns;
-    wp_canvas_fill(canvas, 0, 0, canvas->columns, WP_LOOK_BAR, " ");
+    wp_canvas_fill(canvas, row, 0, canvas->columns, WP_LOOK_BAR, " ");
     if (columns + 12 <= canvas->columns) {
         end -= columns;
-        wp_canvas_say(canvas, 0, end, canvas->columns, WP_LOOK_BAR, right);
+        wp_canvas_say(canvas, row, end, canvas->columns, WP_LOOK_BAR, right);
     }
-    wp_canvas_say(canvas, 0, 0, end - 1, WP_LOOK_BAR, left);
-    wp_show_offline(chat->state, now_ms, offline, sizeof offline);
-    int row = 1, rows_end = canvas->rows >= 12  ? 4
-                            : canvas->rows >= 7 ? 2
-                                                : 1; /* a small screen is for messages */
-    if (stat && row < rows_end &&
-        strcmp(wp_json_text(stat, "chat"), wp_json_text(wp_chat_acknowledgeable(chat), "chat")) != 0) {
-        unsigned column = wp_canvas_say(canvas, row, 1, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
-        char label[WP_LABEL_SIZE];
-        wp_label_chat(stat, label);
-        snprintf(left, sizeof left, "unread from %s (press Esc)", label);
-        wp_canvas_say(canvas, row++, column, canvas->columns, WP_LOOK_STRONG, left);
+    title_write(chat, now_ms, text);
+    wp_canvas_say(canvas, row++, left + 1, end - 1, WP_LOOK_BAR, text);
+    int rows_max = canvas->rows >= 14 ? 3 : 1; /* a small screen is for messages */
+    wp_show_offline(chat->state, now_ms, text, sizeof text);
+    row += wrap(canvas, row, rows_max, 1, canvas->columns, WP_LOOK_WARNING, text);
+    if (chat->mode != WP_CHAT_TALK) {
+        return row;
     }
-    row += wrap(canvas, row, rows_end - row, 1, canvas->columns, WP_LOOK_WARNING, offline);
-    return banners_draw(chat, canvas, row);
-}
-
-/* -- the list */
-
-/* The column of names is wider when there are display names to show. */
-static unsigned list_name_columns(const struct wp_chat *chat, const struct wp_area *area)
-{
-    unsigned third = (area->right - area->left) / 3;
-    for (size_t i = 0; third > NAME_COLUMNS_MAX && i < json_array_size(chat->chats); i++) {
-        const json_t *row = json_array_get(chat->chats, i);
-        if (json_object_get(row, "name") || json_object_get(row, "group")) {
-            return third;
-        }
-    }
-    return NAME_COLUMNS_MAX;
-}
-
-static void list_row_draw(struct wp_chat *chat, struct wp_canvas *canvas, const struct wp_area *area, int row,
-    size_t index, uint64_t now_ms)
-{
-    const json_t *entry = json_array_get(wp_chat_rows(chat), index), *last = wp_show_preview(entry);
-    const char *name = wp_json_text(entry, "chat");
-    json_int_t unread = wp_json_number(entry, "unread");
-    bool stat = wp_json_true(entry, "stat"), stat_last = strcmp(wp_json_text(last, "lane"), "stat") == 0;
-    bool urgent = wp_json_true(entry, "urgent");
-    bool chosen =
-        chat->mode == WP_CHAT_TALK && !chat->found ? strcmp(name, chat->name) == 0 : index == chat->chosen;
-    enum wp_look look = chosen ? WP_LOOK_CHOSEN : unread ? WP_LOOK_STRONG : WP_LOOK_PLAIN;
-    unsigned right = area->right, name_end = area->left + 6 + list_name_columns(chat, area);
-    char label[WP_LABEL_SIZE];
-    if (json_object_get(last, "group")) {
-        wp_label_chat(last, label);
+    const json_t *holder = json_object_get(chat->profile, "holder");
+    bool is_ready = holder && !json_object_get(holder, "warning") && !wp_json_true(holder, "off_duty");
+    if (json_object_get(chat->profile, "role")) {
+        wp_show_holder(chat->profile, text);
     } else {
-        wp_label_user(name, right - area->left > LIST_COLUMNS ? entry : NULL, label);
+        wp_show_duty(wp_address_of_chat(chat->place.name), chat->profile, text);
     }
-    char count[16] = "", when[32];
-    if (unread > 0) {
-        snprintf(count, sizeof count, unread > 99 ? "99+" : "%lld", (long long)unread);
-    }
-    wp_show_when(wp_show_written_ms(last), wp_show_now_ms(chat->state, now_ms), when, sizeof when);
-    wp_canvas_fill(canvas, row, area->left, right, look, " ");
-    wp_canvas_say(canvas, row, area->left + 4 - (unsigned)strlen(count), right, look, count);
-    wp_canvas_say(canvas, row, area->left + 5, right > name_end ? name_end : right, look, label);
-    if (right - area->left <= LIST_COLUMNS) {
-        bool open = wp_json_text(entry, "open")[0];
-        const char *end = stat ? " STAT " : urgent ? "urgent" : open ? "open" : when;
-        unsigned columns = wp_text_columns(end, strlen(end));
-        bool fits = wp_text_columns(label, strlen(label)) + 7 + columns <= right - area->left;
-        wp_canvas_say(canvas, row, fits || stat || urgent || open ? right - columns - 1 : right, right,
-            stat     ? WP_LOOK_STAT
-            : urgent ? WP_LOOK_URGENT
-            : chosen ? look
-                     : WP_LOOK_FAINT,
-            end);
+    return row + wrap(canvas, row, rows_max, left + 1, canvas->columns, is_ready ? WP_LOOK_FAINT : WP_LOOK_WARNING, text);
+}
+
+/* Tells the agent, once, that a new message has been shown. Neighbours share a request. */
+static void read_note(struct wp_chat *chat, json_t *message)
+{
+    if (!wp_show_new(message) || wp_json_true(message, "seen")) {
         return;
     }
-    unsigned column = name_end + 1;
-    wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_FAINT, when);
-    column = wp_canvas_say(canvas, row, column + 11, right, chosen ? look : WP_LOOK_WARNING, wp_json_text(entry, "open"));
-    if (stat || stat_last) {
-        column = wp_canvas_say(canvas, row, column, right, WP_LOOK_STAT, " STAT ") + 1;
-        column = wp_canvas_say(canvas, row, column, right, look, stat_last ? "" : "unread; ");
+    json_object_set_new(message, "seen", json_true());
+    json_t *last = json_array_get(chat->requests, json_array_size(chat->requests) - 1), *key = json_object_get(message, "key");
+    if (wp_json_is(last, "do", "read") && wp_json_is(last, "chat", wp_json_text(message, "chat"))) {
+        json_array_insert(json_object_get(last, "keys"), 0, key);
+    } else {
+        wp_chat_ask(chat, json_pack("{s:s, s:s, s:[O]}", "do", "read", "chat", wp_json_text(message, "chat"), "keys", key));
     }
-    if (urgent && !stat) {
-        bool urgent_last = strcmp(wp_json_text(last, "lane"), "urgent") == 0;
-        column = wp_canvas_say(canvas, row, column, right, WP_LOOK_URGENT, "urgent") + 1;
-        column = wp_canvas_say(canvas, row, column, right, look, urgent_last ? "" : "unread; ");
-    }
-    if (wp_show_list_failure(last)) {
-        column = wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_FAILED, "✗ ");
-    }
-    char writer[WP_THREAD_TEXT_SIZE];
-    wp_show_writer(last, writer);
-    column = wp_canvas_say(canvas, row, column, right, look, writer);
-    column =
-        wp_canvas_say(canvas, row, column, right, chosen ? look : WP_LOOK_WARNING, wp_show_caution(last));
-    preview_note(chat, last);
-    char *text = wp_show_text(last, false);
-    wp_canvas_say(canvas, row, column, right, look, text ? text : "");
-    free(text);
 }
 
-static void list_draw(
-    struct wp_chat *chat, struct wp_canvas *canvas, const struct wp_area *area, uint64_t now_ms)
+/* -- a page */
+
+/* Draws the page's text and status at the top of the area, and leaves the rest of it to the replies. */
+static void page_draw(struct wp_chat *chat, struct wp_canvas *canvas, struct wp_area *area)
 {
-    size_t count = json_array_size(wp_chat_rows(chat)),
-           rows = area->bottom > area->top ? (size_t)(area->bottom - area->top) : 0;
-    size_t chosen = chat->mode == WP_CHAT_TALK && !chat->found ? 0 : chat->chosen;
-    size_t first = chosen >= rows ? chosen + 1 - rows : 0;
-    chat->rows = rows;
-    if (count == 0 && area->right - area->left > LIST_COLUMNS) {
-        wp_canvas_say(canvas, area->top + 1, area->left + 2, area->right, WP_LOOK_PLAIN, "No messages yet.");
-        wrap(canvas, area->top + 2, area->bottom - area->top - 2, area->left + 2, area->right, WP_LOOK_PLAIN,
-            "Press n and type a name, such as bob, or #icu for a team.");
+    struct wp_message_style style = {.area = *area};
+    json_t *page = chat->subject;
+    int rows = wp_message_text_draw(&style, page, false, 0);
+    int room = area->bottom - area->top - wp_message_status_draw(&style, page, 0);
+    if (json_array_size(chat->messages) > 0) {
+        room /= 2;
     }
-    for (size_t i = 0; i < rows && first + i < count; i++) {
-        list_row_draw(chat, canvas, area, area->top + (int)i, first + i, now_ms);
+    bool fits = area->top < area->bottom && (rows <= room || rows == 1);
+    if (!fits) {
+        rows = room > 2 ? room - 1 : 1;
+    }
+    style.canvas = canvas;
+    style.area.bottom = area->top + (area->top < area->bottom ? rows : 0);
+    wp_message_text_draw(&style, page, false, area->top);
+    area->top = style.area.bottom;
+    if (!fits && area->top < area->bottom) {
+        wp_chat_previewed(chat, page);
+        wp_canvas_say(canvas, area->top++, area->left, area->right, WP_LOOK_STRONG, "… Ctrl-D whole text");
+    }
+    style.area = *area;
+    area->top += wp_message_status_draw(&style, page, area->top);
+    if (area->bottom - area->top > 3) {
+        wp_canvas_fill(canvas, area->top++, area->left, area->right, WP_LOOK_FAINT, "━");
+    }
+    wp_page_drawn(chat, page, fits);
+}
+
+static void details_draw(struct wp_chat *chat, struct wp_canvas *canvas, const struct wp_area *area)
+{
+    struct wp_message_style style = {.area = *area};
+    int text_rows = 0, height = area->bottom > area->top ? area->bottom - area->top : 0;
+    int last = wp_message_details_draw(&style, chat->details, 0, &text_rows) - height;
+    int top = MAX(0, MIN(chat->details_top, MIN(last, chat->details_seen))); /* Scrolling skips no row. */
+    style.canvas = canvas;
+    wp_message_details_draw(&style, chat->details, area->top - top, &text_rows);
+    chat->height = (unsigned)height;
+    chat->details_top = top;
+    chat->details_seen = MAX(chat->details_seen, top + height);
+    chat->texts_seen = chat->details_seen >= text_rows;
+    if (wp_json_number(json_object_get(chat->details, "message"), "key") == wp_json_number(chat->subject, "key")) {
+        wp_page_drawn(chat, chat->subject, chat->texts_seen);
     }
 }
 
@@ -325,9 +354,15 @@ static unsigned name_columns(const struct wp_chat *chat, unsigned wide)
 static size_t messages_above(const struct wp_chat *chat)
 {
     size_t count = json_array_size(chat->messages);
-    while (chat->scroll > 0 && count > 0 &&
-           wp_json_number(json_array_get(chat->messages, count - 1), "key") > chat->bottom_key) {
-        count--;
+    return chat->scroll > 0 ? MIN(count, wp_chat_index(chat, chat->bottom_key) + 1) : count;
+}
+
+/* How many new messages arrived before those that are loaded. */
+static json_int_t older_new(const struct wp_chat *chat)
+{
+    json_int_t count = chat->older_done ? 0 : wp_json_number(wp_chat_open_row(chat), "unread");
+    for (size_t i = 0; count > 0 && i < json_array_size(chat->messages); i++) {
+        count -= wp_chat_unread(json_array_get(chat->messages, i));
     }
     return count;
 }
@@ -337,31 +372,23 @@ static size_t messages_above(const struct wp_chat *chat)
 static int talk_draw(struct wp_chat *chat, struct wp_message_style *style, int row)
 {
     struct wp_canvas *canvas = style->canvas;
-    json_int_t from = 0, until = 0;
     for (size_t i = messages_above(chat); i > 0 && row > style->area.top; i--) {
         json_t *message = json_array_get(chat->messages, i - 1),
                *previous = i > 1 ? json_array_get(chat->messages, i - 2) : NULL;
         json_int_t key = wp_json_number(message, "key");
-        if (canvas && row <= style->area.bottom && !chat->jump && wp_show_new(message) &&
-            !wp_json_true(message, "seen")) {
-            json_object_set_new(message, "seen", json_true());
-            from = key;
-            until = until ? until : key;
+        if (canvas && row <= style->area.bottom && !chat->jump && !wp_show_work(message)) {
+            read_note(chat, message);
         }
-        bool end_shown = row <= style->area.bottom;
         style->canvas = NULL;
         row -= wp_message_draw(style, message, previous, 0);
         style->canvas = canvas;
         if (canvas && row < style->area.bottom) {
             wp_message_draw(style, message, previous, row);
-            wp_answers_shown(&chat->answers, message,
-                (row >= style->area.top ? WP_SHOWN_START : 0) | (end_shown ? WP_SHOWN_END : 0));
+            if (wp_show_work(message)) {
+                wp_chat_previewed(chat, message);
+            }
             chat->shown_key = chat->shown_key ? chat->shown_key : key;
         }
-    }
-    if (until) {
-        wp_chat_ask(chat, json_pack("{s:s, s:s, s:I, s:I}", "do", "read", "chat", chat->name, "from", from,
-                              "until", until));
     }
     return row;
 }
@@ -377,8 +404,8 @@ static void message_jump(struct wp_chat *chat, struct wp_message_style *style, j
         rows += (unsigned)wp_message_draw(
             style, message, i > 1 ? json_array_get(chat->messages, i - 2) : NULL, 0);
     }
-    if (rows > chat->page) {
-        chat->scroll = rows - chat->page;
+    if (rows > chat->height) {
+        chat->scroll = rows - chat->height;
         chat->bottom_key = wp_json_number(json_array_get(chat->messages, count - 1), "key");
     }
 }
@@ -386,8 +413,8 @@ static void message_jump(struct wp_chat *chat, struct wp_message_style *style, j
 /* The message that was found, or the first new one, is shown when everything behind it is here. */
 static void view_jump(struct wp_chat *chat, struct wp_message_style *style)
 {
-    json_int_t key = wp_json_number(json_array_get(chat->messages, 0), "key");
-    bool stat, behind = chat->sought_key ? key > chat->sought_key : wp_chat_older_new(chat, &stat) > 0;
+    json_int_t key = wp_chat_oldest_key(chat);
+    bool behind = chat->sought_key ? key > chat->sought_key : older_new(chat) > 0;
     if (behind && !chat->older_done) {
         wp_chat_older(chat);
     } else if (key > 0) {
@@ -403,12 +430,13 @@ static void messages_draw(struct wp_chat *chat, struct wp_canvas *canvas, const 
 {
     struct wp_message_style style = {.area = *area,
         .name_columns = name_columns(chat, area->right - area->left),
-        .unread_key = chat->unread_key};
-    chat->page = area->bottom > area->top ? (unsigned)(area->bottom - area->top) : 1;
+        .unread_key = chat->unread_key,
+        .selected_key = wp_json_number(chat->selected, "key")};
+    chat->height = area->bottom > area->top ? (unsigned)(area->bottom - area->top) : 1;
     if (chat->jump) {
         view_jump(chat, &style);
     }
-    style.area.top -= (int)chat->page;
+    style.area.top -= (int)chat->height;
     int top = talk_draw(chat, &style, area->bottom + (int)chat->scroll);
     if (top > style.area.top) {
         wp_chat_older(chat);
@@ -462,19 +490,14 @@ static int input_rows(const struct wp_edit *edit, unsigned columns, int rows_max
     }
 }
 
-/* "to bob", "to #icu" or "to ann, cem". A list that may be cut off begins with its length. */
-static void recipients_write(const struct wp_chat *chat, char ret_text[WP_THREAD_TEXT_SIZE])
+static const char *prompt_of(const struct wp_chat *chat)
 {
-    char label[WP_LABEL_SIZE];
-    json_t *people = wp_target_people(chat);
-    const json_t *row = wp_chat_open_row(chat);
-    wp_label_user(chat->name, json_object_get(row, "group") ? row : NULL, label);
-    snprintf(ret_text, WP_THREAD_TEXT_SIZE, "to %s", people ? "" : label);
-    if (json_array_size(people) > 3) {
-        wp_show_append(ret_text, WP_THREAD_TEXT_SIZE, "%zu people: ", json_array_size(people));
+    static const char *const lanes[] = {"routine", "urgent", " STAT "};
+    static const char *const sequels[] = {"reply", "quiet reply", "reopen"};
+    if (chat->mode != WP_CHAT_TALK) {
+        return chat->mode == WP_CHAT_FIND ? "search" : "to";
     }
-    wp_show_people(ret_text, WP_THREAD_TEXT_SIZE, "", people);
-    json_decref(people);
+    return wp_chat_on_page(chat) ? sequels[chat->sequel] : lanes[chat->lane];
 }
 
 /* Word-wraps `text` into the rows before `bottom`, and returns the first of them. */
@@ -488,15 +511,14 @@ static int wrap_above(struct wp_canvas *canvas, int bottom, int rows_max, unsign
 static int input_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int bottom)
 {
     static const enum wp_look looks[] = {WP_LOOK_FAINT, WP_LOOK_URGENT, WP_LOOK_STAT};
-    static const char *const prompts[] = {"routine", "urgent", " STAT "};
     bool name = chat->mode != WP_CHAT_TALK;
     struct input_row rows[INPUT_ROWS_MAX];
     unsigned column = left + 1;
     int at, most = bottom / 3 < 1 ? 1 : bottom / 3 > INPUT_ROWS_MAX ? INPUT_ROWS_MAX : bottom / 3;
-    const char *prompt = chat->mode == WP_CHAT_FIND ? "search" : name ? "to" : prompts[chat->lane];
-    char to[WP_THREAD_TEXT_SIZE] = "";
+    const char *prompt = prompt_of(chat);
+    char to[WP_LINE_SIZE] = "";
     if (!name) {
-        recipients_write(chat, to);
+        wp_compose_recipients(chat, to);
     }
     unsigned to_columns = wp_text_columns(to, strlen(to));
     bool beside = to[0] && 2 * to_columns + BESIDE_TEXT_COLUMNS <= canvas->columns - left;
@@ -520,135 +542,135 @@ static int input_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsi
     return wrap_above(canvas, top + beside, most, left + 1, WP_LOOK_STRONG, to);
 }
 
-/* What Enter does besides sending, in the rows before `bottom`. Returns the first of them. */
-static int reply_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int bottom)
+/* Writes where the messages are that have not been on the screen yet, if there are any. */
+static void unseen_write(const struct wp_chat *chat, char text[WP_LINE_SIZE])
 {
-    char text[WP_ANSWERS_TEXT_SIZE] = "";
-    json_t *plan = chat->edit.size == 0 ? wp_target_plan(chat) : NULL;
-    const json_t *reply = plan ? plan : wp_answers_reply(&chat->answers, chat->name);
-    json_t *people = wp_target_people(chat);
-    if (!people) {
-        wp_answers_describe(reply, chat->edit.text, text);
-    }
-    json_decref(people);
-    json_decref(plan);
-    wp_target_describe(chat, text, sizeof text);
-    return wrap_above(canvas, bottom, bottom >= 12 ? 5 : 1, left + 1, WP_LOOK_WARNING, text);
-}
-
-/* Where something new stands that was not on the screen yet, a STAT message before others. False: nowhere. */
-static bool unseen_say(const struct wp_chat *chat, bool *ret_stat, char *ret_text, size_t text_size)
-{
-    json_int_t above = wp_chat_older_new(chat, ret_stat), below = 0;
-    bool up = *ret_stat;
+    long long above = older_new(chat), below = 0;
+    size_t shown = wp_chat_index(chat, chat->shown_key), i;
     const json_t *message;
-    size_t i;
     json_array_foreach(chat->messages, i, message)
     {
-        if (wp_show_new(message) && !wp_json_true(message, "seen")) {
-            bool before = wp_json_number(message, "key") < chat->shown_key;
-            above += before;
-            below += !before;
-            if (!*ret_stat && strcmp(wp_json_text(message, "lane"), "stat") == 0) {
-                *ret_stat = true;
-                up = before;
-            }
+        if (wp_chat_unread(message) && !wp_json_true(message, "seen")) {
+            above += i < shown;
+            below += i >= shown;
         }
     }
-    up = *ret_stat ? up : below == 0;
-    const char *where = up ? "above: PgUp" : "below: PgDn";
-    if (*ret_stat) {
-        snprintf(ret_text, text_size, "unread %s", where);
-    } else {
-        snprintf(ret_text, text_size, "%lld new %s", (long long)(up ? above : below), where);
+    bool is_kept = wp_show_kept(json_array_get(chat->messages, i - 1)) || (wp_chat_on_page(chat) && wp_show_kept(chat->subject));
+    if (is_kept && chat->scroll == 0) {
+        snprintf(text, WP_LINE_SIZE, "Ctrl-Y send unencrypted from now on  Ctrl-D why");
+    } else if (below > 0) {
+        snprintf(text, WP_LINE_SIZE, "%lld new below: PgDn", below);
+    } else if (above > 0) {
+        snprintf(text, WP_LINE_SIZE, "%lld new above: PgUp", above);
+    } else if (chat->scroll > 0) {
+        snprintf(text, WP_LINE_SIZE, "PgUp older  PgDn newer");
     }
-    return above + below > 0;
 }
 
-static void hint_draw(const struct wp_chat *chat, struct wp_canvas *canvas, unsigned left, int row)
+static void hints_write(const struct wp_chat *chat, bool is_small, char ret_text[WP_LINE_SIZE])
 {
-    static const char *const hints[] = {[WP_CHAT_LIST] = "Enter open  n new  / search  d delete  q quit",
-        [WP_CHAT_TALK] = "Enter send  Tab urgent  Ctrl-Q quote  Esc chats  Ctrl-C quit",
-        [WP_CHAT_NAME] = "Enter open  ↑↓ choose  Esc back",
-        [WP_CHAT_FIND] = "Enter search all chats  Esc back"};
-    static const char *const lanes[] = {[WP_CHAT_ROUTINE] = "Tab urgent  Esc chats  Ctrl-C quit",
-        [WP_CHAT_URGENT] = "Enter send as urgent  Tab STAT",
-        [WP_CHAT_STAT] = "Enter send with STAT alert  Tab routine"};
-    char unseen[64];
-    bool stat = false;
-    unsigned column = left + 1;
-    bool small = chat->mode == WP_CHAT_TALK && canvas->columns - left <= strlen(hints[WP_CHAT_TALK]);
-    bool lane = small || (chat->mode == WP_CHAT_TALK && chat->lane != WP_CHAT_ROUTINE);
-    const char *text = lane ? lanes[chat->lane] : hints[chat->mode];
-    text = chat->found && chat->mode == WP_CHAT_LIST ? "Enter open  / search  Esc chats" : text;
-    if (chat->mode == WP_CHAT_TALK) {
-        const json_t *last = json_array_get(chat->messages, json_array_size(chat->messages) - 1);
-        bool some = unseen_say(chat, &stat, unseen, sizeof unseen), end = chat->scroll == 0;
-        text = end && !stat && wp_show_kept(last) ? "Ctrl-Y send unencrypted from now on"
-               : some                             ? unseen
-               : end                              ? text
-                                                  : "PgUp older  PgDn newer";
+    static const char *const lanes[] = {[WP_CHAT_ROUTINE] = "Tab urgent  Ctrl-Q select  Ctrl-D details  Esc list",
+        [WP_CHAT_URGENT] = "Enter send as a new urgent page  Tab STAT",
+        [WP_CHAT_STAT] = "Enter send as a new STAT  Tab routine"};
+    const char *lead = "", *keys = lanes[chat->lane];
+    ret_text[0] = '\0';
+    if (wp_chat_on_page(chat) && !chat->selected && (chat->details || !is_small)) {
+        wp_page_hints(chat, false, ret_text);
     }
-    if (stat) {
-        column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
+    if (chat->details) {
+        lead = json_object_get(chat->details, "message") ? "" : "Ctrl-G take all  ";
+        keys = "PgDn more  Esc back";
+    } else if (chat->mode == WP_CHAT_NAME) {
+        keys = "↑↓ choose  Enter continue  Esc back";
+    } else if (chat->mode == WP_CHAT_FIND) {
+        keys = "Enter search all chats  Esc back";
+    } else if (chat->mode == WP_CHAT_LIST && chat->found) {
+        keys = "Enter open  / search  Esc list";
+    } else if (chat->mode == WP_CHAT_LIST) {
+        for (size_t i = 0; i < json_array_size(chat->list); i++) {
+            if (json_object_get(wp_show_work(json_array_get(chat->list, i)), "forwarded_by")) {
+                lead = "h hand-over  ";
+            }
+        }
+        keys = "Enter open  n new  f finished pages  / search  d delete  q quit";
+    } else if (chat->selected) {
+        lead = wp_show_work(chat->selected) ? "Enter open page  " : "";
+        keys = wp_json_true(chat->selected, "mine") ? "↑↓ select  Ctrl-D details  Ctrl-X recall  Esc none"
+                                                    : "↑↓ select  Ctrl-D details  Esc none";
+    } else if (wp_chat_on_page(chat)) {
+        keys = is_small ? "Ctrl-D details, more keys  Esc list" : "Ctrl-D details  Esc list";
+    } else if (chat->place.page_key) {
+        keys = "Enter send as a new STAT  Esc back";
+    } else if (chat->lane == WP_CHAT_ROUTINE && !is_small && wp_compose_possible(chat)) {
+        lead = wp_address_parse_chat(chat->place.name).kind == WP_ADDRESS_ROLE ? "Enter send as a new page  " : "Enter send  ";
     }
-    const json_t *waiting = wp_chat_acknowledgeable(chat);
-    if (!stat && wp_json_true(waiting, "declinable") &&
-        wp_answers_seen(&chat->answers, wp_json_number(waiting, "key"))) {
-        column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_STRONG, "Ctrl-R decline  ");
+    wp_show_append(ret_text, WP_LINE_SIZE, "%s%s", lead, keys);
+}
+
+/* The open page or conversation, with its actions and its entry line. */
+static void place_draw(struct wp_chat *chat, struct wp_canvas *canvas, struct wp_area area, unsigned left)
+{
+    char text[WP_LINE_SIZE];
+    bool on_page = wp_chat_on_page(chat) && chat->subject;
+    if (wp_compose_possible(chat)) {
+        wp_compose_describe(chat, text);
+        area.bottom = input_draw(chat, canvas, left, area.bottom);
+        area.bottom = wrap_above(canvas, area.bottom, area.bottom >= 10 ? 4 : 1, left + 1, WP_LOOK_PLAIN, text);
     }
-    if (!stat && !waiting && !chat->overdue && wp_chat_closable(chat)) {
-        column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_FAINT, "Ctrl-T close STAT  ");
-    } else if (!stat && !waiting && !wp_chat_closable(chat) && wp_chat_taken(chat)) {
-        column = wp_canvas_say(canvas, row, column, canvas->columns, WP_LOOK_FAINT, "Ctrl-T done  ");
+    if (on_page && !chat->asks_take && !chat->proposal) {
+        wp_page_hints(chat, true, text);
+        foot_draw(canvas, &area, canvas->rows >= 10 ? 2 : 1, WP_LOOK_STRONG, text);
     }
-    if (text == hints[WP_CHAT_LIST] && column + strlen(text) > canvas->columns) {
-        text = strstr(text, "n new");
+    if (chat->details) {
+        details_draw(chat, canvas, &area);
+    } else {
+        if (on_page) {
+            page_draw(chat, canvas, &area);
+        }
+        messages_draw(chat, canvas, &area);
     }
-    wp_canvas_say(canvas, row, column, canvas->columns, stat ? WP_LOOK_STRONG : WP_LOOK_FAINT, text);
+    if (on_page && chat->subject_seen) {
+        read_note(chat, chat->subject);
+    }
 }
 
 void wp_chat_draw(struct wp_chat *chat, struct wp_canvas *canvas, uint64_t now_ms)
 {
-    int bottom = (int)canvas->rows;
-    struct wp_area area = {.top = head_draw(chat, canvas, now_ms), .right = canvas->columns};
     bool beside = chat->mode == WP_CHAT_TALK && canvas->columns >= BESIDE_COLUMNS;
-    unsigned left = beside ? LIST_COLUMNS + 1 : 0;
-    char *clean = wp_text_clean(chat->notice, strlen(chat->notice), false);
-    const char *notice = clean ? clean : "";
-    char question[WP_ANSWERS_TEXT_SIZE];
-    if (chat->answers.asking) {
-        const json_t *reply = wp_answers_reply(&chat->answers, chat->name);
-        snprintf(question, sizeof question,
-            "Not sent yet: this answers the STAT%s from %s.\nCtrl-G send and take it  Ctrl-R send and pass it on  Esc back",
-            json_array_size(json_object_get(reply, "keys")) > 1 ? " messages" : "", wp_json_text(reply, "writer"));
-        notice = bottom < 12 ? "Ctrl-G take it  Ctrl-R pass it on" : question;
+    unsigned left = beside ? LIST_COLUMNS + 1 : 0, margin = canvas->columns >= 60;
+    int top = head_draw(chat, canvas, banners_draw(chat, canvas), left, now_ms), rows = (int)canvas->rows;
+    struct wp_area area = {top, rows, left + margin, canvas->columns - margin};
+    if (wp_chat_on_page(chat)) {
+        wp_page_drawn(chat, json_object_get(chat->page, "page"), false);
     }
-    int notice_rows =
-        wrap(NULL, 0, bottom < 8 ? 1 : bottom / 4, left + 1, canvas->columns, WP_LOOK_FAILED, notice);
-    bottom -= notice_rows ? notice_rows : bottom > 6;
     if (beside) {
-        struct wp_area list = {area.top, (int)canvas->rows, 0, LIST_COLUMNS};
-        list_draw(chat, canvas, &list, now_ms);
-        for (int row = area.top; row < (int)canvas->rows; row++) {
+        wp_list_draw(chat, canvas, &(struct wp_area){top, rows, 0, LIST_COLUMNS}, now_ms);
+        for (int row = top; row < rows; row++) {
             wp_canvas_say(canvas, row, LIST_COLUMNS, LIST_COLUMNS + 1, WP_LOOK_FAINT, "│");
         }
     }
-    area.left = left + (canvas->columns >= 60);
-    area.right -= canvas->columns >= 60;
-    area.bottom = chat->mode == WP_CHAT_LIST ? bottom : input_draw(chat, canvas, left, bottom);
-    if (chat->mode == WP_CHAT_TALK) {
-        area.bottom = reply_draw(chat, canvas, left, area.bottom);
-        messages_draw(chat, canvas, &area);
+    char text[WP_LINE_SIZE] = "";
+    enum wp_look look = chat->proposal || chat->asks_take ? WP_LOOK_STRONG : WP_LOOK_FAILED;
+    wp_show_clean(text, sizeof text, "", chat->notice);
+    if (!text[0]) {
+        look = WP_LOOK_FAINT;
+        hints_write(chat, rows < 16, text);
+    }
+    struct wp_area foot = area;
+    foot_draw(NULL, &area, MAX(rows > 1, rows / 4), look, text);
+    foot.top = area.bottom;
+    if (chat->mode == WP_CHAT_NAME || chat->mode == WP_CHAT_FIND) {
+        area.bottom = input_draw(chat, canvas, left, area.bottom);
+    }
+    if (chat->mode == WP_CHAT_TALK || chat->details) {
+        place_draw(chat, canvas, area, left);
     } else if (chat->mode == WP_CHAT_NAME) {
         wp_chat_new_draw(chat, canvas, &area);
     } else {
-        area.left = 0;
-        area.right = canvas->columns;
-        list_draw(chat, canvas, &area, now_ms);
+        wp_list_draw(chat, canvas, &(struct wp_area){top, area.bottom, 0, canvas->columns}, now_ms);
     }
-    if (wrap(canvas, bottom, notice_rows, left + 1, canvas->columns, WP_LOOK_FAILED, notice) == 0) {
-        hint_draw(chat, canvas, left, bottom); /* scrolling changes it */
+    if (chat->mode == WP_CHAT_TALK && !chat->notice[0] && !chat->details && !chat->selected) {
+        unseen_write(chat, text); /* Drawing the messages has changed it. */
     }
-    free(clean);
+    keys_wrap(canvas, foot.top, &foot, look, text);
 }

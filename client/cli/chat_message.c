@@ -6,12 +6,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/cli/label.h"
 #include "client/cli/show.h"
-#include "client/cli/show_recall.h"
-#include "client/cli/show_ring.h"
-#include "client/cli/show_role.h"
-#include "client/cli/show_stat.h"
-#include "client/cli/show_thread.h"
+#include "client/cli/show_page.h"
 #include "client/cli/text.h"
 
 #define TIME_COLUMNS 6u /* "14:02 " */
@@ -74,16 +71,6 @@ static struct tm day_of(const json_t *message)
     return local;
 }
 
-/* A sentence across the area, with a free line after it. */
-static void warning(struct pen *pen, const char *text)
-{
-    unsigned indent = pen->indent;
-    pen->indent = pen->style->area.left;
-    paragraph(pen, WP_LOOK_WARNING, text, 0);
-    pen->indent = indent;
-    pen->row++;
-}
-
 static void above(struct pen *pen, const json_t *message, const json_t *previous)
 {
     struct tm day = day_of(message), before = day_of(previous);
@@ -95,174 +82,181 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
     if (pen->style->unread_key && wp_json_number(message, "key") == pen->style->unread_key) {
         rule(pen, WP_LOOK_STRONG, "new");
     }
-    char text[256];
-    const char *from = wp_json_text(message, "from");
-    if (wp_json_true(message, "missing")) {
-        snprintf(text, sizeof text, "! An earlier message is missing. Ask %s to resend it.", from);
-        warning(pen, text);
-    }
-    if (wp_json_true(message, "unauthenticated")) {
-        snprintf(text, sizeof text, "! This message may not be from %s. Call before you act on it.", from);
-        warning(pen, text);
-    }
-    if (strcmp(wp_json_text(json_object_get(message, "withdrawn"), "reason"), "replaced") == 0) {
-        warning(pen, "! This message is outdated. Do not rely on it.");
-    }
-    if (wp_json_true(message, "non_member")) {
-        warning(pen, "! The sender is not in this team.");
-    }
-    if (wp_json_true(message, "replaced")) {
-        warning(pen, "! This message replaces a forged one. Tell your administrator.");
-    }
+}
+
+/* The lines that precede a text begin left of it, where no sender can write. */
+static void preface(struct pen *pen, const json_t *message)
+{
+    struct pen outer = {pen->style, pen->row, pen->style->area.left};
+    const json_t *quote = json_object_get(message, "quote");
+    char text[WP_LINE_SIZE];
     if (wp_json_true(message, "changed")) {
-        snprintf(text, sizeof text,
-            "! Safety number changed: %s has a new device. To check it, run: wardpost verify %s", from, from);
-        warning(pen, text);
+        snprintf(text, sizeof text, "! Safety number changed. To check it, run: wardpost verify %s", wp_json_text(message, "from"));
+        paragraph(&outer, WP_LOOK_WARNING, text, 0);
+        outer.row++;
     }
-    if (wp_show_overtaken(message)[0]) {
-        snprintf(text, sizeof text, "! This message is %s.", wp_show_overtaken(message));
-        warning(pen, text);
+    if (quote && !json_equal(json_object_get(quote, "key"), json_object_get(message, "page_key"))) {
+        wp_show_quote(quote, text);
+        say(&outer, outer.indent, WP_LOOK_FAINT, text, strlen(text));
+        outer.row++;
     }
-    char late[80];
-    wp_show_late(message, late, sizeof late);
-    if (late[0]) {
-        snprintf(text, sizeof text, "! This message is %s.", late);
-        warning(pen, text);
-    }
-    char claimed[80];
-    wp_show_claimed(message, claimed, sizeof claimed);
-    if (claimed[0]) {
-        snprintf(text, sizeof text, "! This message was %s.", claimed);
-        warning(pen, text);
-    }
-    char words[WP_THREAD_TEXT_SIZE];
-    wp_show_unsigned(message, words);
-    if (words[0]) {
-        warning(pen, words);
-    }
-    wp_show_quote(json_object_get(message, "quote"), words);
-    if (words[0]) { /* It begins left of the text, where no sender can write. */
-        say(pen, pen->style->area.left + TIME_COLUMNS, WP_LOOK_FAINT, words, strlen(words));
-        pen->row++;
-    }
+    pen->row = outer.row;
 }
 
-/* Says, on a line of its own, which role or person the message was for. */
-static void addressed(struct pen *pen, const json_t *message)
+/* Draws a page's priority, in colour only while it is open. Returns the columns that it takes. */
+static unsigned lane_draw(const struct pen *pen, const json_t *page)
 {
-    char words[WP_ROLE_TEXT_SIZE], text[WP_ROLE_TEXT_SIZE + 64];
-    wp_show_addressed(message, words);
-    const char *why = wp_show_why_here(message);
-    if (words[0] || why[0]) {
-        snprintf(
-            text, sizeof text, "%s%s%s", words + strspn(words, ", "), words[0] && why[0] ? "; " : "", why);
-        pen->row++;
-        paragraph(pen, why[0] ? WP_LOOK_WARNING : WP_LOOK_FAINT, text, 0);
-    }
-}
-
-/* Time, name and lane; returns how many columns the lane takes of the first line of text. */
-static unsigned heading(struct pen *pen, const json_t *message)
-{
-    const char *lane = wp_json_text(message, "lane");
-    bool mine = wp_json_true(message, "mine"), stat = strcmp(lane, "stat") == 0;
-    const char *name = mine                                 ? "you"
-                       : json_object_get(message, "change") ? "*"
-                                                            : wp_json_text(message, "from");
-    struct tm time = day_of(message);
-    char when[8];
-    strftime(when, sizeof when, "%H:%M", &time);
-    say(pen, pen->style->area.left, WP_LOOK_FAINT, when, strlen(when));
-    say(pen, pen->style->area.left + TIME_COLUMNS, mine ? WP_LOOK_MINE : WP_LOOK_STRONG, name,
-        wp_text_fit(name, strlen(name), pen->indent - pen->style->area.left - TIME_COLUMNS - 1));
-    if (!stat && strcmp(lane, "urgent") != 0) {
+    if (!wp_show_lane(page)[0]) {
         return 0;
     }
-    const char *tag = stat ? " STAT " : "urgent";
-    return say(pen, pen->indent, stat ? WP_LOOK_STAT : WP_LOOK_URGENT, tag, strlen(tag)) + 1 - pen->indent;
+    bool is_stat = wp_json_is(page, "lane", "stat");
+    enum wp_look look = is_stat ? WP_LOOK_STAT : WP_LOOK_URGENT;
+    if (!wp_json_true(wp_show_work(page), "open")) {
+        look = WP_LOOK_FAINT;
+    }
+    return say(pen, pen->indent, look, is_stat ? " STAT " : "urgent", 6) + 1 - pen->indent;
 }
 
-/* Delivery and sealing go behind the text when they fit, else on the next line. */
-static void status(struct pen *pen, const json_t *message, unsigned column)
+/* Draws `words` after `column` if they fit, else on the next line. Returns the column after them. */
+static unsigned mark(struct pen *pen, unsigned column, enum wp_look look, const char *words)
 {
-    char state[96], failure[400];
-    const char *sealing = wp_show_sealing(message);
-    const char *words[] = {state, sealing};
-    const enum wp_look looks[] = {WP_LOOK_FAINT, WP_LOOK_WARNING};
-    wp_show_status(message, state, sizeof state);
-    wp_show_failure(message, failure, sizeof failure);
-    for (size_t i = 0; i < 2; i++) {
-        unsigned columns = wp_text_columns(words[i], strlen(words[i]));
-        if (columns == 0) {
-            continue;
-        }
-        if (column + 2 + columns > pen->style->area.right) {
-            pen->row++;
-            column = pen->indent - 2;
-        }
-        column = say(pen, column + 2, looks[i], words[i], strlen(words[i]));
+    if (!words[0]) {
+        return column;
     }
-    addressed(pen, message);
-    if (failure[0]) {
+    column += column > pen->indent ? 2 : 0;
+    if (column > pen->indent && column + wp_text_columns(words, strlen(words)) > pen->style->area.right) {
         pen->row++;
-        paragraph(pen, WP_LOOK_FAILED, failure, 0);
+        column = pen->indent;
     }
-    char answer[WP_STAT_TEXT_SIZE];
-    wp_show_acknowledgement(message, answer);
-    if (answer[0]) {
-        bool alarming =
-            wp_show_alarm(message) || wp_show_answer_failed(message) || wp_show_recall_failed(message);
-        pen->row++;
-        paragraph(pen, alarming ? WP_LOOK_FAILED : WP_LOOK_STRONG, answer, 0);
+    return paragraph(pen, look, words, column - pen->indent);
+}
+
+static unsigned marks(struct pen *pen, const json_t *message, unsigned column, enum wp_look look)
+{
+    char text[WP_STATUS_SIZE];
+    wp_show_status(message, text);
+    column = mark(pen, column, wp_show_failed(message) ? WP_LOOK_FAILED : look, text);
+    bool warns = wp_show_caution(message, text);
+    column = mark(pen, column, warns ? WP_LOOK_WARNING : WP_LOOK_FAINT, text);
+    warns = wp_json_is(message, "sealing", "plain");
+    return mark(pen, column, warns ? WP_LOOK_WARNING : WP_LOOK_FAINT, wp_show_sealing(message));
+}
+
+/* Draws the priority and the text, and returns the column after them. */
+static unsigned body(struct pen *pen, const json_t *message, enum wp_look look, bool is_whole)
+{
+    char *text = wp_show_text(message, is_whole);
+    unsigned column = paragraph(pen, look, text ? text : "", lane_draw(pen, message));
+    if (text) {
+        explicit_bzero(text, strlen(text));
     }
-    char locked[200];
-    wp_show_warning(message, locked, sizeof locked);
-    if (locked[0]) {
-        pen->row++;
-        paragraph(pen, WP_LOOK_WARNING, locked, 0);
+    free(text);
+    return column;
+}
+
+/* A page's two lines in a list or a conversation. */
+static void card(struct pen *pen, const json_t *page, enum wp_look look, const char *note)
+{
+    char text[WP_LINE_SIZE] = "";
+    unsigned column = pen->indent + lane_draw(pen, page);
+    char *whole = wp_show_text(page, false);
+    if (whole) {
+        say(pen, column, look, whole, strlen(whole));
     }
-    const json_t *rings = json_object_get(message, "rings");
-    for (size_t i = 0; i < json_array_size(rings); i++) {
-        char ring[WP_RING_TEXT_SIZE];
-        wp_show_ring(message, json_array_get(rings, i), ring);
-        if (ring[0]) {
-            pen->row++;
-            paragraph(pen, WP_LOOK_FAINT, ring, 0);
-        }
+    free(whole);
+    pen->row++;
+    wp_show_status(page, text);
+    column = say(pen, pen->indent, wp_show_failed(page) ? WP_LOOK_FAILED : WP_LOOK_PLAIN, text, strlen(text)) + 2;
+    bool warns = wp_show_caution(page, text);
+    if (text[0]) {
+        column = say(pen, column, warns ? WP_LOOK_WARNING : WP_LOOK_FAINT, text, strlen(text)) + 2;
     }
-    char planned[WP_ROLE_TEXT_SIZE];
-    wp_show_planned(message, planned);
-    if (planned[0]) {
-        pen->row++;
-        paragraph(pen, WP_LOOK_FAINT, planned, 0);
-    }
-    char progress[WP_THREAD_TEXT_SIZE];
-    wp_show_progress(message, progress);
-    if (progress[0]) {
-        pen->row++;
-        paragraph(pen, wp_json_true(message, "taken") ? WP_LOOK_WARNING : WP_LOOK_FAINT, progress, 0);
-    }
+    say(pen, column, WP_LOOK_FAINT, note, strlen(note));
+}
+
+void wp_message_row_draw(const struct wp_message_style *style, const json_t *page, enum wp_look look, const char *when)
+{
+    struct pen pen = {style, style->area.top, style->area.left};
+    char route[WP_LINE_SIZE], note[WP_LINE_SIZE] = "";
+    wp_show_route(page, route);
+    wp_show_append(note, sizeof note, "· %s from %s", when, route);
+    card(&pen, page, look, note);
 }
 
 int wp_message_draw(
     const struct wp_message_style *style, const json_t *message, const json_t *previous, int row)
 {
-    unsigned wide = style->area.right - style->area.left;
-    unsigned indent = TIME_COLUMNS + style->name_columns + 1;
-    indent = wide > indent + TEXT_COLUMNS_MIN ? indent : TIME_COLUMNS + 4;
-    struct pen pen = {.style = style, .row = row, .indent = style->area.left + indent};
-    char *text = wp_show_text(message, true);
-    const char *lane = wp_json_text(message, "lane");
-    bool closed = strcmp(wp_json_text(message, "state"), "unreadable") == 0;
+    unsigned left = style->area.left, indent = TIME_COLUMNS + style->name_columns + 1;
+    indent = style->area.right - left > indent + TEXT_COLUMNS_MIN ? indent : TIME_COLUMNS + 4;
+    struct pen pen = {.style = style, .row = row, .indent = left + indent};
+    bool mine = wp_json_true(message, "mine"), is_change = json_object_get(message, "change");
+    bool is_selected = wp_json_number(message, "key") == style->selected_key;
+    const char *name = mine ? "you" : is_change ? "*" : wp_json_text(message, "from");
+    struct tm time = day_of(message);
+    char text[40];
     above(&pen, message, previous);
-    unsigned first = heading(&pen, message);
-    enum wp_look look = closed ? WP_LOOK_WARNING : strcmp(lane, "stat") == 0 ? WP_LOOK_STRONG : WP_LOOK_PLAIN;
-    look = json_object_get(message, "change") || json_object_get(message, "recalled") ? WP_LOOK_FAINT : look;
-    unsigned column = paragraph(&pen, look, text ? text : "", first);
-    status(&pen, message, column);
-    if (text) {
-        explicit_bzero(text, strlen(text));
+    preface(&pen, message);
+    strftime(text, sizeof text, is_selected ? "%H:%M>" : "%H:%M", &time);
+    say(&pen, left, is_selected ? WP_LOOK_CHOSEN : WP_LOOK_FAINT, text, strlen(text));
+    say(&pen, left + TIME_COLUMNS, mine ? WP_LOOK_MINE : WP_LOOK_STRONG, name,
+        wp_text_fit(name, strlen(name), indent - TIME_COLUMNS - 1));
+    if (wp_show_work(message)) {
+        long long unread = wp_json_number(message, "unread");
+        snprintf(text, sizeof text, unread > 0 ? "· %lld new" : "", unread);
+        card(&pen, message, is_selected ? WP_LOOK_CHOSEN : WP_LOOK_STRONG, text);
+        say(&pen, left, WP_LOOK_FAINT, "[page]", strlen("[page]"));
+    } else {
+        enum wp_look look = is_change || json_object_get(message, "recalled") ? WP_LOOK_FAINT : WP_LOOK_PLAIN;
+        marks(&pen, message, body(&pen, message, look, !wp_show_outdated(message)), WP_LOOK_FAINT);
     }
-    free(text);
     return pen.row + 1 - row;
+}
+
+int wp_message_text_draw(const struct wp_message_style *style, const json_t *message, bool is_asked, int row)
+{
+    struct pen pen = {style, row, style->area.left + 2};
+    if (is_asked && wp_show_outdated(message)) {
+        paragraph(&pen, WP_LOOK_WARNING, "Outdated. Do not rely on this text:", 0);
+        pen.row++;
+    }
+    body(&pen, message, WP_LOOK_STRONG, is_asked || !wp_show_outdated(message));
+    for (struct pen edge = {style, row, 0}; edge.row <= pen.row; edge.row++) { /* No line can pass for a status. */
+        say(&edge, style->area.left, WP_LOOK_FAINT, "┃", strlen("┃"));
+    }
+    return pen.row + 1 - row;
+}
+
+int wp_message_status_draw(const struct wp_message_style *style, const json_t *message, int row)
+{
+    struct pen pen = {style, row, style->area.left};
+    const json_t *call = json_object_get(wp_show_work(message), "call");
+    char phone[WP_LINE_SIZE] = "";
+    if (json_object_get(call, "phone")) {
+        wp_label_chat(call, phone);
+        wp_show_clean(phone, sizeof phone, ": tel. ", wp_json_text(call, "phone"));
+    }
+    mark(&pen, marks(&pen, message, pen.indent, WP_LOOK_PLAIN), WP_LOOK_FAINT, phone);
+    pen.row++;
+    preface(&pen, message);
+    return pen.row - row;
+}
+
+int wp_message_details_draw(const struct wp_message_style *style, const json_t *details, int row, int *ret_text_rows)
+{
+    struct pen pen = {style, row, style->area.left};
+    char text[WP_LINE_SIZE];
+    const json_t *message;
+    size_t i;
+    json_array_foreach(json_object_get(details, "texts"), i, message)
+    {
+        wp_show_route(message, text);
+        paragraph(&pen, WP_LOOK_FAINT, text, 0);
+        pen.row += 1 + wp_message_text_draw(style, message, true, pen.row + 1);
+        *ret_text_rows = pen.row - row;
+        pen.row += 1 + wp_message_status_draw(style, message, pen.row);
+    }
+    for (i = 0; wp_show_detail(details, i, text); i++, pen.row++) {
+        paragraph(&pen, WP_LOOK_PLAIN, text, 0);
+    }
+    return pen.row - row;
 }

@@ -4,11 +4,13 @@
 #include "client/cli/chat_new.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "client/cli/people.h"
 #include "client/cli/show.h"
+#include "client/cli/text.h"
 #include "proto/address.h"
 
 static void search_ask(struct wp_chat *chat)
@@ -25,17 +27,69 @@ static void search_ask(struct wp_chat *chat)
     wp_chat_ask(chat, json_pack("{s:s, s:s}", "do", "directory", "text", chat->edit.text));
 }
 
-void wp_chat_new_begin(struct wp_chat *chat)
+void wp_chat_new_begin(struct wp_chat *chat, enum wp_chat_purpose purpose)
 {
+    const json_t *page = json_object_get(chat->page, "page");
+    wp_chat_leave(chat);
     chat->mode = WP_CHAT_NAME;
-    wp_edit_set(&chat->edit, "");
+    chat->purpose = purpose;
+    if (purpose == WP_CHAT_FOR_STAT) {
+        wp_chat_keep(&chat->photo, NULL);
+        if (json_object_get(page, "photo")) {
+            wp_chat_ask_key(chat, "photo", chat->place.page_key); /* It is answered before the directory. */
+        }
+    }
     search_ask(chat);
+}
+
+static void stat_draft_open(struct wp_chat *chat, const char *name)
+{
+    const char *text = wp_json_text(json_object_get(chat->page, "page"), "text");
+    char *clean = wp_text_clean(text, strlen(text), true);
+    wp_chat_open(chat, name, chat->place.page_key);
+    chat->lane = WP_CHAT_STAT;
+    if (clean && chat->edit.size == 0) {
+        wp_edit_set(&chat->edit, clean);
+        if (chat->edit.size < strlen(clean)) {
+            WP_CHAT_NOTICE(chat, "the page is too long, so the end of its text is missing");
+        }
+    }
+    free(clean);
+}
+
+static void forward_propose(struct wp_chat *chat, const json_t *row)
+{
+    struct wp_address to = wp_address_parse_chat(wp_json_text(row, "chat"));
+    const char *user =
+        to.kind == WP_ADDRESS_USER ? to.name : wp_json_text(json_object_get(row, "holder"), "person");
+    if (!user[0]) {
+        WP_CHAT_NOTICE(chat, "choose a person, or a role that somebody holds");
+        return;
+    }
+    wp_chat_open(chat, "", chat->place.page_key);
+    wp_chat_keep(&chat->proposal,
+        json_pack("{s:s, s:I, s:s}", "do", "forward", "key", chat->place.page_key, "to", user));
+    WP_CHAT_NOTICE(chat, "Ctrl-Y forward this page to %s  Esc cancel", wp_json_text(row, "label"));
+}
+
+static void match_choose(struct wp_chat *chat)
+{
+    const json_t *row = json_array_get(chat->matches, chat->match);
+    if (chat->purpose == WP_CHAT_FOR_FORWARD) {
+        forward_propose(chat, row);
+    } else if (chat->purpose == WP_CHAT_FOR_STAT) {
+        stat_draft_open(chat, wp_json_text(row, "chat"));
+    } else {
+        wp_chat_open(chat, wp_json_text(row, "chat"), 0);
+    }
 }
 
 void wp_chat_new_key(struct wp_chat *chat, uint32_t key)
 {
     size_t count = json_array_size(chat->matches);
-    if (key == WP_KEY_ESCAPE) {
+    if (key == WP_KEY_ESCAPE && chat->purpose != WP_CHAT_FOR_CHAT) {
+        wp_chat_open(chat, "", chat->place.page_key);
+    } else if (key == WP_KEY_ESCAPE) {
         chat->mode = WP_CHAT_LIST;
     } else if (key == WP_KEY_UP) {
         chat->match -= chat->match > 0;
@@ -45,7 +99,7 @@ void wp_chat_new_key(struct wp_chat *chat, uint32_t key)
         wp_edit_key(&chat->edit, key);
         search_ask(chat);
     } else if (chat->match < count) {
-        wp_chat_open(chat, wp_json_text(json_array_get(chat->matches, chat->match), "chat"));
+        match_choose(chat);
     } else {
         chat->entered = !chat->matches;
     }
@@ -59,6 +113,13 @@ void wp_chat_new_found(struct wp_chat *chat, const json_t *request, const json_t
     }
     json_decref(chat->matches);
     chat->matches = wp_directory_rows(answer);
+    const json_t *page = json_object_get(chat->page, "page");
+    if (chat->purpose == WP_CHAT_FOR_STAT && !typed[0] && wp_json_true(page, "mine")) {
+        char label[WP_LABEL_SIZE];
+        wp_label_chat(page, label);
+        json_array_insert_new(chat->matches, 0,
+            json_pack("{s:s, s:s+}", "chat", wp_json_text(page, "chat"), "label", label, "  [as before]"));
+    }
     chat->match = 0;
     while (wp_json_true(json_array_get(chat->matches, chat->match), "similar")) {
         chat->match++;
@@ -70,7 +131,7 @@ void wp_chat_new_found(struct wp_chat *chat, const json_t *request, const json_t
     const char *best = wp_json_text(json_array_get(chat->matches, chat->match), "chat");
     bool exact = strcasecmp(best, typed) == 0 || strcasecmp(wp_address_of_chat(best), typed) == 0;
     if (chat->entered && best[0] && exact) {
-        wp_chat_open(chat, best);
+        match_choose(chat);
     }
 }
 

@@ -1,4 +1,4 @@
-/* Starting a conversation in `wardpost chat`: the user searches the directory and chooses from what it finds.
+/* Choosing an address in `wardpost chat`: the user searches the directory and chooses from what it finds.
  */
 #ifndef WP_CLI_CHAT_NEW_H
 #define WP_CLI_CHAT_NEW_H
@@ -7,7 +7,7 @@
 #include "client/cli/chat_state.h"
 
 /* Enters the mode and lists the user's contacts and teams. */
-void wp_chat_new_begin(struct wp_chat *chat);
+void wp_chat_new_begin(struct wp_chat *chat, enum wp_chat_purpose purpose);
 void wp_chat_new_key(struct wp_chat *chat, uint32_t key);
 /* Takes the reply to a `directory` request. */
 void wp_chat_new_found(struct wp_chat *chat, const json_t *request, const json_t *answer);

@@ -1,39 +1,62 @@
-/* What chat.c (events, answers), chat_keys.c and chat_draw.c share. */
+/* What the parts of `wardpost chat` share. */
 #ifndef WP_PERSON_CHAT_STATE_H
 #define WP_PERSON_CHAT_STATE_H
 
 #include "client/cli/chat.h"
-#include "client/cli/chat_answer.h"
+#include "client/cli/show.h"
+#include "client/cli/show_page.h"
 #include "proto/address.h"
+#include "client/core/core.h"
 
 enum wp_chat_mode {
-    WP_CHAT_LIST, /* choose a conversation */
+    WP_CHAT_LIST, /* choose a page or a conversation */
     WP_CHAT_TALK, /* one is open */
-    WP_CHAT_NAME, /* a name is typed, for a new one */
+    WP_CHAT_NAME, /* a name is typed, for what `purpose` says */
     WP_CHAT_FIND, /* words are typed, to be found */
 };
 
+enum wp_chat_purpose { WP_CHAT_FOR_CHAT, WP_CHAT_FOR_FORWARD, WP_CHAT_FOR_STAT };
 enum wp_chat_lane { WP_CHAT_ROUTINE, WP_CHAT_URGENT, WP_CHAT_STAT, WP_CHAT_LANES };
+/* What the user has chosen to write on a finished page. */
+enum wp_chat_sequel { WP_CHAT_UNCHOSEN, WP_CHAT_QUIET, WP_CHAT_REOPEN };
+
+/* A page has only `page_key`, and a chat only `name`. The draft of a page as a new STAT has both. */
+struct wp_chat_place {
+    char name[WP_ADDRESS_SIZE]; /* "@bob", "#icu" */
+    json_int_t page_key;
+};
 
 struct wp_chat {
     enum wp_chat_mode mode;
-    char name[WP_NAME_SIZE_MAX + 2]; /* of the open conversation: "@bob", "#icu"; empty: none */
-    json_t *state;
-    json_t *chats;
-    json_t *contacts;
-    json_t *unacknowledged; /* Incoming STAT messages, newest first; or NULL. */
-    json_t *overdue;        /* Outgoing ones likewise; without any, the urgent messages that are delayed. */
-    json_t *taken; /* Pages that this user has not marked done, newest first; or NULL. */
-    struct wp_answers answers;
-    json_t *profile;  /* Of the person whose conversation is open; or NULL. */
-    json_t *messages; /* of the open conversation, oldest first */
-    json_t *drafts;   /* as wp_chat_drafts says */
-    json_t *targets;  /* Who gets the text that is typed in each conversation (chat_target.c). */
+    enum wp_chat_purpose purpose;
+    struct wp_chat_place place; /* What is open, or was last. */
+    uint64_t now_ms;            /* Monotonic. */
+    uint64_t refreshed_ms;
     json_t *requests; /* for the agent, in order */
-    json_t *found;    /* rows in the place of `chats`, one for each message that was found; NULL: none */
+
+    /* The agent's replies to the requests of these names; each may be NULL. */
+    json_t *state;
+    json_t *overview;
+    json_t *contacts;
+    json_t *profile; /* Or `role`. */
+    json_t *page;
+    json_t *photo;   /* Of the page that is sent as a STAT. */
+    json_t *details; /* They cover the screen. `texts` is added: the messages to show in full. */
+    int details_top; /* Rows that are scrolled away. */
+    int details_seen; /* Rows from the first on that have been on the screen. */
+    bool texts_seen;
+
+    json_t *list;     /* The pages of `overview`, then its chats. */
+    json_t *found;    /* rows in the place of `list`: messages that were found, or finished pages; or NULL */
+    bool is_archive;  /* `found` has finished pages. */
+    size_t chosen;    /* row of the list */
+    bool picked;      /* by the person, who is shown it wherever it moves */
+    size_t rows;      /* of the list that fit on the screen, as drawn last */
     json_t *matches;  /* of the directory for the typed name (people.h); NULL: not answered yet */
     size_t match;     /* the chosen one; their count: none */
     bool entered;     /* Enter came before the answer */
+
+    json_t *messages; /* of the open conversation, or the replies of the open page */
     bool older_done;  /* the first message is the first one there is */
     bool older_asked;
     json_int_t unread_key; /* the line "new" stands above it; 0: there is none */
@@ -42,67 +65,74 @@ struct wp_chat {
     json_int_t bottom_key; /* with scroll > 0: the message that lines are counted from */
     json_int_t shown_key;  /* of the last message on the screen */
     unsigned scroll;       /* lines between its end and the end of the screen */
-    unsigned page;         /* lines of messages on the screen, as drawn last */
-    size_t chosen;         /* row of the list */
-    bool picked;           /* by the person, who is shown it wherever it moves */
-    size_t rows;           /* of the list on the screen, as drawn last */
+    unsigned height;       /* lines of messages on the screen, as drawn last */
+
+    json_t *drafts;   /* as wp_chat_drafts says */
+    json_t *selected; /* The message to quote, or the card to open; or NULL. */
+    json_t *pagers;   /* The outsiders who get a message that quotes `selected`; NULL until that is known. */
     enum wp_chat_lane lane;
+    enum wp_chat_sequel sequel;
     struct wp_edit edit;
-    char notice[400];                  /* until the next key */
-    char doomed[WP_NAME_SIZE_MAX + 2]; /* conversation that Ctrl-Y deletes; else empty */
-    json_int_t closing_key;            /* The STAT that Ctrl-Y closes; 0: none. */
-    const char *closing_verb; /* "close", or "done" for a page that this user took. */
+
+    json_t *subject;        /* The page that Take acts on, as it was last drawn; or NULL. */
+    bool subject_seen;      /* Its whole text has been on the screen. */
+    uint64_t pause_end_ms;  /* A key before this answers nothing. */
+    json_int_t banner_key;  /* The banner that Ctrl-O opens, and the one that Ctrl-X dismisses; 0: none. */
+    json_int_t warning_key;
+    json_t *finishing;      /* The page whose Done waits for Undo; or NULL. */
+    uint64_t finishing_ms;
+
+    char notice[WP_LINE_SIZE];  /* until the next key */
+    char refusal[WP_LINE_SIZE]; /* Of an action on a page. It stays until Esc, because it can come unexpectedly. */
+    json_t *proposal;           /* The request that the notice asks to confirm with Ctrl-Y; or NULL. */
+    bool asks_take;             /* The notice asks whether the reply takes its page. */
     bool over;
     char why[400];
 };
 
-extern const char *const wp_chat_lanes[WP_CHAT_LANES];
+#define WP_CHAT_NOTICE(chat, ...) (void)snprintf((chat)->notice, sizeof (chat)->notice, __VA_ARGS__)
+
+/* Replaces `*kept` with `value`, which is taken and may be NULL. */
+void wp_chat_keep(json_t **kept, json_t *value);
 
 /* Queues a request (taken) unless the same one waits already. */
 void wp_chat_ask(struct wp_chat *chat, json_t *request);
+void wp_chat_ask_key(struct wp_chat *chat, const char *verb, json_int_t key);
+/* Asks for the list, and for the open page and details. */
+void wp_chat_statuses_ask(struct wp_chat *chat);
+/* Checks whether the person whose conversation is open is off duty, or who holds its role. */
+void wp_chat_profile_ask(struct wp_chat *chat);
+/* Asks for the conversation's newest messages; and for what arrived before the oldest one, once. */
+void wp_chat_newest(struct wp_chat *chat);
+void wp_chat_older(struct wp_chat *chat);
+/* Tells the agent, once, that an unread message's text is on the screen. */
+void wp_chat_previewed(struct wp_chat *chat, json_t *message);
 
-/* Shows a conversation where something is new, else its end; what was typed for another stays with that one.
- */
-void wp_chat_open(struct wp_chat *chat, const char *name);
-
-/* What is typed stays with the open conversation, and so does how urgent it is and why it was refused. */
-void wp_chat_draft_keep(struct wp_chat *chat);
-
-/* How many new messages stand before the oldest one that is here; `ret_stat`: one of them is STAT. */
-json_int_t wp_chat_older_new(const struct wp_chat *chat, bool *ret_stat);
-
-/* The STAT message for the banner, or NULL. */
-const json_t *wp_chat_acknowledgeable(const struct wp_chat *chat);
-
-/* The STAT that Ctrl-T offers to close: that of the banner, or else the newest in the open conversation; or
- * NULL. */
-const json_t *wp_chat_closable(const struct wp_chat *chat);
-
-/* The newest page in the open conversation that this user has not marked done, or NULL. */
-const json_t *wp_chat_taken(const struct wp_chat *chat);
-
-/* The loaded message with this key, or NULL. */
-const json_t *wp_chat_message(const struct wp_chat *chat, json_int_t key);
-
-/* Who wrote the STAT, if the open conversation is the cluster's and ends with its notice; otherwise NULL. */
-const char *wp_chat_notice_writer(const struct wp_chat *chat);
-
-/* The row of the open conversation in `chats`, or NULL. */
-const json_t *wp_chat_open_row(const struct wp_chat *chat);
-
+/* Shows a place where something is new, else its end; what was typed for another stays with that one. */
+void wp_chat_open(struct wp_chat *chat, const char *name, json_int_t page_key);
+/* Returns to the list. */
+void wp_chat_leave(struct wp_chat *chat);
 /* Chooses the first row of the list, whatever that is by then. */
 void wp_chat_top(struct wp_chat *chat);
 
-/* Asks for what stands before the oldest message, once. */
-void wp_chat_older(struct wp_chat *chat);
+/* The name of the open place's draft in `drafts`. */
+void wp_chat_draft_name(const struct wp_chat *chat, char ret_name[WP_ADDRESS_SIZE]);
+/* Moves the text, lane and quotation between the entry line and `drafts`. Without an open place, they do nothing. */
+void wp_chat_draft_keep(struct wp_chat *chat);
+void wp_chat_draft_show(struct wp_chat *chat);
 
-/* chat_find.c */
-void wp_chat_find_key(struct wp_chat *chat, uint32_t key);
-void wp_chat_found(struct wp_chat *chat, const json_t *answer);
-void wp_chat_find_end(struct wp_chat *chat);
-/* What the list shows: conversations, or what was found. */
-json_t *wp_chat_rows(const struct wp_chat *chat);
-/* Opens the chosen row. */
-void wp_chat_row_open(struct wp_chat *chat);
+/* Selects `message`, which is borrowed and may be NULL. */
+void wp_chat_select(struct wp_chat *chat, json_t *message);
+bool wp_chat_can_quote(const json_t *message);
+
+bool wp_chat_on_page(const struct wp_chat *chat);
+/* Where the message with this key is in `messages`; their number if it is not loaded. */
+size_t wp_chat_index(const struct wp_chat *chat, json_int_t key);
+/* The lowest key in `messages`, or 0. */
+json_int_t wp_chat_oldest_key(const struct wp_chat *chat);
+/* Whether the message is new, and is read by being shown among `messages`. A page's card is not. */
+bool wp_chat_unread(const json_t *message);
+/* The row of the open conversation in `overview`, or NULL. */
+const json_t *wp_chat_open_row(const struct wp_chat *chat);
 
 #endif

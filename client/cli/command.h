@@ -33,6 +33,7 @@ struct wp_command {
     struct wp_profile profile;   /* of a device with a secret (--as) */
     bool json;
     Wp__Lane lane;
+    bool has_lane;
     uint32_t ttl_s;
     uint32_t timeout_ms;
     uint32_t count; /* listen: end after so many messages; history, search: so many; 0 = not given */

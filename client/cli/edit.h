@@ -31,13 +31,17 @@ enum wp_key {
     WP_KEY_CUT_LEFT,  /* all before the cursor */
     WP_KEY_CUT_RIGHT, /* all behind it */
     WP_KEY_AGREE,
-    WP_KEY_ACKNOWLEDGE,
-    WP_KEY_DECLINE,
-    WP_KEY_TEAM_ONLY, /* In a thread: only to the conversation's address. */
-    WP_KEY_QUOTE,
-    WP_KEY_ADD_HOLDER,
+    WP_KEY_TAKE,
+    WP_KEY_CANT,
+    WP_KEY_FORWARD,
+    WP_KEY_DONE,
+    WP_KEY_STAT,
+    WP_KEY_NEW,
+    WP_KEY_SELECT,
+    WP_KEY_OPEN,
+    WP_KEY_DETAILS,
     WP_KEY_DISMISS,
-    WP_KEY_CLOSE,
+    WP_KEY_SUSPEND,
     WP_KEY_QUIT,
 };
 

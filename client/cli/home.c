@@ -4,18 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
-#include "client/cli/show_recall.h"
-#include "client/cli/show_ring.h"
-#include "client/cli/show_role.h"
-#include "client/cli/show_stat.h"
-#include "client/cli/show_thread.h"
+#include "client/cli/show_page.h"
 #include "client/cli/text.h"
 #include "proto/address.h"
 
@@ -119,6 +114,21 @@ void wp_home_warn(struct wp_talk *talk)
     json_decref(state);
 }
 
+json_t *wp_home_try(struct wp_talk *talk, json_t *request)
+{
+    char text[256];
+    json_t *answer = NULL;
+    wp_talk_ask(talk, request, &answer, text, sizeof text);
+    return answer;
+}
+
+bool wp_home_is_old(struct wp_talk *talk)
+{
+    char text[256];
+    json_t *request = json_pack("{s:s, s:I}", "do", "details", "key", (json_int_t)INT64_MAX);
+    return wp_talk_ask(talk, request, NULL, text, sizeof text) == WP_E_INVALID;
+}
+
 int wp_home_open(const struct wp_command *command, bool unlocked, struct wp_talk **ret_talk)
 {
     char text[1024] = "";
@@ -133,6 +143,9 @@ int wp_home_open(const struct wp_command *command, bool unlocked, struct wp_talk
     int exit_code = unlocked ? unlock(*ret_talk) : WP_EXIT_OK;
     if (exit_code) {
         wp_talk_close(ret_talk);
+    } else if (unlocked && !command->json && wp_home_is_old(*ret_talk)) {
+        fputs("wardpost: the background agent is of an earlier release, so pages, statuses and cautions are "
+              "not shown; to replace it, run: wardpost stop; wardpost chats\n", stderr);
     }
     return exit_code;
 }
@@ -204,93 +217,106 @@ void wp_lines_print(char **text)
     free(taken);
 }
 
-void wp_message_print(const struct wp_command *command, const json_t *message)
+json_t *wp_home_details(struct wp_talk *talk, json_int_t key)
+{
+    return wp_home_try(talk, json_pack("{s:s, s:I}", "do", "details", "key", key));
+}
+
+void wp_home_explain(struct wp_talk *talk, const json_t *message, char ret_text[WP_LINE_SIZE])
+{
+    json_t *details = wp_home_details(talk, wp_json_number(message, "key")), *reason;
+    size_t i;
+    wp_show_status(message, ret_text);
+    wp_show_append(ret_text, WP_LINE_SIZE, ".");
+    json_array_foreach(json_object_get(details, "reasons"), i, reason)
+    {
+        wp_show_clean(ret_text, WP_LINE_SIZE, " ", json_string_value(reason));
+    }
+    if (!details) {
+        wp_show_clean(ret_text, WP_LINE_SIZE, " ", wp_json_text(message, "reason"));
+    }
+    json_decref(details);
+}
+
+void wp_page_name_print(FILE *out, const struct wp_command *command, struct wp_talk *talk, const json_t *reply)
+{
+    if (!json_object_get(reply, "page_key")) {
+        return;
+    }
+    char text[WP_LINE_SIZE] = "";
+    json_t *details = wp_home_details(talk, wp_json_number(reply, "page_key"));
+    const json_t *page = json_object_get(details, "message");
+    wp_home_previewed(command, talk, page);
+    wp_show_excerpt(text, page, 50);
+    fprintf(out, "┌ reply to the page: %s%s\n", wp_show_lane(page), page ? text : "(not on this device)");
+    json_decref(details);
+}
+
+void wp_message_print(const struct wp_command *command, struct wp_talk *talk, const json_t *message)
 {
     if (command->json) {
         wp_json_line(message);
         return;
     }
-    char when[32], status[96], late[80], claimed[80], failure[400], locked[200];
-    time_t seconds = (time_t)(wp_show_written_ms(message) / 1000);
-    struct tm local;
-    localtime_r(&seconds, &local);
-    strftime(when, sizeof when, "%Y-%m-%d %H:%M", &local);
-    const char *chat = wp_json_text(message, "chat"), *lane = wp_json_text(message, "lane"),
-               *sealing = wp_show_sealing(message);
-    struct wp_address peer = wp_address_parse_chat(chat);
-    bool team = peer.kind == WP_ADDRESS_TEAM, mine = wp_json_true(message, "mine");
-    char sender[WP_LABEL_SIZE], place[WP_LABEL_SIZE], addressed[WP_ROLE_TEXT_SIZE],
-        planned[WP_ROLE_TEXT_SIZE];
-    wp_label_sender(message, sender);
-    wp_label_chat(message, place);
-    if (json_object_get(message, "change")) {
-        char *sentence = wp_show_text(message, false);
-        printf("%s  %s * %s\n", when, place, sentence ? sentence : "");
-        free(sentence);
-        return;
+    char when[WP_TIME_SIZE], line[WP_LINE_SIZE], status[WP_STATUS_SIZE], caution[WP_STATUS_SIZE];
+    const json_t *quote = json_object_get(message, "quote");
+    wp_page_name_print(stdout, command, talk, message);
+    if (quote && !json_equal(json_object_get(quote, "key"), json_object_get(message, "page_key"))) {
+        wp_show_quote(quote, line);
+        puts(line);
     }
-    wp_show_addressed(message, addressed);
-    wp_show_planned(message, planned);
-    char quote[WP_THREAD_TEXT_SIZE], vouched[WP_THREAD_TEXT_SIZE], progress[WP_THREAD_TEXT_SIZE];
-    wp_show_quote(json_object_get(message, "quote"), quote);
-    wp_show_unsigned(message, vouched);
-    wp_show_progress(message, progress);
-    printf("%s%s%s%s", vouched, vouched[0] ? "\n" : "", quote, quote[0] ? "\n" : "");
-    bool names_peer = mine && !team && !json_object_get(message, "to");
-    printf("%s  %s%s%s%s%s%s: %s", when, team ? place : "", team ? " " : "", mine ? "you" : sender, addressed,
-        names_peer ? " to " : "", names_peer ? wp_address_of_chat(chat) : "",
-        strcmp(lane, "stat") == 0     ? "STAT "
-        : strcmp(lane, "urgent") == 0 ? "urgent "
-                                      : "");
+    wp_show_time(wp_show_written_ms(message), when);
+    if (json_object_get(message, "change")) {
+        wp_label_chat(message, line);
+        printf("%s  %s * ", when, line);
+    } else {
+        wp_show_route(message, line);
+        printf("%s  %s: %s%s", when, line, wp_show_lane(message), wp_show_outdated(message) ? "(outdated) " : "");
+    }
     char *text = wp_show_text(message, true);
     wp_lines_print(&text);
-    wp_show_status(message, status, sizeof status);
-    wp_show_failure(message, failure, sizeof failure);
-    wp_show_warning(message, locked, sizeof locked);
-    wp_show_late(message, late, sizeof late);
-    wp_show_claimed(message, claimed, sizeof claimed);
-    char answer[WP_STAT_TEXT_SIZE];
-    wp_show_acknowledgement(message, answer);
-    const char *marks[] = {late, claimed, status, answer, sealing, failure, locked, planned, progress,
-        wp_show_overtaken(message), wp_show_why_here(message),
-        wp_json_true(message, "unauthenticated") ? "may be forged: call before you act on it" : "",
-        wp_json_true(message, "replaced") ? "replaces a forged message: tell your administrator" : "",
-        wp_json_true(message, "non_member") ? "not in this team" : "",
-        wp_json_true(message, "changed") ? "safety number changed: run wardpost verify" : "",
-        wp_json_true(message, "missing") ? "an earlier message is missing" : ""};
+    wp_show_status(message, status);
+    bool is_doubtful = wp_show_caution(message, caution);
+    const char *marks[] = {status, caution, wp_show_sealing(message),
+        wp_json_true(message, "changed") ? "safety number changed: run wardpost verify" : ""};
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-        printf("%s%s%s", marks[i][0] ? "  [" : "", marks[i], marks[i][0] ? "]" : "");
-    }
-    const json_t *rings = json_object_get(message, "rings");
-    for (size_t i = 0; i < json_array_size(rings); i++) {
-        char ring[WP_RING_TEXT_SIZE];
-        wp_show_ring(message, json_array_get(rings, i), ring);
-        if (ring[0]) {
-            printf("  [%s]", ring);
+        if (marks[i][0]) {
+            printf("  [%s]", marks[i]);
         }
     }
-    if (command->ids) {
+    if (command->ids || is_doubtful || wp_show_failed(message)) { /* `wardpost status ID` explains a warning. */
         printf("  %s", wp_json_text(message, "id"));
     }
     putchar('\n');
 }
 
-void wp_recall_people_print(const json_t *message)
+void wp_details_print(struct wp_talk *talk, const json_t *message)
 {
-    const json_t *people = json_object_get(json_object_get(message, "recalled"), "people");
-    for (size_t i = 0; json_array_size(people) > 1 && i < json_array_size(people); i++) {
-        const json_t *person = json_array_get(people, i);
-        printf("    %-16s %s\n", wp_json_text(person, "person"), wp_show_outcome(person));
+    json_t *details = wp_home_details(talk, wp_json_number(message, "key"));
+    char line[WP_LINE_SIZE];
+    for (size_t i = 0; wp_show_detail(details, i, line); i++) {
+        printf("    %s\n", line);
     }
+    json_decref(details);
 }
 
-void wp_overdue_print(json_t *told, const json_t *message)
+void wp_overdue_print(struct wp_talk *talk, json_t *told, const json_t *message)
 {
-    char text[WP_STAT_TEXT_SIZE];
-    wp_show_overdue(told, message, text);
-    if (text[0]) {
+    const json_t *overdue = json_object_get(message, "overdue");
+    const json_t *alarm = overdue ? overdue : json_object_get(message, "delayed");
+    const char *id = wp_json_text(message, "id");
+    if (!alarm || wp_json_true(alarm, "dismissed")) {
+        json_object_del(told, id);
+        return;
+    }
+    char text[WP_LINE_SIZE], name[WP_LABEL_SIZE];
+    wp_home_explain(talk, message, text);
+    wp_label_chat(message, name);
+    if (!wp_json_is(told, id, text)) {
+        json_object_set_new(told, id, json_string(text));
         fflush(stdout);
-        fprintf(stderr, "%s\n", text);
+        fprintf(stderr, overdue ? "! your STAT to %s is overdue (%s). %s\n" : "! your urgent message to %s has not arrived (%s). %s\n",
+            name, id, text);
     }
 }
 
@@ -303,7 +329,7 @@ void wp_home_overdue_print(struct wp_talk *talk, json_t *told)
     for (size_t list = 0; list < sizeof lists / sizeof lists[0]; list++) {
         const json_t *messages = json_object_get(answer, lists[list]);
         for (size_t i = json_array_size(messages); i-- > 0;) {
-            wp_overdue_print(told, json_array_get(messages, i));
+            wp_overdue_print(talk, told, json_array_get(messages, i));
         }
     }
     json_decref(answer);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "client/cli/command.h"
+#include "client/cli/show_page.h"
 #include "proto/address.h"
 
 /* The exit code for an error of the agent. */
@@ -24,6 +25,16 @@ void wp_home_warn(struct wp_talk *talk);
 
 /* One request (taken). The exit code; a refusal was printed. */
 int wp_home_ask(struct wp_talk *talk, json_t *request, json_t **ret_answer);
+
+/* One request (taken) whose refusal is not reported. Returns the reply, or NULL. */
+json_t *wp_home_try(struct wp_talk *talk, json_t *request);
+json_t *wp_home_details(struct wp_talk *talk, json_int_t key);
+
+/* Whether the agent is of a release before 0.5.0. An agent keeps running while its package is upgraded. */
+bool wp_home_is_old(struct wp_talk *talk);
+
+/* The message's status, followed by the agent's reasons for it. */
+void wp_home_explain(struct wp_talk *talk, const json_t *message, char ret_text[WP_LINE_SIZE]);
 
 /* For a verb whose work is still queued: WP_EXIT_OK, or WP_EXIT_DENIED if the administrator has locked, wiped
  * or removed the device meanwhile. `consequence` is then printed with the reason. */
@@ -57,21 +68,24 @@ int wp_chat_name(const struct wp_command *command, char ret_chat[WP_NAME_SIZE_MA
 void wp_lines_print(char **text);
 
 /* One message as a row for people (also of several lines), or as JSON. */
-void wp_message_print(const struct wp_command *command, const json_t *message);
+void wp_message_print(const struct wp_command *command, struct wp_talk *talk, const json_t *message);
 
-/* Lists the pages that are not done, each with the command to mark it done or, if `successor` is not NULL, to
- * forward it to them. Returns an exit code. */
-int wp_taken_print(const struct wp_command *command, struct wp_talk *talk, const char *successor);
+/* Prints a line that names the page to which `reply` belongs, if there is one. */
+void wp_page_name_print(FILE *out, const struct wp_command *command, struct wp_talk *talk, const json_t *reply);
+
+/* Lists this user's unfinished pages, each with the command that hands it to `successor`. */
+void wp_hand_over_print(const struct wp_command *command, struct wp_talk *talk, const char *successor);
 
 /* Makes the request `send` or `forward` (borrowed) and says what becomes of the message. `chat` is its
  * address, or "" if it goes to a list of people. Returns an exit code. */
 int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const char *chat, json_t *request);
 
-/* What became of a recalled message for each recipient, if it had several. */
-void wp_recall_people_print(const json_t *message);
+/* Prints the reasons for a message's status, its history and its people. */
+void wp_details_print(struct wp_talk *talk, const json_t *message);
 
-/* Says on standard error that a STAT of this user is overdue, if it is. `told` is as for wp_show_overdue. */
-void wp_overdue_print(json_t *told, const json_t *message);
+/* Says on standard error that a message of this user is overdue or delayed, if it is. The object `told`, which
+ * may be NULL, remembers the lines so that none is printed twice in a row. */
+void wp_overdue_print(struct wp_talk *talk, json_t *told, const json_t *message);
 
 /* The same for the newest ten. Prints nothing if the device is locked. */
 void wp_home_overdue_print(struct wp_talk *talk, json_t *told);

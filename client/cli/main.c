@@ -126,6 +126,7 @@ static int option_take(struct arguments *arguments, int id, const char *value)
     case WP_OPTION_GATEWAY:
         return gateway_parse(value, command);
     case WP_OPTION_LANE:
+        command->has_lane = true;
         return lane_parse(value, &command->lane);
     case WP_OPTION_TTL:
         return number_parse("ttl", value, 30u * 24 * 3600, &command->ttl_s);

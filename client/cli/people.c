@@ -50,7 +50,8 @@ json_t *wp_directory_rows(const json_t *answer)
     }
     json_array_foreach(json_object_get(answer, "roles"), i, entry)
     {
-        json_array_append_new(rows, json_pack("{s:s, s:o}", "chat", wp_json_text(entry, "chat"), "label",
+        json_array_append_new(rows, json_pack("{s:s, s:O*, s:o}", "chat", wp_json_text(entry, "chat"),
+                                        "holder", json_object_get(entry, "holder"), "label",
                                         wp_label_role(entry, !wp_json_true(answer, "partial"))));
     }
     return rows;

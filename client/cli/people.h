@@ -13,7 +13,7 @@
 json_t *wp_label_role(const json_t *role, bool current);
 
 /* Returns the people, teams and roles of a `directory` reply as a new array of {"chat", "label"}. People also
- * have "similar". */
+ * have "similar", and roles "holder". */
 json_t *wp_directory_rows(const json_t *answer);
 
 /* Gives an agent that this command has just started a moment to connect. */

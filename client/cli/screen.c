@@ -4,7 +4,6 @@
 #include "client/cli/screen.h"
 
 #include <ncurses.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -137,30 +136,29 @@ static uint32_t control_key(wint_t key)
     static const uint32_t rows[32] = {[1] = WP_KEY_HOME,
         [2] = WP_KEY_LEFT,
         [3] = WP_KEY_QUIT,
-        [4] = WP_KEY_DELETE,
+        [4] = WP_KEY_DETAILS,
         [5] = WP_KEY_END,
-        [6] = WP_KEY_RIGHT,
-        [7] = WP_KEY_ACKNOWLEDGE,
+        [6] = WP_KEY_FORWARD,
+        [7] = WP_KEY_TAKE,
         [8] = WP_KEY_BACKSPACE,
         [9] = WP_KEY_TAB,
         [10] = WP_KEY_LINE,
         [11] = WP_KEY_CUT_RIGHT,
         [13] = WP_KEY_ENTER,
-        [14] = WP_KEY_DOWN,
-        [15] = WP_KEY_TEAM_ONLY,
+        [14] = WP_KEY_NEW,
+        [15] = WP_KEY_OPEN,
         [16] = WP_KEY_UP,
-        [17] = WP_KEY_QUOTE,
-        [18] = WP_KEY_DECLINE,
-        [19] = WP_KEY_ADD_HOLDER,
-        [20] = WP_KEY_CLOSE,
+        [17] = WP_KEY_SELECT,
+        [18] = WP_KEY_CANT,
+        [19] = WP_KEY_STAT,
+        [20] = WP_KEY_DONE,
         [21] = WP_KEY_CUT_LEFT,
         [23] = WP_KEY_CUT_WORD,
         [24] = WP_KEY_DISMISS,
-        [25] = WP_KEY_AGREE};
+        [25] = WP_KEY_AGREE,
+        [26] = WP_KEY_SUSPEND};
     if (key == 12) { /* Ctrl-L */
         clearok(stdscr, TRUE);
-    } else if (key == 26) { /* Ctrl-Z; ncurses gives the terminal back meanwhile */
-        raise(SIGTSTP);
     }
     return rows[key] ? rows[key] : WP_KEY_NONE;
 }

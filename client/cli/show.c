@@ -6,9 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/error.h"
 #include "client/cli/text.h"
-#include "proto/address.h"
 
 const char *wp_json_text(const json_t *object, const char *name)
 {
@@ -24,6 +22,11 @@ json_int_t wp_json_number(const json_t *object, const char *name)
 bool wp_json_true(const json_t *object, const char *name)
 {
     return json_is_true(json_object_get(object, name));
+}
+
+bool wp_json_is(const json_t *object, const char *name, const char *text)
+{
+    return strcmp(wp_json_text(object, name), text) == 0;
 }
 
 void wp_show_append(char *text, size_t text_size, const char *format, ...)
@@ -42,111 +45,76 @@ void wp_show_people(char *text, size_t text_size, const char *lead, const json_t
     }
 }
 
-/* People of a team by how far the message came to them. */
-struct reach {
-    size_t all, delivered, read, failed;
-    const json_t *first_failed;
-};
-
-static struct reach reach_count(const json_t *message)
+void wp_show_clean(char *text, size_t text_size, const char *lead, const char *words)
 {
-    const json_t *people = json_object_get(message, "people"), *person;
-    struct reach reach = {.all = json_array_size(people)};
-    size_t i;
-    json_array_foreach(people, i, person)
-    {
-        const char *state = wp_json_text(person, "state");
-        bool read = strcmp(state, "read") == 0,
-             failed = strcmp(state, "refused") == 0 || strcmp(state, "expired") == 0;
-        reach.read += read;
-        reach.delivered += read || strcmp(state, "delivered") == 0;
-        reach.failed += failed;
-        reach.first_failed = failed && !reach.first_failed ? person : reach.first_failed;
+    char *clean = wp_text_clean(words, strlen(words), false);
+    if (clean && clean[0]) {
+        wp_show_append(text, text_size, "%s%s", lead, clean);
     }
-    const json_t *counted =
-        json_object_get(message, "reach"); /* of very many people, who are not all listed */
-    if (counted) {
-        reach.all = (size_t)wp_json_number(counted, "all");
-        reach.delivered = (size_t)wp_json_number(counted, "delivered");
-        reach.read = (size_t)wp_json_number(counted, "read");
-        reach.failed = (size_t)wp_json_number(counted, "failed");
-    }
-    return reach;
+    free(clean);
 }
 
-void wp_show_status(const json_t *message, char *ret_text, size_t text_size)
+bool wp_show_failed(const json_t *message)
 {
-    static const char *const rows[][2] = {
-        {"waiting", "queued"}, {"sent", "✓ sent"}, {"delivered", "✓✓ delivered"}, {"read", "✓✓ read"}};
-    const char *state = wp_json_text(message, "state");
-    struct reach reach = reach_count(message);
+    return wp_json_true(json_object_get(message, "status"), "failed");
+}
+
+void wp_show_status(const json_t *message, char ret_text[WP_STATUS_SIZE])
+{
+    const json_t *status = json_object_get(message, "status");
+    const char *sign = "";
+    if (wp_show_failed(message)) {
+        sign = "✗ ";
+    } else if (wp_json_is(status, "code", "sent")) {
+        sign = "✓ ";
+    } else if (wp_json_is(status, "code", "delivered") || wp_json_is(status, "code", "read")) {
+        sign = "✓✓ ";
+    }
     ret_text[0] = '\0';
-    if (!wp_json_true(message, "mine") || json_object_get(message, "recalled")) {
-        return;
-    }
-    const json_t *people = json_object_get(message, "people"), *person;
-    size_t place;
-    bool role = wp_address_parse_chat(wp_json_text(message, "chat")).kind == WP_ADDRESS_ROLE && !json_object_get(message, "to");
-    /* It names all who got furthest, because any of them may hold the role by now. */
-    for (size_t i = sizeof rows / sizeof rows[0] - 1, count = 0; role && i > 0 && count == 0; i--) {
-        json_array_foreach(people, place, person)
-        {
-            if (strcmp(wp_json_text(person, "state"), rows[i][0]) != 0) {
-                continue;
-            }
-            if (++count == 1) {
-                snprintf(ret_text, text_size, "%s %s %s", rows[i][1],
-                    strcmp(rows[i][0], "read") ? "to" : "by", wp_json_text(person, "person"));
-            } else if (count <= 3) {
-                wp_show_append(ret_text, text_size, ", %s", wp_json_text(person, "person"));
-            } else if (count == 4) {
-                wp_show_append(ret_text, text_size, " and others");
-            }
-        }
-    }
-    if (ret_text[0]) {
-        return;
-    }
-    if (reach.delivered > 0) {
-        bool read = reach.read > 0;
-        snprintf(ret_text, text_size, "✓✓ %s %zu of %zu", read ? "read by" : "delivered to",
-            read ? reach.read : reach.delivered, reach.all);
-        return;
-    }
-    if (strcmp(state, "sent") == 0 && wp_json_true(message, "notified")) {
-        snprintf(ret_text, text_size, "✓ sent, phone notified");
-        return;
-    }
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (strcmp(state, rows[i][0]) == 0) {
-            snprintf(ret_text, text_size, "%s", rows[i][1]);
-        }
+    wp_show_clean(ret_text, WP_STATUS_SIZE, sign, wp_json_text(status, "text"));
+    wp_show_clean(ret_text, WP_STATUS_SIZE, ", ", wp_json_text(status, "note"));
+    if (!status && wp_json_true(message, "mine")) { /* An agent before 0.5.0 has no statuses. */
+        wp_show_clean(ret_text, WP_STATUS_SIZE, "", wp_json_text(message, "state"));
     }
 }
 
-/* What the sender can do about it, by the slug of the error. */
-static const char *advice(const char *slug)
+bool wp_show_caution(const json_t *message, char ret_text[WP_STATUS_SIZE])
 {
-    static const char *const rows[][2] = {
-        {"unknown-recipient", "check the name, or call"},
-        {"no-device", "call them instead"},
-        {"vacant", "call the switchboard"},
-        {"feature-level", "ask your administrator"},
-        {"rejected", "call instead"},
-        {"mailbox-full", "try again later, or call"},
-        {"denied", "ask your administrator"},
-        {"body-too-large", "split it into shorter messages"},
-        {"not-text", "describe it in a text message"},
-        {"rate", "try again in a minute"},
-        {"untrusted", "tell your administrator"},
-        {"stale-devices", "tell your administrator"},
-    };
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (strcmp(slug, rows[i][0]) == 0) {
-            return rows[i][1];
+    const json_t *caution = json_object_get(message, "caution");
+    ret_text[0] = '\0';
+    wp_show_clean(ret_text, WP_STATUS_SIZE, "", wp_json_text(caution, "text"));
+    if (wp_json_is(caution, "code", "written")) {
+        char when[WP_TIME_SIZE];
+        wp_show_time((uint64_t)wp_json_number(caution, "time"), when);
+        wp_show_append(ret_text, WP_STATUS_SIZE, " %s", when);
+    }
+    return wp_json_is(caution, "code", "check");
+}
+
+int wp_show_compare(const json_t *first, const json_t *second)
+{
+    json_int_t difference = wp_json_number(first, "order") - wp_json_number(second, "order");
+    if (difference == 0 && json_object_get(first, "order")) {
+        difference = strcmp(wp_json_text(first, "from"), wp_json_text(second, "from"));
+    }
+    if (difference == 0) {
+        difference = wp_json_number(first, "key") - wp_json_number(second, "key");
+    }
+    return (difference > 0) - (difference < 0);
+}
+
+void wp_show_insert(json_t *messages, json_t *message)
+{
+    size_t low = 0, high = json_array_size(messages);
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (wp_show_compare(json_array_get(messages, middle), message) > 0) {
+            high = middle;
+        } else {
+            low = middle + 1;
         }
     }
-    return "send it again, or call";
+    json_array_insert(messages, low, message);
 }
 
 bool wp_show_new(const json_t *message)
@@ -167,134 +135,25 @@ bool wp_show_kept(const json_t *message)
     return kept && wp_json_true(message, "mine") && !json_object_get(message, "recalled");
 }
 
-void wp_show_failure(const json_t *message, char *ret_text, size_t text_size)
-{
-    const char *state = wp_json_text(message, "state"), *reason = wp_json_text(message, "reason");
-    struct reach reach = reach_count(message);
-    const char *who = wp_json_text(reach.first_failed, "person");
-    const char *slug = wp_json_text(reach.first_failed, "error");
-    int error = wp_error_find(slug, strlen(slug));
-    const char *why = error ? wp_error_text(error) : wp_json_text(reach.first_failed, "state");
-    ret_text[0] = '\0';
-    if (!wp_json_true(message, "mine") || json_object_get(message, "recalled")) {
-        return;
-    }
-    if (strcmp(state, "refused") == 0 && wp_show_kept(message)) {
-        const char *name = wp_address_of_chat(wp_json_text(message, "chat"));
-        snprintf(ret_text, text_size,
-            "✗ not sent: %s cannot read encrypted messages, and others could read an unencrypted one. If %s "
-            "is a person, tell your administrator",
-            name, name);
-    } else if (strcmp(state, "refused") == 0 && !reason[0] && error) { /* Each member has a cause. */
-        char more[32] = "";
-        if (reach.failed > 1) {
-            snprintf(more, sizeof more, " and %zu more", reach.failed - 1);
-        }
-        snprintf(ret_text, text_size, "✗ not delivered to %s (%s)%s; %s", who, why, more, advice(slug));
-    } else if (strcmp(state, "refused") == 0) {
-        char *clean = wp_text_clean(reason, strlen(reason), false);
-        snprintf(ret_text, text_size, "✗ not delivered%s%s; %s", clean && clean[0] ? ": " : "",
-            clean ? clean : "",
-            json_object_get(message, "group") ? "if it is urgent, call"
-                                              : advice(wp_json_text(message, "error")));
-        free(clean);
-    } else if (strcmp(state, "expired") == 0) {
-        snprintf(ret_text, text_size, "✗ expired before delivery; send it again, or call");
-    } else if (reach.failed == 1) {
-        snprintf(ret_text, text_size, "✗ not delivered to %s (%s)", who, why);
-    } else if (reach.failed > 1) {
-        snprintf(ret_text, text_size, "✗ not delivered to %s (%s) and %zu more", who, why, reach.failed - 1);
-    }
-}
-
-/* Names who has the warning `kind`: "bob" or "bob and 2 more". False: nobody. */
-static bool warned_name(const json_t *message, const char *kind, char *ret_text, size_t text_size)
-{
-    bool direct = strcmp(wp_json_text(message, "warning"), kind) == 0;
-    const char *who = direct ? wp_address_parse_chat(wp_json_text(message, "chat")).name : NULL;
-    const json_t *person;
-    size_t i, others = 0;
-    json_array_foreach(json_object_get(message, "people"), i, person)
-    {
-        if (strcmp(wp_json_text(person, "warning"), kind) == 0) {
-            others += who != NULL;
-            who = who ? who : wp_json_text(person, "person");
-        }
-    }
-    snprintf(ret_text, text_size, others > 0 ? "%s and %zu more" : "%s", who ? who : "", others);
-    return who != NULL;
-}
-
-void wp_show_warning(const json_t *message, char *ret_text, size_t text_size)
-{
-    char who[WP_NAME_SIZE_MAX + 32];
-    ret_text[0] = '\0';
-    if (json_object_get(message, "recalled")) {
-        return;
-    }
-    if (warned_name(message, "locked", who, sizeof who)) {
-        snprintf(ret_text, text_size, "! all devices of %s are locked; if it is urgent, call", who);
-    } else if (warned_name(message, "unreachable", who, sizeof who)) {
-        snprintf(ret_text, text_size, "! no device of %s is connected or can be woken; if it is urgent, call",
-            who);
-    }
-}
-
 const char *wp_show_sealing(const json_t *message)
 {
-    const char *sealing = wp_json_text(message, "sealing");
-    if (json_object_get(message, "change")) {
+    if (json_object_get(message, "change") || json_object_get(message, "cover") ||
+        json_object_get(message, "service") || json_object_get(message, "notice")) {
         return "";
     }
-    if (json_object_get(message, "cover") || json_object_get(message, "service")) {
-        return "notice from the Wardpost service";
+    bool is_doubtful = wp_json_true(message, "unauthenticated");
+    if (is_doubtful && !json_object_get(message, "caution")) { /* An agent before 0.5.0 has no cautions. */
+        return "sender not verified";
     }
-    if (wp_json_text(message, "notice")[0]) {
-        return "lost message";
+    if (wp_json_is(message, "sealing", "plain")) {
+        return "not encrypted";
     }
-    return wp_json_true(message, "unauthenticated") ? "sender not verified"
-           : strcmp(sealing, "plain") == 0          ? "not encrypted"
-           : strcmp(sealing, "gateway") == 0        ? "automated message"
-                                                    : "";
+    return wp_json_is(message, "sealing", "gateway") && !is_doubtful ? "automated message" : "";
 }
 
-const char *wp_show_caution(const json_t *message)
+bool wp_show_outdated(const json_t *message)
 {
-    bool late = wp_json_true(message, "late");
-    if (wp_json_true(message, "unauthenticated")) {
-        return late ? "(late, sender not verified) " : "(sender not verified) ";
-    }
-    if (wp_json_true(message, "recovered")) {
-        return "(may be outdated) ";
-    }
-    if (!late && json_object_get(message, "overtaken")) {
-        return "(out of order) ";
-    }
-    return late ? "(late) " : json_object_get(message, "claimed") ? "(may be old) " : "";
-}
-
-const char *wp_show_overtaken(const json_t *message)
-{
-    const char *lane = wp_json_text(message, "overtaken");
-    if (wp_json_true(message, "overtaken_elsewhere")) {
-        return "out of order: see the newer message in your conversation with its sender";
-    }
-    if (strcmp(lane, "stat") == 0) {
-        return "out of order: written before a STAT above";
-    }
-    if (strcmp(lane, "urgent") == 0) {
-        return "out of order: written before an urgent message above";
-    }
-    if (!lane[0] && wp_json_true(message, "recovered")) {
-        return "resent after a device was lost: a later correction may be missing";
-    }
-    return lane[0] ? "out of order: written before a message above" : "";
-}
-
-const json_t *wp_show_preview(const json_t *chat)
-{
-    const json_t *preview = json_object_get(chat, "preview");
-    return preview ? preview : json_object_get(chat, "last");
+    return wp_json_is(json_object_get(message, "status"), "code", "corrected");
 }
 
 uint64_t wp_show_written_ms(const json_t *message)
@@ -302,38 +161,12 @@ uint64_t wp_show_written_ms(const json_t *message)
     return (uint64_t)wp_json_number(message, json_object_get(message, "written") ? "written" : "time");
 }
 
-void wp_show_late(const json_t *message, char *ret_text, size_t text_size)
+void wp_show_time(uint64_t time_ms, char ret_text[WP_TIME_SIZE])
 {
-    ret_text[0] = '\0';
-    if (!wp_json_true(message, "late")) {
-        return;
-    }
-    long long minutes = (wp_json_number(message, "received") - wp_json_number(message, "written")) / 60000;
-    long long hours = minutes / 60;
-    snprintf(ret_text, text_size, "late: arrived %lld %s after it was written",
-        hours < 2    ? minutes
-        : hours < 48 ? hours
-                     : hours / 24,
-        hours < 2    ? "min"
-        : hours < 48 ? "hours"
-                     : "days");
-}
-
-void wp_show_claimed(const json_t *message, char *ret_text, size_t text_size)
-{
-    time_t claimed_s = (time_t)(wp_json_number(message, "claimed") / 1000);
-    time_t shown_s = (time_t)(wp_show_written_ms(message) / 1000);
-    struct tm claimed;
-    struct tm shown;
-    ret_text[0] = '\0';
-    if (!json_object_get(message, "claimed") || !localtime_r(&claimed_s, &claimed) ||
-        !localtime_r(&shown_s, &shown)) {
-        return;
-    }
-    char when[32];
-    bool same_day = claimed.tm_year == shown.tm_year && claimed.tm_yday == shown.tm_yday;
-    strftime(when, sizeof when, same_day ? "%H:%M" : "%Y-%m-%d %H:%M", &claimed);
-    snprintf(ret_text, text_size, "written %s by the sender's clock", when);
+    time_t seconds = (time_t)(time_ms / 1000);
+    struct tm local = {0};
+    localtime_r(&seconds, &local);
+    strftime(ret_text, WP_TIME_SIZE, "%Y-%m-%d %H:%M", &local);
 }
 
 uint64_t wp_show_now_ms(const json_t *state, uint64_t wall_ms)
@@ -350,6 +183,9 @@ char *wp_show_text(const json_t *message, bool lines)
     }
     if (json_object_get(message, "recalled")) {
         return strdup("(message recalled)");
+    }
+    if (!lines && wp_show_outdated(message)) {
+        return strdup("(outdated text, hidden)");
     }
     char *clean = wp_text_clean(
         json_string_value(text) ? json_string_value(text) : "", json_string_length(text), lines);

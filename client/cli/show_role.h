@@ -8,13 +8,8 @@
 
 #define WP_ROLE_TEXT_SIZE 640U
 
-/* What follows the sender's name: " to %cardio", " as %cardio" or " as cover for %cardio"; then the
- * people of a list, and ", passed on by cem". */
-void wp_show_addressed(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE]);
-/* Why this user has a message that was for somebody else; or an empty text. */
-const char *wp_show_why_here(const json_t *message);
-/* Who else may get this user's open STAT. */
-void wp_show_planned(const json_t *message, char ret_text[WP_ROLE_TEXT_SIZE]);
+/* "bob is off duty, covered by carol". `profile` has the members `off_duty` and `cover`. */
+void wp_show_duty(const char *user, const json_t *profile, char ret_text[WP_ROLE_TEXT_SIZE]);
 /* Why a page may not reach somebody, such as "has no device". `person` is as in the reply to `reach`. */
 void wp_show_obstacle(const json_t *person, char ret_text[WP_ROLE_TEXT_SIZE]);
 /* Who holds a role and until when, and their obstacle. `role` is as in the reply to the request `role`. */

@@ -11,13 +11,14 @@
 #include "client/cli/home.h"
 #include "client/cli/screen.h"
 #include "client/cli/show.h"
-#include "client/cli/show_stat.h"
+#include "client/cli/show_page.h"
 #include "proto/address.h"
 
-#define CLOCK_MS 30000 /* "yesterday" and "since" are drawn anew at least as often */
+#define CLOCK_MS 1000 /* as wp_chat_clock asks */
 #define EVENTS_MAX 200 /* before the screen shows them */
 
 static volatile sig_atomic_t stopped;
+static bool suspending; /* Ctrl-Z waits until the agent has the queued requests. */
 
 static void stop(int number)
 {
@@ -56,12 +57,20 @@ static int agent_again(const struct wp_command *command, struct wp_talk **talk, 
     return error;
 }
 
+/* The member `context` is the chat's own note about a request. */
+static int request_ask(struct wp_talk *talk, json_t *request, json_t **ret_answer, char *ret_text, size_t text_size)
+{
+    json_t *copy = json_copy(request);
+    json_object_del(copy, "context");
+    return wp_talk_ask(talk, copy, ret_answer, ret_text, text_size);
+}
+
 /* False: the agent is gone. */
 static bool request_serve(struct wp_talk *talk, struct wp_chat *chat, json_t *request)
 {
     char text[1024] = "";
     json_t *answer = NULL;
-    int error = wp_talk_ask(talk, json_deep_copy(request), &answer, text, sizeof text);
+    int error = request_ask(talk, request, &answer, text, sizeof text);
     wp_chat_answer(chat, request, error, text[0] ? text : wp_error_text(error), answer);
     json_decref(request);
     json_decref(answer);
@@ -118,7 +127,12 @@ static bool keys_take(struct wp_chat *chat)
     bool taken = false;
     wp_chat_clock(chat, wp_clock_mono_us() / 1000);
     for (uint32_t key; (key = wp_screen_key()) != WP_KEY_NONE; taken = true) {
-        wp_chat_key(chat, key);
+        if (key == WP_KEY_SUSPEND) {
+            wp_chat_commit(chat);
+            suspending = true;
+        } else {
+            wp_chat_key(chat, key);
+        }
     }
     return taken;
 }
@@ -133,6 +147,10 @@ static int run(
         int error = agent_serve(command, talk, chat, &served);
         if (error || wp_chat_over(chat, &why)) {
             return wp_chat_over(chat, &why) ? WP_OK : error;
+        }
+        if (suspending && !wp_chat_wants(chat)) {
+            suspending = false;
+            raise(SIGTSTP); /* ncurses gives the terminal back meanwhile */
         }
         /* What was typed before the screen changes is meant for the screen as it is. */
         if (served) {
@@ -155,40 +173,31 @@ static int run(
     return WP_OK;
 }
 
-/* What was written right before the end leaves all the same. WP_E_TIMEOUT, told: nobody knows whether all of
- * it does. */
+/* What was written or answered right before the end is sent all the same. Returns an error that it has
+ * reported; a refused text is left to refused_tell. */
 static int sends_serve(struct wp_talk *talk, struct wp_chat *chat)
 {
-    int late = WP_OK;
+    int reported = WP_OK;
+    wp_chat_commit(chat);
     for (json_t *request; (request = wp_chat_request(chat)); json_decref(request)) {
         char text[1024] = "the background agent stopped";
-        bool declines = strcmp(wp_json_text(request, "do"), "decline") == 0;
-        if (talk && (declines || strcmp(wp_json_text(request, "do"), "acknowledge") == 0) &&
-            wp_talk_ask(talk, json_deep_copy(request), NULL, text, sizeof text) != WP_OK) {
-            fprintf(stderr, "wardpost: the STAT message was not %s: %s\n",
-                declines ? "declined" : "acknowledged", text);
-        }
-        bool closes = strcmp(wp_json_text(request, "do"), "close") == 0;
-        if (talk && (closes || strcmp(wp_json_text(request, "do"), "done") == 0) &&
-            wp_talk_ask(talk, json_deep_copy(request), NULL, text, sizeof text) != WP_OK) {
-            fprintf(stderr, "wardpost: the STAT message was not %s: %s\n", closes ? "closed" : "marked done", text);
-        }
-        if (strcmp(wp_json_text(request, "do"), "send") != 0) {
+        const json_t *context = json_object_get(request, "context");
+        if (!context && !wp_json_is(request, "do", "forward") && !wp_json_is(request, "do", "recall")) {
             continue;
         }
-        int error = talk ? wp_talk_ask(talk, json_deep_copy(request), NULL, text, sizeof text) : WP_E_CLOSED;
-        if (error == WP_E_TIMEOUT) {
-            char name[WP_ADDRESS_SIZE];
-            wp_chat_of_send(request, name);
-            late = error;
-            fprintf(stderr,
-                "wardpost: no response; the message to %s may still be sent, so check before resending\n",
-                wp_address_of_chat(name));
+        int error = talk ? request_ask(talk, request, NULL, text, sizeof text) : WP_E_CLOSED;
+        if (error && !wp_json_is(request, "do", "send")) {
+            reported = error;
+            fprintf(stderr, "wardpost: your last action (%s) has failed: %s\n", wp_json_text(request, "do"), text);
+        } else if (error == WP_E_TIMEOUT) {
+            reported = error;
+            fprintf(stderr, "wardpost: no response; the message %s may still be sent, so check before resending\n",
+                wp_json_text(context, "to"));
         } else if (error) {
             wp_chat_answer(chat, request, error, text, NULL);
         }
     }
-    return late;
+    return reported;
 }
 
 /* Tells to whom something was refused and not sent again; not what it said, since the terminal keeps that.
@@ -202,7 +211,7 @@ static int refused_tell(struct wp_chat *chat)
     {
         int error = (int)wp_json_number(draft, "error");
         if (error) {
-            fprintf(stderr, "wardpost: the last message to %s was not sent: %s\n", wp_address_of_chat(name),
+            fprintf(stderr, "wardpost: the last message %s was not sent: %s\n", wp_json_text(draft, "to"),
                 wp_json_text(draft, "why"));
         }
         first = first ? first : error;
@@ -221,6 +230,11 @@ int wp_person_chat(const struct wp_command *command)
     exit_code = exit_code ? exit_code : wp_home_open(command, true, &talk);
     if (exit_code) {
         return exit_code;
+    }
+    if (wp_home_is_old(talk)) {
+        fputs("wardpost: chat cannot start until that agent is replaced\n", stderr);
+        wp_talk_close(&talk);
+        return WP_EXIT_TEMPORARY;
     }
     wp_talk_listen(talk, ring);
     int error = wp_chat_create(name[0] ? name : NULL, &chat);

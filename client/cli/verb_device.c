@@ -40,28 +40,6 @@ static void state_print(const json_t *state)
     }
 }
 
-static void people_print(const json_t *message, uint64_t now_ms)
-{
-    const json_t *person;
-    size_t i;
-    json_array_foreach(json_object_get(message, "people"), i, person)
-    {
-        char when[32] = "";
-        if (wp_json_number(person, "time") > 0) {
-            wp_show_when((uint64_t)wp_json_number(person, "time"), now_ms, when, sizeof when);
-        }
-        const char *state = wp_json_text(person, "state");
-        state = strcmp(state, "sent") == 0 && wp_json_true(person, "notified") ? "notified" : state;
-        printf("    %-16s %-10s %s\n", wp_json_text(person, "person"),
-            strcmp(state, "waiting") == 0 ? "queued" : state, when);
-    }
-    json_array_foreach(json_object_get(message, "planned"), i, person)
-    {
-        printf("%s%s%s", i == 0 ? "    encrypted ahead for: " : ", ", wp_json_text(person, "person"),
-            i + 1 == json_array_size(json_object_get(message, "planned")) ? "\n" : "");
-    }
-}
-
 int wp_person_status(const struct wp_command *command)
 {
     struct wp_talk *talk;
@@ -78,11 +56,9 @@ int wp_person_status(const struct wp_command *command)
     const json_t *message = json_object_get(answer, "message");
     if (!exit_code && one) {
         wp_home_previewed(command, talk, message);
-        wp_message_print(command, message);
-        if (!command->json && json_object_get(message, "recalled")) {
-            wp_recall_people_print(message);
-        } else if (!command->json) {
-            people_print(message, wp_home_now_ms(talk));
+        wp_message_print(command, talk, message);
+        if (!command->json) {
+            wp_details_print(talk, message);
         }
     } else if (!exit_code && command->json) {
         json_object_del(answer, "n");

@@ -13,9 +13,7 @@
 #include "client/cli/home.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
-#include "client/cli/show_stat.h"
-#include "client/cli/show_thread.h"
-#include "client/cli/text.h"
+#include "client/cli/show_page.h"
 #include "proto/address.h"
 
 #define PAGE_COUNT 100
@@ -79,26 +77,32 @@ static int chat_collect(struct wp_talk *talk, const char *chat, json_int_t count
 
 static int key_compare(const void *a, const void *b)
 {
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
+    json_int_t first = wp_json_number(*(json_t *const *)a, "key"), second = wp_json_number(*(json_t *const *)b, "key");
+    return (first > second) - (first < second);
 }
 
-static int unread_print(const struct wp_command *command, const struct unread *unread)
+static int order_compare(const void *a, const void *b)
+{
+    return wp_show_compare(*(json_t *const *)a, *(json_t *const *)b);
+}
+
+static int unread_print(const struct wp_command *command, struct wp_talk *talk, const struct unread *unread)
 {
     size_t count = json_object_size(unread->messages), at = 0;
-    const char **keys = calloc(count + 1, sizeof *keys), *key;
-    json_t *message;
-    if (!keys) {
+    json_t **sorted = calloc(count + 1, sizeof *sorted), *message;
+    const char *key;
+    if (!sorted) {
         return WP_EXIT_TEMPORARY;
     }
     json_object_foreach(unread->messages, key, message)
     {
-        keys[at++] = key;
+        sorted[at++] = message;
     }
-    qsort(keys, count, sizeof *keys, key_compare);
+    qsort(sorted, count, sizeof *sorted, command->json ? key_compare : order_compare);
     for (size_t i = 0; i < count; i++) {
-        wp_message_print(command, json_object_get(unread->messages, keys[i]));
+        wp_message_print(command, talk, sorted[i]);
     }
-    free(keys);
+    free(sorted);
     if (fflush(stdout) != 0) {
         fprintf(stderr, "wardpost: cannot write the output; the messages remain unread\n");
         return WP_EXIT_IO;
@@ -127,7 +131,7 @@ static int unread_show(const struct wp_command *command, struct wp_talk *talk, s
         }
     }
     json_decref(answer);
-    exit_code = exit_code ? exit_code : unread_print(command, unread);
+    exit_code = exit_code ? exit_code : unread_print(command, talk, unread);
     json_object_foreach(unread->shown, name, shown)
     {
         exit_code =
@@ -237,7 +241,7 @@ static int event_show(
     }
     json_object_set_new(unread->messages, key,
         json_pack("{s:s, s:b, s:b}", "state", wp_json_text(message, "state"), "replaced", replaced, "unreached", unreached));
-    wp_message_print(command, message);
+    wp_message_print(command, talk, message);
     if (fflush(stdout) != 0) {
         return WP_EXIT_IO;
     }
@@ -286,7 +290,7 @@ int wp_person_listen(const struct wp_command *command)
             fprintf(stderr, "wardpost: this device is locked; no messages arrive until it is unlocked\n");
         }
         if (error == WP_OK) {
-            wp_overdue_print(overdue, json_object_get(event, "message"));
+            wp_overdue_print(talk, overdue, json_object_get(event, "message"));
             exit_code = event_show(command, talk, &unread, event);
             taken_back_print(taken_back, json_object_get(event, "message"));
             json_decref(event);
@@ -302,48 +306,60 @@ int wp_person_listen(const struct wp_command *command)
     return exit_code;
 }
 
+/* A row of `chats`, for a page or for a chat's last message. */
+static void row_print(const struct wp_command *command, struct wp_talk *talk, const json_t *row, uint64_t now_ms)
+{
+    const json_t *message = wp_show_work(row) ? row : json_object_get(row, "last");
+    char when[32], count[32] = "", label[WP_LABEL_SIZE], text[WP_LINE_SIZE], status[WP_STATUS_SIZE];
+    wp_home_previewed(command, talk, message);
+    wp_show_when(wp_show_written_ms(message), now_ms, when, sizeof when);
+    if (wp_json_number(row, "unread") > 0) {
+        snprintf(count, sizeof count, "%lld new", (long long)wp_json_number(row, "unread"));
+    }
+    wp_label_user(wp_json_text(row, "chat"), row, label);
+    wp_show_preview(message, 60, text);
+    printf("%7s  %-16s %-10s  %s%s\n", count, label, when, wp_show_lane(message), text);
+    if (wp_show_work(row)) {
+        wp_show_status(row, status);
+        printf("%9s[%s]  %s\n", "", status, wp_json_text(row, "id"));
+    }
+}
+
 int wp_person_chats(const struct wp_command *command)
 {
     struct wp_talk *talk;
-    json_t *answer = NULL, *chat;
+    json_t *answer = NULL, *row;
     size_t i;
     int exit_code = wp_home_open(command, true, &talk);
     if (exit_code) {
         return exit_code;
     }
     uint64_t now_ms = wp_home_now_ms(talk);
-    exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
-    if (!command->json) {
-        wp_show_open_first(answer);
-    }
-    json_array_foreach(json_object_get(answer, "chats"), i, chat)
+    bool lists_pages = !command->json && !wp_home_is_old(talk);
+    exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", lists_pages ? "overview" : "chats"), &answer);
+    json_array_foreach(json_object_get(answer, "pages"), i, row)
     {
-        const json_t *last = wp_show_preview(chat);
-        const char *name = wp_json_text(chat, "chat");
-        json_int_t unread = wp_json_number(chat, "unread");
-        char when[32], count[32] = "";
-        if (command->json) {
-            wp_json_line(chat);
-            continue;
-        }
-        wp_home_previewed(command, talk, last);
-        char *text = wp_show_text(last, false);
-        wp_show_when(wp_show_written_ms(last), now_ms, when, sizeof when);
-        if (unread > 0) {
-            snprintf(count, sizeof count, "%lld new", (long long)unread);
-        }
-        char label[WP_LABEL_SIZE], writer[WP_THREAD_TEXT_SIZE];
-        wp_show_writer(last, writer);
-        wp_label_user(name, chat, label);
-        printf("%7s  %-16s %-10s  %s%s%s%s%s%s%.*s\n", count, label, when, wp_json_text(chat, "open"),
-            wp_json_true(chat, "stat") ? "STAT unread; " : "",
-            wp_json_true(chat, "urgent") ? "urgent unread; " : "", wp_show_list_failure(last) ? "✗ " : "",
-            writer, wp_show_caution(last),
-            text ? (int)wp_text_fit(text, strlen(text), 60) : 0, text ? text : "");
-        free(text);
+        fputs(i == 0 ? "Pages\n" : "", stdout);
+        row_print(command, talk, row, now_ms);
     }
-    if (!exit_code && i == 0 && !command->json) {
-        fprintf(stderr, "no messages yet; to start a conversation, run: wardpost chat\n");
+    bool has_pages = i > 0;
+    json_array_foreach(json_object_get(answer, "chats"), i, row)
+    {
+        if (command->json) {
+            wp_json_line(row);
+        } else {
+            fputs(i == 0 && has_pages ? "Chats\n" : "", stdout);
+            row_print(command, talk, row, now_ms);
+        }
+    }
+    if (!exit_code && i == 0 && !has_pages && !command->json) {
+        fprintf(stderr, "no open pages or chats; to start a conversation, run: wardpost chat\n");
+    }
+    json_array_foreach(json_object_get(answer, "delayed"), i, row)
+    {
+        if (!command->json && !wp_show_work(row)) { /* A reply has no row of its own. */
+            wp_overdue_print(talk, NULL, row);
+        }
     }
     json_decref(answer);
     wp_talk_close(&talk);
@@ -354,6 +370,7 @@ int wp_person_chats(const struct wp_command *command)
 struct page {
     json_int_t before;
     json_int_t count;
+    json_int_t later_order; /* The lowest `order` in the newer parts. */
 };
 
 static int page_fetch(struct wp_talk *talk, const json_t *query, struct page page, json_t **ret_messages)
@@ -369,7 +386,7 @@ static int page_fetch(struct wp_talk *talk, const json_t *query, struct page pag
     return exit_code;
 }
 
-static const json_t *nth_oldest(const json_t *messages, bool newest_first, size_t index)
+static json_t *nth_oldest(const json_t *messages, bool newest_first, size_t index)
 {
     return json_array_get(messages, newest_first ? json_array_size(messages) - 1 - index : index);
 }
@@ -379,9 +396,9 @@ static const json_t *nth_oldest(const json_t *messages, bool newest_first, size_
 static int pages_find(struct wp_talk *talk, const json_t *query, bool newest_first, json_int_t wanted,
     struct wp_buffer *pages, json_t **oldest)
 {
-    for (json_int_t before = 0; wanted > 0;) {
+    for (json_int_t before = 0, lowest = INT64_MAX; wanted > 0;) {
         json_t *messages;
-        struct page page = {before, wanted < ANSWER_COUNT_MAX ? wanted : ANSWER_COUNT_MAX};
+        struct page page = {before, wanted < ANSWER_COUNT_MAX ? wanted : ANSWER_COUNT_MAX, lowest};
         int exit_code = page_fetch(talk, query, page, &messages);
         size_t count = json_array_size(messages);
         json_int_t newest = wp_json_number(nth_oldest(messages, newest_first, count - 1), "key");
@@ -392,7 +409,11 @@ static int pages_find(struct wp_talk *talk, const json_t *query, bool newest_fir
         }
         json_decref(*oldest);
         *oldest = messages;
-        page = (struct page){newest + 1, (json_int_t)count};
+        page = (struct page){newest + 1, (json_int_t)count, lowest};
+        for (size_t i = 0; i < count; i++) {
+            json_int_t order = wp_json_number(json_array_get(messages, i), "order");
+            lowest = order < lowest ? order : lowest;
+        }
         if (wp_buffer_append(pages, &page, sizeof page) != WP_OK) {
             fprintf(stderr, "wardpost: %s\n", wp_error_text(WP_E_NOMEM));
             return WP_EXIT_TEMPORARY;
@@ -403,7 +424,7 @@ static int pages_find(struct wp_talk *talk, const json_t *query, bool newest_fir
     return WP_EXIT_OK;
 }
 
-/* Asks for messages and prints them, oldest first. */
+/* Asks for messages and prints them in order. A message is held back while a newer part may precede it. */
 static int messages_print(
     const struct wp_command *command, json_t *request, bool newest_first, const char *none)
 {
@@ -421,23 +442,29 @@ static int messages_print(
         fprintf(stderr, "%s\n", none);
         exit_code = WP_EXIT_MISSING;
     }
-    json_int_t printed = 0;
+    json_int_t last_key = 0;
+    json_t *held = json_array();
     for (size_t left = pages.size / sizeof(struct page); !exit_code && left > 0; left--) {
+        struct page page = ((const struct page *)(void *)pages.data)[left - 1];
         if (!messages) {
-            exit_code =
-                page_fetch(talk, request, ((const struct page *)(void *)pages.data)[left - 1], &messages);
+            exit_code = page_fetch(talk, request, page, &messages);
         }
         for (size_t i = 0; i < json_array_size(messages); i++) {
-            const json_t *message = nth_oldest(messages, newest_first, i);
-            if (wp_json_number(message, "key") > printed) { /* Pages overlap if a message was just deleted. */
-                printed = wp_json_number(message, "key");
-                wp_home_previewed(command, talk, message);
-                wp_message_print(command, message);
+            json_t *message = nth_oldest(messages, newest_first, i);
+            if (wp_json_number(message, "key") > last_key) { /* Pages overlap if a message was just deleted. */
+                last_key = wp_json_number(message, "key");
+                wp_show_insert(held, message);
             }
+        }
+        while (json_array_size(held) > 0 && wp_json_number(json_array_get(held, 0), "order") < page.later_order) {
+            wp_home_previewed(command, talk, json_array_get(held, 0));
+            wp_message_print(command, talk, json_array_get(held, 0));
+            json_array_remove(held, 0);
         }
         json_decref(messages);
         messages = NULL;
     }
+    json_decref(held);
     json_decref(messages);
     json_decref(request);
     wp_buffer_free(&pages);

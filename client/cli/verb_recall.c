@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "client/cli/home.h"
 #include "client/cli/show.h"
-#include "client/cli/show_recall.h"
 
 #define CONFIRM_MS 3000U
 #define CHATS_LISTED 5U
@@ -21,7 +20,7 @@ static unsigned chat_list(const struct wp_command *command, struct wp_talk *talk
     for (size_t i = 0; i < json_array_size(messages); i++) {
         const json_t *message = json_array_get(messages, i);
         if (wp_json_true(message, "mine") && !json_object_get(message, "recalled")) {
-            wp_message_print(command, message);
+            wp_message_print(command, talk, message);
             if (!command->json) {
                 printf("    to recall it, run: wardpost recall %s\n", wp_json_text(message, "id"));
             }
@@ -101,9 +100,9 @@ static int recall(const struct wp_command *command, struct wp_talk *talk)
     }
     outcomes_await(talk, line);
     const json_t *message = json_object_get(line, "message");
-    wp_message_print(command, message);
+    wp_message_print(command, talk, message);
     if (!command->json) {
-        wp_recall_people_print(message);
+        wp_details_print(talk, message);
     }
     if (is_unconfirmed(message)) {
         exit_code = wp_home_barred(talk, "not recalled");

@@ -169,7 +169,7 @@ int wp_person_role(const struct wp_command *command)
     } else if (!exit_code) {
         answer_print(answer, command->all);
         if (command->argument_count == 3 && !wp_json_true(answer, "mine")) {
-            wp_taken_print(command, talk, wp_address_of_chat(command->arguments[2]));
+            wp_hand_over_print(command, talk, wp_address_of_chat(command->arguments[2]));
         }
     }
     json_decref(answer);

@@ -5,20 +5,20 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "client/cli/chat_answer.h"
+#include "client/cli/chat_compose.h"
 #include "client/cli/home.h"
 #include "client/cli/people.h"
 #include "client/cli/reach.h"
 #include "client/cli/show.h"
 #include "client/cli/show_role.h"
-#include "client/cli/show_stat.h"
+#include "client/cli/show_page.h"
 #include "proto/address.h"
 
 #define LEAVE_MS 3000u /* a device that is online needs less to send */
 #define ARRIVE_MS 600u /* and mostly knows by then that the message arrived, or was refused */
 #define COVER_MS 1500u /* The cluster names the cover of a refused STAT within this time. */
 #define SAY_MS 1000u   /* who waits longer is told for what */
-#define RECENT_COUNT 10
+#define RECENT_COUNT 100
 
 static bool state_is(const json_t *message, const char *state)
 {
@@ -51,6 +51,17 @@ static bool ended(const json_t *message)
                                        : state_is(message, "delivered") || state_is(message, "read");
 }
 
+/* Whether it does not reach somebody, now or permanently. */
+static bool has_obstacle(const json_t *message)
+{
+    const json_t *people = json_object_get(message, "people");
+    bool found = failed(message) || json_object_get(message, "warning");
+    for (size_t i = 0; i < json_array_size(people) && !found; i++) {
+        found = has_obstacle(json_array_get(people, i));
+    }
+    return found;
+}
+
 static bool connects(struct wp_talk *talk)
 {
     json_t *state = NULL;
@@ -78,7 +89,7 @@ static void wait_say(struct wp_talk *talk, const json_t *message)
         fprintf(stderr, "%s%sWaiting for a connection. If you press Ctrl-C, the message stays queued.\n",
             offline, offline[0] ? "\n" : "");
     } else {
-        fprintf(stderr, "✓ sent; waiting for delivery\n");
+        fprintf(stderr, "✓ Sent; waiting for delivery\n");
     }
 }
 
@@ -105,7 +116,7 @@ static json_t *await(const struct wp_command *command, struct wp_talk *talk, jso
     uint64_t now_us = wp_clock_mono_us(), end_us = now_us + 1000ull * command->timeout_ms;
     uint64_t say_us = connects(talk) ? now_us + 1000ull * SAY_MS : now_us;
     int error = WP_OK;
-    char warning[200] = "";
+    char warning[WP_LINE_SIZE] = "";
     json_t *told = json_object();
     while (!ended(message) && now_us < end_us && (error == WP_OK || error == WP_E_TIMEOUT)) {
         bool waited = state_is(message, "waiting");
@@ -116,11 +127,11 @@ static json_t *await(const struct wp_command *command, struct wp_talk *talk, jso
         message = message_next(talk, message, say_us < end_us ? say_us : end_us, &error);
         now_us = wp_clock_mono_us();
         if (json_object_get(message, "delayed")) {
-            wp_overdue_print(told, message);
+            wp_overdue_print(talk, told, message);
         }
-        if (!warning[0]) {
-            wp_show_warning(message, warning, sizeof warning);
-            fprintf(stderr, "%s%s", warning, warning[0] ? "\n" : "");
+        if (!warning[0] && !ended(message) && has_obstacle(message)) {
+            wp_home_explain(talk, message, warning);
+            fprintf(stderr, "%s\n", warning);
         }
         if (waited && !state_is(message, "waiting")) {
             say_us = now_us + 1000ull * SAY_MS;
@@ -163,7 +174,7 @@ static void covers_print(struct wp_talk *talk, json_t *message)
     for (int failure = WP_OK; !failure && !json_object_get(message, "told");) {
         message = message_next(talk, message, end_us, &failure);
     }
-    wp_overdue_print(NULL, message);
+    wp_overdue_print(talk, NULL, message);
     json_decref(message);
 }
 
@@ -193,7 +204,7 @@ static bool forward_failed(const json_t *message)
 static int outcome_print(
     const struct wp_command *command, struct wp_talk *talk, const char *chat, const json_t *message)
 {
-    char text[512], offline[512] = "";
+    char text[WP_LINE_SIZE], status[WP_STATUS_SIZE], offline[512] = "";
     char name[WP_LABEL_SIZE];
     recipients_write(message, name);
     const char *id = wp_json_text(message, "id");
@@ -201,10 +212,7 @@ static int outcome_print(
     const char *kept = wp_show_kept(message)
                            ? "\nwardpost: to send this and future messages to them unencrypted, add --plain"
                            : "";
-    wp_show_failure(message, text, sizeof text);
-    if (json_object_get(message, "recalled")) {
-        snprintf(text, sizeof text, "the message has been recalled");
-    }
+    wp_home_explain(talk, message, text);
     int barred = WP_EXIT_OK;
     if (state_is(message, "waiting")) {
         barred = wp_home_barred(talk, "not sent");
@@ -214,30 +222,23 @@ static int outcome_print(
         wp_json_line(message);
     } else if (barred) {
         fprintf(stderr, "If it is urgent, call. The message is sent only if this device is unlocked.\n");
-    } else if (text[0]) {
+    } else if (failed(message) || json_object_get(message, "recalled")) {
         fprintf(stderr, "wardpost: %s%s\n", text, kept);
     } else if (state_is(message, "waiting")) {
         printf("queued for %s; it will be sent automatically%s%s\n", name, offline[0] ? "\n" : "", offline);
     } else {
-        wp_show_status(message, text, sizeof text);
-        printf("%s  %s  %s\n", text, name, id);
-    }
-    wp_show_warning(message, text, sizeof text);
-    if (text[0] && !command->json && !command->wait) { /* --wait has said it */
-        fflush(stdout);
-        fprintf(stderr, "%s\n", text);
+        wp_show_status(message, status);
+        printf("%s  %s  %s\n", status, name, id);
+        if (has_obstacle(message) && !late) { /* --wait has said it */
+            fflush(stdout);
+            fprintf(stderr, "%s%s\n", text, kept);
+        }
     }
     const json_t *people = json_object_get(message, "people");
-    char planned[WP_ROLE_TEXT_SIZE];
-    wp_show_planned(message, planned);
-    if (planned[0] && !command->json) {
-        fflush(stdout);
-        fprintf(stderr, "%s\n", planned);
-    }
     enum wp_address_kind kind = wp_address_parse_chat(chat).kind;
     /* A STAT to a vacant role, or to a team without a device, is overdue at once. */
     if (kind == WP_ADDRESS_ROLE || (kind == WP_ADDRESS_TEAM && failed(message))) {
-        wp_overdue_print(NULL, message);
+        wp_overdue_print(talk, NULL, message);
     }
     if (kind == WP_ADDRESS_TEAM && state_is(message, "sent") && people && json_array_size(people) == 0 &&
         !json_object_get(message, "reach")) {
@@ -257,13 +258,13 @@ static int outcome_print(
 /* Asks the person who sits in front of it whether a message that was kept back may leave unencrypted. */
 static json_t *kept_send(const struct wp_command *command, struct wp_talk *talk, json_t *message)
 {
-    char text[512], line[16];
+    char text[WP_LINE_SIZE], line[16];
     json_t *answer = NULL;
     if (!wp_show_kept(message) || command->json || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
         return message;
     }
-    wp_show_failure(message, text, sizeof text);
-    fprintf(stderr, "%s.\nSend this and future messages to them unencrypted? [y/N] ", text);
+    wp_home_explain(talk, message, text);
+    fprintf(stderr, "%s\nSend this and future messages to them unencrypted? [y/N] ", text);
     clearerr(stdin); /* the message may have been typed there */
     if (!fgets(line, sizeof line, stdin) || (line[0] != 'y' && line[0] != 'Y') ||
         wp_home_ask(
@@ -277,13 +278,13 @@ static json_t *kept_send(const struct wp_command *command, struct wp_talk *talk,
 }
 
 /* The agent answers from its cache and then refreshes it. One of release 0.1.0 refuses. */
-static void duty_read(struct wp_talk *talk, const char *chat, char ret_text[WP_STAT_TEXT_SIZE])
+static void duty_read(struct wp_talk *talk, const char *chat, char ret_text[WP_LINE_SIZE])
 {
     json_t *profile = NULL;
     struct wp_address peer = wp_address_parse_chat(chat);
     if (peer.kind == WP_ADDRESS_USER) {
         wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "profile", "user", peer.name), &profile, ret_text,
-            WP_STAT_TEXT_SIZE);
+            WP_LINE_SIZE);
     }
     wp_show_duty(peer.name, profile, ret_text);
     json_decref(profile);
@@ -304,48 +305,90 @@ static void people_duty_print(struct wp_talk *talk, const char *role, const json
     json_decref(people);
 }
 
-/* Who outside the team awaits a reply in `chat`: a new reference, or NULL. Returns an exit code. */
-static int pagers_read(struct wp_talk *talk, const char *chat, json_t **ret_pagers)
+/* Who outside the team awaits a reply in `chat`: a new reference, or NULL. */
+static json_t *pagers_read(struct wp_talk *talk, const char *chat)
 {
-    json_t *answer = NULL;
-    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
-    const json_t *row;
+    json_t *answer = wp_home_try(talk, json_pack("{s:s}", "do", "chats")), *pagers = NULL, *row;
     size_t i;
-    *ret_pagers = NULL;
     json_array_foreach(json_object_get(answer, "chats"), i, row)
     {
-        if (strcmp(wp_json_text(row, "chat"), chat) == 0) {
-            *ret_pagers = json_incref(json_object_get(row, "pagers"));
+        if (wp_json_is(row, "chat", chat)) {
+            pagers = json_incref(json_object_get(row, "pagers"));
             break;
         }
     }
     json_decref(answer);
-    return exit_code;
+    return pagers;
 }
 
-/* An answer to one message is not for those who await an answer to another. */
-static void pagers_narrow(struct wp_talk *talk, const char *chat, const char *id, json_t *request, json_t **pagers)
+/* The recent, unfinished pages in `chat` from `sender`, or from anybody else if that is NULL. A new array. */
+static json_t *pages_read(struct wp_talk *talk, const char *chat, const char *sender)
 {
-    json_t *answer = NULL;
-    char problem[WP_STAT_TEXT_SIZE];
-    wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "thread", id ? "id" : "chat", id ? id : chat), &answer, problem, sizeof problem);
-    const json_t *thread = json_object_get(answer, "thread");
-    json_t *chosen = json_object_get(thread, "pagers");
-    if (chosen && !id) {
-        json_object_set(request, "reply_to", json_object_get(thread, "reply_to"));
-        json_object_set_new(request, "quote", json_false());
-        json_t *omitted = wp_answers_omitted(*pagers, chosen);
-        for (size_t i = 0; i < json_array_size(omitted); i++) {
-            fprintf(stderr, "! this reply does not go to %s; answer their page with --reply-to\n",
-                wp_address_of_chat(wp_json_text(json_array_get(omitted, i), "chat")));
+    json_t *answer = wp_home_try(talk,
+        json_pack("{s:s, s:s, s:i, s:b}", "do", "messages", "chat", chat, "count", RECENT_COUNT, "replies", false));
+    json_t *pages = json_array(), *page;
+    size_t i;
+    json_array_foreach(json_object_get(answer, "messages"), i, page)
+    {
+        if (wp_show_work(page) && !wp_json_true(wp_show_work(page), "finished") && !wp_json_true(page, "mine") &&
+            (!sender || wp_json_is(page, "from", sender))) {
+            json_array_append(pages, page);
         }
-        json_decref(omitted);
-    }
-    if (chosen || id) {
-        json_decref(*pagers);
-        *pagers = json_incref(chosen);
     }
     json_decref(answer);
+    return pages;
+}
+
+/* Makes `request` a reply to `page`. The agent then chooses its recipients and, without --lane, its lane. */
+static void page_choose(const struct wp_command *command, json_t *request, const json_t *page)
+{
+    json_object_del(request, "to");
+    json_object_del(request, "team");
+    json_object_del(request, "also");
+    json_object_set(request, "page", json_object_get(page, "key"));
+    if (!command->has_lane) {
+        json_object_del(request, "lane");
+    }
+}
+
+/* --reply names no message, so it works only where just one can be meant. Returns an exit code. */
+static int outsider_choose(const struct wp_command *command, struct wp_talk *talk, const char *chat, json_t *request)
+{
+    const json_t *also = json_object_get(request, "also");
+    if (json_array_size(also) == 0) {
+        return WP_EXIT_OK;
+    }
+    json_t *pages = pages_read(talk, chat, json_string_value(json_array_get(also, 0)));
+    bool is_ambiguous = json_array_size(also) > 1 || json_array_size(pages) > 1;
+    if (is_ambiguous) {
+        fprintf(stderr, "wardpost: not sent: several messages await a reply; name one with --reply-to ID\n"
+                        "to see their IDs, run: wardpost history '%s' --ids\n", chat);
+    } else if (json_array_size(pages) == 1 && command->lane != WP__LANE__STAT) {
+        page_choose(command, request, json_array_get(pages, 0));
+    }
+    json_decref(pages);
+    return is_ambiguous ? WP_EXIT_USAGE : WP_EXIT_OK;
+}
+
+/* Addresses the reply to a message, whose `thread` the agent has given. Returns whether it goes by name. */
+static bool reply_address(const struct wp_command *command, json_t *request, const json_t *thread)
+{
+    const json_t *page = json_object_get(thread, "page"), *people = json_object_get(thread, "people");
+    bool by_name = wp_json_true(thread, "to_people") && command->lane != WP__LANE__STAT;
+    json_object_set(request, "reply_to", json_object_get(thread, "reply_to"));
+    if (wp_show_work(page) && command->lane != WP__LANE__STAT) {
+        page_choose(command, request, page);
+    } else if (by_name) {
+        json_t *names = json_array();
+        for (size_t i = 0; i < json_array_size(people); i++) {
+            json_array_append(names, json_object_get(json_array_get(people, i), "person"));
+        }
+        json_object_del(request, "to");
+        json_object_del(request, "team");
+        json_object_del(request, "also");
+        json_object_set_new(request, "people", names);
+    }
+    return by_name;
 }
 
 static void pagers_print(const json_t *pagers, bool reply)
@@ -369,64 +412,41 @@ static void pagers_print(const json_t *pagers, bool reply)
     }
 }
 
-/* This verb cannot know that the user has seen a STAT, so its reply acknowledges none. */
-static void unacknowledged_print(struct wp_talk *talk, const char *chat)
+/* A message takes no page, and belongs to one only if it names it. Its sender may expect otherwise. */
+static void open_pages_print(struct wp_talk *talk, const json_t *message)
 {
-    json_t *answer = NULL;
-    char text[256];
-    wp_talk_ask(talk, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", RECENT_COUNT),
-        &answer, text, sizeof text);
-    const json_t *message;
+    json_t *pages = pages_read(talk, wp_json_text(message, "chat"), NULL), *page;
+    const char *caller = NULL;
+    bool is_open = false;
     size_t i;
-    json_array_foreach(json_object_get(answer, "messages"), i, message)
+    json_array_foreach(pages, i, page)
     {
-        if (wp_json_true(message, "declinable")) {
-            fprintf(stderr, "! a STAT from %s is still unacknowledged; to see it, run: wardpost ack\n",
-                wp_json_text(message, "from"));
-            break;
+        is_open = is_open || wp_json_true(wp_show_work(page), "open");
+        if (wp_json_is(wp_show_work(page), "alert", "answer")) {
+            caller = wp_json_text(page, "from");
         }
     }
-    json_decref(answer);
-}
-
-/* A message to an address does not reach the others in its thread, so its sender is told how to. */
-static void thread_hint_write(struct wp_talk *talk, const char *chat, char ret_text[WP_STAT_TEXT_SIZE])
-{
-    json_t *answer = NULL;
-    wp_talk_ask(talk, json_pack("{s:s, s:s}", "do", "thread", "chat", chat), &answer, ret_text, WP_STAT_TEXT_SIZE);
-    const json_t *thread = json_object_get(answer, "thread");
-    ret_text[0] = '\0';
-    if (wp_json_true(thread, "to_people")) {
-        wp_show_append(ret_text, WP_STAT_TEXT_SIZE, "! this is sent only to %s", wp_address_of_chat(chat));
-        wp_show_people(ret_text, WP_STAT_TEXT_SIZE, "; to answer ", json_object_get(thread, "people"));
-        wp_show_append(ret_text, WP_STAT_TEXT_SIZE, ", run: wardpost send --reply-to %s TEXT\n",
-            wp_json_text(json_object_get(thread, "page"), "id"));
+    if (caller) {
+        fprintf(stderr, "! a STAT from %s is still not taken; to see it, run: wardpost ack\n", caller);
     }
-    json_decref(answer);
+    if (is_open && !json_object_get(message, "page_key")) {
+        fprintf(stderr, "this is not a reply to a page; to answer one, use --reply-to ID\n");
+    }
+    json_decref(pages);
 }
 
 int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const char *chat, json_t *request)
 {
     enum wp_address_kind kind = wp_address_parse_chat(chat).kind;
-    bool to_pagers = kind == WP_ADDRESS_TEAM && (command->reply || command->reply_to);
     json_t *answer = NULL;
-    json_t *pagers = NULL;
-    char hint[WP_STAT_TEXT_SIZE] = "";
-    int exit_code = kind == WP_ADDRESS_TEAM ? pagers_read(talk, chat, &pagers) : 0;
-    if (to_pagers && pagers) {
-        pagers_narrow(talk, chat, command->reply_to, request, &pagers);
-    }
-    if (to_pagers && pagers) {
-        json_object_set_new(request, "also", wp_answers_also(pagers));
-    }
-    if (chat[0] && !command->reply_to && command->lane != WP__LANE__STAT) {
-        thread_hint_write(talk, chat, hint);
-    }
-    exit_code = exit_code ? exit_code : wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
+    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
     exit_code = exit_code ? exit_code : wp_home_ask(talk, json_incref(request), &answer);
     if (!exit_code) {
-        char duty[WP_STAT_TEXT_SIZE], names[WP_LABEL_SIZE];
+        char duty[WP_LINE_SIZE], names[WP_LABEL_SIZE];
         json_t *message = json_incref(json_object_get(answer, "message"));
+        if (!command->json) {
+            wp_page_name_print(stderr, command, talk, message);
+        }
         if (!chat[0] || command->reply_to) {
             recipients_write(message, names);
             fprintf(stderr, "this goes to %s\n", names);
@@ -440,16 +460,13 @@ int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const ch
         if (kind == WP_ADDRESS_ROLE || !chat[0]) {
             people_duty_print(talk, chat, message);
         }
-        pagers_print(pagers, to_pagers && (json_array_size(pagers) > 0 || command->reply));
-        fputs(hint, stderr);
-        unacknowledged_print(talk, wp_json_text(message, "chat"));
+        open_pages_print(talk, message);
         exit_code = outcome_print(command, talk, chat, message);
         if (kind == WP_ADDRESS_USER && command->lane == WP__LANE__STAT) {
             covers_print(talk, message);
         }
         json_decref(message);
     }
-    json_decref(pagers);
     json_decref(answer);
     return fflush(stdout) == 0 ? exit_code : WP_EXIT_IO;
 }
@@ -468,14 +485,20 @@ int wp_person_send(const struct wp_command *command)
         exit_code = wp_home_ask(talk, json_pack("{s:s, s:s}", "do", "thread", "id", command->reply_to), &answer);
     }
     const json_t *thread = json_object_get(answer, "thread");
-    const json_t *people = NULL;
-    if (wp_json_true(thread, "to_people") && command->lane != WP__LANE__STAT) {
-        people = json_object_get(thread, "people");
-    } else if (thread) {
+    json_t *pagers = json_incref(json_object_get(thread, "pagers"));
+    bool to_team = !exit_code && wp_address_parse_chat(chat).kind == WP_ADDRESS_TEAM;
+    bool is_reply = thread || command->reply;
+    if (thread) {
         snprintf(chat, sizeof chat, "%s", wp_json_text(thread, "chat"));
+    } else if (to_team) {
+        pagers = pagers_read(talk, chat);
     }
-    json_t *request = wp_send_request(chat, people, text, wp_lane_name(command->lane));
-    json_object_set(request, "reply_to", json_object_get(thread, "reply_to"));
+    json_t *request = wp_send_request(chat, text, wp_lane_name(command->lane), is_reply ? pagers : NULL);
+    if (thread && reply_address(command, request, thread)) {
+        chat[0] = '\0';
+    } else if (to_team) {
+        exit_code = outsider_choose(command, talk, chat, request);
+    }
     if (command->ttl_s) {
         json_object_set_new(request, "ttl", json_integer(command->ttl_s));
     }
@@ -485,6 +508,10 @@ int wp_person_send(const struct wp_command *command)
     if (!exit_code) {
         exit_code = wp_send_run(command, talk, chat, request);
     }
+    if (!exit_code && chat[0] && (to_team || json_array_size(pagers) > 0)) {
+        pagers_print(pagers, is_reply);
+    }
+    json_decref(pagers);
     json_decref(request);
     json_decref(answer);
     wp_talk_close(&talk);

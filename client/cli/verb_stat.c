@@ -1,44 +1,72 @@
-/* `wardpost ack`, `wardpost decline`, `wardpost close` and `wardpost duty`. */
+/* `wardpost ack`, `wardpost decline`, `wardpost done`, `wardpost close` and `wardpost duty`. */
 #include <string.h>
 
 #include "base/clock.h"
 #include "client/cli/home.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
-#include "client/cli/show_stat.h"
+#include "client/cli/show_role.h"
 #include "proto/address.h"
 
 #define CONFIRM_US 3000000U
-#define SIGNATURE_US 2000000U /* A signature follows the cluster's notice within this time. */
 
-/* An answer to a STAT, or its sender's closing. */
+/* An answer to a page, or its sender's closing. */
 struct stat_answer {
     const char *verb;
-    const char *request;
-    const char *member; /* Of the message; it has `unsent` until the cluster has accepted the answer. */
+    const char *purpose; /* Completes "to ... it". */
+    const char *action;  /* The request, and its name in the page's `actions`. */
+    const char *request; /* The request of earlier releases, whose refusals scripts rely on. */
+    const char *member;  /* Of the message; it has `unsent` until the cluster has accepted the answer. */
     const char *failure;
-    const char *list; /* Of the request `chats`: the messages that the verb lists without an ID. */
+    const char *list; /* Of the request `chats`: the messages that the verb lists as JSON. */
     const char *done; /* The member that says so when the cluster has accepted it. */
+    bool by_sender;
 };
+
+static bool is_offered(const json_t *page, const struct stat_answer *kind)
+{
+    return wp_show_offers(page, kind->action) && wp_json_true(page, "mine") == kind->by_sender;
+}
 
 static int open_list(const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
     json_t *answer = NULL;
-    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
-    const json_t *list = json_object_get(answer, kind->list);
+    bool lists_pages = !command->json && !wp_home_is_old(talk), is_empty = true;
+    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", lists_pages ? "overview" : "chats"), &answer);
+    const json_t *list = json_object_get(answer, lists_pages ? "pages" : kind->list);
     for (size_t i = json_array_size(list); i-- > 0;) {
-        wp_home_previewed(command, talk, json_array_get(list, i));
-        wp_message_print(command, json_array_get(list, i));
+        const json_t *page = json_array_get(list, i);
+        if (lists_pages && !is_offered(page, kind)) {
+            continue;
+        }
+        is_empty = false;
+        wp_home_previewed(command, talk, page);
+        wp_message_print(command, talk, page);
         if (!command->json) {
-            printf("    to %s it, run: wardpost %s %s\n", kind->request, kind->verb,
-                wp_json_text(json_array_get(list, i), "id"));
+            bool also_takes = strcmp(kind->verb, "done") == 0 && wp_show_offers(page, "take");
+            printf("    to %s%s it, run: wardpost %s %s\n", also_takes ? "take and " : "", kind->purpose,
+                kind->verb, wp_json_text(page, "id"));
         }
     }
-    if (!exit_code && !list && !command->json) {
-        (void)fprintf(stderr, "no %s STAT messages\n", kind->list);
+    if (!exit_code && is_empty && !command->json) {
+        (void)fprintf(stderr, "no pages to %s\n", kind->purpose);
     }
     json_decref(answer);
     return exit_code;
+}
+
+/* Whether the message `id` is answered with `action`. Only `close` may stop an escalation. */
+static bool takes_action(struct wp_talk *talk, const char *id, const struct stat_answer *kind)
+{
+    json_t *answer = wp_home_try(talk, json_pack("{s:s, s:s}", "do", "page", "id", id));
+    const json_t *page = json_object_get(answer, "page");
+    bool mine = wp_json_true(page, "mine"), is_stat = wp_json_is(page, "lane", "stat");
+    bool takes = page && mine == kind->by_sender && (!is_stat || is_offered(page, kind));
+    if (page && strcmp(kind->verb, "done") == 0) {
+        takes = !(mine && is_stat && wp_json_true(wp_show_work(page), "untaken"));
+    }
+    json_decref(answer);
+    return takes;
 }
 
 static const char *unsent_of(const json_t *line, const struct stat_answer *kind)
@@ -48,7 +76,8 @@ static const char *unsent_of(const json_t *line, const struct stat_answer *kind)
 
 static bool is_queued(const json_t *line, const struct stat_answer *kind)
 {
-    return strcmp(unsent_of(line, kind), "queued") == 0;
+    return strcmp(unsent_of(line, kind), "queued") == 0 ||
+           wp_json_is(json_object_get(json_object_get(line, "message"), "status"), "code", "sending");
 }
 
 static json_int_t key_of(const json_t *line)
@@ -56,20 +85,12 @@ static json_int_t key_of(const json_t *line)
     return wp_json_number(json_object_get(line, "message"), "key");
 }
 
-static bool is_unsigned(const json_t *line, const struct stat_answer *kind)
-{
-    const json_t *message = json_object_get(line, "message");
-    return !unsent_of(line, kind)[0] && wp_show_taker(message)[0] &&
-           !wp_json_true(json_object_get(message, "acknowledged"), "verified");
-}
-
-/* Updates `line` from the agent's events while it `is_pending`, for `wait_us` at most. */
-static void line_await(struct wp_talk *talk, json_t *line, const struct stat_answer *kind,
-    bool (*is_pending)(const json_t *, const struct stat_answer *), uint64_t wait_us)
+/* Updates `line` from the agent's events while the answer is queued, for CONFIRM_US at most. */
+static void line_await(struct wp_talk *talk, json_t *line, const struct stat_answer *kind)
 {
     json_t *event;
-    uint64_t end_us = wp_clock_mono_us() + wait_us;
-    for (uint64_t now_us; is_pending(line, kind) && (now_us = wp_clock_mono_us()) < end_us &&
+    uint64_t end_us = wp_clock_mono_us() + CONFIRM_US;
+    for (uint64_t now_us; is_queued(line, kind) && (now_us = wp_clock_mono_us()) < end_us &&
                           !wp_talk_next(talk, (unsigned)((end_us - now_us) / 1000) + 1, &event);) {
         if (key_of(event) == key_of(line)) {
             json_object_update(line, event);
@@ -78,39 +99,32 @@ static void line_await(struct wp_talk *talk, json_t *line, const struct stat_ans
     }
 }
 
-static const char *end_of(const json_t *message)
-{
-    if (json_object_get(message, "withdrawn")) {
-        return "is already taken back";
-    }
-    if (json_object_get(message, "closed")) {
-        return "is already closed";
-    }
-    return json_object_get(message, "acknowledged") ? "is already acknowledged" : "is not open";
-}
-
 /* Waits briefly for the cluster, and prints the message with its text. The answer is stored either way. */
 static int answer_give(const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
     json_t *line = NULL;
+    bool is_action = takes_action(talk, command->arguments[0], kind);
     int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
     if (!exit_code) {
-        exit_code = wp_home_ask(
-            talk, json_pack("{s:s, s:s}", "do", kind->request, "id", command->arguments[0]), &line);
+        exit_code = wp_home_ask(talk,
+            json_pack(
+                "{s:s, s:s}", "do", is_action ? kind->action : kind->request, "id", command->arguments[0]),
+            &line);
     }
-    line_await(talk, line, kind, is_queued, CONFIRM_US);
-    line_await(talk, line, kind, is_unsigned, SIGNATURE_US);
+    line_await(talk, line, kind);
     if (!exit_code) {
         const json_t *message = json_object_get(line, "message");
-        wp_message_print(command, message);
+        wp_message_print(command, talk, message);
         if (is_queued(line, kind)) {
             exit_code = wp_home_barred(talk, kind->failure);
         } else if (unsent_of(line, kind)[0]) {
+            char reasons[WP_LINE_SIZE];
+            wp_home_explain(talk, message, reasons);
+            (void)fprintf(stderr, "wardpost: %s: %s\n", kind->failure, reasons);
             exit_code = WP_EXIT_REFUSED;
-        } else if (!json_object_get(message, kind->done)) {
+        } else if (!is_action && !json_object_get(message, kind->done)) {
             (void)fflush(stdout);
-            (void)fprintf(
-                stderr, "%s: this STAT %s, so nothing was changed\n", kind->failure, end_of(message));
+            (void)fprintf(stderr, "%s: this page is not open, so nothing was changed\n", kind->failure);
         } else if (wp_json_true(json_object_get(message, kind->done), "notice_only") && !command->json) {
             (void)fflush(stdout);
             (void)fputs(
@@ -137,27 +151,35 @@ static int answer_run(const struct wp_command *command, const struct stat_answer
 
 int wp_person_ack(const struct wp_command *command)
 {
-    static const struct stat_answer kind = {
-        "ack", "acknowledge", "acknowledged", "not acknowledged", "unacknowledged", "acknowledged"};
+    static const struct stat_answer kind = {"ack", "take", "take", "acknowledge", "acknowledged",
+        "not acknowledged", "unacknowledged", "acknowledged", false};
     return answer_run(command, &kind);
 }
 
 int wp_person_decline(const struct wp_command *command)
 {
+    static const struct stat_answer kind = {"decline", "decline", "cant", "decline", "declined_here",
+        "not declined", "unacknowledged", "declined_here", false};
+    return answer_run(command, &kind);
+}
+
+int wp_person_done(const struct wp_command *command)
+{
     static const struct stat_answer kind = {
-        "decline", "decline", "declined_here", "not declined", "unacknowledged", "declined_here"};
+        "done", "finish", "finish", "done", "done", "not done", "taken", "done", false};
     return answer_run(command, &kind);
 }
 
 int wp_person_close(const struct wp_command *command)
 {
-    static const struct stat_answer kind = {"close", "close", "closing", "not closed", "overdue", "closed"};
+    static const struct stat_answer kind = {
+        "close", "close", "finish", "close", "closing", "not closed", "overdue", "closed", true};
     return answer_run(command, &kind);
 }
 
 static void duty_print(const struct wp_command *command, json_t *duty)
 {
-    char text[WP_STAT_TEXT_SIZE];
+    char text[WP_LINE_SIZE];
     if (command->json) {
         json_object_del(duty, "n");
         wp_json_line(duty);

@@ -1,4 +1,4 @@
-/* `wardpost forward` and `wardpost done`. */
+/* `wardpost forward`, and the pages to forward in a hand-over. */
 #include <string.h>
 
 #include "client/cli/home.h"
@@ -59,61 +59,31 @@ int wp_person_forward(const struct wp_command *command)
     return exit_code;
 }
 
-int wp_taken_print(const struct wp_command *command, struct wp_talk *talk, const char *successor)
+void wp_hand_over_print(const struct wp_command *command, struct wp_talk *talk, const char *successor)
 {
-    json_t *answer = NULL;
-    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "chats"), &answer);
-    json_t *pages = json_array();
-    const json_t *role_pages = json_object_get(answer, "role_pages");
-    json_array_extend(pages, json_object_get(answer, "taken"));
-    for (size_t i = 0; successor && i < json_array_size(role_pages); i++) {
-        json_t *page = json_array_get(role_pages, i);
-        if (wp_json_true(page, "open") && !wp_json_true(page, "taken")) {
-            json_array_append(pages, page);
-        }
-    }
-    if (successor && json_array_size(pages) > 0) {
-        puts("pages that are still open:");
-    }
-    for (size_t i = json_array_size(pages); i-- > 0;) {
+    json_t *overview = wp_home_try(talk, json_pack("{s:s}", "do", "overview"));
+    const json_t *pages = json_object_get(overview, "pages");
+    const char *heading = "pages that are not finished:\n";
+    for (size_t i = 0; i < json_array_size(pages); i++) {
         const json_t *page = json_array_get(pages, i);
-        wp_home_previewed(command, talk, page);
-        wp_message_print(command, page);
-        if (successor && (json_object_get(page, "withdrawn") || json_object_get(page, "recalled"))) {
+        const char *step = wp_json_text(wp_show_work(page), "hand_over"), *id = wp_json_text(page, "id");
+        if (!step[0]) {
             continue;
         }
-        if (successor) {
-            printf("    to pass it on, run: wardpost forward %s %s\n", wp_json_text(page, "id"), successor);
-        } else if (!command->json) {
-            printf("    to mark it done, run: wardpost done %s\n", wp_json_text(page, "id"));
+        (void)fputs(heading, stdout);
+        heading = "";
+        wp_home_previewed(command, talk, page);
+        wp_message_print(command, talk, page);
+        if (strcmp(step, "forward") == 0) {
+            printf("    to pass it on, run: wardpost forward %s %s\n", id, successor);
+        } else if (strcmp(step, "answer") == 0) {
+            printf("    nobody has taken it; to take it, run: wardpost ack %s\n", id);
+        } else {
+            printf("    to confirm that you know, run: wardpost done %s\n", id);
         }
     }
-    if (!exit_code && json_array_size(pages) == 0 && !successor && !command->json) {
-        (void)fputs("no pages are waiting to be marked done\n", stderr);
+    if (!overview || wp_json_true(overview, "more")) {
+        (void)fputs("! there may be more unfinished pages; to list them, run: wardpost done\n", stderr);
     }
-    json_decref(pages);
-    json_decref(answer);
-    return exit_code;
-}
-
-int wp_person_done(const struct wp_command *command)
-{
-    struct wp_talk *talk;
-    json_t *answer = NULL;
-    int exit_code = wp_home_open(command, true, &talk);
-    if (exit_code) {
-        return exit_code;
-    }
-    if (command->argument_count == 0) {
-        exit_code = wp_taken_print(command, talk, NULL);
-    } else {
-        exit_code =
-            wp_home_ask(talk, json_pack("{s:s, s:s}", "do", "done", "id", command->arguments[0]), &answer);
-    }
-    if (!exit_code && answer) {
-        wp_message_print(command, json_object_get(answer, "message"));
-    }
-    json_decref(answer);
-    wp_talk_close(&talk);
-    return exit_code;
+    json_decref(overview);
 }

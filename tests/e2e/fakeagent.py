@@ -25,6 +25,17 @@ def fresh(message):
     return message["state"] == "new" or message.get("new", False)
 
 
+def describe(message):
+    """Adds the members that the device core decides, for the few cases of these stories."""
+    message.setdefault("order", message["key"])
+    if message["mine"]:
+        text = {"waiting": "Sending", "refused": "Not delivered: call"}.get(message["state"], message["state"].title())
+        message["status"] = {"code": message["state"], "text": text, "failed": message["state"] == "refused"}
+    elif message["lane"] != "routine":
+        message.setdefault("work", {"open": True, "actions": ["finish"]})
+        message.setdefault("status", {"code": "taken", "text": "Taken by you"})
+
+
 class FakeAgent:
     def __init__(self, story):
         self.story = story
@@ -59,6 +70,7 @@ class FakeAgent:
                        "from_device": "phone", "mine": mine, "text": "", "time": self.now, "lane": "routine", "sealing": "device",
                        "state": "sent" if mine else "new", **message}
             self.messages.append(message)
+        describe(message)
         self.tell({"event": "message", "message": message})
         return message
 
@@ -99,10 +111,12 @@ class FakeAgent:
     def leave(self, message):
         answer = dict(message)
         if self.state["online"] and message["chat"] == "@pump" and not self.plain:
-            self.put({"key": message["key"], "state": "refused", "error": "not-encrypted"})
+            self.put({"key": message["key"], "state": "refused", "error": "not-encrypted",
+                      "reason": "pump cannot read encrypted messages"})
         elif self.state["online"] and message["chat"] == "#unenrolled":
             people = [{"person": name, "state": "refused", "error": "no-device"} for name in ("ann", "bob")]
-            self.put({"key": message["key"], "state": "refused", "people": people, "overdue": {"told": []}})
+            self.put({"key": message["key"], "state": "refused", "people": people, "overdue": {"told": []},
+                      "reason": "It did not reach ann."})
         elif self.state["online"]:
             self.put({"key": message["key"], "state": "sent"})
             chat = message["chat"]
@@ -130,9 +144,26 @@ class FakeAgent:
             self.put(message)
         return {"off_duty": False}
 
-    def do_chats(self, _):
+    def do_overview(self, request):
+        pages = [{**m, "unread": int(fresh(m))} for m in self.messages if m.get("work", {}).get("open")]
+        return {"pages": pages, **self.do_chats(request, lambda m: "work" not in m and "page_key" not in m)}
+
+    def do_page(self, request):
+        page = self.do_message(request)["message"]
+        return {"page": page, "replies": [], "to": [{"chat": page["chat"]}]}
+
+    def do_finish(self, request):
+        return {"message": self.put({"key": request["key"], "work": {"finished": True}})}
+
+    def do_details(self, request):
+        if self.story.get("old"):
+            raise Refused("invalid", "unknown request")
+        message = self.do_message(request)["message"]
+        return {"message": message, "reasons": [message["reason"]] if "reason" in message else []}
+
+    def do_chats(self, _, counts=None):
         chats = {}
-        for message in self.messages:
+        for message in filter(counts, self.messages):
             chat = chats.setdefault(message["chat"], {"chat": message["chat"], "unread": 0})
             chat["unread"] += fresh(message)
             chat["stat"] = chat.get("stat", False) or (fresh(message) and message["lane"] == "stat")
@@ -146,12 +177,14 @@ class FakeAgent:
 
     def do_message(self, request):
         for message in self.messages:
-            if message["id"] == request["id"]:
+            if message["id"] == request.get("id") or message["key"] == request.get("key"):
                 return {"message": message}
-        raise Refused("not-found", f"there is no message \"{request['id']}\" here")
+        raise Refused("not-found", f"there is no message \"{request.get('id')}\" here")
 
     def do_read(self, request):
         for message in self.messages:
+            if message["key"] not in request.get("keys", [message["key"]]):
+                continue
             if message["chat"] == request["chat"] and fresh(message) and request.get("from", 0) <= message["key"] <= request.get("until", 1 << 60):
                 self.put({"key": message["key"], **({"state": "read"} if message["state"] == "new" else {"new": False})})
         return {}

@@ -1,6 +1,7 @@
 """Acknowledgements, reminders, covers and duty status, as people and scripts see them in a terminal."""
 
 import json
+import time
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
@@ -101,22 +102,29 @@ def test_an_open_chat_does_not_answer_a_stat(playground: Playground, people: Peo
         sender.keys("Tab", "Tab", "bed 4")
         sender.shows("ben is off duty, covered by cem")
         sender.keys("Enter")
-        recipient.shows("Ctrl-G acknowledge  ann: bed 4")
-        sender.shows("bed 4  ✓✓ read")
+        recipient.shows("STAT  ann: bed 4")
+        sender.shows("┃  STAT  bed 4\n Waiting for ben")
         sender.keys("Escape")
         wait_until(lambda: rung.read_text().count("ann stat\n") >= 2, 90, "a reminder")
-        sender.shows("Not acknowledged: call ben now. Cover told: cem.  Ctrl-X dismiss")
+        sender.shows("No answer: call  bed 4  Ctrl-O open  Ctrl-X dismiss")
         sender.keys("C-x")
         wait_until(lambda: "Ctrl-X" not in sender.screen(), 20, "the banner closes")
 
-        cover.shows("Ctrl-G acknowledge  ann to ben: bed 4")
+        cover.shows("STAT  ann to ben: bed 4")
         cover.keys("C-g")
-        cover.shows("to ben; you are the cover")
-        recipient.shows("acknowledged by cem (cover)")
+        cover.shows("Taken by you")
+        assert "Ctrl-G" not in recipient.shows("Taken by cem")
+        recipient.keys("C-q", "Enter")
+        recipient.shows("Ctrl-G take")
+        time.sleep(1)  # A key is ignored just after the banner has changed.
         recipient.keys("C-g")
-        sender.keys("Enter")
+        sender.keys("Home", "Enter")
+        sender.shows("Page from you")
         for window in (sender, recipient, cover):
-            window.shows("✓ acknowledged by ben; ✓ acknowledged by cem")
+            window.keys("C-d")
+            window.shows("  ben took it")
+            window.shows("  cem took it")
+        cover.shows("you are the cover")
 
 
 @pytest.mark.slow
@@ -138,7 +146,7 @@ def test_an_integration_hears_of_an_offline_acknowledgement(playground: Playgrou
     assert wardpost("duty").stdout == "your status is on duty\n"
 
     playground.kill("gateway-1")
-    assert "[acknowledgement queued]" in wardpost("ack", stat["id"]).stdout
+    assert "[Sending]" in wardpost("ack", stat["id"]).stdout
     wardpost("duty", "off", check=69)
     ben.kill()
     playground.start("gateway-1")
@@ -147,7 +155,7 @@ def test_an_integration_hears_of_an_offline_acknowledgement(playground: Playgrou
         lambda: playground.wardpost("lab/phone", "notices", "-o", "json").stdout, 60, "a notice")
     expected = {"id": stat["id"], "state": "acknowledged", "person": "ben", "by": "recipient"}
     assert json.loads(told.splitlines()[0]).items() >= expected.items()
-    assert "[✓ acknowledged by ben]" in wardpost("ack", stat["id"]).stdout
+    assert "[Taken by you]" in wardpost("ack", stat["id"]).stdout
 
 
 @pytest.mark.slow
@@ -186,14 +194,15 @@ def test_a_stat_is_declined_and_then_closed(playground: Playground, people: Peop
     await_plan(ann, "@ben", "cem")
     stat = ann.send("ben", "bed 4", lane="stat")["id"]
     awaited_stat(ben, "bed 4")
-    assert "bed 4  [you declined]" in Person(ben.home).wardpost("decline", stat).stdout
+    assert "bed 4  [Waiting for somebody else]" in Person(ben.home).wardpost("decline", stat).stdout
     library(cem.home, str(awaited_stat(cem, "bed 4")["key"]))
     status = Person(ann.home).wardpost
-    wait_until(lambda: "Declined by ben and 1 more. Not ack" in status("status", stat).stdout, 30, "both")
+    wait_until(lambda: status("status", stat).stdout.count("can't take it") == 2, 30, "both")
+    assert "[✗ No answer: call]" in status("status", stat).stdout
 
     playground.ctl("message", "close", stat, "--reason", "reached by telephone")
-    wait_until(lambda: "[closed by an administrator" in status("status", stat).stdout, 30, "the closing")
-    wait_until(lambda: "already closed" in Person(ben.home).wardpost("decline", stat).stderr, 30, "ben")
+    wait_until(lambda: "An administrator closed it" in status("status", stat).stdout, 30, "the closing")
+    wait_until(lambda: "is not open" in Person(ben.home).wardpost("decline", stat).stderr, 30, "ben")
     assert "overdue" not in ann.ask("chats")
     assert library(ann.home, "@ben") == "bed 4 [cem] 1"
 
@@ -210,7 +219,9 @@ def test_a_stat_follows_to_a_new_member_and_a_new_phone(playground: Playground, 
     playground.ctl("team", "member", "add", "night", "cem")
     awaited_stat(cem, "potassium 7.1")
     with closing(chat_window(cem, "'#night'")) as window:
-        window.shows("Your reply also goes to ann")
+        window.shows("Ctrl-O open")
+        window.keys("C-o")
+        window.shows("to #night, ann reply>")
         window.keys("On my way", "Enter")
         window.shows("Ctrl-G send and take it")
         window.keys("C-g")

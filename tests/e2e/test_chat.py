@@ -35,17 +35,17 @@ def test_read_and_write(home, terminal):
     screen = terminal("chat bob")
     shown = screen.shows("bed 4 needs you")
     assert " STAT  bed 4 needs you" in shown and "online" in shown.splitlines()[0]
-    wait_until(lambda: home.ask(do="state")["unread"] == 0, what="the message is read")
     screen.keys("-l", "I come, äöü 日本")
     screen.keys("Enter")
-    screen.shows("you I come, äöü 日本  ✓✓ delivered")
+    screen.shows("you I come, äöü 日本  ✓✓ Delivered")
     home.arrives("thank you \x1b[2J\x1b[31m", chat="@bob")
     screen.shows("thank you ␛[2J␛[31m")
+    wait_until(lambda: home.ask(do="state")["unread"] == 1, what="all but the page is read")
     home.is_now(online=False, why="no gateway answers")
     screen.keys("-l", "still there?")
     screen.keys("Enter")
     screen.shows("1 message queued\n No gateway answers. If it is urgent, call.")
-    screen.shows("still there?  queued")
+    screen.shows("still there?  Sending")
     screen.keys("C-c")
     screen.shows("ended 0")
     assert "bed 4" not in screen.screen()  # nothing is left behind
@@ -63,7 +63,7 @@ def test_nothing_is_left_on_a_terminal_with_one_screen(home, tmp_path):
 
 def test_list_scrolling_and_a_new_size(home, terminal):
     screen = terminal("")  # with a device and a terminal, `wardpost` alone is enough
-    assert screen.shows("number 199").splitlines()[2].startswith("     carl")  # An older, unread STAT is first.
+    assert screen.shows("number 199").splitlines()[5].startswith("     carl")  # An older page is first.
     screen.keys("Down", "Enter")
     screen.shows("number 199")
     for _ in range(12):
@@ -72,7 +72,7 @@ def test_list_scrolling_and_a_new_size(home, terminal):
     screen.tmux("resize-window", "-x", "40", "-y", "12")
     wait_until(lambda: len(screen.screen().splitlines()) == 12 and "routine>" in screen.screen(), what="the smaller screen")
     screen.keys("Escape")
-    screen.shows("n new  / search  d delete  q quit")
+    screen.shows("/ search  d delete  q quit")
     screen.keys("q")
     screen.shows("ended 0")
 
@@ -95,7 +95,7 @@ def test_a_refused_message_that_stays_behind_is_told(home, terminal):
     screen = terminal("chat flooded")
     screen.shows("routine>")
     screen.keys("a", "Enter")
-    screen.shows("not sent: too many messages wait")
+    screen.shows("not sent to flooded: too many messages wait")
     screen.keys("C-c")
     assert "wardpost: the last message to flooded was not sent: too many messages wait" in screen.shows("ended 75")
 
@@ -112,17 +112,17 @@ def test_a_machine_gets_what_is_not_encrypted_after_a_word_of_the_person(home, t
     screen.shows("routine>")
     screen.keys("-l", "slower")
     screen.keys("Enter")
-    screen.shows("✗ not sent: pump cannot read encrypted")
+    screen.shows("slower  ✗ Not delivered: call")
     screen.shows("Ctrl-Y send unencrypted from now on")
     screen.keys("C-y")
-    screen.shows("slower  ✓✓ delivered  not encrypted")
+    screen.shows("slower  ✓✓ Delivered  not encrypted")
 
 
 def test_send_and_delete_ask_who_sits_in_front_of_them(home, terminal):
     screen = terminal("send pump slower; wardpost delete bob", PATH=f"{BIN}:{os.environ['PATH']}")
     screen.shows("Send this and future messages to them unencrypted? [y/N]")
     screen.keys("y", "Enter")
-    screen.shows("✓✓ delivered  pump")
+    screen.shows("✓✓ Delivered  pump")
     screen.shows("Permanently delete the conversation with bob from this device? [y/N]")
     screen.keys("Enter")
     screen.shows("nothing was deleted")
@@ -201,3 +201,13 @@ def test_the_pin_is_asked_for_and_not_shown(tmp_path):
     finally:
         screen.close()
         home.close()
+
+
+@pytest.mark.parametrize("keys", [[], ["C-c"], ["C-z"]])
+def test_done_is_sent_after_a_wait_or_when_the_screen_goes(home, terminal, keys):
+    screen = terminal()
+    screen.shows("Taken by you")
+    screen.keys("Enter")
+    screen.shows("Ctrl-T done")
+    screen.keys("C-t", *keys)
+    wait_until(lambda: not home.ask(do="overview")["pages"], 20, "the page is finished")

@@ -48,13 +48,13 @@ def test_the_text_goes_down_the_chain_and_is_on_no_disk(
 
     nurse("send", "%cardio", "please call")
     assert page(ben, "@ann", "please call")["addressed"]["chat"] == "%cardio"
-    ben.send("ann", "in a minute")
+    ben.ask("send", page=page(ben, "@ann", "please call")["key"], text="in a minute")
     assert page(ann, "%cardio", "in a minute")["from"] == "ben"
 
     await_plan(ann, "%cardio", "ben", "cem", "dee")
     stat = ann.send("%cardio", CANARY, lane="stat")["id"]
     page(ben, "@ann", CANARY)
-    wait_until(lambda: "encrypted ahead for: ben, cem, dee" in nurse("status", stat).stdout, 60, "the plan")
+    wait_until(lambda: nurse("status", stat).stdout.count("can read it if") == 3, 60, "the plan")
     ann.kill()
     assert cem.chat("@ann") == []
     ben.ask("decline", id=stat)
@@ -64,9 +64,9 @@ def test_the_text_goes_down_the_chain_and_is_on_no_disk(
     cem.ask("decline", id=stat)
     chat = f"{BIN}/wardpost chat ann"
     with closing(Terminal(dee.home, Person(dee.home).environment, 80, 24, chat)) as window:
-        window.shows(f"Ctrl-G acknowledge  ann to %cardio: {CANARY}")
+        window.shows(f"STAT  ann to %cardio: {CANARY}")
         window.keys("C-g")
-        window.shows("acknowledged by dee (cover)")
+        window.shows("Taken by you")
     ann.start()
     answer = wait_until(lambda: ann.ask("message", id=stat)["message"].get("acknowledged"), 60, "the answer")
     assert (answer["person"], answer["by"], answer.get("notice_only")) == ("dee", "cover", None)

@@ -33,7 +33,7 @@ def rows(done):
 def test_inbox_shows_what_is_new_once_and_in_order(home):
     lines = home.wardpost("inbox").stdout.splitlines()
     assert [re.sub(r"^[-\d]+ [\d:]+  ", "", line) for line in lines] == [
-        "bob: STAT bed 4: ␛[2Jheart rate", "    38", "#icu dora: late  [automated message]", "bob: look at the ECG"]
+        "bob: STAT bed 4: ␛[2Jheart rate", "    38  [Taken by you]", "dora to #icu: late  [automated message]", "bob: look at the ECG"]
     assert home.wardpost("inbox").stderr == "no new messages\n"
     assert home.ask(do="state")["unread"] == 0
 
@@ -45,7 +45,7 @@ def test_inbox_waits_for_a_stalled_cluster(tmp_path):
 
 def test_send_says_why_no_member_of_a_team_got_it(home):
     said = home.wardpost("send", "#unenrolled", "bed 4", check=None).stderr
-    assert "to ann (the recipient has no usable device) and 1 more; call them instead" in said
+    assert "✗ Not delivered: call. It did not reach ann." in said
     assert "is overdue" in said
 
 
@@ -66,14 +66,15 @@ def test_what_cannot_be_opened_is_shown_once_and_again_when_it_can(home):
 
 def test_a_forged_message_is_marked_and_its_replacement_is_shown(home):
     home.wardpost("inbox")
-    home.arrives("give 10 mg", chat="@carl", sealing="plain", unauthenticated=True)
-    assert "(sender not verified) give 10 mg" in home.wardpost("chats").stdout
+    home.arrives("give 10 mg", chat="@carl", sealing="plain", unauthenticated=True,
+                 caution={"code": "check", "text": "Check with the sender"})
+    assert "(Check with the sender) give 10 mg" in home.wardpost("chats").stdout
     listener = subprocess.Popen([BIN / "wardpost", "listen", "--count", "2"], env=home.environment, stdout=subprocess.PIPE, text=True)
-    assert "give 10 mg  [sender not verified]  [may be forged" in listener.stdout.readline()
+    assert "give 10 mg  [Check with the sender]  [not encrypted]" in listener.stdout.readline()
     key = home.ask(do="messages", chat="@carl")["messages"][-1]["key"]
     home.arrives("give 1 mg", key=key, state="new", sealing="device", unauthenticated=False, replaced=True)
     home.arrives("the end")
-    assert "give 1 mg  [replaces a forged message" in listener.stdout.readline()
+    assert "give 1 mg  [Check with the sender]" in listener.stdout.readline()
     assert listener.wait(timeout=20) == 0
 
 
@@ -85,7 +86,7 @@ def test_listen_shows_a_page_again_when_it_has_reached_nobody(home):
     key = home.ask(do="messages", chat="@carl")["messages"][-1]["key"]
     home.arrives("K 3.6", key=key, state="new", unreached=True)
     home.arrives("the end")
-    assert "K 3.6  [it reached nobody, so it was passed on to you]" in listener.stdout.readline()
+    assert "K 3.6" in listener.stdout.readline()
     assert listener.wait(timeout=20) == 0
 
 
@@ -96,19 +97,19 @@ def test_inbox_leaves_what_came_meanwhile(home):
 
 
 def test_send_says_how_far_the_message_came(home):
-    assert home.wardpost("send", "bob", "hello", "there").stdout.startswith("✓✓ delivered  bob  ")
+    assert home.wardpost("send", "bob", "hello", "there").stdout.startswith("✓✓ Delivered  bob  ")
     assert home.wardpost("send", "--team", "icu", "hello", "--lane", "stat", "-o", "json").stdout.startswith('{"key":')
     sent = home.ask(do="messages", chat="#icu")["messages"][-1]
     assert (sent["text"], sent["lane"], sent["mine"]) == ("hello", "stat", True)
     done = home.wardpost("send", "nobody", "hello", check=65)
-    assert done.stderr == "wardpost: ✗ not delivered: no such recipient; check the name, or call\n"
+    assert done.stderr == "wardpost: ✗ Not delivered: call. no such recipient\n"
 
 
 def test_what_would_leave_unencrypted_is_kept_until_somebody_agrees(home):
     done = home.wardpost("send", "pump", "slower", check=65)
     assert "pump cannot read encrypted messages" in done.stderr and "add --plain" in done.stderr
     home.wardpost("send", "pump", "slower", "--plain")
-    assert home.wardpost("send", "pump", "faster").stdout.startswith("✓✓ delivered  pump")
+    assert home.wardpost("send", "pump", "faster").stdout.startswith("✓✓ Delivered  pump")
 
 
 def test_names_may_be_typed_with_capitals(home):
@@ -130,7 +131,7 @@ def test_send_without_a_connection_keeps_the_message(home):
     assert done.stderr.startswith("offline, 2 messages queued\nNo gateway answers. If it is urgent, call.\n"
                                   "Waiting for a connection. If you press Ctrl-C, the message stays queued.")
     number = re.search(r"wardpost status (\S+)", done.stderr).group(1)
-    assert "you to bob: hello  [queued]" in home.wardpost("status", number).stdout
+    assert "you to bob: hello  [Sending]" in home.wardpost("status", number).stdout
 
 
 def test_inbox_without_a_connection_says_that_there_may_be_more(home):
@@ -154,9 +155,9 @@ def test_listen_shows_old_and_new_and_marks_them_as_read(home):
 
 
 def test_chats_history_and_search(home):
-    assert re.match(r" +2 new  bob  +\d\d:\d\d +STAT unread; look at the ECG\n +1 new  #icu ", home.wardpost("chats").stdout)
+    assert re.match(r"Pages\n +1 new  bob .* STAT bed 4.*\n +\[Taken by you\] .*\nChats\n +1 new  bob  +\d\d:\d\d +look at the ECG\n +1 new  #icu ", home.wardpost("chats").stdout)
     assert len(rows(home.wardpost("history", "bob", "--count", "2", "-o", "json"))) == 2
-    assert "#icu dora: late" in home.wardpost("history", "--team", "icu").stdout
+    assert "dora to #icu: late" in home.wardpost("history", "--team", "icu").stdout
     assert [row["text"] for row in rows(home.wardpost("search", "ecg", "-o", "json"))] == ["look at the ECG"]
     assert home.wardpost("search", "unheard", check=66).stderr == "no messages found\n"
     home.wardpost("history", "zoe", check=66)
@@ -168,7 +169,7 @@ def test_a_conversation_is_deleted_when_somebody_means_it(home):
     assert "add --yes" in home.wardpost("delete", "bob", check=64).stderr
     assert home.wardpost("delete", "bob", "--yes").stdout == "deleted\n"
     home.wardpost("history", "bob", check=66)
-    assert "dora: late" in home.wardpost("history", "--team", "icu").stdout
+    assert "dora to #icu: late" in home.wardpost("history", "--team", "icu").stdout
 
 
 def test_verify_compares_a_number(home):
@@ -258,6 +259,27 @@ def test_send_fails_if_the_device_is_locked_while_the_message_is_queued(tmp_path
 def test_chats_marks_an_unread_urgent_message(tmp_path):
     home = Home(tmp_path / "home", messages=[{"text": "hold the next dose", "lane": "urgent"}, {"text": "thanks"}])
     try:
-        assert "urgent unread; thanks" in home.wardpost("chats").stdout
+        assert "urgent hold the next dose" in home.wardpost("chats").stdout
     finally:
         home.close()
+
+
+def test_history_is_in_the_agents_order_across_its_replies(tmp_path):
+    messages = [*({"text": str(i), "order": 2 * i} for i in range(2100)), {"text": "late", "order": 1}]
+    with contextlib.closing(Home(tmp_path / "home", messages=messages)) as home:
+        texts = [row["text"] for row in rows(home.wardpost("history", "bob", "--count", "3000", "-o", "json"))]
+        assert texts == ["0", "late", *map(str, range(1, 2100))]
+
+
+def test_a_reply_names_its_page(home):
+    home.wardpost("inbox")
+    home.arrives("now 30", page_key=3)
+    assert home.wardpost("inbox").stdout.startswith("┌ reply to the page: STAT bed 4")
+
+
+def test_an_agent_of_an_earlier_release_is_reported_to_people_only(tmp_path):
+    with contextlib.closing(Home(tmp_path / "home", old=True, messages=MESSAGES)) as home:
+        done = home.wardpost("chats")
+        assert "look at the ECG" in done.stdout and "run: wardpost stop" in done.stderr
+        assert home.wardpost("chats", "-o", "json").stderr == ""
+        assert "run: wardpost stop" in home.wardpost("chat", check=75).stderr

@@ -44,14 +44,16 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
     page = ann.send("%cardio", "bed 4 is bleeding", lane="stat")["id"]
 
     with window(ben, "ann") as screen:
-        screen.shows("Ctrl-G acknowledge  ann to %cardio: bed 4 is bleeding")
+        screen.shows("STAT  ann to %cardio: bed 4 is bleeding")
+        screen.keys("C-o")
+        screen.shows("to ann reply>")
         screen.keys("Sorry, I cannot come", "Enter")
-        screen.shows("Ctrl-G send and take it  Ctrl-R send and pass it on")
-        screen.keys("C-r")
-        screen.shows("you declined")
+        screen.shows("Ctrl-G send and take it  Ctrl-Y send without taking")
+        screen.keys("C-y", "C-r")
+        screen.shows("Waiting for somebody else")
     arrived(ann, "%cardio", "Sorry, I cannot come")
     arrived(cem, "@ann", "bed 4 is bleeding")
-    assert "[✓ acknowledged by cem (cover)]" in cover("ack", page).stdout
+    assert "[Taken by you]" in cover("ack", page).stdout
     assert "this goes to ann" in cover("send", "--reply-to", page, "How much?").stderr
     question = arrived(ann, "%cardio", "How much?")["id"]
     assert question in nurse("history", "%cardio", "--ids").stdout
@@ -59,36 +61,39 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
     assert "ann to cem, ben: A lot" in prints(cem, "┌ you: How much?\n", "history", "ann")
     arrived(ben, "@ann", "A lot")
 
-    assert "sent only to ann; to answer ann, ben" in cover("send", "ann", "on my way").stderr
-    arrived(ann, "%cardio", "on my way")
+    assert "not a reply to a page" in cover("send", "ann", "on my way").stderr
+    assert "page_key" not in arrived(ann, "@cem", "on my way")
     cover("send", "ben", "newer")
-    assert "not done" in cover("chats").stdout.splitlines()[0]
+    assert f"[Taken by you]  {page}" in cover("chats").stdout
     cover("role", "cardio", "take")
     assert f"wardpost forward {page} dee" in cover("role", "cardio", "give", "dee").stdout
     with window(ann, "%cardio") as screen:
-        screen.shows("Ctrl-S also send to dee, who holds %cardio now")
+        screen.shows("held by dee")
+        screen.keys("C-q", "Enter")
+        screen.shows("A lot")
         screen.keys("C-q")
-        screen.shows("Ctrl-Q quote an older one")
         screen.keys("Thanks")
-        screen.shows("to cem, ben routine> Thanks")
+        screen.shows("to cem, ben reply> Thanks")
         screen.keys("Enter")
-        assert arrived(cem, "@ann", "Thanks")["quote"]["text"] == "on my way"
+        assert arrived(cem, "@ann", "Thanks")["quote"]["text"] == "A lot"
 
     assert "nobody holds %renal" in cover("forward", page, "%renal", check=65).stderr
     cover("forward", page, "#icu", check=64)
     cover("send", "--reply-to", "4", "what?", check=64)
     assert "%cardio is held by dee\n" in cover("forward", page, "%cardio", "yours", "now").stderr
     arrived(dee, "@ann", "yours now")
-    prints(dee, "ann to %cardio, passed on by cem: STAT bed 4 is bleeding", "history", "ann")
-    prints(ann, "[forwards the page to dee]", "history", "%cardio")
+    prints(dee, "ann to %cardio, forwarded by cem: STAT bed 4 is bleeding", "history", "ann")
+    prints(ann, "[Waiting for dee]", "history", "%cardio")
     prints(dee, f"wardpost done {page}", "done")
     with window(dee, "") as screen:
-        screen.shows("not done")
-        screen.keys("Enter")
-        screen.shows("Ctrl-T done")
-    assert "[marked done by dee]" in successor("done", page).stdout
+        screen.shows("h hand-over")
+        screen.keys("h")
+        screen.shows("┃  STAT  bed 4 is bleeding")
+        screen.keys("C-g")
+        screen.shows("Taken by you")
+    assert "[Done]" in successor("done", page).stdout
     assert "no pages" in successor("done").stderr
-    prints(ann, "marked done by dee", "status", page)
+    prints(ann, "dee finished", "status", page)
 
 
 @pytest.mark.slow
@@ -108,6 +113,64 @@ def test_an_answer_to_one_page_of_a_team_stays_with_that_page(playground: Playgr
     said = member("send", "--reply-to", arrived(cem, "#icu", "bed 2")["id"], "stop the heparin").stderr
     assert [name for name in ("ann", "ben", "dee") if f"also goes to {name}" in said] == ["ben"]
     arrived(ben, "#icu", "stop the heparin")
-    said = member("send", "#icu", "for an hour", "--reply").stderr
-    assert "also goes to ben" in said and "does not go to ann" in said
-    assert arrived(ben, "#icu", "for an hour")["page"]["from"] == "ben"
+    assert "--reply-to ID" in member("send", "#icu", "for an hour", "--reply", check=64).stderr
+    assert "for an hour" not in cem.texts("#icu")
+
+
+def test_reply_finds_the_only_page_of_the_only_outsider(playground: Playground, people: People) -> None:
+    ann, cem = people("ann"), people("cem")
+    for words in ("team add icu", "team member add icu cem", "team senders icu anyone"):
+        playground.ctl(*words.split())
+    member = Person(cem.home).wardpost
+    page = ann.send("#icu", "bed 7", lane="urgent")
+    arrived(cem, "#icu", "bed 7")
+    assert "reply to the page: urgent bed 7" in member("send", "#icu", "coming", "--reply").stderr
+    assert arrived(ann, "#icu", "coming")["page_key"] == page["key"]
+    ann.send("#icu", "bed 2", lane="urgent")
+    arrived(cem, "#icu", "bed 2")
+    member("send", "#icu", "which one?", "--reply", check=64)
+
+
+def test_the_verbs_act_on_pages_below_stat(playground: Playground, people: People) -> None:
+    ann, ben, _ = map(people, ("ann", "ben", "cem"))
+    for words in ("role add cardio", "role eligible cardio ben cem", "role assign cardio ben --until 12h"):
+        playground.ctl(*words.split())
+    nurse, doctor = Person(ann.home).wardpost, Person(ben.home).wardpost
+    pages = taken, declined, done, closed, unread = [ann.send("%cardio", f"bed {i}")["id"] for i in range(5)]
+    arrived(ben, "@ann", "bed 4")
+    assert "[Taken by you]" in doctor("ack", taken).stdout
+    doctor("decline", declined)
+    prints(ann, "[✗ No answer: call]", "status", declined)
+    assert "[Done]" in doctor("done", done).stdout
+    assert doctor("close", unread, check=None).returncode != 0
+    nurse("close", closed)
+    prints(ben, "[Closed, not taken]", "status", closed)
+    nurse("send", "--reply-to", taken, "worse")
+    nurse("send", "--reply-to", taken, "no hurry", "--lane", "routine")
+    assert [arrived(ben, "@ann", text)["lane"] for text in ("worse", "no hurry")] == ["urgent", "routine"]
+    listed = doctor("role", "cardio", "give", "cem").stdout
+    assert [page for page in pages if page in listed] == [taken, unread]
+
+
+def test_two_patients_have_a_screen_and_a_draft_each(people: People) -> None:
+    ann, ben = people("ann"), people("ben")
+    with window(ann, "ben") as nurse, window(ben, "") as doctor:
+        doctor.shows("you are online")
+        nurse.shows("routine>")
+        nurse.keys("Tab", "Tab", "pulse 38", "Enter")
+        doctor.shows("Ctrl-G take")
+        doctor.keys("C-g", "give atr")
+        nurse.shows("┃  STAT  pulse 38\n Taken by ben")
+        nurse.keys("C-n", "Tab", "pulse 150", "Enter")
+        assert "150" not in doctor.shows("ANOTHER PAGE: STAT")
+        doctor.keys("C-o")
+        assert "give atr" not in doctor.shows("┃  STAT  pulse 150")
+        doctor.keys("get an ECG", "Enter", "C-y")
+        nurse.shows("get an ECG")
+        doctor.keys("Escape")
+        doctor.shows("Enter open")
+        doctor.keys("End", "Enter")
+        doctor.shows("to ann reply> give atr")
+        doctor.keys("opine", "Enter")
+        assert arrived(ann, "@ben", "give atropine")["page_key"] == arrived(ann, "@ben", "pulse 38")["key"]
+        assert "atropine" not in nurse.shows("1 unread elsewhere")

@@ -15,13 +15,13 @@ def test_write_read_and_see_how_far_it_came(enrol, unique):
     ann, bob = unique("ann"), unique("bob")
     first, second = enrol(ann, "phone"), enrol(bob, "phone")
     second.wardpost("stop")
-    assert first.wardpost("send", bob, "bed 4 needs you", "--lane", "stat").stdout.startswith("✓ sent ")
-    assert second.wardpost("inbox").stdout.endswith(f"{ann}: STAT bed 4 needs you\n")  # also when it just started
+    assert first.wardpost("send", bob, "bed 4 needs you", "--lane", "stat").stdout.startswith("✗ Not delivered: call ")
+    assert second.wardpost("inbox").stdout.endswith(f"{ann}: STAT bed 4 needs you  [Waiting for you]\n")  # also when it just started
     wait_until(lambda: state_of(first, bob) == "read", what="the sender sees that it was read")
-    assert second.wardpost("send", ann, "coming", "--wait").stdout.startswith("✓✓ delivered ")
+    assert second.wardpost("send", ann, "coming", "--wait").stdout.startswith("✓✓ Delivered ")
     numbers = [person.wardpost("verify", other).stdout.splitlines()[1:] for person, other in ((first, bob), (second, ann))]
     assert numbers[0] == numbers[1] and len(numbers[0]) == 3
-    assert "unknown recipient" in first.wardpost("send", unique("nobody"), "hello", "--wait", check=65).stderr
+    assert "does not exist" in first.wardpost("send", unique("nobody"), "hello", "--wait", check=65).stderr
 
 
 def test_a_new_person_writes_within_seconds(enrol, unique):
@@ -29,7 +29,7 @@ def test_a_new_person_writes_within_seconds(enrol, unique):
     bob, ann = unique("bob"), unique("ann")
     enrol(bob, "phone")
     begin = time.monotonic()
-    assert enrol(ann, "phone").wardpost("send", bob, "hello", "--wait").stdout.startswith("✓✓ delivered ")
+    assert enrol(ann, "phone").wardpost("send", bob, "hello", "--wait").stdout.startswith("✓✓ Delivered ")
     took_s = time.monotonic() - begin
     print(f"from the link to the first message: {took_s:.2f} s")
     assert took_s < 10 * SLOW
@@ -66,8 +66,8 @@ def test_a_team_and_a_pipe(shared, enrol, unique):
     shared.ctl("team", "add", team)
     shared.ctl("team", "member", "add", team, ann, bob)
     done = first.wardpost("send", "--team", team, "--wait", text="from a pipe\n")
-    assert done.stdout.startswith("✓✓ delivered to 1 of 1 ")
-    assert f"#{team} {ann}: from a pipe" in second.wardpost("inbox").stdout
+    assert done.stdout.startswith("✓✓ Delivered ")
+    assert f"{ann} to #{team}: from a pipe" in second.wardpost("inbox").stdout
 
 
 def test_two_people_chat(enrol, unique, tmp_path):
@@ -84,7 +84,7 @@ def test_two_people_chat(enrol, unique, tmp_path):
         screens[0].keys("-l", "are you there?")
         screens[0].keys("Enter")
         screens[1].shows(f"{ann[:14]} are you there?")
-        screens[0].shows("are you there?  ✓✓ read")
+        screens[0].shows("are you there?  ✓✓ Read")
         screens[1].keys("Tab", "Tab")
         screens[1].keys("-l", "bed 4")
         screens[1].keys("Enter")

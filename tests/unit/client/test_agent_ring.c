@@ -8,8 +8,7 @@
 #include <cmocka.h>
 
 #include "base/error.h"
-#include "client/cli/show_ring.h"
-#include "client/cli/show_stat.h"
+#include "client/cli/show_page.h"
 #include "client/core/ring_callers.h"
 #include "client/core/ring_status.h"
 #include "client/mqtt/connection_internal.h"
@@ -82,13 +81,17 @@ static void notify(const char *state, const char *by)
 static const char *lines(struct rig_device *device)
 {
     static char all[8192];
-    const json_t *message = rig_last(device), *rings = at(message, "rings");
+    json_t *request =
+        json_pack("{s:s, s:I}", "do", "details", "key", json_integer_value(at(rig_last(device), "key")));
+    const json_t *details = rig_ask(device, request, NULL);
+    char line[WP_LINE_SIZE];
     size_t size = 0;
     all[0] = '\0';
-    for (size_t i = 0; i < json_array_size(rings); i++) {
-        char line[WP_RING_TEXT_SIZE];
-        wp_show_ring(message, json_array_get(rings, i), line);
-        size += (size_t)snprintf(all + size, sizeof all - size, "%s|", line);
+    for (size_t i = 0; wp_show_detail(details, i, line); i++) {
+        if (strstr(line, "telephone") || strstr(line, "the call") || strstr(line, "be called") ||
+            strstr(line, "SMS")) {
+            size += (size_t)snprintf(all + size, sizeof all - size, "%s|", line);
+        }
     }
     return all;
 }
@@ -108,19 +111,22 @@ static void somebody_who_has_declined_is_no_longer_awaited(void **state)
     assert_string_equal(lines(ann), "");
 }
 
+#define CONFIRMED "Somebody took the call to bob, but has not heard your text.|"
+
 static void each_outcome_has_its_sentence(void **state)
 {
     (void)state;
     static const char *const steps[][2] = {{"ring-teleported", ""}, {"ring-stopped", ""},
-        {"ring-unavailable", "Could not be called|"}, {"ring-started", "Calling their telephone|"},
-        {"ring-unanswered", "Not reached by telephone|"}, {"ring-lost", "Could not be called|"},
-        {"ring-busy", "Not reached by telephone|"}, {"ring-failed", "Could not be called|"},
-        {"ring-unconfirmed", "Not reached by telephone|"}, {"ring-started", "Calling their telephone|"},
-        {"ring-teleported", "Calling their telephone|"}, {"ring-stopped", "Not reached by telephone|"},
-        {"ring-confirmed", "Somebody took the call. Not acknowledged yet|"},
-        {"text-unavailable", "Somebody took the call. Not acknowledged yet. Pager or SMS not sent|"},
-        {"text-accepted", "Somebody took the call. Not acknowledged yet. Pager or SMS sent|"},
-        {"text-failed", "Somebody took the call. Not acknowledged yet. Pager or SMS not sent|"}};
+        {"ring-unavailable", "bob could not be called.|"}, {"ring-started", "Calling the telephone of bob.|"},
+        {"ring-unanswered", "bob was not reached by telephone.|"}, {"ring-lost", "bob could not be called.|"},
+        {"ring-busy", "bob was not reached by telephone.|"}, {"ring-failed", "bob could not be called.|"},
+        {"ring-unconfirmed", "bob was not reached by telephone.|"},
+        {"ring-started", "Calling the telephone of bob.|"},
+        {"ring-teleported", "Calling the telephone of bob.|"},
+        {"ring-stopped", "bob was not reached by telephone.|"}, {"ring-confirmed", CONFIRMED},
+        {"text-unavailable", CONFIRMED "A pager or SMS notice could not be sent to bob.|"},
+        {"text-accepted", CONFIRMED "A pager or SMS notice was sent to bob, without your text.|"},
+        {"text-failed", CONFIRMED "A pager or SMS notice could not be sent to bob.|"}};
     for (unsigned i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         ring(ann, "bob", steps[i][0], i);
         assert_string_equal(lines(ann), steps[i][1]);
@@ -139,18 +145,8 @@ static void the_newest_notice_of_each_address_counts_in_any_order(void **state)
     ring(ann, "#bob", "text-failed", 10);
     ring(ann, "\033[2J", "ring-started", 10);
     rig_kill(ann);
-    assert_string_equal(
-        lines(ann), "Not reached by telephone|%bob: Calling their telephone|#bob: Pager or SMS sent|");
-}
-
-static void another_name_is_shown_clean_and_after_its_username(void **state)
-{
-    (void)state;
-    char line[WP_RING_TEXT_SIZE];
-    json_t *entry = json_pack("{s:s, s:s, s:s}", "chat", "@cem", "name", "Cem\nAy", "call", "ring-busy");
-    wp_show_ring(rig_last(ann), entry, line);
-    assert_string_equal(line, "cem (Cem Ay): Not reached by telephone");
-    json_decref(entry);
+    assert_string_equal(lines(ann), "Calling the telephone of %bob.|bob was not reached by telephone.|A "
+                                    "pager or SMS notice was sent to #bob, without your text.|");
 }
 
 static void a_call_whose_end_is_lost_expires_with_an_event(void **state)
@@ -161,7 +157,7 @@ static void a_call_whose_end_is_lost_expires_with_an_event(void **state)
     ring(ann, "cem", "ring-started", 9000);
     rig_kill(ann);
     tick(ann, 999 + WP_RING_CALLING_MAX_MS);
-    assert_string_equal(lines(ann), "Calling their telephone|cem: Calling their telephone|");
+    assert_string_equal(lines(ann), "Calling the telephone of bob.|Calling the telephone of cem.|");
     json_array_clear(ann->events);
     tick(ann, 1000 + WP_RING_CALLING_MAX_MS);
     assert_string_equal(text_at(ann->events, "0.message.rings.0.call"), "ring-busy");
@@ -173,7 +169,7 @@ static void a_call_whose_end_is_lost_expires_with_an_event(void **state)
     assert_int_equal(json_array_size(ann->events), 1);
     assert_null(at(ann->events, "0.message.rings.1"));
     ring(ann, "dee", "ring-started", 0); /* It has waited in the mailbox. */
-    assert_string_equal(lines(ann), "Not reached by telephone|");
+    assert_string_equal(lines(ann), "bob was not reached by telephone.|");
 }
 
 static void a_ring_changes_nothing_else_and_makes_no_sound(void **state)
@@ -204,7 +200,7 @@ static void an_acknowledgement_ends_the_lines_unless_it_is_of_a_notice(void **st
     struct wp_connection_event event = notice_make("acknowledged", "cem", "wp-by", "cover", 2);
     event.receipt.notice_only = true;
     rig_deliver(ann, &event);
-    assert_string_equal(lines(ann), "Calling their telephone|");
+    assert_string_equal(lines(ann), "Calling the telephone of bob.|");
     notify("acknowledged", "recipient");
     ring(ann, "bob", "ring-confirmed", 3);
     assert_string_equal(lines(ann), "");
@@ -234,7 +230,7 @@ static void a_refused_stat_shows_its_rings(void **state)
     assert_string_equal(text_at(rig_last(ann), "state"), "refused");
     (void)snprintf(id, sizeof id, "%s", text_at(rig_last(ann), "id"));
     ring(ann, "#desk", "ring-started", 1);
-    assert_string_equal(lines(ann), "#desk: Calling their telephone|");
+    assert_string_equal(lines(ann), "Calling the telephone of #desk.|");
 }
 
 static void the_senders_other_device_keeps_a_notice_until_it_has_the_stat(void **state)
@@ -246,7 +242,7 @@ static void the_senders_other_device_keeps_a_notice_until_it_has_the_stat(void *
     assert_null(rig_last(tablet));
     rig_up(tablet);
     rig_run(rig);
-    assert_string_equal(lines(tablet), "Not reached by telephone|");
+    assert_string_equal(lines(tablet), "bob was not reached by telephone.|");
     ring(bob, "bob", "ring-busy", 1); /* It is not his STAT. */
     assert_string_equal(lines(bob), "");
 }
@@ -308,7 +304,6 @@ int main(void)
         TEST(somebody_who_has_declined_is_no_longer_awaited),
         TEST(each_outcome_has_its_sentence),
         TEST(the_newest_notice_of_each_address_counts_in_any_order),
-        TEST(another_name_is_shown_clean_and_after_its_username),
         TEST(a_call_whose_end_is_lost_expires_with_an_event),
         TEST(a_ring_changes_nothing_else_and_makes_no_sound),
         TEST(an_acknowledgement_ends_the_lines_unless_it_is_of_a_notice),

@@ -11,8 +11,8 @@
 
 #include "base/error.h"
 #include "client/cli/chat.h"
-#include "client/cli/show_stat.h"
-#include "client/cli/show_thread.h"
+#include "client/cli/show.h"
+#include "client/cli/show_page.h"
 #include "client/cli/text.h"
 
 #define MINUTE_MS 60000ull
@@ -24,11 +24,18 @@ static char asked[64][256]; /* requests since the last `serve`, as JSON */
 static unsigned asked_count;
 static json_t *store; /* messages of the agent, oldest first */
 static bool online;
+static uint64_t mono_ms;
 static const char *thread; /* The agent's answer to `thread`. */
 
-static json_t *story(const char *text)
+/* JSON in which ' may stand for a quotation mark. */
+static json_t *story(const char *written)
 {
+    char text[4096];
     json_error_t error;
+    snprintf(text, sizeof text, "%s", written);
+    for (char *at = text; (at = strchr(at, '\''));) {
+        *at = '"';
+    }
     json_t *value = json_loads(text, 0, &error);
     if (!value) {
         fail_msg("%s in %s", error.text, text);
@@ -45,6 +52,7 @@ static json_t *message(int key, const char *from, const char *text, int minutes,
         json_pack("{s:i, s:s, s:s, s:b, s:s, s:I, s:s, s:s, s:s}", "key", key, "chat", "@bob", "from", from,
             "mine", mine, "text", text, "time", (json_int_t)(NOW_MS - (uint64_t)minutes * MINUTE_MS), "lane",
             "routine", "sealing", "device", "state", mine ? "sent" : "read");
+    json_object_set_new(rest, "order", json_integer(10 * key));
     json_object_update_missing(row, rest);
     json_decref(rest);
     return row;
@@ -74,19 +82,71 @@ static int unread(const char *lane)
     return count;
 }
 
+static json_t *stored(json_int_t key)
+{
+    for (size_t i = json_array_size(store); i-- > 0;) {
+        if (wp_json_number(json_array_get(store, i), "key") == key) {
+            return json_array_get(store, i);
+        }
+    }
+    return NULL;
+}
+
 static void was_read(const json_t *request)
 {
-    json_int_t from = json_integer_value(json_object_get(request, "from")),
-               until = json_integer_value(json_object_get(request, "until"));
-    json_t *row;
+    json_t *key;
+    size_t i;
+    json_array_foreach(json_object_get(request, "keys"), i, key)
+    {
+        json_object_set_new(stored(json_integer_value(key)), "state", json_string("read"));
+    }
+}
+
+static json_t *pages_that_are(bool open)
+{
+    json_t *pages = json_array(), *row;
     size_t i;
     json_array_foreach(store, i, row)
     {
-        json_int_t key = json_integer_value(json_object_get(row, "key"));
-        if (is(row, "state", "new") && key >= from && key <= until) {
-            json_object_set_new(row, "state", json_string("read"));
+        if (wp_show_work(row) && wp_json_true(wp_show_work(row), "open") == open) {
+            json_array_insert(pages, 0, row);
         }
     }
+    return pages;
+}
+
+static json_t *overview(void)
+{
+    json_t *last = NULL, *row;
+    int count = 0;
+    size_t i;
+    json_array_foreach(store, i, row)
+    {
+        if (!wp_show_work(row) && !json_object_get(row, "page_key")) {
+            last = row;
+            count += is(row, "state", "new");
+        }
+    }
+    return json_pack("{s:o, s:[o*, {s:s, s:i, s:o, s:o}]}", "pages", pages_that_are(true), "chats",
+        json_pack("{s:s, s:i, s:O}", "chat", "@bob", "unread", count, "last", last), "chat", "#icu", "unread", 3,
+        "last", message(900, "dora", "late", 24 * 60, "{}"), "pagers", story("[{'chat': '@noor'}]"));
+}
+
+static json_t *page_of(json_int_t key)
+{
+    json_t *replies = json_array(), *row;
+    size_t i;
+    if (json_object_get(stored(key), "page_key")) {
+        key = wp_json_number(stored(key), "page_key");
+    }
+    json_array_foreach(store, i, row)
+    {
+        if (wp_json_number(row, "page_key") == key) {
+            json_array_append(replies, row);
+        }
+    }
+    return json_pack("{s:O, s:o, s:o}", "page", stored(key), "replies", replies, "to",
+        story(json_object_get(stored(key), "cover") ? "[]" : "[{'chat': '@bob'}]"));
 }
 
 static json_t *answer_of(const json_t *request)
@@ -100,11 +160,21 @@ static json_t *answer_of(const json_t *request)
         return json_pack("{s:s, s:b, s:s, s:I, s:i}", "user", "alice", "online", online, "why",
             "no gateway answers", "since", (json_int_t)(NOW_MS - 30 * MINUTE_MS), "waiting", online ? 0 : 2);
     }
-    if (strcmp(verb, "chats") == 0) {
-        return json_pack("{s:[{s:s, s:i, s:b, s:O}, {s:s, s:i, s:o}]}", "chats", "chat", "@bob", "unread",
-            unread(NULL), "stat", unread("stat") > 0, "last",
-            json_array_get(store, json_array_size(store) - 1), "chat", "#icu", "unread", 3, "last",
-            message(900, "dora", "late", 24 * 60, "{}"));
+    if (strcmp(verb, "overview") == 0) {
+        return overview();
+    }
+    if (strcmp(verb, "page") == 0) {
+        return page_of(wp_json_number(request, "key"));
+    }
+    if (strcmp(verb, "pages") == 0) {
+        return json_pack("{s:o}", "pages", pages_that_are(false));
+    }
+    if (strcmp(verb, "photo") == 0) {
+        return story("{'data': 'AAAA'}");
+    }
+    if (strcmp(verb, "details") == 0) {
+        return json_pack("{s:O, s:[s], s:[{s:s, s:I}]}", "message", stored(wp_json_number(request, "key")), "reasons",
+            "The cover Cem\033 was told.", "history", "text", "Written", "time", (json_int_t)NOW_MS);
     }
     if (strcmp(verb, "directory") == 0 && is(request, "text", "night")) {
         return story("{\"people\": [{\"user\": \"knight\", \"similar\": true}],"
@@ -135,7 +205,7 @@ static json_t *answer_of(const json_t *request)
     size_t i;
     json_array_foreach(store, i, row)
     {
-        if (strcmp(verb, "messages") == 0 &&
+        if (strcmp(verb, "messages") == 0 && !json_object_get(row, "page_key") &&
             (!before || json_integer_value(json_object_get(row, "key")) < before)) {
             json_array_append_new(messages, json_deep_copy(row));
         }
@@ -157,7 +227,10 @@ static void serve(void)
 {
     asked_count = 0;
     for (json_t *request; (request = wp_chat_request(chat)); json_decref(request)) {
-        char *text = json_dumps(request, JSON_COMPACT);
+        json_t *sent = json_copy(request);
+        json_object_del(sent, "context");
+        char *text = json_dumps(sent, JSON_COMPACT);
+        json_decref(sent);
         assert_true(asked_count < 64);
         snprintf(asked[asked_count++], sizeof asked[0], "%s", text);
         free(text);
@@ -180,12 +253,15 @@ static void arrives(json_t *row)
 
 static bool was_asked(const char *text)
 {
-    for (unsigned i = 0; i < asked_count; i++) {
-        if (strcmp(asked[i], text) == 0) {
-            return true;
-        }
+    json_t *wanted = story(text);
+    bool found = false;
+    for (unsigned i = 0; i < asked_count && !found; i++) {
+        json_t *request = json_loads(asked[i], 0, NULL);
+        found = json_equal(request, wanted);
+        json_decref(request);
     }
-    return false;
+    json_decref(wanted);
+    return found;
 }
 
 /* Serves the requests, and returns whether one of them is a `send` with this part. */
@@ -235,16 +311,16 @@ static void a_conversation_shows_days_lanes_ticks_and_marks(void **state)
 {
     (void)state;
     has(message(1, "bob", "Can you take the night shift?", 25 * 60, "{}"));
-    has(message(2, "alice", "Yes.", 24 * 60 + 55, "{\"state\": \"read\"}"));
-    has(message(3, "bob", "bed 4: heart rate 38", 9, "{\"lane\": \"stat\"}"));
-    has(message(4, "alice", "coming", 8, "{\"state\": \"delivered\", \"lane\": \"urgent\"}"));
+    has(message(2, "alice", "Yes.", 24 * 60 + 55, "{'status': {'code': 'read', 'text': 'Read'}}"));
+    has(message(3, "bob", "bed 4: heart rate 38", 9, "{'lane': 'stat', 'work': {}, 'status': {'text': 'Done'}}"));
+    has(message(4, "alice", "coming", 8, "{'page_key': 3}"));
     has(message(5, "bob", "from the pager", 7, "{\"sealing\": \"gateway\"}"));
     has(message(6, "bob", "from the old system", 6, "{\"sealing\": \"plain\"}"));
     has(message(7, "alice", "and now", 5,
-        "{\"state\": \"refused\", \"error\": \"mailbox-full\", \"reason\": \"the mailbox is full\"}"));
+        "{'status': {'text': 'Not delivered: call', 'failed': true}}"));
     has(message(8, "bob", "", 4, "{\"state\": \"unreadable\"}"));
     begin("@bob");
-    screen_is(20, 72,
+    screen_is(18, 72,
         " bob  ✓ verified                     3 unread elsewhere  you are online\n"
         "\n"
         "\n"
@@ -252,19 +328,17 @@ static void a_conversation_shows_days_lanes_ticks_and_marks(void **state)
         "\n"
         " ──────────────────────── Saturday 2026-12-19 ─────────────────────────\n"
         " 13:00 bob Can you take the night shift?\n"
-        " 13:05 you Yes.  ✓✓ read\n"
+        " 13:05 you Yes.  ✓✓ Read\n"
         " ───────────────────────── Sunday 2026-12-20 ──────────────────────────\n"
         " 13:51 bob  STAT  bed 4: heart rate 38\n"
-        " 13:52 you urgent coming  ✓✓ delivered\n"
+        " [page]    Done\n"
         " 13:53 bob from the pager  automated message\n"
         " 13:54 bob from the old system  not encrypted\n"
-        " 13:55 you and now\n"
-        "           ✗ not delivered: the mailbox is full; try again later, or\n"
-        "           call\n"
+        " 13:55 you and now  ✗ Not delivered: call\n"
         " 13:56 bob (this message could not be decrypted; ask the sender to send\n"
         "           it again)\n"
         " to bob routine>\n"
-        " Enter send  Tab urgent  Ctrl-Q quote  Esc chats  Ctrl-C quit\n");
+        " Enter send  Tab urgent  Ctrl-Q select  Ctrl-D details  Esc list\n");
 }
 
 static void offline_says_since_when_and_how_many_wait(void **state)
@@ -299,9 +373,9 @@ static void what_is_new_stands_below_a_line_and_is_read(void **state)
         " 13:10 bob first new\n"
         " 13:20 bob second new\n"
         " to bob routine>\n"
-        " Tab urgent  Esc chats  Ctrl-C quit\n");
+        " Tab urgent  Ctrl-Q select  Ctrl-D details  Esc list\n");
     serve(); /* now it was on the screen */
-    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":2,\"until\":3}"));
+    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"keys\":[2,3]}"));
 }
 
 static void many_new_messages_begin_with_the_first_of_them(void **state)
@@ -323,12 +397,12 @@ static void many_new_messages_begin_with_the_first_of_them(void **state)
         " to bob routine>\n"
         " 36 new below: PgDn\n");
     serve();
-    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":11,\"until\":14}"));
+    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"keys\":[11,12,13,14]}"));
     type("yes"); /* an answer shows the end, and what was jumped over stays new */
     wp_chat_key(chat, WP_KEY_ENTER);
     assert_true(shows(8, 60, "number 50\n to bob routine>\n 31 new above: PgUp\n"));
     serve();
-    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":46,\"until\":50}"));
+    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"keys\":[46,47,48,49,50]}"));
     assert_int_equal(unread(NULL), 31);
     for (int i = 0; i < 12; i++) {
         wp_chat_key(chat, WP_KEY_PAGE_UP);
@@ -352,6 +426,7 @@ static void a_conversation_opens_with_the_first_new_message_each_time(void **sta
     }
     serve();
     wp_chat_key(chat, WP_KEY_ENTER);
+    serve();
     assert_true(shows(24, 80, " new ─"));
     assert_true(shows(24, 80, "number 2\n"));
     serve();
@@ -403,7 +478,7 @@ static void what_came_while_the_agent_was_away_is_shown_from_the_first_on(void *
 }
 
 /* So many that the first of them are not kept here. */
-static void a_stat_message_before_a_flood_is_told(void **state)
+static void a_message_before_a_flood_is_told(void **state)
 {
     (void)state;
     has(message(1, "bob", "old", 60, "{}"));
@@ -414,7 +489,7 @@ static void a_stat_message_before_a_flood_is_told(void **state)
         arrives(message(i, "bob", "something else", 0, "{\"state\": \"new\"}"));
     }
     serve();
-    assert_true(shows(24, 80, "\n  STAT  unread above: PgUp\n"));
+    assert_true(shows(24, 80, " new above: PgUp\n"));
     serve();
     assert_int_equal(unread("stat"), 1);
     wp_chat_key(chat, WP_KEY_ESCAPE);
@@ -425,7 +500,7 @@ static void a_stat_message_before_a_flood_is_told(void **state)
 }
 
 /* As when the connection comes back: all of them between two looks at the screen. */
-static void a_stat_message_that_others_moved_off_the_screen_stays_new(void **state)
+static void a_message_that_others_moved_off_the_screen_stays_new(void **state)
 {
     (void)state;
     has(message(1, "bob", "old", 60, "{}"));
@@ -435,23 +510,23 @@ static void a_stat_message_that_others_moved_off_the_screen_stays_new(void **sta
     for (int i = 3; i <= 40; i++) {
         arrives(message(i, "bob", "something else", 0, "{\"state\": \"new\"}"));
     }
-    assert_true(shows(24, 80, "\n  STAT  unread above: PgUp\n"));
+    assert_true(shows(24, 80, " new above: PgUp\n"));
     serve();
     assert_int_equal(unread("stat"), 1);
     assert_int_equal(unread(NULL), 39 - 21);
     wp_chat_key(chat, WP_KEY_PAGE_UP);
     assert_true(shows(24, 80, "come now\n"));
-    assert_false(shows(24, 80, "unread above"));
+    assert_false(shows(24, 80, "new above"));
     serve();
     assert_int_equal(unread(NULL), 0);
     arrives(message(41, "bob", "where are you", 0, "{\"state\": \"new\", \"lane\": \"stat\"}"));
-    assert_true(shows(24, 80, "\n  STAT  unread below: PgDn\n"));
+    assert_true(shows(24, 80, " new below: PgDn\n"));
     wp_chat_key(chat, WP_KEY_PAGE_DOWN);
     assert_true(shows(24, 80, "where are you\n"));
-    assert_false(shows(24, 80, "unread below"));
+    assert_false(shows(24, 80, "new below"));
 }
 
-static void a_long_message_does_not_hide_where_a_stat_message_stands(void **state)
+static void a_long_message_does_not_hide_where_a_new_message_stands(void **state)
 {
     (void)state;
     has(message(1, "bob", "old", 60, "{}"));
@@ -462,9 +537,9 @@ static void a_long_message_does_not_hide_where_a_stat_message_stands(void **stat
     memset(lines, '\n', sizeof lines - 1);
     lines[sizeof lines - 1] = '\0';
     arrives(message(3, "bob", lines, 0, "{\"state\": \"new\"}"));
-    assert_true(shows(24, 80, "\n  STAT  unread above: PgUp\n"));
+    assert_true(shows(24, 80, " new above: PgUp\n"));
     wp_chat_key(chat, WP_KEY_PAGE_UP);
-    assert_true(shows(24, 80, "\n  STAT  unread above: PgUp\n"));
+    assert_true(shows(24, 80, " new above: PgUp\n"));
 }
 
 /* Nothing else says how it leaves. */
@@ -477,7 +552,7 @@ static void a_message_that_was_kept_back_names_its_key_before_others_are_counted
     type("slower");
     wp_chat_key(chat, WP_KEY_ENTER);
     arrives(message(101, "alice", "slower", 0, "{\"state\": \"refused\", \"error\": \"not-encrypted\"}"));
-    assert_true(shows(24, 80, "\n Ctrl-Y send unencrypted from now on\n"));
+    assert_true(shows(24, 80, "\n Ctrl-Y send unencrypted from now on"));
     wp_chat_key(chat, WP_KEY_PAGE_UP);
     assert_true(shows(24, 80, " new above: PgUp\n"));
 }
@@ -491,7 +566,7 @@ static void a_message_that_can_be_opened_later_is_read_then(void **state)
     for (int i = 0; i < 2; i++) {
         shows(24, 80, "");
         serve();
-        assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"from\":2,\"until\":2}"));
+        assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"keys\":[2]}"));
         arrives(message(2, "bob", "sent again", 0, "{\"state\": \"new\"}"));
     }
 }
@@ -518,7 +593,8 @@ static void a_message_is_sent_with_its_urgency_once(void **state)
 static void not_taken(const char *text, const char *lane)
 {
     json_t *request =
-        json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", text, "lane", lane);
+        json_pack("{s:s, s:s, s:{s:s, s:s, s:i}}", "do", "send", "text", text, "context", "name", "@bob", "to",
+            "to bob", "lane", strcmp(lane, "stat") == 0 ? 2 : 1);
     wp_chat_answer(chat, request, WP_E_FULL, "too many wait", NULL);
     json_decref(request);
 }
@@ -529,13 +605,13 @@ static void a_text_that_was_not_taken_comes_back(void **state)
     has(message(1, "bob", "hello", 60, "{}"));
     begin("@bob");
     not_taken("long typed", "stat");
-    assert_true(shows(24, 80, " to bob  STAT > long typed\n not sent: too many wait\n"));
+    assert_true(shows(24, 80, " to bob  STAT > long typed\n not sent to bob: too many wait\n"));
     wp_chat_key(chat, WP_KEY_ENTER);
     serve();
     assert_true(was_asked("{\"do\":\"send\",\"to\":\"bob\",\"text\":\"long typed\",\"lane\":\"stat\"}"));
     type("the next");
     not_taken("long typed", "urgent");
-    assert_true(shows(24, 80, " to bob urgent> long typed\n                the next\n not sent: too many wait\n"));
+    assert_true(shows(24, 80, " to bob urgent> long typed\n                the next\n not sent to bob: too many wait\n"));
 }
 
 /* Those behind it are not tried: they would pass it. */
@@ -609,9 +685,8 @@ static void the_same_words_leave_twice(void **state)
         wp_chat_key(chat, WP_KEY_ENTER);
     }
     serve();
-    assert_int_equal(asked_count, 3);
-    assert_string_equal(asked[1], "{\"do\":\"thread\",\"chat\":\"@bob\"}");
-    assert_string_equal(asked[0], asked[2]);
+    assert_int_equal(asked_count, 2);
+    assert_string_equal(asked[0], asked[1]);
 }
 
 static void a_draft_stays_with_its_conversation(void **state)
@@ -653,14 +728,14 @@ static void the_list_shows_unread_times_and_the_last_words(void **state)
     begin(NULL);
     screen_is(7, 70,
         " wardpost  alice                                       you are online\n"
+        " Chats\n"
         "     bob             13:00      you: on my way\n"
         "   3 #icu            yesterday  dora: late\n"
         "\n"
         "\n"
-        "\n"
-        " Enter open  n new  / search  d delete  q quit\n");
-    assert_true(shows(7, 40, "\n n new  / search  d delete  q quit\n"));
-    has(message(2, "alice", "and now", 60, "{\"state\": \"refused\"}"));
+        " Enter open  n new  f finished pages  / search  d delete  q quit\n");
+    assert_true(shows(8, 40, "f finished pages\n/ search  d delete  q quit\n"));
+    has(message(2, "alice", "and now", 60, "{'status': {'failed': true}}"));
     json_t *event = json_pack(
         "{s:s, s:O}", "event", "message", "message", json_array_get(store, json_array_size(store) - 1));
     wp_chat_event(chat, event);
@@ -722,7 +797,7 @@ static void a_new_conversation_begins_with_a_name(void **state)
     wp_chat_key(chat, WP_KEY_DOWN);
     wp_chat_key(chat, WP_KEY_ENTER);
     serve();
-    assert_true(was_asked("{\"do\":\"messages\",\"chat\":\"@carla\",\"count\":60}"));
+    assert_true(was_asked("{\"do\":\"messages\",\"chat\":\"@carla\",\"count\":60,\"replies\":false}"));
     assert_true(shows(24, 80, " carla  "));
 }
 
@@ -740,14 +815,14 @@ static void enter_opens_a_similar_spelling_only_once_it_is_chosen(void **state)
     wp_chat_key(chat, WP_KEY_DOWN);
     wp_chat_key(chat, WP_KEY_ENTER);
     serve();
-    assert_true(was_asked("{\"do\":\"messages\",\"chat\":\"@carl\",\"count\":60}"));
+    assert_true(was_asked("{\"do\":\"messages\",\"chat\":\"@carl\",\"count\":60,\"replies\":false}"));
 
     wp_chat_key(chat, WP_KEY_ESCAPE);
     type("nnight");
     serve();
     wp_chat_key(chat, WP_KEY_ENTER);
     serve();
-    assert_true(was_asked("{\"do\":\"messages\",\"chat\":\"#night\",\"count\":60}"));
+    assert_true(was_asked("{\"do\":\"messages\",\"chat\":\"#night\",\"count\":60,\"replies\":false}"));
 }
 
 static void what_is_found_opens_where_it_stands(void **state)
@@ -872,6 +947,7 @@ static void a_conversation_behind_the_list_stays_small(void **state)
     }
     serve();
     wp_chat_key(chat, WP_KEY_ENTER);
+    serve();
     was_small();
 }
 
@@ -905,40 +981,10 @@ static void a_new_agent_and_old_receipts_leave_no_gap(void **state)
 
 static void chats_are_now(const char *text)
 {
-    json_t *answer = story(text), *request = story("{\"do\": \"chats\"}");
+    json_t *answer = story(text), *request = story("{\"do\": \"overview\"}");
     wp_chat_answer(chat, request, WP_OK, "", answer);
     json_decref(request);
     json_decref(answer);
-}
-
-static void a_stat_message_elsewhere_is_told_until_it_is_read(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 60, "{}"));
-    begin("@bob");
-    chats_are_now("{\"chats\": [{\"chat\": \"#icu\", \"unread\": 2, \"stat\": true, \"last\": {\"lane\": "
-                  "\"routine\"}}, {\"chat\": \"@bob\", \"unread\": 0}]}");
-    assert_true(shows(24, 80, "\n  STAT  unread from #icu (press Esc)\n"));
-    /* The last one is STAT, and it is one's own. */
-    chats_are_now("{\"chats\": [{\"chat\": \"#icu\", \"unread\": 1, \"stat\": false, \"last\": {\"lane\": "
-                  "\"stat\", \"mine\": true}}, {\"chat\": \"@bob\", \"unread\": 0}]}");
-    assert_false(shows(24, 80, "STAT"));
-}
-
-static void an_unread_stat_message_stands_out_in_the_list(void **state)
-{
-    (void)state;
-    static const char rows[] = "{\"chats\": [{\"chat\": \"#icu\", \"unread\": 2, \"stat\": true, \"last\": "
-                               "{\"lane\": \"routine\", \"text\": \"late\"}}]}";
-    has(message(1, "bob", "hello", 60, "{}"));
-    begin(NULL);
-    chats_are_now(rows);
-    assert_true(shows(24, 80, "   2 #icu "));
-    assert_true(shows(24, 80, "  STAT  unread; late\n"));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    serve();
-    chats_are_now(rows);
-    assert_true(shows(24, 120, "   2 #icu             STAT  │")); /* beside a conversation */
 }
 
 static void enter_opens_what_was_chosen_before_another_one_moved_up(void **state)
@@ -988,9 +1034,9 @@ static void who_was_chosen_stays_chosen_beyond_the_screen(void **state)
     (void)state;
     has(message(1, "bob", "hello", 60, "{}"));
     begin(NULL);
-    chats_before_bob(21);
+    chats_before_bob(20);
     assert_true(shows(24, 80, " bob "));
-    for (int i = 0; i < 21; i++) {
+    for (int i = 0; i < 20; i++) {
         wp_chat_key(chat, WP_KEY_DOWN);
     }
     chats_before_bob(22);
@@ -1005,7 +1051,7 @@ static void received_text_does_not_steer_the_terminal(void **state)
     (void)state;
     has(message(1, "bob", "x\\u001b[2Jy", 60, "{\"text\": \"a\\u001b[2J\\u009b31mb\\u202ec\"}"));
     has(message(2, "alice", "z", 59,
-        "{\"state\": \"refused\", \"error\": \"denied\", \"reason\": \"\\u001b]0;title\\u0007\"}"));
+        "{'status': {'text': '\\u001b]0;title\\u0007'}}"));
     begin("@bob");
     assert_true(shows(24, 80, "a␛[2J�31mbc\n"));
     assert_false(shows(24, 80, "\x1b"));
@@ -1018,97 +1064,7 @@ static void new_keys_are_told_with_what_to_do(void **state)
     has(message(1, "bob", "hello", 60, "{\"changed\": true}"));
     begin("@bob");
     assert_true(
-        shows(24, 120, "Safety number changed: bob has a new device. To check it, run: wardpost verify bob"));
-}
-
-static void a_message_that_did_not_come_is_missed(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 60, "{\"missing\": true}"));
-    begin("@bob");
-    assert_true(shows(24, 120, "An earlier message is missing. Ask bob to resend it."));
-}
-
-static void a_forged_message_is_marked_and_then_replaced(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 60, "{}"));
-    has(message(2, "bob", "give 10 mg", 5, "{\"sealing\": \"gateway\", \"unauthenticated\": true}"));
-    begin("@bob");
-    assert_true(shows(24, 80, "! This message may not be from bob. Call before you act on it."));
-    assert_false(shows(24, 80, "automated"));
-    wp_chat_key(chat, WP_KEY_ESCAPE);
-    assert_true(shows(24, 80, "(sender not verified) give 10 mg"));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    serve();
-    assert_true(shows(24, 80, "give 10 mg  sender not verified"));
-    arrives(message(2, "bob", "give 1 mg", 5, "{\"replaced\": true, \"chat\": \"#icu\"}"));
-    assert_false(shows(24, 80, "mg"));
-    arrives(message(3, "bob", "give 2 mg", 5, "{\"replaced\": true}"));
-    assert_true(shows(24, 80, "! This message replaces a forged one."));
-}
-
-static void a_late_message_shows_when_it_was_written(void **state)
-{
-    (void)state;
-    json_t *row = message(1, "bob", "give it now", 0, "{\"late\": true}");
-    json_object_set_new(row, "written", json_integer((json_int_t)(NOW_MS - 15 * 60 * MINUTE_MS)));
-    json_object_set_new(row, "received", json_integer((json_int_t)NOW_MS));
-    has(row);
-    begin("@bob");
-    assert_true(shows(24, 80, "Saturday 2026-12-19"));
-    assert_true(shows(24, 80, "! This message is late: arrived 15 hours after it was written.\n 23:00 bob"));
-    wp_chat_key(chat, WP_KEY_ESCAPE);
-    assert_true(shows(24, 80, "yesterday  (late) give it now"));
-}
-
-static void an_overtaken_message_is_not_the_last_word(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "give 10", 0, "{\"overtaken\": \"stat\"}"));
-    begin("@bob");
-    assert_true(shows(24, 80, "! This message is out of order: written before a STAT above.\n"));
-    wp_chat_key(chat, WP_KEY_ESCAPE);
-    assert_true(shows(24, 80, "(out of order) give 10"));
-    chats_are_now("{\"chats\": [{\"chat\": \"@bob\", \"last\": {}, \"preview\": {\"text\": \"give 4\"}}]}");
-    assert_true(shows(24, 80, "give 4"));
-}
-
-static void an_unverified_time_of_writing_is_only_a_note(void **state)
-{
-    (void)state;
-    json_t *row = message(1, "bob", "give it now", 0, "{}");
-    json_object_set_new(row, "claimed", json_integer((json_int_t)(NOW_MS - 3 * 60 * MINUTE_MS)));
-    has(row);
-    begin("@bob");
-    assert_true(shows(24, 80, "! This message was written 11:00 by the sender's clock.\n 14:00 bob"));
-    wp_chat_key(chat, WP_KEY_ESCAPE);
-    assert_true(shows(24, 80, "(may be old) give it now"));
-}
-
-static void a_team_message_counts_its_people(void **state)
-{
-    (void)state;
-    has(message(1, "alice", "handover", 60,
-        "{\"state\": \"delivered\", \"people\": [{\"person\": \"bob\", \"state\": \"read\"}, {\"person\": "
-        "\"carla\", \"state\": \"delivered\"},"
-        " {\"person\": \"dora\", \"state\": \"sent\"}, {\"person\": \"emil\", \"state\": \"refused\","
-        " \"error\": \"unknown-recipient\"}]}"));
-    begin("@bob");
-    assert_true(shows(24, 80, "handover  ✓✓ read by 1 of 4\n"));
-    assert_true(shows(24, 80, "✗ not delivered to emil (unknown recipient)\n"));
-}
-
-/* Of very many people the agent lists those whom a message did not reach, and counts the others. */
-static void a_message_to_very_many_people_has_their_numbers(void **state)
-{
-    (void)state;
-    has(message(1, "alice", "fire drill", 60,
-        "{\"state\": \"delivered\", \"people\": [{\"person\": \"emil\", \"state\": \"expired\"}],"
-        " \"reach\": {\"all\": 5000, \"delivered\": 4100, \"read\": 320, \"failed\": 3}}"));
-    begin("@bob");
-    assert_true(shows(24, 80, "fire drill  ✓✓ read by 320 of 5000\n"));
-    assert_true(shows(24, 80, "✗ not delivered to emil (expired) and 2 more\n"));
+        shows(24, 120, "Safety number changed. To check it, run: wardpost verify bob"));
 }
 
 static void any_size_of_terminal_can_be_drawn(void **state)
@@ -1129,12 +1085,12 @@ static void any_size_of_terminal_can_be_drawn(void **state)
     screen_is(8, 30,
         " bob  ✓ verified      offline\n"
         " offline since 13:30, 2\n"
-        "          with\n"
         "          lines\n"
         " to bob\n"
         " routine> longer than a narro\n"
         "          w terminal is wide\n"
-        " Tab urgent  Esc chats  Ctrl-C\n");
+        "Tab urgent  Ctrl-Q select\n"
+        "Ctrl-D details  Esc list\n");
 }
 
 static void a_locked_device_ends_the_conversation(void **state)
@@ -1169,6 +1125,7 @@ static int setup(void **state)
     (void)state;
     store = json_array();
     online = true;
+    mono_ms = 0;
     thread = "{}";
     return 0;
 }
@@ -1182,552 +1139,452 @@ static int teardown(void **state)
     return 0;
 }
 
-static void unanswered_stat_messages_have_banners_and_keys(void **state)
-{
-    (void)state;
-    has(message(1, "alice", "bed 2", 9, "{\"notified\": true}"));
-    has(message(2, "alice", "bed 3", 8,
-        "{\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\", \"verified\": true}}"));
-    begin("@bob");
-    chats_are_now(
-        "{\"unacknowledged\": [{\"key\": 7, \"chat\": \"#icu\", \"from\": \"dora\", \"text\": \"bay 1\"}],"
-        "\"overdue\": [{\"key\": 5, \"chat\": \"@eve\", \"overdue\": {\"told\": [{\"chat\": \"#icu\"}]}}]}");
-    json_t *request = story("{\"do\": \"profile\", \"user\": \"bob\"}");
-    json_t *profile = story("{\"off_duty\": true, \"cover\": \"cem\"}");
-    wp_chat_answer(chat, request, WP_OK, "", profile);
-    json_decref(request);
-    json_decref(profile);
-    assert_true(shows(24, 80,
-        "\n  STAT  Ctrl-G acknowledge  dora: bay 1\n"
-        "  STAT  Not acknowledged: call eve now. Cover told: #icu.  Ctrl-X dismiss\n"
-        " bob is off duty, covered by cem\n"));
-    assert_true(shows(24, 80, "bed 2  ✓ sent, phone notified\n"));
-    assert_true(shows(24, 80, "✓ acknowledged by cem (cover)\n"));
-    wp_chat_key(chat, WP_KEY_DISMISS);
-    wp_chat_key(chat, WP_KEY_ACKNOWLEDGE);
-    serve();
-    assert_true(was_asked("{\"do\":\"dismiss\",\"key\":5}"));
-    assert_true(was_asked("{\"do\":\"acknowledge\",\"key\":7}"));
-    assert_false(shows(24, 80, "off duty"));
-}
+#define RINGING \
+    "{'lane': 'stat', 'state': 'new', 'status': {'text': 'Waiting for you'}, 'work': {'open': true, " \
+    "'untaken': true, 'alert': 'answer', 'actions': ['take', 'cant', 'finish'], 'version': 0}}"
+#define TAKEN \
+    "{'lane': 'stat', 'status': {'text': 'Taken by you'}, " \
+    "'work': {'open': true, 'actions': ['forward', 'finish'], 'version': 2}}"
+#define SHOWS(part) assert_true(shows(24, 80, part))
+#define LACKS(part) assert_false(shows(24, 80, part))
 
-static void stat_arrives(int key, const char *text)
+/* Looks at the screen, and presses a key `after_ms` later. */
+static void press_after(unsigned after_ms, uint32_t key)
 {
-    arrives(message(key, "bob", text, 0,
-        "{\"lane\": \"stat\", \"state\": \"new\", \"acknowledgeable\": true, \"declinable\": true}"));
+    shows(24, 80, "");
+    wp_chat_clock(chat, mono_ms += after_ms);
+    wp_chat_key(chat, key);
     serve();
 }
 
-static void banner_is(int key, const char *text)
+static void press(uint32_t key)
 {
-    char answer[600];
-    snprintf(answer, sizeof answer,
-        "{\"unacknowledged\": [{\"key\": %d, \"chat\": \"@bob\", \"from\": \"bob\", \"text\": \"%s\", "
-        "\"declinable\": true}]}",
-        key, text);
-    chats_are_now(answer);
+    press_after(1000, key);
 }
 
-/* Presses a key at this time, and returns whether that answered the STAT with `verb`. */
-static bool answers(uint64_t mono_ms, uint32_t pressed, const char *verb, int key)
+static void changes(int key, const char *members)
 {
-    char request[64];
-    wp_chat_clock(chat, mono_ms);
-    wp_chat_key(chat, pressed);
-    serve();
-    snprintf(request, sizeof request, "{\"do\":\"%s\",\"key\":%d}", verb, key);
-    return was_asked(request);
-}
-
-/* Sends the typed text, and returns whether that asked, and then took the STAT. */
-static bool takes(int key)
-{
-    assert_false(answers(0, WP_KEY_ENTER, "acknowledge", key));
-    return shows(24, 80, "Ctrl-G send and take it") && answers(0, WP_KEY_ACKNOWLEDGE, "acknowledge", key);
-}
-
-static void a_repeated_or_held_key_answers_one_stat(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 9, "{}"));
-    begin(NULL);
-    banner_is(8, "bay 2");
-    assert_false(answers(0, WP_KEY_ACKNOWLEDGE, "acknowledge", 8)); /* It has not been drawn. */
-    assert_true(shows(24, 80, "  STAT  Ctrl-G acknowledge  bob: bay 2\n        Ctrl-R decline\n"));
-    assert_true(answers(1000, WP_KEY_ACKNOWLEDGE, "acknowledge", 8));
-    for (uint64_t ms = 1200; ms < 4000; ms += 400) {
-        banner_is(7, "bay 1");
-        assert_true(shows(24, 80, "bob: bay 1"));
-        assert_false(answers(ms, WP_KEY_ACKNOWLEDGE, "acknowledge", 7));
-    }
-    assert_true(shows(24, 80, "key ignored"));
-    banner_is(7, "bay 1");
-    assert_true(shows(24, 80, "bob: bay 1"));
-    assert_true(answers(6000, WP_KEY_DECLINE, "decline", 7));
-}
-
-static void a_key_for_one_stat_does_not_answer_the_next_that_arrives(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 9, "{}"));
-    begin(NULL);
-    banner_is(7, "bay 1");
-    assert_true(shows(24, 80, "bob: bay 1"));
-    wp_chat_clock(chat, 5000);
-    banner_is(8, "bay 2");
-    assert_true(shows(24, 80, "bob: bay 2"));
-    assert_false(answers(5200, WP_KEY_ACKNOWLEDGE, "acknowledge", 8));
-    assert_false(was_asked("{\"do\":\"acknowledge\",\"key\":7}"));
-}
-
-static void a_stat_that_does_not_fit_the_banner_is_shown_first(void **state)
-{
-    (void)state;
-    static const char text[] = "bed 4 has a heart rate of 38 and is not responding to atropine";
-    has(message(1, "bob", "hello", 9, "{}"));
-    begin(NULL);
-    stat_arrives(7, text);
-    banner_is(7, text);
-    assert_true(shows(14, 60, " STAT  Ctrl-G show  bob: bed 4"));
-    assert_false(answers(1000, WP_KEY_ACKNOWLEDGE, "acknowledge", 7));
-    banner_is(7, text);
-    assert_true(shows(14, 60, "atropine"));
-    assert_false(answers(1100, WP_KEY_ACKNOWLEDGE, "acknowledge", 7));
-    banner_is(7, text);
-    assert_true(shows(14, 60, "Ctrl-G acknowledge"));
-    assert_true(answers(3000, WP_KEY_ACKNOWLEDGE, "acknowledge", 7));
-    banner_is(7, text);
-    wp_chat_key(chat, WP_KEY_ESCAPE);
-    assert_true(shows(14, 60, "\n Ctrl-R decline  ")); /* The banner has no room for it. */
-}
-
-static void a_reply_acknowledges_only_what_was_shown_before_it(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 9, "{}"));
-    begin("@bob");
-    stat_arrives(7, "bay 1");
-    assert_true(shows(24, 80, "bay 1"));
-    type("On my");
-    stat_arrives(8, "bay 2");
-    assert_true(shows(24, 80, "bay 2\n to bob routine> On my\n"));
-    type(" way");
-    assert_true(takes(7));
-    assert_false(was_asked("{\"do\":\"acknowledge\",\"key\":8}"));
-}
-
-static void a_reply_acknowledges_the_stat_messages_of_one_sender(void **state)
-{
-    (void)state;
-    has(message(6, "dora", "bay 3", 1, "{\"lane\": \"stat\", \"acknowledgeable\": true}"));
-    begin("@bob");
-    stat_arrives(7, "bay 1");
-    assert_true(shows(24, 80, "bay 3"));
-    type("On my way");
-    assert_true(takes(7));
-    assert_false(was_asked("{\"do\":\"acknowledge\",\"key\":6}"));
-}
-
-static void a_key_and_not_a_word_passes_a_stat_on(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 9, "{}"));
-    begin("@bob");
-    stat_arrives(7, "bay 1");
-    assert_true(shows(24, 80, "bay 1"));
-    type("Busy, in theatre");
-    for (int i = 0; i < 2; i++) {
-        wp_chat_key(chat, WP_KEY_ENTER);
-        assert_false(sends("Busy"));
-        assert_false(was_asked("{\"do\":\"decline\",\"key\":7}"));
-    }
-    assert_true(shows(24, 80, " Not sent yet: this answers the STAT from bob.\n Ctrl-G send and take it  Ctrl-R send and pass it on  Esc back\n"));
-    wp_chat_key(chat, WP_KEY_ESCAPE);
-    assert_true(shows(24, 80, "> Busy, in theatre\n Enter send"));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(answers(0, WP_KEY_DECLINE, "decline", 7));
-    assert_false(was_asked("{\"do\":\"acknowledge\",\"key\":7}"));
-    arrives(message(7, "bob", "bay 1", 0,
-        "{\"lane\": \"stat\", \"acknowledgeable\": true, \"declined_here\": {\"unsent\": \"unavailable\"}}"));
-    assert_true(shows(24, 80, "not declined: declining is not available on this service"));
-    type("ask cem");
-    assert_false(takes(7));
-}
-
-static void a_new_banner_ends_the_question(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 9, "{}"));
-    begin("@bob");
-    stat_arrives(7, "bay 1");
-    banner_is(7, "bay 1");
-    assert_true(shows(24, 80, "bay 1"));
-    type("coming");
-    wp_chat_key(chat, WP_KEY_ENTER);
-    banner_is(8, "bay 2");
-    assert_false(shows(24, 80, "send and take it"));
-    assert_false(answers(0, WP_KEY_ACKNOWLEDGE, "acknowledge", 7));
-}
-
-#define THREAD(people) \
-    "{\"thread\": {\"page\": {\"key\": 1, \"addressed\": {\"chat\": \"%cardio\"}}, \"reply_to\": 2, " \
-    "\"to_people\": true, \"people\": [{\"person\": \"cem\"}, " people "]}}"
-
-static void thread_begin(void)
-{
-    has(message(1, "bob", "bed 4", 9, "{}"));
-    has(message(2, "cem", "Any bleeding?", 8, "{}"));
-    thread = THREAD("{\"person\": \"bob\"}");
-    begin("@bob");
-}
-
-static void a_reply_goes_to_those_who_were_named_when_it_was_begun(void **state)
-{
-    (void)state;
-    thread_begin();
-    type("Yes");
-    thread = THREAD("{\"person\": \"eve\"}");
-    arrives(message(3, "eve", "another patient", 0, "{}"));
-    serve();
-    assert_true(shows(24, 80, " to cem, bob routine> Yes\n"));
-    assert_true(shows(8, 24, " to cem, bob\n routine> Yes\n"));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(shows(24, 80, " to cem, bob routine>\n"));
-    assert_true(sends("\"people\":[\"cem\",\"bob\"],\"text\":\"Yes\""));
-    assert_true(shows(24, 80, " to cem, eve routine>\n"));
-}
-
-static void a_thread_can_be_left_or_given_to_the_holder(void **state)
-{
-    (void)state;
-    thread_begin();
-    assert_true(shows(24, 80, " Ctrl-S also send to dee, who holds %cardio now\n Ctrl-O leave the thread and write to bob\n"));
-    wp_chat_key(chat, WP_KEY_ADD_HOLDER);
-    type("a");
-    assert_true(shows(24, 80, " to cem, bob, dee routine> a\n"));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(sends("\"people\":[\"cem\",\"bob\",\"dee\"]"));
-
-    type("b");
-    wp_chat_key(chat, WP_KEY_TAB);
-    wp_chat_key(chat, WP_KEY_TAB);
-    assert_true(shows(24, 80, "?\n to bob  STAT > b\n"));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(sends("\"to\":\"bob\",\"text\":\"b\",\"lane\":\"stat\""));
-
-    wp_chat_key(chat, WP_KEY_TEAM_ONLY);
-    type("c");
-    assert_true(shows(24, 80, " Ctrl-O return to the thread\n to bob routine> c\n"));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(sends("\"to\":\"bob\",\"text\":\"c\",\"lane\":\"routine\",\"personal\":true}"));
-}
-
-static void a_refused_reply_keeps_its_recipients_and_its_quotation(void **state)
-{
-    (void)state;
-    thread_begin();
-    wp_chat_key(chat, WP_KEY_QUOTE);
-    type("Yes");
-    wp_chat_key(chat, WP_KEY_ENTER);
-    assert_false(sends("Yes")); /* Its recipients were not known. */
-    assert_true(was_asked("{\"do\":\"thread\",\"key\":2}"));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    json_t *request = wp_chat_request(chat);
-    thread = "{}";
-    wp_chat_answer(chat, request, WP_E_FULL, "too many wait", NULL);
-    json_decref(request);
-    serve();
-    assert_true(shows(24, 80, " ┌ cem: Any bleeding?\n Ctrl-Q quote an older one"));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(sends("[\"cem\",\"bob\"],\"text\":\"Yes\",\"lane\":\"routine\",\"chat\":\"@bob\",\"reply_to\":2,\"quote\":true"));
-}
-
-static void messages_show_their_place_in_a_thread(void **state)
-{
-    (void)state;
-    has(message(1, "lab", "K 6.8", 9,
-        "{\"passed_by\": {\"person\": \"cem\"}, \"addressed\": {\"chat\": \"%cardio\"}, \"taken\": true,"
-        "\"passed_to\": [{\"person\": \"dee\"}], \"acknowledged\": {\"person\": \"cem\", \"verified\": true},"
-        "\"takers\": [{\"person\": \"cem\"}, {\"person\": \"bob\"}]}"));
-    has(message(2, "bob", "one", 8, "{\"quote\": {\"from\": \"lab\", \"key\": 1, \"text\": \"K\\n\\u001b\", \"unauthenticated\": true}}"));
-    has(message(3, "bob", "two", 7, "{\"quote\": {\"from\": \"eve\"}, \"to\": [{\"person\": \"alice\"}, {\"person\": \"cem\"}]}"));
-    has(message(4, "alice", "", 6, "{\"recalled\": {\"outcome\": \"removed\", \"copies\": true}}"));
-    begin("@bob");
-    assert_true(shows(24, 80,
-        " ! Only cem, who passed it on, vouches that lab wrote this.\n"
-        " 13:51 lab K 6.8\n"
-        "           to %cardio, passed on by cem\n"
-        "           ✓ acknowledged by cem; the server reports: acknowledged by bob\n"
-        "           passed on to dee; not done\n"
-        "       ┌ lab: (sender not verified) K ␛\n"
-        " 13:52 bob one\n"
-        "       ┌ eve: (the quoted message is not on this device)\n"
-        " 13:53 bob two\n"
-        "           to alice, cem\n"
-        " 13:54 you (message recalled)\n"
-        "           removed unread; it was passed on or quoted, so copies may remain\n"));
-    arrives(message(1, "lab", "", 9, "{\"recalled\": {\"time\": 1}}"));
-    assert_true(shows(24, 80, "┌ lab: (message recalled)\n"));
-    json_t *event = story("{\"event\": \"remove\", \"chat\": \"@bob\", \"key\": 3}");
+    json_object_update_new(stored(key), story(members));
+    json_t *event = json_pack("{s:s, s:o}", "event", "message", "message", json_deep_copy(stored(key)));
     wp_chat_event(chat, event);
     json_decref(event);
-    assert_false(shows(24, 80, "bob two"));
-}
-
-static void the_list_begins_with_what_is_open(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 9, "{}"));
-    begin(NULL);
-    static const char *const names[] = {"@a", "@b", "@c", "@d", "@e"};
-    json_t *answer = story("{\"chats\": [], \"awaiting\": [{\"chat\": \"@b\"}], \"unacknowledged\": [{\"chat\": \"@e\"}],"
-                           "\"taken\": [{\"chat\": \"@c\"}, {\"chat\": \"@e\"}]}");
-    json_t *rows = json_object_get(answer, "chats");
-    for (size_t i = 0; i < 5; i++) {
-        json_array_append_new(rows, json_pack("{s:s, s:b}", "chat", names[i], "urgent", i == 3));
-    }
-    wp_show_open_first(answer);
-    for (size_t i = 0; i < 5; i++) {
-        assert_true(is(json_array_get(rows, i), "chat", names[4 - i]));
-    }
-    json_decref(answer);
-    chats_are_now("{\"chats\": [{\"chat\": \"@a\"}, {\"chat\": \"@bob\", \"last\": {\"from\": \"cem\", \"text\": \"ok\"}}],"
-                  "\"taken\": [{\"chat\": \"@bob\", \"key\": 1, \"text\": \"bed 4\"}]}");
-    wp_chat_key(chat, WP_KEY_HOME);
-    assert_true(shows(24, 80, "not done; cem: ok\n     a "));
-    wp_chat_key(chat, WP_KEY_ENTER);
-    wp_chat_key(chat, WP_KEY_CLOSE);
-    assert_true(shows(24, 80, "Ctrl-Y mark as done \"bed 4\" from bob"));
-    assert_true(answers(0, WP_KEY_AGREE, "done", 1));
-}
-
-static void the_sender_sees_a_decline_and_a_close(void **state)
-{
-    (void)state;
-    has(message(1, "alice", "bed 2", 9,
-        "{\"declined\": [{\"person\": \"bob\", \"verified\": true}], \"overdue\": {\"told\": [{\"chat\": \"@cem\"}]}}"));
-    has(message(4, "alice", "bed 4", 8, "{\"acknowledged\": {\"person\": \"cem\", \"by\": \"recipient\"}}"));
-    has(message(2, "alice", "bed 3", 8, "{\"closed\": {\"time\": 1}}"));
-    has(message(3, "alice", "bed 5", 7, "{\"warning\": \"unreachable\"}"));
-    begin("@bob");
-    assert_true(shows(24, 90, "Declined by bob. Not acknowledged: call for help now. Cover told: cem.\n"));
-    assert_true(shows(24, 90, "the server reports: acknowledged by cem\n"));
-    assert_true(shows(24, 90, "closed by an administrator without an acknowledgement\n"));
-    assert_true(shows(24, 90, "! no device of bob is connected or can be woken; if it is urgent, call\n"));
-}
-
-static void rings_stand_below_the_warning_that_a_stat_is_overdue(void **state)
-{
-    (void)state;
-    has(message(1, "alice", "bed 2", 9,
-        "{\"overdue\": {\"told\": []}, \"rings\": [{\"chat\": \"@bob\", \"call\": \"ring-confirmed\"},"
-        "{\"chat\": \"@cem\", \"call\": \"ring-teleported\"},"
-        "{\"chat\": \"#desk\", \"name\": \"Switchboard\", \"call\": \"ring-started\"}]}"));
-    begin("@bob");
-    assert_true(shows(24, 90,
-        "Not acknowledged: call bob now. No cover was told in the app.\n"
-        "           Somebody took the call. Not acknowledged yet\n"
-        "           #desk (Switchboard): Calling their telephone\n"));
-}
-
-static void closing_names_the_stat_and_needs_a_second_key(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "bed 2", 9, "{\"closed\": {\"time\": 1, \"by\": \"sender\"}}"));
-    has(message(2, "alice", "bed 3", 8, "{\"lane\": \"stat\", \"closable\": true}"));
-    has(message(3, "alice", "bed 5", 7, "{\"lane\": \"urgent\", \"delayed\": {\"dismissed\": false}}"));
-    begin("@bob");
-    assert_true(shows(24, 90, "closed by its sender; it needs no answer\n"));
-    assert_true(shows(24, 90, "Not delivered to bob yet: call instead.\n"));
-    assert_true(shows(24, 90, "Ctrl-T close STAT  Enter send"));
-    assert_false(answers(0, WP_KEY_CLOSE, "close", 2));
-    assert_false(answers(0, WP_KEY_ESCAPE, "close", 2));
-    assert_false(answers(0, WP_KEY_CLOSE, "close", 2));
-    assert_true(shows(24, 90, "Ctrl-Y stop escalating \"bed 3\" to bob  Esc cancel"));
-    assert_true(answers(0, WP_KEY_AGREE, "close", 2));
-}
-
-static void a_recalled_message_is_a_marker_with_its_outcomes(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "", 9, "{\"recalled\": {\"time\": 1}}"));
-    has(message(2, "alice", "", 8, "{\"state\": \"refused\", \"recalled\": {\"outcome\": \"undelivered\"}}"));
-    has(message(3, "alice", "", 7,
-        "{\"recalled\": {\"outcome\": \"read\", \"people\": [{}, {}], \"counts\": {\"read\": 1, "
-        "\"unconfirmed\": 2}}}"));
-    has(message(4, "bob", "bed 4", 6, "{\"closed\": {}, \"withdrawn\": {\"reason\": \"cancelled\"}}"));
-    begin("@bob");
-    assert_true(shows(24, 90, "(message recalled)\n"));
-    assert_true(shows(24, 90, " never delivered\n"));
-    assert_true(shows(24, 90, " ! 1 already read, 2 not confirmed\n"));
-    assert_true(shows(24, 90, " cancelled by its sender\n"));
-}
-
-static void a_reply_to_a_team_names_the_pagers_that_were_shown(void **state)
-{
-    (void)state;
-    static const char paged[] = "{\"chats\": [{\"chat\": \"#icu\", \"pagers\": [{\"chat\": \"@noor\"},"
-                                "{\"chat\": \"@lab\", \"automated\": true}]}]}";
-    has(message(1, "bob", "hello", 9, "{}"));
-    begin("#icu");
-    chats_are_now(paged);
-    assert_true(shows(24, 80,
-        " Your reply also goes to noor (not in this team).\n Your reply does not go to lab (automated "
-        "sender).\n"));
-    type("a");
-    chats_are_now("{\"chats\": [{\"chat\": \"#icu\", \"pagers\": [{\"chat\": \"@pat\"}]}]}");
-    wp_chat_key(chat, WP_KEY_ENTER);
-    type("b");
-    wp_chat_key(chat, WP_KEY_TEAM_ONLY);
-    wp_chat_key(chat, WP_KEY_ENTER);
     serve();
-    assert_true(was_asked(
-        "{\"do\":\"send\",\"team\":\"icu\",\"text\":\"a\",\"lane\":\"routine\",\"also\":[\"noor\"]}"));
-    assert_true(
-        was_asked("{\"do\":\"send\",\"team\":\"icu\",\"text\":\"b\",\"lane\":\"routine\",\"also\":[]}"));
 }
 
-static void a_reply_that_answers_a_stat_goes_to_no_other_pager(void **state)
+/* Answers the next request, with an error or with `answer` (taken). */
+static void next_gets(int error, json_t *answer)
 {
-    (void)state;
-    static const char stat[] = "{\"chat\": \"#icu\", \"lane\": \"stat\", \"acknowledgeable\": true}";
-    has(message(1, "noor", "bed 2", 2, stat));
-    has(message(2, "omar", "bed 9", 1, stat));
-    begin("#icu");
-    chats_are_now(
-        "{\"chats\": [{\"chat\": \"#icu\", \"pagers\": [{\"chat\": \"@omar\"}, {\"chat\": \"@noor\"}]}]}");
-    assert_true(shows(24, 80, "bed 9"));
-    type("a");
-    assert_true(shows(24, 80, "Your reply also goes to omar (not in this team)."));
-    assert_true(takes(2));
-    assert_true(was_asked(
-        "{\"do\":\"send\",\"team\":\"icu\",\"text\":\"a\",\"lane\":\"routine\",\"also\":[\"omar\"]}"));
+    json_t *request = wp_chat_request(chat);
+    wp_chat_answer(chat, request, error, "it has changed", answer);
+    json_decref(request);
+    json_decref(answer);
+    serve();
 }
 
-static void a_team_reply_continues_one_page(void **state)
+/* Opens the only page. */
+static void page_begin(const char *from, const char *members)
 {
-    (void)state;
-    has(message(1, "noor", "bed 2", 2, "{\"chat\": \"#icu\"}"));
-    thread = "{\"thread\": {\"page\": {\"key\": 1}, \"reply_to\": 1, \"pagers\": [{\"chat\": \"@noor\"}]}}";
-    begin("#icu");
-    chats_are_now(
-        "{\"chats\": [{\"chat\": \"#icu\", \"pagers\": [{\"chat\": \"@omar\"}, {\"chat\": \"@noor\"}]}]}");
-    assert_true(shows(24, 80, "also goes to noor (not in this team).\n Your reply does not go to omar."));
-    type("a");
-    wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(sends("\"also\":[\"noor\"],\"reply_to\":1,\"quote\":false}"));
-    type("b");
-    wp_chat_key(chat, WP_KEY_TEAM_ONLY);
-    wp_chat_key(chat, WP_KEY_ENTER);
-    assert_true(sends("\"also\":[]}"));
-}
-
-static void a_team_only_message_answers_no_stat_from_outside(void **state)
-{
-    (void)state;
-    static const char stat[] = "{\"chat\": \"#icu\", \"lane\": \"stat\", \"acknowledgeable\": true}";
-    static const char paged[] = "{\"chats\": [{\"chat\": \"#icu\", \"pagers\": [{\"chat\": \"@noor\"}]}]}";
-    has(message(1, "noor", "bed 2", 2, stat));
-    begin("#icu");
-    chats_are_now(paged);
-    assert_true(shows(24, 80, "bed 2"));
-    type("who can take this?");
-    wp_chat_key(chat, WP_KEY_TEAM_ONLY);
-    assert_true(shows(24, 80, "Team only: this does not answer the STAT from noor.\n"));
-    assert_false(takes(1));
-
-    arrives(message(200, "bob", "bed 9", 0, stat)); /* A member gets the text. */
-    chats_are_now(paged);
-    assert_true(shows(24, 80, "bed 9"));
-    type("coming");
-    wp_chat_key(chat, WP_KEY_TEAM_ONLY);
-    assert_true(takes(200));
-}
-
-static void a_verb_tells_each_change_of_an_overdue_stat_once(void **state)
-{
-    (void)state;
-    static const char *const steps[][2] = {
-        {"{\"told\": []}",
-            "! your STAT to bob is overdue (7). Not acknowledged: call bob now. No cover was told."},
-        {"{\"told\": []}", ""},
-        {"{\"told\": [{\"chat\": \"@cem\"}]}",
-            "! your STAT to bob is overdue (7). Not acknowledged: call bob now. Cover told: cem."},
-        {"{\"told\": [], \"dismissed\": true}", ""}};
-    json_t *told = json_object();
-    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-        char text[WP_STAT_TEXT_SIZE];
-        json_t *stat = json_pack("{s:s, s:s, s:o}", "id", "7", "chat", "@bob", "overdue", story(steps[i][0]));
-        wp_show_overdue(told, stat, text);
-        json_decref(stat);
-        assert_string_equal(text, steps[i][1]);
-    }
-    assert_int_equal(json_object_size(told), 0);
-    json_decref(told);
-}
-
-static void the_banner_says_that_a_cover_has_taken_the_stat(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 9, "{}"));
+    has(message(1, from, "Bed 15: pulse 38", 2, members));
     begin("@bob");
-    chats_are_now("{\"unacknowledged\": [{\"key\": 7, \"chat\": \"@dora\", \"from\": \"dora\", \"text\": \"bay 1\","
-                  "\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\"}}]}");
-    assert_true(shows(24, 80, "dora (server: acknowledged by cem): bay 1\n"));
+    press(WP_KEY_SELECT);
+    press(WP_KEY_ENTER);
 }
 
-static void the_list_marks_a_refused_stat_only_until_it_is_dealt_with(void **state)
+static void a_page_stays_in_view_and_no_other_patient_is_named(void **state)
 {
     (void)state;
-    static const struct {
-        const char *more;
-        bool is_marked;
-    } cases[] = {{"{}", true}, {"{\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\"}}", false},
-        {"{\"acknowledged\": {\"person\": \"cem\", \"by\": \"cover\", \"notice_only\": true}}", true},
-        {"{\"closed\": {\"by\": \"sender\"}}", false}};
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        json_t *stat = message(1, "alice", "bed 2", 9, cases[i].more);
-        json_object_set_new(stat, "state", json_string("refused"));
-        assert_int_equal(wp_show_list_failure(stat), cases[i].is_marked);
-        json_decref(stat);
+    page_begin("bob", TAKEN);
+    arrives(message(2, "bob", "Bed 14: pulse 150", 1, RINGING));
+    for (int key = 3; key < 40; key++) {
+        arrives(message(key, "bob", "BP 85/50", 0, "{'page_key': 1}"));
     }
+    arrives(message(40, "bob", "give adenosine?", 0, "{'page_key': 2}"));
+    serve();
+    screen_is(9, 40,
+        " ANOTHER PAGE: STAT  Ctrl-O open\n"
+        " Page from bob, 13:58\n"
+        "┃  STAT  Bed 15: pulse 38\n"
+        "Taken by you\n"
+        "14:00 bob BP 85/50\n"
+        "14:00 bob BP 85/50\n"
+        "Ctrl-F forward  Ctrl-T done\n"
+        " to bob reply>\n"
+        "Ctrl-D details, more keys  Esc list\n");
+    for (unsigned size = 0; size < 30 * 44; size++) {
+        assert_false(shows(1 + size % 30, 1 + size / 30 * 3, "adenosine"));
+    }
+    press(WP_KEY_TAKE);
+    assert_false(was_asked("{'do': 'take', 'key': 2}"));
+    press(WP_KEY_OPEN);
+    SHOWS("┃  STAT  Bed 14: pulse 150\n");
+    LACKS("85/50");
 }
 
-static void notes_name_an_outdated_text_a_page_that_reached_nobody_and_a_leaver(void **state)
+/* Each screen has its own letter. The user wanders between them, and the agent refuses some texts. */
+static void a_text_is_sent_only_from_the_screen_on_which_it_was_typed(void **state)
 {
     (void)state;
-    has(message(1, "bob", "K 7.2", 9, "{\"withdrawn\": {\"reason\": \"replaced\"}}"));
-    has(message(2, "bob", "K 3.6", 8, "{}"));
-    has(message(3, "alice", "bed 2", 7, "{\"delayed\": {}, \"error\": \"unknown-recipient\"}"));
-    begin("@bob");
-    assert_true(shows(24, 80, "! This message is outdated. Do not rely on it.\n"));
-    assert_true(shows(24, 80, "Not delivered to bob, who has left or is unknown: call for help.\n"));
-    arrives(message(2, "bob", "K 3.6", 8, "{\"unreached\": true, \"state\": \"new\"}"));
-    assert_true(shows(24, 80, "it reached nobody, so it was passed on to you\n"));
-}
-
-static void a_reply_to_a_cover_notice_names_whom_to_write_to(void **state)
-{
-    (void)state;
-    has(message(1, "wardpost", "overdue", 2,
-        "{\"chat\": \"@wardpost\", \"acknowledgeable\": true, \"cover\": {\"sender\": {\"chat\": "
-        "\"@noor\"}}}"));
-    begin("@wardpost");
-    assert_true(shows(24, 80, "overdue"));
-    type("On my way");
-    assert_false(takes(1));
-    assert_true(shows(
-        24, 80, "> On my way\n not sent: the Wardpost service takes no replies; write to noor or call them"));
-}
-
-static void the_list_marks_an_unread_urgent_message(void **state)
-{
-    (void)state;
-    has(message(1, "bob", "hello", 9, "{}"));
+    has(message(1, "bob", "Bed 1", 2, TAKEN));
+    has(message(2, "bob", "Bed 2", 2, TAKEN));
+    has(message(3, "bob", "hello", 2, "{}"));
     begin(NULL);
-    chats_are_now("{\"chats\": [{\"chat\": \"@cem\", \"unread\": 2, \"urgent\": true,"
-                  "\"last\": {\"lane\": \"routine\", \"text\": \"thanks\"}}]}");
-    assert_true(shows(24, 80, "urgent unread; thanks\n"));
+    unsigned seed = 1, sent = 0;
+    for (int step = 0; step < 500; step++) {
+        int row = rand_r(&seed) % 3;
+        const char letter[] = {(char)('a' + row), '\0'};
+        for (int i = 0; i < row; i++) {
+            press(WP_KEY_DOWN);
+        }
+        press(WP_KEY_ENTER);
+        press(rand_r(&seed) % 4 ? (uint32_t)letter[0] : WP_KEY_UP);
+        wp_chat_key(chat, rand_r(&seed) % 2 ? WP_KEY_ENTER : WP_KEY_NONE);
+        wp_chat_key(chat, WP_KEY_ESCAPE);
+        json_t *request = wp_chat_request(chat);
+        if (request) {
+            const char *text = wp_json_text(request, "text");
+            assert_int_equal(strspn(text, letter), strlen(text));
+            assert_int_equal(wp_json_number(request, "page"), 2 - row);
+            assert_null(json_object_get(request, "reply_to"));
+            wp_chat_answer(chat, request, ++sent % 3 ? WP_OK : WP_E_FULL, "", NULL);
+        }
+        json_decref(request);
+    }
+    assert_true(sent > 100);
+}
+
+static void a_page_is_read_on_its_screen_and_not_as_a_row_or_card(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "Bed 15", 2, RINGING));
+    begin("@bob");
+    SHOWS(" 13:58 bob  STAT  Bed 15\n [page]    Waiting for you\n Text here is not a reply");
+    press(WP_KEY_SELECT);
+    LACKS("routine>"); /* It would look like a reply to the card. */
+    press(WP_KEY_ESCAPE);
+    press(WP_KEY_ESCAPE);
+    SHOWS(" Pages\n      STAT  Bed 15\n     Waiting for you  · 13:58 from bob\n Chats\n");
+    press(WP_KEY_ENTER);
+    assert_int_equal(unread(NULL), 1);
+    draw_and_serve();
+    assert_int_equal(unread(NULL), 0);
+}
+
+static void a_banner_is_taken_with_one_key_unless_it_has_just_changed(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "Bed 15", 2, RINGING));
+    begin(NULL);
+    wp_chat_key(chat, WP_KEY_TAKE); /* It has not been drawn. */
+    assert_false(wp_chat_wants(chat));
+    SHOWS("  STAT  bob: Bed 15\n        Ctrl-G take  Ctrl-R can't  Ctrl-O open\n wardpost");
+    arrives(message(2, "bob", "Bed 14", 0, RINGING));
+    serve();
+    for (int i = 0; i < 5; i++) {
+        press_after(300, WP_KEY_TAKE);
+        assert_false(was_asked("{'do': 'take', 'key': 1}") || was_asked("{'do': 'take', 'key': 2}"));
+    }
+    press(WP_KEY_TAKE);
+    assert_true(was_asked("{'do': 'take', 'key': 2}"));
+    SHOWS("┃  STAT  Bed 14\n");
+}
+
+static void a_long_page_is_answered_only_after_all_of_it_was_shown(void **state)
+{
+    (void)state;
+    char text[2400] = "";
+    memset(text, 'x', sizeof text - 1);
+    has(message(1, "bob", text, 2, RINGING));
+    begin(NULL);
+    SHOWS("Ctrl-O read it");
+    for (int i = 0; i < 6; i++) {
+        press(i % 2 ? WP_KEY_DONE : WP_KEY_TAKE);
+        assert_false(was_asked("{'do': 'take', 'key': 1}"));
+        LACKS("undo");
+    }
+    assert_int_equal(unread(NULL), 1);
+    press(WP_KEY_PAGE_DOWN);
+    press(WP_KEY_TAKE);
+    assert_true(was_asked("{'do': 'take', 'key': 1}"));
+    SHOWS("… Ctrl-D whole text");
+}
+
+static void a_key_and_not_a_word_decides_whether_a_reply_takes_the_page(void **state)
+{
+    (void)state;
+    page_begin("bob", RINGING);
+    SHOWS("Ctrl-G take  Ctrl-R can't  Ctrl-T take and done\n");
+    for (int takes = 0; takes < 2; takes++) {
+        type("On my way");
+        for (int i = 0; i < 2; i++) {
+            press(WP_KEY_ENTER);
+            SHOWS("> On my way\n Not sent yet.  Ctrl-G send and take it  Ctrl-Y send without taking");
+        }
+        press(takes ? WP_KEY_TAKE : WP_KEY_AGREE);
+        assert_true(was_asked("{'do': 'send', 'page': 1, 'text': 'On my way'}"));
+        assert_int_equal(was_asked("{'do': 'take', 'key': 1}"), takes);
+    }
+    press(WP_KEY_CANT);
+    assert_true(was_asked("{'do': 'cant', 'key': 1}"));
+}
+
+static void done_waits_for_undo_and_names_the_version_that_was_shown(void **state)
+{
+    (void)state;
+    static const char finish[] = "{'do': 'finish', 'key': 1, 'version': 2}";
+    page_begin("bob", TAKEN);
+    press(WP_KEY_DONE);
+    SHOWS("Ctrl-Y undo  Done: Bed 15");
+    assert_true(shows(24, 35, "Done: Bed 15: pulse …\n")); /* Not "pulse 3". */
+    press_after(4900, WP_KEY_AGREE);
+    assert_false(was_asked(finish));
+    press_after(9000, WP_KEY_NONE);
+    assert_false(was_asked(finish));
+    changes(1, "{'work': {'open': true, 'actions': ['finish'], 'version': 4}}");
+    wp_chat_key(chat, WP_KEY_DONE); /* The follow-up has not been drawn. */
+    press_after(5000, WP_KEY_NONE);
+    assert_true(was_asked(finish));
+    press(WP_KEY_ENTER);
+    press(WP_KEY_DONE);
+    wp_chat_commit(chat);
+    next_gets(WP_E_EXISTS, NULL);
+    press(WP_KEY_DOWN);
+    SHOWS("Not done: \"Bed 15: pulse 38\": it has changed");
+    press(WP_KEY_ESCAPE);
+    LACKS("Not done");
+}
+
+static void its_sender_confirms_before_ending_an_untaken_stat(void **state)
+{
+    (void)state;
+    page_begin("alice", "{'lane': 'stat', 'status': {'text': 'No answer: call', 'failed': true}, 'work': {'open': true, "
+        "'untaken': true, 'alert': 'call', 'actions': ['finish'], 'call': {'chat': '@bob', 'phone': '4711'}}}");
+    SHOWS("✗ No answer: call  bob: tel. 4711\n");
+    for (int agrees = 0; agrees < 2; agrees++) {
+        press(WP_KEY_DONE);
+        SHOWS("Nobody has taken this STAT.  Ctrl-Y end it");
+        press(agrees ? WP_KEY_AGREE : WP_KEY_DONE);
+        assert_int_equal(was_asked("{'do': 'finish', 'key': 1}"), agrees);
+    }
+    press(WP_KEY_DETAILS);
+    SHOWS(" The cover Cem␛ was told.\n 2026-12-20 14:00  Written\n");
+    press(WP_KEY_NEW);
+    SHOWS("✗ No answer: call  Bed 15: pulse 38  Ctrl-O open  Ctrl-X dismiss\n");
+    press(WP_KEY_DISMISS);
+    assert_true(was_asked("{'do': 'dismiss', 'key': 1}"));
+}
+
+static void the_next_patient_gets_a_new_page_and_its_screen(void **state)
+{
+    (void)state;
+    page_begin("alice", TAKEN);
+    press(WP_KEY_NEW);
+    type("Bed 14");
+    draw_and_serve();
+    SHOWS("to bob urgent> Bed 14\n Enter send as a new urgent page");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    has(message(2, "alice", "Bed 14", 0, TAKEN));
+    next_gets(WP_OK, json_pack("{s:O}", "message", stored(2)));
+    SHOWS("┃  STAT  Bed 14");
+}
+
+static void a_finished_page_takes_text_only_after_a_choice(void **state)
+{
+    (void)state;
+    has(message(1, "alice", "Bed 15", 2, "{'work': {'finished': true, 'actions': ['reopen']}}"));
+    begin(NULL);
+    LACKS("Bed 15");
+    press('f');
+    press(WP_KEY_ENTER);
+    for (int reopens = 0; reopens < 2; reopens++) {
+        press('x');
+        LACKS(">");
+        press(reopens ? WP_KEY_CANT : WP_KEY_SELECT);
+        type("ok");
+        press(WP_KEY_ENTER);
+        assert_true(was_asked(reopens ? "{'do': 'send', 'page': 1, 'text': 'ok'}"
+                                      : "{'do': 'send', 'page': 1, 'text': 'ok', 'quiet': true}"));
+    }
+}
+
+static void a_page_is_sent_as_a_stat_without_touching_another_draft(void **state)
+{
+    (void)state;
+    page_begin("alice", "{'work': {'open': true}, 'photo': {}}");
+    press(WP_KEY_NEW);
+    type("lunch?");
+    press(WP_KEY_SELECT);
+    press(WP_KEY_ENTER);
+    type("a reply");
+    press(WP_KEY_STAT);
+    SHOWS("bob  [as before]");
+    press(WP_KEY_ENTER);
+    type(", now 30");
+    press(WP_KEY_ENTER);
+    assert_true(was_asked("{'do': 'send', 'to': 'bob', 'lane': 'stat', 'text': 'Bed 15: pulse 38, now 30', 'photo': 'AAAA'}"));
+    press(WP_KEY_ESCAPE);
+    SHOWS("reply> a reply\n");
+    press(WP_KEY_NEW);
+    SHOWS("> lunch?\n");
+}
+
+static void a_forward_is_confirmed_and_can_be_recalled(void **state)
+{
+    (void)state;
+    page_begin("bob", TAKEN);
+    press(WP_KEY_FORWARD);
+    type("Car");
+    serve();
+    press(WP_KEY_DOWN);
+    press(WP_KEY_ENTER);
+    SHOWS("Ctrl-Y forward this page to carla");
+    press(WP_KEY_AGREE);
+    assert_true(was_asked("{'do': 'forward', 'key': 1, 'to': 'carla'}"));
+    arrives(message(2, "alice", "Forwarded to carla.", 0, "{'page_key': 1}"));
+    serve();
+    press(WP_KEY_SELECT);
+    press(WP_KEY_DISMISS);
+    press(WP_KEY_AGREE);
+    assert_true(was_asked("{'do': 'recall', 'key': 2}"));
+}
+
+static void a_hand_over_takes_only_the_pages_that_it_has_shown(void **state)
+{
+    (void)state;
+    static const char forwarded[] = "{'work': {'open': true, 'actions': ['take'], 'forwarded_by': {'person': 'cem'}}}";
+    for (int key = 1; key <= 8; key++) {
+        has(message(key, "bob", "a patient", 2, forwarded));
+    }
+    begin(NULL);
+    press('h');
+    arrives(message(9, "bob", "one more", 0, forwarded));
+    press(WP_KEY_TAKE);
+    SHOWS("read all pages first");
+    press(WP_KEY_PAGE_DOWN);
+    press(WP_KEY_TAKE);
+    assert_int_equal(asked_count, 8);
+    assert_true(was_asked("{'do': 'take', 'key': 1}"));
+    assert_false(was_asked("{'do': 'take', 'key': 9}"));
+}
+
+static void a_corrected_text_is_hidden_until_it_is_asked_for(void **state)
+{
+    (void)state;
+    page_begin("bob", TAKEN);
+    changes(1, "{'status': {'code': 'corrected', 'text': 'Corrected'}, 'work': {'open': true, 'alert': 'changed'}}");
+    assert_false(shows(24, 120, "pulse"));
+    SHOWS("Ctrl-T I have seen this  Ctrl-N the sender's later pages");
+    press(WP_KEY_DETAILS);
+    SHOWS("Outdated. Do not rely on this text:\n ┃  STAT  Bed 15");
+    press(WP_KEY_NEW);
+    LACKS("pulse");
+}
+
+static void a_notice_takes_no_reply_and_leaves_when_its_text_arrives(void **state)
+{
+    (void)state;
+    page_begin("wardpost", "{'cover': {}, 'work': {'open': true, 'actions': ['hide']}}");
+    LACKS("reply>");
+    LACKS("send as STAT");
+    press(WP_KEY_DISMISS);
+    assert_true(was_asked("{'do': 'hide', 'key': 1}"));
+    press(WP_KEY_ENTER);
+    json_array_clear(store);
+    press_after(10000, WP_KEY_NONE);
+    SHOWS("its text has arrived as a new page");
+}
+
+static void a_draft_follows_a_reply_that_finds_its_page(void **state)
+{
+    (void)state;
+    page_begin("bob", TAKEN);
+    type("yes");
+    has(message(2, "bob", "the page", 3, TAKEN));
+    json_object_del(stored(1), "work");
+    changes(1, "{'page_key': 2}");
+    press(WP_KEY_ENTER);
+    assert_true(was_asked("{'do': 'send', 'page': 2, 'text': 'yes'}"));
+}
+
+static void only_a_quotation_leaves_the_team(void **state)
+{
+    (void)state;
+    has(message(1, "noor", "any beds?", 2, "{'chat': '#icu'}"));
+    thread = "{'thread': {'pagers': [{'chat': '@noor'}, {'chat': '@lab', 'automated': true}]}}";
+    begin("#icu");
+    SHOWS("Team only. To answer noor, select their message with Ctrl-Q.\n");
+    type("a");
+    press(WP_KEY_ENTER);
+    assert_true(was_asked("{'do': 'send', 'team': 'icu', 'text': 'a', 'lane': 'routine'}"));
+    wp_chat_key(chat, WP_KEY_SELECT);
+    type("b");
+    wp_chat_key(chat, WP_KEY_ENTER);
+    assert_false(sends("")); /* Its recipients were not known. */
+    wp_chat_key(chat, WP_KEY_ENTER);
+    next_gets(WP_E_FULL, NULL);
+    SHOWS(" Also goes to noor, outside the team.\n ┌ noor: any beds?\n");
+    press(WP_KEY_ENTER);
+    assert_true(was_asked("{'do': 'send', 'team': 'icu', 'text': 'b', 'lane': 'routine', 'also': ['noor'], 'reply_to': 1}"));
+}
+
+static void a_recalled_text_leaves_no_copy_on_the_screen(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "K 6.8", 2, "{}"));
+    has(message(2, "bob", "that one", 1, "{'quote': {'from': 'bob', 'key': 1, 'text': 'K 6.8'}}"));
+    begin("@bob");
+    press(WP_KEY_SELECT);
+    press(WP_KEY_UP);
+    press(WP_KEY_DETAILS);
+    SHOWS("┃ K 6.8");
+    changes(1, "{'text': '', 'recalled': {}}");
+    LACKS("6.8");
+    press(WP_KEY_ESCAPE);
+    LACKS("6.8");
+    SHOWS("┌ bob: (message recalled)\n");
+}
+
+static void a_late_message_stands_where_it_was_written_and_is_still_found(void **state)
+{
+    (void)state;
+    for (int key = 1; key <= 30; key++) {
+        has(message(key, "bob", key == 2 ? "Yes" : "chatter", 0, "{}"));
+    }
+    begin("@bob");
+    draw_and_serve();
+    arrives(message(31, "bob", "4 units?", 0,
+        "{'order': 15, 'state': 'new', 'caution': {'code': 'written', 'text': 'Written at', 'time': 1797775200000}}"));
+    draw_and_serve();
+    SHOWS("1 new above: PgUp");
+    assert_int_equal(unread(NULL), 1);
+    press(WP_KEY_PAGE_UP);
+    SHOWS("4 units?  Written at 2026-12-20 14:00\n 14:00 bob Yes\n");
+    serve();
+    assert_int_equal(unread(NULL), 0);
+}
+
+static void a_forged_message_is_marked_and_then_replaced(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "give 10 mg", 5,
+        "{'sealing': 'gateway', 'unauthenticated': true, 'caution': {'code': 'check', 'text': 'Check with the sender'}}"));
+    begin(NULL);
+    SHOWS("(Check with the sender) give 10 mg");
+    press(WP_KEY_ENTER);
+    SHOWS("give 10 mg  Check with the sender\n");
+    changes(1, "{'text': 'give 1 mg', 'chat': '#icu'}");
+    LACKS("mg");
+}
+
+static void an_unsent_stat_and_a_delayed_reply_have_banners(void **state)
+{
+    (void)state;
+    begin(NULL);
+    json_t *event = story("{'event': 'state', 'waiting_stat': 1}");
+    wp_chat_event(chat, event);
+    json_decref(event);
+    chats_are_now("{'delayed': [{'key': 5, 'page_key': 4, 'mine': true, 'text': 'worse', "
+                  "'status': {'text': 'Not delivered: call'}}]}");
+    SHOWS(" Not delivered: call  worse  Ctrl-O open  Ctrl-X dismiss\n Your STAT has not been sent. Call now.\n");
 }
 
 int main(void)
@@ -1736,40 +1593,14 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
         TEST(a_conversation_shows_days_lanes_ticks_and_marks),
         TEST(offline_says_since_when_and_how_many_wait),
-        TEST(a_repeated_or_held_key_answers_one_stat),
-        TEST(a_key_for_one_stat_does_not_answer_the_next_that_arrives),
-        TEST(a_stat_that_does_not_fit_the_banner_is_shown_first),
-        TEST(a_reply_acknowledges_only_what_was_shown_before_it),
-        TEST(a_reply_acknowledges_the_stat_messages_of_one_sender),
-        TEST(a_key_and_not_a_word_passes_a_stat_on),
-        TEST(a_new_banner_ends_the_question),
-        TEST(a_reply_goes_to_those_who_were_named_when_it_was_begun),
-        TEST(a_thread_can_be_left_or_given_to_the_holder),
-        TEST(a_refused_reply_keeps_its_recipients_and_its_quotation),
-        TEST(messages_show_their_place_in_a_thread),
-        TEST(the_list_begins_with_what_is_open),
-        TEST(the_sender_sees_a_decline_and_a_close),
-        TEST(rings_stand_below_the_warning_that_a_stat_is_overdue),
-        TEST(closing_names_the_stat_and_needs_a_second_key),
-        TEST(a_recalled_message_is_a_marker_with_its_outcomes),
-        TEST(a_reply_to_a_team_names_the_pagers_that_were_shown),
-        TEST(a_reply_that_answers_a_stat_goes_to_no_other_pager),
-        TEST(a_team_reply_continues_one_page),
-        TEST(a_team_only_message_answers_no_stat_from_outside),
-        TEST(the_banner_says_that_a_cover_has_taken_the_stat),
-        TEST(the_list_marks_a_refused_stat_only_until_it_is_dealt_with),
-        TEST(notes_name_an_outdated_text_a_page_that_reached_nobody_and_a_leaver),
-        TEST(a_verb_tells_each_change_of_an_overdue_stat_once),
-        TEST(a_reply_to_a_cover_notice_names_whom_to_write_to),
-        TEST(the_list_marks_an_unread_urgent_message),
         TEST(what_is_new_stands_below_a_line_and_is_read),
         TEST(many_new_messages_begin_with_the_first_of_them),
         TEST(a_conversation_opens_with_the_first_new_message_each_time),
         TEST(more_new_messages_than_are_asked_for_are_shown_from_the_first_on),
         TEST(what_came_while_the_agent_was_away_is_shown_from_the_first_on),
-        TEST(a_stat_message_before_a_flood_is_told),
-        TEST(a_stat_message_that_others_moved_off_the_screen_stays_new),
-        TEST(a_long_message_does_not_hide_where_a_stat_message_stands),
+        TEST(a_message_before_a_flood_is_told),
+        TEST(a_message_that_others_moved_off_the_screen_stays_new),
+        TEST(a_long_message_does_not_hide_where_a_new_message_stands),
         TEST(a_message_that_was_kept_back_names_its_key_before_others_are_counted),
         TEST(a_message_that_can_be_opened_later_is_read_then),
         TEST(a_message_is_sent_with_its_urgency_once),
@@ -1790,23 +1621,34 @@ int main(void)
         TEST(a_long_conversation_stays_small),
         TEST(a_conversation_behind_the_list_stays_small),
         TEST(a_new_agent_and_old_receipts_leave_no_gap),
-        TEST(a_stat_message_elsewhere_is_told_until_it_is_read),
-        TEST(unanswered_stat_messages_have_banners_and_keys),
-        TEST(an_unread_stat_message_stands_out_in_the_list),
         TEST(enter_opens_what_was_chosen_before_another_one_moved_up),
         TEST(the_newest_conversations_stay_on_the_screen),
         TEST(who_was_chosen_stays_chosen_beyond_the_screen),
         TEST(received_text_does_not_steer_the_terminal),
         TEST(new_keys_are_told_with_what_to_do),
-        TEST(a_message_that_did_not_come_is_missed),
-        TEST(a_forged_message_is_marked_and_then_replaced),
-        TEST(a_late_message_shows_when_it_was_written),
-        TEST(an_overtaken_message_is_not_the_last_word),
-        TEST(an_unverified_time_of_writing_is_only_a_note),
-        TEST(a_team_message_counts_its_people),
-        TEST(a_message_to_very_many_people_has_their_numbers),
         TEST(any_size_of_terminal_can_be_drawn),
         TEST(a_locked_device_ends_the_conversation),
+        TEST(a_page_stays_in_view_and_no_other_patient_is_named),
+        TEST(a_text_is_sent_only_from_the_screen_on_which_it_was_typed),
+        TEST(a_page_is_read_on_its_screen_and_not_as_a_row_or_card),
+        TEST(a_banner_is_taken_with_one_key_unless_it_has_just_changed),
+        TEST(a_long_page_is_answered_only_after_all_of_it_was_shown),
+        TEST(a_key_and_not_a_word_decides_whether_a_reply_takes_the_page),
+        TEST(done_waits_for_undo_and_names_the_version_that_was_shown),
+        TEST(its_sender_confirms_before_ending_an_untaken_stat),
+        TEST(the_next_patient_gets_a_new_page_and_its_screen),
+        TEST(a_finished_page_takes_text_only_after_a_choice),
+        TEST(a_page_is_sent_as_a_stat_without_touching_another_draft),
+        TEST(a_forward_is_confirmed_and_can_be_recalled),
+        TEST(a_hand_over_takes_only_the_pages_that_it_has_shown),
+        TEST(a_corrected_text_is_hidden_until_it_is_asked_for),
+        TEST(a_notice_takes_no_reply_and_leaves_when_its_text_arrives),
+        TEST(a_draft_follows_a_reply_that_finds_its_page),
+        TEST(only_a_quotation_leaves_the_team),
+        TEST(a_recalled_text_leaves_no_copy_on_the_screen),
+        TEST(a_late_message_stands_where_it_was_written_and_is_still_found),
+        TEST(a_forged_message_is_marked_and_then_replaced),
+        TEST(an_unsent_stat_and_a_delayed_reply_have_banners),
 #undef TEST
     };
     return cmocka_run_group_tests(tests, group_setup, NULL);

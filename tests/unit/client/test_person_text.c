@@ -114,16 +114,13 @@ static void widths_are_counted_in_columns(void **state)
     assert_int_equal(wp_text_fit("e\xcc\x81x", 4, 1), 3); /* the accent goes with its letter */
 }
 
-/* The role may have returned to its first holder. */
-static void a_role_status_names_everybody_who_got_furthest(void **state)
+static void a_status_is_the_agents_and_is_clean(void **state)
 {
     (void)state;
-    char text[128];
-    json_t *message = json_pack("{s:b, s:s, s:[{s:s, s:s}, {s:s, s:s}, {s:s, s:s}]}", "mine", true, "chat",
-        "%cardio", "people", "person", "bob", "state", "delivered", "person", "cem", "state", "delivered",
-        "person", "dev", "state", "sent");
-    wp_show_status(message, text, sizeof text);
-    assert_string_equal(text, "✓✓ delivered to bob, cem");
+    char text[WP_STATUS_SIZE];
+    json_t *message = json_pack("{s:{s:s, s:s}}", "status", "text", "Taken by Cem\n\033Ay", "note", "2 of 5");
+    wp_show_status(message, text);
+    assert_string_equal(text, "Taken by Cem ␛Ay, 2 of 5");
     json_decref(message);
 }
 
@@ -143,7 +140,7 @@ int main(void)
         cmocka_unit_test(line_ends_stay_or_are_spaces),
         cmocka_unit_test(wraps_at_spaces_and_cuts_long_words),
         cmocka_unit_test(widths_are_counted_in_columns),
-        cmocka_unit_test(a_role_status_names_everybody_who_got_furthest),
+        cmocka_unit_test(a_status_is_the_agents_and_is_clean),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -1,0 +1,147 @@
+/* The agent validates usernames and addresses, so only texts and display names are cleaned here. */
+#include "client/cli/show_page.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/label.h"
+#include "client/cli/show.h"
+#include "client/cli/text.h"
+#include "proto/address.h"
+
+#define QUOTE_COLUMNS 50U
+#define EXCERPT_BYTES 800U
+
+const json_t *wp_show_work(const json_t *message)
+{
+    return json_object_get(message, "work");
+}
+
+bool wp_show_offers(const json_t *page, const char *action)
+{
+    const json_t *actions = json_object_get(wp_show_work(page), "actions");
+    for (size_t i = 0; i < json_array_size(actions); i++) {
+        const char *offered = json_string_value(json_array_get(actions, i));
+        if (offered && strcmp(offered, action) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *wp_show_lane(const json_t *message)
+{
+    /* An agent before 0.5.0 gives neither `order` nor `work`. */
+    if (!wp_show_work(message) && json_object_get(message, "order")) {
+        return "";
+    }
+    if (wp_json_is(message, "lane", "stat")) {
+        return "STAT ";
+    }
+    return wp_json_is(message, "lane", "urgent") ? "urgent " : "";
+}
+
+void wp_show_route(const json_t *message, char ret_text[WP_LINE_SIZE])
+{
+    char to[WP_LABEL_SIZE] = "";
+    bool mine = wp_json_true(message, "mine");
+    wp_label_sender(message, ret_text);
+    if (mine) {
+        (void)snprintf(ret_text, WP_LINE_SIZE, "you");
+    }
+    if (json_object_get(message, "to") && (mine || !wp_show_work(message))) {
+        wp_show_people(to, sizeof to, "", json_object_get(message, "to"));
+    } else if (json_object_get(message, "addressed")) {
+        wp_label_chat(json_object_get(message, "addressed"), to);
+    } else if (mine || wp_address_parse_chat(wp_json_text(message, "chat")).kind == WP_ADDRESS_TEAM) {
+        wp_label_chat(message, to);
+    }
+    wp_show_clean(ret_text, WP_LINE_SIZE, " to ", to);
+    wp_show_clean(ret_text, WP_LINE_SIZE, ", forwarded by ",
+        wp_json_text(json_object_get(wp_show_work(message), "forwarded_by"), "person"));
+}
+
+void wp_show_excerpt(char text[WP_LINE_SIZE], const json_t *message, unsigned columns)
+{
+    char caution[WP_STATUS_SIZE];
+    wp_show_caution(message, caution);
+    if (caution[0] || wp_json_true(message, "unauthenticated")) { /* A quotation has only the flag. */
+        wp_show_append(text, WP_LINE_SIZE, "(%s) ", caution[0] ? caution : "sender not verified");
+    }
+    char *whole = wp_show_text(message, false);
+    if (whole) {
+        size_t size = wp_text_fit(whole, strnlen(whole, EXCERPT_BYTES), columns);
+        bool is_cut = whole[size] || wp_json_true(message, "cut");
+        wp_show_append(text, WP_LINE_SIZE, "%.*s%s", (int)size, whole, is_cut ? "…" : "");
+        explicit_bzero(whole, strlen(whole));
+    }
+    free(whole);
+}
+
+void wp_show_quote(const json_t *quote, char ret_text[WP_LINE_SIZE])
+{
+    ret_text[0] = '\0';
+    if (!quote) {
+        return;
+    }
+    bool is_withdrawn = json_object_get(quote, "withdrawn") && !json_object_get(quote, "recalled");
+    (void)snprintf(ret_text, WP_LINE_SIZE, "┌ %s: %s%s",
+        wp_json_true(quote, "mine") ? "you" : wp_json_text(quote, "from"),
+        json_object_get(quote, "key") ? "" : "(the quoted message is not on this device)",
+        is_withdrawn ? "(withdrawn) " : "");
+    wp_show_excerpt(ret_text, quote, QUOTE_COLUMNS);
+}
+
+void wp_show_preview(const json_t *message, unsigned columns, char ret_text[WP_LINE_SIZE])
+{
+    const char *peer = wp_address_of_chat(wp_json_text(message, "chat"));
+    ret_text[0] = '\0';
+    if (wp_json_true(message, "mine")) {
+        wp_show_append(ret_text, WP_LINE_SIZE, "%syou: ", wp_show_failed(message) ? "✗ " : "");
+    } else if (!wp_json_is(message, "from", peer) && !json_object_get(message, "change")) {
+        wp_show_append(ret_text, WP_LINE_SIZE, "%s: ", wp_json_text(message, "from"));
+    }
+    wp_show_excerpt(ret_text, message, columns);
+}
+
+bool wp_show_detail(const json_t *details, size_t index, char ret_text[WP_LINE_SIZE])
+{
+    const json_t *reasons = json_object_get(details, "reasons"),
+                 *history = json_object_get(details, "history");
+    ret_text[0] = '\0';
+    if (index < json_array_size(reasons)) {
+        wp_show_clean(ret_text, WP_LINE_SIZE, "", json_string_value(json_array_get(reasons, index)));
+        return true;
+    }
+    index -= json_array_size(reasons);
+    if (index < json_array_size(history)) {
+        wp_show_time((uint64_t)wp_json_number(json_array_get(history, index), "time"), ret_text);
+        wp_show_clean(ret_text, WP_LINE_SIZE, "  ", wp_json_text(json_array_get(history, index), "text"));
+        return true;
+    }
+    const json_t *people = json_object_get(json_object_get(details, "message"), "people");
+    const json_t *person = json_array_get(people, index - json_array_size(history));
+    char status[WP_STATUS_SIZE];
+    wp_show_status(person, status);
+    wp_show_append(ret_text, WP_LINE_SIZE, "%-16s  %s", wp_json_text(person, "person"), status);
+    return person != NULL;
+}
+
+bool wp_show_rings(const json_t *event, json_int_t *alert_key)
+{
+    const json_t *message = json_object_get(event, "message");
+    const json_t *work = wp_show_work(message), *delayed = json_object_get(message, "delayed");
+    if (wp_json_true(event, "quiet")) {
+        return false;
+    }
+    if (wp_json_is(work, "alert", "answer")) {
+        return wp_show_new(message) || wp_show_failed(message);
+    }
+    if (json_object_get(work, "alert") || (delayed && !wp_json_true(delayed, "dismissed"))) {
+        bool is_new = *alert_key != wp_json_number(message, "key");
+        *alert_key = wp_json_number(message, "key");
+        return is_new;
+    }
+    return wp_json_is(event, "event", "remind");
+}

@@ -1,0 +1,29 @@
+/* Reads a page's `work` (docs/integrator/agent.md, "Pages"), and describes messages in one line. Pure. Every
+ * text is clean, and is empty if there is nothing to say. */
+#ifndef WP_CLI_SHOW_PAGE_H
+#define WP_CLI_SHOW_PAGE_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#define WP_LINE_SIZE 1400U
+
+/* Returns NULL unless the message is a page. */
+const json_t *wp_show_work(const json_t *message);
+bool wp_show_offers(const json_t *page, const char *action);
+/* "STAT ", "urgent " or "". A reply or a notice has no priority of its own to show. */
+const char *wp_show_lane(const json_t *message);
+/* "noor (Noor Vance) to %cardio", or "you to bob". */
+void wp_show_route(const json_t *message, char ret_text[WP_LINE_SIZE]);
+/* Adds the caution, and the text up to `columns`, to `text`. */
+void wp_show_excerpt(char text[WP_LINE_SIZE], const json_t *message, unsigned columns);
+/* "┌ bob: Any bleeding?", for the member `quote` of a message, or for a message that is to be quoted. */
+void wp_show_quote(const json_t *quote, char ret_text[WP_LINE_SIZE]);
+/* A conversation's last message in a list, with its writer unless that is the conversation's peer. */
+void wp_show_preview(const json_t *message, unsigned columns, char ret_text[WP_LINE_SIZE]);
+/* Line `index` of the reply to `details`: reasons, history, then people. Returns false after the last. */
+bool wp_show_detail(const json_t *details, size_t index, char ret_text[WP_LINE_SIZE]);
+/* Whether an event of the agent should ring the bell. `alert_key` remembers the last alert that rang. */
+bool wp_show_rings(const json_t *event, json_int_t *alert_key);
+
+#endif
