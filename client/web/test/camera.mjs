@@ -20,6 +20,15 @@ export class Camera {
     return clip;
   }
 
+  /** Saves NAME.png in one layout, and returns to the present size. */
+  async single(name, layout, colorScheme = "light") {
+    const { page } = this.phone;
+    const present = { viewport: page.viewportSize() };
+    await page.emulateMedia({ colorScheme });
+    await page.screenshot({ path: join(FOLDER, `${name}.png`), clip: await this.#arrange(layout ?? present) });
+    await this.phone.layout(present);
+  }
+
   /** Saves NAME-SIZE-THEME.png for a desktop and a phone, in dark and light. */
   async roomy(name) {
     for (const [size, layout] of Object.entries({ desktop: DESKTOP, phone: PHONE })) {

@@ -1,10 +1,12 @@
 // An hour on call, over a slow network: two nurses page a role about three patients, and its holder, her cover and her successor
 // answer. Their steps are interleaved, and each text must appear only under the page on whose screen it was typed.
+// With WP_WEB_PICTURES=1, it saves ten of their screens as build/screenshots/hour-NN.png.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { after, before, test } from "node:test";
 
+import { Camera } from "./camera.mjs";
 import { CRAMPED, DESKTOP, Phone, PHONE, TAKE } from "./phone.mjs";
 import { countTaps, TASKS } from "./taps.mjs";
 import { eventually, Ward } from "./ward.mjs";
@@ -39,6 +41,7 @@ async function relay(port) {
 
 const bubble = (phone, text) => phone.page.locator(".message", { has: phone.page.locator(".text", { hasText: text }) });
 const all = (phones, check) => Promise.all(phones.map(check));
+const picture = (phone, number, ...look) => process.env.WP_WEB_PICTURES && new Camera(phone).single(`hour-${number}`, ...look);
 const banners = (phone) => phone.page.locator("aside .banner:is(.stat, .overdue)");
 
 /** Types on the screen that is open, which is to be that of `page`. */
@@ -92,7 +95,7 @@ before(async () => {
     ["otto", "Otto Brandt", "Consultant", "Cardiology"],
     ["sam", "Sam Berg", "Registrar", "Cardiology"],
   );
-  await ward.ctl("role", "add", "cardio", "--name", ROLE);
+  await ward.ctl("role", "add", "cardio", "--name", ROLE, "--phone", "4711");
   await ward.ctl("role", "assign", "cardio", "mira", "--until", "8h");
   await ward.ctl("role", "escalate", "cardio", "otto:1h");
   await ward.ctl("role", "eligible", "cardio", "mira", "sam");
@@ -123,11 +126,13 @@ test("of two STATs from one nurse, a reply belongs to the one that was taken", a
   await noor.send(HURD, "STAT");
   await banners(holder).getByText(HURD).waitFor();
   await holder.audit();
+  await picture(holder, "01");
   await countTaps(holder, TASKS.takePage, (finger) => finger.tap("Take"));
   await holder.status(HURD, "Taken by you");
   await holder.field.fill("Give atropine");
   await holder.sees("Another STAT from Noor Vance");
   assert.doesNotMatch(await holder.page.locator("body").innerText(), /Gale/, "only one patient is in view");
+  await picture(holder, "02", CRAMPED.keyboard);
   await fits(holder, "Send");
 
   // She leaves her draft, and answers about the other patient first.
@@ -157,7 +162,9 @@ test("a STAT that the cover has finished does not look new to the silent holder"
   await reply(noor, GALE, "Which dose?");
   await holder.sees("Another STAT from Lena Roth");
   await lena.status(EYRE, "No answer: call");
+  await picture(lena, "03");
   await cover.openPage(EYRE);
+  await picture(cover, "04", CRAMPED.large);
   await reply(cover, EYRE, "What is his saturation?", TAKE);
   await reply(holder, HURD, "Repeat it after five minutes");
   await lena.status(EYRE, "Taken by Otto Brandt");
@@ -171,8 +178,9 @@ test("a STAT that the cover has finished does not look new to the silent holder"
   await cover.tap("Done");
   await lena.status(EYRE, "Done");
   await holder.toList();
-  await holder.pageRow(EYRE).getByText("Done").waitFor();
+  await eventually(async () => assert.match(await holder.pageRow(EYRE).innerText(), /Done/));
   assert.equal(await banners(holder).count(), 0);
+  await picture(holder, "05", PHONE, "dark");
   await reads(holder, EYRE);
 });
 
@@ -189,6 +197,7 @@ test("Done can be undone, and the next page does not join the finished one", asy
   await noor.tap("New page");
   await noor.pageRow(HURD).getByText("Taken by Mira Holt").waitFor();
   await noor.audit();
+  await picture(noor, "06");
   await noor.send(NEXT);
   await noor.shows([NEXT]);
   await noor.find("Mira Holt");
@@ -213,15 +222,19 @@ test("a hand-over offers exactly the unfinished pages, rings once, and is taken 
     threads[page].push("Forwarded to Sam Berg.");
     await holder.pageRow(page).getByText("Waiting for Sam Berg").waitFor();
   }
+  await picture(holder, "07");
   await successor.tap("Review and take 2 forwarded pages");
   assert.deepEqual(await successor.page.locator(".forwarded .text").allTextContents(), [HURD, NEXT]);
   await successor.audit();
+  await picture(successor, "08", CRAMPED.narrow);
   await successor.tap("Take 2 pages");
-  await holder.lists([]);
+  await holder.pageRow(NEXT).getByText("Taken by Sam Berg").waitFor();
+  await holder.lists([NEXT]); // She has never opened it.
   await reads(successor, HURD);
   assert.equal(await successor.page.evaluate(() => window.rings), 1);
   await reads(noor, HURD);
   await noor.status(HURD, "Taken by Sam Berg");
+  await picture(noor, "09", PHONE, "dark");
   await reply(noor, HURD, "Her pulse is 58 now");
 });
 
@@ -240,6 +253,7 @@ test("a reopened page is forwarded to the new holder, and everybody ends with th
   await successor.layout(DESKTOP);
   await reply(successor, HURD, "Good, no more atropine");
   await successor.pageRow(EYRE).click();
+  await picture(successor, "10");
   await reply(successor, EYRE, "Coming up", TAKE);
   await successor.lists([HURD, EYRE, NEXT]);
   await successor.audit();

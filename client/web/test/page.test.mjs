@@ -87,6 +87,7 @@ test("after Can't the sender is told to call, and Send as STAT carries text and 
   await ann.status("Now wheezing", "Done");
   await ann.openPage("No answer");
   await ann.menu("End this page");
+  await ann.status("Bed 2", "Closed, not taken");
   await ann.lists([]);
   await ann.row("Ben Okafor").click();
   assert.equal(await ann.field.inputValue(), "About the rota");

@@ -95,6 +95,7 @@ test("a STAT to a role can be called about and recalled, also from its covers", 
   const call = ann.page.locator(".page-actions").getByRole("link", { name: `Call ${ROLE}` });
   assert.equal(await call.getAttribute("href"), "tel:4711");
   await ann.menu("Recall");
+  await ann.tap("Recall the STAT");
   await call.waitFor({ state: "detached" });
   await priya.button("Take").waitFor({ state: "detached" });
   await priya.tap("Finished pages");

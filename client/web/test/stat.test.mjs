@@ -196,7 +196,7 @@ test("the sender sees a decline, a closure, and a recipient who cannot be woken"
   await ben.close();
   await eventually(async () => assert.equal((await ward.ctl("device", "list", "ben")).devices[0].attached, false));
   await ann.tap("New page");
-  await ann.send("anybody there?");
+  await ann.send("anybody there?", "STAT");
   await ann.status("anybody there?", "Not delivered: call");
   await ann.explains("anybody there?", "offline and cannot be woken");
   const messages = await ward.ctl("message", "list", "--sender", "ann", "--user", "ben");

@@ -142,7 +142,7 @@ export function Composer({
   function laneToggle(lane: Lane): VNode {
     const toggle = (): void => (change({ lane: lane === draft.lane ? "routine" : lane }), setOptions(false));
     return (
-      <button type="button" class={`toggle ${lane}`} aria-pressed={lane === draft.lane} onMouseDown={keepFocus} onClick={toggle}>
+      <button type="button" class="toggle" aria-pressed={lane === draft.lane} onMouseDown={keepFocus} onClick={toggle}>
         {LANES[lane]}
       </button>
     );
@@ -153,15 +153,18 @@ export function Composer({
   const extras = hasLanes ? "Urgent or photo" : "Photo";
   const quoted = messages?.find(({ key }) => key === draft.quote);
   const sendable = destination && !isEmpty(draft) && !draft.scaling;
-  const urgent = draft.lane === "urgent"; // The chosen priority always stands beside the text.
+  const urgent = draft.lane === "urgent";
   return (
     <div class={`composer ${draft.lane}`}>
       <div class="notes" tabIndex={draft.problem || audience ? 0 : undefined}>
         <Problem text={draft.problem} />
         {audience && (
-          <p class="hint audience">
-            <Named phrase={audience} />
-          </p>
+          <div class="beside">
+            <p class="hint audience">
+              <Named phrase={audience} />
+            </p>
+            {urgent && laneToggle("urgent")}
+          </div>
         )}
         {children}
         {draft.quote !== undefined && (
@@ -193,7 +196,7 @@ export function Composer({
         </div>
       )}
       <div class="options" hidden={!options}>
-        {hasLanes && laneToggle(urgent ? "stat" : "urgent")}
+        {hasLanes && !urgent && laneToggle("urgent")}
         <Picker camera onFile={attach} />
         <Picker onFile={attach} />
       </div>
@@ -209,7 +212,7 @@ export function Composer({
         >
           <Icon name="plus" />
         </button>
-        {hasLanes && laneToggle(urgent ? "urgent" : "stat")}
+        {hasLanes && laneToggle("stat")}
         <textarea
           ref={field}
           rows={1}

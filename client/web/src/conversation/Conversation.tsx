@@ -1,6 +1,6 @@
 // The chat with a person, team or group, in which pages are cards; or the pages to a role. Nothing typed here joins a page.
 import type { VNode } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 
 import { isRole, isTeam, parseAddress, SERVICE_CHAT } from "../address";
 import { CallIcon } from "../call/Call";
@@ -19,9 +19,9 @@ import { IconButton } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
 import type { Open, Show } from "../view";
 import { About } from "./About";
-import { audienceOf, destinationOf } from "./compose";
+import { audienceOf, destinationOf, EMPTY, isEmpty } from "./compose";
 import { Composer } from "./Composer";
-import { changeDraft, moveDraft, useDraft } from "./drafts";
+import { changeDraft, draftOf, moveDraft, useDraft } from "./drafts";
 import { inOrder } from "./entries";
 import { useHistory } from "./history";
 import { noticeSender } from "./message";
@@ -55,6 +55,8 @@ export function Conversation({ peer, chat, at, pages, open, show, enter, onBack,
     [quote],
     ({ event }) => event === "names",
   );
+  // A priority or quotation without a text must not catch out whoever comes back to chat.
+  useLayoutEffect(() => () => void (isEmpty(draftOf(peer.chat)) && changeDraft(peer.chat, EMPTY)), []);
   const outsiders = quote ? lookup?.pagers : undefined;
   const writes = !chat || isRole(peer.chat) || lane !== "routine" || (chat.last.change === "create" && chat.unread === 0);
   const title = useFocus<HTMLHeadingElement>(!writes && !hasKeyboard());

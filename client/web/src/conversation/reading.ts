@@ -7,6 +7,7 @@ import { ask } from "../session";
 import { isPageObscured } from "../ui/steady";
 
 const LOOK_MS = 250;
+const LEGIBLE_PX = 40; // The keyboard can leave only a sliver of the replies.
 
 /** The top and bottom of what is on screen of a frame, or of the page. A phone's keyboard can cover a part. */
 function viewOf(frame?: DOMRect): [number, number] {
@@ -33,7 +34,7 @@ function isShown(element: Element | null, frame: DOMRect): boolean {
   if (!box || box.height === 0) return false;
   const [top, bottom] = viewOf(frame);
   const shown = Math.min(box.bottom, bottom) - Math.max(box.top, top);
-  return shown > 0 && shown >= Math.min(box.height * 0.8, (bottom - top) / 2);
+  return shown > 0 && shown >= Math.min(box.height * 0.8, Math.max((bottom - top) / 2, LEGIBLE_PX));
 }
 
 /** A message counts once it was on screen at two looks in a row, so scrolling past it does not. */

@@ -76,9 +76,9 @@ function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badg
   const step = (label: string, act: () => void): Answer => ({ label, act, harmless: true });
   const onceShown = (answer: Answer): Answer => (shown.length > 0 ? answer : step("Read it all", () => readOn(frame.current)));
 
-  /** A routine message to a person or team would be chat, so the new page starts with this one's priority. */
+  /** A routine message to a person or team would be chat, so the new page starts as urgent. */
   function startPage(): void {
-    if (!isRole(page.chat) && isEmpty(draftOf(page.chat))) changeDraft(page.chat, { lane: page.lane === "stat" ? "stat" : "urgent" });
+    if (!isRole(page.chat) && isEmpty(draftOf(page.chat))) changeDraft(page.chat, { lane: "urgent" });
     open(counterpart);
   }
 
@@ -152,7 +152,7 @@ function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badg
       {stuck && <Problem text="Not sent yet. If it is urgent, call." />}
       {finish && <Undo finish={finish} />}
       {!finishing && !(writable && drafted) && (
-        <div class="page-actions">
+        <div class={mine ? "page-actions own" : "page-actions"}>
           {drafted && <p class="hint">Your draft has not been sent.</p>}
           {work.open && (page.status?.failed ?? noticeSender(page)) && <CallPeer peer={callee} />}
           <Answers subject={subject} of={answers} />
@@ -162,10 +162,10 @@ function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badg
         <Composer
           slot={key}
           destination={{ page: key, quiet: manner === "quiet" }}
-          audience={[manner ? leads[manner] : "To ", readers, ""]}
+          audience={[manner ? leads[manner] : mine ? "Follow-up to " : "Reply to ", readers, ""]}
           placeholder="Reply about this page"
           focused={manner !== undefined}
-          quickReplies={!mine && work.open && !replies.some((reply) => reply.mine)}
+          quickReplies={!mine && work.open && page.sealing === "device" && !replies.some((reply) => reply.mine)}
           messages={replies}
           choice={awaited ? choice : undefined}
           onSent={() => setManner(undefined)}
