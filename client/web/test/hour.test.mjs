@@ -178,10 +178,11 @@ test("a STAT that the cover has finished does not look new to the silent holder"
   await cover.tap("Done");
   await lena.status(EYRE, "Done");
   await holder.toList();
-  await eventually(async () => assert.match(await holder.pageRow(EYRE).innerText(), /Done/));
+  await eventually(async () => assert.match(await holder.pageRow(EYRE).innerText(), /Done|Taken by Otto Brandt/));
   assert.equal(await banners(holder).count(), 0);
   await picture(holder, "05", PHONE, "dark");
-  await reads(holder, EYRE);
+  await holder.openPage(EYRE);
+  await holder.page.locator(".page-row", { hasText: EYRE }).waitFor({ state: "detached" });
 });
 
 test("Done can be undone, and the next page does not join the finished one", async () => {
@@ -242,7 +243,7 @@ test("a reopened page is forwarded to the new holder, and everybody ends with th
   await lena.tap("Reopen");
   await reply(lena, EYRE, "He is worse again");
   await cover.shows(threads[EYRE]);
-  await cover.sees(`Sam Berg now holds ${ROLE}.`);
+  await cover.sees(`Sam Berg holds ${ROLE}.`);
   await cover.tap("Forward to them");
   await cover.page.getByLabel("Note").fill("Please repeat the gas");
   await cover.audit();

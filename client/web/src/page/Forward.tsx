@@ -79,10 +79,12 @@ export function PresentHolder({ page, to }: { page: Message; to: Peer[] }): VNod
   if (typeof role !== "object" || role.mine) return null;
   const { holder } = role;
   if (!holder || to.some(({ chat }) => chat === role.chat || chat === userChat(holder.person))) return null;
+  // The holder who left the page to a cover is not a new one.
+  if (page.people?.some(({ person }) => person === holder.person)) return null;
   return (
     <div class="beside">
       <p class="hint">
-        <bdi>{personName(holder)}</bdi> now holds <bdi>{peerName(role)}</bdi>.
+        <bdi>{personName(holder)}</bdi> holds <bdi>{peerName(role)}</bdi>.
       </p>
       <button type="button" class="toggle" onClick={() => void targetOf(holder).then(setTarget)}>
         Forward to them
