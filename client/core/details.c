@@ -165,7 +165,7 @@ static const char *refusal_text(int error, const char *otherwise)
     case WP_E_UNKNOWN_RECIPIENT:
         return "this recipient does not exist or has left";
     case WP_E_NO_DEVICE:
-        return "this person has not set up Wardpost";
+        return "this person has no usable device";
     case WP_E_VACANT:
         return "nobody holds this role, and nobody could take it instead";
     case WP_E_PLAIN:
@@ -279,6 +279,9 @@ int wp_details_request(struct wp_core *core, struct wp_request *request)
         only.unreachable = message->unreachable;
         listed.people = &list;
         listed.n_people = 1;
+    }
+    if (message->recall) { /* The reasons say what became of it for each person. */
+        listed.n_people = 0;
     }
     json_t *people = wp_people_json(core, &listed, false);
     for (size_t i = 0; i < listed.n_people; i++) {
