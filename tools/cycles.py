@@ -22,7 +22,6 @@ ROOT = Path(__file__).resolve().parent.parent
 # A number may only fall, and no folder may be added.
 CYCLES: dict[str, list[int]] = {
     "bench": [3],
-    "client/cli": [3],
     "client/device": [5],
     "cluster/meta": [2],
     "cluster/raft": [3],

@@ -508,7 +508,7 @@ int wp_person_send(const struct wp_command *command)
     if (!exit_code) {
         exit_code = wp_send_run(command, talk, chat, request);
     }
-    if (!exit_code && chat[0] && (to_team || json_array_size(pagers) > 0)) {
+    if (exit_code != WP_EXIT_USAGE && chat[0] && (to_team || json_array_size(pagers) > 0)) {
         pagers_print(pagers, is_reply);
     }
     json_decref(pagers);

@@ -31,8 +31,9 @@ class Side:
         os.kill(dead, signal.SIGKILL)
         wait_until(lambda: self.agent.pid() not in (None, dead), 20, "the screen starts the agent again")
 
-    def stored(self):
-        return [("you" if message["mine"] else message["from"], message["text"]) for message in self.agent.chat(f"@{self.other}")]
+    def stored(self, order=lambda message: message["key"]):
+        messages = sorted(self.agent.chat(f"@{self.other}"), key=order)
+        return [("you" if message["mine"] else message["from"], message["text"]) for message in messages]
 
     def page(self, before):
         """What stands on the screen, when it stands still and is another page than the one before."""
@@ -88,10 +89,11 @@ def test_a_conversation_is_whole_over_cuts_and_kills(playground, people, tmp_pat
         wait_until(lambda: all(side.agent.ask("state")["waiting"] == 0 for side in sides), 60 + each * 0.1, "everything left")
         wait_until(lambda: all(len(side.stored()) >= 2 * each for side in sides), 60, "everything arrived")
         for side in sides:
-            said = side.stored()
-            for who in ("you", side.other):
-                whole([text for name, text in said if name == who], each)
-            side.check_screen(said)
+            shown = side.stored(lambda message: (message["order"], message["from"], message["key"]))
+            for said in (side.stored(), shown):
+                for who in ("you", side.other):
+                    whole([text for name, text in said if name == who], each)
+            side.check_screen(shown)
         counted("connections of agents cut", sum(side.way.cuts for side in sides))
     finally:
         for side in sides:

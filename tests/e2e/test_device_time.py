@@ -97,9 +97,9 @@ def test_a_message_that_waited_for_hours_is_marked_as_late(playground, people, t
         playground.start(node, "--env", f"WARDPOST_CLOCK_SKEW_MS={3 * HOUR_MS + HOUR_MS // 2}")
     wait_until(lambda: bob.texts("@ann") == ["give it now"], 40, "bob has the message")
 
-    assert "(late) give it now" in run("wardpost", "chats", "--home", bob.home, check=0).stdout
     written = time.strftime("%Y-%m-%d %H:%M", time.localtime(written_ms // 1000))
+    assert f"(Written at {written}) give it" in run("wardpost", "chats", "--home", bob.home, check=0).stdout
     assert run("wardpost", "history", "ann", "--home", bob.home, check=0).stdout == (
-        f"{written}  ann: STAT give it now  [late: arrived 3 hours after it was written]\n")
+        f"{written}  ann: STAT give it now  [Waiting for you]  [Written at {written}]\n")
 
     assert library_program(tmp_path, PRINT_WRITTEN)(bob.home) == f"{written_ms} give it now"

@@ -50,11 +50,13 @@ def test_a_lost_phone_warns_senders_and_its_replacement_misses_nothing(shared, e
     for topic in (f"wp/v1/to/{noor}/stat", f"wp/v1/team/{ward}"):
         answer = engine.publish(noor, b"potassium 7.1", topic=topic)
         assert (answer.code, answer.user("wp-warning")) == (0, "locked")
-    warning = f"all devices of {noor} are locked"
+    warning = "All of the recipient's devices are locked"
     sent = sender.wardpost("send", noor, "bed 4")
     assert warning in sent.stderr or sent.stdout.startswith("queued for")  # It waits only 3 s for acceptance.
     terminal = Terminal(tmp_path, sender.environment, 100, 20, f"{BIN / 'wardpost'} chat {noor}")
     try:
+        terminal.shows("bed 4  ✗ Not delivered: call")
+        terminal.keys("C-d")
         terminal.shows(warning)
     finally:
         terminal.close()
@@ -101,6 +103,8 @@ def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, 
     absent.wardpost("stop")
     terminal = Terminal(tmp_path, old.environment, 100, 20, f"{BIN / 'wardpost'} chat {eve}")
     try:
+        terminal.shows("[page]")
+        terminal.keys("C-q", "Enter")
         wait_until(lambda: history(old, eve)[0]["state"] != "new", 60, "the message to be read")
     finally:
         terminal.close()
@@ -113,7 +117,8 @@ def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, 
     until(new, f"--team={ward}", "text", ["bed 9 is fine"])
     assert sorted(each["text"] for each in history(new, ann)) == expected
     assert all(each["recovered"] for each in history(new, ann))
-    assert "a later correction may be missing" in new.wardpost("history", ann).stdout
+    assert "[Written at " in new.wardpost("history", ann).stdout
+    assert "A later correction may be missing" in new.wardpost("status", history(new, ann)[0]["id"]).stdout
     wait_until(lambda: [each["state"] for each in history(sender, noor)[:2]] == ["delivered"] * 2,
                60, "the receipts")
     assert sum(f"{eve}, {ann}, {lab}" in each["text"] for each in history(new, "wardpost")) == 1
@@ -136,7 +141,7 @@ def test_a_locked_phone_is_bypassed_and_wiped_ones_refuse(shared, enrol, unique)
     assert shared.ctl_json("enrol", noor, "--replace", "--device", "old")["replaces"] == "old"
     for device in ("old", "new"):
         shared.ctl("device", "wipe", f"{noor}/{device}", "--yes")
-    assert "no usable device" in sender.wardpost("send", noor, "anyone?", "--wait", check=65).stderr
+    assert "refused: this person has" in sender.wardpost("send", noor, "anyone?", "--wait", check=65).stderr
 
 
 def test_a_forgotten_pin_is_replaced_in_the_same_home(shared, enrol, unique):

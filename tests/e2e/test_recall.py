@@ -57,7 +57,9 @@ def test_a_sender_learns_what_became_of_a_recall(playground: Playground, people:
     assert "(message recalled)" in Person(ann.home).wardpost("recall", sent).stdout
     await_outcomes(ann, "#icu", sent, ben="read", cem="removed", dora="undelivered")
     status = Person(ann.home).wardpost("status", sent).stdout
-    assert "1 already read, 1 removed unread, 1 never delivered" in status
+    assert "Withdrawn, may have been seen" in status and "Not delivered" not in status
+    for outcome in ("ben had already read it", "removed before cem read it", "never delivered to dora"):
+        assert outcome in status
     await_step(playground, sent, "recalled")
 
     dora.start()
@@ -149,7 +151,7 @@ def test_an_alert_key_replaces_and_cancels_a_page(
         assert [(one["text"], one["withdrawn"]["reason"]) for one in ben.chat("@monitor")] == [
             ("HR 38", "replaced"), ("HR 31", "cancelled")]
         assert "unacknowledged" not in ben.ask("chats")
-        assert "cancelled by its sender" in Person(ben.home).wardpost("history", "monitor").stdout
+        assert "HR 31  [Withdrawn]" in Person(ben.home).wardpost("history", "monitor").stdout
     finally:
         ben.stop()
 

@@ -67,7 +67,7 @@ def test_an_unanswered_stat_rings_a_telephone_and_its_sender_sees_the_key(site, 
         return run(*peers.inside(BIN / "wardpost", "--home", tmp_path / user, *words), check=0).stdout
 
     def await_screen(sentence):
-        wait_until(lambda: sentence in wardpost("nurse", "history", "doctor"), 30, sentence)
+        wait_until(lambda: sentence in wardpost("nurse", "status", page["id"]), 30, sentence)
 
     peers.kamailio()
     peers.kannel()
@@ -84,20 +84,21 @@ def test_an_unanswered_stat_rings_a_telephone_and_its_sender_sees_the_key(site, 
     site.ctl("policy", "set", "ring_after_s", "1")
 
     page = json.loads(wardpost("nurse", "send", "doctor", CANARY, "--lane", "stat", "-o", "json"))
-    await_screen("Calling their telephone")
+    await_screen("Calling the telephone of doctor")
     wait_until(lambda: "waiting" in telephone.heard(), 30, "the first sentence")
     telephone.press("2")
     wait_until(lambda: "press" in telephone.heard(), 30, "the end of the notice")
     assert telephone.heard()[:5] == ["waiting", "call", "4", "1", "press"]
     telephone.press("1")
     telephone.await_event("CALL_CLOSED")
-    await_screen("Somebody took the call. Not acknowledged yet. Pager or SMS sent")
+    await_screen("Somebody took the call to doctor, but has not heard your text")
+    await_screen("A pager or SMS notice was sent to doctor")
     assert wait_until(peers.messages, 30, "the SMS") == [
         ("4999", "+447700900123", "A STAT page is waiting. Call 41.")]
     assert sorted(await_steps(site, page)) == ["ring-confirmed", "ring-started", "text-accepted"]
     assert CANARY in wardpost("doctor", "inbox")
     wardpost("doctor", "ack", page["id"])
-    wait_until(lambda: "the call" not in wardpost("nurse", "history", "doctor"), 30, "the acknowledgement")
+    wait_until(lambda: "the call" not in wardpost("nurse", "status", page["id"]), 30, "the Take")
 
     outside = peers.log("kamailio") + peers.log("smsbox") + peers.log("bearerbox")
     inside = "".join(map(site.log, site.nodes())) + site.ctl("message", "trace", page["id"]).stdout
