@@ -50,11 +50,12 @@ test: ## a test for each guarantee, under 10 minutes on two cores once built (EF
 	@tools/setup $(if $(filter ci soak,$(EFFORT)),develop,test)
 	@tools/test $(EFFORT)
 
-test-superseded: build ## the programs of 0.1.0 and 0.2.0 beside the current ones; CI only opens recordings of what they stored
+test-superseded: build ## the programs of 0.1.0 to 0.3.0 beside the current ones; CI only opens recordings of what they stored
 	@tools/setup test
 	@tools/build-released
 	@WP_BUILD=build/release WP_EFFORT=ci tools/e2e build/log/superseded 4 -m superseded tests/compat
 	@WP_EFFORT=ci WP_RELEASE=0.2.0 tools/test-web upgrade
+	@WP_EFFORT=ci WP_RELEASE=0.3.0 tools/test-web upgrade
 
 test-web: build ## the web app in Chromium against real playgrounds (ONLY=NAME: one file of client/web/test, or matching titles)
 	@tools/setup test
@@ -117,7 +118,7 @@ chaos: ## inject random faults into a cluster under load for MINUTES=10; totals 
 ward-day: MINUTES = 20
 ward-day: build ## one day in a hospital for MINUTES=20, checked by what its people see (SEED=N: repeat a day's choices)
 	@tools/setup test
-	@tools/build-released 0.3.0 0.3.0-web
+	@tools/build-released 0.4.0 0.4.0-web
 	@WP_BUILD=build/release /usr/bin/python3 tests/day/day.py --minutes $(MINUTES) $(if $(SEED),--seed $(SEED))
 
 asan: ## all unit and end-to-end tests under AddressSanitizer and UBSan

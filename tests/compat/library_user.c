@@ -8,7 +8,7 @@
 #include "client/lib/wardpost.h"
 
 #ifndef LEVEL
-#define LEVEL 3
+#define LEVEL 4
 #endif
 
 static void message_print(void *context, const struct wardpost_message *message)
@@ -73,6 +73,9 @@ static int converse(struct wardpost *line)
 #endif
 #if LEVEL >= 3
     decline(line, message.key);
+#endif
+#if LEVEL >= 4
+    printf("%d\n", wardpost_acknowledgement_verified(line));
 #endif
     return error ? error : wardpost_read(line, "@bob");
 }

@@ -47,7 +47,7 @@ class Left:
 
     def __init__(self, request):
         self.request, self.folder = request, request.getfixturevalue("tmp_path")
-        self.cluster = None
+        self.cluster, self.skew_ms = None, 0
         self.release = request.getfixturevalue("release")
         self.make_cluster, self.make_home = map(request.getfixturevalue, ("make_cluster", "make_home"))
 
@@ -61,6 +61,11 @@ class Left:
         store(self, *arguments)
         if "WP_RECORD" in os.environ and self.release != LATEST:
             self.record(path, {name: getattr(self, name) for name in vars(self).keys() - given})
+
+    def shift_clock(self, by_ms):
+        """Moves the clock of the programs that start from now on."""
+        self.skew_ms += by_ms
+        self.request.getfixturevalue("monkeypatch").setenv("WARDPOST_CLOCK_SKEW_MS", str(self.skew_ms))
 
     def roots(self):
         return {"folder": self.folder, **({"cluster": self.cluster.dir} if self.cluster else {})}
@@ -109,8 +114,7 @@ class Left:
                 else:
                     file.write_bytes(self.with_paths(file, archive.extractfile(entry).read()))
                 file.chmod(entry.mode)
-        skew_ms = facts["time_ms"] - time.time_ns() // 1_000_000
-        self.request.getfixturevalue("monkeypatch").setenv("WARDPOST_CLOCK_SKEW_MS", str(skew_ms))
+        self.shift_clock(facts["time_ms"] - time.time_ns() // 1_000_000)
         vars(self).update(facts["values"])
         for name, (folder, pin) in facts["homes"].items():
             setattr(self, name, Home(self.folder / folder, CURRENT, pin))

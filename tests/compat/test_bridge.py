@@ -10,9 +10,12 @@ import pytest
 
 from bridges import PATIENT, Bridge, Receiver, hl7_result
 from conftest import wait_until
+from crowd import crowd
+from paging import Pager
 from rawmqtt import new_id
 
-from .versions import CURRENT, V0_2, V0_3, Cluster, Version, only, since
+from .shapes import Shapes
+from .versions import CURRENT, V0_2, V0_3, V0_4, Cluster, Version, only, since
 
 
 @pytest.mark.slow
@@ -110,8 +113,7 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         page_and_acknowledge("K 6.8")
         alarm = bridge.post(to="4711", text="SpO2 88", lane="stat", alert_key="bed 9")
         notify("firing")
-        fridge, = wait_until(lambda: [row for row in ann.chat("@hospital") if row.get("text") == "Fridge"],
-                             60, "the alert")
+        fridge, = wait_until(lambda: rows("Fridge"), 60, "the alert")
         report_hl7(bridge, "start", "20260301080100", "112|||LL|||F")
         wait_until(lambda: len(rows("Asystole") + rows("Sodium: 112")) == 3, 60, "the HL7 pages")
         asystoles, (sodium,) = rows("Asystole"), rows("Sodium: 112")
@@ -125,9 +127,12 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         bridge.await_state(fridge, "cancelled")
         report_hl7(bridge, "end", "20260301080200", "118|||LL|||C")
         bridge.await_state(sodium, "replaced")
-        for asystole in asystoles:  # Their keys name no event, so the end may be another alarm's.
-            ann.ask("acknowledge", id=asystole["id"])
-            bridge.await_state(asystole, "acknowledged")
+        for asystole in asystoles:
+            if release == V0_3:  # Its keys name no event, so the end may be another alarm's.
+                ann.ask("acknowledge", id=asystole["id"])
+                bridge.await_state(asystole, "acknowledged")
+            else:
+                bridge.await_state(asystole, "cancelled")
         page_and_acknowledge("K 7.1")
 
     def count(name):
@@ -135,3 +140,44 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
 
     wait_until(lambda: count("second") == 4, 60, "the later pages")
     assert count("first") == 4
+
+
+@pytest.mark.slow
+@since(V0_4)
+def test_bridges_of_both_versions_ring_with_the_released_settings(release, make_cluster):
+    """The first ring falls due under the released router, while no bridge runs."""
+    cluster = make_cluster(release, "--bridge")
+    lab, old, new = cluster.add_person("lab"), Shapes(), Shapes()
+    numbers = {"ann": "4001", "bob": "4011", "cem": "4021", "dee": "4031"}
+    crowd(cluster, list(numbers))
+    for user, number in numbers.items():
+        cluster.ctl("ring", "set", user, "--call", number, "--text", f"pager:{number}")
+
+    def page(user):
+        with Pager(cluster, *lab) as pager:
+            return pager.page("K 6.8", user, lane="stat").user("wp-id")
+
+    def await_ring(stat):
+        def steps():
+            return {row["step"] for row in cluster.ctl_json("message", "trace", stat)["steps"]}
+
+        wait_until(lambda: steps() >= {"ring-confirmed", "text-accepted"}, 60, "the call and the text")
+
+    def ring_test(shapes, user):
+        shapes.add("ring test", cluster.ctl_json("ring", "test", user))
+        shapes.add("bridge list", cluster.ctl_json("bridge", "list"))
+
+    ring_test(old, "cem")
+    cluster.kill("bridge-1", "TERM")
+    due = page("ann")
+    for node in ("router-1", "gateway-1"):
+        cluster.switch_node(node, CURRENT)
+    cluster.use(release)
+    cluster.start("bridge-1")
+    cluster.assert_node_runs("bridge-1", release)
+    await_ring(due)
+
+    cluster.switch_node("bridge-1", CURRENT)
+    await_ring(page("bob"))
+    ring_test(new, "dee")
+    assert old.missing_from(new) == []

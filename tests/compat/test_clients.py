@@ -197,7 +197,7 @@ def test_a_program_built_against_the_released_header_runs(release, make_cluster,
     assert (ping["text"], ping["lane"]) == ("ping", "urgent")
     assert lines[:4] == [line(earlier, "new"), "invalid", line(ping, "waiting"), line(pong, "new")]
     stat = [f"{pong['written']}|0|", f"{pong['written']}|0|ann"] if release.level >= 2 else []
-    assert lines[4:] == stat + ["|0||0", "0"] * (release.level >= 3)
+    assert lines[4:] == stat + ["|0||0", "0"] * (release.level >= 3) + ["1"] * (release.level >= 4)
     assert process.returncode == 0 and pong["state"] == "read"
 
 

@@ -7,10 +7,12 @@ import pytest
 from conftest import wait_until
 from photos import padded
 
-from .versions import CURRENT, V0_1, V0_2, V0_3, restricted, since, stored_since
+from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, restricted, stored_since
 
 PIN = "246813"
 PHOTO = base64.b64encode(padded(10_000)).decode()
+SECRET = "5e" * 32
+DRAFT = {"draft": {"text": "half a senten", "lane": "urgent"}, "photo": PHOTO}
 UNSENT = [f"unsent {number}" for number in range(3)]
 SETTINGS = {"keep_days": 30, "keep_messages": 5000, "keep_mib": 64, "lease_s": 3600, "alert": "/bin/true"}
 
@@ -159,18 +161,14 @@ def test_names_photos_and_open_stats_of_a_home_open_whole(left, pin):
                "the queued acknowledgement")
 
 
-@pytest.mark.slow
-@since(V0_3)
-def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(release, released, make_home):
-    """The home is unlocked with the biometric secret that the released agent was given."""
-    cluster = released
-    ann, bob = make_home(release, cluster.link("ann"), PIN), make_home(release, cluster.link("bob"))
+def store_drafts_and_groups(left):
+    left.cluster = cluster = left.make_cluster(left.release)
+    ann, bob = enrol_ann_and_bob(left, PIN)
     for words in ("policy set stat_deadline_s 3600", "role add cardio --name Cardiology",
                   "role assign cardio ann --until 12h"):
         cluster.ctl(*words.split())
     ann.wardpost("chats")
-    secret, draft = "5e" * 32, {"draft": {"text": "half a senten", "lane": "urgent"}, "photo": PHOTO}
-    ann.ask("biometric", pin=PIN, secret=secret, credential="finger")
+    ann.ask("biometric", pin=PIN, secret=SECRET, credential="finger")
     bob.online()
     group = bob.ask("group", action="create", name="Bed 4", users=["ann"])["chat"]
     bob.wardpost("send", group, "bed 4 is ready", "--wait")
@@ -180,19 +178,28 @@ def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(release, 
     bob.ask("recall", id=recalled)
     wait_until(lambda: "recalled" in ann.ask("message", id=recalled)["message"], 30, "the recall")
     wait_until(lambda: [row["title"] for row in ann.ask("groups")["groups"]] == ["Bed 4"], 30, "the name")
-    ann.ask("draft", chat="@bob", **draft)
+    ann.ask("draft", chat="@bob", **DRAFT)
     cluster.kill("gateway-1", "TERM")
     wait_until(lambda: not ann.ask("state")["online"], 30, "the agent is offline")
     ann.ask("decline", id=declined)
-    before = {**contents(ann), **ann.ask("groups")}
+    left.before, left.ids = {**contents(ann), **ann.ask("groups")}, (group, recalled, to_role, declined)
     ann.kill()
     bob.stop()
-
     cluster.stop_all()
+
+
+@pytest.mark.slow
+@stored_since(V0_3)
+def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(left):
+    """The home is unlocked with the biometric secret that the released agent was given."""
+    left.by(store_drafts_and_groups, "drafts")
+    cluster, ann, bob, before = left.cluster, left.ann, left.bob, left.before
+    group, recalled, to_role, declined = left.ids
+
     cluster.start_all(CURRENT)
     ann.start(CURRENT)
     assert ann.ask("state")["locked"]
-    ann.ask("unlock", secret=secret)
+    ann.ask("unlock", secret=SECRET)
 
     # Only the queued decline changes, by being sent.
     bob.start()
@@ -203,11 +210,74 @@ def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(release, 
     assert stored[to_role]["addressed"]["chat"] == "%cardio" and stored[recalled]["text"] == ""
     for part in ("messages", "contacts", "groups", "unacknowledged"):
         assert restricted(after[part], before[part]) == before[part]
-    assert ann.ask("draft", chat="@bob").items() >= draft.items()
+    assert ann.ask("draft", chat="@bob").items() >= DRAFT.items()
     ann.ask("acknowledge", id=to_role)
     wait_until(lambda: "acknowledged" in bob.ask("message", id=to_role)["message"], 30, "the acknowledgement")
     ann.wardpost("send", group, "on my way", "--wait")
     assert bob.texts(group)[-1] == "on my way"
+
+
+def store_threads(left):
+    """Ann has taken three of Bob's STATs: one has replies, one is done and one is forwarded to Cem."""
+    left.cluster = cluster = left.make_cluster(left.release)
+    cluster.ctl("policy", "set", "stat_deadline_s", "3600")
+    ann, bob = enrol_ann_and_bob(left, None)
+    left.cem = cem = left.make_home(left.release, cluster.link("cem"))
+    for user in ("ann", "cem"):
+        bob.wardpost("send", user, "hello", "--wait")
+    taken, done, forwarded = (bob.send("ann", f"bed {bed}", lane="stat")["id"] for bed in (1, 2, 3))
+    for page in (taken, done, forwarded):
+        ann.ask("acknowledge", key=ann.await_message("@bob", page)["key"])
+    question = ann.send("bob", "since when?", reply_to=taken)["id"]
+    bob.await_message("@ann", question)
+    answer = bob.send("ann", "since noon", reply_to=question)["id"]
+    ann.await_message("@bob", answer)
+    ann.ask("done", id=done)
+    ann.ask("forward", id=forwarded, to="cem", text="yours")
+    cem.await_message("@bob", forwarded, "taken")
+    bob.await_message("@ann", done, "done")
+    bob.await_message("@ann", forwarded, "forwards")
+    wait_until(lambda: bob.await_message("@ann", taken, "acknowledged")["acknowledged"].get("verified"), 30,
+               "Ann's signature")
+    closed = bob.send("ann", "bed 4", lane="stat")["id"]
+    ann.await_message("@bob", closed)
+
+    cluster.stop_all()
+    homes = ann, bob, cem
+    wait_until(lambda: not any(home.ask("state")["online"] for home in homes), 30, "the agents are offline")
+    bob.ask("close", id=closed)
+    left.before, left.ids = [contents(home) for home in homes], (taken, answer, closed)
+    for home in homes:
+        home.kill()
+
+
+@pytest.mark.slow
+@stored_since(V0_4)
+def test_signatures_threads_and_forwards_of_a_home_open_whole(left):
+    left.by(store_threads, "threads")
+    homes = ann, bob, cem = left.ann, left.bob, left.cem
+    taken, answer, closed = left.ids
+    members = {name for before in left.before for chat in before["messages"].values()
+               for message in chat for name in message}
+    assert members >= {"signed", "page", "quote", "taken", "done", "handed_on", "passed_by", "closing"}
+
+    # The cluster stays down, so all of this comes from the stores.
+    for home, before in zip(homes, left.before):
+        home.start(CURRENT)
+        assert restricted(contents(home), before) == before
+        home.stop()
+
+    left.cluster.start_all(CURRENT)
+    for home in homes:
+        home.start()
+    assert ann.await_message("@bob", closed, "closed")["closed"]["by"] == "sender"
+    # Cem verifies the signatures of Bob that Ann's released agent stored.
+    ann.ask("forward", id=taken, to="cem")
+    for message in (taken, answer):
+        copy = cem.await_message("@bob", message, "signed")
+        assert copy["from"] == "bob" and "unauthenticated" not in copy
+    cem.ask("done", key=cem.await_message("@bob", taken, "taken")["key"])
+    assert bob.await_message("@ann", taken, "done")["done"]["person"] == "cem"
 
 
 @pytest.mark.slow

@@ -23,7 +23,7 @@ from photos import PHOTO
 
 from . import released_help
 from .shapes import Shapes
-from .versions import CURRENT, V0_1, V0_2, V0_3, Home
+from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, Home
 from .ward import DIRECTORY_KEYS, YEAR_2100_MS
 
 pytestmark = pytest.mark.slow
@@ -39,6 +39,7 @@ MINIMUM = {
     V0_1: {"wardpostctl": 450, "routes": 23, "admin": 350, "wardpost": 180, "requests": 16, "agent": 180},
     V0_2: {"wardpostctl": 700, "routes": 53, "admin": 480, "wardpost": 250, "requests": 26, "agent": 340},
     V0_3: {"wardpostctl": 950, "routes": 70, "admin": 680, "wardpost": 330, "requests": 30, "agent": 520},
+    V0_4: {"wardpostctl": 1000, "routes": 90, "admin": 770, "wardpost": 410, "requests": 44, "agent": 790},
 }
 # Release 0.1.0 has no table of its reading routes.
 READ_ROUTES = ["/v1/status", "/v1/cluster", "/v1/gateways", "/v1/policies", "/v1/users",
@@ -106,11 +107,11 @@ def verbs_of_0_2(cluster, ctl, folder):
     ctl("cluster admit", "site/wardpost-cluster/edge.bundle")
 
 
-def open_stat(cluster):
-    """Returns the id of a STAT to the team `empty`, which nobody can answer."""
-    cluster.ctl("team", "add", "empty")
-    cluster.ctl("team", "senders", "empty", "anyone")
-    sent = cluster.wardpost("desk/phone", "send", "--team", "empty", "text", "--lane", "stat", "-o", "json")
+def open_stat(cluster, team="empty"):
+    """Returns the id of a STAT to a new team, which nobody can answer."""
+    cluster.ctl("team", "add", team)
+    cluster.ctl("team", "senders", team, "anyone")
+    sent = cluster.wardpost("desk/phone", "send", "--team", team, "text", "--lane", "stat", "-o", "json")
     return json.loads(sent.stdout)["id"]
 
 
@@ -149,6 +150,20 @@ def verbs_of_0_3(cluster, ctl, folder):
     ctl("audit search")
     ctl("cluster replicate", "3")
     ctl("ca revoke")
+
+
+def verbs_of_0_4(cluster, ctl):
+    ctl("team name", "night", "Night shift")
+    ctl("ring set", "dee", "--call", "4001", "--text", "pager:4002")
+    ctl("ring list")
+    ctl("ring set", "dee", "--call", "none", "--text", "none")  # Without a bridge, they raise an alarm.
+    open_stat(cluster, "vacant")
+    ctl("message close", "--to", "#vacant", "--dry-run", label="message close --dry-run")
+    ctl("report")
+    ctl("message close", "--to", "#vacant", "--reason", "called", "--count", "1", label="message close --to")
+    ctl("cluster set-time")
+    ctl("bridge list")
+    ctl("bridge forget", "bridge-1", "--yes")
 
 
 def offline_verbs(cluster, ctl):
@@ -203,6 +218,8 @@ def operator_scenario(cluster, release, tmp_path, unused_address):
         verbs_of_0_2(cluster, ctl, folder)
     if release.level >= 3:
         verbs_of_0_3(cluster, ctl, folder)
+    if release.level >= 4:
+        verbs_of_0_4(cluster, ctl)
     for verb in ("user list", "team list", "policy list", "gateway list", "node list", "shard list", "status",
                  "cluster status", "cluster upgrade", "playground status", "audit show", "audit verify",
                  "ca show", "keygen id"):
@@ -255,9 +272,9 @@ def test_wardpostctl_prints_every_released_member(release, make_cluster, tmp_pat
 
     old, new, old_on_new = side_by_side(operator_scenario, clusters, release, tmp_path, unused_address)
 
-    # test_installed.py has `cluster install`, and test_syncs.py `directory sync`. The others need a
-    # synchronized clock or the console's pages.
-    covered = old.labels() | {"cluster install", "directory sync", "clock wait", "console"}
+    # test_installed.py has `cluster install`, test_syncs.py `directory sync` and test_bridge.py `ring test`.
+    # The others need a synchronized clock or the console's pages.
+    covered = old.labels() | {"cluster install", "directory sync", "ring test", "clock wait", "console"}
     assert set(released_help.verbs(release, "wardpostctl")) - covered == set()
     # With --json, the release prints only a sentence for these.
     sentences = {"audit compare", "audit verify"} if release == V0_1 else set()
@@ -328,13 +345,28 @@ def routes_of_0_3(cluster, request):
     request("POST", "/v1/users/*/expire", "locum", body={**linked, "grace_s": 1})
 
 
+def routes_of_0_4(cluster, request):
+    request("POST", "/v1/teams/*/name", "icu", body={"name": "Intensive care"})
+    request("POST", "/v1/rings", body={"rings": [{"address": "bob", "call": "4001", "text": "pager:4002"}]})
+    request("GET", "/v1/rings", query="?search=bob")
+    for shard in (1, 2, 3, 4):
+        request("GET", "/v1/shards/*/rings", shard)
+    # The outcome adds members to those lists after a moment, so the test follows them.
+    request("POST", "/v1/rings/test", body={"address": "bob"})
+    stats = [{"id": open_stat(cluster, "vacant"), "to": "#vacant"}]
+    request("POST", "/v1/messages/close", body={"messages": stats, "reason": "telephoned"})
+    request("POST", "/v1/report", body={})
+    request("POST", "/v1/cluster/time")
+    request("POST", "/v1/rings", body={"rings": [{"address": "bob", "call": None, "text": None}]})
+
+
 def admin_scenario(cluster, release, tmp_path, unused_address):
     shapes, folder = Shapes(), tmp_path / cluster.version.name
     folder.mkdir()
 
-    def request(method, pattern, *names, body=None, node="router-1", check=None):
+    def request(method, pattern, *names, query="", body=None, node="router-1", check=None):
         """Each * in the pattern is replaced by the next name."""
-        path = pattern.replace("*", "{}").format(*names)
+        path = pattern.replace("*", "{}").format(*names) + query
         label = f"{method} {pattern}" + (f" refused with {check}" if check else "")
         status, answer = exchange(cluster.dir / node / "admin.sock", method, path, body)
         assert status == check if check else status // 100 == 2, (cluster.version.name, label, status, answer)
@@ -380,6 +412,8 @@ def admin_scenario(cluster, release, tmp_path, unused_address):
         routes_of_0_2(cluster, request)
     if release.level >= 3:
         routes_of_0_3(cluster, request)
+    if release.level >= 4:
+        routes_of_0_4(cluster, request)
     for node in ("router-1", "router-2", "router-3"):  # a list covers the shards that the router leads
         for route in ("status", "cluster", "gateways", "policies", "users", "teams", "teams?replica=any",
                       "users?replica=any&after=user-1&limit=2"):
@@ -435,8 +469,8 @@ def test_admin_routes_answer_with_every_released_member(release, make_cluster, t
     listed = re.findall(r'\{"(GET|POST|DELETE)", "(/v1/[^"]+)"', tables)
     assert len(listed) >= MINIMUM[release]["routes"]
     routes = {f"{method} {route}" for method, route in listed + [("GET", route) for route in READ_ROUTES]}
-    # Only another router may use this one, as in the rolling upgrade.
-    assert routes - old.labels() <= {"GET /v1/shards/*/messages/*"}
+    # Only another router may use these, as in the rolling upgrade.
+    assert routes - old.labels() <= {"GET /v1/shards/*/messages/*", "GET /v1/shards/*/stats/*/*"}
     assert len(old.types) >= MINIMUM[release]["admin"]
     assert old.missing_from(new) == []
 
@@ -513,6 +547,42 @@ def requests_of_0_3(cluster, make_home, command, ask):
     fay.ask("pin", old="", new=PIN)
     ask(fay, "biometric", pin=PIN, secret="5e" * 32, credential="finger")
     ask(fay, "state")
+
+
+def requests_of_0_4(cluster, make_home, command, ask):
+    hal, ida, jon = (make_home(cluster.version, cluster.link(user)) for user in ("hal", "ida", "jon"))
+    for user in ("ida", "jon"):
+        hal.wardpost("send", user, "hello", "--wait")
+    ask(hal, "reach", users=["fay", "nobody"])
+    ask(hal, "callers")
+    ask(hal, "roles", after="")
+
+    def page():
+        stat = hal.send("ida", "bed 4", lane="stat")["id"]
+        ida.await_message("@hal", stat)
+        wait_until(lambda: hal.ask("message", id=stat)["message"]["state"] == "delivered", 30, "the receipt")
+        return stat
+
+    ask(hal, "close", id=page())
+    command(hal, "close", page())
+    first, second = page(), page()
+    for stat in (first, second):
+        ida.ask("acknowledge", id=stat)
+        hal.await_message("@ida", stat, "takers")
+    reply = ask(ida, "send", people=["hal"], text="since when?", reply_to=first)["message"]["id"]
+    hal.await_message("@ida", reply)
+    ask(ida, "chats")
+    ask(ida, "forward", id=first, to="jon", text="yours")
+    command(ida, "forward", second, "jon", "yours")
+    for stat in (first, second):
+        jon.await_message("@hal", stat, "taken")
+        hal.await_message("@ida", stat, "forwards")
+    ask(hal, "thread", id=reply)
+    ask(jon, "done", id=first)
+    command(jon, "done", second)
+    for home, chat in (hal, "@ida"), (ida, "@hal"), (jon, "@hal"):
+        home.await_message(chat, second, "done")
+        ask(home, "messages", chat=chat, count=20)
 
 
 def device_scenario(cluster, release, make_home):
@@ -595,6 +665,8 @@ def device_scenario(cluster, release, make_home):
         requests_of_0_2(cluster, make_home, command, as_integration, ask)
     if release.level >= 3:
         requests_of_0_3(cluster, make_home, command, ask)
+    if release.level >= 4:
+        requests_of_0_4(cluster, make_home, command, ask)
     return commands, requests
 
 

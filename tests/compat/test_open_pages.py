@@ -8,7 +8,8 @@ from conftest import wait_until
 from enrolled import await_plan, found_in
 from paging import Pager, outcome
 
-from .versions import CURRENT, V0_3, only, restricted, since
+from .recordings import Left
+from .versions import CURRENT, V0_3, V0_4, restricted, since, stored_since
 
 DEADLINE_S = 1200
 CHAIN = ("ben", "cem", "dee", "eve")
@@ -21,17 +22,27 @@ SETTINGS = (f"policy set stat_deadline_s {DEADLINE_S}", "policy set default_cove
 ALARM = {"lane": "stat", "repeat_key": "result-1", "alert": "bed-4", "context": "order 17", "report": "1"}
 
 
-class Pages:
+class Pages(Left):
     """Ann and the integration `lab` write. `texts` has the text of each page by its id."""
 
-    def __init__(self, release, cluster, make_home):
-        self.cluster, self.texts = cluster, {}
-        self.homes = {user: make_home(release, cluster.link(user)) for user in ("ann", *CHAIN)}
-        self.ann, self.lab = self.homes["ann"], cluster.add_person("lab")
+    @property
+    def homes(self):
+        return {user: getattr(self, user) for user in ("ann", *CHAIN)}
+
+    def open(self):
+        self.cluster = cluster = self.make_cluster(self.release)
+        for user in ("ann", *CHAIN):
+            setattr(self, user, self.make_home(self.release, cluster.link(user)))
+        self.texts, self.lab = {}, cluster.add_person("lab")
         for home in self.homes.values():
             home.online()
         for words in SETTINGS:
             cluster.ctl(*words.split())
+
+    def stop(self, signal):
+        for home in self.homes.values():
+            home.stop()
+        self.cluster.stop_all(signal)
 
     def from_ann(self, address):
         await_plan(self.ann, address if address[0] in "#%" else f"@{address}", *CHAIN[1:])
@@ -102,11 +113,13 @@ class Pages:
         return answer["person"], answer["by"]
 
 
-@since(V0_3)
-@pytest.mark.parametrize("signal", ["TERM", pytest.param("KILL", marks=pytest.mark.slow)])
-def test_open_and_overdue_stats_go_on_to_their_end(release, released, make_home, monkeypatch, signal):
-    """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
-    cluster, pages = released, Pages(release, released, make_home)
+@pytest.fixture
+def pages(request, release):
+    return Pages(request)
+
+
+def store_open_stats(pages, signal):
+    pages.open()
     waiting, escalating = ([*map(pages.from_ann, ADDRESSES), pages.from_lab(lane="stat")] for _ in range(2))
     unanswered, answered, alarm = pages.from_ann("%cardio"), pages.from_ann("ben"), pages.from_lab(**ALARM)
     pages.answer("acknowledge", "ben", [answered])
@@ -118,16 +131,25 @@ def test_open_and_overdue_stats_go_on_to_their_end(release, released, make_home,
     pages.assert_has_reached([*waiting, alarm], 1)
     pages.assert_has_reached(escalating, 2)
     pages.await_overdue([*escalating, unanswered])
-    traces = {page: pages.steps(page) for page in pages.texts}
-    for home in pages.homes.values():
-        home.stop()
+    pages.traces = {page: pages.steps(page) for page in pages.texts}
+    pages.ids = waiting, escalating, unanswered, answered, alarm
+    pages.stop(signal)
 
-    cluster.stop_all(signal)
-    monkeypatch.setenv("WARDPOST_CLOCK_SKEW_MS", str(1000 * (DEADLINE_S + 1)))
+
+@stored_since(V0_3)
+@pytest.mark.parametrize("signal", ["TERM", pytest.param("KILL", marks=pytest.mark.slow)])
+def test_open_and_overdue_stats_go_on_to_their_end(pages, signal):
+    """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
+    pages.by(store_open_stats, f"pages-{signal}", signal)
+    cluster = pages.cluster
+    waiting, escalating, unanswered, answered, alarm = pages.ids
+
+    pages.shift_clock(1000 * (DEADLINE_S + 1))
     cluster.start_all(CURRENT)
-    # Ann stays offline, so a cover can get the text only from a held key part. Dee keeps her released client.
+    # Ann stays offline, so a cover can get the text only from a held key part.
+    # Dee keeps her released client, if it is built.
     for user in CHAIN:
-        pages.homes[user].start(release if user == "dee" else CURRENT)
+        pages.homes[user].start(None if user == "dee" else CURRENT)
 
     # The deadline has moved each open page on by one step, and no other page.
     pages.await_overdue([*waiting, *escalating, unanswered, alarm])
@@ -135,7 +157,7 @@ def test_open_and_overdue_stats_go_on_to_their_end(release, released, make_home,
     pages.assert_has_reached(escalating, 3)
     pages.assert_has_reached([unanswered], 4)
     pages.assert_has_reached([answered], 1)
-    for page, steps in traces.items():
+    for page, steps in pages.traces.items():
         assert restricted(pages.steps(page)[:len(steps)], steps) == steps
 
     cluster.upgrade()
@@ -166,11 +188,37 @@ def test_open_and_overdue_stats_go_on_to_their_end(release, released, make_home,
     assert found_in(cluster.dir, "CANARY") == []
 
 
+def store_a_forwarded_result(pages):
+    pages.open()
+    pages.result = pages.from_lab(lane="stat", alert="potassium")
+    pages.answer("acknowledge", "ben", [pages.result])
+    pages.ben.ask("forward", id=pages.result, to="dee")
+    pages.copy("dee", pages.result)
+    wait_until(lambda: pages.names(pages.result, "forwarded"), 60, "the forward in the trace")
+    pages.stop("TERM")
+
+
 @pytest.mark.slow
-@only(V0_3)
-def test_open_stats_survive_a_rollback_and_keep_their_rules_after_the_upgrade(release, released, make_home):
+@stored_since(V0_4)
+def test_a_correction_reaches_the_readers_that_the_release_stored(pages):
+    """Ben took the result and forwarded it to Dee. Its correction is addressed to neither."""
+    pages.by(store_a_forwarded_result, "forwarded")
+    pages.cluster.start_all(CURRENT)
+
+    with Pager(pages.cluster, *pages.lab) as lab:
+        assert lab.page("corrected", "eve", lane="urgent", alert="potassium").code == 0
+
+    for home in pages.dee, pages.eve, pages.ben:
+        home.start(CURRENT)
+        wait_until(lambda: "corrected" in home.texts("@lab"), 60, "the correction")
+
+
+@pytest.mark.slow
+@since(V0_3)
+def test_open_stats_survive_a_rollback_and_keep_their_rules_after_the_upgrade(release, pages):
     """At level 4 a STAT goes on to the fallback. One of level 3 ends its chain without it."""
-    cluster, pages = released, Pages(release, released, make_home)
+    pages.open()
+    cluster = pages.cluster
     cluster.ctl("policy", "set", "default_cover", "none")
     cluster.ctl("alias", "add", "*", "eve")
 
@@ -181,7 +229,7 @@ def test_open_stats_survive_a_rollback_and_keep_their_rules_after_the_upgrade(re
 
     old = [pages.from_lab(lane="stat")]
     restart(CURRENT)
-    for policy in "urgent_deadline_s", "stat_ring_hours":
+    for policy in ("urgent_deadline_s", "stat_ring_hours") if release.level == 3 else ():
         assert "feature level" in cluster.ctl("policy", "set", policy, "5", check=65).stderr
     old.append(pages.from_lab(lane="stat"))
     pages.answer("decline", "ben", old)
@@ -200,10 +248,12 @@ def test_open_stats_survive_a_rollback_and_keep_their_rules_after_the_upgrade(re
     for user in "ben", "cem":
         pages.answer("decline", user, [new])
     pages.answer("decline", "dee", [*old, new])
-    for page in old:
+    of_level_3 = old if release.level == 3 else []
+    for page in of_level_3:
         wait_until(lambda: pages.names(page, "no-cover-left"), 60, "the end of the chain")
-    wait_until(lambda: pages.names(new, "passed-to-cover") == ["cem", "#icu", "eve"], 60, "the fallback")
-    pages.assert_has_reached(old, 3)
+    for page in {*old, new} - set(of_level_3):
+        wait_until(lambda: pages.names(page, "passed-to-cover") == ["cem", "#icu", "eve"], 60, "the fallback")
+    pages.assert_has_reached(of_level_3, 3)
 
     pages.answer("acknowledge", "ben", [*old, new])
     assert [pages.acknowledged(page) for page in (*old, new)] == [("ben", "recipient")] * 3

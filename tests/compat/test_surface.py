@@ -11,7 +11,7 @@ import pytest
 from conftest import run
 
 from . import released_help
-from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_3, with_releases
+from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_3, V0_4, with_releases
 
 USAGE, CONFIG = 64, 78
 
@@ -25,7 +25,8 @@ SAMPLES = {
     "DURATION": "2h", "TIME": "2h", "STATE": "overdue", "URL": "https://{address}/", "WHO": "anyone",
     "NUMBER": "2", "NAMES": "router-2", "B": "1", "LIMIT": "10m", "WHEN": "oldest", "HOURS": "2",
     "OVERRIDE": "2", "ORDER": "dmy", "COPIES": "3", "--zone": "Europe/London",
-    "--listen": "missing/console.sock",
+    "--listen": "missing/console.sock", "MS": "2", "GROUP": "sender", "ROUTE:TARGET": "pager:4711",
+    "--shifts": "Day 08:00-20:00",
 }
 # Lower bounds on what is found in each release, so that a broken pattern cannot pass for success.
 MINIMUM = {
@@ -36,6 +37,9 @@ MINIMUM = {
     V0_3: {"wardpostctl verbs": 107, "wardpostctl probes": 900, "wardpost verbs": 26, "wardpost probes": 180,
            "router keys": 43, "gateway keys": 37, "bridge keys": 27, "metrics": 158, "policies": 22,
            "log events": 145},
+    V0_4: {"wardpostctl verbs": 115, "wardpostctl probes": 980, "wardpost verbs": 29, "wardpost probes": 200,
+           "router keys": 44, "gateway keys": 37, "bridge keys": 42, "metrics": 175, "policies": 29,
+           "log events": 170},
 }
 # What a verb needs besides its arguments. With these, no command starts a process or opens a connection.
 REQUIRED = {
@@ -54,6 +58,7 @@ REQUIRED = {
     "role sync": ["--config", "missing"],
     "directory sync": ["--config", "missing"],
     "message close": ["--reason", "telephoned"],
+    "ring set": ["--call", "4001"],
     "user cards": ["--replace"],
     "console --listen": ["--url", SAMPLES["URL"]],
     "console --url": ["--listen", SAMPLES["--listen"]],
@@ -64,6 +69,8 @@ REQUIRED = {
 }
 # Arguments that their placeholders do not describe. --keep needs a directory.
 ARGUMENTS = {"backup create": ["."], "message close": [SAMPLES["UUID"]]}
+# These select the messages for `message close`, in place of its arguments.
+FILTERS = ("--user", "--team", "--to", "--sender", "--state", "--since", "--until", "--count")
 
 
 def sample(placeholder):
@@ -114,6 +121,8 @@ def test_verbs_accept_their_flags(release, program, changed_statuses):
         commands.append(command)
         for flag, value in released_help.flags(release, program, verb).items():
             words = verb.split() if flag == "--all" else command  # It stands for the argument.
+            if verb == "message close" and flag in FILTERS:
+                words = [*verb.split(), "--dry-run"]
             values = [SAMPLES.get(flag) or sample(value)] if value else []
             commands.append([*words, flag, *values, *REQUIRED.get(f"{verb} {flag}", REQUIRED.get(flag, []))])
     assert len(verbs) >= MINIMUM[release][f"{program} verbs"]

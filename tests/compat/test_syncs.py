@@ -2,6 +2,7 @@
 import datetime
 import json
 import re
+import time
 
 import pytest
 import yaml
@@ -9,7 +10,7 @@ import yaml
 from slapd import Slapd
 
 from .shapes import Shapes
-from .versions import CURRENT, V0_3, since
+from .versions import CURRENT, V0_3, since, stored_since
 
 pytestmark = pytest.mark.slow
 
@@ -20,13 +21,18 @@ DAY_MS = 86400_000
 def test_a_directory_sync_keeps_its_settings_and_its_links(release, released, request, tmp_path):
     cluster, server = released, Slapd(tmp_path / "slapd")
     request.addfinalizer(server.stop)
-    ann = server.person("ann", "Ann Smith", title="Registrar", ou="ICU", telephoneNumber="4711")
+    ann = server.person("ann", "Ann Smith", title="Registrar", ou="ICU", telephoneNumber="4711",
+                        mobile="4001", pager="4002")
     bob, cem = server.person("bob", "Bob Berg"), server.person("cem", "Cem Dunn")
     team = server.group("WP-ICU", ann, bob, cem)
+    attributes = dict(user="uid", name="cn", title="title", department="ou", phone="telephoneNumber")
+    settings = {"attributes": attributes}
+    if release.level >= 4:
+        attributes.update(ring_call="mobile", ring_text="pager")
+        settings.update(ring_text_route="pager")
     path = server.settings(
         people_filter="(sn=*)", teams_filter="(cn=WP-*)", teams_prefix="WP-", deactivate_after="14d",
-        leave_percent=50, referrals="ignore", timeout_s=60,
-        attributes=dict(user="uid", name="cn", title="title", department="ou", phone="telephoneNumber"))
+        leave_percent=50, referrals="ignore", timeout_s=60, **settings)
     path.write_text(yaml.safe_dump(json.loads(path.read_text())))
     rows = re.findall(r"^\| (`.*?) \|", release.source("docs/operator/directory.md"), re.MULTILINE)
     keys = re.findall(r"`(?:attributes)?\.?([a-z_]+)`", " ".join(rows))
@@ -52,7 +58,11 @@ def test_a_directory_sync_keeps_its_settings_and_its_links(release, released, re
     cluster.start_all(CURRENT)
 
     assert sync(new) == {}
+    if release.level >= 4:
+        (ring,) = cluster.ctl_json("ring", "list")["rings"]
+        assert (ring["call"]["target"], ring["text"]["target"]) == ("4001", "pager:4002")
     # Only the stored links tell that this is the same person, and that Bob was locked by a sync.
+    server.replace(ann, mobile="4003")
     server.rename(ann, "uid=ann-smith")
     server.replace(team, member=[ann.replace("=ann", "=ann-smith"), bob, cem])
     lock(bob, False)
@@ -62,10 +72,22 @@ def test_a_directory_sync_keeps_its_settings_and_its_links(release, released, re
     assert old.missing_from(new) == []
 
 
-@since(V0_3)
-def test_a_feed_keeps_its_settings_and_its_shifts(released, tmp_path):
-    """The rota can be read only with each of the settings."""
-    cluster, rota, feeds = released, tmp_path / "rota.csv", tmp_path / "feeds"
+def shifts(left):
+    """Returns the shifts as (day, holder). A day begins at 09:00 in Tokyo, which is midnight in UTC."""
+    return [(row["from_ms"] / DAY_MS - left.first_day, row["user"])
+            for row in left.cluster.ctl_json("role", "show", "cardio")["shifts"]]
+
+
+def sync_rota(left, *names):
+    first = datetime.date(1970, 1, 1) + datetime.timedelta(left.first_day)
+    rows = (f"{first + datetime.timedelta(day):%m/%d/%Y},{name}\n" for day, name in enumerate(names))
+    (left.folder / "rota.csv").write_text("date,name\n" + "".join(rows), "cp850")
+    left.cluster.ctl("role", "sync", "--config", left.folder / "feeds")
+
+
+def store_a_feed(left):
+    left.cluster = cluster = left.make_cluster(left.release)
+    rota, feeds = left.folder / "rota.csv", left.folder / "feeds"
     cluster.ctl("user", "add", "omar", "--name", "Omar Müller")
     cluster.add_user("priya")
     cluster.ctl("role", "add", "cardio")
@@ -74,25 +96,19 @@ def test_a_feed_keeps_its_settings_and_its_shifts(released, tmp_path):
     (feeds / "cardio.yaml").write_text(
         f"url: {rota}\nca_file: {cluster.dir}/ca.pem\nzone: Asia/Tokyo\nhandover: '09:00'\ndate_order: mdy\n"
         "ignore: registrar\nencoding: cp850\n")
-    first = datetime.date.today() + datetime.timedelta(10)
-
-    def sync(*names):
-        """Returns the shifts as (day, holder). A day begins at 09:00 in Tokyo, which is midnight in UTC."""
-        rows = (f"{first + datetime.timedelta(day):%m/%d/%Y},{name}\n" for day, name in enumerate(names))
-        rota.write_text("date,name\n" + "".join(rows), "cp850")
-        cluster.ctl("role", "sync", "--config", feeds)
-        return shifts()
-
-    def shifts():
-        first_day = (first - datetime.date(1970, 1, 1)).days
-        return [(row["from_ms"] / DAY_MS - first_day, row["user"])
-                for row in cluster.ctl_json("role", "show", "cardio")["shifts"]]
-
-    before = sync("Registrar: Omar Müller", "priya")
-    assert before == [(0, "omar"), (1, "priya")]
-
+    left.first_day = int(1000 * time.time()) // DAY_MS + 10
+    sync_rota(left, "Registrar: Omar Müller", "priya")
+    left.before = shifts(left)
     cluster.stop_all()
-    cluster.start_all(CURRENT)
 
-    assert shifts() == before
-    assert sync("Registrar: Omar Müller", "priya", "Omar Müller") == [*before, (2, "omar")]
+
+@stored_since(V0_3)
+def test_a_feed_keeps_its_settings_and_its_shifts(left):
+    """The rota can be read only with each of the settings."""
+    left.by(store_a_feed, "feed")
+
+    left.cluster.start_all(CURRENT)
+
+    assert shifts(left) == left.before == [(0, "omar"), (1, "priya")]
+    sync_rota(left, "Registrar: Omar Müller", "priya", "Omar Müller")
+    assert shifts(left) == [*left.before, (2, "omar")]

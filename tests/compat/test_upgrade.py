@@ -133,6 +133,8 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, reque
             run("wardpostctl", "--dir", cluster.dir, "backup", "create", backup, check=0)
             release.run("wardpostctl", "backup", "verify", backup)
             wait_until(lambda: not cluster.admin("POST", "/v1/messages", {})["missing_shards"], 30, "traces")
+        if release.level >= 4:
+            wait_until(lambda: cluster.ctl("report", check=None).returncode == 0, 30, "the report")
 
     switch("router-1", CURRENT)
     back_up()

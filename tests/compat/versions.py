@@ -42,7 +42,8 @@ class Version(NamedTuple):
 V0_1 = Version("0.1.0", ROOT / "build/released-0.1.0", 1)
 V0_2 = Version("0.2.0", ROOT / "build/released-0.2.0", 2)
 V0_3 = Version("0.3.0", ROOT / "build/released-0.3.0", 3)
-RELEASES = [V0_1, V0_2, V0_3]
+V0_4 = Version("0.4.0", ROOT / "build/released-0.4.0", 4)
+RELEASES = [V0_1, V0_2, V0_3, V0_4]
 LATEST = RELEASES[-1]
 CURRENT = Version("current", BUILD, 4)
 SERVERS = {"router": V0_1, "gateway": V0_1, "bridge": V0_3}  # with the first release that has each
@@ -162,6 +163,13 @@ class Home(Agent):
 
     def json(self, *words, **options):
         return json_values(self.wardpost(*words, "-o", "json", **options).stdout)
+
+    def await_message(self, chat, message_id, member="id"):
+        """Returns a message of the chat, once it has arrived and has this member."""
+        def found():
+            return [row for row in self.chat(chat) if row["id"] == message_id and member in row]
+
+        return wait_until(found, 60, f"{member!r} of {message_id} in {chat}")[0]
 
     def close(self):
         """Stops the agent, including one that a command started. A refused PIN would prevent that."""

@@ -1,4 +1,4 @@
-"""A released cluster with one of everything that feature levels 2 and 3 added to the directory."""
+"""A released cluster with one of everything that feature levels 2 to 4 added to the directory."""
 from conftest import wait_until
 from disasters import connect
 from paging import Pager, outcome
@@ -48,6 +48,8 @@ class Ward(Left):
         assert ask_push(ann, app="https://ward.example/", subscription=self.subscription)["state"] == "on"
         if release.level >= 3:
             self.add_level_3()
+        if release.level >= 4:
+            self.add_level_4()
         ann.stop()
 
     def add_level_3(self):
@@ -67,6 +69,20 @@ class Ward(Left):
         cluster.admin("POST", "/v1/teams/locums/directory", {"key": DIRECTORY_KEYS[1]})
         self.group = self.ann.ask("group", action="create", name="Bed 4", users=["bob"])["chat"]
 
+    def add_level_4(self):
+        """No page goes to an address with a ring target, so no ring changes a trace."""
+        for words in ("role add renal --warn 0", "ring set bob --call 4001 --text pager:4002",
+                      "ring set #locums --call 4003", "ring set %renal --text sms:+447700900123",
+                      "team name icu Intensive", "policy set ring_after_s 45", "policy set stat_ring_hours 5",
+                      "policy set urgent_deadline_s 900"):
+            self.cluster.ctl(*words.split())
+
+    def level_4_directory(self):
+        rings, teams = self.cluster.ctl_json("ring", "list"), self.cluster.admin("GET", "/v1/teams")
+        return {"rings": {(row["address"], kind): row[kind]["target"]
+                          for row in rings["rings"] for kind in ("call", "text") if row[kind]},
+                "team names": {row["team"]: row.get("name") for row in teams["teams"]}}
+
     def level_3_directory(self):
         cluster = self.cluster
         role = cluster.admin("GET", "/v1/roles/cardio")
@@ -85,6 +101,7 @@ class Ward(Left):
                      "directory_key", "left_ms")
         teams = rows("teams", "team", "members", "senders", "cover", "phone", "directory_key")
         return {**(self.level_3_directory() if self.release.level >= 3 else {}),
+                **(self.level_4_directory() if self.release.level >= 4 else {}),
                 "users": users, "teams": teams,
                 "devices": {user: rows(f"users/{user}/devices", "device", "locked", "push")
                             for user, *_ in users},
@@ -96,6 +113,9 @@ class Ward(Left):
             assert word in str(before)
         if self.release.level >= 3:
             for word in ("Cardiology", "4W^412", "4712", "4713", *DIRECTORY_KEYS):
+                assert word in str(before)
+        if self.release.level >= 4:
+            for word in ("'4001'", "pager:4002", "'4003'", "sms:+447700900123", "Intensive"):
                 assert word in str(before)
         assert before["gateway list"]["list"]
         assert restricted(self.directory(), before) == before

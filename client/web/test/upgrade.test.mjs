@@ -12,8 +12,8 @@ import { BIN, eventually, ROOT, Ward } from "./ward.mjs";
 
 const NO_HISTORY = 3;
 const CODE = /^(app-\w+\.js|wardpost-\w+\.wasm)$/;
-const RELEASE = process.env.WP_RELEASE ?? "0.3.0";
-const LEVEL = { "0.2.0": 2, "0.3.0": 3 }[RELEASE];
+const RELEASE = process.env.WP_RELEASE ?? "0.4.0";
+const LEVEL = { "0.2.0": 2, "0.3.0": 3, "0.4.0": 4 }[RELEASE];
 const built = spawnSync(join(ROOT, "tools/build-released"), [RELEASE, `${RELEASE}-web`], { encoding: "utf8" });
 const skip = built.status === NO_HISTORY && process.env.WP_EFFORT !== "ci" && built.stderr;
 const ward = new Ward();
