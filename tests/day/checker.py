@@ -27,7 +27,7 @@ def addressed(message: Message, roster: Roster) -> set[str]:
 
 def repeat_faults(case: Case, _: Roster) -> Iterator[str]:
     message = case.message
-    for device, count in collections.Counter(copy.device for copy in case.copies if not copy.as_text).items():
+    for device, count in collections.Counter(copy.device for copy in case.copies).items():
         if count > 1:
             yield f"repeated: {count} times on {device}"
     holders = {copy.user for copy in case.copies if not copy.passed}
@@ -51,7 +51,7 @@ def arrival_faults(case: Case, roster: Roster) -> Iterator[str]:
 
 
 def inherits_readers(correction: Message, earlier: Message) -> bool:
-    return earlier.restores == correction.restores and not correction.at_risk and not earlier.released
+    return earlier.restores == correction.restores and not correction.at_risk
 
 
 def page_faults(case: Case, roster: Roster) -> Iterator[str]:
@@ -129,7 +129,7 @@ def answer_faults(case: Case, roster: Roster) -> Iterator[str]:
         yield f"unanswered: the sender reads that {person} acknowledged, who did not"
     elif others := set(message.ended_by) - takers:
         yield f"unanswered: it was ended by {sorted(others)}, who did not acknowledge its text"
-    elif is_stat and not (message.released and case.later) and not any(map(is_attended, [case, *case.later])):
+    elif is_stat and not any(map(is_attended, [case, *case.later])):
         yield "unanswered: nobody who was shown it acknowledged, and there is no alarm"
     elif is_stat and not (message.from_system or person or message.overdue or message.refused
                           or (message.taken_back and message.withdrawn)):
@@ -172,7 +172,7 @@ def close_faults(case: Case, roster: Roster) -> Iterator[str]:
     away = roster.possibly("away", message.written, math.inf)
     told = set() if message.sender in away else {reply.message.forwarded_to for reply in case.thread} - away
     for copy in case.copies if not case.takers() else ():
-        is_due = not copy.passed or (copy.user in told and not copy.as_text)
+        is_due = not copy.passed or copy.user in told
         if is_due and not copy.closed and copy.device not in lost:
             yield f"closed: {copy.device} does not say so"
 
@@ -272,7 +272,7 @@ def evidence(cases: list[Case], roster: Roster, calls: Sequence[Call]) -> dict[s
     counts: dict[str, int] = collections.defaultdict(int)
     for case in cases:
         message, page, holders = case.message, case.thread[0], case.holders()
-        is_correction = message.lane == "urgent" and case.may_be_stat() and not message.released
+        is_correction = message.lane == "urgent" and case.may_be_stat()
         overdue = message.first("overdue")
         for name, has_happened in {
             "correction at an earlier reader": is_correction and holders & case.earlier[0].holders(),

@@ -16,7 +16,6 @@ from conftest import ROOT, wait_until
 from records import SLACK_S, UNNAMED, Copy, Notice
 
 TOKEN = re.compile(r"ref-\w+-\d+")
-AS_TEXT = re.compile("Forwarded (STAT|(urgent )?message) from")
 REPLACED = "replaced a message that you were given"
 FAILED = ("refused", "expired")
 CLOSED = ("locked", "wiped", "removed", "held")
@@ -53,7 +52,7 @@ class Terminal(Home):
         self.user, self.device, self.seed = user, home.name, seed
         self.rows, self.texts, self.answered = {}, {}, {}
         self.shown, self.acknowledged, self.read, self.notices = set(), set(), set(), []
-        self.delayed, self.as_text = set(), set()
+        self.delayed = set()
         self.in_hand = True
         self.busy, self.noting = threading.RLock(), threading.Lock()
         self.wardpost("enrol", link, "--device", self.device)
@@ -113,8 +112,6 @@ class Terminal(Home):
             self.rows[key] = row
             if token := token_in(row.get("text", "")):
                 self.texts[key] = token
-                if AS_TEXT.search(row["text"]):
-                    self.as_text.add(key)
                 if row["state"] == "read":
                     self.read.add(key)
             self.rings[key].update((ring["chat"].lstrip("@"), ring["call"])
@@ -157,8 +154,7 @@ class Terminal(Home):
     def row_of(self, token):
         """Of a message that the device knows as such, or else {}."""
         with self.noting:
-            return next((self.rows[key] for key, each in self.texts.items()
-                         if each == token and key not in self.as_text), {})
+            return next((self.rows[key] for key, each in self.texts.items() if each == token), {})
 
     def reply(self, token, answer="", forward_to=""):
         """Writes below a message to those whom the composer offers, or forwards its page."""
@@ -251,7 +247,7 @@ class Terminal(Home):
                          (key, token) in self.acknowledged, key in self.read,
                          kept=token in row.get("text", "") and key not in self.missing,
                          declined=self.declined.get(key, math.inf), closed="closed" in row,
-                         as_text=key in self.as_text, passed="passed_by" in row or key in self.as_text)
+                         passed="passed_by" in row)
                     for key, token in self.texts.items() if not (row := self.rows[key]).get("mine")]
 
     def report(self, message):
@@ -287,7 +283,7 @@ class Browser:
 
     def __init__(self, folder, version, user, link, seed, names, compose):
         folder.mkdir()
-        self.compose, self.declined, self.as_text, self.by_notice = compose, {}, set(), set()
+        self.compose, self.declined, self.by_notice = compose, {}, set()
         self.address = ""  # Of the open conversation.
         self.version, self.user, self.device, self.seed, self.names = version, user, folder.name, seed, names
         self.rows, self.texts, self.acknowledged, self.notices = {}, {}, set(), []
@@ -393,8 +389,6 @@ class Browser:
         is_new, self.rows[key] = key not in self.rows, row
         if token:
             self.texts[key] = token
-            if AS_TEXT.search(row["text"]):
-                self.as_text.add(key)
         elif is_new and ("Notice from the Wardpost service" in row["text"] or REPLACED in row["text"]):
             self.notices.append(Notice(self.user, replaces=REPLACED in row["text"]))
         own_answer = f"Acknowledged by {self.names[self.user]}|Your acknowledgement could not be passed on"
@@ -421,9 +415,8 @@ class Browser:
     def copies(self):
         return [Copy(token, self.user, self.device, True, (key, token) in self.acknowledged,
                      kept=token in row["text"], declined=self.declined.get(key, math.inf),
-                     closed="Closed by" in row["text"], as_text=key in self.as_text,
-                     by_notice=key in self.by_notice,
-                     passed="Passed on by" in row["text"] or key in self.as_text)
+                     closed="Closed by" in row["text"], by_notice=key in self.by_notice,
+                     passed="Passed on by" in row["text"])
                 for key, token in self.texts.items() if not (row := self.rows[key])["mine"]]
 
     def report(self, message):

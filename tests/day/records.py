@@ -41,7 +41,7 @@ class Message:
     id: str = ""
     from_system: bool = False  # Its sender learns only whether it was accepted.
     matter: str = ""  # A system's correction or resend has that of the page which it follows.
-    released: bool = False  # It was written before the upgrade, so a correction may end it.
+    released: bool = False  # It was written before the upgrade.
     restores: int = 0  # How many had happened before it was written.
     at_risk: bool = False  # A restore may have made the cluster forget it.
 
@@ -100,7 +100,6 @@ class Copy:
     kept: bool = True
     declined: float = math.inf  # When the person did that.
     closed: bool = False  # It says that it was closed.
-    as_text: bool = False  # Release 0.3.0 shows what is passed on as a message from whoever did that.
     by_notice: bool = False  # The person was shown it, and acknowledged a notice that may be about it.
     passed: bool = False  # It says who passed it on.
 

@@ -136,7 +136,7 @@ def test_each_violation_is_found(verdict, to, devices, facts):
     ({}, "bob-1 cem-1", {"alarm": True}, []),
     ({}, "bob-1 cem-1", {"taker": "cem"}, []),
     ({"alarm": True}, "bob-1 cem-1", {}, []),
-    ({"released": True}, "bob-1", {}, []),
+    ({"released": True}, "bob-1 cem-1", {}, ["unanswered"]),
     ({}, "bob-1 cem-1", {}, ["unanswered"]),
     ({}, "bob-1", {"alarm": True}, ["lost"]),
     ({}, "bob-1 cem-1 dev-1", {"alarm": True}, ["misdirected"])])
