@@ -49,6 +49,7 @@ struct wp_page_rules {
 extern const struct wp_page_rules wp_page_rules_level_2;
 /* Release 0.3.0. */
 extern const struct wp_page_rules wp_page_rules_level_3;
+/* Release 0.4.0. */
 extern const struct wp_page_rules wp_page_rules_level_4;
 
 /* The rule set of a message that begins at this feature level. `is_page`: see state.h. */

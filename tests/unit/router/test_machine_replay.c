@@ -277,13 +277,13 @@ static void test_each_entry_applies_as_in_the_release(void **state)
 {
     (void)state;
     glob_t logs;
-    size_t different = 0;
+    bool matches = true;
     assert_int_equal(glob("replay/*.log", 0, NULL, &logs), 0);
-    for (size_t i = 0; i < logs.gl_pathc; i++) {
-        different += !log_matches(logs.gl_pathv[i]);
+    for (size_t i = 0; matches && i < logs.gl_pathc; i++) {
+        matches = log_matches(logs.gl_pathv[i]);
     }
     globfree(&logs);
-    assert_int_equal(different, 0);
+    assert_true(matches);
 }
 
 static int digests_print(const char *path)
