@@ -125,7 +125,7 @@ bool wp_show_detail(const json_t *details, size_t index, char ret_text[WP_LINE_S
     char status[WP_STATUS_SIZE];
     wp_show_status(person, status);
     wp_show_append(ret_text, WP_LINE_SIZE, "%-16s  %s", wp_json_text(person, "person"), status);
-    return person && !json_object_get(json_object_get(details, "message"), "recalled");
+    return person != NULL;
 }
 
 bool wp_show_rings(const json_t *event, json_int_t *alert_key)

@@ -1587,6 +1587,27 @@ static void an_unsent_stat_and_a_delayed_reply_have_banners(void **state)
     SHOWS(" Not delivered: call  worse  Ctrl-O open  Ctrl-X dismiss\n Your STAT has not been sent. Call now.\n");
 }
 
+static void any_keys_at_any_size_leave_a_clean_screen(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "Bed 1 日本語\n\033[2J", 2, RINGING));
+    has(message(2, "alice", "Bed 2", 2, TAKEN));
+    has(message(3, "bob", "worse", 2, "{'page_key': 2}"));
+    has(message(4, "bob", "hello", 2, "{}"));
+    begin(NULL);
+    unsigned seed = 2;
+    for (int step = 0; step < 20000; step++) {
+        uint32_t key = WP_KEY_NONE + (uint32_t)rand_r(&seed) % (WP_KEY_QUIT - WP_KEY_NONE);
+        wp_chat_clock(chat, mono_ms += 400);
+        wp_chat_key(chat, step % 5 ? key : (uint32_t)"nfh/dx"[rand_r(&seed) % 6]);
+        if (rand_r(&seed) % 2) {
+            serve();
+        }
+        assert_false(shows(1 + (unsigned)step % 29, 1 + (unsigned)rand_r(&seed) % 120, "\033"));
+        assert_true(!canvas.cursor || canvas.cursor_row < canvas.rows);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1649,6 +1670,7 @@ int main(void)
         TEST(a_late_message_stands_where_it_was_written_and_is_still_found),
         TEST(a_forged_message_is_marked_and_then_replaced),
         TEST(an_unsent_stat_and_a_delayed_reply_have_banners),
+        TEST(any_keys_at_any_size_leave_a_clean_screen),
 #undef TEST
     };
     return cmocka_run_group_tests(tests, group_setup, NULL);
