@@ -3,8 +3,8 @@ import collections
 import math
 from collections.abc import Iterator, Sequence
 
-from records import (LAST_RESORT, LATE_S, SLACK_S, UNNAMED, Call, Case, Copy, Message, Notice, Roster, Step,
-                     absent)
+from pages import filing_faults, progress_faults, status_faults
+from records import LAST_RESORT, LATE_S, SLACK_S, Call, Case, Copy, Message, Notice, Roster, Step, absent
 from rings import call_faults, calls_owed, ring_faults
 from threads import follow_up_faults, forward_faults, list_faults, reader_faults
 
@@ -46,7 +46,7 @@ def arrival_faults(case: Case, roster: Roster) -> Iterator[str]:
     if message.to[0] == "%" and not (holders or message.missed or message.overdue or message.notice_only):
         yield "lost: it reached nobody"
     missing = addressed(message, roster) - holders - set(message.missed)
-    if len(missing) > message.missed.count(UNNAMED):
+    if missing:
         yield f"lost: it did not reach {sorted(missing)}"
 
 
@@ -243,14 +243,14 @@ def cases_of(messages: list[Message], copies: list[Copy], notices: list[Notice])
     for page in cases:
         for case in cases if page.message.to[0] == "%" else ():
             is_back = case.message.to == page.message.sender and case.message.sender in page.holders()
-            if is_back and case.message.answered > page.message.written:
+            if is_back and case.message.may_guess and case.message.answered > page.message.written:
                 case.role_pages.append(page)
     return cases
 
 
 RULES = (repeat_faults, arrival_faults, page_faults, text_faults, delay_faults, answer_faults, reader_faults,
          list_faults, follow_up_faults, forward_faults, decline_faults, close_faults, storage_faults,
-         clock_faults)
+         clock_faults, filing_faults, status_faults, progress_faults)
 
 
 def check(messages: list[Message], copies: list[Copy], notices: list[Notice], roster: Roster,
@@ -284,6 +284,11 @@ def evidence(cases: list[Case], roster: Roster, calls: Sequence[Call]) -> dict[s
             and message.sender in page.message.ended_by,
             "reply that passed a STAT on": message.answer == "decline" and holders
             and page.message.first("declined", message.sender) < math.inf,
+            "reply under its page": any(copy.under for copy in case.copies),
+            "page below STAT that was taken": message.lane != "stat" and message.taken_by,
+            "page that was done": message.status == "Done" and not message.handled,
+            "forward that was taken": any(
+                copy.took and copy.user == message.forwarded_to for copy in page.copies),
             "forward that was read": any((message.forwards or {}).values()),
             "STAT closed by its sender": message.handled and any(copy.closed for copy in case.copies),
             "call that was due": any(calls_owed(message, calls, roster)),

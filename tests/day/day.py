@@ -189,6 +189,7 @@ class Day:
             hospital.add_telephones()
         self.in_turn("threads", 2, hospital.reply, hospital.reply, hospital.reply, hospital.forward,
                      hospital.forward, partial(hospital.forward_result, lab=lab), hospital.close)
+        self.repeat("work", 1.5, hospital.work)
         # Two terminals stay on the release until noon.
         terminals = [phone for phone in hospital.all_phones if phone.user not in IN_BROWSERS]
         late = random.Random(self.seed).sample(terminals, 2)
@@ -279,12 +280,15 @@ class Day:
         """What is still on its way has SETTLE_S to arrive. Returns all that is wrong."""
         self.end(self.night)
         end = time.monotonic() + SETTLE_S
-        while (found := self.violations()) and time.monotonic() < end:
+        while True:
+            is_last = time.monotonic() >= end  # Reading all screens can itself take that long.
+            if not (found := self.violations()) or is_last:
+                break
+            print(f"{time.strftime('%T')} waiting for {len(found)} to settle, such as {found[0]}", flush=True)
             time.sleep(SETTLE_S / 4)
         check_digests(self.servers)
         for phone in map(self.hospital.phones.get, IN_BROWSERS):
             found += [f"{phone.device}: {fault}" for fault in phone.insist("faults")]
-            print(*(f"a step failed: {mishap}\n" for mishap in phone.mishaps), sep="", end="")
         seen = {*+self.hospital.counts, *(message.sender for message in self.messages if message.accepted)}
         lacking = [event for event in REQUIRED if event not in seen]
         lacking += [event for event, count in self.evidence().items() if not count]

@@ -6,9 +6,10 @@ import math
 import threading
 import time
 
+from browser import Browser
 from checker import DEADLINE_S, URGENT_DEADLINE_S
 from compat.versions import CURRENT, LATEST
-from phones import Browser, Terminal
+from phones import Terminal, offers
 from records import LAST_RESORT, SLACK_S, Message, Roster
 from rings import RING_AFTER_S
 from slapd import TEAMS
@@ -27,8 +28,16 @@ SHIFT_S = 30
 LANES = ["routine", "routine", "urgent", "stat", "stat"]
 
 
-def has_threads(phone):
-    return isinstance(phone, Terminal) and phone.version == CURRENT
+def can_forward(row):
+    if "status" in row:
+        return offers(row, "forward")
+    return "withdrawn" not in row and "group" not in row
+
+
+def is_page(message):
+    """Release 0.4.0 may have made a reply of an urgent message."""
+    is_urgent = message.lane == "urgent" and not message.may_guess
+    return not message.below and (message.lane == "stat" or message.to[0] == "%" or is_urgent)
 
 
 class Hospital:
@@ -144,6 +153,8 @@ class Hospital:
         token = f"ref-{stream}-{next(self.numbers[stream])}"
         message = Message(token, sender.user, to, lane, time.time(), released=not self.is_upgraded,
                           restores=self.counts["restored"])
+        if isinstance(sender, (Browser, Terminal)):
+            message.device, message.may_guess = sender.device, sender.version != CURRENT
         self.sent.append((sender, message))
         return message
 
@@ -165,16 +176,15 @@ class Hospital:
             self.pause(random.choice([0, 0.3, 3]))
             message.taken_back, message.handled = True, False
             self.counts["recall"] += bool(phone.recall(message))
-        elif lane == "stat" and has_threads(phone) and random.random() < 0.4:
+        elif lane == "stat" and isinstance(phone, Terminal) and random.random() < 0.4:
             self.pause(0.3)
             phone.reply(message.token)
 
     def some_page(self, random, wanted):
         """A terminal and a recent page on it for which wanted(message, row) holds, or None twice."""
-        pages = [message for _, message in list(self.sent)
-                 if (message.lane == "stat" or message.to[0] == "%") and not message.below][-20:]
+        pages = [message for _, message in list(self.sent) if is_page(message)][-25:]
         found = [(phone, message) for _, phone in sorted(self.phones.items())
-                 if phone.in_hand and has_threads(phone) for message in pages
+                 if phone.in_hand and isinstance(phone, Terminal) for message in pages
                  if (row := phone.row_of(message.token)).get("text") and wanted(message, row)]
         return random.choice(found or [(None, None)])
 
@@ -183,10 +193,16 @@ class Hospital:
         if phone:
             phone.reply(page.token)
 
+    def work(self, random):
+        """Somebody attends to a page on their list."""
+        phone, page = self.some_page(random, lambda _, row: "open" in row.get("work", {})
+                                     and not row.get("mine") and "acknowledgeable" not in row)
+        if phone:
+            phone.work_on(page.token, random)
+
     def forward(self, random, wanted=lambda message: not message.from_system):
         """Returns the page, if there was one."""
-        phone, page = self.some_page(
-            random, lambda message, row: wanted(message) and "withdrawn" not in row and "group" not in row)
+        phone, page = self.some_page(random, lambda message, row: wanted(message) and can_forward(row))
         if phone:
             reader = self.someone(random, lambda other: other.user not in (phone.user, page.sender))
             phone.reply(page.token, forward_to=reader.user)
@@ -204,7 +220,7 @@ class Hospital:
         phone, page = self.some_page(random, lambda each, row: "closable" in row and not each.taken_back)
         if phone:
             page.taken_back = page.handled = True
-            phone.take_back(page, "close")
+            phone.end(page)
 
     def page(self, system, to, lane, matter=""):
         with system.busy:

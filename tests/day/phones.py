@@ -1,25 +1,24 @@
-"""The staff's devices, a terminal's agent or the app in Chromium, and how their owners use them."""
+"""How the staff answer pages, and how they use a terminal's agent."""
 import collections
 import contextlib
 import json
 import math
-import os
 import random
 import re
 import socket
-import subprocess
 import threading
 import time
 
 from compat.versions import CURRENT, Home
-from conftest import ROOT, wait_until
-from records import SLACK_S, UNNAMED, Copy, Notice
+from conftest import wait_until
+from records import SLACK_S, Copy, Notice
 
 TOKEN = re.compile(r"ref-\w+-\d+")
 REPLACED = "replaced a message that you were given"
 FAILED = ("refused", "expired")
 CLOSED = ("locked", "wiped", "removed", "held")
-PIN = "246810"
+SYSTEMS = ("lab", "nurse-call")
+ACTIONS = {"acknowledge": "take", "decline": "cant"}
 
 
 def token_in(text):
@@ -29,16 +28,36 @@ def token_in(text):
 
 
 def is_worded(seed, token, user):
-    """Whether the person answers this STAT with a reply. Systems get none."""
+    """Whether the person answers this page with a reply. Systems get none."""
     is_persons = token and token.split("-")[1] not in ("lab", "call")
     return is_persons and random.Random(f"{seed} {token} {user} words").random() < 0.5
 
 
 def reaction(seed, subject, user):
-    """To a STAT: "acknowledge", "decline" or None. Some are ignored by everybody."""
+    """To a page: "acknowledge", "decline" or None. Some are ignored by everybody."""
     if random.Random(f"{seed} {subject}").random() < 0.15:
         return None
     return random.Random(f"{seed} {subject} {user}").choices(["acknowledge", "decline", None], [5, 2, 3])[0]
+
+
+def offers(row, action):
+    return action in row.get("work", {}).get("actions", ())
+
+
+def address_reply(message, addresses):
+    """Records whom a page's screen has named: people, a role, or a team and people outside it."""
+    if addresses[0][0] in "#%":
+        message.to, *message.also = addresses
+    else:
+        message.to, message.listed = ",".join(addresses), addresses
+
+
+def record_cant(phone, page, addresses):
+    """Unless a STAT rings, Can't is a reply. It has no token, but still passes earlier replies on."""
+    if addresses and all(addresses) and addresses[0] not in SYSTEMS:
+        message = phone.compose(phone, "cant", addresses[0], "urgent")
+        message.below, message.answered = page, time.time()
+        address_reply(message, addresses)
 
 
 class Terminal(Home):
@@ -48,11 +67,10 @@ class Terminal(Home):
     def __init__(self, home, version, user, link, seed, compose):
         super().__init__(home, version)
         self.compose, self.declined, self.rings = compose, {}, collections.defaultdict(set)
-        self.updated = 0 if version == CURRENT else math.inf
         self.user, self.device, self.seed = user, home.name, seed
         self.rows, self.texts, self.answered = {}, {}, {}
         self.shown, self.acknowledged, self.read, self.notices = set(), set(), set(), []
-        self.delayed = set()
+        self.delayed, self.took, self.finished = set(), set(), set()
         self.in_hand = True
         self.busy, self.noting = threading.RLock(), threading.Lock()
         self.wardpost("enrol", link, "--device", self.device)
@@ -126,7 +144,6 @@ class Terminal(Home):
             self.stop()
             self.watcher.join()
             self.start(CURRENT)
-            self.updated = time.time()
 
     def close(self):
         with self.busy:
@@ -156,36 +173,45 @@ class Terminal(Home):
         with self.noting:
             return next((self.rows[key] for key, each in self.texts.items() if each == token), {})
 
+    def screen_of(self, key):
+        """The page of a message, who would get a reply, and the members of the `send` for that."""
+        if self.version == CURRENT:
+            screen = self.request("page", key=key)
+            page, to = screen.get("page", {}), [each["chat"].lstrip("@") for each in screen.get("to", [])]
+            return page, to, {"page": page.get("key")}
+        if not (thread := self.request("thread", key=key).get("thread")):
+            return {}, [], {}
+        page, to = thread["page"], thread["chat"].lstrip("@")
+        people = [each["person"] for each in thread["people"]]
+        if thread["to_people"]:
+            return page, people, {"reply_to": key, "people": people}
+        if to[0] != "#":
+            return page, [to], {"reply_to": key, "to": to}
+        also = [page["from"]] if "non_member" in page and page["from"] in people else []
+        return page, [to, *also], {"reply_to": key, "team": to[1:], "also": also}
+
     def reply(self, token, answer="", forward_to=""):
-        """Writes below a message to those whom the composer offers, or forwards its page."""
+        """Writes on the screen of a message's page, or forwards that page."""
         with self.busy:
-            key = self.row_of(token).get("key")
-            thread = key and self.request("thread", key=key).get("thread")
-            if not thread or not (page := token_in(thread["page"].get("text", ""))):
+            if not (key := self.row_of(token).get("key")):
                 return
-            people, to = [each["person"] for each in thread["people"]], thread["chat"].lstrip("@")
-            assert self.texts.get(thread["page"]["key"], page) == page, f"another message's text: {thread}"
-            if not (people or forward_to or to[0] in "#%"):
-                return  # Only a system would get it.
-            message = self.compose(self, "reply", to, "routine")
-            message.below, message.is_reply, message.answer = page, True, answer
+            page, to, members = self.screen_of(key)
+            if not (below := token_in(page.get("text", ""))) or (to[0] in SYSTEMS and not forward_to):
+                return
+            assert self.texts.get(page["key"], below) == below, f"another message's text: {page}"
+            message = self.compose(self, "reply", to[0], "routine")
+            message.below, message.is_reply, message.answer = below, True, answer
             text = f"Bed 4, {message.token}"
             if forward_to:
-                message.forwarded_to, message.brings = forward_to, self.replies_to(thread["page"])
+                message.forwarded_to, message.brings = forward_to, self.replies_to(page)
                 sent = self.request("forward", key=key, to=forward_to, text=text)
-            elif thread["to_people"]:
-                sent = self.request("send", reply_to=key, people=people, text=text)
-            elif to[0] == "#":
-                if "non_member" in thread["page"] and thread["page"]["from"] in people:
-                    message.also = [thread["page"]["from"]]
-                sent = self.request("send", reply_to=key, team=to[1:], also=message.also, text=text)
             else:
-                sent = self.request("send", reply_to=key, to=to, text=text)
+                sent = self.request("send", text=text, **members)
             if "error" in sent:
                 print(f"{self.device} could not reply to {token}: {sent}", flush=True)
                 return
-            message.listed = [each["person"] for each in sent["message"].get("to", [])]
-            message.to = ",".join(message.listed) or to
+            message.lane = sent["message"]["lane"]
+            address_reply(message, [each["person"] for each in sent["message"].get("to", [])] or to)
 
     def replies_to(self, page):
         with self.noting:
@@ -197,6 +223,9 @@ class Terminal(Home):
         """Recalls or closes it."""
         row = self.row_of(message.token)
         return bool(row) and "error" not in self.request(do, key=row["key"])
+
+    def end(self, message):
+        return self.take_back(message, "finish" if self.version == CURRENT else "close")
 
     def recall(self, message):
         return self.take_back(message, "recall")
@@ -214,19 +243,56 @@ class Terminal(Home):
                 self.notices.append(Notice(self.user, sender, row["cover"]["time"] / 1000))
             elif REPLACED in row.get("text", ""):
                 self.notices.append(Notice(self.user, replaces=True))
-            self.request("read", chat=row["chat"], **{"from": key, "until": key})
-            answer = row.get("acknowledgeable") and reaction(self.seed, token or key, self.user)
-            if answer == "acknowledge" or (answer and row.get("declinable")):
-                if self.version == CURRENT and is_worded(self.seed, token, self.user):
-                    self.reply(token, answer)
-                error = self.request(answer, key=key).get("error")
-                if error == "not-found" and "cover" in row:
-                    continue  # The text has taken the notice's place.
-                assert error in (None, *CLOSED) or not self.rows[key].get("acknowledgeable"), (error, row)
-                if answer == "acknowledge" and not error:
-                    self.acknowledged.add(self.text_behind(row, rows) or (key, token))
-                elif token and not error:
-                    self.declined[key] = time.time()
+            with self.busy:  # An update would change the requests.
+                marks = {"keys": [key]} if self.version == CURRENT else {"from": key, "until": key}
+                self.request("read", chat=row["chat"], **marks)
+                self.react(row, token, rows)
+
+    def react(self, row, token, rows):
+        """To a STAT that the cluster has sent to this user."""
+        key = row["key"]
+        answer = row.get("acknowledgeable") and reaction(self.seed, token or key, self.user)
+        if not answer or (answer == "decline" and not row.get("declinable")):
+            return
+        do = ACTIONS[answer] if "work" in row else answer
+        if "work" in row and not offers(row, do):
+            assert "takers" in row or "finished" in row["work"] or "acknowledged" in row, (do, row)
+            return
+        if is_worded(self.seed, token, self.user):
+            self.reply(token, answer)
+        if not self.act(do, row):
+            return
+        if answer == "acknowledge":
+            self.acknowledged.add(self.text_behind(row, rows) or (key, token))
+        elif token:
+            self.declined[key] = time.time()
+
+    def act(self, do, row, **members):
+        """Returns whether the device did it. It may refuse only if the page has changed meanwhile."""
+        error = self.request(do, key=row["key"], **members).get("error")
+        if error in (None, *CLOSED) or (error == "not-found" and "cover" in row):
+            return not error  # A notice is deleted when its text comes.
+        now = self.request("message", id=row["id"]).get("message", {})
+        has_changed = now.get("work") != row["work"] if "work" in row else not now.get("acknowledgeable")
+        assert has_changed, (do, error, now)
+        return False
+
+    def work_on(self, token, choices):
+        """Takes, declines or finishes a page that the user has read, and that does not ring as a STAT."""
+        with self.busy:
+            row, to, _ = self.screen_of(key := self.row_of(token)["key"])
+            actions = [action for action in ("take", "take", "cant", "finish") if offers(row, action)]
+            if not actions or row["key"] != key or (key, token) not in self.shown or "acknowledgeable" in row:
+                return
+            do = choices.choice(actions)
+            if not self.act(do, row, **{"version": row["work"]["version"]} if do == "finish" else {}):
+                return
+            if do == "cant":
+                record_cant(self, token, to)
+            else:
+                self.took.add(key)
+            if do == "finish":
+                self.finished.add(key)
 
     def text_behind(self, notice, rows):
         """Somebody who has been shown a STAT may get a notice of it as a cover, and acknowledge that.
@@ -241,13 +307,19 @@ class Terminal(Home):
         nearest = min(gaps, key=gaps.get, default=None)
         return nearest if nearest in self.shown and gaps[nearest] < 1000 * SLACK_S else None
 
+    def page_above(self, row):
+        if self.version != CURRENT:
+            return None
+        return self.texts.get(row["page_key"]) if "page_key" in row else ""
+
     def copies(self):
         with self.noting:
             return [Copy(token, self.user, self.device, (key, token) in self.shown,
                          (key, token) in self.acknowledged, key in self.read,
                          kept=token in row.get("text", "") and key not in self.missing,
                          declined=self.declined.get(key, math.inf), closed="closed" in row,
-                         passed="passed_by" in row)
+                         passed="passed_by" in row, took=key in self.took, finished=key in self.finished,
+                         under=self.page_above(row))
                     for key, token in self.texts.items() if not (row := self.rows[key]).get("mine")]
 
     def report(self, message):
@@ -271,173 +343,8 @@ class Terminal(Home):
         message.unread_by = [entry["person"] for entry in recall.get("people", [])
                              if entry["outcome"] in ("removed", "undelivered")]
         message.declined_by = [entry["person"] for entry in row.get("declined", [])]
-        if message.written > self.updated:
-            message.forwards = {entry["person"]: bool(entry.get("read")) for entry in row.get("forwards", [])}
-            with self.noting:
-                message.rings = sorted(self.rings[key])
-
-
-class Browser:
-    """It is driven by client/web/test/remote.mjs, and knows only what is on the screen."""
-    in_hand = True
-
-    def __init__(self, folder, version, user, link, seed, names, compose):
-        folder.mkdir()
-        self.compose, self.declined, self.by_notice = compose, {}, set()
-        self.address = ""  # Of the open conversation.
-        self.version, self.user, self.device, self.seed, self.names = version, user, folder.name, seed, names
-        self.rows, self.texts, self.acknowledged, self.notices = {}, {}, set(), []
-        self.busy, self.mishaps = threading.RLock(), []
-        self.answerable = set()  # Texts that were shown, and that a reply or a notice's button may answer.
-        self.process = subprocess.Popen(["node", ROOT / "client/web/test/remote.mjs", folder], text=True,
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        env={"WP_WEB_WAIT_MS": "20000", **os.environ})
-        self.insist("enrol", link, PIN)
-
-    def request(self, *step):
-        with self.busy:
-            print(json.dumps(step), file=self.process.stdin, flush=True)
-            return json.loads(self.process.stdout.readline())
-
-    def insist(self, *step):
-        reply = self.request(*step)
-        assert "error" not in reply, f"{self.device} {step}: {reply['error']}"
-        return reply.get("value")
-
-    def attempt(self, *step):
-        """A step can fail for good reasons, such as a search during an outage."""
-        reply = self.request(*step)
-        if "error" in reply:
-            self.mishaps.append(f"{self.device} {step}: {reply['error']}")
-        return reply.get("value")
-
-    def update(self):
-        self.insist("restart", PIN)
-        self.version = CURRENT
-
-    def write(self, message):
-        lane = "STAT" if message.lane == "stat" else None
-        name = self.last_written = self.names.get(message.to, message.to)
-        with self.busy:  # Or another thread opens another conversation before this one is read.
-            if sent := self.attempt("send", name, f"Bed 4, {message.token}", lane):
-                self.address = message.to
-                self.note_audience(message, sent)
-                rows = self.read(None, has_replied=True)
-                if self.version == CURRENT and not lane and not sent["fresh"]:
-                    message.below = self.continued_by(message, rows)
-        return True
-
-    def note_audience(self, message, composer):
-        people = {name: user for user, name in list(self.names.items()) if user[0] != "%"}
-        hint = "is outside" if self.version == CURRENT else "paged"
-        message.answered = time.time()
-        message.also = [user for name, user in people.items()
-                        if f"{name} {hint} this team and also gets" in composer["pagers"]]
-        named = [people[name] for name in composer["named"] if name in people]
-        if named and named != [message.to]:
-            message.listed, message.to = named, ",".join(named)
-
-    def continued_by(self, message, rows):
-        """In the app, a message continues the thread that it quotes, or else that of the message above it."""
-        above = ""
-        for row in rows:
-            tokens = TOKEN.findall(row["text"])
-            if tokens[-1:] == [message.token]:
-                return tokens[0] if len(tokens) > 1 else above
-            above = self.texts.get(row["key"], above)
-        return ""
-
-    def reply(self, key, token, answer):
-        """Takes a STAT or passes it on, with a reply. Returns whether the composer still offered that."""
-        message = self.compose(self, f"{self.user}_reply", self.address, "routine")
-        message.below, message.is_reply, message.answer = token, True, answer
-        if not (sent := self.attempt("reply", key, f"Bed 4, {message.token}", answer)):
-            return False
-        self.note_audience(message, sent)
-        return sent["answered"]
-
-    def recall(self, message):
-        """Of what was written last. A recall erases the token, so the row must be known before."""
-        name = self.last_written
-        with self.busy:
-            if message.token not in self.texts.values():
-                self.read(name)
-            return self.attempt("recall", name, message.token)
-
-    def read(self, chat, insist=False, has_replied=False):
-        """The conversation with this name, or the open one."""
-        if chat:  # The name of a group does not give its address.
-            addresses = {name: address for address, name in list(self.names.items())}
-            self.address = addresses.get(chat, chat if chat[0] == "#" else "")
-        rows = (self.insist if insist else self.attempt)("read", chat) or []
-        for row in rows:
-            if has_replied and not row["mine"] and token_in(row["text"]):
-                self.answerable.add(row["key"])
-            self.note(row)
-        return rows
-
-    def look(self, every_chat=False):
-        with self.busy:
-            for chat in self.insist("chats", every_chat):
-                self.read(chat, insist=every_chat)
-
-    def browse(self):
-        self.look(every_chat=True)
-
-    def note(self, row):
-        key, token = row["key"], token_in(row["text"])
-        is_new, self.rows[key] = key not in self.rows, row
-        if token:
-            self.texts[key] = token
-        elif is_new and ("Notice from the Wardpost service" in row["text"] or REPLACED in row["text"]):
-            self.notices.append(Notice(self.user, replaces=REPLACED in row["text"]))
-        own_answer = f"Acknowledged by {self.names[self.user]}|Your acknowledgement could not be passed on"
-        if ((key in self.answerable and re.search(own_answer, row["text"]))
-                or (key in self.by_notice and f"acknowledged by {self.names[self.user]}" in row["text"])):
-            self.acknowledged.add((key, self.texts[key]))
-        if is_new and row["open"] and (answer := reaction(self.seed, token or key, self.user)):
-            has_replied = (self.version == CURRENT and self.address and is_worded(self.seed, token, self.user)
-                           and self.reply(key, token, answer))
-            if not has_replied and not self.attempt("answer", key, answer.capitalize()):
-                return
-            if answer == "decline" and token:
-                self.declined[key] = time.time()
-            elif answer == "acknowledge":
-                self.acknowledged.add((key, token))
-                self.by_notice |= set() if token else self.texts_behind(row["text"])
-                self.answerable |= {each for each in self.texts if not token and self.rows[each]["open"]}
-
-    def texts_behind(self, notice):
-        """The STAT messages of the sender whom a notice names."""
-        senders = re.findall(r"STAT from (.+?) \(", notice)
-        return {key for key in self.texts for name in senders if f"{name}\nSTAT" in self.rows[key]["text"]}
-
-    def copies(self):
-        return [Copy(token, self.user, self.device, True, (key, token) in self.acknowledged,
-                     kept=token in row["text"], declined=self.declined.get(key, math.inf),
-                     closed="Closed by" in row["text"], by_notice=key in self.by_notice,
-                     passed="Passed on by" in row["text"])
-                for key, token in self.texts.items() if not (row := self.rows[key])["mine"]]
-
-    def report(self, message):
-        text = next((self.rows[key]["text"] for key, token in list(self.texts.items())
-                     if token == message.token), None)
-        if text is None:
-            return
-        users = {name: user for user, name in list(self.names.items())}
-        # Of several takers, the one who saw only a notice is named again.
-        answer = (re.search(r"(\w+ \w+) saw only a notice", text)
-                  or re.search(r"(?:Acknowledged|reports: acknowledged) by (\w+ \w+)", text))
-        missed = re.search(r"It did not reach (\d+)?", text)
-        message.accepted = not re.search("Queued|Not delivered|Never sent", text)
-        message.refused = bool(re.search("Not delivered|Expired", text))
-        message.missed = [UNNAMED] * int(missed[1] or 1) if missed else []
-        message.acknowledged_by = users[answer[1]] if answer else ""
-        message.notice_only = "saw only a notice" in text
-        message.overdue = bool(re.search("Not acknowledged|Closed by", text))
-        message.withdrawn = "You recalled" in text
-        if message.to[0] not in "#%" and re.search("Removed unread|Never delivered", text):
-            message.unread_by = [message.to]
-
-    def close(self):
-        self.process.communicate(timeout=60)
+        message.forwards = {entry["person"]: bool(entry.get("read")) for entry in row.get("forwards", [])}
+        message.status = row.get("status", {}).get("text", "")
+        message.taken_by = row["work"]["call"]["chat"][1:] if message.status.startswith("Taken") else ""
+        with self.noting:
+            message.rings = sorted(self.rings[key])

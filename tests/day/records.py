@@ -4,7 +4,6 @@ import math
 from dataclasses import dataclass, field
 
 LAST_RESORT = "#switchboard"  # It is also the fallback for pages.
-UNNAMED = "?"
 SLACK_S = 1.0  # How long a change may take to reach another shard after it was confirmed.
 WAIT_S = 60.0  # How long a page may wait for a phone during outages.
 LATE_S = 5.0  # How long after it is due the cluster may act, outside an outage.
@@ -39,6 +38,7 @@ class Message:
     handled: bool = False  # It was the latter.
     also: list[str] = field(default_factory=list)  # People outside the team whom the composer named.
     id: str = ""
+    device: str = ""  # On which a person wrote it.
     from_system: bool = False  # Its sender learns only whether it was accepted.
     matter: str = ""  # A system's correction or resend has that of the page which it follows.
     released: bool = False  # It was written before the upgrade.
@@ -47,6 +47,7 @@ class Message:
 
     # Its place in a thread.
     below: str = ""  # The token of the message whose thread it may continue.
+    may_guess: bool = False  # Release 0.4.0 wrote it, which can choose a page by itself.
     is_reply: bool = False  # Its writer chose that message, so it certainly does.
     listed: list[str] = field(default_factory=list)  # Whom the composer named in place of an address.
     forwarded_to: str = ""
@@ -54,16 +55,18 @@ class Message:
     answer: str = ""  # It went with an "acknowledge" or "decline" of its page.
 
     # What a person who sent it was last shown.
+    status: str = ""  # Release 0.4.0 has none.
+    taken_by: str = ""  # The user whom the status names.
     refused: bool = False
     planned: list[str] = field(default_factory=list)  # Who could read it, as the composer said.
     delayed: bool = False  # No device had taken it in time.
-    missed: list[str] = field(default_factory=list)  # Whom it did not reach, or UNNAMED for each of them.
+    missed: list[str] = field(default_factory=list)  # Whom it did not reach.
     acknowledged_by: str = ""
     notice_only: bool = False
     overdue: bool = False  # Or closed.
     withdrawn: bool = False  # It is recalled, or closed by its sender.
     unread_by: list[str] = field(default_factory=list)  # From whom a recall has kept it.
-    # These are None if the device is not asked for them, or is too old to show them.
+    # These are None if the device is not asked for them.
     declined_by: list[str] | None = None
     forwards: dict[str, bool] | None = None  # To whom it was forwarded, and whether they have read it.
     rings: list[tuple[str, str]] | None = None  # Each address and outcome of a call that was ever shown.
@@ -102,6 +105,9 @@ class Copy:
     closed: bool = False  # It says that it was closed.
     by_notice: bool = False  # The person was shown it, and acknowledged a notice that may be about it.
     passed: bool = False  # It says who passed it on.
+    took: bool = False  # The person chose Take, which the cluster need not know,
+    finished: bool = False  # or Done.
+    under: str | None = None  # The token of the page on whose screen it is a reply, or "". None if unknown.
 
 
 @dataclass
@@ -123,7 +129,7 @@ class Case:
     earlier: list["Case"] = field(default_factory=list)  # Of the same matter.
     later: list["Case"] = field(default_factory=list)
     thread: list["Case"] = field(default_factory=list)  # The page and its replies, including this one.
-    role_pages: list["Case"] = field(default_factory=list)  # Those that it may answer without naming them.
+    role_pages: list["Case"] = field(default_factory=list)  # Those that release 0.4.0 may have guessed.
 
     def may_be_stat(self) -> bool:
         """The correction of an open STAT is raised to one."""

@@ -52,15 +52,17 @@ def reader_faults(case: Case, roster: Roster) -> Iterator[str]:
 def list_faults(case: Case, roster: Roster) -> Iterator[str]:
     """The composer lists only the thread's people, and never leaves out whoever asked."""
     message, page = case.message, case.thread[0].message
-    if not message.listed:
+    is_teams = message.is_reply and message.accepted and message.to[0] == "#" and "#group-" not in message.to
+    if not message.listed and not is_teams:
         return
     people = {message.forwarded_to}
     for other in case.thread:
         if other is not case and other.message.written < message.answered:
             people |= {other.message.sender, *audience(other, roster)}
-    if strangers := set(message.listed) - people:
+    if strangers := {*message.listed, *message.also} - people:
         yield f"misdirected: its composer lists {sorted(strangers)}, who are not in the thread"
-    if not page.from_system and page.sender not in (message.sender, *message.listed):
+    members = roster.possibly(message.to, page.written, message.answered) if is_teams else set()
+    if not page.from_system and page.sender not in (message.sender, *message.listed, *message.also, *members):
         yield "lost: its composer leaves out the page's sender"
 
 

@@ -9,9 +9,11 @@ from conftest import ROOT
 
 sys.path += [str(ROOT / "tests/day"), str(ROOT / "tests")]
 
+from browser import Browser  # noqa: E402
 from checker import cases_of, check, evidence  # noqa: E402
-from phones import Browser, Terminal  # noqa: E402
-from records import UNNAMED, Call, Copy, Message, Notice, Roster, Step  # noqa: E402
+from compat.versions import CURRENT  # noqa: E402
+from phones import Terminal  # noqa: E402
+from records import Call, Copy, Message, Notice, Roster, Step  # noqa: E402
 
 GROUP = "#group-1"
 ANSWERED = {"lane": "stat", "acknowledged_by": "bob", "ended_by": ["bob"], "taker": "bob"}
@@ -66,7 +68,6 @@ def verdicts(to, devices, notified=(), calls=(), spans=(), **facts):
     ("bob", "", {"accepted": False}),
     ("bob", "", {"refused": True}),
     ("#icu", "bob-1", {"missed": ["cem"]}),
-    ("#icu", "bob-1", {"missed": [UNNAMED]}),
     ("#icu", "bob-1 cem-1 sam-1", {"also": ["sam"]}),
     ("%cardio", "bob-1", {}),
     ("bob", "bob-1", ANSWERED),
@@ -94,12 +95,12 @@ def test_what_may_happen_passes(to, devices, facts):
     ("lost", "bob", "", {}),
     ("lost", "bob", "", {"withdrawn": True}),
     ("lost", "#icu", "bob-1", {}),
-    ("lost", "#icu", "", {"missed": [UNNAMED]}),
+    ("lost", "#icu", "", {"missed": ["cem"]}),
     ("lost", "%cardio", "", {}),
     ("lost", "gus", "", PAGE),
     ("lost", "gus", "", {**PAGE, "accepted": False}),
     ("lost", "gus", "sam-1", {**PAGE, "copy": {"shown": False}}),
-    ("lost", "#icu", "bob-1", {**PAGE, "missed": [UNNAMED]}),
+    ("lost", "#icu", "bob-1", {**PAGE, "missed": ["cem"]}),
     ("textless", "bob", "bob-1", {**ESCALATED, "planned": ["cem"], "notified": ["cem"]}),
     ("textless", "bob", "bob-1", {**PROMPT, "notified": ["cem"]}),
     ("textless", "bob", "bob-1", {**PROMPT, "notified": ["sam"]}),
@@ -188,7 +189,9 @@ CORRECTION = {**PAGE, "lane": "urgent", "matter": "K", "written": 125, "answered
     (["lost"], [COVERED, reply("bob", "bob-1", sender="cem", listed=["bob"])]),
     (["misdirected"], [COVERED, reply("ann,dev", "ann-1 dev-1", sender="cem", listed=["ann", "dev"])]),
     ([], [OUTSIDERS, reply("#icu", "bob-1 cem-1 fay-1 sam-1", also=["fay"])]),
-    (["misdirected"], [OUTSIDERS, reply("#icu", "bob-1 cem-1 sam-1")]),
+    (["misdirected"], [OUTSIDERS, reply("#icu", "bob-1 cem-1 sam-1", is_reply=False)]),
+    (["lost"], [OUTSIDERS, reply("#icu", "bob-1 cem-1")]),
+    (["misdirected"], [OUTSIDERS, reply("#icu", "bob-1 cem-1 fay-1 hal-1", also=["fay", "hal"])]),
     ([], [FORWARDED, forward()]),
     ([], [FORWARDED, reply("bob", "bob-1 dev-1"), forward(brings=["reply"])]),
     (["forward"], [FORWARDED, reply("bob", "bob-1"), forward(brings=["reply"])]),
@@ -214,6 +217,27 @@ def test_only_a_slow_correction_may_reach_a_reader_as_a_notice(answered, expecte
     assert [line.partition(":")[0] for line in found] == expected
 
 
+@pytest.mark.parametrize("devices, under, facts, expected", [
+    ("bob-1", "page", {}, []),
+    ("bob-1", "other", {}, ["misfiled"]),
+    ("bob-1", "", {}, ["misfiled"]),
+    ("bob-2", "", {}, []),
+    ("bob-2", "other", {}, ["misfiled"]),
+    ("bob-1", "", {"below": "", "is_reply": False}, []),
+    ("bob-1", "page", {"below": "", "is_reply": False}, ["misfiled"])])
+def test_a_text_stands_only_under_the_page_on_which_it_was_typed(devices, under, facts, expected):
+    text = reply("bob", devices, copy={"under": under}, **facts)
+    assert verdicts_of(page("bob-1"), sent("other", "bob", "bob-1"), text) == expected
+
+
+@pytest.mark.parametrize("may_guess, expected", [(True, []), (False, ["misdirected", *["misfiled"] * 2])])
+def test_only_the_release_may_take_chat_for_a_reply_to_a_role(may_guess, expected):
+    chat = sent("chat", "ann", "ann-1 dev-1", sender="bob", may_guess=may_guess, copy={"under": "page"})
+    assert verdicts_of(page("bob-1 dev-1", "%cardio", escalated=True), chat, forward()) == expected
+
+
+TAKEN = {"lane": "urgent", "status": "Taken by Bob", "taken_by": "bob", "copy": {"took": True}}
+DONE = {"lane": "urgent", "status": "Done", "copy": {"took": True, "finished": True}}
 DECLINED = {**ESCALATED, "copy": {"declined": 102}, "declined_by": ["bob"], **trace("overdue bob 102")}
 CLOSED = {"lane": "stat", "taken_back": True, "handled": True, "withdrawn": True, "copy": {"closed": True},
           **trace("closed ann 105")}
@@ -226,6 +250,12 @@ AT_DESK = trace(*OVERDUE, "passed-to-cover #switchboard 120")
 
 
 @pytest.mark.parametrize("expected, facts, doctored", [
+    (["status"], TAKEN, {"copy": {}}),
+    (["status"], TAKEN, {"status": "Waiting for Bob", "taken_by": ""}),
+    (["status"], TAKEN, {"copy": DONE["copy"]}),
+    (["status"], TAKEN, ESCALATED),
+    (["status"], DONE, {"copy": {}}),
+    (["status", "status"], DONE, {"copy": TAKEN["copy"]}),
     (["declined"], DECLINED, {"declined_by": []}),
     (["declined"], DECLINED, {"declined_by": ["bob", "cem"]}),
     (["late"], DECLINED, trace("overdue bob 110")),
@@ -298,7 +328,7 @@ class Screen(Browser):
     def __init__(self, send_fails, after_recall):
         self.user, self.device, self.names = "ann", "ann-1", {"ann": "Ann Staff", "bob": "Bob Staff"}
         self.rows, self.texts, self.notices, self.answerable, self.by_notice = {}, {}, [], set(), set()
-        self.busy, self.mishaps, self.version = threading.RLock(), [], None
+        self.busy, self.version, self.status = threading.RLock(), CURRENT, "Waiting for Bob Staff"
         self.send_fails, self.after_recall, self.chat, self.text = send_fails, after_recall, None, ""
 
     def intrude(self):
@@ -306,24 +336,26 @@ class Screen(Browser):
             self.chat = "Cem Staff"
             self.busy.release()
 
-    def request(self, step, name, *values):
-        if step == "chats":
-            return {"value": ["Bob Staff"]}
-        self.chat = name or self.chat
-        if step == "read":
-            row = {"key": "1", "mine": True, "open": False, "text": self.text}
-            return {"value": [row] if self.chat == "Bob Staff" else []}
-        self.text = values[0] if step == "send" else self.after_recall
+    def request(self, step, *values):
+        if step not in ("read", "recall"):
+            self.chat = "Bob Staff"
+        if step == "send":
+            self.text = values[1]
+        elif step == "recall":
+            self.text, self.status = "", self.after_recall
+        else:
+            row = {"key": "1", "mine": True, "open": False, "text": self.text, "status": self.status}
+            return {"value": [{**row, "details": "Written"}] if self.chat == "Bob Staff" else []}
         other = threading.Thread(target=self.intrude)
         other.start()
         other.join()
         if step == "send" and self.send_fails:
             return {"error": "still queued"}
-        return {"value": {"pagers": "", "named": ""}}
+        return {"value": True}
 
 
 @pytest.mark.parametrize("send_fails", [False, True])
-@pytest.mark.parametrize("after_recall, expected", [("You recalled this message", []), ("", ["unanswered"])])
+@pytest.mark.parametrize("after_recall, expected", [("Withdrawn", []), ("", ["unanswered"])])
 def test_a_recalled_stat_is_judged_by_its_row_in_the_app(send_fails, after_recall, expected):
     phone = Screen(send_fails, after_recall)
     message = Message("ref-ann-1", "ann", "bob", "stat", 100, taken_back=True, ended_by=["bob"])
@@ -352,10 +384,10 @@ def test_a_notice_stands_only_for_a_shown_copy_of_its_stat(lane, chat, is_shown,
 def test_the_sentence_of_a_refusal_is_not_taken_for_a_message():
     phone, message = Terminal.__new__(Terminal), Message("ref-reply-1", "bob", GROUP, "routine", 100)
     page = {"key": 1, "text": "ref-ann-1"}
-    replies = {"thread": {"thread": {"page": page, "people": [], "chat": GROUP, "to_people": False}},
+    replies = {"page": {"page": page, "to": [{"chat": GROUP}]},
                "send": {"error": "unknown-recipient", "message": "you are not in this group"}}
     vars(phone).update(device="bob-1", busy=threading.RLock(), texts={}, row_of=lambda _: page,
-                       compose=lambda *_: message, request=lambda do, **_: replies[do])
+                       version=CURRENT, compose=lambda *_: message, request=lambda do, **_: replies[do])
     phone.reply("ref-ann-1")
     assert (message.below, message.to, message.listed) == ("ref-ann-1", GROUP, [])
     assert not phone.write(message)
