@@ -466,13 +466,32 @@ static json_t *caution_json(
         return json_pack("{s:s, s:s}", "code", "check", "text", "Check with the sender");
     }
     json_t *time = json_object_get(shown, "claimed");
-    if (!time && (message->recovered || json_object_get(shown, "late"))) {
+    bool is_late =
+        json_object_get(shown, "late") && !message->passed_by[0]; /* Every forwarded text is old. */
+    if (!time && (message->recovered || is_late)) {
         time = json_object_get(shown, "written");
     }
     if (!time) {
         return NULL;
     }
     return json_pack("{s:s, s:s, s:O}", "code", "written", "text", "Written at", "time", time);
+}
+
+/* Who is responsible until the person whom the status names has taken a forwarded page, or NULL. */
+static json_t *keeper_note(
+    struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, const char *asked)
+{
+    const char *keeper = wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN);
+    for (size_t i = 0; i < work->assignment.count; i++) {
+        const struct wp_assignee *each = &work->assignment.people[i];
+        if (each->person == asked && each->forwarder && strcmp(each->forwarder, page->from) != 0) {
+            keeper = each->forwarder;
+        }
+    }
+    if (!page->mine && (work->is_forwarding || work->assignment.people[0].state == WP_ASSIGNEE_TAKEN)) {
+        return json_string("still yours");
+    }
+    return keeper ? json_sprintf("still with %s", wp_display_name(core, keeper)) : NULL;
 }
 
 static bool may_have_been_seen(const json_t *recalled)
@@ -507,6 +526,8 @@ void wp_status_json_add(
     if (may_have_been_seen(json_object_get(out, "recalled"))) {
         json_object_set_new(shown, "note", json_string("may have been seen"));
         flag_add(shown, "failed", true);
+    } else if (is_page && status.code == WAITING && !work.is_escalating) {
+        json_object_set_new(shown, "note", keeper_note(core, message, &work, status.address));
     } else if ((status.code == DELIVERED || status.code == READ) && reached > 0 &&
                reached < message->n_people) {
         json_object_set_new(shown, "note", json_sprintf("%zu of %zu", reached, message->n_people));

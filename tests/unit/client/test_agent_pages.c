@@ -112,6 +112,8 @@ static void a_forwarded_page_stays_the_forwarders_until_it_is_taken(void **state
     forward(bob, "pulse", "dan");
     SHOWS(bob, "pulse", "Waiting for dan");
     SHOWS(ann, "pulse", "Waiting for dan");
+    assert_string_equal(text_at(found(bob, "pulse"), "status.note"), "still yours");
+    assert_string_equal(text_at(found(dan, "pulse"), "status.note"), "still with bob");
     OFFERS(bob, "pulse", "forward");
     assert_string_equal(text_at(found(dan, "pulse"), "work.forwarded_by.person"), "bob");
     act(dan, "cant", "pulse");

@@ -5,6 +5,7 @@
  * WP_SEED=N runs one seed, and WP_SEEDS=N the first N. */
 #include <stdlib.h>
 
+#include "base/assert.h"
 #include "tests/unit/client/page_steps.h"
 
 #define STEPS 90
@@ -21,6 +22,7 @@ static uint64_t random_state;
 
 static unsigned draw(size_t count)
 {
+    WP_ASSERT(count > 0);
     random_state = random_state * 6364136223846793005ULL + 1442695040888963407ULL;
     return (unsigned)((random_state >> 33U) % count);
 }
