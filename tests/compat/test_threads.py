@@ -47,7 +47,7 @@ def test_a_released_device_is_not_flagged_and_signs_after_its_upgrade(
     copy = arrived(old, "@ann", "bed 4")
     assert copy["as_cover"] and "unauthenticated" not in copy
     old.ask("acknowledge", key=copy["key"])
-    shows(ann, stat, "[the server reports: acknowledged by old (cover)]")
+    shows(ann, stat, "The server reports that old took it")
 
     cluster.ctl("user", "cover", "ben", "ann")
     await_plan(old, "@ben", "ann")
@@ -60,7 +60,7 @@ def test_a_released_device_is_not_flagged_and_signs_after_its_upgrade(
 
     stat = ann.send("ben", "bed 9", lane="stat")["id"]
     ben.ask("acknowledge", key=arrived(ben, "@ann", "bed 9")["key"])
-    shows(ann, stat, "[✓ acknowledged by ben]")
+    shows(ann, stat, "  ben took it")
 
     old.stop()
     old.start(CURRENT)
@@ -68,7 +68,7 @@ def test_a_released_device_is_not_flagged_and_signs_after_its_upgrade(
     assert arrived(ann, "@old", "upgraded")["signed"]
     stat = ann.send("old", "bed 12", lane="stat")["id"]
     old.ask("acknowledge", key=arrived(old, "@ann", "bed 12")["key"])
-    shows(ann, stat, "[✓ acknowledged by old]")
+    shows(ann, stat, "  old took it")
     assert not any("unauthenticated" in each for each in ann.chat("@old") + old.chat("@ann"))
 
 

@@ -26,5 +26,5 @@ def test_a_slow_clock_of_a_released_sender_does_not_misdate_its_message(released
     message, = wait_until(lambda: bob.chat("@ann"), 40, "the message")
     assert message["written"] == message["time"] > claimed_ms + 2 * HOUR_MS
     assert message["claimed"] == claimed_ms and "late" not in message
-    note = time.strftime("%H:%M by the sender's clock]", time.localtime(claimed_ms // 1000))
+    note = time.strftime("[Written at %Y-%m-%d %H:%M]", time.localtime(claimed_ms // 1000))
     assert note in bob.wardpost("history", "ann").stdout

@@ -202,7 +202,7 @@ def test_a_person_pages_a_team_that_is_empty_or_has_only_an_integration(playgrou
     for words in "team add oncall", "team senders oncall anyone":
         playground.ctl(*words.split())
     assert "call for help now" in wardpost("send", "#oncall", "bed 1", "--lane", "stat").stderr
-    wait_until(lambda: "STAT overdue" in wardpost("chats").stdout)
+    wait_until(lambda: "[✗ No answer: call]" in wardpost("chats").stdout)
     for verb in "inbox", "status":
         assert "your STAT to #oncall is overdue" in wardpost(verb).stderr
     with Device(playground.endpoint(), *playground.add_person("pager")) as pager:
