@@ -89,6 +89,9 @@ static void preface(struct pen *pen, const json_t *message)
 {
     struct pen outer = {pen->style, pen->row, pen->style->area.left};
     const json_t *quote = json_object_get(message, "quote");
+    if (wp_json_true(quote, "implied")) {
+        quote = NULL;
+    }
     char text[WP_LINE_SIZE];
     if (wp_json_true(message, "changed")) {
         snprintf(text, sizeof text, "! Safety number changed. To check it, run: wardpost verify %s", wp_json_text(message, "from"));

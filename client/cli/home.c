@@ -260,6 +260,9 @@ void wp_message_print(const struct wp_command *command, struct wp_talk *talk, co
     }
     char when[WP_TIME_SIZE], line[WP_LINE_SIZE], status[WP_STATUS_SIZE], caution[WP_STATUS_SIZE];
     const json_t *quote = json_object_get(message, "quote");
+    if (wp_json_true(quote, "implied")) {
+        quote = NULL;
+    }
     wp_page_name_print(stdout, command, talk, message);
     if (quote && !json_equal(json_object_get(quote, "key"), json_object_get(message, "page_key"))) {
         wp_show_quote(quote, line);

@@ -612,6 +612,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     if (wp_message_quote(message) && !message->recall) {
         const struct wp_arena outer = wp_scope_begin(core);
         json_object_set_new(out, "quote", quote_json(core, wp_message_quote(message)));
+        if (!message->thread->quote) {
+            json_object_set_new(json_object_get(out, "quote"), "implied", json_true());
+        }
         wp_scope_end(core, outer);
     }
     if (message->photo) {

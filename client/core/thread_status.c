@@ -69,7 +69,10 @@ bool wp_message_plans_for(const Wp__HomeMessage *message, const char *person)
 
 const Wp__Reference *wp_message_quote(const Wp__HomeMessage *message)
 {
-    return message->thread ? message->thread->quote : NULL;
+    if (!message->thread) {
+        return NULL;
+    }
+    return message->thread->quote ? message->thread->quote : message->thread->page;
 }
 
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person)

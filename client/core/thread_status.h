@@ -27,7 +27,8 @@ bool wp_names_have(char *const *names, size_t count, const char *name);
 bool wp_message_had(const Wp__HomeMessage *message, const char *person);
 /* Whether a key part was held for this person. */
 bool wp_message_plans_for(const Wp__HomeMessage *message, const char *person);
-/* What its writer chose to quote, or NULL. */
+/* The member `quote`, or NULL: what its writer chose, or else its page. Programs written for release 0.4.0
+ * list all pages in one conversation, and have only this to tell their replies apart. */
 const Wp__Reference *wp_message_quote(const Wp__HomeMessage *message);
 /* Whether the message forwards its page to this person. */
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person);

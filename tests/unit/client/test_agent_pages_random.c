@@ -136,7 +136,7 @@ static unsigned screens_check(struct rig_device *device, bool is_settled)
         const json_t *message = json_array_get(messages, i);
         int step = step_of(message), page = steps[step].page;
         assert_int_equal(json_integer_value(at(message, "page_key")), keys[page]);
-        assert_null(at(message, "quote"));
+        assert_int_equal(at(message, "quote.implied") != NULL, page != 0);
         if (page != 0 && keys[page] == 0) { /* It has overtaken its page. */
             assert_true(json_is_true(at(message, "mine")) || at(message, "caution"));
             assert_false(is_settled);

@@ -198,7 +198,8 @@ static void a_reply_names_its_page_and_quotes_only_by_choice(void **state)
     reply(cat, "bed 21", "lorazepam");
     say(cat, "@ann", "4 mg");
     assert_string_equal(text_at(found(ann, "lorazepam"), "quote.text"), "bed 21");
-    assert_null(at(found(ann, "4 mg"), "quote"));
+    assert_null(at(found(ann, "lorazepam"), "quote.implied"));
+    assert_non_null(at(found(ann, "4 mg"), "quote.implied"));
     json_int_t first = key_of(ann, "bed 21");
     assert_int_equal(json_integer_value(at(found(ann, "4 mg"), "page_key")), first);
     act(ann, "recall", "bed 21");

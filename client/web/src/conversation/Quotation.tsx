@@ -4,7 +4,8 @@ import type { VNode } from "preact";
 import type { Quote } from "../device/api";
 import { quotationOf } from "./message";
 
-export function Quotation({ quote, onShow }: { quote: Quote; onShow?: () => void }): VNode {
+export function Quotation({ quote, onShow }: { quote: Quote; onShow?: () => void }): VNode | null {
+  if (quote.implied) return null;
   const { writer, caution, text } = quotationOf(quote);
   const content = (
     <>

@@ -84,6 +84,8 @@ export interface Quote {
   text?: string;
   mine?: boolean;
   cut?: boolean;
+  /** It only names the page, and its writer chose no quotation. */
+  implied?: boolean;
   photo?: boolean;
   recalled?: boolean;
   withdrawn?: boolean;
