@@ -33,7 +33,7 @@ async function rowsOf({ explained, waitMs }) {
       key: page,
       under: "",
       mine: find(".page .bar .detail").textContent === "Your page",
-      open: find(`.list-pane [data-key="${page}"] .stat`) !== null,
+      open: find(`.list-pane [data-key="${page}"] .page-row.stat`) !== null,
       heading: `${find(".page h1").textContent}\n${item.querySelector(".tag").textContent}`,
       audience: find(".audience bdi")?.textContent ?? "",
       buttons: all(".page-actions button").map((button) => button.textContent),
