@@ -140,6 +140,7 @@ static void state_set(struct wp_assignee *assignee, enum wp_assignee_state state
 {
     assignee->state = state;
     assignee->forwarder = NULL;
+    assignee->replaces_all = false;
 }
 
 static void states_replace(
@@ -155,6 +156,12 @@ static void states_replace(
 /* A Take relieves the chain of people who forwarded the page, and the others whom those had asked. */
 static void take_apply(struct wp_assignment *assignment, struct wp_assignee *taker)
 {
+    for (size_t i = 0; taker->replaces_all && i < assignment->count; i++) {
+        if (&assignment->people[i] != taker && assignment->people[i].state != WP_ASSIGNEE_NONE) {
+            state_set(&assignment->people[i], WP_ASSIGNEE_RELIEVED);
+        }
+        assignment->awaits_addressee = false;
+    }
     for (const char *forwarder = taker->forwarder, *next; forwarder; forwarder = next) {
         next = NULL;
         for (struct wp_assignee *other = assignment->people; other < assignment->people + assignment->count;
@@ -172,9 +179,10 @@ static void take_apply(struct wp_assignment *assignment, struct wp_assignee *tak
     assignment->was_taken = true;
 }
 
-static void forward_apply(
-    struct wp_assignment *assignment, const char *sender, struct wp_assignee *forwarder, const char *to)
+static void forward_apply(struct wp_assignment *assignment, const char *sender, struct wp_assignee *forwarder,
+    const Wp__HomeEvent *event)
 {
+    const char *to = event->to;
     struct wp_assignee *target = assignee_of(assignment, to);
     if (!target || target == forwarder || is_same(to, sender)) {
         return;
@@ -184,7 +192,12 @@ static void forward_apply(
         state_set(forwarder, WP_ASSIGNEE_DECLINED);
         return;
     }
-    if (forwarder->state != WP_ASSIGNEE_TAKEN && !is_same(forwarder->person, sender)) {
+    if (is_same(forwarder->person, sender)) {
+        target->replaces_all = event->effect == WP__THREAD__EFFECT__REASSIGNS;
+        assignment->awaits_addressee =
+            assignment->awaits_addressee || (!assignment->was_taken && target != assignment->people &&
+                                                !wp_assignment_find(assignment, WP_ASSIGNEE_DECLINED));
+    } else if (forwarder->state != WP_ASSIGNEE_TAKEN) {
         forwarder->state = WP_ASSIGNEE_ASKED;
     }
     if (!target->forwarder || !is_same(forwarder->person, sender)) {
@@ -207,6 +220,11 @@ static bool may_answer(const Wp__HomeMessage *page, const struct wp_assignee *as
     if (assignee->state != WP_ASSIGNEE_NONE) {
         return true;
     }
+    for (size_t i = 0; i < page->n_copies; i++) { /* A role's new holder gets a copy with a follow-up. */
+        if (!page->copies[i]->recalled && is_same(page->copies[i]->person, assignee->person)) {
+            return true;
+        }
+    }
     if (page->mine) {
         return wp_message_had(page, assignee->person) || wp_message_plans_for(page, assignee->person);
     }
@@ -227,6 +245,10 @@ static void event_apply(
         (event->kind == WP_EVENT(DECLINED) && is_same(actor->forwarder, user))) {
         assignment->is_hidden = event->kind == WP_EVENT(HIDDEN);
     }
+    bool is_addressee = page->mine ? wp_message_had(page, event->person) : actor->state == WP_ASSIGNEE_NONE;
+    if (is_addressee && !is_same(event->person, page->from)) {
+        assignment->awaits_addressee = false;
+    }
     switch (event->kind) {
     case WP_EVENT(TAKEN):
         take_apply(assignment, actor);
@@ -239,7 +261,7 @@ static void event_apply(
         actor->state = WP_ASSIGNEE_DONE;
         break;
     case WP_EVENT(FORWARDED):
-        forward_apply(assignment, page->from, actor, event->to);
+        forward_apply(assignment, page->from, actor, event);
         break;
     case WP_EVENT(ENDED):
         assignment->is_ended = true;
@@ -247,6 +269,9 @@ static void event_apply(
         break;
     case WP_EVENT(FOLLOWED_UP):
         assignment->is_ended = false;
+        if (event->effect == WP__THREAD__EFFECT__REOPENS) { /* A team's other members do not hear of Done. */
+            states_replace(assignment, WP_ASSIGNEE_TAKEN, WP_ASSIGNEE_DONE);
+        }
         if (!wp_assignment_find(assignment, WP_ASSIGNEE_TAKEN)) {
             states_replace(assignment, WP_ASSIGNEE_DONE, WP_ASSIGNEE_ASKED);
         }

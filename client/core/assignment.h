@@ -31,6 +31,7 @@ struct wp_assignee {
     const char *person;
     enum wp_assignee_state state;
     const char *forwarder; /* Who awaits this person's Take, or NULL. */
+    bool replaces_all;     /* The sender has asked this person instead of the others. */
 };
 
 /* Its names are borrowed from the page. */
@@ -38,8 +39,9 @@ struct wp_assignment {
     size_t count;
     struct wp_assignee people[WP_ASSIGNEES_MAX]; /* The first is this user. */
     bool was_taken;
-    bool is_ended;  /* By its sender. */
-    bool is_hidden; /* By this user. */
+    bool awaits_addressee; /* The sender has only added somebody, such as the next nurse. */
+    bool is_ended;         /* By its sender. */
+    bool is_hidden;        /* By this user. */
 };
 
 /* Whether the message asks somebody to act (docs/developer/threads.md). */

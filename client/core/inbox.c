@@ -324,7 +324,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_copies_for_covers(core, page);
     }
     bool follows_role = message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
-    if (is_new && message.lacks_page && (wp_message_is_listed(&message) || follows_role)) { /* A resend brings the page. */
+    if (is_new && message.lacks_page && (wp_message_is_listed(&message) || follows_role || wp_message_is_follow_up(&message))) { /* A resend brings the page. */
         resend_ask(core, in->sender, message.id, "");
     }
     wp_role_service_tell(core, &message);

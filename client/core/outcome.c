@@ -258,7 +258,8 @@ static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     if (to.kind == WP_ADDRESS_NONE) {
         outgoing.lane = wp_reply_lane(message, person);
     }
-    if (to.kind == WP_ADDRESS_NONE || to.kind == WP_ADDRESS_ROLE) {
+    if (to.kind == WP_ADDRESS_NONE || to.kind == WP_ADDRESS_ROLE ||
+        (to.kind == WP_ADDRESS_USER && wp_message_is_follow_up(message))) {
         wp_copies_for_reply(core, row->key, message, person, outgoing.lane, !is_first);
     }
     int error = wp_outbox_add(core, &outgoing, &letter);
@@ -293,6 +294,9 @@ void wp_message_resent(struct wp_core *core, const Wp__Letter *copy)
         return;
     }
     entry->again = true;
+    if (wp_message_is_listed(message) && entry->state == WP__HOME_STATE__HOME_WAITING) {
+        entry->state = WP__HOME_STATE__HOME_SENT;
+    }
     if (entry->error == WP_E_STALE_DEVICES || message->error == WP_E_STALE_DEVICES) {
         row.state = entry->state = WP__HOME_STATE__HOME_SENT;
         message->error = entry->error = WP_OK;

@@ -92,8 +92,9 @@ static int take(struct wp_core *core, struct page *page, json_t **ret_send)
         if (page->message->n_events == 0 || page->message->stat->cover_sender[0]) {
             return WP_OK;
         }
-    } else if (wp_message_address(page->message).kind == WP_ADDRESS_TEAM && !work->assignment.was_taken &&
-               !work->ends_by_opening && !wp_message_unauthenticated(core, page->message)) {
+    } else if (wp_message_address(page->message).kind == WP_ADDRESS_TEAM &&
+               !wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN) && !work->ends_by_opening &&
+               !wp_message_unauthenticated(core, page->message)) {
         return answer_write(page, "take", "I am taking this page.", ret_send);
     }
     return event_state(core, page, WP_EVENT(TAKEN));
@@ -117,6 +118,19 @@ static int cant_begin(struct wp_core *core, struct wp_request *request, struct p
     return answer_write(page, "cant", "I can't take this page.", ret_send);
 }
 
+static bool has_unread_follow_up(struct wp_core *core, const Wp__HomeMessage *page)
+{
+    for (size_t i = 0; i < page->n_events; i++) {
+        struct wp_row row;
+        if (page->events[i]->kind == WP_EVENT(FOLLOWED_UP) &&
+            wp_store_get(core->store, WP_TABLE_MESSAGES, page->events[i]->reply, &row) == WP_OK &&
+            wp_row_is_unread(&row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int finish_begin(
     struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
 {
@@ -124,6 +138,10 @@ static int finish_begin(
     const json_t *version = json_object_get(request->in, "version");
     if (version && (uint64_t)json_integer_value(version) != work->version) {
         return WP_REFUSE(request, WP_E_EXISTS, "the page has changed, so it is not finished; read it again");
+    }
+    if (!version && work->can_finish && has_unread_follow_up(core, page->message)) {
+        return WP_REFUSE(
+            request, WP_E_EXISTS, "the page has an unread follow-up, so it is not finished; read that first");
     }
     if (work->is_open && !work->can_finish && !(page->message->mine && work->is_escalating)) {
         return WP_REFUSE(request, WP_E_INVALID, "%s",
@@ -172,6 +190,12 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
 
 static int finish(struct wp_core *core, struct page *page)
 {
+    if (page->work.is_withdrawn) {
+        if (wp_assignment_is_own(&page->work.assignment) && !page->work.is_forwarding) {
+            WP_TRY(event_state(core, page, WP_EVENT(DONE)));
+        }
+        return event_state(core, page, WP_EVENT(HIDDEN));
+    }
     if (!page->message->mine) {
         return event_state(core, page, page->work.is_forwarding ? WP_EVENT(HIDDEN) : WP_EVENT(DONE));
     }

@@ -225,10 +225,14 @@ static void people_complete(struct wp_core *core, int64_t key, Wp__HomeMessage *
     /* Other devices give a page's takers its replies, and may be off by now. */
     struct wp_thread thread;
     wp_thread_load(core, key, message, &thread);
-    const Wp__HomeStat *stat = thread.page->stat;
-    for (size_t i = 0; stat && i < stat->n_takers; i++) {
-        const char *taker = stat->takers[i]->name;
-        if (strcmp(taker, core->identity.user) != 0 && !wp_message_had(message, taker) &&
+    struct wp_assignment assignment;
+    wp_assignment_get(core, thread.page, &assignment);
+    for (size_t i = 0; i < assignment.count; i++) {
+        const char *taker = assignment.people[i].person;
+        enum wp_assignee_state state = assignment.people[i].state;
+        bool has_taken = state == WP_ASSIGNEE_TAKEN || state == WP_ASSIGNEE_DONE ||
+                         wp_stat_has_taker(thread.page->stat, taker);
+        if (has_taken && strcmp(taker, core->identity.user) != 0 && !wp_message_had(message, taker) &&
             (person = wp_message_person(core, message, taker, &room))) {
             person->recall_resent = person->again = true;
         }

@@ -78,6 +78,10 @@ static int subject_get(
     if (!is_answerable(message)) {
         return WP_REFUSE(request, WP_E_INVALID, "a notice from the service cannot be answered or forwarded");
     }
+    const char *verb = json_string_value(json_object_get(request->in, "do"));
+    if (json_object_get(request->in, "forward_to") || (verb && strcmp(verb, "forward") == 0)) {
+        message->is_page = message->page_key == 0; /* A chat message becomes a page, whatever it quotes. */
+    }
     ret_subject->key = row.key;
     ret_subject->message = message;
     wp_thread_load(core, row.key, message, &ret_subject->thread);
@@ -302,8 +306,10 @@ static int page_attach(struct wp_core *core, const json_t *send, int64_t key, Wp
     message->floor_us = wp_event_clock_next(page);
     thread->is_chosen = true;
     thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;
-    if (page->mine && message->lane == WP__LANE__URGENT) {
-        thread->effect = WP__THREAD__EFFECT__REOPENS;
+    if (page->mine && json_is_true(json_object_get(send, "instead"))) {
+        thread->effect = WP__THREAD__EFFECT__REASSIGNS;
+    } else if (page->mine && message->lane == WP__LANE__URGENT) {
+        thread->effect = work.is_finished ? WP__THREAD__EFFECT__REOPENS : WP__THREAD__EFFECT__FOLLOWS_UP;
     } else if (answer && strcmp(answer, "take") == 0) {
         thread->effect = WP__THREAD__EFFECT__TAKES;
     } else if (answer && strcmp(answer, "cant") == 0) {
@@ -402,6 +408,7 @@ int wp_forward_request_read(struct wp_core *core, struct wp_request *request, js
         note && note[0] ? json_string(note) : json_sprintf("Forwarded to %s.", wp_display_name(core, to));
     *ret_send = json_pack("{s:I, s:b, s:o, s:o, s:s}", "reply_to", (json_int_t)subject.key, "quote", false,
         "people", names, "text", text, "forward_to", to);
+    json_object_set(*ret_send, "instead", json_object_get(request->in, "instead"));
     return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 
@@ -432,8 +439,10 @@ static json_t *route_json(struct wp_core *core, int64_t key, Wp__HomeMessage *pa
     wp_thread_load(core, key, page, &subject.thread);
     wp_assignment_get(core, page, &assignment);
     const struct wp_people all = people_of(core, &subject);
-    bool is_settled =
-        assignment.was_taken && (page->lane != WP__LANE__STAT || !page->mine || wp_stat_is_taken(page->stat));
+    /* Somebody whom the sender has added does not know who took the page before. */
+    bool is_settled = !assignment.awaits_addressee && strcmp(page->passed_by, page->from) != 0 &&
+                      assignment.was_taken &&
+                      (page->lane != WP__LANE__STAT || !page->mine || wp_stat_is_taken(page->stat));
     json_t *names = json_array();
     for (size_t i = 0; is_settled && i < all.count; i++) {
         enum wp_assignee_state state = wp_assignment_state(&assignment, all.names[i]);

@@ -148,14 +148,16 @@ static bool is_ringing(const Wp__HomeMessage *page, const struct wp_work *work)
 static bool is_open(const Wp__HomeMessage *page, const struct wp_work *work)
 {
     const struct wp_assignment *assignment = &work->assignment;
-    if (work->is_finished) {
-        return work->is_withdrawn && wp_assignment_is_own(assignment);
+    if (work->is_finished) { /* Whoever has acted on a text must learn that it no longer stands. */
+        bool has_acted = assignment->people[0].state == WP_ASSIGNEE_DONE && !assignment->is_hidden;
+        return work->is_withdrawn && (has_acted || wp_assignment_is_own(assignment));
     }
     if (page->mine) {
         return work->is_escalating || !assignment->is_hidden;
     }
-    bool is_offered = assignment->people[0].state == WP_ASSIGNEE_NONE && !assignment->was_taken &&
-                      !assignment->is_hidden && !wp_stat_is_declined(stat_of(page));
+    bool is_offered = assignment->people[0].state == WP_ASSIGNEE_NONE &&
+                      (!assignment->was_taken || assignment->awaits_addressee) && !assignment->is_hidden &&
+                      !wp_stat_is_declined(stat_of(page));
     return is_offered || is_ringing(page, work) || wp_assignment_is_own(assignment);
 }
 
@@ -168,7 +170,10 @@ static void actions_decide(const struct wp_row *row, const Wp__HomeMessage *page
         work->can_finish = work->is_open;
         return;
     }
-    work->can_forward = has_text && !wp_group_id_of_chat(page->chat) &&
+    /* A team hears of a Take, but not of a forward. */
+    bool awaits_team = !page->mine && wp_message_address(page).kind == WP_ADDRESS_TEAM &&
+                       !work->ends_by_opening && !work->assignment.was_taken && !own->forwarder;
+    work->can_forward = has_text && !awaits_team && !wp_group_id_of_chat(page->chat) &&
                         (!work->is_escalating || stat_of(page)->forwarded) &&
                         (!stat_of(page)->closed || work->assignment.was_taken);
     if (page->mine && work->is_escalating) {
@@ -303,7 +308,8 @@ static struct status untaken_status(
         return (struct status){delivery, NULL};
     }
     const char *addressee = addressee_of(page, work);
-    if (!addressee || (work->assignment.was_taken && !work->is_escalating)) { /* Its taker has given it up. */
+    if (!addressee || (work->assignment.was_taken && !work->is_escalating &&
+                          !work->assignment.awaits_addressee)) { /* Its taker has given it up. */
         return (struct status){UNANSWERED, NULL};
     }
     return (struct status){WAITING, addressee};
@@ -334,7 +340,9 @@ static struct status status_of(const struct wp_core *core, const struct wp_row *
     }
     const char *asked = wp_assignment_find(assignment, WP_ASSIGNEE_ASKED);
     const char *taker = wp_assignment_find(assignment, WP_ASSIGNEE_TAKEN);
-    if (work->is_escalating || (!asked && !taker)) {
+    if (work->is_escalating || (!asked && !taker) ||
+        (assignment->awaits_addressee &&
+            (message->mine ? !asked : assignment->people[0].state == WP_ASSIGNEE_NONE))) {
         return untaken_status(core, message, work, delivery);
     }
     if (asked) {
@@ -526,7 +534,8 @@ void wp_status_json_add(
     if (may_have_been_seen(json_object_get(out, "recalled"))) {
         json_object_set_new(shown, "note", json_string("may have been seen"));
         flag_add(shown, "failed", true);
-    } else if (is_page && status.code == WAITING && !work.is_escalating) {
+    } else if (is_page && status.code == WAITING && !work.is_escalating &&
+               !work.assignment.awaits_addressee) {
         json_object_set_new(shown, "note", keeper_note(core, message, &work, status.address));
     } else if ((status.code == DELIVERED || status.code == READ) && reached > 0 &&
                reached < message->n_people) {

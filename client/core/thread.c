@@ -50,7 +50,11 @@ static bool parent_find(
 /* Replaces a message and its key by those of its page. */
 static void page_find(struct wp_core *core, int64_t *key, Wp__HomeMessage **message)
 {
+    const Wp__Thread *said = (*message)->thread;
     for (unsigned depth = 0; depth < DEPTH_MAX && parent_find(core, *message, key, message); depth++) {
+        if (said && said->is_chosen && (*message)->page_key == 0) {
+            return; /* A forwarded chat message is the page, and not whatever that quotes. */
+        }
     }
 }
 
@@ -302,7 +306,9 @@ static int64_t page_join(struct wp_core *core, bool stays, Wp__HomeMessage *mess
     bool is_chosen = said && (said->is_chosen || said->n_newcomers > 0);
     if (message->lane != WP__LANE__STAT && (is_chosen || wp_message_is_page(thread.page))) {
         message->page_key = thread.key;
-        message->is_ambiguous = !is_chosen && !message->mine && has_other_page(core, thread.key, message);
+        bool may_be_new_page = said && !said->quote && strcmp(message->from, thread.page->from) == 0;
+        message->is_ambiguous =
+            !is_chosen && !message->mine && (may_be_new_page || has_other_page(core, thread.key, message));
     } else if (message->lane == WP__LANE__URGENT) {
         message->is_page = true;
     }
@@ -336,6 +342,7 @@ static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMess
     event.clock = wp_message_order(reply);
     event.time_ms = wp_message_written_ms(reply);
     event.reply = key;
+    event.effect = thread->effect;
     for (size_t i = 0; counts && i < thread->n_newcomers; i++) {
         event.to = thread->newcomers[i];
         changed = (!wp_forward_is_void(reply, event.to) && wp_event_add(core, page, &event)) || changed;
@@ -345,8 +352,7 @@ static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMess
     }
     if (by_sender) { /* From release 0.4.0, any text may be the next patient. */
         event.kind = WP_EVENT(FOLLOWED_UP);
-        counts = counts && (thread->effect == WP__THREAD__EFFECT__REOPENS ||
-                               (!thread->is_chosen && !core->is_upgrading));
+        counts = counts && (wp_message_is_follow_up(reply) || (!thread->is_chosen && !core->is_upgrading));
     } else {
         event.kind = thread->effect == WP__THREAD__EFFECT__TAKES ? WP_EVENT(TAKEN) : WP_EVENT(DECLINED);
         counts = counts && (thread->effect == WP__THREAD__EFFECT__TAKES ||

@@ -11,6 +11,12 @@ static inline bool wp_message_is_listed(const Wp__HomeMessage *message)
     return message->thread && message->thread->n_people > 0;
 }
 
+static inline bool wp_message_is_follow_up(const Wp__HomeMessage *message)
+{
+    return message->thread && (message->thread->effect == WP__THREAD__EFFECT__FOLLOWS_UP ||
+                                  message->thread->effect == WP__THREAD__EFFECT__REOPENS);
+}
+
 static inline bool wp_row_is_unread(const struct wp_row *row)
 {
     return row->state == WP__HOME_STATE__HOME_NEW || row->state == WP__HOME_STATE__HOME_UNREADABLE;

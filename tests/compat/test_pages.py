@@ -62,8 +62,11 @@ def test_two_patients_in_both_directions(release, make_cluster, make_home):
     assert open_pages(noor) == {"pulse 150": "Taken by old"}
 
     # A released nurse pages a current doctor.
+    old.send("mira", "bed 14", lane="stat")
+    guess(old, "mira", "bed 2 too")
+    assert find(mira, "bed 2 too")["caution"]["code"] == "check"
+    old.send("mira", "bed 15", lane="stat")
     for text in ("bed 14", "bed 15"):
-        old.send("mira", text, lane="stat")
         act(mira, "take", text)
     for text, answer in (("bed 14", "metoprolol"), ("bed 15", "oxygen")):
         mira.ask("send", page=find(mira, text)["key"], text=answer)

@@ -98,6 +98,9 @@ static void a_follow_up_that_crosses_done_reopens_the_page(void **state)
     assert_int_equal(refusal(bob, json_pack("{s:s, s:I, s:I}", "do", "finish", "key", key_of(bob, "bed 5"),
                                       "version", version)),
         WP_E_EXISTS);
+    assert_int_equal(
+        refusal(bob, json_pack("{s:s, s:I}", "do", "finish", "key", key_of(bob, "bed 5"))), WP_E_EXISTS);
+    chat_read(bob, "@ann");
     act(bob, "finish", "bed 5");
     ask(ann, json_pack("{s:s, s:I, s:s, s:b}", "do", "send", "page", key_of(ann, "bed 5"), "text", "thanks",
                  "quiet", true));
@@ -198,6 +201,7 @@ static void a_team_sees_who_has_taken_its_page(void **state)
     struct rig_device *eve = rig_add(rig, "eve", "phone");
     rig_write(ann, "#" RIG_TEAM, "urgent", "bed 9");
     chat_read(eve, "#" RIG_TEAM);
+    OFFERS(eve, "bed 9", "take cant finish hide");
     act(eve, "hide", "bed 9");
     LISTS(eve, "");
     SHOWS(ann, "bed 9", "Waiting for #" RIG_TEAM);
@@ -206,6 +210,10 @@ static void a_team_sees_who_has_taken_its_page(void **state)
     assert_null(at(found(dan, "bed 9"), "work.open"));
     act(bob, "finish", "bed 9");
     SHOWS(ann, "bed 9", "Done");
+    type(ann, "bed 9", "worse");
+    SHOWS(dan, "bed 9", "Waiting for bob");
+    act(dan, "take", "bed 9");
+    SHOWS(eve, "bed 9", "Taken by dan");
 }
 
 static void a_take_without_a_signature_gets_a_caution(void **state)
@@ -286,6 +294,76 @@ static void an_answer_stays_below_its_question_when_the_time_goes_back(void **st
     assert_string_equal(joined(at(screen(bob, "bed 5"), "replies"), "text"), "4 units? yes");
 }
 
+static void a_sender_adds_somebody_or_asks_them_instead(void **state)
+{
+    (void)state;
+    page("urgent", "bed 5");
+    forward(ann, "bed 5", "cat");
+    act(cat, "take", "bed 5");
+    SHOWS(ann, "bed 5", "Waiting for bob");
+    SHOWS(bob, "bed 5", "Waiting for you");
+    assert_string_equal(joined(at(screen(cat, "bed 5"), "to"), "chat"), "@ann @bob");
+    act(bob, "take", "bed 5");
+    ask(ann, json_pack("{s:s, s:I, s:s, s:b}", "do", "forward", "key", key_of(ann, "bed 5"), "to", "dan",
+                 "instead", true));
+    act(dan, "finish", "bed 5");
+    SHOWS(ann, "bed 5", "Done");
+    SHOWS(bob, "bed 5", "Done");
+}
+
+static void a_recall_alerts_a_successor_who_is_done_while_the_forwarder_sleeps(void **state)
+{
+    (void)state;
+    rig_write(ann, "bob", "urgent", "bed 5");
+    forward(bob, "bed 5", "dan");
+    rig_down(bob);
+    chat_read(dan, "@ann");
+    act(dan, "finish", "bed 5");
+    act(ann, "recall", "bed 5");
+    assert_string_equal(text_at(overview(dan), "pages.0.work.alert"), "changed");
+    act(dan, "finish", "Forwarded");
+    assert_null(at(overview(dan), "pages.0"));
+}
+
+static void a_new_holder_takes_the_page_that_a_follow_up_brought(void **state)
+{
+    (void)state;
+    page("urgent", "bed 5");
+    cluster.holder = "dan";
+    rig->now_ms += 60000;
+    rig->accept = page_accept;
+    type(ann, "bed 5", "worse");
+    rig->accept = NULL;
+    page_release(dan, 0, "role");
+    act(dan, "take", "bed 5");
+    SHOWS(ann, "bed 5", "Taken by dan");
+}
+
+static void a_forwarded_chat_message_is_the_page_whatever_it_quotes(void **state)
+{
+    (void)state;
+    rig_write(bob, "ann", "routine", "Gale can go?");
+    ask(ann, json_pack("{s:s, s:s, s:s, s:I}", "do", "send", "to", "bob", "text", "Hurd needs a cannula",
+                 "reply_to", key_of(ann, "Gale")));
+    forward(bob, "Hurd", "dan");
+    LISTS(ann, "Hurd needs a cannula");
+    LISTS(bob, "Hurd needs a cannula");
+    LISTS(dan, "Hurd needs a cannula");
+    assert_null(found(dan, "Gale"));
+}
+
+static void further_devices_follow_a_page(void **state)
+{
+    (void)state;
+    struct rig_device *desk = rig_add(rig, "ann", "desk");
+    rig_write(ann, "bob", "urgent", "bed 5");
+    struct rig_device *tablet = rig_add(rig, "bob", "tablet");
+    type(ann, "bed 5", "worse");
+    LISTS(tablet, "bed 5");
+    forward(ann, "bed 5", "dan");
+    SHOWS(desk, "Forwarded", "Delivered");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, page_teardown)
 
 int main(void)
@@ -305,6 +383,11 @@ int main(void)
         TEST(a_stranger_cannot_take_finish_end_or_hide_a_page),
         TEST(a_chat_keeps_its_own_messages_count_and_draft),
         TEST(an_answer_stays_below_its_question_when_the_time_goes_back),
+        TEST(a_sender_adds_somebody_or_asks_them_instead),
+        TEST(a_recall_alerts_a_successor_who_is_done_while_the_forwarder_sleeps),
+        TEST(a_new_holder_takes_the_page_that_a_follow_up_brought),
+        TEST(a_forwarded_chat_message_is_the_page_whatever_it_quotes),
+        TEST(further_devices_follow_a_page),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -66,9 +66,12 @@ static void page_use(struct rig_device *device, int step, int about)
         steps[step].question = step_of(json_array_get(replies, json_array_size(replies) - 1));
         type(device, text_of(about), text_of(step));
     } else if (strcmp(action, "forward") != 0) {
-        act(device, action, text_of(about));
+        json_int_t version = json_integer_value(at(shown, "page.work.version"));
+        ask(device, json_pack("{s:s, s:I, s:I}", "do", action, "key", key_of(device, text_of(about)),
+                        "version", version));
     } else if (strcmp(to, steps[about].pager->identity.user) != 0) {
-        forward(device, text_of(about), to);
+        ask(device, json_pack("{s:s, s:I, s:s, s:b}", "do", "forward", "key", key_of(device, text_of(about)),
+                        "to", to, "instead", draw(2)));
     }
 }
 

@@ -271,7 +271,7 @@ export interface Requests {
     { message: Message },
   ];
   thread: [{ key: number }, { thread?: { pagers?: Pager[] } }];
-  forward: [{ key: number; to: string; text?: string }, { message: Message }];
+  forward: [{ key: number; to: string; text?: string; instead?: boolean }, { message: Message }];
   plain: [{ id: string }, unknown];
   photo: [{ key: number }, { data: string }];
   read: [{ chat: string; keys: number[] }, unknown];

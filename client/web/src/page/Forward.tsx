@@ -33,10 +33,21 @@ function Confirmation({ message, target, onDone }: { message: Message; target: T
   const [note, setNote] = useState("");
   const action = useAction();
   const name = <bdi>{personName(target)}</bdi>;
-  const forward = (): void => action.run(() => ask("forward", { key: message.key, to: target.person, text: note.trim() }).then(onDone));
+  // A sender may want another doctor, or only to inform the next nurse.
+  const asks = message.mine && message.work !== undefined && !message.work.finished;
+  const forward = (instead: boolean): void =>
+    action.run(() => ask("forward", { key: message.key, to: target.person, text: note.trim(), instead }).then(onDone));
+  const button = (instead: boolean, label: VNode): VNode => (
+    <button type="button" class={asks ? "button" : "button primary"} aria-disabled={action.busy} onClick={() => forward(instead)}>
+      {label}
+    </button>
+  );
   return (
     <>
-      <p>{name} gets it with its replies. It stays yours until they take it. Everybody who takes part is told, and can read your note.</p>
+      <p>
+        {name} gets it with its replies. {!message.mine && "It stays yours until they take it. "}Everybody who takes part is told, and can
+        read your note.
+      </p>
       {target.obstacle && (
         <p class="banner warning" role="alert">
           <span>
@@ -51,9 +62,8 @@ function Confirmation({ message, target, onDone }: { message: Message; target: T
         </label>
       </form>
       <Problem text={action.problem} />
-      <button type="button" class="button primary" aria-disabled={action.busy} onClick={forward}>
-        <span>Forward to {name}</span>
-      </button>
+      {asks && button(false, <span>Add {name}, and keep whoever I paged</span>)}
+      {button(message.mine, asks ? <span>Ask {name} instead of whoever I paged</span> : <span>Forward to {name}</span>)}
     </>
   );
 }
