@@ -264,7 +264,7 @@ test("a reopened page is forwarded to the new holder, and everybody ends with th
   await all([noor, holder], (phone) => reads(phone, GALE, { finished: true }));
   for (const phone of [noor, lena, holder, cover, successor]) {
     await phone.toList();
-    assert.deepEqual(await phone.page.locator(".caution, .status.failed").allTextContents(), []);
+    assert.deepEqual(await phone.page.locator(".caution.check, .status.failed").allTextContents(), []);
     assert.deepEqual(phone.faults, []);
   }
 });

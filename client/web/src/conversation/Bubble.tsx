@@ -54,7 +54,7 @@ export function Bubble({ message, found, follows, namesake, writable, act }: Pro
           <Text message={message} found={found} />
           <button type="button" class="meta" title="Details and actions" aria-haspopup="dialog" onClick={() => act("details", message)}>
             <Caution of={message} />
-            <time>{[...labelsOf(message), clock(message.written)].join(" · ")}</time>
+            <time>{[...labelsOf(message), message.caution?.code !== "written" && clock(message.written)].filter(Boolean).join(" · ")}</time>
             <Status of={message} />
           </button>
         </div>

@@ -106,7 +106,9 @@ export function OpenPages({ role }: { role: Role }): VNode {
   const failed = tried.filter(({ problem }) => problem);
   return (
     <>
-      {tried.length > failed.length && <p role="status">You forwarded {count(tried.length - failed.length, "page")}.</p>}
+      {tried.length > failed.length && (
+        <p role="status">You forwarded {count(tried.length - failed.length, "page")}. Each stays yours until it is taken.</p>
+      )}
       {failed.map(({ page, problem }) => (
         <p key={page.key} class="problem" role="alert">
           <b>Not forwarded. Call the new holder.</b> <Excerpt page={page} /> {problem}

@@ -26,7 +26,7 @@ interface Props {
 function titleOf({ message, peers, more }: Props): string {
   const { lane, mine, page_key } = message;
   const noun = page_key ? "follow-up" : lane === "stat" ? "STAT" : "page";
-  return `${noun} ${mine ? "to" : "from"} ${distinctNames(peers)(counterpartOf(message, peers))}${more > 0 ? `, and ${more} more` : ""}`;
+  return `${noun} ${mine ? "to" : "from"} ${distinctNames(peers)(counterpartOf(message, peers))}${more > 0 ? ` (1 of ${more + 1})` : ""}`;
 }
 
 /** Above a page's screen, a banner has neither a patient's text nor an action, so that only one patient is in view. */
