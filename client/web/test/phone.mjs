@@ -119,7 +119,7 @@ export class Phone {
   async open(name) {
     await this.toList();
     await this.row(name).press("Enter");
-    await this.page.locator(".message, .timeline .change").first().waitFor();
+    await this.page.locator(".message, .timeline :is(.change, .card)").first().waitFor();
   }
 
   /** A page's row in a list, or its card in a conversation. */

@@ -194,7 +194,7 @@ test("without the recipient's number it calls a cover, and a cover can call the 
   assert.equal(await ann.field.count(), 0);
   await ann.audit();
 
-  // The text takes the notice's place on the open screen.
+  // When the text arrives, the notice's screen gives way to the list.
   await ben.history("%cardio");
-  await ann.shows(["Bed 7 now"]);
+  await ann.pageRow("Bed 7 now").waitFor();
 });

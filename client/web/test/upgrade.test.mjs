@@ -84,8 +84,10 @@ test("an installed app of a release outlives the upgrade, updates itself and ope
   const draft = LEVEL >= 3 ? "an old draft" : "";
   if (draft) {
     await ann.field.fill(draft);
+    await ann.open("Di Eng");
+    await ann.field.fill("typed under the STAT");
     await ann.toList();
-    await ann.sees("Draft");
+    for (const name of ["Cy Young", "Di Eng"]) await ann.row(name).getByText("Draft").waitFor();
   }
   await ann.close();
   await ward.gateways("start");
@@ -104,8 +106,13 @@ test("an installed app of a release outlives the upgrade, updates itself and ope
   const photo = ann.page.getByRole("dialog").getByRole("img");
   await eventually(async () => assert.deepEqual(await photo.evaluate(({ width, height }) => [width, height]), [24, 16]));
   await ann.tap("Close");
-  await ann.open("Di Eng");
-  await ann.button("Acknowledge").first().click();
+  if (draft) {
+    await ann.open("Di Eng");
+    assert.equal(await ann.field.inputValue(), "typed under the STAT");
+  }
+  await ann.openPage("bed 4");
+  assert.equal(await ann.field.inputValue(), "");
+  await ann.tap("Take");
   await eventually(async () => assert.equal((await di.history("ann"))[0].acknowledged?.person, "ann"));
   await ann.open("Cy Young");
   await exchange("new app");

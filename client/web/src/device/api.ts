@@ -238,7 +238,7 @@ export interface Requests {
   chats: [Nothing, { chats: Chat[] }];
   overview: [Nothing, Overview];
   pages: [{ before?: number; count: number }, { pages: Page[] }];
-  page: [{ key: number } | { id: string }, { page: Page; replies: Message[]; to: Peer[] }];
+  page: [{ key: number }, { page: Page; replies: Message[]; to: Peer[] }];
   details: [{ key: number }, { message: Message; reasons: string[]; history: { text: string; time: number }[] }];
   take: [{ key: number }, unknown];
   cant: [{ key: number }, unknown];

@@ -15,7 +15,7 @@ import { Timeline } from "../conversation/Timeline";
 import { type Chat, isUnread, offers, type Requests, versionOf } from "../device/api";
 import { explain } from "../errors";
 import { useRecheck } from "../platform/recheck";
-import { ask, useLoaded } from "../session";
+import { ask, useEvents, useLoaded } from "../session";
 import { distinctNames, isOutdated, now } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { hasKeyboard, useFocus } from "../ui/focus";
@@ -192,11 +192,10 @@ function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badg
 
 export function PageScreen(props: Props): VNode {
   const { pageKey: key, show, onBack } = props;
-  const notice = useRef<string | undefined>(undefined);
+  // A notice about a STAT is removed when the text arrives, which then has its own banner and row.
+  useEvents((event) => event.event === "remove" && event.key === key && onBack());
   const { value, error } = useLoaded(async () => {
-    // A notice about a STAT is deleted when the text arrives, which has the same id.
-    const loaded = await ask("page", notice.current ? { id: notice.current } : { key });
-    notice.current = loaded.page.cover && loaded.page.id;
+    const loaded = await ask("page", { key });
     // A reply stands in for its page until that arrives, and may have got a draft meanwhile.
     for (const reply of loaded.replies) moveDraft(reply.key, loaded.page.key);
     return loaded;
