@@ -162,7 +162,7 @@ test("a STAT that the cover has finished does not look new to the silent holder"
   await reply(noor, GALE, "Which dose?");
   await holder.sees("Another STAT from Lena Roth");
   await lena.status(EYRE, "No answer: call");
-  await picture(lena, "03");
+  await picture(lena, "03", CRAMPED.narrow);
   await cover.openPage(EYRE);
   await picture(cover, "04", CRAMPED.large);
   await reply(cover, EYRE, "What is his saturation?", TAKE);
@@ -221,13 +221,15 @@ test("a hand-over offers exactly the unfinished pages, rings once, and is taken 
   await holder.tap("Hand over to Sam Berg");
   for (const page of [HURD, NEXT]) {
     threads[page].push("Forwarded to Sam Berg.");
-    await holder.pageRow(page).getByText("Waiting for Sam Berg").waitFor();
+    await holder.pageRow(page).getByText("Waiting for Sam Berg (still yours)").waitFor();
   }
   await picture(holder, "07");
   await successor.tap("Review and take 2 forwarded pages");
+  await successor.page.locator(".forwarded > li", { hasText: HURD }).getByText("Give atropine").waitFor();
+  await successor.sees("still with Mira Holt");
   assert.deepEqual(await successor.page.locator(".forwarded .text").allTextContents(), [HURD, NEXT]);
   await successor.audit();
-  await picture(successor, "08", CRAMPED.narrow);
+  await picture(successor, "08");
   await successor.tap("Take 2 pages");
   await holder.pageRow(NEXT).getByText("Taken by Sam Berg").waitFor();
   await holder.lists([NEXT]); // She has never opened it.

@@ -99,7 +99,7 @@ test("a phone that cannot be woken tells its owner and the operator", async () =
   await permit("denied");
   await ann.page.reload();
   await ann.sees("Sound is off"); // Nobody has touched the reloaded page.
-  await ann.sees("Also: No ring while closed");
+  await ann.sees("Also: Keep Wardpost open, or it will not ring");
   await ann.audit();
   await ann.page.getByText("Tap to turn it on").tap();
   await ann.page.getByText(WARNING).click();

@@ -6,7 +6,7 @@ import { userChat } from "../address";
 import { CallPeer } from "../call/Call";
 import type { Message } from "../device/api";
 import { clock, personName, senderName } from "../text";
-import { isQuotable, labelsOf, noticeSender } from "./message";
+import { isBareForward, isQuotable, labelsOf, noticeSender } from "./message";
 import { Photo } from "./Photo";
 import { Quotation } from "./Quotation";
 import { usePreviewed } from "./reading";
@@ -47,7 +47,7 @@ export function Bubble({ message, found, follows, namesake, writable, act }: Pro
       <div class="bubble" onClick={onTap}>
         <bdi class={named ? "sender" : "reader-only"}>{mine ? "You" : senderName(message)}</bdi>
         {named && namesake && <SenderIdentity user={message.from} />}
-        {forwarding && !message.text.startsWith(forwarding) && <p class="detail">{forwarding}</p>}
+        {forwarding && !isBareForward(message) && <p class="detail">{forwarding}</p>}
         {message.quote && !recalled && <Quotation quote={message.quote} onShow={() => act("quoted", message)} />}
         {message.photo && <Photo message={message} size={message.photo} />}
         <div class="body">

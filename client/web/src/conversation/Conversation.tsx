@@ -134,13 +134,16 @@ export function Conversation({ peer, chat, at, pages, open, show, enter, onBack,
           slot={peer.chat}
           destination={!quote || lookup?.quote === quote ? destinationOf(peer.chat, outsiders) : undefined}
           audience={audienceOf(peer, lane, outsiders)}
-          placeholder={role || lane !== "routine" ? "New page" : "Message"}
+          placeholder={role || lane !== "routine" ? "Bed, patient, need" : "Message"}
           focused={writes}
           quickReplies={!role && lane === "routine" && !history.behind && last?.mine === false && !last.work && last.sealing === "device"}
           messages={messages}
           onSent={(message) => (message.work ? show(message) : at && showNewest())}
         >
           {!role && lane === "routine" && last?.work?.open && <p class="hint">This is chat. To reply about a page, open it.</p>}
+          {(role ?? lane !== "routine") && messages?.some(({ work }) => work?.open) && (
+            <p class="hint">To follow up on a page above, open it instead.</p>
+          )}
           {(lane === "stat" || role) && (
             <MayReach chat={peer.chat} shown={lane === "stat"} holder={typeof role === "object" ? role.holder?.person : undefined} />
           )}

@@ -13,6 +13,10 @@ export const isQuotable = ({ change, recalled, mine, from }: Message): boolean =
 export const isForwardable = (message: Message): boolean =>
   isQuotable(message) && !message.page_key && !isGroup(message.chat) && !message.withdrawn && message.state !== "unreadable";
 
+/** A forward without a note has a text that the device wrote. */
+export const isBareForward = ({ forwarded_to = [], text }: Message): boolean =>
+  forwarded_to.some(({ person, name }) => text === `Forwarded to ${name || person}.`);
+
 export function labelsOf({ sealing, mine, notice, cover, service, passed_by, unauthenticated, non_member, group }: Message): string[] {
   return [
     // A copy of a person's message that lacks their signature is not a system's.

@@ -6,14 +6,24 @@ import { isWorthKeeping } from "../conversation/compose";
 import { draftOf } from "../conversation/drafts";
 import { usePreviewed } from "../conversation/reading";
 import { Caution, Status } from "../conversation/Status";
-import type { Page, Peer } from "../device/api";
-import { brief, LANES, preview } from "../text";
+import { isUnread, type Message, type Page, type Peer } from "../device/api";
+import { brief, LANES, preview, senderName } from "../text";
 import { Count } from "../ui/Row";
 import type { Show } from "../view";
 import { toneOf, whoOf } from "./heading";
 
 export function Priority({ page }: { page: Page }): VNode {
   return <span class={`tag ${toneOf(page)}`}>{page.lane === "routine" ? "Page" : LANES[page.lane]}</span>;
+}
+
+export function ReplyPreview({ reply }: { reply: Message }): VNode {
+  const text = useRef<HTMLSpanElement>(null);
+  usePreviewed(text, reply);
+  return (
+    <span ref={text} class="excerpt reply">
+      <Caution of={reply} /> <bdi class="detail">{senderName(reply)}:</bdi> <bdi>{preview(reply)}</bdi>
+    </span>
+  );
 }
 
 export function PageRow({
@@ -35,7 +45,7 @@ export function PageRow({
     <li class={card ? "card" : undefined} data-key={page.key}>
       <button
         type="button"
-        class={`page-row${page.work.alert === "answer" ? " stat" : ""}`}
+        class={`page-row${page.work.alert === "answer" ? " stat" : ""}${page.work.open ? "" : " settled"}`}
         aria-current={current || undefined}
         onClick={() => show(page)}
       >
@@ -46,6 +56,7 @@ export function PageRow({
           <bdi class="preview">{whoOf(page, peers)}</bdi>
           <time>{brief(page.written)}</time>
         </span>
+        {page.last_reply && isUnread(page.last_reply) && <ReplyPreview reply={page.last_reply} />}
         <span class="line">
           <span class="standing">
             <Status of={page} />

@@ -196,7 +196,7 @@ function HandOver({ role, onClose }: { role: Role; onClose: () => void }): VNode
       {({ ready, endOf, apply }) => (
         <>
           <p class="hint">
-            They hold it <b>until {ending(endOf(role))}</b>, and get any open STAT.
+            They hold it <b>until {ending(endOf(role))}</b>, and get any open STAT. Your other pages stay yours until they take them.
             {endOf(role) < (role.until ?? 0) && " Then it is yours again."}
           </p>
           <Problem text={error ? explain(error) : ""} />

@@ -23,7 +23,7 @@ export function WakeWarning({ push, onOpen }: { push: Push; onOpen: () => void }
   const { busy, problem, run } = useAction();
   if (!cannotWake(push)) return null;
   return (
-    <div class="banner warning wake" data-brief="No ring while closed">
+    <div class="banner warning wake" data-brief="Keep Wardpost open, or it will not ring">
       <button type="button" onClick={onOpen}>
         <b>This device will not ring while Wardpost is closed.</b>{" "}
         {push.state === "unconfigured" ? "Keep it open." : <u>Check notifications</u>}
