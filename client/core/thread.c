@@ -263,15 +263,17 @@ static bool has_other_page(struct wp_core *core, int64_t page, const Wp__HomeMes
 {
     struct wp_scan scan = wp_list_scan(WP_LIST_PAGES);
     uint64_t written_ms = wp_message_written_ms(reply);
-    bool found = false;
+    bool found = false, is_past = false;
     int64_t key;
-    for (unsigned i = 0; i < PAGES_COMPARED_MAX && !found && (key = wp_list_next(core, &scan)); i++) {
+    for (unsigned i = 0; i < PAGES_COMPARED_MAX && !found && !is_past && (key = wp_list_next(core, &scan));
+        i++) {
         struct wp_row row;
         Wp__HomeMessage *other;
         const struct wp_arena outer = wp_scope_begin(core);
         if (key != page && wp_message_get(core, key, &row, &other) == WP_OK && wp_message_is_page(other) &&
             !other->lacks_page) {
             uint64_t other_ms = wp_message_written_ms(other);
+            is_past = !other->is_page && row.time_ms + 2 * WP_SHIFT_MS < written_ms;
             bool is_current = other_ms + WP_SHIFT_MS > written_ms || (other->stat && other->stat->assigned);
             bool shares_team = wp_message_address(other).kind == WP_ADDRESS_TEAM &&
                                strcmp(other->chat, reply->chat) == 0 && !reply->non_member;
@@ -360,6 +362,9 @@ static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMess
     }
     changed = (counts && thread->n_newcomers == 0 && wp_event_add(core, page, &event)) || changed;
     if (changed && wp_stat_ensure(core, page)) {
+        if (counts && by_sender) {
+            page->stat->done = NULL;
+        }
         page->stat->dismissed = page->stat->dismissed && thread->effect != WP__THREAD__EFFECT__DECLINES;
         wp_message_change_quietly(core, &row, page);
     }

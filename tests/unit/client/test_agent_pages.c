@@ -94,6 +94,7 @@ static void a_follow_up_that_crosses_done_reopens_the_page(void **state)
     wake(bob);
     assert_string_equal(text_at(found(bob, "BP now"), "lane"), "urgent");
     LISTS(bob, "bed 5");
+    assert_null(at(found(bob, "bed 5"), "done"));
     SHOWS(ann, "bed 5", "Waiting for bob");
     assert_int_equal(refusal(bob, json_pack("{s:s, s:I, s:I}", "do", "finish", "key", key_of(bob, "bed 5"),
                                       "version", version)),
