@@ -164,6 +164,10 @@ class Browser:
             self.texts[key] = token
         elif (notice.replaces or NOTICE.search(row["text"] + details)) and notice not in self.notices:
             self.notices.append(notice)
+        # A STAT stops ringing once a cover has it, but the cluster still accepts the Take of its addressee.
+        if key in self.took and row.get("heading", "").endswith("STAT") and details:
+            if "passed it on to you" not in details:
+                self.acknowledged.add((key, self.texts[key]))
         if key in self.answerable | self.by_notice and key not in self.took:
             if self.user in self.named_in(details, "(?:The server reports that )?(.+) took it"):
                 self.acknowledged.add((key, self.texts[key]))

@@ -329,6 +329,7 @@ class Screen(Browser):
         self.user, self.device, self.names = "ann", "ann-1", {"ann": "Ann Staff", "bob": "Bob Staff"}
         self.rows, self.texts, self.notices, self.answerable, self.by_notice = {}, {}, [], set(), set()
         self.busy, self.version, self.status = threading.RLock(), CURRENT, "Waiting for Bob Staff"
+        self.took, self.acknowledged = set(), set()
         self.send_fails, self.after_recall, self.chat, self.text = send_fails, after_recall, None, ""
 
     def intrude(self):
@@ -368,6 +369,15 @@ def test_a_recalled_stat_is_judged_by_its_row_in_the_app(send_fails, after_recal
     copy = Copy(message.token, "bob", "bob-1", shown=True, acknowledged=True)
     found = check([message], [copy], [], Roster())
     assert [line.partition(":")[0] for line in found] == expected
+
+
+@pytest.mark.parametrize("took, details, counts", [
+    ({"1"}, "Written", True), ({"1"}, "Cem Staff passed it on to you.", False), (set(), "Written", False)])
+def test_a_take_in_the_app_acknowledges_a_silent_stat_unless_it_was_forwarded(took, details, counts):
+    screen = Screen(False, "")
+    screen.took = took
+    screen.note({"key": "1", "text": "ref-bob-1", "heading": "From Bob Staff\nSTAT", "details": details})
+    assert bool(screen.acknowledged) == counts
 
 
 @pytest.mark.parametrize("lane, chat, is_shown, counts", [
