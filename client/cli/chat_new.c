@@ -44,8 +44,20 @@ void wp_chat_new_begin(struct wp_chat *chat, enum wp_chat_purpose purpose)
 
 static void stat_draft_open(struct wp_chat *chat, const char *name)
 {
-    const char *text = wp_json_text(json_object_get(chat->page, "page"), "text");
-    char *clean = wp_text_clean(text, strlen(text), true);
+    const json_t *page = json_object_get(chat->page, "page"),
+                 *replies = json_object_get(chat->page, "replies");
+    json_t *text = json_string(wp_json_text(page, "text"));
+    for (size_t i = 0; text && i < json_array_size(replies); i++) { /* A follow-up may correct the page. */
+        const json_t *reply = json_array_get(replies, i);
+        if (strcmp(wp_json_text(reply, "from"), wp_json_text(page, "from")) == 0 &&
+            wp_json_text(reply, "text")[0]) {
+            json_t *longer = json_sprintf("%s / %s", json_string_value(text), wp_json_text(reply, "text"));
+            json_decref(text);
+            text = longer;
+        }
+    }
+    char *clean = text ? wp_text_clean(json_string_value(text), json_string_length(text), true) : NULL;
+    json_decref(text);
     wp_chat_open(chat, name, chat->place.page_key);
     chat->lane = WP_CHAT_STAT;
     if (clean && chat->edit.size == 0) {

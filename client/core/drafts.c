@@ -46,6 +46,12 @@ const char *wp_page_draft_name(struct wp_core *core, int64_t page)
     return wp_text_copy(core, name);
 }
 
+bool wp_page_has_draft(struct wp_core *core, int64_t page)
+{
+    struct wp_row row;
+    return draft_find(core, wp_page_draft_name(core, page), &row) == WP_OK && row.key != 0;
+}
+
 int wp_draft_delete(struct wp_core *core, const char *chat)
 {
     struct wp_row row;

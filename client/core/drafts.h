@@ -16,6 +16,7 @@ int wp_draft_request(struct wp_core *core, struct wp_request *request, const cha
 int wp_draft_delete(struct wp_core *core, const char *chat);
 /* What takes the place of `chat` for a page's draft. */
 const char *wp_page_draft_name(struct wp_core *core, int64_t page);
+bool wp_page_has_draft(struct wp_core *core, int64_t page);
 /* Deletes the drafts of deleted pages. */
 void wp_page_drafts_tidy(struct wp_core *core);
 

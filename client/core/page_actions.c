@@ -89,7 +89,7 @@ static int take(struct wp_core *core, struct page *page, json_t **ret_send)
     if (wp_stat_can_acknowledge(page->message)) {
         WP_TRY(wp_stat_acknowledge(core, &page->row, page->message));
         /* An acknowledgement has no place in the log, so it would not undo this user's earlier events. */
-        if (page->message->n_events == 0 || page->message->stat->cover_sender[0]) {
+        if (work->assignment.people[0].state == WP_ASSIGNEE_NONE || page->message->stat->cover_sender[0]) {
             return WP_OK;
         }
     } else if (wp_message_address(page->message).kind == WP_ADDRESS_TEAM &&
@@ -139,7 +139,7 @@ static int finish_begin(
     if (version && (uint64_t)json_integer_value(version) != work->version) {
         return WP_REFUSE(request, WP_E_EXISTS, "the page has changed, so it is not finished; read it again");
     }
-    if (!version && work->can_finish && has_unread_follow_up(core, page->message)) {
+    if (work->can_finish && !work->is_withdrawn && has_unread_follow_up(core, page->message)) {
         return WP_REFUSE(
             request, WP_E_EXISTS, "the page has an unread follow-up, so it is not finished; read that first");
     }
@@ -151,6 +151,10 @@ static int finish_begin(
     }
     if (work->can_finish && work->can_take) {
         return take(core, page, ret_send);
+    }
+    if (work->can_finish && page->message->mine && wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN)) {
+        *ret_send = json_pack("{s:I, s:s, s:b}", "page", (json_int_t)page->row.key, "text",
+            "I have ended this page.", "quiet", true);
     }
     return WP_OK;
 }

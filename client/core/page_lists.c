@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "client/core/drafts.h"
 #include "client/core/lists.h"
 #include "client/core/messages.h"
 #include "client/core/reply.h"
@@ -85,9 +86,16 @@ static bool work_has(const json_t *page, const char *member)
     return json_object_get(json_object_get(page, "work"), member) != NULL;
 }
 
-static bool is_active(const json_t *page)
+static bool is_sending(const json_t *message)
 {
-    return work_has(page, "open") || json_integer_value(json_object_get(page, "unread")) > 0;
+    const char *code = json_string_value(json_object_get(json_object_get(message, "status"), "code"));
+    return code && strcmp(code, "sending") == 0;
+}
+
+static bool is_active(struct wp_core *core, int64_t key, const json_t *page)
+{
+    return is_sending(page) || is_sending(json_object_get(page, "last_reply")) || work_has(page, "open") ||
+           json_integer_value(json_object_get(page, "unread")) > 0 || (page && wp_page_has_draft(core, key));
 }
 
 /* Reading a page does not move its row. */
@@ -107,7 +115,7 @@ json_t *wp_active_pages_add(struct wp_core *core, json_t *out)
     struct wp_scan scan = wp_list_scan(WP_LIST_ACTIVE_PAGES);
     for (int64_t key; (key = wp_list_next(core, &scan));) {
         json_t *page = row_json(core, key, unread_by_chat);
-        if (!is_active(page)) {
+        if (!is_active(core, key, page)) {
             wp_list_set(core, WP_LIST_ACTIVE_PAGES, key, false);
             json_decref(page);
             continue;
@@ -175,7 +183,7 @@ int wp_pages_request(struct wp_core *core, struct wp_request *request)
             continue;
         }
         json_t *page = row_json(core, key, NULL);
-        if (page && !is_active(page)) {
+        if (page && !is_active(core, key, page)) {
             size += json_string_length(json_object_get(page, "text"));
             json_array_append(pages, page);
         }

@@ -150,7 +150,8 @@ static bool letter_queue(
     Wp__Answer taken = WP__ANSWER__INIT;
     struct wp_assignment assignment;
     wp_assignment_get(core, message, &assignment);
-    if (assignment.was_taken) { /* Somebody may be on the way, so it wakes the phone. */
+    if (assignment.was_taken ||
+        message->page_key != 0) { /* Somebody may be on the way, so it wakes the phone. */
         letter.answer = &taken;
     }
     if (person &&
@@ -577,7 +578,12 @@ static Wp__RecallOutcome stored_take(
     } else if (!message->recall || message->passed_by[0]) {
         message->passed_by = wp_lend_text(""); /* No later copy replaces the marker. */
         wp_stat_recalled(core, row->key, message, core->now_ms);
+        bool may_be_acted_on =
+            message->page_key != 0 && row->state == WP__HOME_STATE__HOME_SEEN && !message->recall;
         wp_message_erase(core, row, message, core->now_ms);
+        if (may_be_acted_on) { /* It may have been an order, so its marker must be seen too. */
+            row->state = WP__HOME_STATE__HOME_NEW;
+        }
         wp_message_change(core, row, message, wp_slice(NULL, 0));
     }
     return message->recall ? message->recall->outcome : OUTCOME(UNCONFIRMED);

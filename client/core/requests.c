@@ -20,6 +20,7 @@
 #include "client/core/forwards.h"
 #include "client/core/group_requests.h"
 #include "client/core/groups.h"
+#include "client/core/lists.h"
 #include "client/core/messages.h"
 #include "client/core/names.h"
 #include "client/core/outbox.h"
@@ -620,6 +621,7 @@ static int do_draft(struct wp_core *core, struct wp_request *request)
 {
     json_int_t page = number_get(request, "page", 0, INT64_MAX);
     if (page != 0) {
+        wp_list_set(core, WP_LIST_ACTIVE_PAGES, page, true);
         return wp_draft_request(core, request, wp_page_draft_name(core, page));
     }
     const char *chat;

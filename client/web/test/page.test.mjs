@@ -63,6 +63,8 @@ test("after Can't the sender is told to call, and Send as STAT carries text and 
   await ann.attach(join(ROOT, "tests/fuzz/corpus/jpeg/baseline"));
   await ann.button("Remove photo").waitFor();
   await ann.send("Bed 2: rash");
+  await ann.status("Bed 2", "Waiting for Ben Okafor");
+  await ann.send("Sorry, bed 12");
   await ann.menu("Open the conversation");
   await ann.field.fill("About the rota");
   await ben.openPage("Bed 2");
@@ -72,12 +74,16 @@ test("after Can't the sender is told to call, and Send as STAT carries text and 
   await ann.page.getByText("As before").click();
   await ann.page.locator("dialog textarea:focus").waitFor();
   await ann.page.keyboard.insertText("Now wheezing");
+  await ann.page.keyboard.press("Escape");
+  await ann.tap("Send as STAT");
+  await ann.page.getByText("As before").click();
+  await ann.page.locator("dialog textarea:focus").waitFor();
   await ann.audit();
   await ann.choose("Send");
   await ann.status("Now wheezing", "Waiting for Ben Okafor");
   await ben.page.getByText("Another STAT from Ann Öberg").click();
   await ben
-    .message(/^STATBed 2: rash \(written .*\)\sNow wheezing/)
+    .message(/^STATBed 2: rash \(written .*\)\sSorry, bed 12 \(written .*\)\sNow wheezing/)
     .locator("canvas[data-drawn]")
     .waitFor();
   await ben.button("Take").waitFor();

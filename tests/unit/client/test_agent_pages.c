@@ -174,6 +174,7 @@ static void the_sender_ends_a_page(void **state)
     act(ann, "finish", "bed 6");
     SHOWS(bob, "bed 5", "Closed, not taken");
     SHOWS(bob, "bed 6", "Done");
+    assert_string_equal(joined(at(screen(bob, "bed 6"), "replies"), "text"), "I have ended this page.");
     assert_int_equal(
         refusal(bob, json_pack("{s:s, s:I}", "do", "take", "key", key_of(bob, "bed 5"))), WP_E_INVALID);
 }
@@ -365,6 +366,28 @@ static void further_devices_follow_a_page(void **state)
     SHOWS(desk, "Forwarded", "Delivered");
 }
 
+static void an_unsent_or_recalled_order_keeps_its_page_listed(void **state)
+{
+    (void)state;
+    page("urgent", "bed 5");
+    chat_read(bob, "@ann");
+    rig_down(bob);
+    type(bob, "bed 5", "40 units");
+    act(bob, "finish", "bed 5");
+    LISTS(bob, "bed 5");
+    wake(bob);
+    LISTS(bob, "");
+    chat_read(ann, "%cardio");
+    LISTS(ann, "");
+    act(bob, "recall", "40 units");
+    assert_string_equal(text_at(overview(ann), "pages.0.last_reply.status.text"), "Withdrawn");
+    chat_read(ann, "%cardio");
+    LISTS(ann, "");
+    ask(ann, json_pack("{s:s, s:I, s:{s:s}}", "do", "draft", "page", key_of(ann, "bed 5"), "draft", "text",
+                 "drowsy"));
+    LISTS(ann, "bed 5");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, page_teardown)
 
 int main(void)
@@ -389,6 +412,7 @@ int main(void)
         TEST(a_new_holder_takes_the_page_that_a_follow_up_brought),
         TEST(a_forwarded_chat_message_is_the_page_whatever_it_quotes),
         TEST(further_devices_follow_a_page),
+        TEST(an_unsent_or_recalled_order_keeps_its_page_listed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

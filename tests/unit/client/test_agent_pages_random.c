@@ -67,6 +67,7 @@ static void page_use(struct rig_device *device, int step, int about)
         type(device, text_of(about), text_of(step));
     } else if (strcmp(action, "forward") != 0) {
         json_int_t version = json_integer_value(at(shown, "page.work.version"));
+        ask(device, json_pack("{s:s, s:s}", "do", "read", "chat", text_at(shown, "page.chat")));
         ask(device, json_pack("{s:s, s:I, s:I}", "do", action, "key", key_of(device, text_of(about)),
                         "version", version));
     } else if (strcmp(to, steps[about].pager->identity.user) != 0) {

@@ -18,7 +18,7 @@ import { Content } from "./Content";
 import { whoOf } from "./heading";
 import { ReplyPreview } from "./PageRow";
 
-const REPLIES_SHOWN = 3;
+const REPLIES_SHOWN = 3; // Besides the sender's, any of which may correct the page.
 
 export function Forwarded({ pages, peers, show, onBack }: { pages: Page[]; peers: Peer[]; show: Show; onBack: () => void }): VNode {
   const frame = useRef<HTMLUListElement>(null);
@@ -46,7 +46,7 @@ export function Forwarded({ pages, peers, show, onBack }: { pages: Page[]; peers
             </p>
             {replies
               .filter((reply) => !isBareForward(reply))
-              .slice(-REPLIES_SHOWN)
+              .filter(({ from }, place, all) => from === page.from || place >= all.length - REPLIES_SHOWN)
               .map((reply) => (
                 <ReplyPreview key={reply.key} reply={reply} />
               ))}

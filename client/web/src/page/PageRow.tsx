@@ -16,12 +16,14 @@ export function Priority({ page }: { page: Page }): VNode {
   return <span class={`tag ${toneOf(page)}`}>{page.lane === "routine" ? "Page" : LANES[page.lane]}</span>;
 }
 
+const needsNotice = (reply: Message): boolean => isUnread(reply) || ["sending", "undelivered"].includes(reply.status?.code ?? "");
+
 export function ReplyPreview({ reply }: { reply: Message }): VNode {
   const text = useRef<HTMLSpanElement>(null);
   usePreviewed(text, reply);
   return (
     <span ref={text} class="excerpt reply">
-      <Caution of={reply} /> <bdi class="detail">{senderName(reply)}:</bdi> <bdi>{preview(reply)}</bdi>
+      <Status of={reply} /> <Caution of={reply} /> <bdi class="detail">{senderName(reply)}:</bdi> <bdi>{preview(reply)}</bdi>
     </span>
   );
 }
@@ -56,7 +58,7 @@ export function PageRow({
           <bdi class="preview">{whoOf(page, peers)}</bdi>
           <time>{brief(page.written)}</time>
         </span>
-        {page.last_reply && isUnread(page.last_reply) && <ReplyPreview reply={page.last_reply} />}
+        {page.last_reply && needsNotice(page.last_reply) && <ReplyPreview reply={page.last_reply} />}
         <span class="line">
           <span class="standing">
             <Status of={page} />

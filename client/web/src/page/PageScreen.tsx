@@ -78,7 +78,7 @@ function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badg
 
   /** A routine message to a person or team would be chat, so the new page starts as urgent. */
   function startPage(): void {
-    if (!isRole(page.chat) && isEmpty(draftOf(page.chat))) changeDraft(page.chat, { lane: "urgent" });
+    if (!isRole(page.chat) && draftOf(page.chat).lane === "routine") changeDraft(page.chat, { lane: "urgent" });
     open(counterpart);
   }
 

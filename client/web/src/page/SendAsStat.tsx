@@ -1,11 +1,11 @@
-// A new STAT that carries the text and photo of an earlier page. It has a draft of its own, so it overwrites no other.
+// A new STAT that carries an earlier page's text, photo and follow-ups. It has a draft of its own, so it overwrites no other.
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 
-import { audienceOf, destinationOf, EMPTY } from "../conversation/compose";
+import { audienceOf, destinationOf, EMPTY, isEmpty } from "../conversation/compose";
 import { Composer } from "../conversation/Composer";
-import { changeDraft } from "../conversation/drafts";
-import { noticeSender } from "../conversation/message";
+import { changeDraft, draftOf } from "../conversation/drafts";
+import { isBareForward, noticeSender } from "../conversation/message";
 import { MayReach } from "../conversation/Reach";
 import type { Page, Peer } from "../device/api";
 import { ask } from "../session";
@@ -15,6 +15,8 @@ import type { Show } from "../view";
 import { Choose } from "./Choose";
 
 const SLOT = Symbol();
+/** The messages from which the draft was made. While they are the same, it outlasts a stray tap that closes the dialog. */
+let source = "";
 
 /** A text that was taken back must not be repeated, and a notice has none. */
 export const canSendAsStat = (page: Page): boolean =>
@@ -22,12 +24,16 @@ export const canSendAsStat = (page: Page): boolean =>
 
 export function SendAsStat({ page, usual, show, onClose }: { page: Page; usual?: Peer; show: Show; onClose: () => void }): VNode {
   const [peer, setPeer] = useState<Peer>();
-  useEffect(() => () => changeDraft(SLOT, { ...EMPTY, scaling: undefined }), []);
   async function begin(chosen: Peer): Promise<void> {
     const picture = page.photo && (await ask("photo", { key: page.key })).data;
     // Old observations must not pass for new ones, nor a colleague's for the user's.
-    const origin = `(written ${moment(page.written)}${page.mine ? "" : ` by ${senderName(page)}`})`;
-    changeDraft(SLOT, { ...EMPTY, lane: "stat", text: `${page.text} ${origin}\n`, picture });
+    const writer = page.mine ? "" : ` by ${senderName(page)}`;
+    const { replies } = await ask("page", { key: page.key });
+    const carried = [page, ...replies.filter((reply) => reply.from === page.from && reply.text && !isBareForward(reply))];
+    const text = carried.map((each) => `${each.text} (written ${moment(each.written)}${writer})\n`).join("");
+    const ids = carried.map(({ id }) => id).join();
+    if (ids !== source || isEmpty(draftOf(SLOT))) changeDraft(SLOT, { ...EMPTY, scaling: undefined, lane: "stat", text, picture });
+    source = ids;
     setPeer(chosen);
   }
   return (

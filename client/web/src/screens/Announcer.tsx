@@ -84,7 +84,7 @@ export function Announcer({ state, lists, discreet }: { state: State; lists?: Ov
     if (event.event === "remind") announce("stat", "stat", (event.stat as Message).key);
     if (event.event !== "message" || event.quiet) return;
     const message = event.message as Message;
-    if (isTakenBack(message)) withdrawFor(message.key).catch(() => undefined);
+    if (isTakenBack(message) && !(message.recalled && message.state === "new")) withdrawFor(message.key).catch(() => undefined);
     void hear(message);
   });
   useUnsentWarning(state.waiting_stat > 0);

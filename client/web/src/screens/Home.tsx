@@ -73,7 +73,7 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
   const twoPanes = useTwoPanes();
   const searching = view.list === "search";
   const roles = useOwnRoles(state, searching);
-  const finishes = useFinishes();
+  const finishes = useFinishes().filter(({ key, problem }) => !problem || pages.some((page) => page.key === key && page.work.open));
   // The channel must outlast the step from a conversation to one of its pages: in an outage, it cannot be opened again.
   const inside = view.page ?? view.peer;
   useDirect(inside?.chat ?? "");

@@ -42,7 +42,8 @@ export function toneOf(message: Message, listener: Listener, page?: Message): La
 }
 
 /** Each of these is announced once. A page rings again when it turns out to have reached nobody. Replies that are passed on ring together. */
-export function occasionOf({ key, id, page_key, passed_by, unreached = false }: Message): string {
+export function occasionOf({ key, id, page_key, passed_by, unreached = false, recalled }: Message): string {
+  if (recalled) return `${key} recalled`;
   return page_key && passed_by ? `${page_key} ${passed_by.person}` : `${key} ${id} ${unreached}`;
 }
 
