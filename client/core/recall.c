@@ -150,8 +150,8 @@ static bool letter_queue(
     Wp__Answer taken = WP__ANSWER__INIT;
     struct wp_assignment assignment;
     wp_assignment_get(core, message, &assignment);
-    if (assignment.was_taken ||
-        message->page_key != 0) { /* Somebody may be on the way, so it wakes the phone. */
+    bool may_be_order = message->page_key != 0 && !letter.thread;
+    if (assignment.was_taken || may_be_order) { /* Somebody may be on the way, so it wakes the phone. */
         letter.answer = &taken;
     }
     if (person &&

@@ -83,7 +83,7 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
     assert "%cardio is held by dee\n" in cover("forward", page, "%cardio", "yours", "now").stderr
     arrived(dee, "@ann", "yours now")
     prints(dee, "ann to %cardio, forwarded by cem: STAT bed 4 is bleeding", "history", "ann")
-    prints(ann, "[Waiting for dee]", "history", "%cardio")
+    prints(ann, "[Waiting for dee, still with cem]", "history", "%cardio")
     prints(dee, f"wardpost done {page}", "done")
     with window(dee, "") as screen:
         screen.shows("h hand-over")

@@ -1412,6 +1412,7 @@ static void a_page_is_sent_as_a_stat_without_touching_another_draft(void **state
     page_begin("alice", "{'work': {'open': true}, 'photo': {}}");
     press(WP_KEY_NEW);
     type("lunch?");
+    has(message(2, "alice", "I meant bed 16", 0, "{'page_key': 1}"));
     press(WP_KEY_SELECT);
     press(WP_KEY_ENTER);
     type("a reply");
@@ -1420,7 +1421,7 @@ static void a_page_is_sent_as_a_stat_without_touching_another_draft(void **state
     press(WP_KEY_ENTER);
     type(", now 30");
     press(WP_KEY_ENTER);
-    assert_true(was_asked("{'do': 'send', 'to': 'bob', 'lane': 'stat', 'text': 'Bed 15: pulse 38, now 30', 'photo': 'AAAA'}"));
+    assert_true(was_asked("{'do': 'send', 'to': 'bob', 'lane': 'stat', 'text': 'Bed 15: pulse 38 / I meant bed 16, now 30', 'photo': 'AAAA'}"));
     press(WP_KEY_ESCAPE);
     SHOWS("reply> a reply\n");
     press(WP_KEY_NEW);

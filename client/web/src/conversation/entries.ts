@@ -28,7 +28,7 @@ export function entriesOf(messages: Message[], firstUnread: number): Entry[] {
       message,
       day: sameDay || (!previous && message.page_key && written === "Today") ? undefined : written,
       firstNew: previous !== undefined && message.key === firstUnread,
-      follows: sameDay && !previous.work && previous.from === message.from,
+      follows: sameDay && message.key !== firstUnread && !previous.work && previous.from === message.from,
     };
   });
 }

@@ -51,7 +51,7 @@ export function Forwarded({ pages, peers, show, onBack }: { pages: Page[]; peers
                 <ReplyPreview key={reply.key} reply={reply} />
               ))}
             <button type="button" class="link-row" onClick={() => show(page)}>
-              Open, with {count(replies.length, "later message")}
+              Open this page, with all its replies
               <Icon name="next" />
             </button>
           </li>
