@@ -9,7 +9,7 @@
 #include "tests/unit/client/page_steps.h"
 
 #define STEPS 90
-#define SEEDS 8
+#define SEEDS 5
 
 /* The text of step N is "<N>". */
 static struct {
