@@ -1,5 +1,6 @@
 /* `wardpost ack`, `wardpost decline`, `wardpost done`, `wardpost close` and `wardpost duty`. */
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "client/cli/home.h"
@@ -63,7 +64,9 @@ static bool takes_action(struct wp_talk *talk, const char *id, const struct stat
     bool mine = wp_json_true(page, "mine"), is_stat = wp_json_is(page, "lane", "stat");
     bool takes = page && mine == kind->by_sender && (!is_stat || is_offered(page, kind));
     if (page && strcmp(kind->verb, "done") == 0) {
-        takes = !(mine && is_stat && wp_json_true(wp_show_work(page), "untaken"));
+        /* Scripts for release 0.4.0 finish a taken page without reading its follow-ups. */
+        bool is_scripted = wp_json_true(page, "taken") && !isatty(STDIN_FILENO);
+        takes = !is_scripted && !(mine && is_stat && wp_json_true(wp_show_work(page), "untaken"));
     }
     json_decref(answer);
     return takes;
