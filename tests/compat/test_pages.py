@@ -29,7 +29,8 @@ def guess(home, user, text):
 
 
 def replies(home, text):
-    return [(each["text"], each.get("caution", {}).get("code")) for each in act(home, "page", text)["replies"]]
+    shown = act(home, "page", text)["replies"]
+    return [(each["text"], each.get("caution", {}).get("code")) for each in shown]
 
 
 def open_pages(home):
