@@ -21,6 +21,7 @@ struct send_run {
     const char *recipient; /* user, team, or "%" and a role */
     bool submitted;
     bool accepted;
+    bool is_stored; /* For every recipient. Of a team, only the PUBACK proves that. */
     const char *warning; /* Of the PUBACK, or NULL. */
     bool over;
     uint32_t receipts;
@@ -70,10 +71,19 @@ static int refusal_exit(uint8_t code)
                                                                                   : WP_EXIT_REFUSED;
 }
 
+static bool has_receipts(const struct send_run *run)
+{
+    if (run->command->count) {
+        return run->receipts >= run->command->count;
+    }
+    return !run->command->team && run->receipts > 0;
+}
+
 static void published(struct send_run *run, const struct wp_connection_event *event)
 {
     if (event->code == 0) {
         run->warning = event->locked ? "locked" : event->unreachable ? "unreachable" : NULL;
+        run->is_stored = true;
         accepted(run);
         if (event->locked) {
             fprintf(stderr, "wardpost: warning: all devices of %s%s are locked. If it is urgent, call.\n",
@@ -83,7 +93,8 @@ static void published(struct send_run *run, const struct wp_connection_event *ev
                 "wardpost: warning: no device of %s is connected or can be woken. If it is urgent, call.\n",
                 run->recipient);
         }
-        if (!run->command->wait) {
+        if (!run->command->wait || has_receipts(run)) {
+            wp_device_flush(run->device);
             run_end(run, WP_EXIT_OK);
         }
         return;
@@ -114,11 +125,12 @@ static void submit(struct send_run *run)
  * counted. */
 static void receipt_take(struct send_run *run, const struct wp_connection_receipt *receipt)
 {
-    if (!run->command->wait) {
+    if (!run->command->wait || has_receipts(run)) {
         return; /* left unacknowledged: it stays for `receipts` */
     }
     bool ours = receipt->has_id && memcmp(receipt->id, run->id, WP_UUID_SIZE) == 0;
     if (ours) {
+        run->is_stored = run->is_stored || !run->command->team;
         accepted(run);
     }
     if (wp_receipt_print(run->command, receipt)) {
@@ -126,9 +138,8 @@ static void receipt_take(struct send_run *run, const struct wp_connection_receip
         return;
     }
     wp_connection_acknowledge(wp_device_connection(run->device), receipt->packet_id);
-    uint32_t wanted = run->command->count ? run->command->count : run->command->team ? UINT32_MAX : 1;
     run->receipts += ours && !receipt->notice;
-    if (run->receipts >= wanted) {
+    if (run->is_stored && has_receipts(run)) {
         wp_device_flush(run->device);
         run_end(run, WP_EXIT_OK);
     }
@@ -192,7 +203,7 @@ static void timed_out(uv_timer_t *timer)
     struct send_run *run = timer->data;
     char id[WP_UUID_TEXT_SIZE];
     wp_uuid_format(run->id, id);
-    if (run->accepted) {
+    if (run->is_stored) {
         /* A message to a team without --count: all receipts that came in time were shown. */
         run_end(run, run->command->team && !run->command->count ? WP_EXIT_OK : WP_EXIT_UNAVAILABLE);
         return;
