@@ -268,10 +268,14 @@ class Terminal(Home):
             self.declined[key] = time.time()
 
     def act(self, do, row, **members):
-        """Returns whether the device did it. It may refuse only if the page has changed meanwhile."""
+        """Returns whether the device did it. It may refuse only a page that has changed or is unread."""
         error = self.request(do, key=row["key"], **members).get("error")
         if error in (None, *CLOSED) or (error == "not-found" and "cover" in row):
             return not error  # A notice is deleted when its text comes.
+        if (do, error) == ("finish", "exists"):
+            replies = self.request("page", key=row["key"]).get("replies", [])
+            if any(reply["from"] == row["from"] and reply["state"] == "new" for reply in replies):
+                return False
         now = self.request("message", id=row["id"]).get("message", {})
         has_changed = now.get("work") != row["work"] if "work" in row else not now.get("acknowledgeable")
         assert has_changed, (do, error, now)
