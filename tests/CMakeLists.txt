@@ -2,6 +2,7 @@
 # check_AREA, and its tests carry the label AREA (make check AREA=...).
 include(${CMAKE_SOURCE_DIR}/tools/cmake/testing.cmake)
 
+wp_test_library(wp_support_test SOURCES support/test.c LINK dep_cmocka)
 wp_test_library(wp_support_secure SOURCES support/secure_*.c LINK wp_secure dep_sodium dep_cmocka)
 wp_test_library(wp_support_storage SOURCES support/storage_*.c LINK wp_storage dep_cmocka)
 wp_test_library(wp_sim_store SOURCES support/sim_store/*.c LINK wp_storage)

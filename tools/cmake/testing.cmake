@@ -94,7 +94,7 @@ function(wp_unit_tests)
     if(name MATCHES "_(model|sim|schedules)$") # long random runs: optimizing saves more time than it costs
       set(flags "")
     endif()
-    wp_test_program(${name} SOURCES ${source} LINK ${flags} ${libraries})
+    wp_test_program(${name} SOURCES ${source} LINK ${flags} wp_support_test ${libraries})
     wp_test(${name} COMMAND ${name})
   endforeach()
 endfunction()
