@@ -1,14 +1,10 @@
 /* Decoding of message bodies: which encoding applies, and what is not text. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "base/charset.h"
 #include "base/error.h"
+#include "tests/support/test.h"
 
 #define BYTES(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
 
@@ -34,9 +30,8 @@ static void rows_check(const struct row *rows, size_t count)
     wp_arena_fini(&arena);
 }
 
-static void test_undeclared_text_is_utf8_or_windows_1252(void **state)
+TEST(test_undeclared_text_is_utf8_or_windows_1252)
 {
-    (void)state;
     static const struct row rows[] = {
         {"", BYTES(""), ""},
         {"", BYTES("250 µg 💊"), "250 µg 💊"},
@@ -60,9 +55,8 @@ static void test_undeclared_text_is_utf8_or_windows_1252(void **state)
     rows_check(rows, sizeof rows / sizeof rows[0]);
 }
 
-static void test_a_declared_charset_is_honoured(void **state)
+TEST(test_a_declared_charset_is_honoured)
 {
-    (void)state;
     static const struct row rows[] = {
         {"text/plain;CHARSET = \"ISO_8859-15\" ; a=b", BYTES("5 \xa4"), "5 €"},
         {"text/plain; a=\";charset=cp437\"; charset=latin1", BYTES("5 \xa4"), "5 ¤"},
@@ -85,9 +79,8 @@ static void test_a_declared_charset_is_honoured(void **state)
     rows_check(rows, sizeof rows / sizeof rows[0]);
 }
 
-static void test_binary_is_not_text(void **state)
+TEST(test_binary_is_not_text)
 {
-    (void)state;
     static const struct row rows[] = {
         {"", BYTES("\x89PNG\r\n\x1a\n"), NULL},
         {"", BYTES("\0\0"), NULL},
@@ -102,9 +95,8 @@ static void test_binary_is_not_text(void **state)
 }
 
 /* ASCII is scanned a word at a time, so each case is tried at every offset within and between words. */
-static void test_a_byte_among_ascii_is_found_at_any_offset(void **state)
+TEST(test_a_byte_among_ascii_is_found_at_any_offset)
 {
-    (void)state;
     static const char ascii[] = "Bed 4 needs a doctor now ~";
     const int size = sizeof ascii - 1;
     for (int at = 0; at < size - 1; at++) {
@@ -123,9 +115,8 @@ static void test_a_byte_among_ascii_is_found_at_any_offset(void **state)
     }
 }
 
-static void test_only_a_conversion_needs_memory(void **state)
+TEST(test_only_a_conversion_needs_memory)
 {
-    (void)state;
     struct wp_arena arena;
     struct wp_slice utf8 = BYTES("µg"), latin1 = BYTES("\xb5g");
     wp_arena_init(&arena, 0);
@@ -133,16 +124,4 @@ static void test_only_a_conversion_needs_memory(void **state)
     assert_int_equal(wp_charset_decode(&latin1, wp_slice(NULL, 0), &arena), WP_E_NOMEM);
     assert_int_equal(latin1.size, 2);
     wp_arena_fini(&arena);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_undeclared_text_is_utf8_or_windows_1252),
-        cmocka_unit_test(test_a_declared_charset_is_honoured),
-        cmocka_unit_test(test_binary_is_not_text),
-        cmocka_unit_test(test_a_byte_among_ascii_is_found_at_any_offset),
-        cmocka_unit_test(test_only_a_conversion_needs_memory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

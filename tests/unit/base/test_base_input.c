@@ -1,24 +1,19 @@
 /* Text as editors and shells save it. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "base/input.h"
+#include "tests/support/test.h"
 
 #define BYTES(literal) literal, sizeof(literal) - 1
 #define BOM "\xef\xbb\xbf"
 
-static void variations_decode_to_the_same_text(void **state)
+TEST(variations_decode_to_the_same_text)
 {
-    (void)state;
     static const struct {
         const char *data;
         size_t size;
@@ -50,9 +45,8 @@ static void variations_decode_to_the_same_text(void **state)
     }
 }
 
-static void files_are_read_up_to_a_limit(void **state)
+TEST(files_are_read_up_to_a_limit)
 {
-    (void)state;
     char path[] = "/tmp/wp-input-XXXXXX";
     struct wp_input input;
     int fd = mkstemp(path);
@@ -78,13 +72,4 @@ static void files_are_read_up_to_a_limit(void **state)
     assert_int_equal(wp_input_read(path, 8, &input), WP_E_NOT_FOUND);
     assert_ptr_equal(wp_input_copy_open(path, &copy), path);
     wp_input_copy_close(&copy);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(variations_decode_to_the_same_text),
-        cmocka_unit_test(files_are_read_up_to_a_limit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,6 @@
 /* The clock of the tests with real timers: what counts as time, and that waits follow it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <errno.h>
 #include <pthread.h>
 #include <sched.h>
@@ -14,6 +10,7 @@
 
 #include "base/clock.h"
 #include "tests/support/steady_clock.h"
+#include "tests/support/test.h"
 
 #define STALL_MS 400
 
@@ -31,9 +28,17 @@ static void stall(void)
     assert_true(child > 0);
 }
 
-static void a_stall_does_not_count(void **state)
+static int group_set_up(void **state)
 {
     (void)state;
+    steady_clock_start();
+    return 0;
+}
+
+TEST_GROUP_FIXTURE(group_set_up, NULL);
+
+TEST(a_stall_does_not_count)
+{
     uint64_t boot_ms = wp_clock_boot_ms();
     uint64_t wall_ms = wp_clock_wall_ms();
     stall();
@@ -41,9 +46,8 @@ static void a_stall_does_not_count(void **state)
     assert_in_range(wp_clock_wall_ms() - wall_ms, 0, STALL_MS / 2);
 }
 
-static void sleeping_and_computing_count(void **state)
+TEST(sleeping_and_computing_count)
 {
-    (void)state;
     uint64_t start_us = wp_clock_mono_us();
     wp_clock_sleep_ms(50);
     assert_true(wp_clock_mono_us() - start_us >= 50000);
@@ -52,9 +56,8 @@ static void sleeping_and_computing_count(void **state)
     }
 }
 
-static void a_deadline_is_kept_although_the_real_clock_is_past_it(void **state)
+TEST(a_deadline_is_kept_although_the_real_clock_is_past_it)
 {
-    (void)state;
     pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
     pthread_cond_t never = PTHREAD_COND_INITIALIZER;
     uint64_t until_ms = wp_clock_wall_ms() + STALL_MS / 4;
@@ -65,13 +68,4 @@ static void a_deadline_is_kept_although_the_real_clock_is_past_it(void **state)
     }
     pthread_mutex_unlock(&mutex);
     assert_true(wp_clock_wall_ms() >= until_ms);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_stall_does_not_count),
-        cmocka_unit_test(sleeping_and_computing_count),
-        cmocka_unit_test(a_deadline_is_kept_although_the_real_clock_is_past_it)};
-    steady_clock_start();
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,15 +2,11 @@
 #ifndef WP_TESTS_HL7_RIG_H
 #define WP_TESTS_HL7_RIG_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "bridge/hl7/mllp.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/bridge_rig.h"
 
 /* `rest` begins with MSH-11. */
@@ -105,7 +101,5 @@ static inline const char *page(size_t index, const char *member)
             fail_msg("\"%s\" is not in \"%s\"", part, whole_);                                               \
         }                                                                                                    \
     } while (0)
-
-#define HL7_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 #endif

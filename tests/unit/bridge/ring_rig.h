@@ -6,7 +6,6 @@
 
 #include "bridge/ring/settings.h"
 
-#define RING_RIG_TEST(test) cmocka_unit_test_setup_teardown(test, ring_rig_setup, ring_rig_teardown)
 #define RING_RIG_COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 struct ring_rig {

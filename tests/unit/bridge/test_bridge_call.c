@@ -1,21 +1,16 @@
 /* The parts of wardpost-call that need no network: its order, its events and its notice. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "bridge/call/event.h"
 #include "bridge/call/notice.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/ring_rig.h"
 
-static void the_longest_order_is_read_as_it_was_written(void **state)
+TEST(the_longest_order_is_read_as_it_was_written)
 {
     struct wp_call_order order = ring_rig_order(), parsed;
     char text[WP_CALL_ORDER_SIZE_MAX];
-    (void)state;
     memset(order.password, ' ', sizeof order.password - 1);
     memset(order.username, 'u', sizeof order.username - 1);
     memset(order.realm, 'r', sizeof order.realm - 1);
@@ -33,7 +28,7 @@ static void the_longest_order_is_read_as_it_was_written(void **state)
     }
 }
 
-static void an_order_with_one_bad_line_is_refused(void **state)
+TEST(an_order_with_one_bad_line_is_refused)
 {
     static const char *const changes[][2] = {{"to 4711", "to 4711@other.test"}, {"to 4711", "to "},
         {"to 4711", "to +"}, {"to 4711", "to 47\r11"}, {"to 4711", "to 4711\ntext hello"},
@@ -45,7 +40,6 @@ static void an_order_with_one_bad_line_is_refused(void **state)
         {"ring_ms 25000", "ring_ms 0"}, {"notice_ms 30000", "notice_ms 30000\n"}};
     struct wp_call_order order = ring_rig_order();
     char text[WP_CALL_ORDER_SIZE_MAX] = "", changed[2 * WP_CALL_ORDER_SIZE_MAX];
-    (void)state;
     wp_call_order_format(&order, text);
     for (size_t i = 0; i < RING_RIG_COUNT(changes); i++) {
         const char *line = strstr(text, changes[i][0]);
@@ -58,13 +52,12 @@ static void an_order_with_one_bad_line_is_refused(void **state)
     }
 }
 
-static void directory_numbers_become_speakable(void **state)
+TEST(directory_numbers_become_speakable)
 {
     static const char *const numbers[][2] = {{"+44 (0)20 7946 0100", "+44 20 7946 0100"}, {"4100", "4100"},
         {"+44 20 7946 0958", "+44 20 7946 0958"}, {"(555) 010-4477 X12", "555 010 4477 x12"},
         {"030/1234 ext. 5", "030 1234 x 5"}, {"*81#", "*81#"}, {"4100.", "4100"}, {"", "?"}, {"text", "?"},
         {"Bed 4", "?"}, {"0044 (0)20 7946", "0044 20 7946"}, {"(+44) (0)20", "+44 20"}, {"4001.0", "4001"}};
-    (void)state;
     for (size_t i = 0; i < RING_RIG_COUNT(numbers); i++) {
         struct wp_call_senders senders = {0};
         wp_call_senders_add(&senders, numbers[i][0]);
@@ -72,24 +65,22 @@ static void directory_numbers_become_speakable(void **state)
     }
 }
 
-static void the_first_three_different_senders_are_kept(void **state)
+TEST(the_first_three_different_senders_are_kept)
 {
     static const char *const numbers[] = {"1", "", "(1)", "2", "1", "3", "4"};
     struct wp_call_senders senders = {0};
     const struct wp_call_senders expected = {{"1", "?", "2"}};
-    (void)state;
     for (size_t i = 0; i < RING_RIG_COUNT(numbers); i++) {
         wp_call_senders_add(&senders, numbers[i]);
     }
     assert_memory_equal(&senders, &expected, sizeof expected);
 }
 
-static void events_have_only_known_words(void **state)
+TEST(events_have_only_known_words)
 {
     static const char *const others[] = {"", "busy", "busy status", "busy status -1", "busy status 486 Jane",
         "engaged status 486", "busy here 486"};
     struct wp_call_event event;
-    (void)state;
     assert_true(wp_call_event_parse("available hung 486", &event));
     assert_int_equal(event.type, WP_CALL_AVAILABLE);
     assert_int_equal(event.cause, WP_CALL_CAUSE_HUNG);
@@ -117,7 +108,7 @@ static int notice_read(struct ring_rig *rig, enum wp_call_kind kind, const struc
     return error;
 }
 
-static void the_notice_is_joined_from_recordings(void **state)
+TEST_WITH(the_notice_is_joined_from_recordings, ring_rig_setup, ring_rig_teardown)
 {
     static const char *const names[] = {"0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "plus", "star",
         "hash", "extension", "waiting", "unanswered", "test", "call", "another", "unlisted", "press"};
@@ -140,14 +131,4 @@ static void the_notice_is_joined_from_recordings(void **state)
     /* A WAV file would be played as noise. */
     ring_rig_write(rig, "7.ul", 0644, "RIFF....WAVE");
     assert_int_equal(notice_read(rig, WP_CALL_KIND_PROBE, &none), WP_E_NOT_FOUND);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_longest_order_is_read_as_it_was_written),
-        cmocka_unit_test(an_order_with_one_bad_line_is_refused),
-        cmocka_unit_test(directory_numbers_become_speakable),
-        cmocka_unit_test(the_first_three_different_senders_are_kept),
-        cmocka_unit_test(events_have_only_known_words), RING_RIG_TEST(the_notice_is_joined_from_recordings)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

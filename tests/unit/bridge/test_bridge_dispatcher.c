@@ -1,16 +1,12 @@
 /* The dispatcher against a scripted cluster of two shards, in fake time. The simulator has the real one. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "bridge/dispatch/dispatcher.h"
 #include "proto/schema.h"
+#include "tests/support/test.h"
 
 #define ACTION(name) WP__RING_ASK__ACTION__##name
 #define ASKS_MAX 64U
@@ -166,9 +162,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void the_oldest_ring_of_all_shards_gets_the_line(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(the_oldest_ring_of_all_shards_gets_the_line)
 {
-    (void)state;
     due_set(0, "bob", 1, 20);
     due_set(1, "cem", 2, 10);
     assert_string_equal(after(30000), "cem 4100; ");
@@ -176,9 +173,8 @@ static void the_oldest_ring_of_all_shards_gets_the_line(void **state)
     assert_string_equal(after(200), "cem ring-busy; bob 4100; ");
 }
 
-static void a_ring_without_the_senders_number_is_incomplete(void **state)
+TEST(a_ring_without_the_senders_number_is_incomplete)
 {
-    (void)state;
     rig.silent = 1U << ACTION(NUMBER);
     due_set(0, "bob", 1, 20);
     assert_string_equal(after(2000), "");
@@ -187,9 +183,8 @@ static void a_ring_without_the_senders_number_is_incomplete(void **state)
     assert_string_equal(after(200), "bob ring-confirmed; cause number-unavailable; ");
 }
 
-static void a_late_answer_starts_no_call(void **state)
+TEST(a_late_answer_starts_no_call)
 {
-    (void)state;
     due_set(0, "bob", 1, 20);
     rig.silent = 1U << ACTION(CLAIM);
     assert_string_equal(after(3000), "");
@@ -200,9 +195,8 @@ static void a_late_answer_starts_no_call(void **state)
     assert_string_equal(after(3000), "bob ring-stopped; ");
 }
 
-static void a_call_outlasts_the_connection_and_ends_when_the_cluster_says_so(void **state)
+TEST(a_call_outlasts_the_connection_and_ends_when_the_cluster_says_so)
 {
-    (void)state;
     due_set(0, "bob", 1, 20);
     assert_string_equal(after(1000), "bob 4100; ");
     wp_dispatcher_disconnected(rig.dispatcher);
@@ -213,9 +207,8 @@ static void a_call_outlasts_the_connection_and_ends_when_the_cluster_says_so(voi
     assert_string_equal(after(5000), "hang up; ");
 }
 
-static void a_dead_telephone_system_is_tried_every_15_s_and_holds_up_no_text(void **state)
+TEST(a_dead_telephone_system_is_tried_every_15_s_and_holds_up_no_text)
 {
-    (void)state;
     due_set(0, "bob", 1, 20);
     assert_string_equal(after(1000), "bob 4100; ");
     done(WP_RING(RING_UNAVAILABLE));
@@ -229,9 +222,8 @@ static void a_dead_telephone_system_is_tried_every_15_s_and_holds_up_no_text(voi
     assert_false(wp_dispatcher_status(rig.dispatcher).pbx_down);
 }
 
-static void a_number_that_stays_unavailable_holds_up_no_other(void **state)
+TEST(a_number_that_stays_unavailable_holds_up_no_other)
 {
-    (void)state;
     due_set(0, "bob", 1, 20);
     assert_string_equal(after(1000), "bob 4100; ");
     done(WP_RING(RING_UNAVAILABLE));
@@ -244,18 +236,16 @@ static void a_number_that_stays_unavailable_holds_up_no_other(void **state)
     assert_string_equal(after(1000), "bob 4100; ");
 }
 
-static void a_failed_probe_delays_a_call_by_two_seconds(void **state)
+TEST(a_failed_probe_delays_a_call_by_two_seconds)
 {
-    (void)state;
     wp_dispatcher_pbx_set(rig.dispatcher, false, rig.now_ms);
     due_set(0, "bob", 1, 20);
     assert_string_equal(after(2000), "");
     assert_string_equal(after(200), "bob 4100; ");
 }
 
-static void dead_shards_hold_up_no_other(void **state)
+TEST(dead_shards_hold_up_no_other)
 {
-    (void)state;
     rig.dead_shards = 25;
     assert_string_equal(after(30000), "");
     for (int i = 0; i < 5; i++) {
@@ -266,9 +256,8 @@ static void dead_shards_hold_up_no_other(void **state)
     }
 }
 
-static void a_stopping_bridge_hangs_up_and_claims_nothing(void **state)
+TEST(a_stopping_bridge_hangs_up_and_claims_nothing)
 {
-    (void)state;
     due_set(0, "bob", 1, 20);
     due_set(1, "cem", 1, 30);
     assert_string_equal(after(1000), "bob 4100; ");
@@ -276,22 +265,4 @@ static void a_stopping_bridge_hangs_up_and_claims_nothing(void **state)
     done(WP_RING(RING_STOPPED));
     assert_string_equal(after(3000), "hang up; bob ring-stopped; ");
     assert_int_equal(wp_dispatcher_status(rig.dispatcher).jobs, 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(the_oldest_ring_of_all_shards_gets_the_line),
-        TEST(a_ring_without_the_senders_number_is_incomplete),
-        TEST(a_late_answer_starts_no_call),
-        TEST(a_call_outlasts_the_connection_and_ends_when_the_cluster_says_so),
-        TEST(a_dead_telephone_system_is_tried_every_15_s_and_holds_up_no_text),
-        TEST(a_number_that_stays_unavailable_holds_up_no_other),
-        TEST(a_failed_probe_delays_a_call_by_two_seconds),
-        TEST(dead_shards_hold_up_no_other),
-        TEST(a_stopping_bridge_hangs_up_and_claims_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* The order of answers and the limits on input, with a protocol in which each line is a page or a command. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
+#include "tests/support/test.h"
 #include "tests/unit/bridge/bridge_rig.h"
 
 static struct bridge_rig rig;
@@ -84,9 +80,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void pages_are_pipelined_and_answered_in_order(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(pages_are_pipelined_and_answered_in_order)
 {
-    (void)state;
     send_text("a\nping\nb\nc");
     send_text("\n");
     assert_int_equal(rig.held_count, 3);
@@ -97,9 +94,8 @@ static void pages_are_pipelined_and_answered_in_order(void **state)
     assert_string_equal(bridge_rig_output(&rig), "a:yes pong b:no c:yes ");
 }
 
-static void in_lockstep_the_next_command_waits_for_the_answer(void **state)
+TEST(in_lockstep_the_next_command_waits_for_the_answer)
 {
-    (void)state;
     lines.lockstep = true;
     send_text("a\nb\n");
     assert_int_equal(rig.held_count, 1);
@@ -108,9 +104,8 @@ static void in_lockstep_the_next_command_waits_for_the_answer(void **state)
     assert_int_equal(rig.held_count, 2);
 }
 
-static void a_sender_that_never_waits_is_paused(void **state)
+TEST(a_sender_that_never_waits_is_paused)
 {
-    (void)state;
     for (int i = 0; i < 70; i++) {
         send_text("a\n");
     }
@@ -121,9 +116,8 @@ static void a_sender_that_never_waits_is_paused(void **state)
 }
 
 /* The later "yes" would be taken for the answer to the page that was deferred. */
-static void closing_without_an_answer_drops_the_later_answers(void **state)
+TEST(closing_without_an_answer_drops_the_later_answers)
 {
-    (void)state;
     send_text("a\nb\nc\nd\n");
     bridge_rig_answer(&rig, 2, WP_OK);
     bridge_rig_answer(&rig, 0, WP_OK);
@@ -133,9 +127,8 @@ static void closing_without_an_answer_drops_the_later_answers(void **state)
     assert_string_equal(bridge_rig_output(&rig), "a:yes ");
 }
 
-static void a_peer_that_has_finished_sending_still_gets_its_answers(void **state)
+TEST(a_peer_that_has_finished_sending_still_gets_its_answers)
 {
-    (void)state;
     send_text("a\nhalf");
     wp_exchange_input_end(rig.exchange);
     assert_int_equal(wp_exchange_phase(rig.exchange), WP_EXCHANGE_WAITING);
@@ -145,9 +138,8 @@ static void a_peer_that_has_finished_sending_still_gets_its_answers(void **state
     assert_int_equal(json_array_size(rig.pages), 1);
 }
 
-static void starting_tls_discards_what_was_sent_in_the_clear(void **state)
+TEST(starting_tls_discards_what_was_sent_in_the_clear)
 {
-    (void)state;
     send_text("a\ntls\ninjected\n");
     assert_int_equal(wp_exchange_phase(rig.exchange), WP_EXCHANGE_WAITING);
     bridge_rig_answer(&rig, 0, WP_OK);
@@ -159,9 +151,8 @@ static void starting_tls_discards_what_was_sent_in_the_clear(void **state)
     assert_null(wp_exchange_sender(rig.exchange));
 }
 
-static void a_message_over_the_limit_is_refused_even_if_it_arrives_whole(void **state)
+TEST(a_message_over_the_limit_is_refused_even_if_it_arrives_whole)
 {
-    (void)state;
     send_filler(rig.exchange, 100000);
     assert_int_equal(wp_exchange_phase(rig.exchange), WP_EXCHANGE_READING);
     send_text("\n");
@@ -170,9 +161,8 @@ static void a_message_over_the_limit_is_refused_even_if_it_arrives_whole(void **
     assert_int_equal(rig.notes[WP_BRIDGE_MALFORMED], 1);
 }
 
-static void large_messages_are_limited_and_leave_room_for_ordinary_ones(void **state)
+TEST(large_messages_are_limited_and_leave_room_for_ordinary_ones)
 {
-    (void)state;
     struct wp_exchange *others[WP_EXCHANGE_LARGE_MAX];
     for (unsigned i = 0; i < WP_EXCHANGE_LARGE_MAX; i++) {
         send_filler(rig.exchange, WP_EXCHANGE_SMALL_SIZE + 1);
@@ -190,9 +180,8 @@ static void large_messages_are_limited_and_leave_room_for_ordinary_ones(void **s
     assert_int_equal(rig.host.senders->items[0].large_count, 0);
 }
 
-static void composed_text_is_cleaned_and_cut_at_a_character(void **state)
+TEST(composed_text_is_cleaned_and_cut_at_a_character)
 {
-    (void)state;
     static const char raw[] = " \r\nK\x1b[2J 6.8\xb5\xc2\xb5g\r\nb\rc\xc2\x9b\t\n";
     static const char clean[] = "K [2J 6.8 \xc2\xb5g\nb\nc";
     struct wp_buffer text = WP_BUFFER_INIT;
@@ -208,19 +197,4 @@ static void composed_text_is_cleaned_and_cut_at_a_character(void **state)
         valid && text.size <= WP_BRIDGE_TEXT_SIZE_MAX && strstr(json_string_value(valid), "too long"));
     json_decref(valid);
     wp_buffer_free(&text);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {TEST(pages_are_pipelined_and_answered_in_order),
-        TEST(in_lockstep_the_next_command_waits_for_the_answer), TEST(a_sender_that_never_waits_is_paused),
-        TEST(closing_without_an_answer_drops_the_later_answers),
-        TEST(a_peer_that_has_finished_sending_still_gets_its_answers),
-        TEST(starting_tls_discards_what_was_sent_in_the_clear),
-        TEST(a_message_over_the_limit_is_refused_even_if_it_arrives_whole),
-        TEST(large_messages_are_limited_and_leave_room_for_ordinary_ones),
-        TEST(composed_text_is_cleaned_and_cut_at_a_character)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

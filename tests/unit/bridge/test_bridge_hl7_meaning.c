@@ -1,5 +1,6 @@
 /* A page keeps the meaning of an HL7 message: its flags, its patient, its times, and a device's codes. */
 #include "bridge/hl7/rule_check.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/hl7_rig.h"
 
 #define ORDER R01("1") DOE OBR("F1", "12")
@@ -26,9 +27,10 @@ static const char *body_of(const char *message)
     return strstr(page(0, "text"), "bed A\n") + strlen("bed A\n");
 }
 
-static void critical_flags_have_many_spellings(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(critical_flags_have_many_spellings)
 {
-    (void)state;
     static const char *const critical[] = {"HHH", "lll", "CH", "CL", "C", "PANIC", "Critical High", "H,HH",
         "H HH", "L; LL", "HH*", ">", "<", "H~CRIT", "X^Critically high", "^Panic", "X^^L^CH"};
     for (size_t i = 0; i < COUNT(critical); i++) {
@@ -45,9 +47,8 @@ static void critical_flags_have_many_spellings(void **state)
     assert_has(page(0, "text"), "mmol/L [H,HH]\n");
 }
 
-static void an_unknown_flag_is_urgent_and_reported(void **state)
+TEST(an_unknown_flag_is_urgent_and_reported)
 {
-    (void)state;
     static const char *const unknown[] = {
         "H*", "++", "H,XH", "^Very odd", "N~H~L~A~B~D~U~W~S~R~I~MS~VS~NEG~POS~IND~DET~XH"};
     for (size_t i = 0; i < COUNT(unknown); i++) {
@@ -66,9 +67,8 @@ static void an_unknown_flag_is_urgent_and_reported(void **state)
     assert_string_equal(page(0, "lane"), "urgent");
 }
 
-static void only_a_rule_that_lists_a_flag_lowers_it(void **state)
+TEST(only_a_rule_that_lists_a_flag_lowers_it)
 {
-    (void)state;
     rig_start("", "{code: K, flags: XH, lane: stat}, {flags: [DC, '<', Critical High], lane: routine},"
                   "{code: NA, lane: routine, to: '#renal'}, {flags: H, lane: none}, {lane: none}");
     static const char *const cases[][3] = {{"K", "XH", "stat"}, {"K", "H,XH", "stat"}, {"K", "DC", "routine"},
@@ -100,9 +100,8 @@ static const char *warnings_of(const char *rules)
     return warnings;
 }
 
-static void a_rule_that_never_matches_is_reported(void **state)
+TEST(a_rule_that_never_matches_is_reported)
 {
-    (void)state;
     static const char *const cases[][2] = {{"{flags: H HH, lane: stat}", "\"H HH\" in \"flags\" never"},
         {"{flags: H/HH, lane: stat}", "\"H/HH\" in \"flags\" never"}, {"{code: K NA, lane: stat}", "commas"},
         {"{code: 2823-3;2951-2, lane: stat}", "commas"}, {"{code: TROP GLUC, lane: stat}", "commas"},
@@ -127,9 +126,8 @@ static void a_rule_that_never_matches_is_reported(void **state)
         "");
 }
 
-static void the_patient_has_the_record_number(void **state)
+TEST(the_patient_has_the_record_number)
 {
-    (void)state;
     static const char *const cases[][2] = {{"|000-12-3456^^^SSA^SS~4711^^^NORTH^MR||Doe", "Doe, ID 4711\n"},
         {"|\"\"^^^STATE^NI~4711^^^NORTH^PI||~Doe", "Doe, ID 4711\n"},
         {"|E1^^^EPI~4711^^^MRN||Doe", "ID 4711\n"},
@@ -144,9 +142,8 @@ static void the_patient_has_the_record_number(void **state)
     }
 }
 
-static void a_note_stays_with_its_patient(void **state)
+TEST(a_note_stays_with_its_patient)
 {
-    (void)state;
     transmit(R01("1") "PID|1||1\rNTE|1||On dialysis\r" OBR("F1", "") OBX("K", "1", "", "F") OBR("F2", "")
             OBX("NA", "1", "", "F") "PID|2||2\rNTE|1||Fasting\rPID|3||3\r" OBX("K", "1", "", "F"));
     assert_has(page(0, "text"), "\nGeneral note: On dialysis");
@@ -154,9 +151,8 @@ static void a_note_stays_with_its_patient(void **state)
     assert_string_equal(page(2, "text"), "Result\nPatient not named, ID 3\nK: 1 mmol/L");
 }
 
-static void each_value_has_its_time(void **state)
+TEST(each_value_has_its_time)
 {
-    (void)state;
     static const char *const cases[][2] = {
         {UNDATED AT("K", "1", "202602270630") AT("NA", "2", "20260227063015"),
             "K: 1 mmol/L\nNA: 2 mmol/L\nOrder: CHEM\nObserved 2026-02-27 06:30"},
@@ -176,9 +172,8 @@ static void each_value_has_its_time(void **state)
     }
 }
 
-static void a_fragment_needs_its_patient(void **state)
+TEST(a_fragment_needs_its_patient)
 {
-    (void)state;
 #define FRAGMENT MSH("ORU^R01", "2", "P|2.5||part-2")
     assert_has(body_of(R01("1") POTASSIUM "DSC|part-2|F\r"), "[the rest was sent separately");
     static const char *const refused[] = {FRAGMENT OBX("K", "6.8", "HH", "F"),
@@ -191,9 +186,8 @@ static void a_fragment_needs_its_patient(void **state)
     assert_has(transmit(MSH("ORU^R01", "3", "P|2.5||AL") OBX("K", "6.8", "HH", "F")), "MSA|AA|3");
 }
 
-static void point_of_care_and_specimen_results_page(void **state)
+TEST(point_of_care_and_specimen_results_page)
 {
-    (void)state;
     assert_has(body_of(MSH("ORU^R30^ORU_R30", "1", "P|2.6") DOE "ORC|NW\r" OBR("", "12")
                        OBX("GLU", "1.2", "LL", "F")),
         "GLU: 1.2 mmol/L [LL]");
@@ -227,9 +221,8 @@ static void point_of_care_and_specimen_results_page(void **state)
     assert_true(page_count() == 1 && strcmp(page(0, "lane"), "stat") == 0);
 }
 
-static void a_susceptibility_names_its_organism(void **state)
+TEST(a_susceptibility_names_its_organism)
 {
-    (void)state;
 #define ORGANISM(type, id, name) "OBX|1|" type "|ORG^Organism|" id "|" name "\r"
 #define MIC(id, value, flag) "OBX|2|ST|CIP|" id "|" value "|||" flag "\r"
 #define CULTURE UNDATED ORGANISM("CE", "1", "^E. coli") ORGANISM("CE", "2", "^S. aureus")
@@ -256,9 +249,8 @@ static void a_susceptibility_names_its_organism(void **state)
     assert_has(body_of(CULTURE MIC("2", ">4", "R~AA")), "(#2, Organism: S. aureus)\n[2 more results");
 }
 
-static void a_control_pages_nobody(void **state)
+TEST(a_control_pages_nobody)
 {
-    (void)state;
 #define ROLE(role) "SPM|1|S1||SER|||||||" role "\r"
 #define HIGH OBR("F1", "12") OBX("K", "7.9", "HH", "F")
     static const char *const controls[] = {R22 ROLE("Q^Control^HL70369") HIGH, R22 DOE ROLE("C") HIGH,
@@ -277,9 +269,8 @@ static void a_control_pages_nobody(void **state)
     }
 }
 
-static void remarks_on_a_specimen_are_shown(void **state)
+TEST(remarks_on_a_specimen_are_shown)
 {
-    (void)state;
 #define REMARKS(type, remarks) "SPM|1|S1||" type "|||||||||||||||||" remarks "\r"
     assert_has(body_of(R01("1") POTASSIUM REMARKS("^Serum", "|||HEM^Hemolyzed^HL70493~CLOT")),
         "Specimen: Serum; condition: Hemolyzed; condition: CLOT\n");
@@ -289,17 +280,15 @@ static void remarks_on_a_specimen_are_shown(void **state)
         "Specimen: SER\nSpecimen: UR\nSpecimen: PLAS; condition: HEM\n");
 }
 
-static void a_note_outside_its_field_is_shown(void **state)
+TEST(a_note_outside_its_field_is_shown)
 {
-    (void)state;
 #define NOTES "NTE|1|L||Redraw\rNTE|2|L||RE^Remark\rNTE|3|L|Called|X\r"
     assert_has(body_of(R01("1") POTASSIUM NOTES), "\nNote: Redraw\nCalled\nOrder");
     assert_has(body_of(R40 "OBX|1|ST|196670||Low\r" NOTES), "Low\nRedraw\nCalled\n2026");
 }
 
-static void a_devices_codes_read_as_words(void **state)
+TEST(a_devices_codes_read_as_words)
 {
-    (void)state;
     static const char *const cases[][2] = {{"ST|199684^MDC_EVT_ECG_ASYSTOLE^MDC||", "Asystole"},
         {"ST|199684||", "Asystole"}, {"ST|199684^MDC_EVT_ECG_ASYSTOLE^MDC||***ASYSTOLE", "***ASYSTOLE"},
         {"ST|199806^MDC_EVT_ECG_V_FIB^MDC||***", "Ventricular fibrillation: ***"},
@@ -322,9 +311,8 @@ static void a_devices_codes_read_as_words(void **state)
     assert_true(page(1, "alert_key")[0] && strcmp(page(0, "condition"), page(1, "condition")) != 0);
 }
 
-static void headers_and_waveforms_are_no_values(void **state)
+TEST(headers_and_waveforms_are_no_values)
 {
-    (void)state;
 #define HEADER "OBX|1||69965^MDC_DEV_MON_PHYSIO_MULTI_PARAM_MDS^MDC|1.0.0.0|||||||X|||202603010801\r"
 #define WAVE "OBX|3|NA|131330^MDC_ECG_ELEC_POTL_II^MDC||1^5^-3^80|uV\r"
     assert_string_equal(body_of(UNDATED HEADER "OBX|2||69798^^MDC||||||||X\r" WAVE
@@ -338,26 +326,4 @@ static void headers_and_waveforms_are_no_values(void **state)
                                            "OBR|2||9|69122^MDC_OBS_WAVE_NONCTS^MDC\r" HEADER WAVE),
         "Asystole\n[waveform not shown]\n2026-03-01 08:01");
     assert_true(page_count() == 1 && strcmp(page(0, "lane"), "stat") == 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        HL7_TEST(critical_flags_have_many_spellings),
-        HL7_TEST(an_unknown_flag_is_urgent_and_reported),
-        HL7_TEST(only_a_rule_that_lists_a_flag_lowers_it),
-        HL7_TEST(a_rule_that_never_matches_is_reported),
-        HL7_TEST(the_patient_has_the_record_number),
-        HL7_TEST(a_note_stays_with_its_patient),
-        HL7_TEST(each_value_has_its_time),
-        HL7_TEST(a_fragment_needs_its_patient),
-        HL7_TEST(point_of_care_and_specimen_results_page),
-        HL7_TEST(a_susceptibility_names_its_organism),
-        HL7_TEST(a_control_pages_nobody),
-        HL7_TEST(remarks_on_a_specimen_are_shown),
-        HL7_TEST(a_note_outside_its_field_is_shown),
-        HL7_TEST(a_devices_codes_read_as_words),
-        HL7_TEST(headers_and_waveforms_are_no_values),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

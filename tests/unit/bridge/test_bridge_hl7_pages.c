@@ -1,4 +1,5 @@
 /* The pages that HL7 results and alarms become: text, lane, recipients and keys. */
+#include "tests/support/test.h"
 #include "tests/unit/bridge/hl7_rig.h"
 
 #define ORDER R01("1") DOE OBR("F1", "12^Lee^Kim")
@@ -41,9 +42,10 @@ static bool repeats(const char *one, const char *other)
     return agree(one, other, "repeat_key") && agree(one, other, "repeat_content");
 }
 
-static void a_critical_result_goes_first_and_as_stat(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(a_critical_result_goes_first_and_as_stat)
 {
-    (void)state;
     transmit(ORDER "NTE|1||Drawn late\r" OBX("CL^Chloride", "101", "N", "F") OBX("NA^Sodium", "131", "L",
         "P") "OBX|3|NM|K^Potassium||6.80|mmol/L|3.5-5.1|HH|||F\rNTE|1||Haemolysed\r");
     assert_int_equal(page_count(), 1);
@@ -56,9 +58,8 @@ static void a_critical_result_goes_first_and_as_stat(void **state)
         "late");
 }
 
-static void flags_and_states_choose_the_lane(void **state)
+TEST(flags_and_states_choose_the_lane)
 {
-    (void)state;
     static const char *const cases[][3] = {{ORDER OBX("K", "1", "LL", "F"), "stat", "[LL]"},
         {ORDER OBX("K", "1", "A~aa", "F"), "stat", "[A aa]"},
         {ORDER OBX("K", "1", "HH^Critical high^HL70078", "F"), "stat", "[HH]"},
@@ -81,9 +82,8 @@ static void flags_and_states_choose_the_lane(void **state)
     }
 }
 
-static void values_and_units_are_unchanged(void **state)
+TEST(values_and_units_are_unchanged)
 {
-    (void)state;
     static const char *const cases[][2] = {{"SN|X||>^90|mIU/L^^UCUM", ">90 mIU/L"},
         {"SN|X||^1^:^128", "1:128"}, {"SN|X||^1^^2", "1 2"}, {"NM|X||-0.50|10^9/L", "-0.50 10^9/L"},
         {"NM|X||3|10\\S\\9/L^^UCUM", "3 10^9/L"}, {"NM|X||31|kg/m^2", "31 kg/m^2"},
@@ -99,9 +99,8 @@ static void values_and_units_are_unchanged(void **state)
     }
 }
 
-static void patients_and_orders_are_kept_apart(void **state)
+TEST(patients_and_orders_are_kept_apart)
 {
-    (void)state;
     transmit(R01("1") DOE "ORC|RE|||||||||||31\r" OBR("F1", "") OBX("K", "6.8", "HH", "F") OBR("F2", "")
             OBX("NA", "112", "LL", "F") "PID|2||4712||Roe^Sam\r" OBR("F1", "13") OBX("K", "1.9", "LL", "F"));
     assert_int_equal(page_count(), 3);
@@ -118,9 +117,8 @@ static void patients_and_orders_are_kept_apart(void **state)
     assert_string_equal(page(1, "alert_key"), "");
 }
 
-static void a_page_is_short_but_has_every_critical_value(void **state)
+TEST(a_page_is_short_but_has_every_critical_value)
 {
-    (void)state;
     transmit_many(ORDER, OBX("T%u", "1", "N", "F"), 3000, OBX("K", "6.8", "HH", "F"));
     assert_int_equal(page_count(), 1);
     assert_has(page(0, "text"), "bed A\nK: 6.8 mmol/L [HH]\nT0: 1");
@@ -149,9 +147,8 @@ static void a_page_is_short_but_has_every_critical_value(void **state)
     assert_has(page(0, "text"), "µ [cut]\n");
 }
 
-static void one_order_makes_few_pages(void **state)
+TEST(one_order_makes_few_pages)
 {
-    (void)state;
     transmit_many(ORDER "OBX|1|TX|CT||", "word ", 200000, "Bleed|||AA\r" OBX("K", "6.8", "HH", "F"));
     assert_int_equal(page_count(), 2);
     assert_has(page(0, "text"), "CT: word word");
@@ -161,9 +158,8 @@ static void one_order_makes_few_pages(void **state)
     assert_has(page(4, "text"), "[HH]\n[the rest is too long to show");
 }
 
-static void only_the_same_message_is_a_repeat(void **state)
+TEST(only_the_same_message_is_a_repeat)
 {
-    (void)state;
     assert_true(
         repeats(R01("1") POTASSIUM, "MSH|^~\\&|LAB|NORTH|PAGER|SOUTH|2027||ORU^R01|1|P|2.5\n" POTASSIUM));
     assert_false(repeats(R01("1") POTASSIUM, R01("2") POTASSIUM));
@@ -172,9 +168,8 @@ static void only_the_same_message_is_a_repeat(void **state)
     assert_true(agree(R01("1") POTASSIUM, ORDER OBX("K", "7", "HH", "F"), "repeat_key"));
 }
 
-static void a_correction_replaces_only_what_it_restates(void **state)
+TEST(a_correction_replaces_only_what_it_restates)
 {
-    (void)state;
     const char *key = "alert_key", *both = ORDER OBX("K", "6.8", "HH", "F") OBX("NA", "112", "LL", "F");
     assert_true(
         agree(R01("2") POTASSIUM, ORDER OBX("NA", "140", "N", "F") OBX("K^Potassium", "4.1", "N", "C"), key));
@@ -189,9 +184,8 @@ static void a_correction_replaces_only_what_it_restates(void **state)
     assert_false(agree(R01("2") POTASSIUM, ORDER OBX("K^Potassium", "7", "HH", "F|||202603010900"), key));
 }
 
-static void rules_choose_lane_and_recipients(void **state)
+TEST(rules_choose_lane_and_recipients)
 {
-    (void)state;
     rig_start("",
         "{code: TROP, place: [3 West, 4w], lane: stat, to: ['%cardio', 'md:{ordering}', '{copies}']},"
         "{code: INR, flags: HH, lane: urgent}, {code: GLU, lane: routine, to: '#diabetes'},"
@@ -217,9 +211,8 @@ static void rules_choose_lane_and_recipients(void **state)
     assert_string_equal(page(0, "to"), "77");
 }
 
-static void an_alarm_pages_by_priority_and_place(void **state)
+TEST(an_alarm_pages_by_priority_and_place)
 {
-    (void)state;
     transmit(R40("1") DOE FIRST "PRT|1|AD||AR|55^Poe||||||||||^^^^^^5550123\r" SPO2("L~PH~SP", "78")
             PHASE("start", "active"));
     assert_string_equal(page(0, "lane"), "stat");
@@ -240,9 +233,8 @@ static void an_alarm_pages_by_priority_and_place(void **state)
     assert_true(page_count() == 0 && rig.notes[WP_BRIDGE_IGNORED] == 1);
 }
 
-static void phases_page_cancel_or_leave_the_page(void **state)
+TEST(phases_page_cancel_or_leave_the_page)
 {
-    (void)state;
     static const char *const cases[][3] = {{"start", "active", "send"}, {"start_only", "inactive", "send"},
         {"tpoint", "inactive", "send"}, {"present", "", "send"}, {"escalate", "active", "send"},
         {"deescalate", "active", "send"}, {"update", "latched", "send"}, {"continue", "active", "send"},
@@ -270,9 +262,8 @@ static void phases_page_cancel_or_leave_the_page(void **state)
     assert_true(page_count() == 1 && rig.notes[WP_BRIDGE_IGNORED] == 1);
 }
 
-static void an_alarm_is_known_again_by_its_key(void **state)
+TEST(an_alarm_is_known_again_by_its_key)
 {
-    (void)state;
 #define START(id, alert) R40(id) DOE alert SPO2("PH", "78") PHASE("start", "active")
 #define GOING_ON(id, priority, value)                                                                        \
     R40(id) DOE LATER("20260301080" id) SPO2(priority, value) PHASE("continue", "active")
@@ -289,9 +280,8 @@ static void an_alarm_is_known_again_by_its_key(void **state)
         R40("2") "PID|1||4712\rPV1|||ICU\r" FIRST PHASE("end", ""), "alert_key"));
 }
 
-static void another_event_or_patient_has_another_key(void **state)
+TEST(another_event_or_patient_has_another_key)
 {
-    (void)state;
 #define EVENT(patient, event) R40("1") "PID|1||" patient "\rPV1|||4W^412^A\r" FIRST "OBX|1|ST|" event "\r"
 #define HIGH(source, value) "196648^MDC_EVT_HI||High|||PH\rOBX|2|NM|" source "||" value
     const char *key = "alert_key", *asystole = EVENT("1", "3076||Asystole|||PH");
@@ -307,9 +297,8 @@ static void another_event_or_patient_has_another_key(void **state)
 }
 
 /* Some devices date every message with the alarm's start. */
-static void a_change_that_happens_again_is_no_repeat(void **state)
+TEST(a_change_that_happens_again_is_no_repeat)
 {
-    (void)state;
 #define CHANGE(id, phase) R40(id) DOE FIRST SPO2("PH", "78") PHASE(phase, "active")
     assert_true(repeats(CHANGE("2", "escalate"), CHANGE("2", "escalate")));
     assert_false(repeats(CHANGE("2", "escalate"), CHANGE("4", "escalate")));
@@ -336,9 +325,8 @@ static json_int_t revision(const char *observed, const char *reported, const cha
     return date;
 }
 
-static void a_results_status_dates_it_where_its_time_does_not(void **state)
+TEST(a_results_status_dates_it_where_its_time_does_not)
 {
-    (void)state;
     static const char *const times[] = {"", "x", "20260301", "2026030109", "202603010900", "20260301090030",
         "20260301083000-0500", "20260301083000+x", "19000101000000", "20270101000000", "20261399999999"};
     const size_t count = sizeof times / sizeof times[0];
@@ -365,9 +353,8 @@ static void a_results_status_dates_it_where_its_time_does_not(void **state)
     assert_string_equal(page(0, "condition"), "result");
 }
 
-static void reports_of_one_status_are_dated_only_as_far_as_is_certain(void **state)
+TEST(reports_of_one_status_are_dated_only_as_far_as_is_certain)
 {
-    (void)state;
     static const struct {
         const char *observed, *first, *second;
         bool certain;
@@ -399,9 +386,8 @@ static void reports_of_one_status_are_dated_only_as_far_as_is_certain(void **sta
     assert_has(page(0, "text"), "check that they have this correction]");
 }
 
-static void every_phase_of_an_alarm_states_its_time(void **state)
+TEST(every_phase_of_an_alarm_states_its_time)
 {
-    (void)state;
 #define AT(time, phase) R40("1") DOE LATER(time) SPO2("PH", "78") PHASE(phase, "")
     const json_int_t start_s = 1772352060;
     assert_int_equal(alert_time(AT("20260301080100", "start")), start_s);
@@ -428,9 +414,8 @@ static json_int_t severity(const char *message)
     return json_integer_value(json_object_get(json_array_get(rig.pages, 0), "severity"));
 }
 
-static void an_alarm_that_continues_names_its_key_and_condition(void **state)
+TEST(an_alarm_that_continues_names_its_key_and_condition)
 {
-    (void)state;
     assert_true(agree(START("1", FIRST), GOING_ON("2", "PM", "88"), "condition"));
     assert_string_equal(page(0, "continues"), page(0, "alert_key"));
     assert_false(agree(START("1", FIRST), R40("2") "PID|1||4712\r" FIRST SPO2("PH", "78"), "condition"));
@@ -444,35 +429,8 @@ static void an_alarm_that_continues_names_its_key_and_condition(void **state)
     assert_string_not_equal(page(0, "continues"), "");
 }
 
-static void only_a_correction_of_a_result_states_a_severity(void **state)
+TEST(only_a_correction_of_a_result_states_a_severity)
 {
-    (void)state;
     assert_int_equal(severity(ORDER OBX("K", "7", "HH", "F")), 0);
     assert_int_equal(severity(ORDER OBX("K", "4.1", "N", "C")), 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        HL7_TEST(a_critical_result_goes_first_and_as_stat),
-        HL7_TEST(flags_and_states_choose_the_lane),
-        HL7_TEST(values_and_units_are_unchanged),
-        HL7_TEST(patients_and_orders_are_kept_apart),
-        HL7_TEST(a_page_is_short_but_has_every_critical_value),
-        HL7_TEST(one_order_makes_few_pages),
-        HL7_TEST(only_the_same_message_is_a_repeat),
-        HL7_TEST(a_correction_replaces_only_what_it_restates),
-        HL7_TEST(rules_choose_lane_and_recipients),
-        HL7_TEST(an_alarm_pages_by_priority_and_place),
-        HL7_TEST(only_a_correction_of_a_result_states_a_severity),
-        HL7_TEST(phases_page_cancel_or_leave_the_page),
-        HL7_TEST(a_results_status_dates_it_where_its_time_does_not),
-        HL7_TEST(reports_of_one_status_are_dated_only_as_far_as_is_certain),
-        HL7_TEST(an_alarm_is_known_again_by_its_key),
-        HL7_TEST(another_event_or_patient_has_another_key),
-        HL7_TEST(a_change_that_happens_again_is_no_repeat),
-        HL7_TEST(an_alarm_that_continues_names_its_key_and_condition),
-        HL7_TEST(every_phase_of_an_alarm_states_its_time),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

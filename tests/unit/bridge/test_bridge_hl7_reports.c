@@ -1,4 +1,5 @@
 /* Narrative reports and device alarms, in the layouts that radiology systems and pumps send. */
+#include "tests/support/test.h"
 #include "tests/unit/bridge/hl7_rig.h"
 
 /* `rest` begins with OBR-25. */
@@ -28,9 +29,10 @@ static bool share_key(const char *one, const char *other, size_t index)
     return key[0] && strcmp(key, page(index, "alert_key")) == 0;
 }
 
-static void an_alarms_event_need_not_come_first(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(an_alarms_event_need_not_come_first)
 {
-    (void)state;
 #define PUMP(before, event) ALARM("ICU") before "OBX|2|ST|" event "\r"
 #define RATE "OBX|1|NM|157784||5\r"
 #define NAME "OBX|1|ST|DEVICE||P17\r"
@@ -44,18 +46,16 @@ static void an_alarms_event_need_not_come_first(void **state)
     assert_false(share_key(PUMP("", "196670") SERIAL RATE, PUMP("", "196670") SERIAL "OBX|3|NM|P\r" END, 0));
 }
 
-static void a_limit_alarm_has_its_direction_and_source(void **state)
+TEST(a_limit_alarm_has_its_direction_and_source)
 {
-    (void)state;
 #define LOW(source) ALARM("ICU") "OBX|1|CWE|196670^MDC_EVT_LO^MDC||" source "^MDC\r"
     expect(LOW("1^MDC_BLOOD_FLOW"), "urgent", "\nLow: Blood flow");
     expect(ALARM("ICU") "OBX|1|ST|196648||Pulse\r", "urgent", "\nHigh: Pulse");
     assert_false(share_key(LOW("1^MDC_BLOOD_FLOW"), LOW("2^MDC_TEMP") END, 0));
 }
 
-static void an_addendum_replaces_nothing(void **state)
+TEST(an_addendum_replaces_nothing)
 {
-    (void)state;
 #define APPENDED REPORT("C") TEXT("&GDT", "Old fracture", "", "B")
     assert_false(share_key(REPORT("F") BLEED, APPENDED, 0));
     expect(APPENDED, "urgent", "Old fracture, addendum");
@@ -66,9 +66,8 @@ static void an_addendum_replaces_nothing(void **state)
     assert_true(share_key(REPORT("F") BLEED, REPORT("C") TEXT("&GDT", "No bleed", "", "C"), 0));
 }
 
-static void a_correction_ends_every_part(void **state)
+TEST(a_correction_ends_every_part)
 {
-    (void)state;
     char key[KEY_SIZE];
     transmit_many(REPORT("P") "OBX|1|TX|R||", "word ", 3000, "left|||AA\r");
     (void)snprintf(key, sizeof key, "%s", page(1, "alert_key"));
@@ -87,9 +86,8 @@ static void a_correction_ends_every_part(void **state)
     assert_has(page(0, "text"), "[cut]");
 }
 
-static void stat_has_several_spellings(void **state)
+TEST(stat_has_several_spellings)
 {
-    (void)state;
 #define TORSION TEXT("R", "Torsion", "", "F")
     expect(REPORT("F||^^^^^STAT") TORSION, "urgent", "Torsion");
     expect(REPORT("F||^^^^^R~^^^^^S&Now") TORSION, "urgent", "Torsion");
@@ -97,9 +95,8 @@ static void stat_has_several_spellings(void **state)
     expect(REPORT("F||^^^^^Standard^S") TORSION, "routine", "Torsion");
 }
 
-static void a_combined_report_reaches_each_provider_once(void **state)
+TEST(a_combined_report_reaches_each_provider_once)
 {
-    (void)state;
 #define COMBINED(provider)                                                                                   \
     R01("1")                                                                                                 \
     DOE "ORC|CN\r" EXAM("Head", provider, "F||^^^^^S") "ORC|RE\r" EXAM("Spine", "12", "F")                   \
@@ -117,9 +114,8 @@ static void a_combined_report_reaches_each_provider_once(void **state)
     expect(COMBINED("12"), "stat", "Bleed");
 }
 
-static void a_cancelled_order_says_so(void **state)
+TEST(a_cancelled_order_says_so)
 {
-    (void)state;
     expect(REPORT("X") BLEED, "stat", "CRITICAL RESULT, CANCELLED\n");
     expect(REPORT("Canceled") TORSION, "routine", "Torsion, cancelled");
     expect(R01("1") "ORC|OC\r" EXAM("CT", "12", "") TORSION, "routine", "CANCELLED RESULT\n");
@@ -127,9 +123,8 @@ static void a_cancelled_order_says_so(void **state)
     assert_true(share_key(REPORT("F") BLEED, REPORT("X") BLEED, 0));
 }
 
-static void an_amended_report_is_a_correction(void **state)
+TEST(an_amended_report_is_a_correction)
 {
-    (void)state;
     expect(REPORT("F") TEXT("R", "Melanoma", "", "A"), "urgent", "AMENDED: R: Melanoma");
     expect(REPORT("M") TEXT("R", "Melanoma", "", "P"), "urgent", "CORRECTED RESULT\n");
     expect(REPORT("Edited Result") TORSION, "urgent", "CORRECTED RESULT\n");
@@ -138,9 +133,8 @@ static void an_amended_report_is_a_correction(void **state)
     expect(REPORT("A") TORSION, "routine", "Result\n");
 }
 
-static void a_critical_category_brings_its_report(void **state)
+TEST(a_critical_category_brings_its_report)
 {
-    (void)state;
 #define CATEGORY REPORT("F") "OBX|1|CE|CAT||^Emergent|||AA\r"
     transmit_many(REPORT("F"), "OBX|2|ST|&GDT||Normal heart\r", 90, TEXT("&IMP", "Bleed", "", "F"));
     assert_has(page(0, "text"), "Bleed");
@@ -150,26 +144,23 @@ static void a_critical_category_brings_its_report(void **state)
     assert_has(page(0, "text"), "DX: Bleed");
 }
 
-static void the_side_is_shown(void **state)
+TEST(the_side_is_shown)
 {
-    (void)state;
     expect(R01("1") "OBR|1|||XR|||||||||||^^^K&Knee^L&Left\r" BLEED, "stat", "Order: XR (Knee, Left)");
     expect(REPORT("F|||||||||||||||||||||^Upright~LT^Left") BLEED, "stat", "Order: CT (Upright, Left)");
     expect(REPORT("F") BLEED "SPM|1|||^Fluid||||^Knee|^Left\r", "stat", "Specimen: Fluid, Knee, Left");
 }
 
-static void the_whole_place_is_shown(void **state)
+TEST(the_whole_place_is_shown)
 {
-    (void)state;
 #define BLUE(place) ALARM("ICU^1^A" place) "OBX|1|ST|196616||Code blue\r"
     expect(BLUE("^N^^^B^3^Bathroom"), "urgent", "\nICU, room 1, bed A, building B, floor 3, Bathroom\n");
     assert_false(share_key(BLUE("^^^^B"), BLUE("^^^^C") END, 0));
     assert_int_equal(page_count(), 1); /* The key of 0.3.0 may be another alarm's, so it is not cancelled. */
 }
 
-static void a_report_in_notes_pages(void **state)
+TEST(a_report_in_notes_pages)
 {
-    (void)state;
     transmit_many(REPORT("F"), "NTE|1||Normal heart\r", 900, "NTE|2||Bleed\r");
     assert_has(page(0, "text"), "\nBleed\nOrder: CT");
     assert_null(strstr(page(0, "text"), "Note:"));
@@ -177,9 +168,8 @@ static void a_report_in_notes_pages(void **state)
     assert_int_equal(page_count(), 0);
 }
 
-static void a_line_of_a_report_is_no_organism(void **state)
+TEST(a_line_of_a_report_is_no_organism)
 {
-    (void)state;
 #define LINES(type, first, second)                                                                           \
     REPORT("F")                                                                                              \
     "OBX|1|" type "|" first "|1|Right\rOBX|2|" type "|" first "|2|Left\rOBX|3|" type "|" second "|1|Mass\r"
@@ -188,25 +178,22 @@ static void a_line_of_a_report_is_no_organism(void **state)
     expect(LINES("TX", "^Site", "^Diagnosis"), "routine", "Mass (#1, Site: Right)\n");
 }
 
-static void an_analysers_qualifier_is_no_name(void **state)
+TEST(an_analysers_qualifier_is_no_name)
 {
-    (void)state;
     expect(REPORT("F") OBX("^^^K+^M", "7", "HH", "F"), "stat", "\nK+ (M): 7");
     expect(REPORT("F") OBX("^^^WBC^804-5^1", "7", "HH", "F"), "stat", "\nWBC (804-5): 7");
     expect(REPORT("F") OBX("^^^17^Potassium^L", "7", "HH", "F"), "stat", "\nPotassium: 7");
 }
 
-static void a_test_may_be_named_in_its_sub_id(void **state)
+TEST(a_test_may_be_named_in_its_sub_id)
 {
-    (void)state;
     expect(REPORT("F") "OBX|1|NM|2|TBil|400\rOBX|2|NM||K|4\r", "routine", "\n2 (TBil): 400\nK: 4\n");
     expect(REPORT("F") "OBX|1|TX||HIV|No\rOBX|2|TX||HBV|Yes\r", "routine", "\nHIV: No\nHBV: Yes\n");
     expect(REPORT("F") "OBX|1|NM|K|1.1|4\rOBX|2|NM|2^Na|a|140\r", "routine", "\nK: 4\nNa: 140\n");
 }
 
-static void repeated_groups_keep_their_order(void **state)
+TEST(repeated_groups_keep_their_order)
 {
-    (void)state;
 #define ST(test, value, flag) "OBX|1|ST|" test "||" value "|||" flag "\r"
 #define GROUPS(one, other)                                                                                   \
     REPORT("F") ST(one, "a", "AA") ST("MEM", "S", "") ST(other, "b", "AA") ST("GEN", "R", "")
@@ -223,9 +210,8 @@ static bool replaces(const char *earlier, const char *later)
     return share_key(earlier, later, 0);
 }
 
-static void another_specimen_or_isolate_replaces_nothing(void **state)
+TEST(another_specimen_or_isolate_replaces_nothing)
 {
-    (void)state;
 #define GROWTH(rest, spm) REPORT(rest) TEXT("GS", "Yeast", "AA", "") spm
     assert_false(replaces(GROWTH("P", "SPM|1|B1"), GROWTH("F", "SPM|1|B2")));
     assert_string_equal(page(1, "action"), "cancel"); /* Its own surplus parts end. */
@@ -243,28 +229,4 @@ static void another_specimen_or_isolate_replaces_nothing(void **state)
     /* A report that names no specimen may be about any. */
     assert_false(replaces(GROWTH("F", "SPM|1|B1"), GROWTH("C", "")));
     assert_false(replaces(GROWTH("F", ""), GROWTH("C", "SPM|1|B1")));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        HL7_TEST(an_alarms_event_need_not_come_first),
-        HL7_TEST(a_limit_alarm_has_its_direction_and_source),
-        HL7_TEST(an_addendum_replaces_nothing),
-        HL7_TEST(a_correction_ends_every_part),
-        HL7_TEST(stat_has_several_spellings),
-        HL7_TEST(a_combined_report_reaches_each_provider_once),
-        HL7_TEST(a_cancelled_order_says_so),
-        HL7_TEST(an_amended_report_is_a_correction),
-        HL7_TEST(a_critical_category_brings_its_report),
-        HL7_TEST(the_side_is_shown),
-        HL7_TEST(the_whole_place_is_shown),
-        HL7_TEST(a_report_in_notes_pages),
-        HL7_TEST(a_line_of_a_report_is_no_organism),
-        HL7_TEST(an_analysers_qualifier_is_no_name),
-        HL7_TEST(a_test_may_be_named_in_its_sub_id),
-        HL7_TEST(repeated_groups_keep_their_order),
-        HL7_TEST(another_specimen_or_isolate_replaces_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* What the JSON adapter makes of requests, and of the cluster's outcomes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
-#include <cmocka.h>
-
 #include "bridge/http/api.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/bridge_rig.h"
 
 #define BEARER "Authorization", ("bearer " BRIDGE_RIG_TOKEN)
@@ -41,9 +37,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void a_page_is_answered_only_after_its_outcome(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(a_page_is_answered_only_after_its_outcome)
 {
-    (void)state;
     rig.holds = true;
     assert_int_equal(post("/v1/messages", "{\"to\":\"Bed 4\",\"text\":\"\\\"K\\\" "
                                           "6.8\",\"lane\":\"STAT\",\"alert_key\":\"k\",\"ttl_s\":null}"),
@@ -58,9 +55,8 @@ static void a_page_is_answered_only_after_its_outcome(void **state)
     assert_non_null(strstr(bridge_rig_output(&rig), BRIDGE_RIG_ID));
 }
 
-static void the_status_says_whether_to_repeat(void **state)
+TEST(the_status_says_whether_to_repeat)
 {
-    (void)state;
     static const int rows[][3] = {{WP_E_UNKNOWN_RECIPIENT, 422, 422}, {WP_E_NO_DEVICE, 422, 422},
         {WP_E_DENIED, 403, 403}, {WP_E_RATE, 429, 503}, {WP_E_UNAVAILABLE, 503, 503},
         {WP_E_MAILBOX_FULL, 503, 503}, {WP_E_FEATURE_LEVEL, 503, 503}, {WP_E_ID_IN_FUTURE, 503, 503},
@@ -74,9 +70,8 @@ static void the_status_says_whether_to_repeat(void **state)
     }
 }
 
-static void a_mistake_is_named_without_quoting_the_request(void **state)
+TEST(a_mistake_is_named_without_quoting_the_request)
 {
-    (void)state;
     static const char *const rows[][2] = {{"", "must be a JSON object"},
         {"[\"secret\"]", "must be a JSON object"}, {"{\"to\":secret}", "not valid JSON at line 1"},
         {"{\"to\":\"a\",\"to\":\"secret\"}", "member twice"}, {"{\"text\":\"secret\"}", "is missing"},
@@ -103,9 +98,8 @@ static void a_mistake_is_named_without_quoting_the_request(void **state)
     assert_int_equal(json_array_size(rig.pages), 0);
 }
 
-static void a_body_from_windows_gives_the_same_page(void **state)
+TEST(a_body_from_windows_gives_the_same_page)
 {
-    (void)state;
     assert_int_equal(
         post("/v1/messages", "\xef\xbb\xbf{\"to\":\"a\",\r\n\"text\":\"5 \xc2\xb5g\"}\r\n"), 200);
     assert_int_equal(post("/v1/messages", "{\"to\":\"a\",\"text\":\"5 \xb5g\"}"), 200);
@@ -136,9 +130,8 @@ static void notify(const char *group)
     assert_int_equal(post("/v1/alertmanager", group), 200);
 }
 
-static void an_alert_is_its_labels_and_a_later_start_is_a_new_page(void **state)
+TEST(an_alert_is_its_labels_and_a_later_start_is_a_new_page)
 {
-    (void)state;
     notify(GROUP(ALERT("firing", EIGHT, FRIDGE, "9 C")));
     notify(GROUP(ALERT("firing", EIGHT, "\"instance\":\"blood-bank\",\"alertname\":\"Fridge\"", "10 C")));
     notify(GROUP(ALERT("firing", NINE, FRIDGE, "9 C")));
@@ -156,9 +149,8 @@ static void an_alert_is_its_labels_and_a_later_start_is_a_new_page(void **state)
     assert_string_equal(bridge_rig_page(&rig, 3, "text"), "Alert");
 }
 
-static void a_resolution_is_dated_by_the_last_second_of_its_alert(void **state)
+TEST(a_resolution_is_dated_by_the_last_second_of_its_alert)
 {
-    (void)state;
     notify(GROUP(ALERT("firing", EIGHT, FRIDGE, "9 C")));
     notify(GROUP(RESOLVED(NINE, TEN) "," RESOLVED(NINE, TEN) "," RESOLVED(NINE, EIGHT) "," RESOLVED(
         NINE, "0001-01-01T00:00:00Z")));
@@ -174,14 +166,13 @@ static void a_resolution_is_dated_by_the_last_second_of_its_alert(void **state)
     assert_string_equal(bridge_rig_page(&rig, 5, "alert_key"), "{" FRIDGE "}\n" NINE "\n#facilities");
 }
 
-static void an_alerts_page_has_its_annotations_labels_and_start(void **state)
+TEST(an_alerts_page_has_its_annotations_labels_and_start)
 {
     static char group[20000];
     static const char format[] = GROUP(
         "{\"startsAt\":\"" EIGHT "\",\"labels\":{" FRIDGE ",\"shelf\":2,\"ward\":\"4W\"},"
         "\"annotations\":{\"action\":\"Call\\u00004711\",\"description\":\"%0*d\",\"message\":\"9.5 C\","
         "\"summary\":\"warm\"}}");
-    (void)state;
     assert_int_equal(setenv("TZ", "CET-1", 1), 0);
     tzset();
     (void)snprintf(group, sizeof group, format, 1, 7);
@@ -196,9 +187,8 @@ static void an_alerts_page_has_its_annotations_labels_and_start(void **state)
 }
 
 /* Alertmanager resolves a group only after a 2xx, and repeats it only after a 5xx. */
-static void one_failing_alert_fails_its_group_only_if_a_retry_helps(void **state)
+TEST(one_failing_alert_fails_its_group_only_if_a_retry_helps)
 {
-    (void)state;
     notify(GROUP("7,{}," ALERT("firing", EIGHT, "\"wardpost_to\":\"a\\nb\"", "") "," ALERT(
         "firing", EIGHT, FRIDGE, "")));
     assert_string_equal(bridge_rig_output(&rig), "{\"accepted\":1,\"refused\":3}\n");
@@ -216,11 +206,10 @@ static void one_failing_alert_fails_its_group_only_if_a_retry_helps(void **state
     }
 }
 
-static void a_group_beyond_the_size_limit_is_paged_whole(void **state)
+TEST(a_group_beyond_the_size_limit_is_paged_whole)
 {
     enum { COUNT = 3000 };
     static char group[COUNT * 512];
-    (void)state;
     int size = sprintf(group, "{\"x\":[\"alerts\",[1,2]],\"y\":{\"alerts\":[1,2]}, \"alerts\" : [");
     for (int i = 0; i < COUNT; i++) {
         size += sprintf(group + size, "%s{\"labels\":{\"alertname\":\"%d\\\"]},\\\\\"},\"z\":[\"%0*d\",1]}",
@@ -239,11 +228,10 @@ static void a_group_beyond_the_size_limit_is_paged_whole(void **state)
     assert_int_equal(post("/v1/alertmanager", group), 413);
 }
 
-static void an_alert_that_cannot_be_read_harms_only_itself(void **state)
+TEST(an_alert_that_cannot_be_read_harms_only_itself)
 {
     enum { SIZE = 2200000 };
     static char large[SIZE], wide[50000], group[2 * SIZE + 1000];
-    (void)state;
     (void)snprintf(large, sizeof large, "\"%0*d\\\"]},\"", SIZE - 100, 0);
     for (size_t i = 0; i < 21000; i++) {
         wide[2 * i] = i ? ',' : '[';
@@ -266,12 +254,11 @@ static void an_alert_that_cannot_be_read_harms_only_itself(void **state)
     }
 }
 
-static void a_group_from_windows_gives_the_same_page(void **state)
+TEST(a_group_from_windows_gives_the_same_page)
 {
     static const char group[] = "{ \"alerts\": [\r\n{\"labels\":{\"alertname\":\"5 \xb5g\"}}\r\n] }\r\n";
     const char *const fields[] = {BEARER, NULL};
     uint8_t wide[2 * sizeof group] = {0xff, 0xfe};
-    (void)state;
     for (size_t i = 0; group[i]; i++) {
         wide[2 + 2 * i] = (uint8_t)group[i];
     }
@@ -282,9 +269,8 @@ static void a_group_from_windows_gives_the_same_page(void **state)
     assert_string_equal(bridge_rig_page(&rig, 1, "text"), "5 \xc2\xb5g");
 }
 
-static void readings_and_alerts_that_were_left_out_are_shown(void **state)
+TEST(readings_and_alerts_that_were_left_out_are_shown)
 {
-    (void)state;
     notify("{\"alerts\":[{\"labels\":{},\"values\":{\"B\":0.1,\"C\":1},\"valueString\":\"long\"},"
            "{\"labels\":{" FRIDGE ",\"wardpost_to\":\"bob\"},\"values\":null,\"valueString\":\"[ value=9 ]\"}"
            "],\n \"truncatedAlerts\": 3}");
@@ -302,9 +288,8 @@ static unsigned post_with(const char *argument, const char *value, const char *b
     return bridge_rig_request(&rig, &wp_json_adapter, "POST", "/v1/messages", fields, wp_text_slice(body));
 }
 
-static void an_argument_stands_for_a_missing_member(void **state)
+TEST(an_argument_stands_for_a_missing_member)
 {
-    (void)state;
     assert_int_equal(post_with("lane", "stat", PAGE), 200);
     assert_string_equal(bridge_rig_page(&rig, 0, "lane"), "stat");
     assert_int_equal(post_with("to", "bob", PAGE), 200);
@@ -316,13 +301,12 @@ static void an_argument_stands_for_a_missing_member(void **state)
     assert_non_null(strstr(rig.cause, "ttl_s"));
 }
 
-static void an_argument_that_looks_like_the_lane_is_not_ignored(void **state)
+TEST(an_argument_that_looks_like_the_lane_is_not_ignored)
 {
     static const char *const rows[][4] = {{"priority", "STAT", "stat"}, {"urgency", "urgent", "urgent"},
         {"priority", "normal", "routine"}, {"source", "stat", "routine"}, {"stat", "False", "routine"},
         {"urgent", "no", "routine"}, {"priority", "high", "urgent", "logged"},
         {"stat", "1", "urgent", "logged"}};
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         rig.cause[0] = '\0';
         assert_int_equal(post_with(rows[i][0], rows[i][1], PAGE), 200);
@@ -334,22 +318,4 @@ static void an_argument_that_looks_like_the_lane_is_not_ignored(void **state)
     bridge_rig_request(
         &rig, &wp_json_adapter, "POST", "/v1/alertmanager", fields, wp_text_slice(GROUP("{\"labels\":{}}")));
     assert_string_equal(bridge_rig_page(&rig, 0, "lane"), "stat");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {TEST(a_page_is_answered_only_after_its_outcome),
-        TEST(the_status_says_whether_to_repeat), TEST(a_mistake_is_named_without_quoting_the_request),
-        TEST(a_body_from_windows_gives_the_same_page),
-        TEST(an_alert_is_its_labels_and_a_later_start_is_a_new_page),
-        TEST(a_resolution_is_dated_by_the_last_second_of_its_alert),
-        TEST(an_alerts_page_has_its_annotations_labels_and_start),
-        TEST(one_failing_alert_fails_its_group_only_if_a_retry_helps),
-        TEST(a_group_beyond_the_size_limit_is_paged_whole),
-        TEST(an_alert_that_cannot_be_read_harms_only_itself), TEST(a_group_from_windows_gives_the_same_page),
-        TEST(readings_and_alerts_that_were_left_out_are_shown), TEST(an_argument_stands_for_a_missing_member),
-        TEST(an_argument_that_looks_like_the_lane_is_not_ignored)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

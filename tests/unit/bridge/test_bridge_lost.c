@@ -4,6 +4,7 @@
 #include "bridge/smtp/smtp.h"
 #include "bridge/wctp/wctp.h"
 #include "tests/support/capture.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/hl7_rig.h"
 
 #define MAIL "HELO a\r\nMAIL FROM:<a@b>"
@@ -20,7 +21,7 @@ static void expect_lost(const char *input, unsigned count)
     }
 }
 
-static void dialogues(void **state)
+TEST(dialogues)
 {
     static const struct {
         const struct wp_adapter *adapter;
@@ -41,7 +42,6 @@ static void dialogues(void **state)
         {&wp_smtp_adapter, MAIL "\r\nRCPT TO:<alice+stta@c>\r\nDATA\r\n", CLOSE, 1},
         {&wp_smtp_adapter, MAIL "\r\nRCPT TO:<alice@c>\r\nDATA\r\n", OVERFLOW, 1},
         {&wp_smtp_adapter, "NOOP", OVERFLOW, 0}, {&wp_smtp_adapter, "GET / HTTP/1.1\r\n", CLOSE, 0}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         for (unsigned known = 0; known < 2; known++) {
             bridge_rig_init(&rig, known ? "[{name: lab, protocols: [hl7, smtp], addresses: 127.0.0.1}]"
@@ -59,7 +59,7 @@ static void dialogues(void **state)
     }
 }
 
-static void requests(void **state)
+TEST(requests)
 {
     static const struct {
         const char *path, *body; /* NULL is a body that is too large. */
@@ -73,7 +73,6 @@ static void requests(void **state)
         {"/wctp", WCTP("<wctp-SubmitRequest/>"), 1},
         {"/wctp", WCTP("<wctp-SendMsgMulti><wctp-Payload/></wctp-SendMsgMulti>"), 1},
         {"/wctp", WCTP("<wctp-ClientQuery/>"), 0}, {"/wctp", WCTP("<wctp-LookupSubscriber/>"), 0}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const char *path = cases[i].path;
         const char *body = cases[i].body;
@@ -95,7 +94,7 @@ static const char *no_header(void *context, const char *name)
     return NULL;
 }
 
-static void unreadable_wctp_with_the_token_in_its_body(void **state)
+TEST(unreadable_wctp_with_the_token_in_its_body)
 {
     static char body[70000];
     static const struct {
@@ -107,7 +106,6 @@ static void unreadable_wctp_with_the_token_in_its_body(void **state)
         {"&nbsp;", ' ', 500, 500, "\"301\""}, {"signs", '=', 30000, 30000, "\"301\""},
         {"announced", 'x', sizeof body, sizeof body, "\"411\""}, {"chunked", 'x', sizeof body, 0, "\"411\""}};
     const struct wp_bridge_request request = {.method = "POST", .path = "/wctp", .header = no_header};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         for (unsigned known = 0; known < 2; known++) {
             size_t used = (size_t)snprintf(body, sizeof body,
@@ -127,11 +125,10 @@ static void unreadable_wctp_with_the_token_in_its_body(void **state)
 }
 
 /* The sender has no credentials, so the submitter connects to nothing. */
-static void a_count_that_is_unreported_at_the_stop_is_logged(void **state)
+TEST(a_count_that_is_unreported_at_the_stop_is_logged)
 {
     static struct capture capture;
     uv_loop_t loop;
-    (void)state;
     bridge_rig_init(
         &rig, "[{name: lab, protocols: [json]}, {name: ward, protocols: [json]}]\ncredentials: /dev/null");
     uv_loop_init(&loop);
@@ -149,12 +146,4 @@ static void a_count_that_is_unreported_at_the_stop_is_logged(void **state)
     assert_non_null(strstr(log, "level=error"));
     assert_non_null(strstr(log, "event=lost_pages_unreported sender=lab count=2"));
     assert_null(strstr(log, "sender=ward"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(dialogues), cmocka_unit_test(requests),
-        cmocka_unit_test(unreadable_wctp_with_the_token_in_its_body),
-        cmocka_unit_test(a_count_that_is_unreported_at_the_stop_is_logged)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

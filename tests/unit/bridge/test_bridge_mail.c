@@ -1,14 +1,10 @@
 /* What a mail becomes as a page. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "bridge/core/page.h"
 #include "bridge/smtp/mail.h"
+#include "tests/support/test.h"
 
 #define HTML "Content-Type: text/html\r\n\r\n"
 #define MULTIPART(type, boundary)                                                                            \
@@ -36,6 +32,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 /* The page, or why there is none. */
 static const char *text_of(const char *bytes)
 {
@@ -58,7 +56,7 @@ static const char *repeated(const char *start, const char *part, unsigned count)
     return (const char *)built.data;
 }
 
-static void encodings_and_character_sets_are_undone(void **state)
+TEST(encodings_and_character_sets_are_undone)
 {
     const char *const cases[][2] = {
         {"Subject: =?iso-8859-1?q?12_=B5g?=\r\n =?utf-8?b?4oaR?=\r\n\r\nBed 4\r\n", "12 µg↑\nBed 4"},
@@ -71,15 +69,13 @@ static void encodings_and_character_sets_are_undone(void **state)
             "Кровь"},
         {"Content-Type: text/plain; charset=us-ascii\r\n\r\nµg\x1b[2J", "µg [2J"},
         {"Content-Type: text/plain; charset=unheard-of\r\n\r\nµg", "µg"}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_string_equal(text_of(cases[i][0]), cases[i][1]);
     }
 }
 
-static void text_of_simple_devices_is_not_lost(void **state)
+TEST(text_of_simple_devices_is_not_lost)
 {
-    (void)state;
     assert_string_equal(text_of("Fridge 2 is warm\r\n"), "Fridge 2 is warm");
     assert_string_equal(
         text_of("Subject: Fridge\r\nDoor is open\r\nTemp: 9\r\n"), "Fridge\nDoor is open\nTemp: 9");
@@ -99,7 +95,7 @@ static void text_of_simple_devices_is_not_lost(void **state)
     assert_string_equal(text_of("Date: today\r\n\r\n \r\n"), "the mail has neither a subject nor text");
 }
 
-static void inline_text_is_shown_and_the_rest_is_counted(void **state)
+TEST(inline_text_is_shown_and_the_rest_is_counted)
 {
     const char *const cases[][2] = {
         {MULTIPART("alternative", "a") HTML "<b>k</b> 6\r\n--a\r\n\r\n*K* 6\r\n--a--\r\n", "*K* 6"},
@@ -123,13 +119,12 @@ static void inline_text_is_shown_and_the_rest_is_counted(void **state)
         {"Subject: ECG\r\nDate: Sat, 31 Jan 2026 08:00:00 +0100\r\nContent-Type: "
          "application/pdf\r\n\r\n%PDF-\r\n",
             "ECG\n[1 attachment is not shown]\nSent: Sat, 31 Jan 2026 08:00:00 +0100"}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_string_equal(text_of(cases[i][0]), cases[i][1]);
     }
 }
 
-static void html_keeps_its_values_apart(void **state)
+TEST(html_keeps_its_values_apart)
 {
     const char *const cases[][2] = {{HTML "<!DOCTYPE html><title>t</title><STYLE>p>b{}</STYLE><!-- a>b "
                                           "--><p>K\r\n <b>6</b>.8</p><p>Na<br/>130",
@@ -144,7 +139,6 @@ static void html_keeps_its_values_apart(void **state)
         {HTML "<b style='margin:0 .5em'>2</b><b style='margin:0px;font-size:9pt'>8</b>.5", "2 8.5"},
         {HTML "<style>p > .v {padding-left:4px}</style><p>2<b class=v>8.5</b>", "2 8.5"},
         {HTML "<pre>a  b\nc</pre>d  e", "a  b\nc\nd e"}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_string_equal(text_of(cases[i][0]), cases[i][1]);
     }
@@ -157,7 +151,7 @@ static void pages_check(const char *const (*cases)[2], size_t count)
     }
 }
 
-static void padding_and_damage_do_not_end_a_text(void **state)
+TEST(padding_and_damage_do_not_end_a_text)
 {
     const char *const cases[][2] = {
         {"Subject: =?utf-8?B?SzogMQ==?=\r\n =?UTF-8?b?Mi41?= C\r\n\r\n", "K: 12.5 C"},
@@ -171,11 +165,10 @@ static void padding_and_damage_do_not_end_a_text(void **state)
         {BASE64 "SzogMQ==\r\nMg==LjU=\r\n", "K: 12.5"}, {BASE64 "SzogMTI\r\n", "K: 12"},
         {BASE64 "SzogMQ==\r\n\r\nConfidential.\r\n", "K: 1\nConfidential."},
         {BASE64 "SzogMTIu\r\n\r\nDisclaimer\r\n", "K: 12.\nDisclaimer"}};
-    (void)state;
     pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
-static void no_alternative_hides_the_words_of_another(void **state)
+TEST(no_alternative_hides_the_words_of_another)
 {
     const char *const cases[][2] = {
         {ALTERNATIVES("Use HTML.", "Fridge 2"), "Fridge 2\n[another version of this mail says:]\nUse HTML."},
@@ -183,11 +176,10 @@ static void no_alternative_hides_the_words_of_another(void **state)
         {ALTERNATIVES("K 6.8", "K 6.8 &uarr;"), "K 6.8 ↑"},
         {ALTERNATIVES("Bed 5 K", "Bed 5 K 5"), "Bed 5 K 5"},
         {ALTERNATIVES("Give 10 5 mg", "Give <s>10</s> 5 mg"), "Give [struck out: 10] 5 mg"}};
-    (void)state;
     pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
-static void styles_and_images_leave_a_mark(void **state)
+TEST(styles_and_images_leave_a_mark)
 {
     const char *const cases[][2] = {
         {HTML "<span a b='>' STYLE = \"text-decoration: Line-Through\"><span>10</span> mg </span>5",
@@ -217,13 +209,12 @@ static void styles_and_images_leave_a_mark(void **state)
             "[image: K > 6] [images are not shown]"},
         {HTML "&beta;&thinsp;&Delta;&rArr;&geq; 8&deg C &#181g ?a&copy=1 A&pi",
             "β\u2009Δ⇒≥ 8° C µg ?a&copy=1 A&pi"}};
-    (void)state;
     pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
 #define CHARSET(name) "Content-Type: text/plain; charset=" name "\r\n\r\n"
 
-static void labels_mean_what_windows_means_by_them(void **state)
+TEST(labels_mean_what_windows_means_by_them)
 {
     const char *const cases[][2] = {{CHARSET("unicode-1-1-UTF-7") "5 +ALU-g", "5 µg"},
         {"Subject: =?unicode-1-1-utf-7?q?K_+ADw-3?=\r\n\r\n", "K <3"},
@@ -238,11 +229,10 @@ static void labels_mean_what_windows_means_by_them(void **state)
         {CHARSET("utf-7") "+ALU-g µg", "[some characters are not shown correctly] +ALU-g µg"},
         {CHARSET("hz-gb-2312") "~{Q*~}", "[some characters are not shown correctly] ~{Q*~}"},
         {CHARSET("iso-2022-jp") "bed \x1b$B-!", "[some characters are not shown correctly] bed  $B-!"}};
-    (void)state;
     pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
-static void a_form_shows_its_values_and_choices(void **state)
+TEST(a_form_shows_its_values_and_choices)
 {
     const char *const cases[][2] = {{HTML "K <input readonly value='&lt;3'> mM", "K [<3] mM"},
         {HTML "<input type=CHECKBOX checked/>CPR <input value=checked type=radio>DNR", "[x] CPR [ ] DNR"},
@@ -250,13 +240,12 @@ static void a_form_shows_its_values_and_choices(void **state)
         {HTML "K<input type=hidden value=1><input type=password value=2><input type=submit value=Go>", "K"},
         {HTML "<textarea>1</textarea><textarea>2</textarea>", "1 2"},
         {HTML "Tank <meter value=0.1></meter>", "Tank [a gauge is not shown]"}};
-    (void)state;
     pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
 #define TABLE HTML "<table><tr><th>A<th>B<th>C"
 
-static void a_value_keeps_its_column(void **state)
+TEST(a_value_keeps_its_column)
 {
     const char *const cases[][2] = {{TABLE "<tr><td>1<td><td>3", "A B C\n1 [no text] 3"},
         {TABLE "<tr><td><p>7</p></td> <td> <p>3<o:p></o:p></p> "
@@ -270,23 +259,21 @@ static void a_value_keeps_its_column(void **state)
         {TABLE "<tr><td colspan=2>1<td>3", "A B C\n1 [no text] 3"},
         {TABLE "<tr><td><table><tr><td><td>1</table><td><td>3", "A B C\n1\n[no text] 3"},
         {HTML "<table><tr><td><td>K<td><td>6<tr><td><td>Na<td><td>130", "K 6\nNa 130"}};
-    (void)state;
     pages_check(cases, sizeof cases / sizeof cases[0]);
     assert_non_null(text_of(repeated(HTML, "<table><tr><td colspan=99>1<td rowspan=-1>2<tr><td><td>3", 100)));
 }
 
-static void ordered_lists_keep_their_numbers(void **state)
+TEST(ordered_lists_keep_their_numbers)
 {
     const char *const cases[][2] = {{HTML "<ol><li>5 mg<ul><li>x</ul><li>y<ol><li>z<li>w</ol><li>v</ol>",
                                         "1) 5 mg\nx\n2) y\n1) z\n2) w\n3) v"},
         {HTML "<ol start=4><li>x<li value=9>y<li value=''>z</ol><li>w", "4) x\n9) y\n10) z\nw"},
         {HTML "<ol reversed><li>x", "[number not shown] x"},
         {ALTERNATIVES("1. Call\r\n2. Wait", "<ol><li>Call<li>Wait</ol>"), "1. Call\n2. Wait"}};
-    (void)state;
     pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
-static void text_for_outlook_is_shown_once(void **state)
+TEST(text_for_outlook_is_shown_once)
 {
     const char *const cases[][2] = {
         {HTML "K <!--[if gte mso 9]><b>6</b><![endif]--> mM", "K [in Outlook: 6] mM"},
@@ -296,13 +283,11 @@ static void text_for_outlook_is_shown_once(void **state)
         {HTML "<!--[if mso]><xml><o:PixelsPerInch>96</o:PixelsPerInch></xml><table><tr><td><![endif]-->K",
             "K"},
         {HTML "<!--[if IE]>1<![endif]--><!--[if !mso]>2<![endif]-->K<!--[if !mso]><!--> 6", "K 6"}};
-    (void)state;
     pages_check(cases, sizeof cases / sizeof cases[0]);
 }
 
-static void a_repeat_may_differ_in_its_trace_but_not_in_its_date_or_text(void **state)
+TEST(a_repeat_may_differ_in_its_trace_but_not_in_its_date_or_text)
 {
-    (void)state;
     text_of("Date: 1\r\n\r\nK 6.8");
     wp_buffer_append(&built, mail.content.data, mail.content.size);
     text_of("Received: by a\r\nDate: 1\r\n\r\nK 6.8");
@@ -316,18 +301,16 @@ static void a_repeat_may_differ_in_its_trace_but_not_in_its_date_or_text(void **
         wp_slice_equal(wp_slice(built.data, built.size), wp_slice(mail.content.data, mail.content.size)));
 }
 
-static void a_long_text_is_cut_but_keeps_its_date(void **state)
+TEST(a_long_text_is_cut_but_keeps_its_date)
 {
-    (void)state;
     const char *text = text_of(repeated("Date: today\r\n\r\n", "µ", 9000));
     assert_true(strlen(text) <= WP_BRIDGE_TEXT_SIZE_MAX);
     assert_memory_equal(text, "Sent: today\nµ", strlen("Sent: today\nµ"));
     assert_non_null(strstr(text, "too long to show"));
 }
 
-static void what_would_overwork_the_parser_is_refused(void **state)
+TEST(what_would_overwork_the_parser_is_refused)
 {
-    (void)state;
     assert_non_null(strstr(text_of(repeated("", MULTIPART("mixed", "a"), 33)), "32 multiparts"));
     assert_non_null(
         strstr(text_of(repeated("", "Content-Type:\r\n message/rfc822\r\n\r\n", 33)), "32 multiparts"));
@@ -343,27 +326,4 @@ static void what_would_overwork_the_parser_is_refused(void **state)
     assert_string_equal(text_of(repeated(MULTIPART("alternative", "a"), "\r\nK\r\n--a\r\n\r\n", 5)),
         "K\n[2 attachments are not shown]");
     assert_string_equal(text_of(repeated("Subject: K\r\nTo: ", "a:", 200000)), "K");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(encodings_and_character_sets_are_undone, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(text_of_simple_devices_is_not_lost, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(inline_text_is_shown_and_the_rest_is_counted, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(padding_and_damage_do_not_end_a_text, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(no_alternative_hides_the_words_of_another, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(styles_and_images_leave_a_mark, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(labels_mean_what_windows_means_by_them, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_form_shows_its_values_and_choices, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_value_keeps_its_column, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(ordered_lists_keep_their_numbers, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(text_for_outlook_is_shown_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(html_keeps_its_values_apart, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            a_repeat_may_differ_in_its_trace_but_not_in_its_date_or_text, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_long_text_is_cut_but_keeps_its_date, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_would_overwork_the_parser_is_refused, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* HL7's framing, syntax, character sets, acknowledgements and limits, on bytes. */
 #include "base/metric.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/hl7_rig.h"
 
 #define VALUE(header, text) header "OBX|1|ST|X||" text "|||HH\r"
@@ -10,9 +11,10 @@ static bool has_ended(void)
     return wp_exchange_phase(rig.exchange) == WP_EXCHANGE_ENDED;
 }
 
-static void a_frame_may_be_split_anywhere(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(a_frame_may_be_split_anywhere)
 {
-    (void)state;
     const char stream[] = "\r\nnoise" FRAME(R01("1") POTASSIUM) "\n" FRAME(R01("2") POTASSIUM);
     for (size_t split = 1; split < sizeof stream - 1; split++) {
         json_array_clear(rig.pages);
@@ -26,9 +28,8 @@ static void a_frame_may_be_split_anywhere(void **state)
     assert_int_equal(rig.notes[WP_BRIDGE_MALFORMED], 0);
 }
 
-static void an_unfinished_frame_is_counted_and_never_paged(void **state)
+TEST(an_unfinished_frame_is_counted_and_never_paged)
 {
-    (void)state;
     feed(R01("0") POTASSIUM);
     feed("\v" R01("1") DOE "OBX|1|NM|K||6");
     assert_has(transmit(VALUE(R01("2"), "a\vb\x1c"
@@ -39,9 +40,8 @@ static void an_unfinished_frame_is_counted_and_never_paged(void **state)
     assert_int_equal(rig.notes[WP_BRIDGE_MALFORMED], 2);
 }
 
-static void answers_follow_the_commits_in_order(void **state)
+TEST(answers_follow_the_commits_in_order)
 {
-    (void)state;
     rig.holds = true;
     feed(FRAME(R01("1") POTASSIUM) FRAME(MSH("ADT^A01", "2", "P|2.5") DOE) FRAME(R01("3") POTASSIUM));
     bridge_rig_answer(&rig, 1, WP_E_UNKNOWN_RECIPIENT);
@@ -53,9 +53,8 @@ static void answers_follow_the_commits_in_order(void **state)
     assert_has(strstr(first, "MSA|AA|2\r"), "MSA|AE|3|");
 }
 
-static void an_outage_closes_without_an_answer(void **state)
+TEST(an_outage_closes_without_an_answer)
 {
-    (void)state;
     rig.holds = true;
     feed(FRAME(R01("1") POTASSIUM) FRAME(MSH("ADT^A01", "2", "P|2.5")));
     bridge_rig_answer(&rig, 0, WP_E_UNAVAILABLE);
@@ -63,9 +62,8 @@ static void an_outage_closes_without_an_answer(void **state)
     assert_true(has_ended());
 }
 
-static void a_full_mailbox_holds_up_only_a_stat_that_is_not_passed_on(void **state)
+TEST(a_full_mailbox_holds_up_only_a_stat_that_is_not_passed_on)
 {
-    (void)state;
     rig.error = WP_E_MAILBOX_FULL;
     assert_has(transmit(R01("1") OBX("K", "4.1", "N", "F")), "MSA|AE|1|the recipient's mailbox is full");
     rig.holds = true;
@@ -84,9 +82,8 @@ static void a_full_mailbox_holds_up_only_a_stat_that_is_not_passed_on(void **sta
     assert_true(has_ended());
 }
 
-static void a_page_that_will_not_be_repeated_counts_as_refused(void **state)
+TEST(a_page_that_will_not_be_repeated_counts_as_refused)
 {
-    (void)state;
     uint64_t before = wp_metric_get(WP_M_BRIDGE_REFUSED);
     rig.error = WP_E_UNAVAILABLE;
     assert_string_equal(transmit(MSH("ORU^R01", "1", "P|2.5|||NE|NE") POTASSIUM), "");
@@ -96,16 +93,14 @@ static void a_page_that_will_not_be_repeated_counts_as_refused(void **state)
     assert_false(has_ended());
 }
 
-static void a_frame_may_end_with_a_vertical_tab(void **state)
+TEST(a_frame_may_end_with_a_vertical_tab)
 {
-    (void)state;
     feed(FRAME(R01("1") POTASSIUM "\v") FRAME(R01("2") POTASSIUM));
     assert_int_equal(page_count(), 2);
 }
 
-static void the_mode_chooses_the_answer(void **state)
+TEST(the_mode_chooses_the_answer)
 {
-    (void)state;
     static const struct {
         const char *mode, *codes[3]; /* For a good message, a bad one, and one of another type. */
     } cases[] = {{"|", {"AA", "AE", "AR"}}, {"AL|NE", {"CA", "CE", "CR"}}, {"AL|", {"CA", "CE", "CR"}},
@@ -129,9 +124,8 @@ static void the_mode_chooses_the_answer(void **state)
     }
 }
 
-static void the_second_answer_goes_aside(void **state)
+TEST(the_second_answer_goes_aside)
 {
-    (void)state;
     rig_start(", hl7_ack_address: 'localhost:2576'", "");
     const struct wp_buffer *aside = wp_exchange_aside(rig.exchange);
     transmit(MSH("ORU^R01", "1", "P|2.5|||AL|NE") POTASSIUM);
@@ -143,9 +137,8 @@ static void the_second_answer_goes_aside(void **state)
     assert_memory_equal(aside->data + aside->size - strlen(end), end, strlen(end));
 }
 
-static void refusals_name_their_cause(void **state)
+TEST(refusals_name_their_cause)
 {
-    (void)state;
     static const char *const cases[][2] = {{MSH("ORU^R01", "1", "P|3.0") POTASSIUM, "AR|1|the version"},
         {MSH("ORU^R01", "1", "X|2.5") POTASSIUM, "ERR|||202^^HL70357|E||||the processing ID"},
         {MSH("ORU^R03", "1", "P|2.3") POTASSIUM, "AR|1|the message type"},
@@ -163,9 +156,8 @@ static void refusals_name_their_cause(void **state)
     assert_true(has_ended());
 }
 
-static void what_pages_nobody_is_counted(void **state)
+TEST(what_pages_nobody_is_counted)
 {
-    (void)state;
     assert_has(transmit(MSH("ADT^A08", "1", "P|2.5") POTASSIUM), "MSA|AA|1\r");
     assert_int_equal(page_count(), 0);
     assert_has(transmit(MSH("ORU^R01", "2", "T|2.5") POTASSIUM), "|T|2.5\rMSA|AA|2\r");
@@ -181,9 +173,8 @@ static void what_pages_nobody_is_counted(void **state)
     assert_has(transmit(MSH("OML^O21", "7", "P|2.5") POTASSIUM), "MSA|AR|7|");
 }
 
-static void the_senders_text_stays_text_in_the_answer(void **state)
+TEST(the_senders_text_stays_text_in_the_answer)
 {
-    (void)state;
     const char *answer = transmit("MSH|^~\\&|L\x1c"
                                   "A\\F\\B|\x1b[2J|||||ORU^R01|a\\X0D\\MSA\x1c|P|2.5\r" POTASSIUM);
     assert_has(answer, "\vMSH|^~\\&|||L\\X1C\\A\\F\\B|\\X1B\\[2J|");
@@ -196,9 +187,8 @@ static void the_senders_text_stays_text_in_the_answer(void **state)
     assert_true(strlen(answer) < 4000);
 }
 
-static void odd_syntax_gives_the_same_value(void **state)
+TEST(odd_syntax_gives_the_same_value)
 {
-    (void)state;
     static const char *const cases[][2] = {
         {"\xef\xbb\xbfMSH|^~\\&|||||||ORU^R01|1|P|2.5\nZXY|1\n\n OBX|1|ST|X||a|||HH", "a"},
         {"MSH|^~\\&|||||||ORU^R01|1|P|2.5\r\nXYZ|1\r\nPV1\r\nOBX|1|ST|X||a|\"\"|\"\"|HH|||F|||||||||||||||||"
@@ -243,9 +233,8 @@ static void odd_syntax_gives_the_same_value(void **state)
     assert_has(page(0, "text"), "X: æg");
 }
 
-static void a_batch_is_answered_when_all_of_it_is_safe(void **state)
+TEST(a_batch_is_answered_when_all_of_it_is_safe)
 {
-    (void)state;
     rig.holds = true;
     const char batch[] = "FHS|^~\\&|LAB\rBHS|^~\\&|LAB||||||||B7\r" R01("1") POTASSIUM MSH(
         "ADT^A01", "2", "P|2.5") R01("3") R01("4") DOE OBX("NA", "112", "LL", "F") "BTS|4\rFTS|1";
@@ -267,9 +256,8 @@ static void a_batch_is_answered_when_all_of_it_is_safe(void **state)
     assert_true(has_ended());
 }
 
-static void limits_refuse_the_whole(void **state)
+TEST(limits_refuse_the_whole)
 {
-    (void)state;
     assert_has(transmit_many("", R01("%u") POTASSIUM, 1000, ""), "MSA|AA|999\r");
     assert_int_equal(page_count(), 1000);
     assert_has(transmit_many("", R01("%u") POTASSIUM, 1001, ""), "MSA|AE|0|one frame may have at most 1000");
@@ -291,9 +279,8 @@ static void job_hold(struct wp_bridge_workers *workers, unsigned sender, struct 
     held_job = job;
 }
 
-static void only_a_large_frame_is_read_by_a_job(void **state)
+TEST(only_a_large_frame_is_read_by_a_job)
 {
-    (void)state;
     rig.host.offload = job_hold;
     assert_has(transmit(R01("1") POTASSIUM), "MSA|AA|1\r");
     assert_string_equal(transmit_many(R01("2") POTASSIUM, OBX("T%u", "1", "XH", "F"), 600, ""), "");
@@ -313,34 +300,9 @@ static void only_a_large_frame_is_read_by_a_job(void **state)
     assert_int_equal(page_count(), 0);
 }
 
-static void a_stranger_gets_no_answer(void **state)
+TEST(a_stranger_gets_no_answer)
 {
-    (void)state;
     rig_start(", certificate_name: lab", "");
     assert_string_equal(transmit(R01("1") POTASSIUM), "");
     assert_true(has_ended() && page_count() == 0 && rig.notes[WP_BRIDGE_DENIED] == 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        HL7_TEST(a_frame_may_be_split_anywhere),
-        HL7_TEST(an_unfinished_frame_is_counted_and_never_paged),
-        HL7_TEST(answers_follow_the_commits_in_order),
-        HL7_TEST(an_outage_closes_without_an_answer),
-        HL7_TEST(a_full_mailbox_holds_up_only_a_stat_that_is_not_passed_on),
-        HL7_TEST(a_page_that_will_not_be_repeated_counts_as_refused),
-        HL7_TEST(a_frame_may_end_with_a_vertical_tab),
-        HL7_TEST(the_mode_chooses_the_answer),
-        HL7_TEST(the_second_answer_goes_aside),
-        HL7_TEST(refusals_name_their_cause),
-        HL7_TEST(what_pages_nobody_is_counted),
-        HL7_TEST(the_senders_text_stays_text_in_the_answer),
-        HL7_TEST(odd_syntax_gives_the_same_value),
-        HL7_TEST(a_batch_is_answered_when_all_of_it_is_safe),
-        HL7_TEST(limits_refuse_the_whole),
-        HL7_TEST(only_a_large_frame_is_read_by_a_job),
-        HL7_TEST(a_stranger_gets_no_answer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

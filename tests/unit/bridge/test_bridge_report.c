@@ -1,14 +1,10 @@
 /* What a bridge logs about the cluster's epoch. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "bridge/core/report.h"
 #include "tests/support/capture.h"
+#include "tests/support/test.h"
 
 static const char *login_log(uint64_t epoch)
 {
@@ -18,17 +14,10 @@ static const char *login_log(uint64_t epoch)
     return capture_end(&capture);
 }
 
-static void test_only_a_change_of_the_epoch_is_a_restore(void **state)
+TEST(test_only_a_change_of_the_epoch_is_a_restore)
 {
-    (void)state;
     assert_non_null(strstr(login_log(500), "event=cluster_epoch epoch=500"));
     assert_string_equal(login_log(500), "");
     assert_non_null(strstr(login_log(900), "event=cluster_restored epoch=900"));
     assert_non_null(strstr(login_log(700), "event=cluster_restored epoch=700")); /* By a corrected clock. */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_a_change_of_the_epoch_is_a_restore)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,13 @@
 /* Whatever its process does, a call has exactly one outcome and leaves nothing behind. Shell scripts stand in
  * for wardpost-call. */
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "bridge/ring/launcher.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/ring_rig.h"
 
 #define READ_ORDER "while read -r line && [ -n \"$line\" ]; do last=$line; done\n"
@@ -80,7 +76,18 @@ static void run(struct ring_rig *rig, struct trial trial, const char *expected)
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
 }
 
-static void the_order_is_only_on_the_input(void **state)
+TEST_FIXTURE(ring_rig_setup, ring_rig_teardown);
+
+static int group_set_up(void **state)
+{
+    (void)state;
+    signal(SIGPIPE, SIG_IGN);
+    return 0;
+}
+
+TEST_GROUP_FIXTURE(group_set_up, NULL);
+
+TEST(the_order_is_only_on_the_input)
 {
     setenv("BRIDGE_SECRET", "1", 1);
     run(*state,
@@ -90,7 +97,7 @@ static void the_order_is_only_on_the_input(void **state)
         "ringing none 180;answered none 200;confirmed none 0;");
 }
 
-static void a_stop_closes_the_input(void **state)
+TEST(a_stop_closes_the_input)
 {
     run(*state,
         (struct trial){
@@ -98,12 +105,12 @@ static void a_stop_closes_the_input(void **state)
         "ringing none 180;stopped none 0;");
 }
 
-static void a_missing_program_is_unavailable(void **state)
+TEST(a_missing_program_is_unavailable)
 {
     run(*state, (struct trial){0}, "unavailable system 0;");
 }
 
-static void a_crash_or_nonsense_is_a_failure(void **state)
+TEST(a_crash_or_nonsense_is_a_failure)
 {
     run(*state, (struct trial){.script = "exit 0"}, "failed crashed 0;");
     run(*state, (struct trial){.script = "echo ringing none 180; kill -9 $$"},
@@ -112,13 +119,13 @@ static void a_crash_or_nonsense_is_a_failure(void **state)
     run(*state, (struct trial){.script = "printf %0200d 0; exec sleep 600"}, "failed crashed 0;");
 }
 
-static void a_process_without_a_heartbeat_is_killed(void **state)
+TEST(a_process_without_a_heartbeat_is_killed)
 {
     run(*state, (struct trial){.script = "exec sleep 600", .hang_ms = 100}, "failed hung 0;");
     run(*state, (struct trial){.script = "exec sleep 600 >&-", .hang_ms = 100}, "failed hung 0;");
 }
 
-static void heartbeats_do_not_excuse_a_process_that_should_have_ended(void **state)
+TEST(heartbeats_do_not_excuse_a_process_that_should_have_ended)
 {
 #define HEARTBEATS "while echo alive none 0; do sleep 0.01; done"
     run(*state, (struct trial){.script = HEARTBEATS, .hang_ms = 300, .limit_ms = 10}, "failed hung 0;");
@@ -126,15 +133,4 @@ static void heartbeats_do_not_excuse_a_process_that_should_have_ended(void **sta
         "ringing none 180;failed hung 0;");
     run(*state, (struct trial){.script = "echo busy status 486;" HEARTBEATS, .tick_ms = 20},
         "busy status 486;");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {RING_RIG_TEST(the_order_is_only_on_the_input),
-        RING_RIG_TEST(a_stop_closes_the_input), RING_RIG_TEST(a_missing_program_is_unavailable),
-        RING_RIG_TEST(a_crash_or_nonsense_is_a_failure),
-        RING_RIG_TEST(a_process_without_a_heartbeat_is_killed),
-        RING_RIG_TEST(heartbeats_do_not_excuse_a_process_that_should_have_ended)};
-    signal(SIGPIPE, SIG_IGN);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,13 @@
 /* Which outcomes of calls and probes mark the telephone system as down. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "bridge/ring/pbx.h"
+#include "tests/support/test.h"
 
 #define EVENT(type, cause, status) (&(struct wp_call_event){WP_CALL_##type, WP_CALL_CAUSE_##cause, status})
 
-static void a_fault_of_one_number_leaves_the_system_up(void **state)
+TEST(a_fault_of_one_number_leaves_the_system_up)
 {
-    (void)state;
     struct wp_pbx pbx = {0};
     assert_int_equal(wp_pbx_call_take(&pbx, EVENT(REFUSED, STATUS, 403), false), WP_RING(RING_FAILED));
     assert_int_equal(wp_pbx_call_take(&pbx, EVENT(FAILED, STATUS, 404), false), WP_RING(RING_FAILED));
@@ -27,9 +22,8 @@ static void a_fault_of_one_number_leaves_the_system_up(void **state)
     assert_false(pbx.is_down);
 }
 
-static void a_probe_ends_an_outage_that_probes_can_see(void **state)
+TEST(a_probe_ends_an_outage_that_probes_can_see)
 {
-    (void)state;
     struct wp_pbx pbx = {0};
     assert_int_equal(
         wp_pbx_call_take(&pbx, EVENT(UNAVAILABLE, TIMEOUT, 0), false), WP_RING(RING_UNAVAILABLE));
@@ -46,21 +40,12 @@ static void a_probe_ends_an_outage_that_probes_can_see(void **state)
     assert_string_equal(cause, "status-408");
 }
 
-static void a_probe_without_a_login_does_not_hide_a_wrong_password(void **state)
+TEST(a_probe_without_a_login_does_not_hide_a_wrong_password)
 {
-    (void)state;
     struct wp_pbx pbx = {0};
     assert_int_equal(wp_pbx_call_take(&pbx, EVENT(REFUSED, PASSWORD, 401), false), WP_RING(RING_UNAVAILABLE));
     wp_pbx_probe_take(&pbx, EVENT(AVAILABLE, NONE, 200));
     assert_true(pbx.is_down);
     assert_int_equal(wp_pbx_call_take(&pbx, EVENT(BUSY, STATUS, 486), false), WP_RING(RING_BUSY));
     assert_false(pbx.is_down);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_fault_of_one_number_leaves_the_system_up),
-        cmocka_unit_test(a_probe_ends_an_outage_that_probes_can_see),
-        cmocka_unit_test(a_probe_without_a_login_does_not_hide_a_wrong_password)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* The `ring` section, its allow list, and the orders that follow from them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "bridge/ring/allow.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/ring_rig.h"
 
 #define PBX "ring:\n  pbx: 127.0.0.1:5060\n"
@@ -16,13 +12,14 @@
 #define LOGIN(file) CALLS "  realm: pbx.test\n  credentials_file: " file "\n"
 #define ROUTE "ring:\n  routes:\n    - name: sms\n      url: http://sms.test/?to={to}\n"
 
-static void only_whole_numbers_match_the_allow_list(void **state)
+TEST_FIXTURE(ring_rig_setup, ring_rig_teardown);
+
+TEST_WITH(only_whole_numbers_match_the_allow_list, NULL, NULL)
 {
     static const char list[] = "4XXX, +447XXXXXXXXX,112";
     static const char *const allowed[] = {"4000", "4999", "+447700900123", "112"};
     static const char *const denied[] = {"", "2222", "400", "40000", "+4000", "4XXX", "4 00", "4*00",
         "4000\n", "447700900123", "+449700900123", "1120"};
-    (void)state;
     assert_int_equal(wp_ring_allow_find_invalid(list).size, 0);
     for (size_t i = 0; i < RING_RIG_COUNT(allowed); i++) {
         assert_true(wp_ring_allow_matches(list, allowed[i]));
@@ -35,7 +32,7 @@ static void only_whole_numbers_match_the_allow_list(void **state)
     assert_false(wp_ring_allow_matches("+44 XXXX", "2222"));
 }
 
-static void an_order_has_the_settings_and_the_standard_times(void **state)
+TEST(an_order_has_the_settings_and_the_standard_times)
 {
     struct ring_rig *rig = *state;
     const struct wp_call_senders senders = {{"4100"}};
@@ -66,7 +63,7 @@ static void an_order_has_the_settings_and_the_standard_times(void **state)
     assert_null(strstr(rig->text, "2222"));
 }
 
-static void a_bridge_with_only_routes_makes_no_order(void **state)
+TEST(a_bridge_with_only_routes_makes_no_order)
 {
     struct ring_rig *rig = *state;
     struct wp_call_order order;
@@ -77,7 +74,7 @@ static void a_bridge_with_only_routes_makes_no_order(void **state)
         WP_E_CONFIG);
 }
 
-static void each_mistake_is_named(void **state)
+TEST(each_mistake_is_named)
 {
     static const char *const mistakes[][2] = {
         {PBX "  caller_id: 4999\n", "bridge.yaml:2: \"pbx\" needs ring.allow"},
@@ -124,12 +121,4 @@ static void each_mistake_is_named(void **state)
             fail_msg("%s gave: %s", mistakes[i][0], rig->text);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_whole_numbers_match_the_allow_list),
-        RING_RIG_TEST(an_order_has_the_settings_and_the_standard_times),
-        RING_RIG_TEST(a_bridge_with_only_routes_makes_no_order), RING_RIG_TEST(each_mistake_is_named)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

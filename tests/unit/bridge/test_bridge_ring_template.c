@@ -1,14 +1,10 @@
 /* Values are escaped for their position, and a template with an unsafe position is refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "bridge/ring/template.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/ring_rig.h"
 
 #define URL "      url: http://a.test/{to}\n"
@@ -34,7 +30,9 @@ static int render(struct ring_rig *rig, const char *keys, const char *to)
     return wp_template_render(&rig->settings->ring.routes[0], values, &request);
 }
 
-static void each_position_has_its_escapes(void **state)
+TEST_FIXTURE(ring_rig_setup, ring_rig_teardown);
+
+TEST(each_position_has_its_escapes)
 {
     assert_int_equal(
         render(*state, BODY("application/x-www-form-urlencoded", "to={to}&a=%20"), AWKWARD), WP_OK);
@@ -56,7 +54,7 @@ static void each_position_has_its_escapes(void **state)
         "<?xml version=\"1.0\"?><a b='>+4 &#38;&#34;&#60;&#39;&#62;\\/{id}'>it's &amp; TEXT</a>");
 }
 
-static void a_wctp_submission_may_name_its_dtd(void **state)
+TEST(a_wctp_submission_may_name_its_dtd)
 {
     assert_int_equal(
         render(*state, BODY("text/xml", "<!DOCTYPE w SYSTEM \"http://a.test/w.dtd\"><w to=\"{to}\"/>"), "<"),
@@ -64,7 +62,7 @@ static void a_wctp_submission_may_name_its_dtd(void **state)
     assert_non_null(strstr(request.body, "<w to=\"&#60;\"/>"));
 }
 
-static void headers_are_a_list_whose_values_may_have_commas(void **state)
+TEST(headers_are_a_list_whose_values_may_have_commas)
 {
     assert_int_equal(
         render(*state,
@@ -75,7 +73,7 @@ static void headers_are_a_list_whose_values_may_have_commas(void **state)
     assert_string_equal(request.headers, "Accept: text/xml, */*\nX-All: a, B: c NUMBER ID USER PASS BASIC\n");
 }
 
-static void a_value_that_cannot_be_escaped_is_refused(void **state)
+TEST(a_value_that_cannot_be_escaped_is_refused)
 {
     static const char header[] = "      url: http://a.test/\n      headers: 'X-To: {to}'\n";
     char long_value[2000] = "";
@@ -85,7 +83,7 @@ static void a_value_that_cannot_be_escaped_is_refused(void **state)
     assert_int_equal(render(*state, URL, long_value), WP_E_TOO_LARGE);
 }
 
-static void each_mistake_is_named(void **state)
+TEST(each_mistake_is_named)
 {
     static const char *const mistakes[][2] = {
         {"      url: ftp://a.test/{to}\n", "must begin with https://"},
@@ -126,13 +124,4 @@ static void each_mistake_is_named(void **state)
             fail_msg("%s gave: %s", mistakes[i][0], rig->text);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {RING_RIG_TEST(each_position_has_its_escapes),
-        RING_RIG_TEST(a_wctp_submission_may_name_its_dtd),
-        RING_RIG_TEST(headers_are_a_list_whose_values_may_have_commas),
-        RING_RIG_TEST(a_value_that_cannot_be_escaped_is_refused), RING_RIG_TEST(each_mistake_is_named)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

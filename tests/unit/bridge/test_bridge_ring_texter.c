@@ -1,18 +1,14 @@
 /* Texts reach a server on loopback as their route says, once, and nowhere else. */
 #include <arpa/inet.h>
 #include <poll.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "base/io.h"
 #include "bridge/ring/texter.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/ring_rig.h"
 
 #define PATIENCE_MS 60000
@@ -76,6 +72,8 @@ static int teardown(void **state)
     return ring_rig_teardown(state);
 }
 
+TEST_FIXTURE(setup, teardown);
+
 static void on_done(void *context, const char *problem, bool is_deferred)
 {
     snprintf(context, sizeof result, "%s%s", is_deferred ? "deferred: " : "", problem ? problem : "accepted");
@@ -110,7 +108,7 @@ static const char *serve(const char *head, const char *body)
     return result;
 }
 
-static void a_text_is_the_fixed_sentence_in_the_routes_request(void **state)
+TEST(a_text_is_the_fixed_sentence_in_the_routes_request)
 {
     char first_id[32] = "";
     assert_int_equal(text_send(*state, "pager", "47&11"), WP_OK);
@@ -127,7 +125,7 @@ static void a_text_is_the_fixed_sentence_in_the_routes_request(void **state)
     assert_null(strstr(received, first_id));
 }
 
-static void a_failure_is_reported_and_not_repeated_or_redirected(void **state)
+TEST(a_failure_is_reported_and_not_repeated_or_redirected)
 {
     char redirect[128];
     snprintf(redirect, sizeof redirect, "307 Moved\r\nLocation: http://127.0.0.1:%u/", other_port);
@@ -150,7 +148,7 @@ static void a_failure_is_reported_and_not_repeated_or_redirected(void **state)
     assert_false(is_readable(other_server, 0));
 }
 
-static void a_text_that_cannot_be_made_is_refused_at_once(void **state)
+TEST(a_text_that_cannot_be_made_is_refused_at_once)
 {
     assert_int_equal(text_send(*state, "sms", "4711"), WP_E_NOT_FOUND);
     assert_int_equal(text_send(*state, "pager", ""), WP_E_INVALID);
@@ -160,7 +158,7 @@ static void a_text_that_cannot_be_made_is_refused_at_once(void **state)
 }
 
 /* The teardown then stops the texter with texts in flight. */
-static void a_route_that_hangs_is_bounded_and_delays_no_other(void **state)
+TEST(a_route_that_hangs_is_bounded_and_delays_no_other)
 {
     for (unsigned i = 0; i < WP_TEXTER_PENDING_MAX; i++) {
         assert_int_equal(text_send(*state, "other", "4711"), WP_OK);
@@ -170,14 +168,4 @@ static void a_route_that_hangs_is_bounded_and_delays_no_other(void **state)
     assert_int_equal(text_send(*state, "pager", "4711"), WP_OK);
     assert_string_equal(serve("200 OK", "<wctp-Success/>"), "accepted");
     assert_int_equal(text_send(*state, "pager", "4711"), WP_OK);
-}
-
-int main(void)
-{
-#define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-    const struct CMUnitTest tests[] = {TEST(a_text_is_the_fixed_sentence_in_the_routes_request),
-        TEST(a_failure_is_reported_and_not_repeated_or_redirected),
-        TEST(a_text_that_cannot_be_made_is_refused_at_once),
-        TEST(a_route_that_hangs_is_bounded_and_delays_no_other)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,14 @@
 /* Who a peer is taken for, and the configurations that would leave that open. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
+#include "tests/support/test.h"
 #include "tests/unit/bridge/bridge_rig.h"
 
 #define LISTED_TOKEN "fedcba9876543210"
 
-static void each_protocol_needs_its_proof(void **state)
+TEST(each_protocol_needs_its_proof)
 {
-    (void)state;
     static const struct {
         enum wp_bridge_protocol protocol;
         bool tls;
@@ -63,9 +58,8 @@ static void each_protocol_needs_its_proof(void **state)
     bridge_rig_fini(&rig);
 }
 
-static void an_unsafe_or_mistaken_configuration_is_refused(void **state)
+TEST(an_unsafe_or_mistaken_configuration_is_refused)
 {
-    (void)state;
     static const char *const rows[][2] = {
         {"listen: {https: '0.0.0.0:443'}", "needs tls.certificate"},
         {"listen: {http: here}", "must be HOST:PORT"},
@@ -103,9 +97,8 @@ static void an_unsafe_or_mistaken_configuration_is_refused(void **state)
     assert_non_null(strstr(text, "needs TLS"));
 }
 
-static void a_team_is_not_mistaken_for_a_comment(void **state)
+TEST(a_team_is_not_mistaken_for_a_comment)
 {
-    (void)state;
     static const char *const rows[][2] = {{"hl7_rules:\n- lane: stat\n  to: #icu", ":5: # begins a comment"},
         {"hl7_rules:\n- lane: stat\n  to: ann, #icu", ":5: # begins a comment"},
         {"hl7_rules:\n- lane: stat\n  to:\n  - ann\n  - #icu", ":7: # begins a comment"},
@@ -125,9 +118,8 @@ static void a_team_is_not_mistaken_for_a_comment(void **state)
     }
 }
 
-static void no_listener_is_on_by_default(void **state)
+TEST(no_listener_is_on_by_default)
 {
-    (void)state;
     struct bridge_rig rig;
     bridge_rig_init(&rig, NULL);
     const struct wp_bridge_config *config = rig.config;
@@ -135,13 +127,4 @@ static void no_listener_is_on_by_default(void **state)
                  config->listen.mllps[0] || config->listen.smtp[0] || config->senders[0].mllp[0]);
     assert_int_equal(config->senders[0].message_bytes_max, 1 << 20);
     bridge_rig_fini(&rig);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_protocol_needs_its_proof),
-        cmocka_unit_test(an_unsafe_or_mistaken_configuration_is_refused),
-        cmocka_unit_test(a_team_is_not_mistaken_for_a_comment),
-        cmocka_unit_test(no_listener_is_on_by_default)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* The SMTP dialogue, on bytes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "bridge/smtp/smtp.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/bridge_rig.h"
 
 #define START "HELO a\r\nMAIL FROM:<a@b>\r\n"
@@ -59,14 +55,15 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 static const char *last(const char *member)
 {
     return bridge_rig_page(&rig, json_array_size(rig.pages) - 1, member);
 }
 
-static void each_recipient_gets_a_page_before_the_mail_is_accepted(void **state)
+TEST(each_recipient_gets_a_page_before_the_mail_is_accepted)
 {
-    (void)state;
     assert_string_equal(
         say(START "RCPT TO:<alice+STAT@c>\r\nRCPT TO:<4711@c>\r\nRCPT TO:<Alice+stat@d>\r\nDATA\r\n"),
         "250 250 250 250 250 354");
@@ -85,14 +82,13 @@ static void each_recipient_gets_a_page_before_the_mail_is_accepted(void **state)
     assert_string_equal(codes(), "250 221");
 }
 
-static void one_recipient_without_a_page_fails_the_mail(void **state)
+TEST(one_recipient_without_a_page_fails_the_mail)
 {
     const struct {
         int error;
         const char *reply;
     } cases[] = {{WP_E_UNAVAILABLE, "451 "}, {WP_E_MAILBOX_FULL, "451 "},
         {WP_E_NO_DEVICE, "554 5.0.0 accepted for 1 of 2 recipients; number 2"}};
-    (void)state;
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         rig.holds = false;
         say(START "RCPT TO:<alice@c>\r\nRCPT TO:<bob@c>\r\nDATA\r\n");
@@ -104,7 +100,7 @@ static void one_recipient_without_a_page_fails_the_mail(void **state)
     }
 }
 
-static void an_automatic_reply_is_counted_and_pages_nobody_but_an_automatic_alarm_does(void **state)
+TEST(an_automatic_reply_is_counted_and_pages_nobody_but_an_automatic_alarm_does)
 {
     const char *const cases[][2] = {{"Auto-Submitted: Auto-Replied (vacation)\r\nSubject: Away", "resolve"},
         {"Auto-Submitted: auto-replied", "resolve"}, {"X-Autoreply: yes\r\nSubject: Away", "resolve"},
@@ -114,7 +110,6 @@ static void an_automatic_reply_is_counted_and_pages_nobody_but_an_automatic_alar
             "send"},
         {"Auto-Submitted: auto-replied\r\nContent-Type: multipart/report\r\nSubject: Undeliverable", "send"},
         {"Auto-Submitted: no\r\nSubject: Out of office: call Bob", "send"}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         say(TO_ALICE);
         say(cases[i][0]);
@@ -133,9 +128,8 @@ static void job_hold(struct wp_bridge_workers *workers, unsigned sender, struct 
     held_job = job;
 }
 
-static void a_mail_is_read_by_a_job_that_may_outlive_its_connection(void **state)
+TEST(a_mail_is_read_by_a_job_that_may_outlive_its_connection)
 {
-    (void)state;
     rig.host.offload = job_hold;
     say(TO_ALICE);
     assert_string_equal(say("Subject: K\r\n.\r\n" TO_ALICE "Subject: Na\r\n.\r\n"), "");
@@ -151,7 +145,7 @@ static void a_mail_is_read_by_a_job_that_may_outlive_its_connection(void **state
     assert_string_equal(last("action"), "resolve");
 }
 
-static void recipients_are_checked_and_nothing_is_relayed(void **state)
+TEST(recipients_are_checked_and_nothing_is_relayed)
 {
     const char *const cases[][3] = {{"<alice@PAGER.example>", "250", "alice"},
         {" <+1555+urgent@pager.example> NOTIFY=NEVER", "250", "+1555"},
@@ -160,7 +154,6 @@ static void recipients_are_checked_and_nothing_is_relayed(void **state)
         {"<@other.example:bob@pager.example>", "550"}, {"<bob+stta@pager.example>", "550"},
         {"<bob@other.example@pager.example>", "501"}, {"<bob", "501"}, {"<>", "501"}};
     char line[256];
-    (void)state;
     free(rig.config->smtp.domains);
     rig.config->smtp.domains = strdup("a.example, pager.example");
     say(START);
@@ -177,9 +170,8 @@ static void recipients_are_checked_and_nothing_is_relayed(void **state)
     assert_string_equal(say("RCPT TO:<bob>\r\n"), "451");
 }
 
-static void only_crlf_dot_crlf_ends_the_data(void **state)
+TEST(only_crlf_dot_crlf_ends_the_data)
 {
-    (void)state;
     say(TO_ALICE);
     for (const char *at = "\r\na\n.\nb\n.\r\nc\r\n.\nd\r.\rRCPT TO:<bob>\r\n.\r"; *at; at++) {
         assert_string_equal(say((const char[]){*at, '\0'}), "");
@@ -192,9 +184,8 @@ static void only_crlf_dot_crlf_ends_the_data(void **state)
     assert_string_equal(last("action"), "resolve");
 }
 
-static void nothing_is_carried_over_starttls(void **state)
+TEST(nothing_is_carried_over_starttls)
 {
-    (void)state;
     assert_string_equal(
         say(START "RCPT TO:<alice>\r\nSTARTTLS\r\nEHLO a\r\nMAIL FROM:<>\r\nRCPT"), "250 250 250 220");
     assert_int_equal(wp_exchange_phase(rig.exchange), WP_EXCHANGE_START_TLS);
@@ -203,12 +194,11 @@ static void nothing_is_carried_over_starttls(void **state)
         "503 503 250 503 250 554");
 }
 
-static void an_unlisted_sender_needs_starttls_and_its_token(void **state)
+TEST(an_unlisted_sender_needs_starttls_and_its_token)
 {
     const char *const logins[][2] = {{RIGHT_PLAIN, "235"},
         {"AUTH PLAIN\r\nAGxhYgAwMTIzNDU2Nzg5YWJjZGVm\r\n", "334 235"},
         {"auth login\r\nbGFi\r\nMDEyMzQ1Njc4OWFiY2RlZg==\r\n", "334 334 235"}};
-    (void)state;
     for (size_t i = 0; i < sizeof logins / sizeof logins[0]; i++) {
         connect_as("[{name: lab, protocols: smtp}]");
         wp_exchange_input(rig.exchange, wp_text_slice("EHLO a\r\n"));
@@ -223,10 +213,9 @@ static void an_unlisted_sender_needs_starttls_and_its_token(void **state)
     }
 }
 
-static void a_client_beyond_the_limits_is_disconnected(void **state)
+TEST(a_client_beyond_the_limits_is_disconnected)
 {
     static char bytes[6000];
-    (void)state;
     wp_exchange_secured(rig.exchange, "");
     assert_string_equal(
         say("EHLO a\r\nAUTH PLAIN AAA=\r\nAUTH PLAIN AGxhYgB4\r\nAUTH PLAIN AGxhYgB4\r\n" RIGHT_PLAIN),
@@ -241,23 +230,4 @@ static void a_client_beyond_the_limits_is_disconnected(void **state)
     assert_string_equal(say("EHLO a\r\nMAIL FROM:<> SIZE=5001\r\n" TO_ALICE), "250 552 250 250 250 354");
     assert_string_equal(say(bytes), "552");
     assert_int_equal(wp_exchange_phase(rig.exchange), WP_EXCHANGE_ENDED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(
-            each_recipient_gets_a_page_before_the_mail_is_accepted, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(one_recipient_without_a_page_fails_the_mail, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            an_automatic_reply_is_counted_and_pages_nobody_but_an_automatic_alarm_does, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            a_mail_is_read_by_a_job_that_may_outlive_its_connection, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(recipients_are_checked_and_nothing_is_relayed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(only_crlf_dot_crlf_ends_the_data, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nothing_is_carried_over_starttls, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_unlisted_sender_needs_starttls_and_its_token, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_client_beyond_the_limits_is_disconnected, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* What the WCTP adapter makes of requests, outcomes and state changes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #include "bridge/wctp/submission.h"
 #include "bridge/wctp/wctp.h"
+#include "tests/support/test.h"
 #include "tests/unit/bridge/bridge_rig.h"
 
 #define OPERATION(body) "<wctp-Operation wctpVersion='wctp-dtd-v1r3'>" body "</wctp-Operation>"
@@ -55,6 +51,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 static const char *post_bytes(struct wp_slice body)
 {
     json_array_clear(rig.pages);
@@ -99,9 +97,8 @@ static const char *reply(json_t *value)
     return bridge_rig_output(&rig);
 }
 
-static void a_submission_is_confirmed_only_after_its_outcome(void **state)
+TEST(a_submission_is_confirmed_only_after_its_outcome)
 {
-    (void)state;
     rig.holds = true;
     assert_string_equal(
         post(DOCTYPE("") SUBMIT("messageID='94'", TEXT("\n  K &lt;3 <![CDATA[&a;]]>\n "))), "");
@@ -113,7 +110,7 @@ static void a_submission_is_confirmed_only_after_its_outcome(void **state)
     assert_has(bridge_rig_output(&rig), "<wctp-Success successCode=\"200\" successText=\"Accepted\">");
 }
 
-static void the_code_says_whether_to_repeat(void **state)
+TEST(the_code_says_whether_to_repeat)
 {
     const struct {
         int error;
@@ -121,14 +118,13 @@ static void the_code_says_whether_to_repeat(void **state)
     } cases[] = {{WP_E_UNAVAILABLE, "\"605\""}, {WP_E_MAILBOX_FULL, "\"605\""},
         {WP_E_FEATURE_LEVEL, "\"605\""}, {WP_E_RATE, "\"602\""}, {WP_E_UNKNOWN_RECIPIENT, "\"403\""},
         {WP_E_DENIED, "\"404\""}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         rig.error = cases[i].error;
         assert_has(post(PAGE), cases[i].code);
     }
 }
 
-static void what_cannot_be_paged_is_refused_with_its_cause(void **state)
+TEST(what_cannot_be_paged_is_refused_with_its_cause)
 {
     const char *const cases[][2] = {{"", "\"301\" errorText=\"the request is empty"},
         {"<a>", "\"301\" errorText=\"XML error at line 1"},
@@ -151,7 +147,6 @@ static void what_cannot_be_paged_is_refused_with_its_cause(void **state)
         {SUBMIT("deliveryBefore='tomorrow'", TEXT("a")), "\"405\""},
         {SUBMIT("deliveryBefore='2001-01-01T00:00:00'", TEXT("a")), "\"408\""},
         {OPERATION("<wctp-ClientQuery trackingNumber='17'/>"), "\"504\""}};
-    (void)state;
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_has(post(cases[i][0]), cases[i][1]);
         assert_int_equal(json_array_size(rig.pages), 0);
@@ -161,16 +156,14 @@ static void what_cannot_be_paged_is_refused_with_its_cause(void **state)
         bridge_rig_request(&rig, &wp_wctp_adapter, "GET", "/wctp", NULL, wp_slice(NULL, 0)), 405);
 }
 
-static void a_page_that_is_already_due_is_sent(void **state)
+TEST(a_page_that_is_already_due_is_sent)
 {
-    (void)state;
     assert_has(post(SUBMIT("deliveryAfter='2001-01-01T00:00:00'", TEXT("a"))), "wctp-Success");
     assert_has(post(SUBMIT("deliveryAfter='soon'", TEXT("a"))), "\"400\"");
 }
 
-static void what_is_not_shown_is_marked(void **state)
+TEST(what_is_not_shown_is_marked)
 {
-    (void)state;
     post(SUBMIT("", TEXT("Asystole") "<wctp-IHEPCDImages><wctp-IHEPCDImage>AA==</wctp-IHEPCDImage>"
                                      "</wctp-IHEPCDImages>"));
     assert_string_equal(page("text"), "Asystole\n[part of the message is not shown]");
@@ -179,10 +172,9 @@ static void what_is_not_shown_is_marked(void **state)
         page("text"), "Bed 4\n[reply not available here: Accept]\n[reply not available here: Theatre 2]");
 }
 
-static void sizes_are_limited(void **state)
+TEST(sizes_are_limited)
 {
     static char body[70000];
-    (void)state;
     snprintf(body, sizeof body, SUBMIT("", TEXT("%016384d")), 0);
     assert_has(post(body), "wctp-Success");
     snprintf(body, sizeof body, SUBMIT("", TEXT("%016385d")), 0);
@@ -205,12 +197,11 @@ static void sizes_are_limited(void **state)
     assert_has(post(body), "512 elements");
 }
 
-static void versions_and_encodings_of_real_senders_are_taken(void **state)
+TEST(versions_and_encodings_of_real_senders_are_taken)
 {
     const char *const versions[][2] = {{"1.3", "v1r3"}, {"WCTP-DTD-V1R2", "v1r2"},
         {"wctp-dtd-v1r1.dtd", "v1r1"}, {"wctp-dtd-ihepcd-pcd06-v1r1", "v1r3"}};
     char body[2048];
-    (void)state;
     for (size_t i = 0; i < sizeof versions / sizeof versions[0]; i++) {
         snprintf(body, sizeof body, "<wctp-Operation wctpVersion='%s'%s", versions[i][0], strchr(PAGE, '>'));
         assert_has(post(body), versions[i][1]);
@@ -230,7 +221,7 @@ static void versions_and_encodings_of_real_senders_are_taken(void **state)
         "inquirer=\"&quot;&lt;\">\n<wctp-DTDSupport dtdName=\"wctp-dtd-v1r3\"");
 }
 
-static void delivery_before_is_the_time_to_live(void **state)
+TEST(delivery_before_is_the_time_to_live)
 {
     const struct {
         const char *body;
@@ -239,7 +230,6 @@ static void delivery_before_is_the_time_to_live(void **state)
         {SUBMIT("deliveryBefore='2026-01-31T08:05:00.25Z'", TEXT("a")), 300},
         {SUBMIT("deliveryBefore='2026-01-31T03:05:00-05:00'", TEXT("a")), 300},
         {SUBMIT("deliveryBefore='2099-01-01T00:00:00'", TEXT("a")), 0}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct wp_xml_document document;
         struct wp_wctp_submission submission;
@@ -251,9 +241,8 @@ static void delivery_before_is_the_time_to_live(void **state)
     }
 }
 
-static void a_sender_needs_its_token_unless_it_has_none(void **state)
+TEST(a_sender_needs_its_token_unless_it_has_none)
 {
-    (void)state;
     assert_has(
         post(CLIENT("senderID='lab'")), "<wctp-SubmitClientResponse>\n<wctp-Failure errorCode=\"401\"");
     assert_has(post(CLIENT("senderID='lab' miscInfo='wrong'")), "\"402\"");
@@ -271,10 +260,9 @@ static void a_sender_needs_its_token_unless_it_has_none(void **state)
         "no status will follow");
 }
 
-static void a_tracking_number_opens_only_its_own_page(void **state)
+TEST(a_tracking_number_opens_only_its_own_page)
 {
     char query[256];
-    (void)state;
     const char *number = strstr(post(CLIENT("senderID='a' miscInfo='" BRIDGE_RIG_TOKEN "'")), BRIDGE_RIG_ID);
     snprintf(
         query, sizeof query, OPERATION("<wctp-ClientQuery senderID='lab' trackingNumber='%.53s'/>"), number);
@@ -292,9 +280,8 @@ static void a_tracking_number_opens_only_its_own_page(void **state)
     assert_has(post(query), "\"401\"");
 }
 
-static void accept_and_reject_are_the_senders_own_choices(void **state)
+TEST(accept_and_reject_are_the_senders_own_choices)
 {
-    (void)state;
     post(SUBMIT("messageID='a&#10;\"b' transactionID='t'",
         MCR(CHOICE("Call back") CHOICE("2 Busy &lt;now") "<wctp-ChoicePair><wctp-SendChoice> "
                                                          "accept</wctp-SendChoice><wctp-ReplyChoice>A1</"
@@ -318,9 +305,8 @@ static void accept_and_reject_are_the_senders_own_choices(void **state)
     assert_string_equal(page("lane"), "routine");
 }
 
-static void statuses_are_those_that_were_asked_for_and_failures(void **state)
+TEST(statuses_are_those_that_were_asked_for_and_failures)
 {
-    (void)state;
     post(SUBMIT(
         "messageID='1' notifyWhenDelivered='true' allowResponse='false' deliveryPriority='high'", TEXT("a")));
     assert_string_equal(page("lane"), "stat");
@@ -342,7 +328,7 @@ static void statuses_are_those_that_were_asked_for_and_failures(void **state)
     json_decref(of_a_member);
 }
 
-static void a_callback_is_repeated_until_it_is_confirmed(void **state)
+TEST(a_callback_is_repeated_until_it_is_confirmed)
 {
     const struct {
         const char *response;
@@ -352,17 +338,15 @@ static void a_callback_is_repeated_until_it_is_confirmed(void **state)
         {OPERATION("<wctp-Failure errorCode='604'/>"), WP_BRIDGE_DEFERRED},
         {OPERATION("<wctp-Failure errorCode='402'/>"), WP_BRIDGE_DEFERRED},
         {"<html>Log in</html>", WP_BRIDGE_DEFERRED}, {"", WP_BRIDGE_DEFERRED}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_int_equal(wp_wctp_adapter.callback_judge(wp_text_slice(cases[i].response)), cases[i].verdict);
     }
 }
 
 /* Confirming change 12 would also confirm 11, which the poller has not seen yet. */
-static void a_poll_confirms_unwanted_changes_but_never_past_a_wanted_one(void **state)
+TEST(a_poll_confirms_unwanted_changes_but_never_past_a_wanted_one)
 {
     char context[WP_BRIDGE_CONTEXT_SIZE_MAX + 1];
-    (void)state;
     post(SUBMIT("messageID='1' notifyWhenDelivered='true'", TEXT("a")));
     snprintf(context, sizeof context, "%s", page("context"));
     rig.holds = true;
@@ -382,27 +366,4 @@ static void a_poll_confirms_unwanted_changes_but_never_past_a_wanted_one(void **
     assert_null(strstr(answer, "sequenceNo=\"21\""));
     post(POLL("", ""));
     assert_has(reply(json_object()), "<wctp-NoMessages/>");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_submission_is_confirmed_only_after_its_outcome, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_code_says_whether_to_repeat, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_cannot_be_paged_is_refused_with_its_cause, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(sizes_are_limited, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(versions_and_encodings_of_real_senders_are_taken, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(delivery_before_is_the_time_to_live, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_sender_needs_its_token_unless_it_has_none, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_tracking_number_opens_only_its_own_page, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_page_that_is_already_due_is_sent, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_is_not_shown_is_marked, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(accept_and_reject_are_the_senders_own_choices, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            statuses_are_those_that_were_asked_for_and_failures, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_callback_is_repeated_until_it_is_confirmed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            a_poll_confirms_unwanted_changes_but_never_past_a_wanted_one, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* Jobs run beside the loop, and one sender's never wait for another's. */
 #include <semaphore.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
 
 #include "bridge/net/workers.h"
+#include "tests/support/test.h"
 
 /* More than libuv's thread pool has threads. */
 #define SLOW_SENDERS 6u
@@ -31,12 +27,11 @@ static void on_done(struct wp_bridge_job *job)
     finished[finished_count++] = job;
 }
 
-static void slow_jobs_delay_only_their_own_senders(void **state)
+TEST(slow_jobs_delay_only_their_own_senders)
 {
     struct wp_bridge_job slow[SLOW_SENDERS];
     struct wp_bridge_job behind = {.run = quick_run, .done = on_done}, other = behind;
     uv_loop_t loop;
-    (void)state;
     sem_init(&gate, 0, 0);
     uv_loop_init(&loop);
     struct wp_bridge_workers *workers = wp_bridge_workers_create(&loop, SLOW_SENDERS + 1);
@@ -62,10 +57,4 @@ static void slow_jobs_delay_only_their_own_senders(void **state)
     assert_ptr_equal(finished[2], &behind);
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&loop), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(slow_jobs_delay_only_their_own_senders)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

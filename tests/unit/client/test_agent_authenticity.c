@@ -1,14 +1,10 @@
 /* The cluster chooses the sender, id and body of a delivery. Only what a sender's session opened counts as
  * that sender's message. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 /* Bob knows Ann's keys. Her message "real" is accepted but withheld from him. */
@@ -57,6 +53,8 @@ static int story_end(void **state)
     rig_destroy(story->rig);
     return 0;
 }
+
+TEST_FIXTURE(story_begin, story_end);
 
 static void inject(struct story *story)
 {
@@ -126,7 +124,7 @@ static bool last_has(struct rig_device *device, const char *chat, const char *fl
     return json_is_true(json_object_get(last, flag));
 }
 
-static void an_emptied_message_is_missing_until_it_arrives(void **state)
+TEST(an_emptied_message_is_missing_until_it_arrives)
 {
     struct story *story = *state;
     story->altered.body.size = 0;
@@ -137,7 +135,7 @@ static void an_emptied_message_is_missing_until_it_arrives(void **state)
     assert_string_equal(rig_chat(story->bob, "@ann"), "new hello|new next|new real");
 }
 
-static void an_anonymous_letter_that_is_not_shown_hides_no_gap(void **state)
+TEST(an_anonymous_letter_that_is_not_shown_hides_no_gap)
 {
     struct story *story = *state;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -147,7 +145,7 @@ static void an_anonymous_letter_that_is_not_shown_hides_no_gap(void **state)
     assert_true(rig_missed(story->bob));
 }
 
-static void the_real_message_replaces_plain_text(void **state)
+TEST(the_real_message_replaces_plain_text)
 {
     struct story *story = *state;
     assert_false(last_has(story->bob, "@ann", "unauthenticated"));
@@ -168,7 +166,7 @@ static void the_real_message_replaces_plain_text(void **state)
 }
 
 /* The sender's next message reveals the substitution, and the device asks for the original. */
-static void a_substituted_message_is_sent_again(void **state)
+TEST(a_substituted_message_is_sent_again)
 {
     struct story *story = *state;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -181,7 +179,7 @@ static void a_substituted_message_is_sent_again(void **state)
     assert_false(last_has(story->bob, "@ann", "missing"));
 }
 
-static void a_copy_with_the_same_text_is_not_new_again(void **state)
+TEST(a_copy_with_the_same_text_is_not_new_again)
 {
     struct story *story = *state;
     inject_plain(story, "real");
@@ -204,7 +202,7 @@ static void the_real_message_appears_in_its_own_chat(struct story *story)
     assert_string_equal(json_string_value(json_object_get(last, "text")), "real");
 }
 
-static void plain_text_does_not_move_a_message(void **state)
+TEST(plain_text_does_not_move_a_message)
 {
     struct story *story = *state;
     story->altered.team = slice_of("canteen");
@@ -212,7 +210,7 @@ static void plain_text_does_not_move_a_message(void **state)
     the_real_message_appears_in_its_own_chat(story);
 }
 
-static void an_unreadable_body_does_not_move_a_message(void **state)
+TEST(an_unreadable_body_does_not_move_a_message)
 {
     struct story *story = *state;
     story->altered.team = slice_of("canteen");
@@ -221,7 +219,7 @@ static void an_unreadable_body_does_not_move_a_message(void **state)
     the_real_message_appears_in_its_own_chat(story);
 }
 
-static void an_integration_gets_no_warning(void **state)
+TEST(an_integration_gets_no_warning)
 {
     struct story *story = *state;
     story->rig->integration = "lab";
@@ -235,7 +233,7 @@ static void an_integration_gets_no_warning(void **state)
 }
 
 /* A resend would put Bob's keys behind text that he never wrote. */
-static void text_in_the_own_name_is_never_sent_on(void **state)
+TEST(text_in_the_own_name_is_never_sent_on)
 {
     struct story *story = *state;
     story->altered.sender = slice_of("bob");
@@ -248,7 +246,7 @@ static void text_in_the_own_name_is_never_sent_on(void **state)
     assert_true(last_has(story->bob, "#" RIG_TEAM, "unauthenticated"));
 }
 
-static void a_copy_from_another_device_replaces_plain_text(void **state)
+TEST(a_copy_from_another_device_replaces_plain_text)
 {
     struct story *story = *state;
     struct rig_device *desk = rig_add(story->rig, "bob", "desk");
@@ -277,7 +275,7 @@ static int reports_count(struct rig *rig, const char *method, struct wp_slice qu
     return WP_OK;
 }
 
-static void a_page_that_was_replaced_is_not_reported_as_read(void **state)
+TEST(a_page_that_was_replaced_is_not_reported_as_read)
 {
     struct story *story = *state;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -299,24 +297,4 @@ static void a_page_that_was_replaced_is_not_reported_as_read(void **state)
         assert_int_equal(read_reports, 1);
     }
     assert_string_equal(rig_chat(story->bob, "@lab"), "read K 7.2|read K 7.2");
-}
-
-#define STORY(test) cmocka_unit_test_setup_teardown(test, story_begin, story_end)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        STORY(an_emptied_message_is_missing_until_it_arrives),
-        STORY(an_anonymous_letter_that_is_not_shown_hides_no_gap),
-        STORY(the_real_message_replaces_plain_text),
-        STORY(a_substituted_message_is_sent_again),
-        STORY(a_copy_with_the_same_text_is_not_new_again),
-        STORY(plain_text_does_not_move_a_message),
-        STORY(an_unreadable_body_does_not_move_a_message),
-        STORY(an_integration_gets_no_warning),
-        STORY(a_page_that_was_replaced_is_not_reported_as_read),
-        STORY(text_in_the_own_name_is_never_sent_on),
-        STORY(a_copy_from_another_device_replaces_plain_text),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

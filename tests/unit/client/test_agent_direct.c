@@ -1,14 +1,10 @@
 /* The direct path in the core: passes, order, and frames from a hostile peer. The test carries the frames. */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 /* Ann has sent "0" to Bob, and their phones have a channel. */
@@ -51,6 +47,8 @@ static int teardown(void **state)
     return 0;
 }
 
+TEST_FIXTURE(setup, teardown);
+
 /* Takes the oldest frame that the device has sent, or returns NULL. */
 static json_t *frame_take(struct rig_device *from)
 {
@@ -90,9 +88,8 @@ static int forge(const Wp__DirectFrame *frame)
                                text, sizeof text, sealed.data, sealed.size, sodium_base64_VARIANT_ORIGINAL)));
 }
 
-static void test_both_paths_carry_the_same_bytes_and_only_the_routed_one_counts_as_sent(void **state)
+TEST(test_both_paths_carry_the_same_bytes_and_only_the_routed_one_counts_as_sent)
 {
-    (void)state;
     rig_down(ann);
     rig_send(ann, "bob", "1");
     rig_send(ann, "bob", "2");
@@ -112,9 +109,8 @@ static void test_both_paths_carry_the_same_bytes_and_only_the_routed_one_counts_
     assert_string_equal(rig_chat(bob_desk, "@ann"), "read 0|read 1|read 2");
 }
 
-static void test_a_restart_or_a_new_id_repeats_nothing(void **state)
+TEST(test_a_restart_or_a_new_id_repeats_nothing)
 {
-    (void)state;
     rig_down(ann);
     rig_send(ann, "bob", "1");
     rig_send(ann, "bob", "2");
@@ -132,9 +128,8 @@ static void test_a_restart_or_a_new_id_repeats_nothing(void **state)
     assert_false(rig_missed(bob) || rig_missed(bob_desk));
 }
 
-static void test_a_refused_predecessor_is_not_missed(void **state)
+TEST(test_a_refused_predecessor_is_not_missed)
 {
-    (void)state;
     rig_down(ann);
     rig_send(ann, "bob", "1");
     rig_send(ann, "bob", "2");
@@ -158,9 +153,8 @@ static void overtake(void)
     assert_string_equal(rig_chat(bob, "@ann"), "new 0");
 }
 
-static void test_a_message_waits_for_the_one_that_it_overtook(void **state)
+TEST(test_a_message_waits_for_the_one_that_it_overtook)
 {
-    (void)state;
     overtake();
     rig_up(bob);
     rig_run(rig);
@@ -168,9 +162,8 @@ static void test_a_message_waits_for_the_one_that_it_overtook(void **state)
     assert_false(rig_missed(bob));
 }
 
-static void test_only_the_routed_copy_shows_that_a_message_was_withheld(void **state)
+TEST(test_only_the_routed_copy_shows_that_a_message_was_withheld)
 {
-    (void)state;
     overtake();
     time_pass(30000);
     assert_string_equal(rig_chat(bob, "@ann"), "new 0|new 2");
@@ -182,9 +175,8 @@ static void test_only_the_routed_copy_shows_that_a_message_was_withheld(void **s
     assert_true(rig_missed(bob));
 }
 
-static void test_a_frame_that_does_not_open_leaves_no_trace(void **state)
+TEST(test_a_frame_that_does_not_open_leaves_no_trace)
 {
-    (void)state;
     rig_down(ann);
     rig_send(ann, "bob", "1");
     rig_send(ann, "bob", "2");
@@ -209,9 +201,8 @@ static void test_a_frame_that_does_not_open_leaves_no_trace(void **state)
     assert_string_equal(rig_chat(bob, "@ann"), "new 0|new 1|new 2");
 }
 
-static void test_a_connected_device_needs_a_fresh_pass(void **state)
+TEST(test_a_connected_device_needs_a_fresh_pass)
 {
-    (void)state;
     rig_down(bob);
     rig->asks_refused = 1;
     time_pass(7000);
@@ -226,9 +217,8 @@ static void test_a_connected_device_needs_a_fresh_pass(void **state)
     assert_string_equal(rig_chat(ann, "@bob"), "delivered 0|delivered 1");
 }
 
-static void test_a_long_queue_stays_within_what_ratchets_can_skip(void **state)
+TEST(test_a_long_queue_stays_within_what_ratchets_can_skip)
 {
-    (void)state;
     rig_down(ann);
     for (unsigned i = 0; i < 300; i++) {
         rig_send(ann, "bob", "more");
@@ -252,9 +242,8 @@ static const char *acknowledged(struct rig_device *device, const char *chat, con
     return value ? value : "";
 }
 
-static void test_an_acknowledgement_goes_directly_and_follows_its_stat_to_the_cluster(void **state)
+TEST(test_an_acknowledgement_goes_directly_and_follows_its_stat_to_the_cluster)
 {
-    (void)state;
     rig_down(ann);
     rig_ask(
         ann, json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "1", "lane", "stat"), NULL);
@@ -269,22 +258,4 @@ static void test_an_acknowledgement_goes_directly_and_follows_its_stat_to_the_cl
     rig_up(ann);
     rig_run(rig);
     assert_string_equal(acknowledged(bob, "@ann", "unsent"), "");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_both_paths_carry_the_same_bytes_and_only_the_routed_one_counts_as_sent),
-        TEST(test_an_acknowledgement_goes_directly_and_follows_its_stat_to_the_cluster),
-        TEST(test_a_restart_or_a_new_id_repeats_nothing),
-        TEST(test_a_refused_predecessor_is_not_missed),
-        TEST(test_a_message_waits_for_the_one_that_it_overtook),
-        TEST(test_only_the_routed_copy_shows_that_a_message_was_withheld),
-        TEST(test_a_frame_that_does_not_open_leaves_no_trace),
-        TEST(test_a_connected_device_needs_a_fresh_pass),
-        TEST(test_a_long_queue_stays_within_what_ratchets_can_skip),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

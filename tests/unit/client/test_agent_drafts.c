@@ -1,15 +1,11 @@
 /* Drafts in the device's store (client/core/drafts.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "client/core/drafts.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 static struct rig *rig;
@@ -31,6 +27,8 @@ static int teardown(void **state)
     rig_destroy(rig);
     return 0;
 }
+
+TEST_FIXTURE(setup, teardown);
 
 /* Takes `draft`. */
 static int save(const char *chat, json_t *draft, const char *photo)
@@ -66,9 +64,8 @@ static const char *listed(void)
     return answer_to(json_pack("{s:s}", "do", "drafts"));
 }
 
-static void a_draft_survives_a_restart_encrypted(void **state)
+TEST(a_draft_survives_a_restart_encrypted)
 {
-    (void)state;
     assert_int_equal(save("@bob", text("bed 4"), "photo-canary"), WP_OK);
     assert_int_equal(save("@bob", text("bed 4 canary"), NULL), WP_OK);
     assert_int_equal(save("#canaries", text("other"), NULL), WP_OK);
@@ -85,9 +82,8 @@ static void a_draft_survives_a_restart_encrypted(void **state)
     assert_string_equal(draft_of("@bob"), "{}");
 }
 
-static void a_draft_goes_with_its_conversation_and_with_age(void **state)
+TEST(a_draft_goes_with_its_conversation_and_with_age)
 {
-    (void)state;
     rig_send(ann, "bob", "hello");
     rig_run(rig);
     save("@bob", text("one"), NULL);
@@ -108,9 +104,8 @@ static int send_ending_draft(const char *words)
     return error;
 }
 
-static void a_draft_ends_only_with_its_stored_message(void **state)
+TEST(a_draft_ends_only_with_its_stored_message)
 {
-    (void)state;
     save("@bob", text("bed 4"), NULL);
     save("#bob", text("other"), NULL);
     rig_send(ann, "bob", "from another program");
@@ -122,9 +117,8 @@ static void a_draft_ends_only_with_its_stored_message(void **state)
     assert_string_equal(listed(), "{\"chats\":[\"#bob\"],\"pages\":[]}");
 }
 
-static void a_refused_draft_leaves_the_last_one(void **state)
+TEST(a_refused_draft_leaves_the_last_one)
 {
-    (void)state;
     static char large[2 * WP_DRAFT_SIZE_MAX];
     memset(large, 'x', sizeof large - 1);
     save("@bob", text("kept"), NULL);
@@ -139,16 +133,4 @@ static void a_refused_draft_leaves_the_last_one(void **state)
     }
     assert_string_equal(draft_of("@bob"), "{\"draft\":{\"text\":\"kept\"}}");
     assert_int_equal(save("@bob", text("changed"), NULL), WP_OK);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-    const struct CMUnitTest tests[] = {
-        TEST(a_draft_survives_a_restart_encrypted),
-        TEST(a_draft_goes_with_its_conversation_and_with_age),
-        TEST(a_draft_ends_only_with_its_stored_message),
-        TEST(a_refused_draft_leaves_the_last_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

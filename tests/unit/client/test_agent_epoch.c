@@ -1,14 +1,10 @@
 /* The device core across a restore or recovery (client/core/epoch.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "client/core/stat.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 static struct rig *rig;
@@ -34,6 +30,8 @@ static int teardown(void **state)
     rig_destroy(rig);
     return 0;
 }
+
+TEST_FIXTURE(setup, teardown);
 
 /* Drops queues, receipts and one-time keys. */
 static void lose(struct rig_device *device)
@@ -84,7 +82,7 @@ static void acknowledge(void)
     settle();
 }
 
-static void lost_messages_come_before_queued_ones_wherever_the_sender_is_killed(void **state)
+TEST_WITH(lost_messages_come_before_queued_ones_wherever_the_sender_is_killed, NULL, NULL)
 {
     for (int said = -1; said < 10; said++) {
         setup(state);
@@ -107,9 +105,8 @@ static void lost_messages_come_before_queued_ones_wherever_the_sender_is_killed(
     }
 }
 
-static void a_message_that_survived_is_shown_once_although_it_changed_its_id(void **state)
+TEST(a_message_that_survived_is_shown_once_although_it_changed_its_id)
 {
-    (void)state;
     rig_down(ann);
     rig_send(ann, "bob", "one");
     settle();
@@ -127,9 +124,8 @@ static void a_message_that_survived_is_shown_once_although_it_changed_its_id(voi
     assert_string_equal(rig_chat(bob, "@ann"), "new old|new one");
 }
 
-static void a_deleted_message_stays_deleted_when_its_receipt_was_lost(void **state)
+TEST(a_deleted_message_stays_deleted_when_its_receipt_was_lost)
 {
-    (void)state;
     rig_send(ann, "bob", "one");
     settle();
     rig_down(ann);
@@ -142,9 +138,8 @@ static void a_deleted_message_stays_deleted_when_its_receipt_was_lost(void **sta
     assert_string_equal(rig_chat(ann, "@bob"), "delivered old|delivered one");
 }
 
-static void expired_messages_end_without_being_sent(void **state)
+TEST(expired_messages_end_without_being_sent)
 {
-    (void)state;
     rig_send(ann, "bob", "last week");
     settle();
     rig->now_ms += 8ULL * 24 * 3600 * 1000;
@@ -158,9 +153,8 @@ static void expired_messages_end_without_being_sent(void **state)
     assert_int_equal(json_array_size(ringing()), 1);
 }
 
-static void an_acknowledged_stat_is_acknowledged_again_and_stays_silent(void **state)
+TEST(an_acknowledged_stat_is_acknowledged_again_and_stays_silent)
 {
-    (void)state;
     stat_send("to", "bob", "bed 4", 600);
     rig_down(ann);
     rig_up(bob);
@@ -172,9 +166,8 @@ static void an_acknowledged_stat_is_acknowledged_again_and_stays_silent(void **s
     assert_int_equal(rig->acknowledged_count, 3); /* Twice for the original, and once for the replay. */
 }
 
-static void a_team_stat_that_another_member_took_reaches_only_those_who_lack_it(void **state)
+TEST(a_team_stat_that_another_member_took_reaches_only_those_who_lack_it)
 {
-    (void)state;
     struct rig_device *cat = rig_add(rig, "cat", "phone");
     stat_send("team", RIG_TEAM, "bed 4", 600);
     size_t had = cat->box_size;
@@ -190,9 +183,8 @@ static void a_team_stat_that_another_member_took_reaches_only_those_who_lack_it(
     assert_string_equal(rig_chat(ann, "#" RIG_TEAM), "delivered bed 4");
 }
 
-static void an_older_epoch_costs_neither_a_message_nor_a_newer_device(void **state)
+TEST(an_older_epoch_costs_neither_a_message_nor_a_newer_device)
 {
-    (void)state;
     reconnect(5);
     struct rig_device *tablet = rig_add(rig, "bob", "tablet");
     rig_send(ann, "bob", "one");
@@ -208,9 +200,8 @@ static void an_older_epoch_costs_neither_a_message_nor_a_newer_device(void **sta
     assert_string_equal(rig_chat(tablet, "@ann"), "new one|new two");
 }
 
-static void last_nights_stat_is_shown_and_does_not_ring(void **state)
+TEST(last_nights_stat_is_shown_and_does_not_ring)
 {
-    (void)state;
     stat_send("to", "bob", "bed 4", 24 * 3600);
     lose(bob);
     rig->now_ms += 8ULL * 3600 * 1000;
@@ -219,9 +210,8 @@ static void last_nights_stat_is_shown_and_does_not_ring(void **state)
     assert_null(ringing());
 }
 
-static void restoring_too_old_a_backup_can_be_corrected(void **state)
+TEST(restoring_too_old_a_backup_can_be_corrected)
 {
-    (void)state;
     struct rig_device *tablet = rig_add(rig, "bob", "tablet");
     rig_send(ann, "bob", "one");
     settle();
@@ -235,9 +225,8 @@ static void restoring_too_old_a_backup_can_be_corrected(void **state)
     assert_non_null(strstr(rig_chat(tablet, "@ann"), "new three"));
 }
 
-static void a_refusal_of_the_asker_costs_neither_a_message_nor_a_peer(void **state)
+TEST(a_refusal_of_the_asker_costs_neither_a_message_nor_a_peer)
 {
-    (void)state;
     static const int errors[] = {WP_E_AUTH, WP_E_LOCKED, WP_E_HELD};
     for (unsigned i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         rig->ask_error = errors[i];
@@ -248,23 +237,4 @@ static void a_refusal_of_the_asker_costs_neither_a_message_nor_a_peer(void **sta
         reconnect(i + 1);
     }
     assert_string_equal(rig_chat(bob, "@ann"), "new old|new bad-credentials|new locked|new held");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lost_messages_come_before_queued_ones_wherever_the_sender_is_killed),
-        TEST(a_message_that_survived_is_shown_once_although_it_changed_its_id),
-        TEST(a_deleted_message_stays_deleted_when_its_receipt_was_lost),
-        TEST(expired_messages_end_without_being_sent),
-        TEST(an_acknowledged_stat_is_acknowledged_again_and_stays_silent),
-        TEST(a_team_stat_that_another_member_took_reaches_only_those_who_lack_it),
-        TEST(an_older_epoch_costs_neither_a_message_nor_a_newer_device),
-        TEST(last_nights_stat_is_shown_and_does_not_ring),
-        TEST(restoring_too_old_a_backup_can_be_corrected),
-        TEST(a_refusal_of_the_asker_costs_neither_a_message_nor_a_peer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,22 +2,18 @@
  * content keys. The router keeps each delivery from Bob, and gives him what the two have made of it.
  *
  * Ann, Bob and Mal are in the team. Bob has never heard from Ann unless a test says so. */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "client/core/contacts.h"
 #include "client/core/outbox.h"
 #include "client/core/sessions.h"
 #include "proto/crypto/held.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/page_rig.h"
 
 #define TEAM "#" RIG_TEAM
@@ -49,6 +45,8 @@ static int teardown(void **state)
     wp__sealed__free_unpacked(loot.sealed, NULL);
     return page_teardown(state);
 }
+
+TEST_FIXTURE(setup, teardown);
 
 /* Takes the device's newest message out of its mailbox. */
 static struct wp_connection_message withhold(struct rig_device *device)
@@ -174,17 +172,15 @@ static const char *verified(struct rig_device *device)
     return texts;
 }
 
-static void an_unchanged_message_is_verified(void **state)
+TEST(an_unchanged_message_is_verified)
 {
-    (void)state;
     intercept("urgent", "give 10 mg");
     deliver();
     assert_string_equal(verified(bob), TEAM " ann urgent give 10 mg");
 }
 
-static void a_changed_body_is_not_verified_and_the_real_one_replaces_it(void **state)
+TEST(a_changed_body_is_not_verified_and_the_real_one_replaces_it)
 {
-    (void)state;
     intercept("routine", "give 10 mg");
     text_change("10", "90");
     deliver();
@@ -198,9 +194,8 @@ static void a_changed_body_is_not_verified_and_the_real_one_replaces_it(void **s
     assert_true(json_is_true(at(rig_last(bob), "replaced")));
 }
 
-static void a_stat_that_is_delivered_as_routine_still_rings(void **state)
+TEST(a_stat_that_is_delivered_as_routine_still_rings)
 {
-    (void)state;
     intercept("stat", "come now");
     loot.delivery.lane = WP__LANE__ROUTINE;
     deliver();
@@ -208,9 +203,8 @@ static void a_stat_that_is_delivered_as_routine_still_rings(void **state)
     assert_true(json_is_true(at(rig_last(bob), "acknowledgeable")));
 }
 
-static void a_routine_message_that_is_delivered_as_stat_stays_routine(void **state)
+TEST(a_routine_message_that_is_delivered_as_stat_stays_routine)
 {
-    (void)state;
     intercept("routine", "come later");
     loot.delivery.lane = WP__LANE__STAT;
     deliver();
@@ -219,9 +213,8 @@ static void a_routine_message_that_is_delivered_as_stat_stays_routine(void **sta
 }
 
 /* Bob has seen neither Ann's prekey nor a signature of hers. */
-static void a_stripped_signature_is_noticed_in_the_first_message(void **state)
+TEST(a_stripped_signature_is_noticed_in_the_first_message)
 {
-    (void)state;
     intercept("routine", "give 10 mg");
     signature_strip();
     deliver();
@@ -229,9 +222,8 @@ static void a_stripped_signature_is_noticed_in_the_first_message(void **state)
     assert_true(json_is_true(at(rig_last(bob), "unauthenticated")));
 }
 
-static void a_changed_lane_is_not_verified(void **state)
+TEST(a_changed_lane_is_not_verified)
 {
-    (void)state;
     static const uint8_t stat_field[] = {0x90, 0x08, WP__LANE__STAT};
     intercept("stat", "come now");
     uint8_t *field = memmem(loot.letter, loot.size, stat_field, sizeof stat_field);
@@ -242,9 +234,8 @@ static void a_changed_lane_is_not_verified(void **state)
     assert_string_equal(verified(bob), "");
 }
 
-static void a_changed_address_is_not_verified(void **state)
+TEST(a_changed_address_is_not_verified)
 {
-    (void)state;
     intercept("routine", "give 10 mg");
     loot.bound.recipient = "icu";
     loot.delivery.team = wp_text_slice("icu");
@@ -256,9 +247,8 @@ static void a_changed_address_is_not_verified(void **state)
 }
 
 /* Mal's own text goes under Ann's key part, and Ann's under the name of Cat. */
-static void a_changed_sender_is_not_verified(void **state)
+TEST(a_changed_sender_is_not_verified)
 {
-    (void)state;
     intercept("routine", "give 10 mg");
     struct wp_buffer packed = WP_BUFFER_INIT;
     struct wp_signature_cache cache = {0};
@@ -278,9 +268,8 @@ static void a_changed_sender_is_not_verified(void **state)
 }
 
 /* The signed letter of one message goes under the key and the id of another. */
-static void a_letter_replayed_under_another_id_is_not_verified(void **state)
+TEST(a_letter_replayed_under_another_id_is_not_verified)
 {
-    (void)state;
     uint8_t earlier[PLAIN_SIZE];
     intercept("routine", "give 10 mg");
     size_t size = loot.size;
@@ -294,9 +283,8 @@ static void a_letter_replayed_under_another_id_is_not_verified(void **state)
 
 /* Cat is not in the team. Mal makes a held part for her, and the router releases it with Ann's real letter.
  */
-static void a_reader_cannot_replay_a_message_to_a_stranger_as_a_cover(void **state)
+TEST(a_reader_cannot_replay_a_message_to_a_stranger_as_a_cover)
 {
-    (void)state;
     struct wp_held_sealer sealer;
     struct wp_buffer box = WP_BUFFER_INIT;
     Wp__HomeContact *contact;
@@ -348,9 +336,8 @@ static void pass_on(const char *address)
     pass_to("cat", ann, address, NULL);
 }
 
-static void a_copy_is_verified_only_with_its_real_text_and_address(void **state)
+TEST(a_copy_is_verified_only_with_its_real_text_and_address)
 {
-    (void)state;
     intercept("routine", "give 10 mg");
     pass_on("cat");
     text_change("10", "90");
@@ -407,9 +394,8 @@ static void send_unsigned(struct rig_device *from, const char *text)
     wp_buffer_free(&packed);
 }
 
-static void an_unsigned_message_counts_until_its_device_is_known_to_sign(void **state)
+TEST(an_unsigned_message_counts_until_its_device_is_known_to_sign)
 {
-    (void)state;
     rig_down(bob);
     rig_write(ann, "bob", "routine", "withheld");
     rig_write(mal, "bob", "routine", "withheld");
@@ -438,9 +424,8 @@ static void report(struct rig_device *device, const char *state, const char *per
         device, topic, (const char *[]){"wp-id", id, "wp-by", "recipient", NULL}, wp_text_slice(""), "");
 }
 
-static void an_answer_is_verified_only_with_that_persons_signature(void **state)
+TEST(an_answer_is_verified_only_with_that_persons_signature)
 {
-    (void)state;
     rig_write(ann, TEAM, "stat", "come now");
     report(ann, "declined", "mal");
     report(ann, "acknowledged", "bob");
@@ -459,9 +444,8 @@ static void an_answer_is_verified_only_with_that_persons_signature(void **state)
     assert_true(json_is_true(at(rig_last(ann), "acknowledged.verified")));
 }
 
-static void another_persons_signature_confirms_no_report(void **state)
+TEST(another_persons_signature_confirms_no_report)
 {
-    (void)state;
     rig_write(ann, TEAM, "stat", "come now");
     rig_act(mal, "acknowledge");
     assert_string_equal(text_at(rig_last(ann), "acknowledged.person"), "mal");
@@ -472,9 +456,8 @@ static void another_persons_signature_confirms_no_report(void **state)
 }
 
 /* Bob acknowledges what he takes for Ann's STAT, and the router reports that truthfully. */
-static void the_acknowledgement_of_a_forged_text_is_not_signed(void **state)
+TEST(the_acknowledgement_of_a_forged_text_is_not_signed)
 {
-    (void)state;
     intercept("stat", "give 10 mg");
     text_change("10", "90");
     deliver();
@@ -487,9 +470,8 @@ static void the_acknowledgement_of_a_forged_text_is_not_signed(void **state)
 }
 
 /* Mal pages Bob under the id of Ann's STAT, and names Ann so that his answer goes to her too. */
-static void an_acknowledgement_counts_only_for_the_sender_whom_it_names(void **state)
+TEST(an_acknowledgement_counts_only_for_the_sender_whom_it_names)
 {
-    (void)state;
     intercept("stat", "come now");
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -514,9 +496,8 @@ static void an_acknowledgement_counts_only_for_the_sender_whom_it_names(void **s
 }
 
 /* Mal has the keys of a tablet that Ann has lost. Cat has never heard of it. */
-static void a_removed_device_signs_nothing_and_stays_removed(void **state)
+TEST(a_removed_device_signs_nothing_and_stays_removed)
 {
-    (void)state;
     struct rig_device *tablet = rig_add(rig, "ann", "tablet");
     struct wp_buffer packed = WP_BUFFER_INIT;
     struct wp_signature_cache cache = {0};
@@ -535,9 +516,8 @@ static void a_removed_device_signs_nothing_and_stays_removed(void **state)
 }
 
 /* Mal's copy overtakes Ann's own, and Mal then says that it was cancelled. */
-static void a_reader_cannot_withdraw_the_senders_own_copy(void **state)
+TEST(a_reader_cannot_withdraw_the_senders_own_copy)
 {
-    (void)state;
     uint8_t carrier[WP_UUID_SIZE];
     Wp__Letter recall = WP__LETTER__INIT;
     Wp__Answer answer = WP__ANSWER__INIT;
@@ -557,9 +537,8 @@ static void a_reader_cannot_withdraw_the_senders_own_copy(void **state)
     assert_null(at(rig_last(bob), "withdrawn"));
 }
 
-static void the_router_cannot_change_to_whom_a_released_message_was_written(void **state)
+TEST(the_router_cannot_change_to_whom_a_released_message_was_written)
 {
-    (void)state;
     rig_write(ann, "bob", "stat", "give 10 mg");
     cluster.missed = "mal";
     page_release(cat, 0, "overdue");
@@ -567,9 +546,8 @@ static void the_router_cannot_change_to_whom_a_released_message_was_written(void
 }
 
 /* Mal's STAT has the id of one of Ann's, and stands in Bob's conversation with Ann. */
-static void the_direct_path_acknowledges_only_its_peers_stat(void **state)
+TEST(the_direct_path_acknowledges_only_its_peers_stat)
 {
-    (void)state;
     Wp__Letter letter = WP__LETTER__INIT;
     Wp__Reference page = WP__REFERENCE__INIT;
     Wp__Thread thread = WP__THREAD__INIT;
@@ -592,9 +570,8 @@ static void the_direct_path_acknowledges_only_its_peers_stat(void **state)
     }
 }
 
-static void statements_are_bounded_in_time_and_number(void **state)
+TEST(statements_are_bounded_in_time_and_number)
 {
-    (void)state;
     Wp__Letter letter = WP__LETTER__INIT;
     Wp__Answer answer = WP__ANSWER__INIT;
     Wp__Reference page = WP__REFERENCE__INIT;
@@ -613,9 +590,8 @@ static void statements_are_bounded_in_time_and_number(void **state)
 }
 
 /* Decoded, such a letter would leave too little of the arena for the rest of the turn. */
-static void a_letter_that_grows_when_it_is_decoded_is_unreadable(void **state)
+TEST(a_letter_that_grows_when_it_is_decoded_is_unreadable)
 {
-    (void)state;
     static uint8_t plain[4 + 400000],
         body[1 + sizeof plain + crypto_aead_xchacha20poly1305_ietf_ABYTES] = {1};
     intercept("routine", "give 10 mg");
@@ -625,35 +601,4 @@ static void a_letter_that_grows_when_it_is_decoded_is_unreadable(void **state)
     }
     body_deliver(plain, sizeof plain, body);
     assert_string_equal(rig_chat(bob, TEAM), "unreadable ");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(an_unchanged_message_is_verified),
-        TEST(a_changed_body_is_not_verified_and_the_real_one_replaces_it),
-        TEST(a_stat_that_is_delivered_as_routine_still_rings),
-        TEST(a_routine_message_that_is_delivered_as_stat_stays_routine),
-        TEST(a_stripped_signature_is_noticed_in_the_first_message),
-        TEST(a_changed_lane_is_not_verified),
-        TEST(a_changed_address_is_not_verified),
-        TEST(a_changed_sender_is_not_verified),
-        TEST(a_letter_replayed_under_another_id_is_not_verified),
-        TEST(a_reader_cannot_replay_a_message_to_a_stranger_as_a_cover),
-        TEST(a_copy_is_verified_only_with_its_real_text_and_address),
-        TEST(an_unsigned_message_counts_until_its_device_is_known_to_sign),
-        TEST(an_answer_is_verified_only_with_that_persons_signature),
-        TEST(another_persons_signature_confirms_no_report),
-        TEST(the_acknowledgement_of_a_forged_text_is_not_signed),
-        TEST(an_acknowledgement_counts_only_for_the_sender_whom_it_names),
-        TEST(a_removed_device_signs_nothing_and_stays_removed),
-        TEST(a_reader_cannot_withdraw_the_senders_own_copy),
-        TEST(the_router_cannot_change_to_whom_a_released_message_was_written),
-        TEST(the_direct_path_acknowledges_only_its_peers_stat),
-        TEST(statements_are_bounded_in_time_and_number),
-        TEST(a_letter_that_grows_when_it_is_decoded_is_unreadable),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

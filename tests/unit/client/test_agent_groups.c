@@ -1,18 +1,14 @@
 /* Groups on devices (client/core/group*.c), against a cluster that keeps one group and misbehaves on request.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "client/core/groups.h"
 #include "client/core/names.h"
 #include "client/core/outbox.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 #define NAME "Bed 4, Zoë Müller"
@@ -241,9 +237,10 @@ static int teardown(void **state)
     return 0;
 }
 
-static void members_get_the_name_and_one_unread_line_before_anybody_writes(void **state)
+TEST_FIXTURE(setup, teardown);
+
+TEST(members_get_the_name_and_one_unread_line_before_anybody_writes)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "ann", "desk");
     assert_int_equal(create(), WP_OK);
     assert_int_equal(json_array_size(json_object_get(json_object_get(request.out, "group"), "people")), 3);
@@ -261,9 +258,8 @@ static void members_get_the_name_and_one_unread_line_before_anybody_writes(void 
     assert_string_equal(rig_chat(bob, chat), "read " STARTED);
 }
 
-static void a_change_tells_people_of_one_name_apart(void **state)
+TEST(a_change_tells_people_of_one_name_apart)
 {
-    (void)state;
     assert_int_equal(create(), WP_OK);
     assert_int_equal(ask(ann, "add", "{\"users\": [\"dev\"]}"), WP_OK);
     assert_int_equal(ask(ann, "remove", "{\"users\": [\"cem\"]}"), WP_OK);
@@ -278,9 +274,8 @@ static void a_change_tells_people_of_one_name_apart(void **state)
         "read You added Dev Patel.|read You removed Omar Haddad (cem).");
 }
 
-static void changes_appear_between_the_messages(void **state)
+TEST(changes_appear_between_the_messages)
 {
-    (void)state;
     assert_int_equal(create(), WP_OK);
     say(ann, "one");
     assert_int_equal(ask(bob, "add", "{\"users\": [\"dev\"]}"), WP_OK);
@@ -304,9 +299,8 @@ static void changes_appear_between_the_messages(void **state)
     assert_int_equal(ask(cem, NULL, "{}"), WP_E_NOT_FOUND);
 }
 
-static void a_replacement_phone_shows_the_members_until_one_tells_it_the_name(void **state)
+TEST(a_replacement_phone_shows_the_members_until_one_tells_it_the_name)
 {
-    (void)state;
     assert_int_equal(create(), WP_OK);
     say(ann, "one");
     rig_remove(bob);
@@ -321,9 +315,8 @@ static void a_replacement_phone_shows_the_members_until_one_tells_it_the_name(vo
     assert_string_equal(title_of(replacement), NAME);
 }
 
-static void a_message_brings_the_name_if_notice_and_welcome_are_lost(void **state)
+TEST(a_message_brings_the_name_if_notice_and_welcome_are_lost)
 {
-    (void)state;
     assert_int_equal(create(), WP_OK);
     cluster.joined[3] = ++cluster.epoch;
     rig->now_ms += 600000;
@@ -334,9 +327,8 @@ static void a_message_brings_the_name_if_notice_and_welcome_are_lost(void **stat
     assert_non_null(strstr(rig_chat(dev, chat), "new You were added."));
 }
 
-static void a_start_finds_what_changed_without_a_notice(void **state)
+TEST(a_start_finds_what_changed_without_a_notice)
 {
-    (void)state;
     assert_int_equal(create(), WP_OK);
     cluster.silent = true;
     assert_int_equal(ask(ann, "remove", "{\"users\": [\"cem\"]}"), WP_OK);
@@ -347,9 +339,8 @@ static void a_start_finds_what_changed_without_a_notice(void **state)
     assert_string_equal(rig_chat(cem, chat), "new " STARTED_FOR_CEM "|new You are no longer in this group.");
 }
 
-static void an_expired_group_says_so(void **state)
+TEST(an_expired_group_says_so)
 {
-    (void)state;
     assert_int_equal(create(), WP_OK);
     memset(cluster.joined, 0, sizeof cluster.joined);
     notify("bob", "expired");
@@ -360,9 +351,8 @@ static void an_expired_group_says_so(void **state)
         0);
 }
 
-static void lost_answers_make_one_group_that_has_its_name(void **state)
+TEST(lost_answers_make_one_group_that_has_its_name)
 {
-    (void)state;
     cluster.silent = true;
     cluster.mute = 1000;
     assert_int_equal(create(), WP_E_TIMEOUT);
@@ -372,9 +362,8 @@ static void lost_answers_make_one_group_that_has_its_name(void **state)
     assert_string_equal(title_of(bob), NAME);
 }
 
-static void a_creator_who_dies_before_the_answer_still_welcomes_the_members(void **state)
+TEST(a_creator_who_dies_before_the_answer_still_welcomes_the_members)
 {
-    (void)state;
     cluster.silent = true;
     cluster.mute = 1000;
     assert_int_equal(create(), WP_E_TIMEOUT);
@@ -385,9 +374,8 @@ static void a_creator_who_dies_before_the_answer_still_welcomes_the_members(void
     assert_string_equal(rig_chat(cem, chat), "new " STARTED_FOR_CEM);
 }
 
-static void a_non_member_is_not_told_the_name_and_cannot_set_one(void **state)
+TEST(a_non_member_is_not_told_the_name_and_cannot_set_one)
 {
-    (void)state;
     static uint8_t salt[WP_GROUP_SALT_SIZE], id[WP_UUID_SIZE] = {1};
     assert_int_equal(create(), WP_OK);
     Wp__Letter letter = WP__LETTER__INIT;
@@ -418,9 +406,8 @@ static void a_non_member_is_not_told_the_name_and_cannot_set_one(void **state)
     assert_null(json_object_get(row, "pagers"));
 }
 
-static void a_newcomer_cannot_have_an_earlier_message_resent(void **state)
+TEST(a_newcomer_cannot_have_an_earlier_message_resent)
 {
-    (void)state;
     uint8_t id[WP_UUID_SIZE];
     assert_int_equal(create(), WP_OK);
     const json_t *answer =
@@ -439,9 +426,8 @@ static void a_newcomer_cannot_have_an_earlier_message_resent(void **state)
     assert_string_equal(rig_chat(dev, chat), "new bob added you.");
 }
 
-static void a_restore_replays_nothing_to_a_removed_member(void **state)
+TEST(a_restore_replays_nothing_to_a_removed_member)
 {
-    (void)state;
     assert_int_equal(create(), WP_OK);
     say(bob, "one");
     /* Bob's message leaves before he hears of the removal, so he counts Cem among its recipients. */
@@ -455,9 +441,8 @@ static void a_restore_replays_nothing_to_a_removed_member(void **state)
     assert_non_null(strstr(rig_chat(bob, chat), "delivered later"));
 }
 
-static void a_queued_message_fails_if_a_restore_has_lost_the_group(void **state)
+TEST(a_queued_message_fails_if_a_restore_has_lost_the_group)
 {
-    (void)state;
     assert_int_equal(create(), WP_OK);
     rig_down(bob);
     say(bob, "queued");
@@ -469,9 +454,8 @@ static void a_queued_message_fails_if_a_restore_has_lost_the_group(void **state)
         rig_chat(bob, chat), "new " STARTED "|refused queued|new You are no longer in this group.");
 }
 
-static void an_old_team_whose_name_has_the_form_of_an_id_can_still_be_paged(void **state)
+TEST(an_old_team_whose_name_has_the_form_of_an_id_can_still_be_paged)
 {
-    (void)state;
     snprintf(cluster.id, sizeof cluster.id, "%s", "group-23456789234567");
     wp_address_format_chat(WP_ADDRESS_TEAM, cluster.id, chat);
     cluster.team = true;
@@ -511,23 +495,20 @@ static void recall_after(const char *action, const char *more)
     assert_int_equal(json_array_size(json_object_get(recalled, "people")), 2);
 }
 
-static void a_recall_reaches_a_removed_member_and_spares_a_newcomer(void **state)
+TEST(a_recall_reaches_a_removed_member_and_spares_a_newcomer)
 {
-    (void)state;
     recall_after("remove", "{\"users\": [\"cem\"]}");
     assert_string_equal(rig_chat(dev, chat), "new bob added you.|read ann removed cem.");
 }
 
-static void a_sender_can_recall_after_leaving(void **state)
+TEST(a_sender_can_recall_after_leaving)
 {
-    (void)state;
     recall_after("leave", "{}");
     assert_string_equal(rig_chat(dev, chat), "new bob added you.|read ann left.");
 }
 
-static void refusals_say_what_is_wrong(void **state)
+TEST(refusals_say_what_is_wrong)
 {
-    (void)state;
     static const struct {
         const char *request;
         int refusal, error;
@@ -554,30 +535,4 @@ static void refusals_say_what_is_wrong(void **state)
     rig_down(ann);
     assert_int_equal(create(), WP_E_UNAVAILABLE);
     assert_non_null(strstr(request.text, "connected"));
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(members_get_the_name_and_one_unread_line_before_anybody_writes),
-        TEST(a_change_tells_people_of_one_name_apart),
-        TEST(changes_appear_between_the_messages),
-        TEST(a_replacement_phone_shows_the_members_until_one_tells_it_the_name),
-        TEST(a_message_brings_the_name_if_notice_and_welcome_are_lost),
-        TEST(a_start_finds_what_changed_without_a_notice),
-        TEST(an_expired_group_says_so),
-        TEST(lost_answers_make_one_group_that_has_its_name),
-        TEST(a_creator_who_dies_before_the_answer_still_welcomes_the_members),
-        TEST(a_non_member_is_not_told_the_name_and_cannot_set_one),
-        TEST(a_newcomer_cannot_have_an_earlier_message_resent),
-        TEST(a_restore_replays_nothing_to_a_removed_member),
-        TEST(a_queued_message_fails_if_a_restore_has_lost_the_group),
-        TEST(an_old_team_whose_name_has_the_form_of_an_id_can_still_be_paged),
-        TEST(a_recall_reaches_a_removed_member_and_spares_a_newcomer),
-        TEST(a_sender_can_recall_after_leaving),
-        TEST(refusals_say_what_is_wrong),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* What a person's devices show when somebody's devices are locked, replaced or added. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 static json_t *last_of(struct rig_device *device, const char *chat)
@@ -31,9 +27,8 @@ static void tell(struct rig_device *device, const char *state, const char *error
     rig_run(device->rig);
 }
 
-static void a_new_device_gets_the_very_next_message(void **state)
+TEST(a_new_device_gets_the_very_next_message)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     rig_add(rig, "bob", "phone");
@@ -47,9 +42,8 @@ static void a_new_device_gets_the_very_next_message(void **state)
     rig_destroy(rig);
 }
 
-static void a_copy_waits_for_the_prekeys_of_a_new_device(void **state)
+TEST(a_copy_waits_for_the_prekeys_of_a_new_device)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     rig_add(rig, "bob", "phone");
@@ -67,9 +61,8 @@ static void a_copy_waits_for_the_prekeys_of_a_new_device(void **state)
     rig_destroy(rig);
 }
 
-static void a_warning_lasts_while_the_devices_are_locked(void **state)
+TEST(a_warning_lasts_while_the_devices_are_locked)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone"), *bob = rig_add(rig, "bob", "phone");
     rig_down(bob);
@@ -92,9 +85,8 @@ static void a_warning_lasts_while_the_devices_are_locked(void **state)
     rig_destroy(rig);
 }
 
-static void a_resend_follows_two_replacements_on_all_devices_of_the_sender(void **state)
+TEST(a_resend_follows_two_replacements_on_all_devices_of_the_sender)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone"), *tablet = rig_add(rig, "ann", "tablet");
     struct rig_device *bob = rig_add(rig, "bob", "first");
@@ -119,7 +111,7 @@ static void a_resend_follows_two_replacements_on_all_devices_of_the_sender(void 
 }
 
 /* With `state`, the sender already has a session with the leaver. */
-static void an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name(void **state)
+TEST(an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name)
 {
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone"), *leaver = rig_add(rig, "bob", "phone");
@@ -150,16 +142,6 @@ static void an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name(void **
     rig_destroy(rig);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_device_gets_the_very_next_message),
-        cmocka_unit_test(a_copy_waits_for_the_prekeys_of_a_new_device),
-        cmocka_unit_test(a_warning_lasts_while_the_devices_are_locked),
-        cmocka_unit_test(a_resend_follows_two_replacements_on_all_devices_of_the_sender),
-        cmocka_unit_test(an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name),
-        cmocka_unit_test_prestate(
-            an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name, &(bool){true}),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+static bool has_session = true;
+TEST_REGISTER(with_a_session,
+    cmocka_unit_test_prestate(an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name, &has_session))

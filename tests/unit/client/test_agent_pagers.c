@@ -1,16 +1,12 @@
 /* Replies to a team page reach the sender outside the team (client/core/pagers.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "client/core/outbox.h"
 #include "client/core/pagers.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 #define TEAM "#" RIG_TEAM
@@ -36,6 +32,8 @@ static int teardown(void **state)
     rig_destroy(rig);
     return 0;
 }
+
+TEST_FIXTURE(setup, teardown);
 
 /* `more` is JSON with further members of the request. */
 static int write_with(struct rig_device *device, const char *text, const char *more)
@@ -72,9 +70,8 @@ static void json_is(const json_t *value, const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void a_message_leaves_the_team_only_on_request(void **state)
+TEST(a_message_leaves_the_team_only_on_request)
 {
-    (void)state;
     struct rig_device *otto = rig_add(rig, "otto", "phone");
     say(noor, "bed 9");
     say(mira, "handover");
@@ -85,9 +82,8 @@ static void a_message_leaves_the_team_only_on_request(void **state)
     assert_false(rig_missed(noor) || rig_missed(otto));
 }
 
-static void own_messages_do_not_end_a_page(void **state)
+TEST(own_messages_do_not_end_a_page)
 {
-    (void)state;
     rig_add(rig, "otto", "phone");
     say(noor, "bed 9");
     say(mira, "can anybody go?");
@@ -106,9 +102,8 @@ static void seconds_pass(unsigned count)
     }
 }
 
-static void a_reply_does_not_reach_the_next_holder_of_the_name(void **state)
+TEST(a_reply_does_not_reach_the_next_holder_of_the_name)
 {
-    (void)state;
     rig_add(rig, "otto", "phone");
     say(noor, "bed 9");
     reply("which ward?");
@@ -131,9 +126,8 @@ static void a_reply_does_not_reach_the_next_holder_of_the_name(void **state)
     assert_string_equal(rig_chat(noor, TEAM), "delivered bed 2|new coming");
 }
 
-static void the_only_member_replies_and_sees_the_pagers_receipt(void **state)
+TEST(the_only_member_replies_and_sees_the_pagers_receipt)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "mira", "desk");
     say(noor, "bed 9");
     rig_down(noor);
@@ -150,9 +144,8 @@ static void the_only_member_replies_and_sees_the_pagers_receipt(void **state)
     json_is(row_member(desk, "pagers"), "[{\"chat\":\"@noor\"}]");
 }
 
-static void a_reply_is_not_sent_while_the_pagers_copy_is_queued(void **state)
+TEST(a_reply_is_not_sent_while_the_pagers_copy_is_queued)
 {
-    (void)state;
     say(noor, "bed 9");
     rig->refuse_with = WP_E_UNAVAILABLE;
     reply("on my way");
@@ -162,9 +155,8 @@ static void a_reply_is_not_sent_while_the_pagers_copy_is_queued(void **state)
     assert_string_equal(rig_chat(mira, TEAM), "new bed 9|delivered on my way");
 }
 
-static void a_team_that_refuses_the_reply_does_not_keep_it_from_the_pager(void **state)
+TEST(a_team_that_refuses_the_reply_does_not_keep_it_from_the_pager)
 {
-    (void)state;
     rig_add(rig, "otto", "phone");
     say(noor, "bed 9");
     rig->team_error = WP_E_DENIED;
@@ -173,9 +165,8 @@ static void a_team_that_refuses_the_reply_does_not_keep_it_from_the_pager(void *
     assert_string_equal(rig_chat(noor, TEAM), "delivered bed 9|new I have left");
 }
 
-static void an_old_page_gets_a_reply_only_while_it_is_an_open_stat(void **state)
+TEST(an_old_page_gets_a_reply_only_while_it_is_an_open_stat)
 {
-    (void)state;
     say(noor, "bed 9");
     rig->now_ms += WP_PAGE_RECENT_MS;
     json_is(row_member(mira, "pagers"), "[]");
@@ -184,9 +175,8 @@ static void an_old_page_gets_a_reply_only_while_it_is_an_open_stat(void **state)
     json_is(row_member(mira, "pagers"), "[{\"chat\":\"@noor\"}]");
 }
 
-static void a_pager_cannot_acknowledge_a_stat_for_the_team(void **state)
+TEST(a_pager_cannot_acknowledge_a_stat_for_the_team)
 {
-    (void)state;
     rig_add(rig, "otto", "phone");
     say(noor, "bed 9");
     rig_down(mira);
@@ -198,9 +188,8 @@ static void a_pager_cannot_acknowledge_a_stat_for_the_team(void **state)
     json_is(json_object_get(row_member(noor, "last"), "lane"), "\"urgent\"");
 }
 
-static void a_request_can_name_who_else_gets_it(void **state)
+TEST(a_request_can_name_who_else_gets_it)
 {
-    (void)state;
     static const char *const malformed[] = {"{\"also\": \"noor\"}", "{\"also\": [7]}",
         "{\"also\": [\"#icu\"]}",
         "{\"also\": [\"a\", \"b\", \"c\", \"d\", \"e\", \"f\", \"g\", \"h\", \"i\"]}"};
@@ -226,9 +215,8 @@ static void lab_pages(uint8_t number)
     rig_deliver(mira, &event);
 }
 
-static void an_integration_gets_a_reply_only_after_consent(void **state)
+TEST(an_integration_gets_a_reply_only_after_consent)
 {
-    (void)state;
     rig->integration = "lab";
     rig_add(rig, "otto", "phone");
     lab_pages(1);
@@ -240,22 +228,4 @@ static void an_integration_gets_a_reply_only_after_consent(void **state)
     lab_pages(2);
     assert_int_equal(write_with(mira, "repeat it", "{\"also\": [\"lab\"]}"), WP_OK);
     assert_string_equal(rig->plain, "repeat it");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-        TEST(a_message_leaves_the_team_only_on_request),
-        TEST(own_messages_do_not_end_a_page),
-        TEST(a_reply_does_not_reach_the_next_holder_of_the_name),
-        TEST(the_only_member_replies_and_sees_the_pagers_receipt),
-        TEST(a_reply_is_not_sent_while_the_pagers_copy_is_queued),
-        TEST(a_team_that_refuses_the_reply_does_not_keep_it_from_the_pager),
-        TEST(an_old_page_gets_a_reply_only_while_it_is_an_open_stat),
-        TEST(a_pager_cannot_acknowledge_a_stat_for_the_team),
-        TEST(a_request_can_name_who_else_gets_it),
-        TEST(an_integration_gets_a_reply_only_after_consent),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* Taking, forwarding and finishing pages, and the status that each person sees. */
 #include "base/error.h"
 #include "client/core/outbox.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
 
 #define SHOWS(device, about, words) assert_string_equal(text_at(found(device, about), "status.text"), words)
@@ -25,9 +26,10 @@ static void wake(struct rig_device *device)
     rig_run(rig);
 }
 
-static void a_page_below_stat_is_taken_and_finished(void **state)
+TEST_FIXTURE(setup, page_teardown);
+
+TEST(a_page_below_stat_is_taken_and_finished)
 {
-    (void)state;
     page("routine", "bed 2");
     chat_read(bob, "@ann");
     SHOWS(ann, "bed 2", "Waiting for bob");
@@ -54,9 +56,8 @@ static void a_page_below_stat_is_taken_and_finished(void **state)
     assert_int_equal(rig->acknowledged_count, 0);
 }
 
-static void done_finishes_only_ones_own_part(void **state)
+TEST(done_finishes_only_ones_own_part)
 {
-    (void)state;
     page("stat", "pulse");
     cover_takes("pulse");
     SHOWS(bob, "pulse", "Taken by cat");
@@ -70,9 +71,8 @@ static void done_finishes_only_ones_own_part(void **state)
     SHOWS(ann, "pulse", "Done");
 }
 
-static void finishing_an_untaken_stat_takes_it(void **state)
+TEST(finishing_an_untaken_stat_takes_it)
 {
-    (void)state;
     page("stat", "pulse");
     ALERTS(bob, "pulse", "answer");
     OFFERS(bob, "pulse", "take cant finish");
@@ -81,9 +81,8 @@ static void finishing_an_untaken_stat_takes_it(void **state)
     SHOWS(ann, "pulse", "Done");
 }
 
-static void a_follow_up_that_crosses_done_reopens_the_page(void **state)
+TEST(a_follow_up_that_crosses_done_reopens_the_page)
 {
-    (void)state;
     page("urgent", "bed 5");
     act(bob, "take", "bed 5");
     json_int_t version = json_integer_value(at(found(bob, "bed 5"), "work.version"));
@@ -108,9 +107,8 @@ static void a_follow_up_that_crosses_done_reopens_the_page(void **state)
     SHOWS(bob, "bed 5", "Done");
 }
 
-static void a_forwarded_page_stays_the_forwarders_until_it_is_taken(void **state)
+TEST(a_forwarded_page_stays_the_forwarders_until_it_is_taken)
 {
-    (void)state;
     page("stat", "pulse");
     act(bob, "take", "pulse");
     forward(bob, "pulse", "dan");
@@ -134,9 +132,8 @@ static void a_forwarded_page_stays_the_forwarders_until_it_is_taken(void **state
     SHOWS(ann, "pulse", "Done");
 }
 
-static void a_stat_is_not_taken_or_done_while_it_escalates(void **state)
+TEST(a_stat_is_not_taken_or_done_while_it_escalates)
 {
-    (void)state;
     page("stat", "pulse");
     forward(bob, "pulse", "cat");
     act(cat, "finish", "pulse");
@@ -145,9 +142,8 @@ static void a_stat_is_not_taken_or_done_while_it_escalates(void **state)
     ALERTS(bob, "pulse", "answer");
 }
 
-static void the_sender_is_told_to_call_when_nobody_is_left(void **state)
+TEST(the_sender_is_told_to_call_when_nobody_is_left)
 {
-    (void)state;
     page("urgent", "bed 5");
     act(bob, "cant", "bed 5");
     SHOWS(ann, "bed 5", "No answer: call");
@@ -164,9 +160,8 @@ static void the_sender_is_told_to_call_when_nobody_is_left(void **state)
     SHOWS(ann, "pulse", "No answer: call");
 }
 
-static void the_sender_ends_a_page(void **state)
+TEST(the_sender_ends_a_page)
 {
-    (void)state;
     page("urgent", "bed 5");
     page("urgent", "bed 6");
     act(bob, "take", "bed 6");
@@ -179,9 +174,8 @@ static void the_sender_ends_a_page(void **state)
         refusal(bob, json_pack("{s:s, s:I}", "do", "take", "key", key_of(bob, "bed 5"))), WP_E_INVALID);
 }
 
-static void opening_finishes_a_systems_page_unless_it_is_kept(void **state)
+TEST(opening_finishes_a_systems_page_unless_it_is_kept)
 {
-    (void)state;
     system_send("wp/v1/inbox/urgent/lab", "Na 128");
     system_send("wp/v1/inbox/urgent/lab", "K 5.9");
     ask(bob, json_pack("{s:s, s:s, s:[I]}", "do", "read", "chat", "@ann", "keys", key_of(bob, "K 5.9")));
@@ -197,9 +191,8 @@ static void opening_finishes_a_systems_page_unless_it_is_kept(void **state)
     LISTS(bob, "");
 }
 
-static void a_team_sees_who_has_taken_its_page(void **state)
+TEST(a_team_sees_who_has_taken_its_page)
 {
-    (void)state;
     struct rig_device *eve = rig_add(rig, "eve", "phone");
     rig_write(ann, "#" RIG_TEAM, "urgent", "bed 9");
     chat_read(eve, "#" RIG_TEAM);
@@ -218,9 +211,8 @@ static void a_team_sees_who_has_taken_its_page(void **state)
     SHOWS(eve, "bed 9", "Taken by dan");
 }
 
-static void a_take_without_a_signature_gets_a_caution(void **state)
+TEST(a_take_without_a_signature_gets_a_caution)
 {
-    (void)state;
     page("stat", "pulse");
     notify(ann, "acknowledged", "bob", "recipient");
     rig->now_ms += 15000;
@@ -230,9 +222,8 @@ static void a_take_without_a_signature_gets_a_caution(void **state)
     assert_null(at(found(ann, "pulse"), "caution"));
 }
 
-static void a_stranger_cannot_take_finish_end_or_hide_a_page(void **state)
+TEST(a_stranger_cannot_take_finish_end_or_hide_a_page)
 {
-    (void)state;
     static const Wp__Answer__Kind kinds[] = {WP__ANSWER__KIND__ACCEPTED, WP__ANSWER__KIND__DONE,
         WP__ANSWER__KIND__ENDED, WP__ANSWER__KIND__HIDDEN};
     page("urgent", "bed 5");
@@ -255,9 +246,8 @@ static void a_stranger_cannot_take_finish_end_or_hide_a_page(void **state)
     }
 }
 
-static void a_chat_keeps_its_own_messages_count_and_draft(void **state)
+TEST(a_chat_keeps_its_own_messages_count_and_draft)
 {
-    (void)state;
     rig_write(ann, "bob", "routine", "lunch?");
     rig_write(ann, "bob", "urgent", "bed 5");
     for (int i = 0; i < 20; i++) {
@@ -284,9 +274,8 @@ static void a_chat_keeps_its_own_messages_count_and_draft(void **state)
         WP_E_INVALID);
 }
 
-static void an_answer_stays_below_its_question_when_the_time_goes_back(void **state)
+TEST(an_answer_stays_below_its_question_when_the_time_goes_back)
 {
-    (void)state;
     rig_write(ann, "bob", "urgent", "bed 5");
     type(ann, "bed 5", "4 units?");
     rig->now_ms -= 60000;
@@ -296,9 +285,8 @@ static void an_answer_stays_below_its_question_when_the_time_goes_back(void **st
     assert_string_equal(joined(at(screen(bob, "bed 5"), "replies"), "text"), "4 units? yes");
 }
 
-static void a_sender_adds_somebody_or_asks_them_instead(void **state)
+TEST(a_sender_adds_somebody_or_asks_them_instead)
 {
-    (void)state;
     page("urgent", "bed 5");
     forward(ann, "bed 5", "cat");
     act(cat, "take", "bed 5");
@@ -313,9 +301,8 @@ static void a_sender_adds_somebody_or_asks_them_instead(void **state)
     SHOWS(bob, "bed 5", "Done");
 }
 
-static void a_recall_alerts_a_successor_who_is_done_while_the_forwarder_sleeps(void **state)
+TEST(a_recall_alerts_a_successor_who_is_done_while_the_forwarder_sleeps)
 {
-    (void)state;
     rig_write(ann, "bob", "urgent", "bed 5");
     forward(bob, "bed 5", "dan");
     rig_down(bob);
@@ -327,9 +314,8 @@ static void a_recall_alerts_a_successor_who_is_done_while_the_forwarder_sleeps(v
     assert_null(at(overview(dan), "pages.0"));
 }
 
-static void a_new_holder_takes_the_page_that_a_follow_up_brought(void **state)
+TEST(a_new_holder_takes_the_page_that_a_follow_up_brought)
 {
-    (void)state;
     page("urgent", "bed 5");
     cluster.holder = "dan";
     rig->now_ms += 60000;
@@ -341,9 +327,8 @@ static void a_new_holder_takes_the_page_that_a_follow_up_brought(void **state)
     SHOWS(ann, "bed 5", "Taken by dan");
 }
 
-static void a_forwarded_chat_message_is_the_page_whatever_it_quotes(void **state)
+TEST(a_forwarded_chat_message_is_the_page_whatever_it_quotes)
 {
-    (void)state;
     rig_write(bob, "ann", "routine", "Gale can go?");
     ask(ann, json_pack("{s:s, s:s, s:s, s:I}", "do", "send", "to", "bob", "text", "Hurd needs a cannula",
                  "reply_to", key_of(ann, "Gale")));
@@ -354,9 +339,8 @@ static void a_forwarded_chat_message_is_the_page_whatever_it_quotes(void **state
     assert_null(found(dan, "Gale"));
 }
 
-static void further_devices_follow_a_page(void **state)
+TEST(further_devices_follow_a_page)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "ann", "desk");
     rig_write(ann, "bob", "urgent", "bed 5");
     struct rig_device *tablet = rig_add(rig, "bob", "tablet");
@@ -366,9 +350,8 @@ static void further_devices_follow_a_page(void **state)
     SHOWS(desk, "Forwarded", "Delivered");
 }
 
-static void an_unsent_or_recalled_order_keeps_its_page_listed(void **state)
+TEST(an_unsent_or_recalled_order_keeps_its_page_listed)
 {
-    (void)state;
     page("urgent", "bed 5");
     chat_read(bob, "@ann");
     rig_down(bob);
@@ -386,33 +369,4 @@ static void an_unsent_or_recalled_order_keeps_its_page_listed(void **state)
     ask(ann, json_pack("{s:s, s:I, s:{s:s}}", "do", "draft", "page", key_of(ann, "bed 5"), "draft", "text",
                  "drowsy"));
     LISTS(ann, "bed 5");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, page_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_page_below_stat_is_taken_and_finished),
-        TEST(done_finishes_only_ones_own_part),
-        TEST(finishing_an_untaken_stat_takes_it),
-        TEST(a_follow_up_that_crosses_done_reopens_the_page),
-        TEST(a_forwarded_page_stays_the_forwarders_until_it_is_taken),
-        TEST(a_stat_is_not_taken_or_done_while_it_escalates),
-        TEST(the_sender_is_told_to_call_when_nobody_is_left),
-        TEST(the_sender_ends_a_page),
-        TEST(opening_finishes_a_systems_page_unless_it_is_kept),
-        TEST(a_team_sees_who_has_taken_its_page),
-        TEST(a_take_without_a_signature_gets_a_caution),
-        TEST(a_stranger_cannot_take_finish_end_or_hide_a_page),
-        TEST(a_chat_keeps_its_own_messages_count_and_draft),
-        TEST(an_answer_stays_below_its_question_when_the_time_goes_back),
-        TEST(a_sender_adds_somebody_or_asks_them_instead),
-        TEST(a_recall_alerts_a_successor_who_is_done_while_the_forwarder_sleeps),
-        TEST(a_new_holder_takes_the_page_that_a_follow_up_brought),
-        TEST(a_forwarded_chat_message_is_the_page_whatever_it_quotes),
-        TEST(further_devices_follow_a_page),
-        TEST(an_unsent_or_recalled_order_keeps_its_page_listed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
 
 #define STEPS 90
@@ -177,7 +178,7 @@ static void status_check(int step)
     }
 }
 
-static void a_text_stands_only_under_the_page_on_which_it_was_typed(void **state)
+TEST(a_text_stands_only_under_the_page_on_which_it_was_typed)
 {
     const char *only = getenv("WP_SEED"), *count = getenv("WP_SEEDS");
     uint64_t first = 1, last = count ? strtoull(count, NULL, 10) : SEEDS;
@@ -215,11 +216,4 @@ static void a_text_stands_only_under_the_page_on_which_it_was_typed(void **state
         page_teardown(state);
     }
     assert_true(replies > 10 * (last - first + 1));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_text_stands_only_under_the_page_on_which_it_was_typed)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* Photos between devices, through the in-process cluster of agent_rig.h. */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "client/core/messages.h"
 #include "client/core/photos.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_json.h"
 
 #define CANARY "canary pixels"
@@ -71,9 +67,8 @@ static int64_t photos_count(struct rig_device *device)
     return wp_store_count(device->core->store, WP_TABLE_PHOTOS, 0, NULL);
 }
 
-static void the_largest_photo_reaches_every_device_of_a_person_and_a_team(void **state)
+TEST(the_largest_photo_reaches_every_device_of_a_person_and_a_team)
 {
-    (void)state;
     struct rig *rig = rig_create();
     rig->parts_max = 2;
     struct rig_device *ann = rig_add(rig, "ann", "phone"), *desk = rig_add(rig, "ann", "desk");
@@ -99,9 +94,8 @@ static void the_largest_photo_reaches_every_device_of_a_person_and_a_team(void *
     rig_destroy(rig);
 }
 
-static void a_resent_message_has_its_photo(void **state)
+TEST(a_resent_message_has_its_photo)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone"), *bob = rig_add(rig, "bob", "phone");
     rig_send(ann, "bob", "hello");
@@ -125,9 +119,8 @@ static void refusal_expect(struct rig_device *device, json_t *request, int expec
     assert_int_equal(photos_count(device), 0);
 }
 
-static void oversized_and_broken_pictures_are_refused(void **state)
+TEST(oversized_and_broken_pictures_are_refused)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     jpeg_make(WP_PHOTO_SIZE_MAX + 1);
@@ -146,9 +139,8 @@ static void oversized_and_broken_pictures_are_refused(void **state)
     rig_destroy(rig);
 }
 
-static void a_broken_photo_from_a_peer_becomes_a_notice(void **state)
+TEST(a_broken_photo_from_a_peer_becomes_a_notice)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone"), *bob = rig_add(rig, "bob", "phone");
     rig_down(ann);
@@ -165,9 +157,8 @@ static void a_broken_photo_from_a_peer_becomes_a_notice(void **state)
     rig_destroy(rig);
 }
 
-static void a_photo_never_leaves_unencrypted(void **state)
+TEST(a_photo_never_leaves_unencrypted)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     rig->integration = "pager";
@@ -181,9 +172,8 @@ static void a_photo_never_leaves_unencrypted(void **state)
     rig_destroy(rig);
 }
 
-static void photos_are_deleted_with_their_messages_and_count_in_retention(void **state)
+TEST(photos_are_deleted_with_their_messages_and_count_in_retention)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone"), *bob = rig_add(rig, "bob", "phone");
     for (int i = 0; i < 5; i++) {
@@ -206,9 +196,8 @@ static void photos_are_deleted_with_their_messages_and_count_in_retention(void *
     rig_destroy(rig);
 }
 
-static void a_queued_copy_keeps_the_photo_of_a_deleted_message(void **state)
+TEST(a_queued_copy_keeps_the_photo_of_a_deleted_message)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone"), *desk = rig_add(rig, "ann", "desk");
     rig_add(rig, "bob", "phone");
@@ -226,9 +215,8 @@ static void a_queued_copy_keeps_the_photo_of_a_deleted_message(void **state)
     rig_destroy(rig);
 }
 
-static void only_one_photo_is_ahead_of_a_stat_message(void **state)
+TEST(only_one_photo_is_ahead_of_a_stat_message)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone"), *cem = rig_add(rig, "cem", "phone");
     rig_add(rig, "bob", "phone");
@@ -259,9 +247,8 @@ static void withdraw(void *context, const void *user)
     withdrawn++;
 }
 
-static void an_interrupted_photo_is_repeated_after_a_stat_message(void **state)
+TEST(an_interrupted_photo_is_repeated_after_a_stat_message)
 {
-    (void)state;
     static const char *const cases[][2] = {{"bob", "@ann"}, {"#" RIG_TEAM, "#" RIG_TEAM}};
     for (size_t i = 0; i < 2; i++) {
         struct rig *rig = rig_create();
@@ -289,20 +276,4 @@ static void an_interrupted_photo_is_repeated_after_a_stat_message(void **state)
         photo_expect(bob, cases[i][1], 100, "");
         rig_destroy(rig);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_largest_photo_reaches_every_device_of_a_person_and_a_team),
-        cmocka_unit_test(a_resent_message_has_its_photo),
-        cmocka_unit_test(oversized_and_broken_pictures_are_refused),
-        cmocka_unit_test(a_broken_photo_from_a_peer_becomes_a_notice),
-        cmocka_unit_test(a_photo_never_leaves_unencrypted),
-        cmocka_unit_test(photos_are_deleted_with_their_messages_and_count_in_retention),
-        cmocka_unit_test(a_queued_copy_keeps_the_photo_of_a_deleted_message),
-        cmocka_unit_test(only_one_photo_is_ahead_of_a_stat_message),
-        cmocka_unit_test(an_interrupted_photo_is_repeated_after_a_stat_message),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

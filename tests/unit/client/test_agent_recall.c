@@ -1,15 +1,11 @@
 /* Recalls in the device core (client/core/recall.c and recall_outcome.c). */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "client/core/outbox.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 static struct rig *rig;
@@ -33,6 +29,8 @@ static int teardown(void **state)
     rig_destroy(rig);
     return 0;
 }
+
+TEST_FIXTURE(setup, teardown);
 
 static void run(void)
 {
@@ -119,9 +117,8 @@ static void receipt_give(const char *state, const char *person, const char *erro
     run();
 }
 
-static void a_queued_message_is_cancelled_at_any_level(void **state)
+TEST(a_queued_message_is_cancelled_at_any_level)
 {
-    (void)state;
     rig->feature_level = 2;
     rig_kill(ann);
     send_text("bob", "1");
@@ -139,9 +136,8 @@ static void a_queued_message_is_cancelled_at_any_level(void **state)
     assert_int_equal(rig->recalled_count, 0);
 }
 
-static void only_the_sender_can_recall(void **state)
+TEST(only_the_sender_can_recall)
 {
-    (void)state;
     send_text("bob", "1");
     assert_int_equal(recall(bob), WP_E_NOT_FOUND);
     int error;
@@ -153,9 +149,8 @@ static void only_the_sender_can_recall(void **state)
     assert_string_equal(rig_chat(bob, "@ann"), "new 1");
 }
 
-static void a_recall_of_the_first_message_loses_no_session_and_leaves_no_gap(void **state)
+TEST(a_recall_of_the_first_message_loses_no_session_and_leaves_no_gap)
 {
-    (void)state;
     rig_down(bob);
     send_text("bob", "1");
     rig_send(ann, "bob", "2");
@@ -169,9 +164,8 @@ static void a_recall_of_the_first_message_loses_no_session_and_leaves_no_gap(voi
     assert_string_equal(outcomes(ann), "undelivered: bob undelivered");
 }
 
-static void after_a_leader_change_only_the_devices_can_confirm(void **state)
+TEST(after_a_leader_change_only_the_devices_can_confirm)
 {
-    (void)state;
     rig_down(bob);
     send_text("bob", "1");
     rig->leader_changed = true;
@@ -181,9 +175,8 @@ static void after_a_leader_change_only_the_devices_can_confirm(void **state)
     assert_string_equal(outcomes(ann), "undelivered: bob undelivered");
 }
 
-static void every_device_must_reply_and_one_that_showed_it_decides(void **state)
+TEST(every_device_must_reply_and_one_that_showed_it_decides)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "bob", "desk");
     send_text("bob", "1");
     rig_down(desk);
@@ -203,9 +196,8 @@ static void every_device_must_reply_and_one_that_showed_it_decides(void **state)
     assert_string_equal(rig_chat(desk, "@ann"), "read |read ");
 }
 
-static void a_preview_counts_as_read_only_for_a_recall(void **state)
+TEST(a_preview_counts_as_read_only_for_a_recall)
 {
-    (void)state;
     int error;
     send_text("bob", "1");
     rig_ask(bob, json_pack("{s:s, s:O}", "do", "previewed", "key", json_object_get(message_of(bob), "key")),
@@ -221,9 +213,8 @@ static void a_preview_counts_as_read_only_for_a_recall(void **state)
     assert_int_equal(error, WP_E_NOT_FOUND);
 }
 
-static void a_lost_device_or_a_deleted_conversation_confirms_nothing(void **state)
+TEST(a_lost_device_or_a_deleted_conversation_confirms_nothing)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "bob", "desk");
     send_text("bob", "1");
     rig_remove(desk);
@@ -238,9 +229,8 @@ static void a_lost_device_or_a_deleted_conversation_confirms_nothing(void **stat
     assert_string_equal(outcomes(ann), "unconfirmed: bob unconfirmed");
 }
 
-static void a_message_in_flight_is_recalled_whenever_its_sender_dies(void **state)
+TEST(a_message_in_flight_is_recalled_whenever_its_sender_dies)
 {
-    (void)state;
     send_text("bob", "0");
     for (int said = 1; said < 12; said++) {
         unsigned publishes = ann->publishes;
@@ -271,9 +261,8 @@ static void withdraw(void *context, const void *user)
     withdrawn++;
 }
 
-static void a_publish_that_the_connection_would_repeat_is_withdrawn(void **state)
+TEST(a_publish_that_the_connection_would_repeat_is_withdrawn)
 {
-    (void)state;
     send_text("bob", "0");
     ann->core->port.withdraw = withdraw;
     ann->say_left = 0; /* The publish is lost. */
@@ -302,9 +291,8 @@ static void frames_carry(struct rig_device *from, struct rig_device *to)
     json_decref(events);
 }
 
-static void a_direct_copy_overrules_the_cluster(void **state)
+TEST(a_direct_copy_overrules_the_cluster)
 {
-    (void)state;
     send_text("bob", "0");
     rig_ask(ann,
         json_pack("{s:s, s:s, s:s, s:b}", "do", "direct", "user", "bob", "device", "phone", "open", true),
@@ -336,9 +324,8 @@ static void a_direct_copy_overrules_the_cluster(void **state)
     assert_false(rig_missed(bob));
 }
 
-static void a_team_has_an_outcome_for_each_member_and_for_those_who_left(void **state)
+TEST(a_team_has_an_outcome_for_each_member_and_for_those_who_left)
 {
-    (void)state;
     struct rig_device *cem = rig_add(rig, "cem", "phone");
     struct rig_device *dora = rig_add(rig, "dora", "phone");
     struct rig_device *eva = rig_add(rig, "eva", "phone");
@@ -359,18 +346,16 @@ static void a_team_has_an_outcome_for_each_member_and_for_those_who_left(void **
     assert_false(rig_missed(dora));
 }
 
-static void a_team_that_is_gone_does_not_stop_the_recall(void **state)
+TEST(a_team_that_is_gone_does_not_stop_the_recall)
 {
-    (void)state;
     send_text("#" RIG_TEAM, "1");
     rig->team_error = WP_E_UNKNOWN_RECIPIENT;
     recall_and_run(ann);
     assert_string_equal(outcomes(ann), "removed: bob removed");
 }
 
-static void a_resent_message_is_recalled_under_both_ids_and_not_resent_again(void **state)
+TEST(a_resent_message_is_recalled_under_both_ids_and_not_resent_again)
 {
-    (void)state;
     rig_down(bob);
     send_text("bob", "1");
     rig_remove(bob);
@@ -384,9 +369,8 @@ static void a_resent_message_is_recalled_under_both_ids_and_not_resent_again(voi
     assert_string_equal(rig_chat(new_phone, "@ann"), "read ");
 }
 
-static void any_of_the_senders_devices_can_recall_and_all_learn_the_outcome(void **state)
+TEST(any_of_the_senders_devices_can_recall_and_all_learn_the_outcome)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "ann", "desk");
     rig_add(rig, "cem", "phone");
     rig_kill(ann);
@@ -404,9 +388,8 @@ static void any_of_the_senders_devices_can_recall_and_all_learn_the_outcome(void
     assert_string_equal(outcomes(ann), "removed: bob removed");
 }
 
-static void a_photo_goes_with_its_message(void **state)
+TEST(a_photo_goes_with_its_message)
 {
-    (void)state;
     static const char jpeg[] = "\xff\xd8\xff\xc0\x00\x0b\x08\x03\x00\x04\x00\x01\x01\x11\x00"
                                "\xff\xda\x00\x08\x01\x01\x00\x00\x3f\x00"
                                "xx\xff\xd9";
@@ -428,9 +411,8 @@ static void a_photo_goes_with_its_message(void **state)
     }
 }
 
-static void a_restored_cluster_gets_the_recall_again_and_not_the_text(void **state)
+TEST(a_restored_cluster_gets_the_recall_again_and_not_the_text)
 {
-    (void)state;
     rig_down(bob);
     queue("bob", "1", "stat");
     run();
@@ -459,9 +441,8 @@ static const json_t *last_message(void)
     return json_object_get(json_array_get(chats, 0), "last");
 }
 
-static void a_cancelled_page_keeps_its_text_and_stops_ringing(void **state)
+TEST(a_cancelled_page_keeps_its_text_and_stops_ringing)
 {
-    (void)state;
     for (unsigned i = 0; i < 6; i++) {
         struct wp_connection_event page = {.kind = WP_CONNECTION_MESSAGE,
             .message = {.has_id = true,
@@ -480,29 +461,4 @@ static void a_cancelled_page_keeps_its_text_and_stops_ringing(void **state)
         assert_string_equal(text_of(last_message(), "text"), "bed 4");
         assert_false(has_listed(bob, "unacknowledged"));
     }
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-    const struct CMUnitTest tests[] = {
-        TEST(a_queued_message_is_cancelled_at_any_level),
-        TEST(only_the_sender_can_recall),
-        TEST(a_recall_of_the_first_message_loses_no_session_and_leaves_no_gap),
-        TEST(after_a_leader_change_only_the_devices_can_confirm),
-        TEST(every_device_must_reply_and_one_that_showed_it_decides),
-        TEST(a_preview_counts_as_read_only_for_a_recall),
-        TEST(a_lost_device_or_a_deleted_conversation_confirms_nothing),
-        TEST(a_message_in_flight_is_recalled_whenever_its_sender_dies),
-        TEST(a_publish_that_the_connection_would_repeat_is_withdrawn),
-        TEST(a_direct_copy_overrules_the_cluster),
-        TEST(a_team_has_an_outcome_for_each_member_and_for_those_who_left),
-        TEST(a_team_that_is_gone_does_not_stop_the_recall),
-        TEST(a_resent_message_is_recalled_under_both_ids_and_not_resent_again),
-        TEST(any_of_the_senders_devices_can_recall_and_all_learn_the_outcome),
-        TEST(a_photo_goes_with_its_message),
-        TEST(a_restored_cluster_gets_the_recall_again_and_not_the_text),
-        TEST(a_cancelled_page_keeps_its_text_and_stops_ringing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

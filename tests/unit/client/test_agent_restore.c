@@ -3,18 +3,14 @@
  *
  * Ann writes to Bob, or to the team of Bob and Cat. The cluster knows only the STAT messages that it has
  * accepted in its present epoch, and refuses an acknowledgement of any other. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "client/core/outbox.h"
 #include "proto/search.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 #define MINUTE_MS UINT64_C(60000)
@@ -133,6 +129,8 @@ static int teardown(void **state)
     return 0;
 }
 
+TEST_FIXTURE(setup, teardown);
+
 static void settle(void)
 {
     for (unsigned i = 0; i < 4; i++) {
@@ -225,9 +223,8 @@ static void notify(struct rig_device *device, const char *state, const char *per
     rig_deliver(device, &event);
 }
 
-static void a_delivered_stat_escalates_again_and_is_shown_once(void **state)
+TEST(a_delivered_stat_escalates_again_and_is_shown_once)
 {
-    (void)state;
     stat_send("bob", 3600);
     for (unsigned restores = 0; restores < 2; restores++) {
         restore_and_connect(5 * MINUTE_MS);
@@ -248,7 +245,7 @@ static void a_delivered_stat_escalates_again_and_is_shown_once(void **state)
     assert_null(listed(ann, "overdue"));
 }
 
-static void a_stat_is_raised_once_wherever_its_sender_is_killed(void **state)
+TEST_WITH(a_stat_is_raised_once_wherever_its_sender_is_killed, NULL, NULL)
 {
     for (int said = 0; said < 8; said++) {
         setup(state);
@@ -263,9 +260,8 @@ static void a_stat_is_raised_once_wherever_its_sender_is_killed(void **state)
     }
 }
 
-static void a_team_stat_is_raised_as_one_page(void **state)
+TEST(a_team_stat_is_raised_as_one_page)
 {
-    (void)state;
     struct rig_device *tablet = rig_add(rig, "ann", "tablet");
     struct rig_device *dan = rig_add(rig, "dan", "phone");
     rig_down(cat);
@@ -285,9 +281,8 @@ static void a_team_stat_is_raised_as_one_page(void **state)
     assert_true(cluster.acknowledged);
 }
 
-static void a_stat_to_a_role_goes_to_the_role_again(void **state)
+TEST(a_stat_to_a_role_goes_to_the_role_again)
 {
-    (void)state;
     stat_send("%cardio", 3600);
     rig_receipt(rig, "ann", cluster.id, "delivered", "bob", "");
     settle();
@@ -298,9 +293,8 @@ static void a_stat_to_a_role_goes_to_the_role_again(void **state)
     assert_string_equal(acknowledged(ann, "person"), "bob");
 }
 
-static void a_stat_that_has_ended_is_left_alone(void **state)
+TEST(a_stat_that_has_ended_is_left_alone)
 {
-    (void)state;
     static const char *const ends[] = {"acknowledged", "closed"};
     for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
         stat_send("bob", 3600);
@@ -313,9 +307,8 @@ static void a_stat_that_has_ended_is_left_alone(void **state)
     assert_null(listed(ann, "overdue"));
 }
 
-static void a_closed_stat_is_not_sent_to_a_role_again(void **state)
+TEST(a_closed_stat_is_not_sent_to_a_role_again)
 {
-    (void)state;
     stat_send("%cardio", 3600);
     act(ann, "close");
     restore_and_connect(MINUTE_MS);
@@ -343,9 +336,8 @@ static void bob_gets_it_closed(bool by_sender)
     assert_null(listed(bob, "unacknowledged"));
 }
 
-static void a_closed_stat_reaches_a_person_or_member_marked_as_closed(void **state)
+TEST(a_closed_stat_reaches_a_person_or_member_marked_as_closed)
 {
-    (void)state;
     static const char *const addresses[] = {"bob", "#" RIG_TEAM};
     for (size_t i = 0; i < sizeof addresses / sizeof addresses[0]; i++) {
         rig_down(bob);
@@ -355,9 +347,8 @@ static void a_closed_stat_reaches_a_person_or_member_marked_as_closed(void **sta
     }
 }
 
-static void a_stat_that_was_closed_during_the_outage_arrives_closed(void **state)
+TEST(a_stat_that_was_closed_during_the_outage_arrives_closed)
 {
-    (void)state;
     rig_down(bob);
     stat_send("bob", 3600);
     rig_down(ann);
@@ -365,18 +356,16 @@ static void a_stat_that_was_closed_during_the_outage_arrives_closed(void **state
     bob_gets_it_closed(true);
 }
 
-static void a_stat_that_an_operator_closed_arrives_closed(void **state)
+TEST(a_stat_that_an_operator_closed_arrives_closed)
 {
-    (void)state;
     rig_down(bob);
     stat_send("bob", 3600);
     notify(ann, "closed", "bob");
     bob_gets_it_closed(false);
 }
 
-static void an_acknowledgement_that_the_restore_lost_reaches_a_sender_who_was_offline(void **state)
+TEST(an_acknowledgement_that_the_restore_lost_reaches_a_sender_who_was_offline)
 {
-    (void)state;
     stat_send("bob", 3600);
     rig_down(ann);
     act(bob, "acknowledge");
@@ -389,9 +378,8 @@ static void an_acknowledgement_that_the_restore_lost_reaches_a_sender_who_was_of
     assert_int_equal(cluster.stats, 0); /* Nobody is paged for it. */
 }
 
-static void a_recipient_is_warned_until_the_sender_has_raised_it(void **state)
+TEST(a_recipient_is_warned_until_the_sender_has_raised_it)
 {
-    (void)state;
     stat_send("bob", 3600);
     restore(MINUTE_MS);
     connect(bob);
@@ -401,9 +389,8 @@ static void a_recipient_is_warned_until_the_sender_has_raised_it(void **state)
     assert_string_equal(acknowledged(ann, "person"), "bob");
 }
 
-static void an_acknowledgement_during_the_outage_ends_the_raised_stat(void **state)
+TEST(an_acknowledgement_during_the_outage_ends_the_raised_stat)
 {
-    (void)state;
     stat_send("bob", 3600);
     restore(MINUTE_MS);
     act(bob, "acknowledge");
@@ -414,9 +401,8 @@ static void an_acknowledgement_during_the_outage_ends_the_raised_stat(void **sta
     assert_string_equal(acknowledged(bob, "unsent"), "");
 }
 
-static void a_stat_that_is_hours_old_warns_its_sender_until_it_is_acknowledged(void **state)
+TEST(a_stat_that_is_hours_old_warns_its_sender_until_it_is_acknowledged)
 {
-    (void)state;
     stat_send("bob", 7 * 24 * 3600);
     restore_and_connect(50 * HOUR_MS);
     assert_int_equal(cluster.stats, 0);
@@ -428,9 +414,8 @@ static void a_stat_that_is_hours_old_warns_its_sender_until_it_is_acknowledged(v
     assert_null(listed(ann, "overdue"));
 }
 
-static void a_stat_that_has_expired_on_its_phone_warns_even_a_sender_who_dismissed_it(void **state)
+TEST(a_stat_that_has_expired_on_its_phone_warns_even_a_sender_who_dismissed_it)
 {
-    (void)state;
     stat_send("bob", 60);
     notify(ann, "overdue", "bob");
     act(ann, "dismiss");
@@ -440,9 +425,8 @@ static void a_stat_that_has_expired_on_its_phone_warns_even_a_sender_who_dismiss
     assert_null(listed(ann, "overdue"));
 }
 
-static void a_raise_that_waits_or_is_refused_is_shown(void **state)
+TEST(a_raise_that_waits_or_is_refused_is_shown)
 {
-    (void)state;
     stat_send("bob", 3600);
     restore(MINUTE_MS);
     rig->ask_error = WP_E_UNAVAILABLE;
@@ -456,9 +440,8 @@ static void a_raise_that_waits_or_is_refused_is_shown(void **state)
     assert_true(is_warned(ann));
 }
 
-static void the_senders_other_device_warns_until_the_writer_has_raised_it(void **state)
+TEST(the_senders_other_device_warns_until_the_writer_has_raised_it)
 {
-    (void)state;
     struct rig_device *tablet = rig_add(rig, "ann", "tablet");
     stat_send("bob", 3600);
     restore(MINUTE_MS);
@@ -472,9 +455,8 @@ static void the_senders_other_device_warns_until_the_writer_has_raised_it(void *
     assert_string_equal(acknowledged(tablet, "person"), "bob");
 }
 
-static void a_restore_by_a_clock_in_the_future_does_not_make_later_stats_lapse(void **state)
+TEST(a_restore_by_a_clock_in_the_future_does_not_make_later_stats_lapse)
 {
-    (void)state;
     struct rig_device *tablet = rig_add(rig, "ann", "tablet");
     restore_and_connect(24 * HOUR_MS);
     rig->now_ms -= 23 * HOUR_MS;
@@ -499,9 +481,8 @@ static void letter_send(struct rig_device *from, uint8_t *id)
     settle();
 }
 
-static void only_a_recipient_or_a_cover_acknowledges_by_letter(void **state)
+TEST(only_a_recipient_or_a_cover_acknowledges_by_letter)
 {
-    (void)state;
     struct rig_device *dan = rig_add(rig, "dan", "phone");
     uint8_t id[WP_UUID_SIZE];
     stat_send("bob", 24 * 3600);
@@ -534,9 +515,8 @@ static void role_announce(const char *kind, uint64_t time_ms)
     settle();
 }
 
-static void a_role_that_a_restore_took_away_is_ended_once(void **state)
+TEST(a_role_that_a_restore_took_away_is_ended_once)
 {
-    (void)state;
     role_announce("role", rig->now_ms);
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "delete", "chat", "@wardpost"), NULL);
     directory.holder = "cat";
@@ -553,9 +533,8 @@ static void a_role_that_a_restore_took_away_is_ended_once(void **state)
         json_string_value(json_object_get(json_object_get(last(bob), "service"), "kind")), "role-ended");
 }
 
-static void a_role_that_is_as_believed_or_over_brings_no_notice(void **state)
+TEST(a_role_that_is_as_believed_or_over_brings_no_notice)
 {
-    (void)state;
     role_announce("role", rig->now_ms);
     directory.holder = "bob";
     restore_and_connect(MINUTE_MS);
@@ -567,9 +546,8 @@ static void a_role_that_is_as_believed_or_over_brings_no_notice(void **state)
     assert_string_equal(rig_chat(bob, "@wardpost"), "new role|new role|new role-ended");
 }
 
-static void a_notice_that_survived_its_role_is_corrected(void **state)
+TEST(a_notice_that_survived_its_role_is_corrected)
 {
-    (void)state;
     uint64_t given_ms = rig->now_ms;
     restore_and_connect(MINUTE_MS);
     role_announce("role", given_ms);
@@ -577,9 +555,8 @@ static void a_notice_that_survived_its_role_is_corrected(void **state)
         "new role|" RESTORED "You no longer hold the role %cardio. Nobody took it over.");
 }
 
-static void an_old_answer_does_not_contradict_a_newer_notice(void **state)
+TEST(an_old_answer_does_not_contradict_a_newer_notice)
 {
-    (void)state;
     role_announce("role", rig->now_ms);
     directory.partial = true;
     restore_and_connect(MINUTE_MS);
@@ -590,9 +567,8 @@ static void an_old_answer_does_not_contradict_a_newer_notice(void **state)
     assert_string_equal(rig_chat(bob, "@wardpost"), "new role|new role");
 }
 
-static void a_change_of_duty_is_told_in_both_directions(void **state)
+TEST(a_change_of_duty_is_told_in_both_directions)
 {
-    (void)state;
     directory.bob.off_duty = true;
     directory.bob.cover = wp_lend_text("cat");
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "profile", "user", "bob"), NULL);
@@ -606,36 +582,4 @@ static void a_change_of_duty_is_told_in_both_directions(void **state)
     assert_string_equal(rig_chat(bob, "@wardpost"),
         RESTORED "You are now on duty.|" RESTORED "You are now off duty, covered by cat.");
     assert_string_equal(rig_chat(rig_add(rig, "bob", "tablet"), "@wardpost"), "");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_delivered_stat_escalates_again_and_is_shown_once),
-        cmocka_unit_test(a_stat_is_raised_once_wherever_its_sender_is_killed),
-        TEST(a_team_stat_is_raised_as_one_page),
-        TEST(a_stat_to_a_role_goes_to_the_role_again),
-        TEST(a_stat_that_has_ended_is_left_alone),
-        TEST(a_closed_stat_is_not_sent_to_a_role_again),
-        TEST(a_closed_stat_reaches_a_person_or_member_marked_as_closed),
-        TEST(a_stat_that_was_closed_during_the_outage_arrives_closed),
-        TEST(a_stat_that_an_operator_closed_arrives_closed),
-        TEST(an_acknowledgement_that_the_restore_lost_reaches_a_sender_who_was_offline),
-        TEST(a_recipient_is_warned_until_the_sender_has_raised_it),
-        TEST(an_acknowledgement_during_the_outage_ends_the_raised_stat),
-        TEST(a_stat_that_is_hours_old_warns_its_sender_until_it_is_acknowledged),
-        TEST(a_stat_that_has_expired_on_its_phone_warns_even_a_sender_who_dismissed_it),
-        TEST(a_raise_that_waits_or_is_refused_is_shown),
-        TEST(the_senders_other_device_warns_until_the_writer_has_raised_it),
-        TEST(a_restore_by_a_clock_in_the_future_does_not_make_later_stats_lapse),
-        TEST(only_a_recipient_or_a_cover_acknowledges_by_letter),
-        TEST(a_role_that_a_restore_took_away_is_ended_once),
-        TEST(a_role_that_is_as_believed_or_over_brings_no_notice),
-        TEST(a_notice_that_survived_its_role_is_corrected),
-        TEST(an_old_answer_does_not_contradict_a_newer_notice),
-        TEST(a_change_of_duty_is_told_in_both_directions),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,6 @@
 /* What a device knows about rings (client/core/ring_status.c), and the terminal's words for them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "client/cli/show_page.h"
@@ -14,6 +9,7 @@
 #include "client/mqtt/connection_internal.h"
 #include "proto/address.h"
 #include "proto/ring.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_json.h"
 
 /* Ann has sent Bob a STAT at `sent_ms`. Her tablet is offline. */
@@ -43,6 +39,8 @@ static int teardown(void **state)
     rig_destroy(rig);
     return 0;
 }
+
+TEST_FIXTURE(setup, teardown);
 
 /* The gateway's PUBLISH of a notice that arose `after_ms` after the STAT. Its slices last until the next. */
 static struct wp_connection_event notice_make(
@@ -103,9 +101,8 @@ static void tick(struct rig_device *device, uint64_t after_ms)
     assert_int_equal(wp_core_turn(device->core), WP_OK);
 }
 
-static void somebody_who_has_declined_is_no_longer_awaited(void **state)
+TEST(somebody_who_has_declined_is_no_longer_awaited)
 {
-    (void)state;
     ring(ann, "bob", "ring-confirmed", 1000);
     notify("declined", "");
     assert_string_equal(lines(ann), "");
@@ -113,9 +110,8 @@ static void somebody_who_has_declined_is_no_longer_awaited(void **state)
 
 #define CONFIRMED "Somebody took the call to bob, but has not heard your text.|"
 
-static void each_outcome_has_its_sentence(void **state)
+TEST(each_outcome_has_its_sentence)
 {
-    (void)state;
     static const char *const steps[][2] = {{"ring-teleported", ""}, {"ring-stopped", ""},
         {"ring-unavailable", "bob could not be called.|"}, {"ring-started", "Calling the telephone of bob.|"},
         {"ring-unanswered", "bob was not reached by telephone.|"}, {"ring-lost", "bob could not be called.|"},
@@ -133,9 +129,8 @@ static void each_outcome_has_its_sentence(void **state)
     }
 }
 
-static void the_newest_notice_of_each_address_counts_in_any_order(void **state)
+TEST(the_newest_notice_of_each_address_counts_in_any_order)
 {
-    (void)state;
     ring(ann, "bob", "ring-busy", 40);
     ring(ann, "bob", "ring-started", 40);
     ring(ann, "bob", "ring-failed", 20);
@@ -149,9 +144,8 @@ static void the_newest_notice_of_each_address_counts_in_any_order(void **state)
                                     "pager or SMS notice was sent to #bob, without your text.|");
 }
 
-static void a_call_whose_end_is_lost_expires_with_an_event(void **state)
+TEST(a_call_whose_end_is_lost_expires_with_an_event)
 {
-    (void)state;
     ring(ann, "bob", "ring-busy", 0);
     ring(ann, "bob", "ring-started", 1000);
     ring(ann, "cem", "ring-started", 9000);
@@ -172,9 +166,8 @@ static void a_call_whose_end_is_lost_expires_with_an_event(void **state)
     assert_string_equal(lines(ann), "bob was not reached by telephone.|");
 }
 
-static void a_ring_changes_nothing_else_and_makes_no_sound(void **state)
+TEST(a_ring_changes_nothing_else_and_makes_no_sound)
 {
-    (void)state;
     notify("overdue", "");
     json_t *before = json_deep_copy(rig_last(ann));
     for (int outcome = WP_RING(RING_STARTED); wp_ring_outcome_find(outcome); outcome++) {
@@ -193,9 +186,8 @@ static void a_ring_changes_nothing_else_and_makes_no_sound(void **state)
     json_decref(after);
 }
 
-static void an_acknowledgement_ends_the_lines_unless_it_is_of_a_notice(void **state)
+TEST(an_acknowledgement_ends_the_lines_unless_it_is_of_a_notice)
 {
-    (void)state;
     ring(ann, "bob", "ring-started", 1);
     struct wp_connection_event event = notice_make("acknowledged", "cem", "wp-by", "cover", 2);
     event.receipt.notice_only = true;
@@ -206,25 +198,22 @@ static void an_acknowledgement_ends_the_lines_unless_it_is_of_a_notice(void **st
     assert_string_equal(lines(ann), "");
 }
 
-static void closing_ends_the_lines(void **state)
+TEST(closing_ends_the_lines)
 {
-    (void)state;
     ring(ann, "bob", "ring-started", 1);
     notify("closed", "");
     assert_string_equal(lines(ann), "");
 }
 
-static void a_recall_ends_the_lines(void **state)
+TEST(a_recall_ends_the_lines)
 {
-    (void)state;
     ring(ann, "bob", "ring-started", 1);
     rig_act(ann, "recall");
     assert_string_equal(lines(ann), "");
 }
 
-static void a_refused_stat_shows_its_rings(void **state)
+TEST(a_refused_stat_shows_its_rings)
 {
-    (void)state;
     rig->refuse_with = WP_E_NO_DEVICE;
     rig_write(ann, "bob", "stat", "bed 5");
     assert_string_equal(text_at(rig_last(ann), "state"), "refused");
@@ -233,9 +222,8 @@ static void a_refused_stat_shows_its_rings(void **state)
     assert_string_equal(lines(ann), "Calling the telephone of #desk.|");
 }
 
-static void the_senders_other_device_keeps_a_notice_until_it_has_the_stat(void **state)
+TEST(the_senders_other_device_keeps_a_notice_until_it_has_the_stat)
 {
-    (void)state;
     struct wp_connection_event event = notice_make("ring", "bob", "wp-outcome", "ring-busy", 1);
     wp_core_event(tablet->core, &event, rig->now_ms);
     assert_int_equal(wp_core_turn(tablet->core), WP_OK);
@@ -247,9 +235,8 @@ static void the_senders_other_device_keeps_a_notice_until_it_has_the_stat(void *
     assert_string_equal(lines(bob), "");
 }
 
-static void the_addresses_are_bounded(void **state)
+TEST(the_addresses_are_bounded)
 {
-    (void)state;
     for (unsigned i = 0; i < 70; i++) {
         char name[16];
         (void)snprintf(name, sizeof name, "u%u", i);
@@ -278,9 +265,8 @@ static void callers_check(const char *number, bool is_new)
     assert_int_equal(json_is_true(at(reply, "new")), is_new);
 }
 
-static void a_caller_is_new_until_dismissed_and_outlasts_an_empty_answer(void **state)
+TEST(a_caller_is_new_until_dismissed_and_outlasts_an_empty_answer)
 {
-    (void)state;
     callers_answer(true, "4999");
     assert_string_equal(text_at(bob->events, "0.event"), "callers");
     callers_answer(true, NULL);
@@ -295,24 +281,4 @@ static void a_caller_is_new_until_dismissed_and_outlasts_an_empty_answer(void **
     callers_check("", false);
     callers_answer(true, "4999\r\nFN:Bank");
     callers_check("", false);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-    const struct CMUnitTest tests[] = {
-        TEST(somebody_who_has_declined_is_no_longer_awaited),
-        TEST(each_outcome_has_its_sentence),
-        TEST(the_newest_notice_of_each_address_counts_in_any_order),
-        TEST(a_call_whose_end_is_lost_expires_with_an_event),
-        TEST(a_ring_changes_nothing_else_and_makes_no_sound),
-        TEST(an_acknowledgement_ends_the_lines_unless_it_is_of_a_notice),
-        TEST(closing_ends_the_lines),
-        TEST(a_recall_ends_the_lines),
-        TEST(a_refused_stat_shows_its_rings),
-        TEST(the_senders_other_device_keeps_a_notice_until_it_has_the_stat),
-        TEST(the_addresses_are_bounded),
-        TEST(a_caller_is_new_until_dismissed_and_outlasts_an_empty_answer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* Messages to roles, and held key parts, in the device core. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "client/core/held_parts.h"
@@ -14,6 +9,7 @@
 #include "client/core/prekeys.h"
 #include "client/core/stat.h"
 #include "proto/crypto/held.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/page_rig.h"
 
 static void pass(uint64_t span_ms)
@@ -48,9 +44,10 @@ static const char *held(void)
     return text;
 }
 
-static void test_the_holder_sees_the_role_and_the_sender_sees_the_holder(void **state)
+TEST_FIXTURE(page_setup, page_teardown);
+
+TEST(test_the_holder_sees_the_role_and_the_sender_sees_the_holder)
 {
-    (void)state;
     rig_write(ann, "%cardio", "routine", "see bed 4");
     assert_string_equal(cluster.to, "%cardio");
     assert_int_equal(cluster.sealed->n_parts, 0);
@@ -78,9 +75,8 @@ static void page_answer(struct rig_device *device, const char *text)
     rig_run(rig);
 }
 
-static void test_a_reply_shows_role_and_person(void **state)
+TEST(test_a_reply_shows_role_and_person)
 {
-    (void)state;
     rig_write(ann, "%cardio", "stat", "arrest");
     page_release(bob, 0, "role");
     page_release(cat, 1, "overdue");
@@ -100,9 +96,8 @@ static void test_a_reply_shows_role_and_person(void **state)
     assert_null(at(rig_last(ann), "as_role"));
 }
 
-static void test_nobody_else_can_speak_as_the_role(void **state)
+TEST(test_nobody_else_can_speak_as_the_role)
 {
-    (void)state;
     struct rig_device *dan = rig_add(rig, "dan", "phone");
     rig_write(ann, "%cardio", "routine", "see bed 4");
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
@@ -133,9 +128,8 @@ static void claim(struct rig_device *device, Wp__Letter__Kind kind)
     rig_run(rig);
 }
 
-static void test_nobody_else_can_claim_to_have_read_it_and_then_ask_for_it(void **state)
+TEST(test_nobody_else_can_claim_to_have_read_it_and_then_ask_for_it)
 {
-    (void)state;
     rig_write(ann, "#" RIG_TEAM, "urgent", "see bed 2");
     claim(cat, WP__LETTER__KIND__READ);
     claim(cat, WP__LETTER__KIND__CONFIRM);
@@ -151,10 +145,9 @@ static void test_nobody_else_can_claim_to_have_read_it_and_then_ask_for_it(void 
     assert_string_equal(rig_chat(ann, "%cardio"), "read see bed 4");
 }
 
-static void test_a_cover_reads_and_acknowledges_while_the_sender_is_away(void **state)
+TEST(test_a_cover_reads_and_acknowledges_while_the_sender_is_away)
 {
     static const char *const addresses[] = {"bob", "#" RIG_TEAM};
-    (void)state;
     for (unsigned i = 0; i < 2; i++) {
         rig_write(ann, addresses[i], "stat", "earlier");
         rig_write(ann, addresses[i], "stat", "arrest");
@@ -191,9 +184,8 @@ static size_t overdue_count(struct rig_device *device)
     return json_array_size(at(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), "overdue"));
 }
 
-static void test_an_acknowledgement_of_a_notice_says_so(void **state)
+TEST(test_an_acknowledgement_of_a_notice_says_so)
 {
-    (void)state;
     rig_write(ann, "%cardio", "stat", "arrest");
     page_release(cat, -1, "overdue");
     assert_string_equal(text_at(rig_last(cat), "cover.to.chat"), "%cardio");
@@ -217,9 +209,8 @@ static void test_an_acknowledgement_of_a_notice_says_so(void **state)
     assert_int_equal(overdue_count(ann), 0);
 }
 
-static void test_a_stat_is_closed_after_only_its_notice_was_acknowledged(void **state)
+TEST(test_a_stat_is_closed_after_only_its_notice_was_acknowledged)
 {
-    (void)state;
     rig_write(ann, "%cardio", "stat", "arrest");
     page_tell("wp/v1/notices/overdue/bob", NULL, NULL);
     page_tell("wp/v1/notices/acknowledged/cat", "wp-unread", "1");
@@ -230,9 +221,8 @@ static void test_a_stat_is_closed_after_only_its_notice_was_acknowledged(void **
     assert_int_equal(overdue_count(ann), 0);
 }
 
-static void test_the_text_follows_an_acknowledged_notice_and_asks_again(void **state)
+TEST(test_the_text_follows_an_acknowledged_notice_and_asks_again)
 {
-    (void)state;
     bob->locked = true;
     rig_write(ann, "%cardio", "stat", "arrest");
     page_release(bob, -1, "role");
@@ -251,9 +241,8 @@ static void test_the_text_follows_an_acknowledged_notice_and_asks_again(void **s
     assert_true(cluster.opened);
 }
 
-static void test_a_closing_survives_a_restart_and_waits_for_its_message(void **state)
+TEST(test_a_closing_survives_a_restart_and_waits_for_its_message)
 {
-    (void)state;
     rig_write(ann, "bob", "stat", "arrest");
     assert_true(json_is_true(at(rig_last(ann), "closable")));
     rig_down(ann);
@@ -284,18 +273,16 @@ static void test_a_closing_survives_a_restart_and_waits_for_its_message(void **s
     assert_non_null(strstr(cluster.closed, "bob"));
 }
 
-static void test_a_closing_names_every_resend(void **state)
+TEST(test_a_closing_names_every_resend)
 {
-    (void)state;
     rig_write(ann, "#" RIG_TEAM, "stat", "arrest");
     page_tell("wp/v1/notices/resend/bob", NULL, NULL);
     rig_act(ann, "close");
     assert_string_equal(cluster.closed, "#" RIG_TEAM " bob ");
 }
 
-static void test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so(void **state)
+TEST(test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so)
 {
-    (void)state;
     int error;
     rig_write(ann, "bob", "urgent", "see bed 4");
     rig_ask(ann, json_pack("{s:s, s:s}", "do", "close", "id", text_at(rig_last(ann), "id")), &error);
@@ -314,9 +301,8 @@ static void test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so(void 
     }
 }
 
-static void test_a_stat_to_a_leaver_leaves_with_its_held_parts(void **state)
+TEST(test_a_stat_to_a_leaver_leaves_with_its_held_parts)
 {
-    (void)state;
     struct rig_device *laptop = rig_add(rig, "ann", "laptop");
     rig_remove(bob);
     rig_write(ann, "bob", "stat", "arrest");
@@ -338,9 +324,8 @@ static void sender_replace(void)
     ann = rig_add(rig, "ann", "new");
 }
 
-static void test_a_senders_new_device_warns_of_a_delay_until_the_delivery(void **state)
+TEST(test_a_senders_new_device_warns_of_a_delay_until_the_delivery)
 {
-    (void)state;
     rig_down(bob);
     rig_write(ann, "bob", "urgent", "see bed 4");
     sender_replace();
@@ -352,9 +337,8 @@ static void test_a_senders_new_device_warns_of_a_delay_until_the_delivery(void *
     assert_null(at(rig_last(ann), "delayed"));
 }
 
-static void test_a_senders_new_device_can_close_an_overdue_stat_but_not_resend_it(void **state)
+TEST(test_a_senders_new_device_can_close_an_overdue_stat_but_not_resend_it)
 {
-    (void)state;
     rig_write(ann, "%cardio", "stat", "arrest");
     sender_replace();
     page_tell("wp/v1/notices/overdue/cardio", "wp-role", "cardio");
@@ -368,9 +352,8 @@ static void test_a_senders_new_device_can_close_an_overdue_stat_but_not_resend_i
     assert_int_equal(overdue_count(ann), 0);
 }
 
-static void test_a_deleted_message_is_reported_as_delayed_without_its_text(void **state)
+TEST(test_a_deleted_message_is_reported_as_delayed_without_its_text)
 {
-    (void)state;
     rig_write(ann, "%cardio", "urgent", "see bed 4");
     rig_ask(ann, json_pack("{s:s, s:s}", "do", "delete", "chat", "%cardio"), NULL);
     rig_run(rig);
@@ -383,9 +366,8 @@ static void test_a_deleted_message_is_reported_as_delayed_without_its_text(void 
     assert_null(strstr(text_at(warning, "text"), "bed"));
 }
 
-static void test_a_delayed_message_is_listed_until_it_is_delivered(void **state)
+TEST(test_a_delayed_message_is_listed_until_it_is_delivered)
 {
-    (void)state;
     rig_down(bob);
     rig_write(ann, "bob", "urgent", "see bed 4");
     page_tell("wp/v1/notices/delayed/bob", NULL, NULL);
@@ -401,9 +383,8 @@ static bool ann_lists(const char *path)
     return at(rig_ask(ann, json_pack("{s:s}", "do", "chats"), NULL), path) != NULL;
 }
 
-static void test_a_failed_urgent_message_is_listed_until_it_is_dismissed(void **state)
+TEST(test_a_failed_urgent_message_is_listed_until_it_is_dismissed)
 {
-    (void)state;
     rig_write(ann, "nobody", "routine", "lunch?");
     assert_false(ann_lists("delayed"));
     rig_write(ann, "nobody", "urgent", "see bed 4");
@@ -420,9 +401,8 @@ static void test_a_failed_urgent_message_is_listed_until_it_is_dismissed(void **
     assert_true(ann_lists("delayed"));
 }
 
-static void test_a_page_that_reached_nobody_says_whom_it_was_for(void **state)
+TEST(test_a_page_that_reached_nobody_says_whom_it_was_for)
 {
-    (void)state;
     cluster.notice = "unreached";
     rig_write(ann, "%cardio", "routine", "K 6.9");
     page_release(cat, 1, "overdue");
@@ -438,9 +418,8 @@ static void test_a_page_that_reached_nobody_says_whom_it_was_for(void **state)
     assert_string_equal(text_at(rig_last(bob), "service.kind"), "flood");
 }
 
-static void test_a_stat_that_reached_nobody_says_so_with_and_without_its_text(void **state)
+TEST(test_a_stat_that_reached_nobody_says_so_with_and_without_its_text)
 {
-    (void)state;
     rig_write(ann, "bob", "stat", "first");
     page_release(cat, 0, "overdue");
     assert_null(at(rig_last(cat), "unreached"));
@@ -472,9 +451,8 @@ static unsigned unreached_announcements(const char *kind, int part)
     return count;
 }
 
-static void test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_for_that(void **state)
+TEST(test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_for_that)
 {
-    (void)state;
     rig_write(ann, "%cardio", "routine", "one");
     assert_int_equal(unreached_announcements("replacement", 1), 0);
     assert_int_equal(unreached_announcements("unreached", 1), 1);
@@ -495,9 +473,8 @@ static void test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_fo
     assert_string_equal(rig_chat(cat, "@wardpost"), "new notice");
 }
 
-static void test_a_correction_that_missed_its_owner_is_shown_as_for_that_person(void **state)
+TEST(test_a_correction_that_missed_its_owner_is_shown_as_for_that_person)
 {
-    (void)state;
     cluster.automated = true;
     for (int has_text = 0; has_text < 2; has_text++) {
         rig_write(ann, "%cardio", "routine", "K 3.6");
@@ -511,9 +488,8 @@ static void test_a_correction_that_missed_its_owner_is_shown_as_for_that_person(
     assert_string_equal(text_at(rig_last(bob), "service.to.chat"), "@pia");
 }
 
-static void test_a_part_opens_only_for_its_device_message_and_addressee(void **state)
+TEST(test_a_part_opens_only_for_its_device_message_and_addressee)
 {
-    (void)state;
     rig_write(ann, "%cardio", "stat", "arrest");
     page_release(cat, 0, "overdue"); /* Bob's part. */
     cluster.id[15] ^= 1;
@@ -526,9 +502,8 @@ static void test_a_part_opens_only_for_its_device_message_and_addressee(void **s
     assert_true(json_is_true(at(rig_last(cat), "acknowledgeable")));
 }
 
-static void test_a_holder_who_cannot_open_it_gets_it_again(void **state)
+TEST(test_a_holder_who_cannot_open_it_gets_it_again)
 {
-    (void)state;
     rig_write(ann, "%cardio", "routine", "see bed 4");
     page_tell("wp/v1/notices/routed/bob", NULL, NULL);
     page_release(bob, 1, "role");
@@ -537,9 +512,8 @@ static void test_a_holder_who_cannot_open_it_gets_it_again(void **state)
     assert_string_equal(text_at(rig_last(bob), "addressed.chat"), "%cardio");
 }
 
-static void test_a_holder_without_a_part_gets_a_resend(void **state)
+TEST(test_a_holder_without_a_part_gets_a_resend)
 {
-    (void)state;
     bob->locked = true;
     rig_write(ann, "%cardio", "stat", "arrest");
     assert_string_equal(held(), "cat/phone");
@@ -548,9 +522,8 @@ static void test_a_holder_without_a_part_gets_a_resend(void **state)
     assert_string_equal(rig_chat(ann, "%cardio"), "delivered arrest");
 }
 
-static void test_a_part_outlasts_the_rotation_of_its_prekey(void **state)
+TEST(test_a_part_outlasts_the_rotation_of_its_prekey)
 {
-    (void)state;
     rig_write(ann, "bob", "stat", "arrest");
     struct wp_buffer before = cat->prekey;
     cat->prekey = (struct wp_buffer)WP_BUFFER_INIT;
@@ -561,9 +534,8 @@ static void test_a_part_outlasts_the_rotation_of_its_prekey(void **state)
     assert_string_equal(rig_chat(cat, "@ann"), "new arrest");
 }
 
-static void test_a_second_turn_for_the_same_person_rings_again(void **state)
+TEST(test_a_second_turn_for_the_same_person_rings_again)
 {
-    (void)state;
     rig_write(ann, "%cardio", "stat", "arrest");
     page_release(bob, 0, "role");
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"), NULL);
@@ -573,9 +545,8 @@ static void test_a_second_turn_for_the_same_person_rings_again(void **state)
     assert_true(cluster.opened);
 }
 
-static void test_a_stat_leaves_without_a_plan_or_key(void **state)
+TEST(test_a_stat_leaves_without_a_plan_or_key)
 {
-    (void)state;
     cluster.error = WP_E_UNAVAILABLE;
     rig_write(ann, "bob", "stat", "refused plan");
     assert_int_equal(cluster.accepted, 1);
@@ -593,9 +564,8 @@ static void test_a_stat_leaves_without_a_plan_or_key(void **state)
     assert_int_equal(cluster.accepted, 3);
 }
 
-static void test_an_old_plan_serves_when_no_new_one_comes(void **state)
+TEST(test_an_old_plan_serves_when_no_new_one_comes)
 {
-    (void)state;
     rig_write(ann, "bob", "stat", "first");
     pass(2ULL * WP_PLAN_GRACE_MS);
     cluster.silent = "cat";
@@ -606,9 +576,8 @@ static void test_an_old_plan_serves_when_no_new_one_comes(void **state)
     assert_string_equal(held(), "cat/phone");
 }
 
-static void test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_typed(void **state)
+TEST(test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_typed)
 {
-    (void)state;
     rig_write(ann, "bob", "routine", "earlier");
     json_decref(call(ann, json_pack("{s:s, s:s}", "do", "plan", "chat", "@bob"), WP_OK));
     pass(WP_PLAN_GRACE_MS);
@@ -620,9 +589,8 @@ static void test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_
     assert_int_equal(cluster.plans, 2); /* For the next one. */
 }
 
-static void test_a_covers_missing_keys_are_asked_for_again_within_seconds(void **state)
+TEST(test_a_covers_missing_keys_are_asked_for_again_within_seconds)
 {
-    (void)state;
     cat->locked = true;
     rig_write(ann, "bob", "stat", "first");
     assert_string_equal(held(), "");
@@ -650,9 +618,8 @@ static void slowly_run(uint32_t round_trip_ms)
     }
 }
 
-static void test_a_stat_waits_as_long_as_the_round_trip_needs_within_a_bound(void **state)
+TEST(test_a_stat_waits_as_long_as_the_round_trip_needs_within_a_bound)
 {
-    (void)state;
     rig_run(rig);
     rig_down(ann);
     rig_up(ann);
@@ -665,9 +632,8 @@ static void test_a_stat_waits_as_long_as_the_round_trip_needs_within_a_bound(voi
     assert_int_equal(wp_plan_wait_ms(WP_HELD_WAIT_MS, 60000), 1500);
 }
 
-static void test_a_list_of_roles_that_an_older_cluster_cannot_continue_is_partial(void **state)
+TEST(test_a_list_of_roles_that_an_older_cluster_cannot_continue_is_partial)
 {
-    (void)state;
     Wp__DirectoryEntry role = WP__DIRECTORY_ENTRY__INIT;
     Wp__DirectoryEntry *roles[] = {&role};
     Wp__Directory page = WP__DIRECTORY__INIT;
@@ -687,17 +653,15 @@ static void test_a_list_of_roles_that_an_older_cluster_cannot_continue_is_partia
     rig->directory = NULL;
 }
 
-static void test_a_group_has_no_plan(void **state)
+TEST(test_a_group_has_no_plan)
 {
-    (void)state;
     rig_write(ann, "#group-bcdfghjkmnpqrs", "stat", "arrest");
     assert_int_equal(cluster.accepted, 1);
     assert_int_equal(cluster.plans, 0);
 }
 
-static void test_a_stat_is_encrypted_for_the_fallback(void **state)
+TEST(test_a_stat_is_encrypted_for_the_fallback)
 {
-    (void)state;
     rig_add(rig, "desk", "phone");
     cluster.fallback = "desk";
     json_t *plan = call(ann, json_pack("{s:s, s:s}", "do", "plan", "chat", "@bob"), WP_OK);
@@ -712,9 +676,8 @@ static void test_a_stat_is_encrypted_for_the_fallback(void **state)
     assert_string_equal(held(), "bob/phone cat/phone");
 }
 
-static void test_only_stats_and_roles_cost_a_plan(void **state)
+TEST(test_only_stats_and_roles_cost_a_plan)
 {
-    (void)state;
     rig_write(ann, "bob", "urgent", "soon");
     rig_write(ann, "#" RIG_TEAM, "routine", "later");
     assert_int_equal(cluster.plans, 0);
@@ -727,9 +690,8 @@ static void test_only_stats_and_roles_cost_a_plan(void **state)
     assert_int_equal(cluster.accepted, 3);
 }
 
-static void test_each_message_asks_who_holds_the_role(void **state)
+TEST(test_each_message_asks_who_holds_the_role)
 {
-    (void)state;
     rig_add(rig, "dan", "phone");
     rig_write(ann, "%cardio", "routine", "one");
     cluster.holder = "dan";
@@ -737,9 +699,8 @@ static void test_each_message_asks_who_holds_the_role(void **state)
     assert_string_equal(held(), "dan/phone cat/phone");
 }
 
-static void test_a_vacant_role_refuses_loudly(void **state)
+TEST(test_a_vacant_role_refuses_loudly)
 {
-    (void)state;
     char id[WP_UUID_TEXT_SIZE];
     rig_write(ann, "%cardio", "routine", "anybody?");
     wp_uuid_format(cluster.id, id);
@@ -751,9 +712,8 @@ static void test_a_vacant_role_refuses_loudly(void **state)
     assert_int_equal(json_array_size(at(rig_last(ann), "people")), 0);
 }
 
-static void test_the_other_device_shows_it_and_a_restore_sends_it_to_the_role_again(void **state)
+TEST(test_the_other_device_shows_it_and_a_restore_sends_it_to_the_role_again)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "ann", "desk");
     rig_write(ann, "%cardio", "stat", "arrest");
     assert_string_equal(rig_chat(desk, "%cardio"), "sent arrest");
@@ -770,9 +730,8 @@ static void test_the_other_device_shows_it_and_a_restore_sends_it_to_the_role_ag
     assert_string_equal(rig_chat(desk, "%cardio"), "sent arrest");
 }
 
-static void test_requests_read_take_and_hand_over(void **state)
+TEST(test_requests_read_take_and_hand_over)
 {
-    (void)state;
     json_t *role = call(bob, json_pack("{s:s, s:s}", "do", "role", "role", "%cardio"), WP_OK);
     assert_string_equal(text_at(role, "name"), "Cardiology on call");
     assert_true(json_is_true(at(role, "mine")));
@@ -795,9 +754,8 @@ static void test_requests_read_take_and_hand_over(void **state)
     json_decref(plan);
 }
 
-static void test_steps_name_each_once_and_not_the_asker(void **state)
+TEST(test_steps_name_each_once_and_not_the_asker)
 {
-    (void)state;
     const struct {
         struct rig_device *asker;
         const char *last_resort, *last;
@@ -827,10 +785,9 @@ static bool is_reminded(struct rig_device *device)
     return found;
 }
 
-static void test_a_released_text_rings_until_the_cover_answers(void **state)
+TEST(test_a_released_text_rings_until_the_cover_answers)
 {
     static const char *const answers[] = {"decline", "acknowledge"};
-    (void)state;
     for (unsigned i = 0; i < 2; i++) {
         rig_write(ann, "%cardio", "stat", "arrest");
         page_release(cat, 1, "overdue");
@@ -842,9 +799,8 @@ static void test_a_released_text_rings_until_the_cover_answers(void **state)
     }
 }
 
-static void test_the_role_is_yours(void **state)
+TEST(test_the_role_is_yours)
 {
-    (void)state;
     const char *pairs[] = {"wp-id", "019b0000-0000-7000-8000-000000000001", "wp-from", "cluster", "wp-notice",
         "role", "wp-notice-role", "cardio", "wp-notice-until", "77", NULL};
     page_publish(bob, "wp/v1/inbox/urgent/ann", pairs, wp_text_slice("forged"), "");
@@ -879,9 +835,8 @@ static void role_give(const char *holder, int expected)
         call(bob, json_pack("{s:s, s:s, s:s}", "do", "role", "role", "cardio", "holder", holder), expected));
 }
 
-static void test_only_the_notice_of_ones_own_change_of_holder_is_quiet(void **state)
+TEST(test_only_the_notice_of_ones_own_change_of_holder_is_quiet)
 {
-    (void)state;
     role_give("cat", WP_OK);
     assert_false(role_notice_rings("role-ended"));
     assert_true(role_notice_rings("role"));
@@ -898,9 +853,8 @@ static void test_only_the_notice_of_ones_own_change_of_holder_is_quiet(void **st
 }
 
 /* Below feature level 4, the end of a shift travels in the routine lane. */
-static void test_an_end_that_a_newer_notice_has_overtaken_is_not_shown(void **state)
+TEST(test_an_end_that_a_newer_notice_has_overtaken_is_not_shown)
 {
-    (void)state;
     const char *pairs[] = {"wp-id", "019b0000-0000-7000-8000-000000000001", "wp-accepted", "2000",
         "wp-notice", "role", "wp-from", "cluster", "wp-notice-role", "cardio", NULL};
     page_publish(bob, "wp/v1/inbox/urgent/wardpost", pairs, wp_text_slice("It is yours."), "");
@@ -913,56 +867,4 @@ static void test_an_end_that_a_newer_notice_has_overtaken_is_not_shown(void **st
     pairs[3] = "3000";
     page_publish(bob, "wp/v1/inbox/routine/wardpost", pairs, wp_text_slice("It has ended."), "");
     assert_string_equal(text_at(rig_last(bob), "service.kind"), "role-ended");
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, page_setup, page_teardown)
-    const struct CMUnitTest tests[] = {
-        TEST(test_the_holder_sees_the_role_and_the_sender_sees_the_holder),
-        TEST(test_a_reply_shows_role_and_person),
-        TEST(test_nobody_else_can_speak_as_the_role),
-        TEST(test_nobody_else_can_claim_to_have_read_it_and_then_ask_for_it),
-        TEST(test_a_cover_reads_and_acknowledges_while_the_sender_is_away),
-        TEST(test_an_acknowledgement_of_a_notice_says_so),
-        TEST(test_a_stat_is_closed_after_only_its_notice_was_acknowledged),
-        TEST(test_the_text_follows_an_acknowledged_notice_and_asks_again),
-        TEST(test_a_closing_survives_a_restart_and_waits_for_its_message),
-        TEST(test_a_closing_names_every_resend),
-        TEST(test_only_an_own_stat_can_be_closed_and_an_old_cluster_says_so),
-        TEST(test_a_stat_to_a_leaver_leaves_with_its_held_parts),
-        TEST(test_a_senders_new_device_warns_of_a_delay_until_the_delivery),
-        TEST(test_a_senders_new_device_can_close_an_overdue_stat_but_not_resend_it),
-        TEST(test_a_deleted_message_is_reported_as_delayed_without_its_text),
-        TEST(test_a_delayed_message_is_listed_until_it_is_delivered),
-        TEST(test_a_failed_urgent_message_is_listed_until_it_is_dismissed),
-        TEST(test_a_page_that_reached_nobody_says_whom_it_was_for),
-        TEST(test_a_stat_that_reached_nobody_says_so_with_and_without_its_text),
-        TEST(test_a_correction_that_then_reaches_nobody_is_one_page_that_rings_for_that),
-        TEST(test_a_correction_that_missed_its_owner_is_shown_as_for_that_person),
-        TEST(test_a_part_opens_only_for_its_device_message_and_addressee),
-        TEST(test_a_holder_who_cannot_open_it_gets_it_again),
-        TEST(test_a_holder_without_a_part_gets_a_resend),
-        TEST(test_a_part_outlasts_the_rotation_of_its_prekey),
-        TEST(test_a_second_turn_for_the_same_person_rings_again),
-        TEST(test_a_stat_leaves_without_a_plan_or_key),
-        TEST(test_an_old_plan_serves_when_no_new_one_comes),
-        TEST(test_a_stat_does_not_wait_for_the_plan_that_was_shown_before_it_was_typed),
-        TEST(test_a_group_has_no_plan),
-        TEST(test_a_list_of_roles_that_an_older_cluster_cannot_continue_is_partial),
-        TEST(test_a_covers_missing_keys_are_asked_for_again_within_seconds),
-        TEST(test_a_stat_waits_as_long_as_the_round_trip_needs_within_a_bound),
-        TEST(test_a_stat_is_encrypted_for_the_fallback),
-        TEST(test_only_stats_and_roles_cost_a_plan),
-        TEST(test_each_message_asks_who_holds_the_role),
-        TEST(test_a_vacant_role_refuses_loudly),
-        TEST(test_the_other_device_shows_it_and_a_restore_sends_it_to_the_role_again),
-        TEST(test_requests_read_take_and_hand_over),
-        TEST(test_steps_name_each_once_and_not_the_asker),
-        TEST(test_a_released_text_rings_until_the_cover_answers),
-        TEST(test_the_role_is_yours),
-        TEST(test_only_the_notice_of_ones_own_change_of_holder_is_quiet),
-        TEST(test_an_end_that_a_newer_notice_has_overtaken_is_not_shown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

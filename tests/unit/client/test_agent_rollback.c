@@ -1,24 +1,28 @@
 /* SQLite may roll a transaction back by itself when a statement fails. Nothing that the same turn writes
  * afterwards may be committed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "client/core/messages.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 #define TEXT_SIZE 60000u
 
 static char large[TEXT_SIZE + 1];
 
-static void writes_fail_until_the_transaction_ends(void **state)
+static int group_set_up(void **state)
 {
     (void)state;
+    memset(large, 'x', TEXT_SIZE);
+    return 0;
+}
+
+TEST_GROUP_FIXTURE(group_set_up, NULL);
+
+TEST(writes_fail_until_the_transaction_ends)
+{
     struct rig *rig = rig_create();
     struct wp_store *store = rig_add(rig, "ann", "phone")->core->store;
     struct wp_slice value;
@@ -38,9 +42,8 @@ static void writes_fail_until_the_transaction_ends(void **state)
 }
 
 /* The store fills up at the first, second or third message of one turn. */
-static void messages_of_a_failed_turn_all_arrive_later(void **state)
+TEST(messages_of_a_failed_turn_all_arrive_later)
 {
-    (void)state;
     for (uint32_t pages = 4; pages <= 36; pages += 16) {
         struct rig *rig = rig_create();
         struct rig_device *ann = rig_add(rig, "ann", "phone");
@@ -72,9 +75,8 @@ static void messages_of_a_failed_turn_all_arrive_later(void **state)
 }
 
 /* Every request of a failed turn is answered with an error, so none of them may be sent. */
-static void a_send_in_a_failed_turn_is_not_queued(void **state)
+TEST(a_send_in_a_failed_turn_is_not_queued)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     struct rig_device *bob = rig_add(rig, "bob", "phone");
@@ -94,15 +96,4 @@ static void a_send_in_a_failed_turn_is_not_queued(void **state)
     assert_string_equal(rig_chat(ann, "@bob"), "");
     assert_string_equal(rig_chat(bob, "@ann"), "");
     rig_destroy(rig);
-}
-
-int main(void)
-{
-    memset(large, 'x', TEXT_SIZE);
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(writes_fail_until_the_transaction_ends),
-        cmocka_unit_test(messages_of_a_failed_turn_all_arrive_later),
-        cmocka_unit_test(a_send_in_a_failed_turn_is_not_queued),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* A damaged row of the store is shown as damaged, and hides no other message. */
-#include <setjmp.h>
 #include <sqlite3.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "client/core/messages.h"
 #include "client/core/salvage.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 static json_t *ask(struct rig_device *device, const char *request)
@@ -34,9 +30,8 @@ static void damage(struct rig_device *device, const char *table, const char *col
     rig_kill(device);
 }
 
-static void test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_read(void **state)
+TEST(test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_read)
 {
-    (void)state;
     static const struct {
         const char *table, *column, *received, *sent;
     } cases[] = {
@@ -72,9 +67,8 @@ static void test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_r
     }
 }
 
-static void test_a_damaged_stat_can_only_be_declined(void **state)
+TEST(test_a_damaged_stat_can_only_be_declined)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     struct rig_device *bob = rig_add(rig, "bob", "phone");
@@ -93,9 +87,8 @@ static json_t *first_of(struct rig_device *device, const char *list)
     return json_array_get(json_object_get(ask(device, "{\"do\": \"chats\"}"), list), 0);
 }
 
-static void test_a_damaged_contact_is_fetched_again_and_counts_as_changed(void **state)
+TEST(test_a_damaged_contact_is_fetched_again_and_counts_as_changed)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     struct rig_device *bob = rig_add(rig, "bob", "phone");
@@ -116,9 +109,8 @@ static void test_a_damaged_contact_is_fetched_again_and_counts_as_changed(void *
     rig_destroy(rig);
 }
 
-static void test_a_stat_stays_listed_and_reminds_if_its_reference_is_damaged(void **state)
+TEST(test_a_stat_stays_listed_and_reminds_if_its_reference_is_damaged)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     struct rig_device *bob = rig_add(rig, "bob", "phone");
@@ -136,13 +128,4 @@ static void test_a_stat_stays_listed_and_reminds_if_its_reference_is_damaged(voi
     assert_non_null(reminder);
     assert_null(json_object_get(reminder, "quote")); /* A reminder carries no message text. */
     rig_destroy(rig);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_damaged_stat_can_only_be_declined),
-        cmocka_unit_test(test_a_damaged_contact_is_fetched_again_and_counts_as_changed),
-        cmocka_unit_test(test_a_stat_stays_listed_and_reminds_if_its_reference_is_damaged),
-        cmocka_unit_test(test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_read)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,19 +2,15 @@
  *
  * The team has 20 members, in parts of two. With a number as its argument, which `make bench-signing` gives
  * it, the program takes that many members and parts of the real size. */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "tests/support/secure_fixture.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_json.h"
 
 #define MEMBERS_MAX 5000U
@@ -157,6 +153,8 @@ static int teardown(void **state)
     return 0;
 }
 
+TEST_FIXTURE(setup, teardown);
+
 static void team_write(const char *lane)
 {
     signatures = parts = keys = held_keys = 0;
@@ -167,44 +165,34 @@ static void team_write(const char *lane)
     assert_true(parts > 1);
 }
 
-static void each_routine_message_is_signed_once(void **state)
+TEST(each_routine_message_is_signed_once)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) { /* The first one also starts the sessions. */
         team_write("routine");
         assert_int_equal(signatures, 1);
     }
 }
 
-static void a_stat_with_held_parts_is_signed_once(void **state)
+TEST(a_stat_with_held_parts_is_signed_once)
 {
-    (void)state;
     team_write("stat");
     assert_int_equal(held_keys, 1);
     assert_int_equal(signatures, 1);
 }
 
-static void a_cover_of_release_0_3_0_costs_a_second_signature(void **state)
+TEST(a_cover_of_release_0_3_0_costs_a_second_signature)
 {
-    (void)state;
     member_enrol(&members[member_count], false);
     team_write("stat");
     assert_int_equal(held_keys, 1);
     assert_int_equal(signatures, 2);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(each_routine_message_is_signed_once),
-        TEST(a_stat_with_held_parts_is_signed_once),
-        TEST(a_cover_of_release_0_3_0_costs_a_second_signature),
-    };
     if (argc > 1) {
         member_count = (unsigned)strtoul(argv[1], NULL, 10);
         parts_max = 0;
     }
-    return member_count > MEMBERS_MAX || cmocka_run_group_tests(tests, NULL, NULL);
+    return member_count > MEMBERS_MAX || tests_run();
 }

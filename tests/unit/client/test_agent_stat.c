@@ -1,17 +1,13 @@
 /* Acknowledgements, reminders and notices in the device core (client/core/stat.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "client/core/outbox.h"
 #include "client/core/stat.h"
 #include "client/mqtt/connection_internal.h"
 #include "proto/search.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 /* Ann has sent Bob a STAT. He is offline and does not have it yet. */
@@ -128,9 +124,10 @@ static int teardown(void **state)
     return 0;
 }
 
-static void an_acknowledgement_survives_outage_restart_and_deletion(void **state)
+TEST_FIXTURE(setup, teardown);
+
+TEST(an_acknowledgement_survives_outage_restart_and_deletion)
 {
-    (void)state;
     reconnect(bob);
     rig_down(bob);
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
@@ -148,9 +145,8 @@ static void an_acknowledgement_survives_outage_restart_and_deletion(void **state
     assert_string_equal(rig->acknowledged_sender, "ann");
 }
 
-static void a_refused_acknowledgement_is_shown(void **state)
+TEST(a_refused_acknowledgement_is_shown)
 {
-    (void)state;
     reconnect(bob);
     rig->acknowledge_error = WP_E_FEATURE_LEVEL;
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
@@ -159,9 +155,8 @@ static void a_refused_acknowledgement_is_shown(void **state)
     assert_int_equal(act(ann, "dismiss"), WP_E_NOT_FOUND);
 }
 
-static void reminders_ignore_reading_and_are_bounded_across_restarts(void **state)
+TEST(reminders_ignore_reading_and_are_bounded_across_restarts)
 {
-    (void)state;
     reconnect(bob);
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"), NULL);
     assert_int_equal(reminders_within(bob, 25), 0);
@@ -172,9 +167,8 @@ static void reminders_ignore_reading_and_are_bounded_across_restarts(void **stat
     assert_int_equal(rig->acknowledged_count, 0);
 }
 
-static void the_recipient_can_acknowledge_after_a_cover(void **state)
+TEST(the_recipient_can_acknowledge_after_a_cover)
 {
-    (void)state;
     reconnect(bob);
     notify(bob, "acknowledged", "cem", "cover");
     assert_string_equal(answer(bob, "person"), "cem");
@@ -188,9 +182,8 @@ static void the_recipient_can_acknowledge_after_a_cover(void **state)
     assert_string_equal(answer(bob, "person"), "dee");
 }
 
-static void the_sender_sees_each_notice(void **state)
+TEST(the_sender_sees_each_notice)
 {
-    (void)state;
     notify(ann, "notified", "bob", "");
     assert_true(json_is_true(json_object_get(last(ann), "notified")));
     assert_string_equal(text_of(last(ann), "state"), "sent");
@@ -222,9 +215,8 @@ static void cover_tell(struct rig_device *device)
         text_of(json_object_get(json_object_get(last(device), "cover"), "to"), "chat"), "#icu");
 }
 
-static void a_cover_acknowledges_the_original(void **state)
+TEST(a_cover_acknowledges_the_original)
 {
-    (void)state;
     struct rig_device *cem = rig_add(rig, "cem", "phone");
     cover_tell(cem);
     assert_int_equal(act(cem, "acknowledge"), WP_OK);
@@ -233,9 +225,8 @@ static void a_cover_acknowledges_the_original(void **state)
     assert_string_equal(rig->acknowledged_sender, "ann");
 }
 
-static void a_notice_may_come_before_its_message(void **state)
+TEST(a_notice_may_come_before_its_message)
 {
-    (void)state;
     struct rig_device *cem = rig_add(rig, "cem", "phone");
     notify(cem, "acknowledged", "bob", "delivery");
     cover_tell(cem);
@@ -243,9 +234,8 @@ static void a_notice_may_come_before_its_message(void **state)
     assert_null(listed(cem, "unacknowledged"));
 }
 
-static void a_resend_names_the_first_id_and_both_are_acknowledged(void **state)
+TEST(a_resend_names_the_first_id_and_both_are_acknowledged)
 {
-    (void)state;
     rig_remove(bob);
     bob = rig_add(rig, "bob", "tablet");
     rig_receipt(rig, "ann", id, "refused", "bob", "stale-devices");
@@ -256,9 +246,8 @@ static void a_resend_names_the_first_id_and_both_are_acknowledged(void **state)
     assert_memory_not_equal(rig->acknowledged_id, id, sizeof id);
 }
 
-static void an_acknowledgement_is_retried_during_an_upgrade(void **state)
+TEST(an_acknowledgement_is_retried_during_an_upgrade)
 {
-    (void)state;
     reconnect(bob);
     rig->acknowledge_error = WP_E_FEATURE_LEVEL;
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
@@ -270,9 +259,8 @@ static void an_acknowledgement_is_retried_during_an_upgrade(void **state)
     assert_string_equal(answer(bob, "unsent"), "");
 }
 
-static void the_retries_end_if_no_upgrade_comes(void **state)
+TEST(the_retries_end_if_no_upgrade_comes)
 {
-    (void)state;
     reconnect(bob);
     rig->acknowledge_error = WP_E_FEATURE_LEVEL;
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
@@ -293,9 +281,8 @@ static bool is_marked_stat(struct rig_device *device)
     return json_is_true(json_object_get(json_array_get(listed(device, "chats"), 0), "stat"));
 }
 
-static void a_decline_survives_a_restart_and_ends_the_ringing(void **state)
+TEST(a_decline_survives_a_restart_and_ends_the_ringing)
 {
-    (void)state;
     reconnect(bob);
     assert_true(json_is_true(json_object_get(last(bob), "declinable")));
     rig_kill(bob);
@@ -316,9 +303,8 @@ static void a_decline_survives_a_restart_and_ends_the_ringing(void **state)
     assert_null(json_object_get(last(bob), "declined_here"));
 }
 
-static void an_old_cluster_cannot_decline_and_the_stat_keeps_ringing(void **state)
+TEST(an_old_cluster_cannot_decline_and_the_stat_keeps_ringing)
 {
-    (void)state;
     static const int errors[] = {WP_E_NOT_FOUND, WP_E_FEATURE_LEVEL};
     reconnect(bob);
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
@@ -334,9 +320,8 @@ static void an_old_cluster_cannot_decline_and_the_stat_keeps_ringing(void **stat
     assert_string_equal(decline_unsent(bob), "");
 }
 
-static void an_offline_decline_is_not_promised_at_level_2(void **state)
+TEST(an_offline_decline_is_not_promised_at_level_2)
 {
-    (void)state;
     rig->feature_level = 2;
     reconnect(bob);
     rig_down(bob);
@@ -345,9 +330,8 @@ static void an_offline_decline_is_not_promised_at_level_2(void **state)
     assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
 }
 
-static void a_decline_is_shown_to_the_sender_and_on_other_devices(void **state)
+TEST(a_decline_is_shown_to_the_sender_and_on_other_devices)
 {
-    (void)state;
     reconnect(bob);
     notify(bob, "declined", "cem", "");
     assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
@@ -364,9 +348,8 @@ static void a_decline_is_shown_to_the_sender_and_on_other_devices(void **state)
     assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
 }
 
-static void a_closed_stat_neither_rings_nor_is_overdue(void **state)
+TEST(a_closed_stat_neither_rings_nor_is_overdue)
 {
-    (void)state;
     notify(ann, "overdue", "bob", "");
     notify(ann, "closed", "bob", "");
     assert_null(listed(ann, "overdue"));
@@ -379,9 +362,8 @@ static void a_closed_stat_neither_rings_nor_is_overdue(void **state)
     assert_false(is_marked_stat(bob));
 }
 
-static void a_notice_in_place_of_the_text_is_answered_as_a_recipient(void **state)
+TEST(a_notice_in_place_of_the_text_is_answered_as_a_recipient)
 {
-    (void)state;
     struct rig_device *cem = rig_add(rig, "cem", "phone");
     publish(cem, "wp/v1/inbox/stat/wardpost",
         (const char *[]){"wp-id", "01900000-0000-7000-8000-000000000000", "wp-from", "cluster", "wp-notice",
@@ -395,9 +377,8 @@ static void a_notice_in_place_of_the_text_is_answered_as_a_recipient(void **stat
     assert_memory_equal(rig->acknowledged_id, id, sizeof id);
 }
 
-static void the_text_follows_to_a_replacement_phone_and_to_nobody_else(void **state)
+TEST(the_text_follows_to_a_replacement_phone_and_to_nobody_else)
 {
-    (void)state;
     struct rig_device *cem = rig_add(rig, "cem", "phone");
     reconnect(bob);
     rig_remove(bob);
@@ -415,9 +396,8 @@ static void the_text_follows_to_a_replacement_phone_and_to_nobody_else(void **st
     assert_string_equal(rig_chat(bob, "@ann"), "");
 }
 
-static void a_resend_notice_beside_its_receipt_fails_nothing(void **state)
+TEST(a_resend_notice_beside_its_receipt_fails_nothing)
 {
-    (void)state;
     rig_remove(bob);
     bob = rig_add(rig, "bob", "new");
     rig_down(bob);
@@ -429,9 +409,8 @@ static void a_resend_notice_beside_its_receipt_fails_nothing(void **state)
     assert_string_equal(rig_chat(bob, "@ann"), "new bed 4");
 }
 
-static void the_text_follows_to_a_new_member(void **state)
+TEST(the_text_follows_to_a_new_member)
 {
-    (void)state;
     rig->outsider = "ann";
     rig_ask(ann,
         json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "team", RIG_TEAM, "text", "K 7.1", "lane", "stat"),
@@ -446,9 +425,8 @@ static void the_text_follows_to_a_new_member(void **state)
     assert_string_equal(text_of(last(ann), "state"), "sent");
 }
 
-static void a_resend_counts_as_waiting_only_if_nobody_has_the_stat(void **state)
+TEST(a_resend_counts_as_waiting_only_if_nobody_has_the_stat)
 {
-    (void)state;
     rig_add(rig, "dia", "phone");
     rig_ask(ann,
         json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "team", RIG_TEAM, "text", "K 7.1", "lane", "stat"),
@@ -470,9 +448,8 @@ static void a_resend_counts_as_waiting_only_if_nobody_has_the_stat(void **state)
     assert_int_equal(wp_outbox_stat_count(ann->core), 1);
 }
 
-static void an_unreachable_recipient_is_a_warning_until_woken_or_reached(void **state)
+TEST(an_unreachable_recipient_is_a_warning_until_woken_or_reached)
 {
-    (void)state;
     rig->unreachable = true;
     rig_send(ann, "bob", "one");
     rig_run(rig);
@@ -492,9 +469,8 @@ static bool is_marked_urgent(struct rig_device *device)
     return json_is_true(json_object_get(json_array_get(listed(device, "chats"), 0), "urgent"));
 }
 
-static void an_unread_urgent_message_stays_marked(void **state)
+TEST(an_unread_urgent_message_stays_marked)
 {
-    (void)state;
     reconnect(bob);
     assert_false(is_marked_urgent(bob));
     rig_ask(ann,
@@ -521,9 +497,8 @@ static void an_unread_urgent_message_stays_marked(void **state)
     assert_false(is_marked_urgent(bob));
 }
 
-static void a_profile_is_refreshed_each_time(void **state)
+TEST(a_profile_is_refreshed_each_time)
 {
-    (void)state;
     static const char *const covers[][2] = {{"cem", "cem"}, {"#icu", "#icu"}, {"\033[2J", ""}};
     uint8_t order[WP_SEARCH_ORDER_SIZE] = {0};
     Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;
@@ -568,9 +543,8 @@ static int nobody_enrolled(
     return strcmp(method, "devices") == 0 ? wp_pack(&devices.base, out) : RIG_PASS;
 }
 
-static void a_contact_who_never_enrolled_is_not_offered_as_reachable(void **state)
+TEST(a_contact_who_never_enrolled_is_not_offered_as_reachable)
 {
-    (void)state;
     uint8_t order[WP_SEARCH_ORDER_SIZE] = {0};
     Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;
     Wp__Directory directory = WP__DIRECTORY__INIT;
@@ -592,39 +566,4 @@ static void a_contact_who_never_enrolled_is_not_offered_as_reachable(void **stat
     assert_string_equal(text_of(person, "user"), "dan");
     assert_true(json_is_false(json_object_get(person, "reachable")));
     rig->directory = NULL;
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(
-            an_acknowledgement_survives_outage_restart_and_deletion, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_refused_acknowledgement_is_shown, setup, teardown),
-        cmocka_unit_test_setup_teardown(
-            reminders_ignore_reading_and_are_bounded_across_restarts, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_recipient_can_acknowledge_after_a_cover, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_sender_sees_each_notice, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_profile_is_refreshed_each_time, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_cover_acknowledges_the_original, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_notice_may_come_before_its_message, setup, teardown),
-        cmocka_unit_test_setup_teardown(
-            a_resend_names_the_first_id_and_both_are_acknowledged, setup, teardown),
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-        TEST(an_acknowledgement_is_retried_during_an_upgrade),
-        TEST(a_resend_counts_as_waiting_only_if_nobody_has_the_stat),
-        TEST(the_retries_end_if_no_upgrade_comes),
-        TEST(a_decline_survives_a_restart_and_ends_the_ringing),
-        TEST(an_old_cluster_cannot_decline_and_the_stat_keeps_ringing),
-        TEST(an_offline_decline_is_not_promised_at_level_2),
-        TEST(a_decline_is_shown_to_the_sender_and_on_other_devices),
-        TEST(a_closed_stat_neither_rings_nor_is_overdue),
-        TEST(a_notice_in_place_of_the_text_is_answered_as_a_recipient),
-        TEST(the_text_follows_to_a_replacement_phone_and_to_nobody_else),
-        TEST(a_resend_notice_beside_its_receipt_fails_nothing),
-        TEST(the_text_follows_to_a_new_member),
-        TEST(an_unreachable_recipient_is_a_warning_until_woken_or_reached),
-        TEST(an_unread_urgent_message_stays_marked),
-        TEST(a_contact_who_never_enrolled_is_not_offered_as_reachable),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* Threads, quotations and passing on, in the device core. Dan is a doctor whom no page reaches by itself. */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "client/core/outbox.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
 
 #define HOUR_MS (3600ULL * 1000)
@@ -86,9 +82,10 @@ static unsigned reminders(const struct rig_device *device)
     return count;
 }
 
-static void everybody_of_a_page_sees_the_same_exchange(void **state)
+TEST_FIXTURE(setup, page_teardown);
+
+TEST(everybody_of_a_page_sees_the_same_exchange)
 {
-    (void)state;
     page("stat", "pulse");
     assert_string_equal(listed(ann, "awaiting"), "pulse");
     cover_takes("pulse");
@@ -123,9 +120,8 @@ static void everybody_of_a_page_sees_the_same_exchange(void **state)
     }
 }
 
-static void an_answer_follows_its_question_and_a_new_page_the_role(void **state)
+TEST(an_answer_follows_its_question_and_a_new_page_the_role)
 {
-    (void)state;
     page("routine", "INR");
     assert_string_equal(say(ann, "%cardio", "bed 3"), "%cardio");
     say(bob, "@ann", "bleeding?");
@@ -139,9 +135,8 @@ static void an_answer_follows_its_question_and_a_new_page_the_role(void **state)
     assert_string_equal(reply(ann, "bleeding?", "still"), "bob");
 }
 
-static void whoever_takes_a_stat_gets_what_was_written_before(void **state)
+TEST(whoever_takes_a_stat_gets_what_was_written_before)
 {
-    (void)state;
     rig_write(ann, "bob", "stat", "pulse");
     wp_uuid_format(cluster.id, page_id);
     rig_down(cat);
@@ -159,9 +154,8 @@ static void whoever_takes_a_stat_gets_what_was_written_before(void **state)
     assert_true(json_is_true(at(found(bob, "pulse"), "acknowledged.verified")));
 }
 
-static void a_cover_gets_the_replies_before_deciding(void **state)
+TEST(a_cover_gets_the_replies_before_deciding)
 {
-    (void)state;
     page("stat", "bed 7");
     assert_string_equal(say(ann, "%cardio", "no, 17"), "%cardio");
     notify(ann, "covered", "dan", ""); /* She has not encrypted it for him. */
@@ -174,9 +168,8 @@ static void a_cover_gets_the_replies_before_deciding(void **state)
     assert_string_equal(texts(dan, "@ann"), "");
 }
 
-static void the_holder_gives_a_taker_the_replies_while_the_sender_is_offline(void **state)
+TEST(the_holder_gives_a_taker_the_replies_while_the_sender_is_offline)
 {
-    (void)state;
     page("stat", "bed 7");
     say(bob, "@ann", "which?");
     say(ann, "%cardio", "no, 17");
@@ -189,9 +182,8 @@ static void the_holder_gives_a_taker_the_replies_while_the_sender_is_offline(voi
     assert_null(found(dan, "no, 17"));
 }
 
-static void a_reply_names_its_page_and_quotes_only_by_choice(void **state)
+TEST(a_reply_names_its_page_and_quotes_only_by_choice)
 {
-    (void)state;
     page("stat", "bed 21");
     cover_takes("bed 21");
     page("stat", "bed 22");
@@ -206,9 +198,8 @@ static void a_reply_names_its_page_and_quotes_only_by_choice(void **state)
     assert_true(json_is_true(at(found(ann, "lorazepam"), "quote.recalled")));
 }
 
-static void each_page_to_a_role_waits_for_its_own_answer(void **state)
+TEST(each_page_to_a_role_waits_for_its_own_answer)
 {
-    (void)state;
     page("routine", "bed 50");
     page("urgent", "bed 51");
     reply(ann, "bed 51", "level 3.1");
@@ -224,9 +215,8 @@ static void each_page_to_a_role_waits_for_its_own_answer(void **state)
     assert_string_equal(listed(bob, "role_pages"), "");
 }
 
-static void a_routine_reply_tells_the_cluster_the_role_of_its_page(void **state)
+TEST(a_routine_reply_tells_the_cluster_the_role_of_its_page)
 {
-    (void)state;
     page("routine", "gentamicin?");
     assert_string_equal(cluster.sealed->about_role, "");
     say(bob, "@ann", "level?");
@@ -235,9 +225,8 @@ static void a_routine_reply_tells_the_cluster_the_role_of_its_page(void **state)
     assert_string_equal(cluster.sealed->about_role, "cardio");
 }
 
-static void a_member_of_a_covering_team_gets_the_replies_on_reading(void **state)
+TEST(a_member_of_a_covering_team_gets_the_replies_on_reading)
 {
-    (void)state;
     page("stat", "bed 7");
     reply(ann, "bed 7", "no, 17");
     page_release(cat, 1, "overdue");
@@ -247,9 +236,8 @@ static void a_member_of_a_covering_team_gets_the_replies_on_reading(void **state
     assert_string_equal(texts(cat, "@ann"), "bed 7 no, 17 hurry");
 }
 
-static void a_follow_up_goes_to_whoever_has_read_the_page(void **state)
+TEST(a_follow_up_goes_to_whoever_has_read_the_page)
 {
-    (void)state;
     page("urgent", "K 2.9");
     ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
     act(bob, "finish", "K 2.9");
@@ -260,9 +248,8 @@ static void a_follow_up_goes_to_whoever_has_read_the_page(void **state)
     assert_true(json_is_true(at(ask(bob, json_pack("{s:s}", "do", "chats")), "role_pages.0.open")));
 }
 
-static void a_new_holder_gets_the_page_with_its_follow_up(void **state)
+TEST(a_new_holder_gets_the_page_with_its_follow_up)
 {
-    (void)state;
     page("urgent", "K 2.9");
     cluster.holder = "dan";
     rig->now_ms += 60000;
@@ -273,9 +260,8 @@ static void a_new_holder_gets_the_page_with_its_follow_up(void **state)
     assert_string_equal(text_at(found(dan, "no, 5.9"), "quote.text"), "K 2.9");
 }
 
-static void a_follow_up_that_overtook_its_page_is_passed_on_with_it(void **state)
+TEST(a_follow_up_that_overtook_its_page_is_passed_on_with_it)
 {
-    (void)state;
     rig->accept = page_accept;
     rig_write(ann, "%cardio", "routine", "amoxicillin");
     const struct page_cluster slow = cluster;
@@ -295,9 +281,8 @@ static void a_follow_up_that_overtook_its_page_is_passed_on_with_it(void **state
     assert_string_equal(listed(bob, "role_pages"), "amoxicillin");
 }
 
-static void a_correction_is_passed_on_after_the_reply_that_it_overtook(void **state)
+TEST(a_correction_is_passed_on_after_the_reply_that_it_overtook)
 {
-    (void)state;
     page("routine", "insulin?");
     rig_down(bob);
     say(bob, "@ann", "ten");
@@ -310,9 +295,8 @@ static void a_correction_is_passed_on_after_the_reply_that_it_overtook(void **st
     assert_string_equal(texts(dan, "@ann"), "insulin? ten four Forwarded to dan.");
 }
 
-static void a_page_stays_while_one_of_two_forwards_stands(void **state)
+TEST(a_page_stays_while_one_of_two_forwards_stands)
 {
-    (void)state;
     page("stat", "pulse");
     cover_takes("pulse");
     ask(bob, json_pack("{s:s, s:I, s:s, s:s}", "do", "forward", "key", key_of(bob, "pulse"), "to", "dan",
@@ -325,9 +309,8 @@ static void a_page_stays_while_one_of_two_forwards_stands(void **state)
     assert_null(found(dan, "pulse"));
 }
 
-static void an_authors_recall_reaches_the_taker_without_its_passer(void **state)
+TEST(an_authors_recall_reaches_the_taker_without_its_passer)
 {
-    (void)state;
     page("stat", "pulse");
     say(bob, "@ann", "atropine");
     cover_takes("pulse");
@@ -337,9 +320,8 @@ static void an_authors_recall_reaches_the_taker_without_its_passer(void **state)
     assert_null(found(cat, "atropine"));
 }
 
-static void a_plain_message_is_not_shared_with_the_thread(void **state)
+TEST(a_plain_message_is_not_shared_with_the_thread)
 {
-    (void)state;
     page("stat", "pulse");
     cover_takes("pulse");
     rig_write(cat, "ann", "routine", "for you alone");
@@ -347,18 +329,16 @@ static void a_plain_message_is_not_shared_with_the_thread(void **state)
     assert_string_equal(texts(bob, "@ann"), "pulse thanks");
 }
 
-static void a_thread_has_the_text_of_its_page(void **state)
+TEST(a_thread_has_the_text_of_its_page)
 {
-    (void)state;
     page("stat", "bed 21");
     say(bob, "@ann", "coming");
     const json_t *answer = ask(ann, json_pack("{s:s, s:s}", "do", "thread", "chat", "%cardio"));
     assert_string_equal(text_at(answer, "thread.page.text"), "bed 21");
 }
 
-static void a_stat_from_the_holder_is_a_page_of_its_own(void **state)
+TEST(a_stat_from_the_holder_is_a_page_of_its_own)
 {
-    (void)state;
     page("stat", "pulse");
     page_release(cat, 1, "overdue");
     notify(ann, "covered", "cat", "");
@@ -371,9 +351,8 @@ static void a_stat_from_the_holder_is_a_page_of_its_own(void **state)
     assert_string_equal(listed(ann, "taken"), "");
 }
 
-static void a_stat_that_quotes_a_page_does_not_go_to_its_covers(void **state)
+TEST(a_stat_that_quotes_a_page_does_not_go_to_its_covers)
 {
-    (void)state;
     page("stat", "pulse");
     ask(bob, json_pack("{s:s, s:s, s:s, s:s, s:I}", "do", "send", "to", "ann", "lane", "stat", "text",
                  "only for you", "reply_to", key_of(bob, "pulse")));
@@ -381,9 +360,8 @@ static void a_stat_that_quotes_a_page_does_not_go_to_its_covers(void **state)
     assert_null(found(cat, "only for you"));
 }
 
-static void whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it(void **state)
+TEST(whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it)
 {
-    (void)state;
     page("stat", "pulse");
     forward(bob, "pulse", "dan");
     act(ann, "close", "pulse");
@@ -394,9 +372,8 @@ static void whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it(void **st
 }
 
 /* A true page is not verified if its sender's device was upgraded while it waited for a cover. */
-static void the_thread_of_an_unverified_page_includes_its_sender(void **state)
+TEST(the_thread_of_an_unverified_page_includes_its_sender)
 {
-    (void)state;
     uint8_t id[WP_UUID_SIZE];
     rig_write(ann, "bob", "routine", "hello");
     wp_id_make(bob->core, id);
@@ -409,9 +386,8 @@ static void the_thread_of_an_unverified_page_includes_its_sender(void **state)
     assert_non_null(found(ann, "Forwarded"));
 }
 
-static void a_restore_does_not_turn_an_acknowledged_notice_into_a_taken_page(void **state)
+TEST(a_restore_does_not_turn_an_acknowledged_notice_into_a_taken_page)
 {
-    (void)state;
     page("stat", "pulse");
     page_release(cat, 1, "overdue");
     page_release(cat, -1, "overdue");
@@ -426,9 +402,8 @@ static void a_restore_does_not_turn_an_acknowledged_notice_into_a_taken_page(voi
     assert_null(at(found(ann, "pulse"), "takers"));
 }
 
-static void a_second_taker_is_added(void **state)
+TEST(a_second_taker_is_added)
 {
-    (void)state;
     rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
     wp_uuid_format(cluster.id, page_id);
     act(bob, "acknowledge", "pulse");
@@ -453,9 +428,8 @@ static void one_stat_rings(struct rig_device *device)
     assert_string_equal(listed(device, "unacknowledged"), "");
 }
 
-static void the_text_takes_the_place_of_its_notice(void **state)
+TEST(the_text_takes_the_place_of_its_notice)
 {
-    (void)state;
     page("stat", "pulse");
     page_release(dan, -1, "role");
     rig_act(dan, "acknowledge");
@@ -466,9 +440,8 @@ static void the_text_takes_the_place_of_its_notice(void **state)
     assert_true(json_is_true(at(found(ann, "pulse"), "acknowledged.verified")));
 }
 
-static void a_notice_makes_a_text_ring_that_came_before_it(void **state)
+TEST(a_notice_makes_a_text_ring_that_came_before_it)
 {
-    (void)state;
     page("stat", "pulse");
     notify(bob, "wanted", "dan", "");
     notify(ann, "wanted", "dan", "");
@@ -478,9 +451,8 @@ static void a_notice_makes_a_text_ring_that_came_before_it(void **state)
     one_stat_rings(dan);
 }
 
-static void a_new_phone_gets_the_text_from_the_users_other_device(void **state)
+TEST(a_new_phone_gets_the_text_from_the_users_other_device)
 {
-    (void)state;
     page("stat", "pulse");
     struct rig_device *tablet = rig_add(rig, "bob", "tablet");
     page_release(tablet, -1, "device");
@@ -492,9 +464,8 @@ static void a_new_phone_gets_the_text_from_the_users_other_device(void **state)
     assert_string_equal(listed(bob, "taken"), "pulse");
 }
 
-static void the_cluster_cannot_ask_for_an_answered_or_old_message(void **state)
+TEST(the_cluster_cannot_ask_for_an_answered_or_old_message)
 {
-    (void)state;
     page("urgent", "text 1");
     notify(bob, "wanted", "dan", "");
     notify(ann, "wanted", "dan", "");
@@ -513,9 +484,8 @@ static void the_cluster_cannot_ask_for_an_answered_or_old_message(void **state)
     assert_null(found(dan, "text"));
 }
 
-static void a_quotation_comes_from_the_store_and_goes_with_a_recall(void **state)
+TEST(a_quotation_comes_from_the_store_and_goes_with_a_recall)
 {
-    (void)state;
     rig_write(ann, "bob", "routine", "wrong patient");
     assert_string_equal(reply(bob, "wrong patient", "which?"), "ann");
     assert_string_equal(text_at(found(ann, "which?"), "text"), "which?");
@@ -529,9 +499,8 @@ static void a_quotation_comes_from_the_store_and_goes_with_a_recall(void **state
 }
 
 /* Below feature level 4 no device says that it signs, so each may be an older one. */
-static void an_excerpt_for_older_devices_is_cut_off_and_reported(void **state)
+TEST_WITH(an_excerpt_for_older_devices_is_cut_off_and_reported, page_setup, page_teardown)
 {
-    (void)state;
     rig_write(ann, "bob", "routine", "wrong\npatient");
     reply(bob, "wrong", "which?");
     assert_string_equal(text_at(found(ann, "which?"), "text"), "which?");
@@ -542,9 +511,8 @@ static void an_excerpt_for_older_devices_is_cut_off_and_reported(void **state)
     assert_string_equal(text_at(recalled, "outcome"), "read");
 }
 
-static void a_stat_that_a_device_passed_on_by_itself_is_not_called_read(void **state)
+TEST(a_stat_that_a_device_passed_on_by_itself_is_not_called_read)
 {
-    (void)state;
     page("stat", "pulse");
     notify(ann, "covered", "dan", "");
     notify(bob, "wanted", "dan", "");
@@ -568,9 +536,8 @@ static void restore(void)
     rig_run(rig);
 }
 
-static void another_device_recalls_a_forward_with_its_page(void **state)
+TEST(another_device_recalls_a_forward_with_its_page)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "bob", "desk");
     ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "pulse"));
     reply(bob, "pulse", "coming");
@@ -585,9 +552,8 @@ static void another_device_recalls_a_forward_with_its_page(void **state)
     assert_string_equal(listed(dan, "taken"), "pulse");
 }
 
-static void a_page_goes_although_the_note_of_its_forward_never_came(void **state)
+TEST(a_page_goes_although_the_note_of_its_forward_never_came)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "bob", "desk");
     ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "pulse"));
     rig_down(dan);
@@ -601,9 +567,8 @@ static void a_page_goes_although_the_note_of_its_forward_never_came(void **state
     assert_int_equal(json_integer_value(at(recalled(desk, key), "counts.undelivered")), 0);
 }
 
-static void a_forward_counts_as_read_if_anything_that_it_brought_was_shown(void **state)
+TEST(a_forward_counts_as_read_if_anything_that_it_brought_was_shown)
 {
-    (void)state;
     page("urgent", "pulse");
     say(bob, "@ann", "coming");
     forward(bob, "pulse", "dan");
@@ -614,9 +579,8 @@ static void a_forward_counts_as_read_if_anything_that_it_brought_was_shown(void 
     assert_string_equal(text_at(recalled(bob, recall(bob, "Forwarded")), "outcome"), "read");
 }
 
-static void a_page_that_two_have_forwarded_goes_with_the_second_recall(void **state)
+TEST(a_page_that_two_have_forwarded_goes_with_the_second_recall)
 {
-    (void)state;
     page("urgent", "pulse");
     forward(bob, "pulse", "cat");
     forward(bob, "pulse", "dan");
@@ -626,9 +590,8 @@ static void a_page_that_two_have_forwarded_goes_with_the_second_recall(void **st
     assert_null(found(dan, "pulse"));
 }
 
-static void a_restore_does_not_lose_the_withdrawal_of_a_copy(void **state)
+TEST(a_restore_does_not_lose_the_withdrawal_of_a_copy)
 {
-    (void)state;
     page("urgent", "pulse");
     forward(bob, "pulse", "dan");
     rig_down(dan);
@@ -637,9 +600,8 @@ static void a_restore_does_not_lose_the_withdrawal_of_a_copy(void **state)
     assert_null(found(dan, "pulse"));
 }
 
-static void a_restore_does_not_lose_the_recall_of_a_forward(void **state)
+TEST(a_restore_does_not_lose_the_recall_of_a_forward)
 {
-    (void)state;
     page("urgent", "pulse");
     forward(bob, "pulse", "dan");
     rig_down(dan);
@@ -654,9 +616,8 @@ static void a_restore_does_not_lose_the_recall_of_a_forward(void **state)
     assert_string_equal(listed(dan, "taken"), "pulse");
 }
 
-static void a_forwarded_thread_does_not_reach_the_next_holder_of_a_name(void **state)
+TEST(a_forwarded_thread_does_not_reach_the_next_holder_of_a_name)
 {
-    (void)state;
     page("urgent", "pulse");
     rig_remove(ann);
     rig->reused = "ann";
@@ -676,9 +637,8 @@ static void a_forwarded_thread_does_not_reach_the_next_holder_of_a_name(void **s
     assert_null(found(ann, "in private"));
 }
 
-static void recalling_a_forward_takes_its_copies_back(void **state)
+TEST(recalling_a_forward_takes_its_copies_back)
 {
-    (void)state;
     page("stat", "pulse");
     say(bob, "@ann", "coming");
     forward(bob, "pulse", "dan");
@@ -689,9 +649,8 @@ static void recalling_a_forward_takes_its_copies_back(void **state)
     assert_non_null(found(bob, "pulse"));
 }
 
-static void a_recalled_stat_stays_on_the_list_of_whoever_was_forwarded_it(void **state)
+TEST(a_recalled_stat_stays_on_the_list_of_whoever_was_forwarded_it)
 {
-    (void)state;
     page("stat", "pulse");
     forward(bob, "pulse", "dan");
     act(ann, "recall", "pulse");
@@ -701,9 +660,8 @@ static void a_recalled_stat_stays_on_the_list_of_whoever_was_forwarded_it(void *
     assert_non_null(at(ask(dan, json_pack("{s:s}", "do", "chats")), "taken.0.recalled"));
 }
 
-static void a_page_comes_back_when_its_forward_fails(void **state)
+TEST(a_page_comes_back_when_its_forward_fails)
 {
-    (void)state;
     page("stat", "pulse");
     act(bob, "acknowledge", "pulse");
     rig_down(bob);
@@ -716,9 +674,8 @@ static void a_page_comes_back_when_its_forward_fails(void **state)
     assert_null(at(found(bob, "pulse"), "handed_on"));
 }
 
-static void a_recalled_copy_does_not_keep_out_the_senders_own(void **state)
+TEST(a_recalled_copy_does_not_keep_out_the_senders_own)
 {
-    (void)state;
     page("stat", "pulse");
     forward(bob, "pulse", "cat");
     act(bob, "recall", "Forwarded");
@@ -727,9 +684,8 @@ static void a_recalled_copy_does_not_keep_out_the_senders_own(void **state)
     assert_string_equal(listed(cat, "unacknowledged"), "pulse");
 }
 
-static void a_stat_rings_again_when_its_role_comes_back(void **state)
+TEST(a_stat_rings_again_when_its_role_comes_back)
 {
-    (void)state;
     page("stat", "pulse");
     ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
     assert_int_equal(reminders(bob), 0);
@@ -739,9 +695,8 @@ static void a_stat_rings_again_when_its_role_comes_back(void **state)
     assert_string_equal(text_at(found(bob, "pulse"), "state"), "new");
 }
 
-static void a_cover_who_was_forwarded_the_stat_is_rung_at_their_turn(void **state)
+TEST(a_cover_who_was_forwarded_the_stat_is_rung_at_their_turn)
 {
-    (void)state;
     page("stat", "pulse");
     forward(bob, "pulse", "cat");
     forward(bob, "pulse", "dan");
@@ -752,9 +707,8 @@ static void a_cover_who_was_forwarded_the_stat_is_rung_at_their_turn(void **stat
     assert_int_equal(reminders(dan), 1);
 }
 
-static void a_forwarded_stat_rings_when_the_cluster_brings_it(void **state)
+TEST(a_forwarded_stat_rings_when_the_cluster_brings_it)
 {
-    (void)state;
     page("stat", "pulse");
     forward(bob, "pulse", "cat");
     ask(cat, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
@@ -765,9 +719,8 @@ static void a_forwarded_stat_rings_when_the_cluster_brings_it(void **state)
     assert_string_equal(listed(cat, "unacknowledged"), "pulse");
 }
 
-static void a_systems_page_says_who_passed_it_on_and_that_it_was_replaced(void **state)
+TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced)
 {
-    (void)state;
     system_page("K 7.2");
     act(bob, "acknowledge", "K 7.2");
     forward(bob, "K 7.2", "dan");
@@ -786,9 +739,8 @@ static void a_systems_page_says_who_passed_it_on_and_that_it_was_replaced(void *
     assert_string_equal(text_at(found(dan, "K 7.2"), "state"), "new");
 }
 
-static void the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end(void **state)
+TEST(the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end)
 {
-    (void)state;
     ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "rash"));
     forward(bob, "rash", "cat");
     assert_string_equal(cluster.forwarded, "");
@@ -807,9 +759,8 @@ static void the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end(
     assert_string_equal(cluster.forwarded, "dan ann -ann ");
 }
 
-static void a_photo_is_still_verified_after_two_forwards(void **state)
+TEST(a_photo_is_still_verified_after_two_forwards)
 {
-    (void)state;
     static const uint8_t jpeg[] = {0xff, 0xd8, 0xff, 0xc0, 0, 11, 8, 0, 2, 0, 3, 1, 1, 0x11, 0, 0xff, 0xda, 0,
         8, 1, 1, 0, 0, 63, 0, 7, 0xff, 0xd9};
     char data[64];
@@ -824,9 +775,8 @@ static void a_photo_is_still_verified_after_two_forwards(void **state)
     assert_string_equal(texts(ann, "@bob"), "rash Forwarded to cat. Forwarded to dan.");
 }
 
-static void a_replaced_phone_gets_the_page_again_with_its_forward(void **state)
+TEST(a_replaced_phone_gets_the_page_again_with_its_forward)
 {
-    (void)state;
     page("stat", "pulse");
     rig_down(dan);
     forward(bob, "pulse", "dan");
@@ -838,9 +788,8 @@ static void a_replaced_phone_gets_the_page_again_with_its_forward(void **state)
     assert_string_equal(texts(dan, "@ann"), "pulse Forwarded to dan.");
 }
 
-static void a_forward_that_a_restore_has_lost_is_sent_again_in_order(void **state)
+TEST(a_forward_that_a_restore_has_lost_is_sent_again_in_order)
 {
-    (void)state;
     page("routine", "pulse");
     say(bob, "@ann", "coming");
     rig_down(dan);
@@ -850,9 +799,8 @@ static void a_forward_that_a_restore_has_lost_is_sent_again_in_order(void **stat
     assert_string_equal(listed(dan, "taken"), "pulse");
 }
 
-static void the_users_other_device_has_the_thread_too(void **state)
+TEST(the_users_other_device_has_the_thread_too)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "cat", "desk");
     page("stat", "pulse");
     page_release(desk, 2, "overdue");
@@ -867,9 +815,8 @@ static void the_users_other_device_has_the_thread_too(void **state)
     assert_string_equal(listed(cat, "taken"), "");
 }
 
-static void deleting_can_keep_what_is_open(void **state)
+TEST(deleting_can_keep_what_is_open)
 {
-    (void)state;
     rig_write(ann, "bob", "routine", "hello");
     rig_write(ann, "bob", "stat", "pulse");
     act(bob, "acknowledge", "pulse");
@@ -882,9 +829,8 @@ static void deleting_can_keep_what_is_open(void **state)
     assert_string_equal(texts(bob, "@ann"), "");
 }
 
-static void a_stranger_cannot_write_into_a_private_conversation(void **state)
+TEST(a_stranger_cannot_write_into_a_private_conversation)
 {
-    (void)state;
     rig_write(ann, "bob", "routine", "hello");
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -905,9 +851,8 @@ static void a_stranger_cannot_write_into_a_private_conversation(void **state)
     assert_null(found(dan, "hello"));
 }
 
-static void a_reply_that_cannot_be_right_is_refused(void **state)
+TEST(a_reply_that_cannot_be_right_is_refused)
 {
-    (void)state;
     page("stat", "pulse");
     json_int_t key = key_of(bob, "pulse");
     const char *const requests[] = {"{\"people\": [\"ann\"]}", "{\"reply_to\": 0, \"people\": []}",
@@ -928,9 +873,8 @@ static void a_reply_that_cannot_be_right_is_refused(void **state)
     assert_string_equal(texts(bob, "@ann"), "pulse");
 }
 
-static void a_reply_to_a_taken_page_goes_to_its_taker(void **state)
+TEST(a_reply_to_a_taken_page_goes_to_its_taker)
 {
-    (void)state;
     page("stat", "pulse");
     assert_string_equal(reply(ann, "pulse", "bed 9"), "%cardio");
     act(bob, "acknowledge", "pulse");
@@ -938,9 +882,8 @@ static void a_reply_to_a_taken_page_goes_to_its_taker(void **state)
 }
 
 /* Ann is not in the team here. */
-static void a_teams_page_takes_only_its_senders_words_along(void **state)
+TEST(a_teams_page_takes_only_its_senders_words_along)
 {
-    (void)state;
     rig->outsider = "ann";
     struct rig_device *eve = rig_add(rig, "eve", "phone");
     rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
@@ -967,9 +910,8 @@ static const char *outsiders(struct rig_device *device, const char *quoted)
     return joined(at(at(ask(device, request), "thread"), "pagers"), "chat");
 }
 
-static void a_team_reply_is_for_the_outsiders_of_one_page(void **state)
+TEST(a_team_reply_is_for_the_outsiders_of_one_page)
 {
-    (void)state;
     struct rig_device *eve = rig_add(rig, "eve", "phone");
     rig->outsider = "ann";
     rig_write(ann, "#" RIG_TEAM, "routine", "morphine?");
@@ -986,9 +928,8 @@ static void a_team_reply_is_for_the_outsiders_of_one_page(void **state)
     assert_string_equal(outsiders(bob, "10 units"), "@ann");
 }
 
-static void a_taker_who_has_left_the_team_gets_the_reply_that_was_refused(void **state)
+TEST(a_taker_who_has_left_the_team_gets_the_reply_that_was_refused)
 {
-    (void)state;
     rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
     rig->outsider = "bob";
     reply(ann, "pulse", "bed 9");
@@ -999,9 +940,8 @@ static void a_taker_who_has_left_the_team_gets_the_reply_that_was_refused(void *
     assert_non_null(found(bob, "bed 9"));
 }
 
-static void a_cover_who_takes_a_teams_page_is_among_its_outsiders(void **state)
+TEST(a_cover_who_takes_a_teams_page_is_among_its_outsiders)
 {
-    (void)state;
     rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
     page_release(cat, 0, "overdue");
     act(cat, "acknowledge", "pulse");
@@ -1009,9 +949,8 @@ static void a_cover_who_takes_a_teams_page_is_among_its_outsiders(void **state)
     assert_string_equal(outsiders(ann, "pulse"), "@cat");
 }
 
-static void a_passed_reply_does_not_make_the_next_holder_a_teams_pager(void **state)
+TEST(a_passed_reply_does_not_make_the_next_holder_a_teams_pager)
 {
-    (void)state;
     rig->outsider = "ann";
     rig_write(ann, "#" RIG_TEAM, "stat", "pulse");
     ask(ann, json_pack("{s:s, s:I, s:[s], s:s}", "do", "send", "reply_to", key_of(ann, "pulse"), "people",
@@ -1032,9 +971,8 @@ static void a_passed_reply_does_not_make_the_next_holder_a_teams_pager(void **st
     assert_null(found(ann, "positive"));
 }
 
-static void the_sender_waits_until_a_forward_has_been_read(void **state)
+TEST(the_sender_waits_until_a_forward_has_been_read)
 {
-    (void)state;
     page("stat", "pulse");
     act(bob, "acknowledge", "pulse");
     forward(bob, "pulse", "dan");
@@ -1049,9 +987,8 @@ static void the_sender_waits_until_a_forward_has_been_read(void **state)
         at(ask(ann, json_pack("{s:s, s:s}", "do", "message", "id", page_id)), "message.recalled.copies")));
 }
 
-static void done_clears_only_the_lists_of_those_who_handed_the_page_on(void **state)
+TEST(done_clears_only_the_lists_of_those_who_handed_the_page_on)
 {
-    (void)state;
     struct rig_device *desk = rig_add(rig, "bob", "desk");
     page("stat", "pulse");
     page_release(desk, 1, "role");
@@ -1072,9 +1009,8 @@ static void done_clears_only_the_lists_of_those_who_handed_the_page_on(void **st
     assert_string_equal(listed(dan, "taken"), "");
 }
 
-static void a_new_phone_gets_the_page_with_the_next_reply(void **state)
+TEST(a_new_phone_gets_the_page_with_the_next_reply)
 {
-    (void)state;
     page("stat", "pulse");
     forward(bob, "pulse", "dan");
     rig_remove(dan);
@@ -1146,7 +1082,7 @@ static void said_check(const struct said *said)
     }
 }
 
-static void a_reply_reaches_exactly_those_named_and_a_recall_every_copy(void **state)
+TEST(a_reply_reaches_exactly_those_named_and_a_recall_every_copy)
 {
     for (uint64_t run = 1; run <= 8; run++) {
         uint64_t seed = run;
@@ -1174,77 +1110,4 @@ static void a_reply_reaches_exactly_those_named_and_a_recall_every_copy(void **s
         page_teardown(state);
         setup(state);
     }
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, page_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(everybody_of_a_page_sees_the_same_exchange),
-        TEST(an_answer_follows_its_question_and_a_new_page_the_role),
-        TEST(whoever_takes_a_stat_gets_what_was_written_before),
-        TEST(a_cover_gets_the_replies_before_deciding),
-        TEST(the_holder_gives_a_taker_the_replies_while_the_sender_is_offline),
-        TEST(a_reply_names_its_page_and_quotes_only_by_choice),
-        TEST(each_page_to_a_role_waits_for_its_own_answer),
-        TEST(a_routine_reply_tells_the_cluster_the_role_of_its_page),
-        TEST(a_member_of_a_covering_team_gets_the_replies_on_reading),
-        TEST(a_follow_up_goes_to_whoever_has_read_the_page),
-        TEST(a_new_holder_gets_the_page_with_its_follow_up),
-        TEST(a_follow_up_that_overtook_its_page_is_passed_on_with_it),
-        TEST(a_correction_is_passed_on_after_the_reply_that_it_overtook),
-        TEST(a_page_stays_while_one_of_two_forwards_stands),
-        TEST(an_authors_recall_reaches_the_taker_without_its_passer),
-        TEST(a_plain_message_is_not_shared_with_the_thread),
-        TEST(a_thread_has_the_text_of_its_page),
-        TEST(a_stat_from_the_holder_is_a_page_of_its_own),
-        TEST(a_stat_that_quotes_a_page_does_not_go_to_its_covers),
-        TEST(whoever_is_forwarded_a_stat_sees_that_its_sender_closed_it),
-        TEST(the_thread_of_an_unverified_page_includes_its_sender),
-        TEST(a_restore_does_not_turn_an_acknowledged_notice_into_a_taken_page),
-        TEST(a_second_taker_is_added),
-        TEST(the_text_takes_the_place_of_its_notice),
-        TEST(a_notice_makes_a_text_ring_that_came_before_it),
-        TEST(a_new_phone_gets_the_text_from_the_users_other_device),
-        TEST(the_cluster_cannot_ask_for_an_answered_or_old_message),
-        TEST(a_quotation_comes_from_the_store_and_goes_with_a_recall),
-        cmocka_unit_test_setup_teardown(
-            an_excerpt_for_older_devices_is_cut_off_and_reported, page_setup, page_teardown),
-        TEST(a_stat_that_a_device_passed_on_by_itself_is_not_called_read),
-        TEST(another_device_recalls_a_forward_with_its_page),
-        TEST(a_page_goes_although_the_note_of_its_forward_never_came),
-        TEST(a_forward_counts_as_read_if_anything_that_it_brought_was_shown),
-        TEST(a_page_that_two_have_forwarded_goes_with_the_second_recall),
-        TEST(a_restore_does_not_lose_the_withdrawal_of_a_copy),
-        TEST(a_restore_does_not_lose_the_recall_of_a_forward),
-        TEST(a_forwarded_thread_does_not_reach_the_next_holder_of_a_name),
-        TEST(recalling_a_forward_takes_its_copies_back),
-        TEST(a_recalled_stat_stays_on_the_list_of_whoever_was_forwarded_it),
-        TEST(a_page_comes_back_when_its_forward_fails),
-        TEST(a_recalled_copy_does_not_keep_out_the_senders_own),
-        TEST(a_stat_rings_again_when_its_role_comes_back),
-        TEST(a_cover_who_was_forwarded_the_stat_is_rung_at_their_turn),
-        TEST(a_forwarded_stat_rings_when_the_cluster_brings_it),
-        TEST(a_systems_page_says_who_passed_it_on_and_that_it_was_replaced),
-        TEST(the_cluster_learns_who_has_a_systems_page_and_tells_them_of_its_end),
-        TEST(a_photo_is_still_verified_after_two_forwards),
-        TEST(a_replaced_phone_gets_the_page_again_with_its_forward),
-        TEST(a_forward_that_a_restore_has_lost_is_sent_again_in_order),
-        TEST(the_users_other_device_has_the_thread_too),
-        TEST(deleting_can_keep_what_is_open),
-        TEST(a_stranger_cannot_write_into_a_private_conversation),
-        TEST(a_reply_that_cannot_be_right_is_refused),
-        TEST(a_reply_reaches_exactly_those_named_and_a_recall_every_copy),
-        TEST(a_reply_to_a_taken_page_goes_to_its_taker),
-        TEST(a_teams_page_takes_only_its_senders_words_along),
-        TEST(a_team_reply_is_for_the_outsiders_of_one_page),
-        TEST(a_taker_who_has_left_the_team_gets_the_reply_that_was_refused),
-        TEST(a_cover_who_takes_a_teams_page_is_among_its_outsiders),
-        TEST(a_passed_reply_does_not_make_the_next_holder_a_teams_pager),
-        TEST(the_sender_waits_until_a_forward_has_been_read),
-        TEST(done_clears_only_the_lists_of_those_who_handed_the_page_on),
-        TEST(a_new_phone_gets_the_page_with_the_next_reply),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* Messages carry the time at which they were written, even if the sender was offline with a wrong clock. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_json.h"
 
 #define MINUTE_MS 60000ull
@@ -16,9 +12,8 @@
 /* The device last connected at SYNC_MS, when its wall clock was one hour fast. */
 static const struct wp_time_sample synced = {1, 9 * HOUR_MS, SYNC_MS + HOUR_MS, SYNC_MS};
 
-static void the_estimate_keeps_the_last_offset(void **state)
+TEST(the_estimate_keeps_the_last_offset)
 {
-    (void)state;
     static const struct {
         struct wp_time_sample now;
         uint64_t expected_ms;
@@ -35,9 +30,8 @@ static void the_estimate_keeps_the_last_offset(void **state)
 }
 
 /* The estimate is made two hours after SYNC_MS and corrected three hours later. */
-static void an_estimate_is_corrected_by_the_most_reliable_clock(void **state)
+TEST(an_estimate_is_corrected_by_the_most_reliable_clock)
 {
-    (void)state;
     const uint64_t true_ms = SYNC_MS + 2 * HOUR_MS;
     const uint64_t now_ms = SYNC_MS + 5 * HOUR_MS;
     const uint64_t fast_ms = 100 * HOUR_MS;
@@ -81,9 +75,8 @@ static void send_with(struct rig_device *device, const char *lane, int ttl_s)
         NULL);
 }
 
-static void a_delay_on_either_side_marks_a_message_as_late(void **state)
+TEST(a_delay_on_either_side_marks_a_message_as_late)
 {
-    (void)state;
     static const struct {
         const char *lane;
         uint64_t delay_ms;
@@ -139,9 +132,8 @@ static void write_with_wrong_clock(struct rig_device *ann, int64_t error_ms, uin
     rig_run(rig);
 }
 
-static void a_wrong_clock_neither_expires_nor_misdates_a_message(void **state)
+TEST(a_wrong_clock_neither_expires_nor_misdates_a_message)
 {
-    (void)state;
     static const int64_t errors_ms[] = {-3 * (int64_t)HOUR_MS, 3 * (int64_t)HOUR_MS};
     struct rig *rig = rig_create();
     struct rig_device *desk = rig_add(rig, "ann", "desk");
@@ -160,9 +152,8 @@ static void a_wrong_clock_neither_expires_nor_misdates_a_message(void **state)
 }
 
 /* A device of 0.1.0 does not correct its times. */
-static void a_message_is_never_dated_in_the_future(void **state)
+TEST(a_message_is_never_dated_in_the_future)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     struct rig_device *bob = rig_add(rig, "bob", "phone");
@@ -181,9 +172,8 @@ static const char *preview_of(struct rig_device *device)
     return text_at(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), "chats.0.preview.text");
 }
 
-static void every_message_that_a_correction_overtook_is_marked(void **state)
+TEST(every_message_that_a_correction_overtook_is_marked)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     struct rig_device *bob = rig_add(rig, "bob", "phone");
@@ -206,9 +196,8 @@ static void every_message_that_a_correction_overtook_is_marked(void **state)
     rig_destroy(rig);
 }
 
-static void the_message_that_was_written_last_is_the_preview(void **state)
+TEST(the_message_that_was_written_last_is_the_preview)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     struct rig_device *bob = rig_add(rig, "bob", "phone");
@@ -223,18 +212,4 @@ static void the_message_that_was_written_last_is_the_preview(void **state)
         assert_string_equal(preview_of(bob), "hold it");
     }
     rig_destroy(rig);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_estimate_keeps_the_last_offset),
-        cmocka_unit_test(an_estimate_is_corrected_by_the_most_reliable_clock),
-        cmocka_unit_test(a_delay_on_either_side_marks_a_message_as_late),
-        cmocka_unit_test(a_wrong_clock_neither_expires_nor_misdates_a_message),
-        cmocka_unit_test(a_message_is_never_dated_in_the_future),
-        cmocka_unit_test(every_message_that_a_correction_overtook_is_marked),
-        cmocka_unit_test(the_message_that_was_written_last_is_the_preview),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

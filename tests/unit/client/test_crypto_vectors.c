@@ -1,16 +1,11 @@
 /* The published test vectors (tests/vectors/README.md). The first test makes them with seeded random numbers
  * and compares them with the file; the option --write replaces the file instead. The others give the file's
  * messages to a device's core, which must reach each stated verdict. */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "client/core/dispatcher.h"
@@ -20,6 +15,7 @@
 #include "proto/crypto/signed.h"
 #include "proto/group_id.h"
 #include "tests/support/secure_fixture.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_json.h"
 
 #define PREKEY_ID 7
@@ -507,7 +503,9 @@ static int teardown(void **state)
     return 0;
 }
 
-static void the_file_is_what_the_product_makes(void **state)
+TEST_GROUP_FIXTURE(setup, teardown);
+
+TEST(the_file_is_what_the_product_makes)
 {
     if (rewrite) {
         FILE *out = fopen(VECTORS_PATH, "w");
@@ -621,7 +619,7 @@ static void verdict_check(struct wp_core *core, const json_t *vector)
     }
 }
 
-static void a_device_reaches_each_verdict(void **state)
+TEST(a_device_reaches_each_verdict)
 {
     size_t index;
     const json_t *vector;
@@ -635,7 +633,7 @@ static void a_device_reaches_each_verdict(void **state)
     assert_true(index > 0);
 }
 
-static void a_device_reads_the_first_messages_of_the_session(void **state)
+TEST(a_device_reads_the_first_messages_of_the_session)
 {
     struct reader reader;
     reader_open(&reader, at(*state, "session.0"));
@@ -646,11 +644,6 @@ static void a_device_reads_the_first_messages_of_the_session(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_file_is_what_the_product_makes),
-        cmocka_unit_test(a_device_reaches_each_verdict),
-        cmocka_unit_test(a_device_reads_the_first_messages_of_the_session),
-    };
     rewrite = argc == 2 && strcmp(argv[1], "--write") == 0;
-    return sodium_init() < 0 || cmocka_run_group_tests(tests, setup, teardown);
+    return sodium_init() < 0 || tests_run();
 }

@@ -1,12 +1,8 @@
 /* A device whose store is replaced by an older copy, as after restoring a backup. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 /* Copies a file of the home while the device is stopped. A closed store is one file. */
@@ -51,9 +47,8 @@ static struct rig *restored(void)
     return rig;
 }
 
-static void what_it_sends_afterwards_arrives(void **state)
+TEST(what_it_sends_afterwards_arrives)
 {
-    (void)state;
     struct rig *rig = restored();
     struct rig_device *ann = &rig->devices[0];
     struct rig_device *bob = &rig->devices[1];
@@ -64,9 +59,8 @@ static void what_it_sends_afterwards_arrives(void **state)
     rig_destroy(rig);
 }
 
-static void what_it_cannot_open_afterwards_is_sent_again(void **state)
+TEST(what_it_cannot_open_afterwards_is_sent_again)
 {
-    (void)state;
     struct rig *rig = restored();
     struct rig_device *ann = &rig->devices[0];
     say(&rig->devices[1], "ann", "4");
@@ -76,9 +70,8 @@ static void what_it_cannot_open_afterwards_is_sent_again(void **state)
 }
 
 /* The ratchet's position goes back, so Bob has already used the key for this position. */
-static void a_repeated_ratchet_position_loses_nothing(void **state)
+TEST(a_repeated_ratchet_position_loses_nothing)
 {
-    (void)state;
     struct rig *rig = rig_create();
     struct rig_device *ann = rig_add(rig, "ann", "phone");
     struct rig_device *bob = rig_add(rig, "bob", "phone");
@@ -90,14 +83,4 @@ static void a_repeated_ratchet_position_loses_nothing(void **state)
     assert_string_equal(rig_chat(bob, "@ann"), "new 1|new 2|new 3");
     assert_false(rig_missed(bob));
     rig_destroy(rig);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_it_sends_afterwards_arrives),
-        cmocka_unit_test(what_it_cannot_open_afterwards_is_sent_again),
-        cmocka_unit_test(a_repeated_ratchet_position_loses_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

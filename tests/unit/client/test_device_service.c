@@ -1,13 +1,9 @@
 /* Enrolment, PIN, lease, kept share, lock and wipe of a phone, on a simulated host. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "client/device/kept_share.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/fake_host.h"
 
 #define PIN "246813"
@@ -59,7 +55,9 @@ static void assert_needs_cluster(struct fake *fake)
     assert_string_equal(unlock(fake, PIN), "");
 }
 
-static void a_link_is_used_only_by_a_valid_enrolment(void **state)
+TEST_FIXTURE(fake_setup, fake_teardown);
+
+TEST(a_link_is_used_only_by_a_valid_enrolment)
 {
     struct fake *fake = *state;
     assert_false(is(fake, "enrolled"));
@@ -81,7 +79,7 @@ static void a_link_is_used_only_by_a_valid_enrolment(void **state)
     assert_string_equal(enrol(fake, PIN), "exists");
 }
 
-static void an_enrolment_killed_at_any_step_can_be_repeated(void **state)
+TEST(an_enrolment_killed_at_any_step_can_be_repeated)
 {
     bool finished = false;
     unsigned after_use = 0;
@@ -110,7 +108,7 @@ static void an_enrolment_killed_at_any_step_can_be_repeated(void **state)
     assert_true(after_use > 3);
 }
 
-static void an_enrolment_without_prekeys_fails_and_can_be_resumed(void **state)
+TEST(an_enrolment_without_prekeys_fails_and_can_be_resumed)
 {
     struct fake *fake = *state;
     fake->cluster.policy.feature_level = 4;
@@ -131,7 +129,7 @@ static void an_enrolment_without_prekeys_fails_and_can_be_resumed(void **state)
     assert_true(is(fake, "enrolled") && fake->cluster.uploads > 1);
 }
 
-static void the_pin_opens_offline_until_the_lease_ends(void **state)
+TEST(the_pin_opens_offline_until_the_lease_ends)
 {
     struct fake *fake = cold_start(state);
     assert_string_equal(ask(fake, "chats"), "wrong-pin");
@@ -147,14 +145,14 @@ static void the_pin_opens_offline_until_the_lease_ends(void **state)
     assert_int_equal(json_integer_value(fake_state(fake, "waiting")), 1);
 }
 
-static void the_lease_ends_while_the_app_is_closed(void **state)
+TEST(the_lease_ends_while_the_app_is_closed)
 {
     struct fake *fake = cold_start(state);
     fake_restart(fake, FAKE_LEASE_MS);
     assert_needs_cluster(fake);
 }
 
-static void a_connection_renews_the_lease(void **state)
+TEST(a_connection_renews_the_lease)
 {
     struct fake *fake = *state;
     assert_string_equal(enrol(fake, PIN), "");
@@ -164,7 +162,7 @@ static void a_connection_renews_the_lease(void **state)
     assert_string_equal(unlock(fake, PIN), "");
 }
 
-static void a_clock_set_back_before_a_start_deletes_the_share(void **state)
+TEST(a_clock_set_back_before_a_start_deletes_the_share)
 {
     struct fake *fake = cold_start(state);
     fake_wait(fake, 5 * MINUTE_MS);
@@ -173,7 +171,7 @@ static void a_clock_set_back_before_a_start_deletes_the_share(void **state)
     assert_needs_cluster(fake);
 }
 
-static void a_clock_set_back_while_running_does_not_extend_the_lease(void **state)
+TEST(a_clock_set_back_while_running_does_not_extend_the_lease)
 {
     struct fake *fake = cold_start(state);
     fake->clocks.wall_ms -= 60 * MINUTE_MS;
@@ -184,7 +182,7 @@ static void a_clock_set_back_while_running_does_not_extend_the_lease(void **stat
     assert_needs_cluster(fake);
 }
 
-static void three_wrong_pins_delete_the_share_across_restarts(void **state)
+TEST(three_wrong_pins_delete_the_share_across_restarts)
 {
     struct fake *fake = cold_start(state);
     assert_string_equal(unlock(fake, WRONG), "wrong-pin");
@@ -198,7 +196,7 @@ static void three_wrong_pins_delete_the_share_across_restarts(void **state)
     assert_needs_cluster(fake);
 }
 
-static void an_interrupted_attempt_counts_as_wrong(void **state)
+TEST(an_interrupted_attempt_counts_as_wrong)
 {
     struct fake *fake = cold_start(state);
     for (unsigned i = 0; i < 3; i++) {
@@ -208,7 +206,7 @@ static void an_interrupted_attempt_counts_as_wrong(void **state)
     assert_needs_cluster(fake);
 }
 
-static void further_wrong_pins_reach_the_cluster_and_then_wait(void **state)
+TEST(further_wrong_pins_reach_the_cluster_and_then_wait)
 {
     struct fake *fake = cold_start(state);
     fake->offline = false;
@@ -221,7 +219,7 @@ static void further_wrong_pins_reach_the_cluster_and_then_wait(void **state)
     assert_string_equal(unlock(fake, PIN), "");
 }
 
-static void a_changed_pin_opens_offline(void **state)
+TEST(a_changed_pin_opens_offline)
 {
     struct fake *fake = *state;
     assert_string_equal(enrol(fake, PIN), "");
@@ -233,7 +231,7 @@ static void a_changed_pin_opens_offline(void **state)
     assert_string_equal(unlock(fake, "975310"), "");
 }
 
-static void a_lock_deletes_the_share_and_is_confirmed(void **state)
+TEST(a_lock_deletes_the_share_and_is_confirmed)
 {
     struct fake *fake = *state;
     assert_string_equal(enrol(fake, PIN), "");
@@ -247,7 +245,7 @@ static void a_lock_deletes_the_share_and_is_confirmed(void **state)
     assert_needs_cluster(fake);
 }
 
-static void a_wipe_reaches_an_offline_phone_when_it_connects(void **state)
+TEST(a_wipe_reaches_an_offline_phone_when_it_connects)
 {
     struct fake *fake = cold_start(state);
     fake_refuse(fake, WP_E_WIPED);
@@ -262,7 +260,7 @@ static void a_wipe_reaches_an_offline_phone_when_it_connects(void **state)
     assert_string_equal(unlock(fake, PIN), "wiped");
 }
 
-static void the_policy_turns_offline_unlock_off(void **state)
+TEST(the_policy_turns_offline_unlock_off)
 {
     struct fake *fake = cold_start(state);
     fake->cluster.policy.online_unlock_only = true;
@@ -282,7 +280,7 @@ static void share_lose(struct fake *fake)
     fake->offline = false;
 }
 
-static void a_phone_that_opens_deposits_a_lost_share_and_the_proof_of_its_pin(void **state)
+TEST(a_phone_that_opens_deposits_a_lost_share_and_the_proof_of_its_pin)
 {
     struct fake *fake = cold_start(state);
     assert_int_equal(fake->cluster.deposits, 0); /* The share does not leave unasked. */
@@ -304,7 +302,7 @@ static void a_phone_that_opens_deposits_a_lost_share_and_the_proof_of_its_pin(vo
     assert_int_equal(fake->cluster.wrong_pins, 0);
 }
 
-static void a_router_that_knows_no_deposits_is_not_asked_again(void **state)
+TEST(a_router_that_knows_no_deposits_is_not_asked_again)
 {
     struct fake *fake = cold_start(state);
     share_lose(fake);
@@ -315,7 +313,7 @@ static void a_router_that_knows_no_deposits_is_not_asked_again(void **state)
     assert_true(is(fake, "online"));
 }
 
-static void a_phone_that_hears_of_its_lock_has_nothing_to_deposit(void **state)
+TEST(a_phone_that_hears_of_its_lock_has_nothing_to_deposit)
 {
     struct fake *fake = cold_start(state);
     assert_string_equal(unlock(fake, PIN), "");
@@ -328,7 +326,7 @@ static void a_phone_that_hears_of_its_lock_has_nothing_to_deposit(void **state)
     assert_int_equal(fake->cluster.deposits, 0);
 }
 
-static void a_terminal_never_keeps_the_share(void **state)
+TEST(a_terminal_never_keeps_the_share)
 {
     struct fake *fake = *state;
     fake->options.keep_share = false;
@@ -336,7 +334,7 @@ static void a_terminal_never_keeps_the_share(void **state)
     assert_needs_cluster(cold_start(state));
 }
 
-static void a_required_pin_is_set_after_enrolment(void **state)
+TEST(a_required_pin_is_set_after_enrolment)
 {
     struct fake *fake = *state;
     fake->cluster.policy.pin_required = true;
@@ -383,7 +381,7 @@ static struct fake *biometric_start(void **state)
     return fake;
 }
 
-static void biometric_unlock_is_turned_on_only_with_the_pin(void **state)
+TEST(biometric_unlock_is_turned_on_only_with_the_pin)
 {
     struct fake *fake = cold_start(state);
     assert_string_equal(biometric_on(fake, PIN, "c0ffee", SECRET), "wrong-pin"); /* The store is closed. */
@@ -411,7 +409,7 @@ static void biometric_unlock_is_turned_on_only_with_the_pin(void **state)
     assert_string_equal(unlock_by(fake, SECRET), "denied");
 }
 
-static void a_secret_needs_the_share_as_a_pin_does(void **state)
+TEST(a_secret_needs_the_share_as_a_pin_does)
 {
     struct fake *fake = biometric_start(state);
     assert_string_equal(unlock_by(fake, SECRET), "");
@@ -437,7 +435,7 @@ static void a_secret_needs_the_share_as_a_pin_does(void **state)
     assert_true(is(fake, "locked"));
 }
 
-static void a_wrong_secret_neither_counts_as_a_wrong_pin_nor_forgives_one(void **state)
+TEST(a_wrong_secret_neither_counts_as_a_wrong_pin_nor_forgives_one)
 {
     struct fake *fake = biometric_start(state);
     for (unsigned i = 0; i < WP_WRONG_PINS_OFFLINE; i++) {
@@ -455,7 +453,7 @@ static void a_wrong_secret_neither_counts_as_a_wrong_pin_nor_forgives_one(void *
     assert_string_equal(unlock_by(fake, SECRET), "");
 }
 
-static void a_secret_outlives_a_change_of_pin_killed_at_any_step(void **state)
+TEST(a_secret_outlives_a_change_of_pin_killed_at_any_step)
 {
     struct fake *fake = biometric_start(state);
     fake->offline = false;
@@ -487,7 +485,7 @@ static void a_secret_outlives_a_change_of_pin_killed_at_any_step(void **state)
     assert_string_equal(biometric_on(fake, "", "c0ffee", SECRET), "invalid");
 }
 
-static void the_idle_time_follows_the_policy_and_is_remembered(void **state)
+TEST(the_idle_time_follows_the_policy_and_is_remembered)
 {
     struct fake *fake = cold_start(state);
     assert_string_equal(unlock(fake, PIN), "");
@@ -502,9 +500,7 @@ static void the_idle_time_follows_the_policy_and_is_remembered(void **state)
     assert_int_equal(json_integer_value(fake_state(fake, "idle_lock_s")), 60);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, fake_setup, fake_teardown)
-
-static void an_unknown_or_held_device_keeps_its_store_and_keeps_trying(void **state)
+TEST(an_unknown_or_held_device_keeps_its_store_and_keeps_trying)
 {
     static const int refusals[] = {WP_E_UNKNOWN_DEVICE, WP_E_HELD};
     struct fake *fake = *state;
@@ -519,37 +515,4 @@ static void an_unknown_or_held_device_keeps_its_store_and_keeps_trying(void **st
         assert_true(is(fake, "online"));
         assert_null(json_object_get(fake->reply, "obstacle"));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_link_is_used_only_by_a_valid_enrolment),
-        TEST(an_unknown_or_held_device_keeps_its_store_and_keeps_trying),
-        TEST(an_enrolment_killed_at_any_step_can_be_repeated),
-        TEST(an_enrolment_without_prekeys_fails_and_can_be_resumed),
-        TEST(the_pin_opens_offline_until_the_lease_ends),
-        TEST(the_lease_ends_while_the_app_is_closed),
-        TEST(a_connection_renews_the_lease),
-        TEST(a_clock_set_back_before_a_start_deletes_the_share),
-        TEST(a_clock_set_back_while_running_does_not_extend_the_lease),
-        TEST(three_wrong_pins_delete_the_share_across_restarts),
-        TEST(an_interrupted_attempt_counts_as_wrong),
-        TEST(further_wrong_pins_reach_the_cluster_and_then_wait),
-        TEST(a_changed_pin_opens_offline),
-        TEST(a_lock_deletes_the_share_and_is_confirmed),
-        TEST(a_wipe_reaches_an_offline_phone_when_it_connects),
-        TEST(the_policy_turns_offline_unlock_off),
-        TEST(a_phone_that_opens_deposits_a_lost_share_and_the_proof_of_its_pin),
-        TEST(a_router_that_knows_no_deposits_is_not_asked_again),
-        TEST(a_phone_that_hears_of_its_lock_has_nothing_to_deposit),
-        TEST(a_terminal_never_keeps_the_share),
-        TEST(a_required_pin_is_set_after_enrolment),
-        TEST(biometric_unlock_is_turned_on_only_with_the_pin),
-        TEST(a_secret_needs_the_share_as_a_pin_does),
-        TEST(a_wrong_secret_neither_counts_as_a_wrong_pin_nor_forgives_one),
-        TEST(a_secret_outlives_a_change_of_pin_killed_at_any_step),
-        TEST(the_idle_time_follows_the_policy_and_is_remembered),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* Which gateway lists a device takes, and when it gives up its old addresses and anchors. */
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "client/device/trust.h"
+#include "tests/support/test.h"
 
 #define NOW_MS 1790000000000u
 
@@ -58,9 +54,16 @@ static int offer(const struct wp_sign_key *root, uint64_t cluster_id, uint64_t i
     return error;
 }
 
-static void test_only_a_newer_signed_list_counts_and_only_once_it_has_worked(void **state)
+static int group_set_up(void **state)
 {
     (void)state;
+    return sodium_init() < 0;
+}
+
+TEST_GROUP_FIXTURE(group_set_up, NULL);
+
+TEST(test_only_a_newer_signed_list_counts_and_only_once_it_has_worked)
+{
     const struct wp_files files = {.read = file_read, .write = file_write};
     const struct wp_profile_gateway old = {"old", "1"};
     const struct wp_profile_gateway new = {"new", "2"};
@@ -95,12 +98,4 @@ static void test_only_a_newer_signed_list_counts_and_only_once_it_has_worked(voi
     wp_trust_profile(&trust, &profile);
     assert_int_equal(profile.gateway_count, 1);
     assert_false(wp_anchors_contain(profile.tls_anchors.proven, &first));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_only_a_newer_signed_list_counts_and_only_once_it_has_worked),
-    };
-    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,11 @@
 /* Lists of aliases as spreadsheets save them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "ctl/alias_file.h"
+#include "tests/support/test.h"
 
 /* "ALIAS>TARGET" for each row, or the first problem. */
 static const char *parsed(const char *text, bool literal)
@@ -38,17 +35,15 @@ static void assert_refused(const char *text, const char *words)
     assert_non_null(strstr(parsed(text, false), words));
 }
 
-static void test_real_aliases_are_kept_as_written(void **state)
+TEST(test_real_aliases_are_kept_as_written)
 {
-    (void)state;
     assert_string_equal(
         parsed("Target;Alias\nAnn;4W^412/A\n#ICU;  4  West \n%cardio;+1 555-0100\nbob;0815\ndesk;*\n", false),
         "4W^412/A>ann 4 West>#icu +1 555-0100>%cardio 0815>bob *>desk ");
 }
 
-static void test_pagers_and_bleeps(void **state)
+TEST(test_pagers_and_bleeps)
 {
-    (void)state;
     assert_string_equal(parsed("Pager,User\n4711 / 4712,ann\n", false), "4711>ann 4712>ann ");
     assert_string_equal(
         parsed("Bleep No.;User\n0815, 0816 / 0817;ann\n", false), "0815>ann 0816>ann 0817>ann ");
@@ -63,47 +58,30 @@ static void test_pagers_and_bleeps(void **state)
     assert_refused("pager,user\n4711 / 4712,ann\n4712,bob\n", "line 3: the alias \"4712\" is already");
 }
 
-static void test_guards_of_numbers_are_removed(void **state)
+TEST(test_guards_of_numbers_are_removed)
 {
-    (void)state;
     assert_string_equal(
         parsed("alias,target\n'0815,ann\n\"=\"\"007\"\"\",bob\n", false), "0815>ann 007>bob ");
 }
 
-static void test_numbers_that_a_spreadsheet_has_changed_are_refused(void **state)
+TEST(test_numbers_that_a_spreadsheet_has_changed_are_refused)
 {
-    (void)state;
     assert_refused("alias,target\n5.55123E+09,ann\n", "line 2: a spreadsheet");
     assert_refused("alias,target\n1,ann\n4711.0,ann\n", "line 3: a spreadsheet");
     assert_string_equal(parsed("alias,target\n4711.0,ann\n", true), "4711.0>ann ");
     assert_string_equal(parsed("alias,target\n4.12,ann\n4E12,bob\n", false), "4.12>ann 4E12>bob ");
 }
 
-static void test_an_alias_has_one_target(void **state)
+TEST(test_an_alias_has_one_target)
 {
-    (void)state;
     assert_string_equal(parsed("alias,target\nICU,ann\nicu,Ann\nspare,\nold,N/A\n", false), "ICU>ann ");
     assert_refused("alias,target\nICU,ann\nicu,bob\n", "line 3: the alias \"icu\" is already on line 2");
 }
 
-static void test_what_cannot_be_an_alias_is_named(void **state)
+TEST(test_what_cannot_be_an_alias_is_named)
 {
-    (void)state;
     assert_refused("alias,target\n#12,ann\n", "begins with @, # or %");
     assert_refused("alias,target\n,ann\n", "the alias is missing");
     assert_refused("alias,target\n12,Ann Lee\n", "not a valid target");
     assert_refused("alias,owner\n12,ann\n", "no row has both");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_real_aliases_are_kept_as_written),
-        cmocka_unit_test(test_pagers_and_bleeps),
-        cmocka_unit_test(test_guards_of_numbers_are_removed),
-        cmocka_unit_test(test_numbers_that_a_spreadsheet_has_changed_are_refused),
-        cmocka_unit_test(test_an_alias_has_one_target),
-        cmocka_unit_test(test_what_cannot_be_an_alias_is_named),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

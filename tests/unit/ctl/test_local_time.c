@@ -1,14 +1,10 @@
 /* Times on the local clock. The zones are given by their rules, so no zone files are needed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "ctl/filter.h"
+#include "tests/support/test.h"
 
 #define BERLIN "CET-1CEST,M3.5.0,M10.5.0/3"
 #define NEW_YORK "EST5EDT,M3.2.0,M11.1.0"
@@ -26,7 +22,7 @@ static const char *parse(const struct example *example, json_int_t *ret_ms)
     return ctl_local_time_parse(example->typed, start_ms, example->later, ret_ms);
 }
 
-static void a_time_without_an_offset_is_local(void **state)
+TEST(a_time_without_an_offset_is_local)
 {
     static const struct example examples[] = {
         {BERLIN, "2026-03-01 19:00", "2026-03-01T18:00Z", NULL, false},
@@ -44,7 +40,6 @@ static void a_time_without_an_offset_is_local(void **state)
         {BERLIN, "8:00", "2026-03-02T08:00+01:00", "2026-03-01T08:00+01:00", true},
         {BERLIN, "07:00", "2026-10-25T07:00+01:00", "2026-10-24T19:00+02:00", true},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
         json_int_t time_ms;
         assert_null(parse(&examples[i], &time_ms));
@@ -52,7 +47,7 @@ static void a_time_without_an_offset_is_local(void **state)
     }
 }
 
-static void a_time_that_occurs_twice_or_never_is_refused(void **state)
+TEST(a_time_that_occurs_twice_or_never_is_refused)
 {
     static const struct example examples[] = {
         {BERLIN, "2026-03-29T02:00", "never", NULL, false},
@@ -68,20 +63,10 @@ static void a_time_that_occurs_twice_or_never_is_refused(void **state)
         {BERLIN, "1900", "expected", NULL, false},
         {BERLIN, "", "expected", NULL, false},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
         json_int_t time_ms;
         const char *problem = parse(&examples[i], &time_ms);
         assert_non_null(problem);
         assert_non_null(strstr(problem, examples[i].expected));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_time_without_an_offset_is_local),
-        cmocka_unit_test(a_time_that_occurs_twice_or_never_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* The next steps of `cluster status` for five routers, of which a, b and c hold a shard without a leader. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "ctl/next_steps.h"
+#include "tests/support/test.h"
 
 #define START "systemctl start wardpost-router;"
 
@@ -32,9 +28,8 @@ static void assert_commands(json_t *view, const char *playground, const char *ex
     json_decref(view);
 }
 
-static void test_the_majority_of_each_shard_decides(void **state)
+TEST(test_the_majority_of_each_shard_decides)
 {
-    (void)state;
     assert_commands(view_of("up", "up", "up"), NULL, "");
     assert_commands(view_of("down", "up", "up"), NULL, START);
     assert_commands(view_of("emptied", "up", "up"), NULL, "wardpostctl cluster await-safe;");
@@ -44,16 +39,14 @@ static void test_the_majority_of_each_shard_decides(void **state)
         "wardpostctl cluster recover --backup FILE --lost a,b,c;");
 }
 
-static void test_the_last_copy_is_started_first(void **state)
+TEST(test_the_last_copy_is_started_first)
 {
-    (void)state;
     assert_commands(view_of("down", "emptied", "emptied"), NULL,
         START "wardpostctl cluster recover --backup FILE --lost a,b,c;");
 }
 
-static void test_admission_is_advised_only_if_a_cluster_is_known(void **state)
+TEST(test_admission_is_advised_only_if_a_cluster_is_known)
 {
-    (void)state;
     json_t *view = view_of("down", "down", "down");
     json_object_set_new(view, "asked", json_string("f"));
     assert_commands(json_incref(view), NULL,
@@ -63,17 +56,15 @@ static void test_admission_is_advised_only_if_a_cluster_is_known(void **state)
     assert_commands(view, NULL, "wardpostctl cluster admit BUNDLE --wait;");
 }
 
-static void test_the_directory_is_quoted(void **state)
+TEST(test_the_directory_is_quoted)
 {
-    (void)state;
     assert_commands(view_of("down", "up", "up"), "playground", "wardpostctl playground up;");
     assert_commands(
         view_of("down", "up", "up"), "kim's ward", "wardpostctl playground up --dir 'kim'\\''s ward';");
 }
 
-static void test_a_gateway_may_need_a_restart_after_a_restore(void **state)
+TEST(test_a_gateway_may_need_a_restart_after_a_restore)
 {
-    (void)state;
     json_t *view = view_of("up", "up", "up");
     json_object_set_new(view, "gateways", json_pack("[{s:b}]", "up", false));
     assert_commands(json_incref(view), NULL, "systemctl start wardpost-gateway;");
@@ -81,25 +72,11 @@ static void test_a_gateway_may_need_a_restart_after_a_restore(void **state)
     assert_commands(view, NULL, "systemctl start wardpost-gateway;systemctl restart wardpost-gateway;");
 }
 
-static void test_a_roster_without_a_leader_may_be_outdated(void **state)
+TEST(test_a_roster_without_a_leader_may_be_outdated)
 {
-    (void)state;
     json_t *view = json_pack("{s:[{s:n}{s:s}]}", "shards", "leader", "leader", "c");
     assert_false(ctl_roster_is_current(view));
     json_object_set_new(json_array_get(json_object_get(view, "shards"), 0), "leader", json_string("c"));
     assert_true(ctl_roster_is_current(view));
     json_decref(view);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_majority_of_each_shard_decides),
-        cmocka_unit_test(test_the_last_copy_is_started_first),
-        cmocka_unit_test(test_admission_is_advised_only_if_a_cluster_is_known),
-        cmocka_unit_test(test_the_directory_is_quoted),
-        cmocka_unit_test(test_a_gateway_may_need_a_restart_after_a_restore),
-        cmocka_unit_test(test_a_roster_without_a_leader_may_be_outdated),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

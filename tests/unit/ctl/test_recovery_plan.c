@@ -1,14 +1,10 @@
 /* What the plan and the result of a restore say about the restored time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "ctl/recovery/plan.h"
 #include "tests/support/capture.h"
+#include "tests/support/test.h"
 
 #define NOW_MS INT64_C(1800000000000)
 
@@ -28,18 +24,11 @@ static const char *text_of(int64_t ahead_ms, const struct ctl_host *host)
     return capture_end(&capture);
 }
 
-static void test_a_time_that_is_ahead_is_to_be_set(void **state)
+TEST(test_a_time_that_is_ahead_is_to_be_set)
 {
-    (void)state;
     const struct ctl_host host = {0};
     assert_non_null(strstr(text_of(3600000, NULL), "3600 s ahead"));
     assert_non_null(strstr(text_of(3600000, &host), "wardpostctl cluster set-time"));
     assert_null(strstr(text_of(5000, NULL), "set-time"));
     assert_null(strstr(text_of(-3600000, &host), "set-time"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_time_that_is_ahead_is_to_be_set)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* Ring targets as people write them: what is accepted, and why the rest is not. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "ctl/ring/advice.h"
 #include "ctl/ring/target.h"
+#include "tests/support/test.h"
 
 static void accepted(Wp__RingChannel channel, const char *typed, const char *expected)
 {
@@ -29,9 +25,8 @@ static void refused(Wp__RingChannel channel, const char *typed, const char *reas
     assert_string_equal(target, "");
 }
 
-static void test_punctuation_is_dropped(void **state)
+TEST(test_punctuation_is_dropped)
 {
-    (void)state;
     accepted(WP_RING_CALL, " +44 7700 900123 ", "+447700900123");
     accepted(WP_RING_CALL, "(020) 7946-0018", "02079460018");
     accepted(WP_RING_CALL, "(+44) 7700 900123", "+447700900123");
@@ -42,9 +37,8 @@ static void test_punctuation_is_dropped(void **state)
     accepted(WP_RING_CALL, "\u200e+44\u00a020\u202f7946\u20110018", "+442079460018");
 }
 
-static void test_what_might_ring_another_telephone_is_refused(void **state)
+TEST(test_what_might_ring_another_telephone_is_refused)
 {
-    (void)state;
     static const char *const examples[][2] = {{"020 7946 0018 x12", "extension"},
         {"tel:+442079460018;ext=12", "extension"}, {"+44 (0)20 7946 0018", "0 in brackets"},
         {"0044 (020) 7946 0018", "0 in brackets"}, {"4711/4712", "several"}, {"4711, 4712", "several"},
@@ -59,9 +53,8 @@ static void test_what_might_ring_another_telephone_is_refused(void **state)
     }
 }
 
-static void test_a_text_target_has_a_number_or_an_id(void **state)
+TEST(test_a_text_target_has_a_number_or_an_id)
 {
-    (void)state;
     accepted(WP_RING_TEXT, "SMS: +44 7700 900123", "sms:+447700900123");
     accepted(WP_RING_TEXT, "sms:07700\u00a0900123", "sms:07700900123");
     accepted(WP_RING_TEXT, "pager:12-34", "pager:12-34");
@@ -75,9 +68,8 @@ static void test_a_text_target_has_a_number_or_an_id(void **state)
     refused(WP_RING_TEXT, "pager:", "ROUTE:TARGET");
 }
 
-static void test_every_outcome_has_advice(void **state)
+TEST(test_every_outcome_has_advice)
 {
-    (void)state;
     const struct wp_ring_outcome *outcome;
     for (int i = WP_RING(RING_STARTED); (outcome = wp_ring_outcome_find(i)); i++) {
         const struct ctl_ring_advice *advice = ctl_ring_advice_find(outcome->word, "status-500");
@@ -87,15 +79,4 @@ static void test_every_outcome_has_advice(void **state)
     }
     assert_string_equal(ctl_ring_advice_find("ring-unavailable", "not-allowed")->word, "not-allowed");
     assert_string_equal(ctl_ring_advice_find("ring-unavailable", "password")->cause, "password");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_punctuation_is_dropped),
-        cmocka_unit_test(test_what_might_ring_another_telephone_is_refused),
-        cmocka_unit_test(test_a_text_target_has_a_number_or_an_id),
-        cmocka_unit_test(test_every_outcome_has_advice),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* Entries of a rota that name somebody who is not on call for the role. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "ctl/schedule/calendar.h"
 #include "ctl/schedule/moment.h"
 #include "ctl/schedule/people.h"
 #include "ctl/schedule/table.h"
+#include "tests/support/test.h"
 
 #define NEW_YEAR_2027_S 1798761600
 #define EVENT(summary)                                                                                       \
@@ -46,9 +42,8 @@ static bool gives_shift(const char *rota, const char *ignored)
     return gives;
 }
 
-static void test_a_holiday_is_no_shift(void **state)
+TEST(test_a_holiday_is_no_shift)
 {
-    (void)state;
     assert_true(gives_shift(CATEGORY("Holiday call"), ""));
     assert_true(gives_shift(CATEGORY("Holiday"), "holiday"));
     assert_true(gives_shift(CATEGORY("Out of hours"), ""));
@@ -60,9 +55,8 @@ static void test_a_holiday_is_no_shift(void **state)
     assert_false(gives_shift(ROW("Holiday"), ""));
 }
 
-static void test_the_second_on_call_is_not_the_first(void **state)
+TEST(test_the_second_on_call_is_not_the_first)
 {
-    (void)state;
     assert_true(gives_shift(EVENT("Call 1: Priya Nair"), ""));
     assert_true(gives_shift(EVENT("Week 2: Priya Nair"), ""));
     assert_true(gives_shift(EVENT("Call 4/1: Priya Nair (9:00 - 5:00)"), ""));
@@ -76,13 +70,4 @@ static void test_the_second_on_call_is_not_the_first(void **state)
     assert_false(gives_shift(EVENT("Priya Nair (on-call #3)"), ""));
     assert_false(gives_shift(EVENT("2. Dienst: Priya Nair"), ""));
     assert_false(gives_shift(EVENT("Cardio 2\nATTENDEE:mailto:priya.nair@example.org"), ""));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_holiday_is_no_shift),
-        cmocka_unit_test(test_the_second_on_call_is_not_the_first),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* Staff lists as they are really saved: what becomes a person or a team, what is warned of, and what is
  * refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "ctl/staff.h"
 #include "ctl/staff_check.h"
 #include "proto/profile.h"
+#include "tests/support/test.h"
 
 #define FULL "user,name,title,department,teams\n"
 #define IVO FULL "ivo,Ivo Kern,Nurse,ICU,icu\n"
@@ -82,9 +78,8 @@ static void examples_check(const struct example *examples)
     }
 }
 
-static void test_shifted_rows(void **state)
+TEST(test_shifted_rows)
 {
-    (void)state;
     examples_check((const struct example[]){
         {IVO "ida,Jung, Ida,Clerk,ICU,", NULL, "line 3: there are more cells"},
         {IVO "ida,Jung,Ida,Clerk,ICU,", NULL, "line 3: there are more cells"},
@@ -111,9 +106,8 @@ static void test_shifted_rows(void **state)
 }
 
 /* Release 0.2.0 ignored the column, and imported these. */
-static void test_no_telephone_number_gets_a_file_refused(void **state)
+TEST(test_no_telephone_number_gets_a_file_refused)
 {
-    (void)state;
     examples_check((const struct example[]){
         {"user,name,phone,notes\nann,Ann,1,\nbo,Bo,2, 3,", "ann|Ann|1 bo|Bo|2 ", "extra delimiters"},
         {"user,name,phone\nann,Ann,1\nbo,Bo, +44 2,", "ann|Ann|1 bo|Bo|+44 2 ", "extra delimiters"},
@@ -123,9 +117,8 @@ static void test_no_telephone_number_gets_a_file_refused(void **state)
     });
 }
 
-static void test_telephone_numbers_of_teams(void **state)
+TEST(test_telephone_numbers_of_teams)
 {
-    (void)state;
     examples_check((const struct example[]){
         {"user,team,Team Phone\nann,icu,'+44 1\nann,nights,2\nbo,icu,",
             "ann|#icu|#nights|icu=+44 1|nights=2 bo|#icu ", NULL},
@@ -141,9 +134,8 @@ static void test_telephone_numbers_of_teams(void **state)
     });
 }
 
-static void test_placeholders(void **state)
+TEST(test_placeholders)
 {
-    (void)state;
     examples_check((const struct example[]){
         {FULL "ana,NULL,\\N,#N/A,NULL\nbo,None,n/a,-,\"(null); icu; NA; Null\"", "ana bo|#icu ", "emptied"},
         {FULL "NULL,Ana Berg", NULL, "line 2: the user is missing"},
@@ -159,9 +151,8 @@ static void test_placeholders(void **state)
     example_check(&(struct example){FULL "NULL,NULL,-,,null\ntotal", "null|NULL|-|#null total ", NULL}, true);
 }
 
-static void test_totals_and_repeated_headers(void **state)
+TEST(test_totals_and_repeated_headers)
 {
-    (void)state;
     examples_check((const struct example[]){
         {IVO "Total,1,,,", IVO_READ, "line 3: skipping a total"},
         {IVO ",Grand total:,1 person,,", IVO_READ, "skipping a total"},
@@ -181,9 +172,8 @@ static void test_totals_and_repeated_headers(void **state)
     });
 }
 
-static void test_numbers_that_a_spreadsheet_changed(void **state)
+TEST(test_numbers_that_a_spreadsheet_changed)
 {
-    (void)state;
     examples_check((const struct example[]){
         {"user,name\n417,Ana Berg", NULL, "would duplicate the user"},
         {"user\n417.0", NULL, "would duplicate the user"},
@@ -201,9 +191,8 @@ static void test_numbers_that_a_spreadsheet_changed(void **state)
     example_check(&(struct example){"user,name\n417,Ana Berg", "417|Ana Berg ", NULL}, true);
 }
 
-static void test_headers_and_teams(void **state)
+TEST(test_headers_and_teams)
 {
-    (void)state;
     examples_check((const struct example[]){
         {"Staff\nUsername;Name\nAnn;Ann Smith", "ann|Ann Smith ", NULL},
         {"Username,hr\n\nuser,name\nann,Ann", "ann|Ann ", NULL},
@@ -221,18 +210,4 @@ static void test_headers_and_teams(void **state)
         {"user,name\nann,\"Ann\nbo,Bo", NULL, "line 2: a quotation mark"},
         {0},
     });
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_shifted_rows),
-        cmocka_unit_test(test_no_telephone_number_gets_a_file_refused),
-        cmocka_unit_test(test_telephone_numbers_of_teams),
-        cmocka_unit_test(test_placeholders),
-        cmocka_unit_test(test_totals_and_repeated_headers),
-        cmocka_unit_test(test_numbers_that_a_spreadsheet_changed),
-        cmocka_unit_test(test_headers_and_teams),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,12 @@
 /* Batches of receipts in a session: a PUBACK covers exactly the receipts that its PUBLISH held. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "base/metric.h"
 #include "gateway/mqtt/batch.h"
 #include "proto/receipt_batch.h"
+#include "tests/support/test.h"
 #include "tests/unit/gateway/gateway_rig.h"
 
 static const struct wp_session_policy policy = {.receive_maximum = 8, .window = 8};
@@ -38,6 +34,8 @@ static int tear_down(void **state)
     wp_buffer_free(&out);
     return 0;
 }
+
+TEST_FIXTURE(set_up, tear_down);
 
 static Wp__Deliver batch_of(uint64_t first, uint64_t last)
 {
@@ -109,9 +107,8 @@ static const char *listed(uint32_t (*list)(const struct wp_positions *, Wp__Lane
     return joined(sequences, list(&session.positions, WP__LANE__RECEIPT, sequences));
 }
 
-static void a_puback_covers_its_batch_and_no_other(void **state)
+TEST(a_puback_covers_its_batch_and_no_other)
 {
-    (void)state;
     assert_string_equal(deliver(1, 3), "1,2,3");
     assert_int_equal(wp_positions_open(&session.positions, WP__LANE__RECEIPT, 4), WP_OK);
     assert_string_equal(deliver(5, 7), "5,6,7");
@@ -123,9 +120,8 @@ static void a_puback_covers_its_batch_and_no_other(void **state)
     assert_string_equal(listed(wp_positions_open_list), "1,2,3");
 }
 
-static void a_batch_that_is_cut_differently_brings_only_what_is_new(void **state)
+TEST(a_batch_that_is_cut_differently_brings_only_what_is_new)
 {
-    (void)state;
     assert_string_equal(deliver(1, 2), "1,2");
     assert_string_equal(deliver(5, 6), "5,6");
     assert_int_equal(puback(2), WP_OK);
@@ -138,9 +134,8 @@ static void a_batch_that_is_cut_differently_brings_only_what_is_new(void **state
     assert_string_equal(listed(wp_positions_open_list), "3,4");
 }
 
-static void a_batch_that_is_not_sent_is_skipped_whole(void **state)
+TEST(a_batch_that_is_not_sent_is_skipped_whole)
 {
-    (void)state;
     assert_int_equal(admit(batch_of(1, 2)), WP_OK);
     assert_int_equal(admit(batch_of(3, 5)), WP_OK);
     assert_int_equal(wp_positions_skip(&session.positions, WP__LANE__RECEIPT, 5), WP_OK);
@@ -148,9 +143,8 @@ static void a_batch_that_is_not_sent_is_skipped_whole(void **state)
     assert_string_equal(listed(wp_positions_open_list), "1,2");
 }
 
-static void a_window_of_batches_can_be_acknowledged_at_once(void **state)
+TEST(a_window_of_batches_can_be_acknowledged_at_once)
 {
-    (void)state;
     const uint64_t count = UINT64_C(2) * WP_POSITION_MEMORY_MAX;
     for (uint64_t last = WP_RECEIPT_BATCH_MAX; last <= count; last += WP_RECEIPT_BATCH_MAX) {
         assert_int_equal(admit(batch_of(last + 1 - WP_RECEIPT_BATCH_MAX, last)), WP_OK);
@@ -164,9 +158,8 @@ static void a_window_of_batches_can_be_acknowledged_at_once(void **state)
 }
 
 /* In a whole gateway, the batch overtakes the answer to the attachment. */
-static void a_batch_that_is_held_back_arrives_and_is_acknowledged(void **state)
+TEST(a_batch_that_is_held_back_arrives_and_is_acknowledged)
 {
-    (void)state;
     struct rig *rig = rig_create(&(struct rig_options){0});
     struct rig_client *client = rig_client_open(rig, WP_EDGE_MQTT, WP_MQTT_5);
     struct wp_mqtt_user_property asks = {wp_text_slice("wp-receipts"), wp_text_slice("batches")};
@@ -196,9 +189,8 @@ static void a_batch_that_is_held_back_arrives_and_is_acknowledged(void **state)
     rig_destroy(&rig);
 }
 
-static void a_malformed_or_unwanted_batch_opens_nothing(void **state)
+TEST(a_malformed_or_unwanted_batch_opens_nothing)
 {
-    (void)state;
     Wp__Deliver cut = batch_of(1, 3);
     cut.envelope.len--;
     assert_int_equal(admit(cut), WP_E_MALFORMED);
@@ -211,28 +203,12 @@ static void a_malformed_or_unwanted_batch_opens_nothing(void **state)
     assert_string_equal(listed(wp_positions_open_list), "");
 }
 
-static void a_client_with_small_packets_gets_no_batches(void **state)
+TEST(a_client_with_small_packets_gets_no_batches)
 {
-    (void)state;
     struct wp_mqtt_user_property asks = {wp_text_slice("wp-receipts"), wp_text_slice("batches")};
     const struct wp_mqtt_properties properties = {.user = &asks, .user_count = 1};
     assert_false(wp_session_batches_asked(&session, &(struct wp_mqtt_properties){0}));
     assert_true(wp_session_batches_asked(&session, &properties));
     session.packet_bytes_max = 4096;
     assert_false(wp_session_batches_asked(&session, &properties));
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(a_puback_covers_its_batch_and_no_other),
-        TEST(a_batch_that_is_cut_differently_brings_only_what_is_new),
-        TEST(a_batch_that_is_not_sent_is_skipped_whole),
-        TEST(a_window_of_batches_can_be_acknowledged_at_once),
-        TEST(a_batch_that_is_held_back_arrives_and_is_acknowledged),
-        TEST(a_malformed_or_unwanted_batch_opens_nothing),
-        TEST(a_client_with_small_packets_gets_no_batches),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,12 @@
 /* How a team message is cut into batches for one shard, and what comes back into the queue. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 
-#include <cmocka.h>
 #include <sodium.h>
 
 #include "base/error.h"
 #include "gateway/upstream/copy_queue.h"
 #include "proto/dispatch_wire.h"
+#include "tests/support/test.h"
 
 #define MEMBERS_MAX 300U
 #define NOW_MS UINT64_C(1700000000000)
@@ -43,6 +40,8 @@ static int tear_down(void **state)
     wp_arena_fini(&arena);
     return 0;
 }
+
+TEST_FIXTURE(set_up, tear_down);
 
 /* A member without devices is told to be an integration. */
 static void tell(uint32_t member, uint32_t device_count)
@@ -119,9 +118,8 @@ static uint32_t stale(struct wp_submit_batch batch, int error, uint32_t member)
     return wp_copy_queue_settle(&queue, 1, batch.publish, batch.number);
 }
 
-static void batches_are_bounded_and_share_one_encrypted_body(void **state)
+TEST(batches_are_bounded_and_share_one_encrypted_body)
 {
-    (void)state;
     for (uint32_t i = 0; i < 131; i++) {
         tell(i, i == 130 ? 0 : 2);
     }
@@ -137,9 +135,8 @@ static void batches_are_bounded_and_share_one_encrypted_body(void **state)
     assert_null(queue.first);
 }
 
-static void a_stale_member_comes_before_later_messages(void **state)
+TEST(a_stale_member_comes_before_later_messages)
 {
-    (void)state;
     tell(0, 1);
     tell(1, 1);
     add(1, WP__LANE__ROUTINE, 2, "first", true);
@@ -153,9 +150,8 @@ static void a_stale_member_comes_before_later_messages(void **state)
     expect(2, 2, 3);
 }
 
-static void nothing_follows_a_batch_with_unknown_members(void **state)
+TEST(nothing_follows_a_batch_with_unknown_members)
 {
-    (void)state;
     add(1, WP__LANE__ROUTINE, 1, "first", true);
     add(2, WP__LANE__ROUTINE, 1, "second", true);
     for (uint32_t i = 0; i <= WP_SUBMIT_SEALINGS_MAX; i++) {
@@ -168,9 +164,8 @@ static void nothing_follows_a_batch_with_unknown_members(void **state)
     assert_int_equal(taken.error, WP_E_UNAVAILABLE);
 }
 
-static void stat_does_not_wait_for_a_routine_probe(void **state)
+TEST(stat_does_not_wait_for_a_routine_probe)
 {
-    (void)state;
     tell(0, 1);
     add(1, WP__LANE__ROUTINE, 2, "routine", true);
     expect(1, 2, 1);
@@ -183,9 +178,8 @@ static void stat_does_not_wait_for_a_routine_probe(void **state)
     expect(1, 1, 1);
 }
 
-static void a_plain_batch_is_taken_by_nobody_if_it_names_a_person(void **state)
+TEST(a_plain_batch_is_taken_by_nobody_if_it_names_a_person)
 {
-    (void)state;
     tell(0, 0);
     tell(1, 0);
     add(1, WP__LANE__ROUTINE, 2, "text", true);
@@ -196,9 +190,8 @@ static void a_plain_batch_is_taken_by_nobody_if_it_names_a_person(void **state)
     assert_int_equal(expect(1, 1, 0)->header->sealing, WP__SEALING__PLAIN);
 }
 
-static void keys_are_agreed_in_slices_and_stat_goes_first(void **state)
+TEST(keys_are_agreed_in_slices_and_stat_goes_first)
 {
-    (void)state;
     for (uint32_t i = 0; i < 70; i++) {
         tell(i, 1);
     }
@@ -221,9 +214,8 @@ static void keys_are_agreed_in_slices_and_stat_goes_first(void **state)
     }
 }
 
-static void what_is_not_text_is_refused_for_persons_only(void **state)
+TEST(what_is_not_text_is_refused_for_persons_only)
 {
-    (void)state;
     tell(0, 1);
     tell(1, 0);
     add(1, WP__LANE__ROUTINE, 2, "\x01\x02\xff\x81", true);
@@ -233,9 +225,8 @@ static void what_is_not_text_is_refused_for_persons_only(void **state)
     assert_int_equal(expect(1, 1, 0)->header->sealing, WP__SEALING__PLAIN);
 }
 
-static void below_level_3_each_copy_is_single(void **state)
+TEST(below_level_3_each_copy_is_single)
 {
-    (void)state;
     uint64_t publish;
     add(1, WP__LANE__ROUTINE, 3, "text", false);
     assert_true(take());
@@ -244,20 +235,4 @@ static void below_level_3_each_copy_is_single(void **state)
     assert_int_equal(wp_copy_queue_abandon(&queue, 1, 1, 0, &publish), 2);
     assert_false(take());
     assert_null(queue.first);
-}
-
-int main(void)
-{
-#define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        T(batches_are_bounded_and_share_one_encrypted_body),
-        T(a_stale_member_comes_before_later_messages),
-        T(nothing_follows_a_batch_with_unknown_members),
-        T(stat_does_not_wait_for_a_routine_probe),
-        T(a_plain_batch_is_taken_by_nobody_if_it_names_a_person),
-        T(keys_are_agreed_in_slices_and_stat_goes_first),
-        T(what_is_not_text_is_refused_for_persons_only),
-        T(below_level_3_each_copy_is_single),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

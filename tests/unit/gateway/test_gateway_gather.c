@@ -1,13 +1,9 @@
 /* When a gateway leaves its routine deliveries to gather, in fake time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "gateway/relay/backlog.h"
+#include "tests/support/test.h"
 
 #define MEMBERS_MAX 1000U
 
@@ -33,17 +29,15 @@ static unsigned waits_of(uint32_t members, uint64_t gap_ms)
     return waits;
 }
 
-static void only_a_burst_to_many_members_gathers(void **state)
+TEST(only_a_burst_to_many_members_gathers)
 {
-    (void)state;
     assert_int_equal(waits_of(MEMBERS_MAX, 50), 9);
     assert_int_equal(waits_of(MEMBERS_MAX, WP_BACKLOG_REPEAT_MS), 0);
     assert_int_equal(waits_of(20, 5), 0);
 }
 
-static void a_gateway_that_is_behind_does_not_pause(void **state)
+TEST(a_gateway_that_is_behind_does_not_pause)
 {
-    (void)state;
     struct wp_backlog backlog = {0};
     uint64_t last_ms = 0;
     assert_int_equal(wp_backlog_push(&backlog, &(struct wp_backlog_frame){.type = WP_FRAME_DELIVER}), WP_OK);
@@ -53,11 +47,4 @@ static void a_gateway_that_is_behind_does_not_pause(void **state)
     wp_backlog_note_worked(&backlog, 1000);
     assert_true(wp_backlog_due(&backlog, 1000));
     wp_backlog_fini(&backlog);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_a_burst_to_many_members_gathers),
-        cmocka_unit_test(a_gateway_that_is_behind_does_not_pause)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* The rate limit for log lines: per key, in total, and the count of suppressed lines. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "gateway/relay/log_limit.h"
+#include "tests/support/test.h"
 
-static void test_a_repeating_key_does_not_hide_another(void **state)
+TEST(test_a_repeating_key_does_not_hide_another)
 {
-    (void)state;
     struct wp_log_limit limit = {0};
     uint64_t suppressed;
     for (unsigned i = 0; i < 1000; i++) {
@@ -22,9 +17,8 @@ static void test_a_repeating_key_does_not_hide_another(void **state)
     assert_int_equal(suppressed, 0);
 }
 
-static void test_many_keys_are_limited_until_the_window_ends(void **state)
+TEST(test_many_keys_are_limited_until_the_window_ends)
 {
-    (void)state;
     struct wp_log_limit limit = {0};
     uint64_t suppressed;
     for (unsigned key = 0; key < WP_LOG_LIMIT_LINES_MAX; key++) {
@@ -33,13 +27,4 @@ static void test_many_keys_are_limited_until_the_window_ends(void **state)
     assert_false(wp_log_limit_allow(&limit, 1000, 7 + WP_LOG_LIMIT_WINDOW_MS - 1, &suppressed));
     assert_true(wp_log_limit_allow(&limit, 1000, 7 + WP_LOG_LIMIT_WINDOW_MS, &suppressed));
     assert_int_equal(suppressed, 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_repeating_key_does_not_hide_another),
-        cmocka_unit_test(test_many_keys_are_limited_until_the_window_ends),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

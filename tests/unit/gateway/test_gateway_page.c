@@ -1,10 +1,6 @@
 /* Which candidate gets a page, and which word its events add up to. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +9,7 @@
 #include "gateway/mqtt/topic.h"
 #include "gateway/relay/page_json.h"
 #include "proto/schema.h"
+#include "tests/support/test.h"
 
 /* What the shards know. */
 static const struct known {
@@ -63,9 +60,8 @@ static const char *routed(bool stat, const char *fallback, const char *first, co
     return decision(&route);
 }
 
-static void test_the_first_usable_candidate_gets_it(void **state)
+TEST(test_the_first_usable_candidate_gets_it)
 {
-    (void)state;
     assert_string_equal(routed(false, "", " 4W^412 ", "#icu"), "ann");
     const char *const unusable[] = {"", "\x01", "unknown", "old", "leaver", "new", "locked", "private", "*"};
     for (size_t i = 0; i < sizeof unusable / sizeof *unusable; i++) {
@@ -75,9 +71,8 @@ static void test_the_first_usable_candidate_gets_it(void **state)
     }
 }
 
-static void test_without_a_fallback_it_is_refused_or_tried_after_all(void **state)
+TEST(test_without_a_fallback_it_is_refused_or_tried_after_all)
 {
-    (void)state;
     assert_string_equal(routed(false, "none", "unknown", "old"), "unknown-recipient");
     assert_string_equal(routed(true, "old", "private", ""), "denied");
     assert_string_equal(routed(false, "none", "new", "leaver"), "no-device");
@@ -85,9 +80,8 @@ static void test_without_a_fallback_it_is_refused_or_tried_after_all(void **stat
     assert_string_equal(routed(true, "none", "leaver", "new"), "leaver");  /* Its shard escalates it. */
 }
 
-static void test_a_repeat_follows_an_unfinished_attempt_if_it_can(void **state)
+TEST(test_a_repeat_follows_an_unfinished_attempt_if_it_can)
 {
-    (void)state;
     const struct wp_page_request request = {.names = {wp_text_slice("4W^412")}, .name_count = 1};
     Wp__LedgerEntry earlier = WP__LEDGER_ENTRY__INIT;
     struct wp_page_route route;
@@ -101,9 +95,8 @@ static void test_a_repeat_follows_an_unfinished_attempt_if_it_can(void **state)
     assert_string_equal(decision(&route), "ann");
 }
 
-static void test_the_later_choices_and_the_sender_s_own_fallback_go_onward(void **state)
+TEST(test_the_later_choices_and_the_sender_s_own_fallback_go_onward)
 {
-    (void)state;
     const char *const names[] = {"leaver", "4W^412", "private", "@ann", "old", "new", "leaver"};
     struct wp_page_request request = {.name_count = sizeof names / sizeof *names};
     for (uint32_t i = 0; i < request.name_count; i++) {
@@ -122,9 +115,8 @@ static void test_the_later_choices_and_the_sender_s_own_fallback_go_onward(void 
     }
 }
 
-static void test_the_topic_takes_a_lane_and_a_time_to_live(void **state)
+TEST(test_the_topic_takes_a_lane_and_a_time_to_live)
 {
-    (void)state;
     struct wp_topic_to to;
     assert_int_equal(wp_topic_to_parse(wp_text_slice("wp/v1/page/stat/60"), &to), WP_OK);
     assert_true(to.page && to.lane == WP__LANE__STAT && to.ttl_s == 60);
@@ -146,9 +138,8 @@ static int property_read(const char *name, const char *value, uint32_t times)
     return wp_page_request_read(&properties, &request, &detail);
 }
 
-static void test_ambiguous_properties_are_refused(void **state)
+TEST(test_ambiguous_properties_are_refused)
 {
-    (void)state;
     assert_int_equal(property_read("wp-to", "", WP_PAGE_NAMES_MAX), WP_OK);
     assert_int_equal(property_read("wp-to", "bob", WP_PAGE_NAMES_MAX + 1), WP_E_INVALID);
     assert_int_equal(property_read("wp-repeat-key", "1", 2), WP_E_INVALID);
@@ -199,9 +190,8 @@ static const char *state_of(uint32_t recipients, Wp__ReceiptState first, Wp__Rec
     return word;
 }
 
-static void test_the_state_says_no_more_than_happened(void **state)
+TEST(test_the_state_says_no_more_than_happened)
 {
-    (void)state;
     assert_string_equal(state_of(1, STATE(PAGE_ACCEPTED), STATE(EXPIRED)), "expired");
     assert_string_equal(state_of(3, STATE(PAGE_ACCEPTED), STATE(REFUSED)), "accepted");
     assert_string_equal(state_of(1, STATE(DELIVERED), STATE(DECLINED)), "declined");
@@ -215,18 +205,4 @@ static void test_the_state_says_no_more_than_happened(void **state)
     assert_string_equal(state_of(1, STATE(DELIVERED), STATE(ACKNOWLEDGED_DELIVERY)), "settled");
     assert_string_equal(state_of(1, STATE(OVERDUE), STATE(CANCELLED)), "cancelled");
     assert_string_equal(state_of(1, STATE(ACKNOWLEDGED), STATE(CANCELLED)), "acknowledged");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_first_usable_candidate_gets_it),
-        cmocka_unit_test(test_without_a_fallback_it_is_refused_or_tried_after_all),
-        cmocka_unit_test(test_a_repeat_follows_an_unfinished_attempt_if_it_can),
-        cmocka_unit_test(test_the_later_choices_and_the_sender_s_own_fallback_go_onward),
-        cmocka_unit_test(test_the_topic_takes_a_lane_and_a_time_to_live),
-        cmocka_unit_test(test_ambiguous_properties_are_refused),
-        cmocka_unit_test(test_the_state_says_no_more_than_happened),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* An integration's messages wait for their plans, and are then sealed with held key parts
  * (gateway/upstream/planning.c, proto/plan.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
 #include <sodium.h>
 
 #include "base/error.h"
@@ -14,6 +10,7 @@
 #include "gateway/upstream/planning.h"
 #include "proto/crypto/signed.h"
 #include "tests/support/secure_fixture.h"
+#include "tests/support/test.h"
 
 #define ASKS_MAX 64U
 #define OWNER 7U
@@ -225,9 +222,10 @@ static int teardown(void **state)
     return 0;
 }
 
-static void test_a_role_gets_only_held_parts_for_devices_that_open_them(void **state)
+TEST_FIXTURE(setup, teardown);
+
+TEST(test_a_role_gets_only_held_parts_for_devices_that_open_them)
 {
-    (void)state;
     assert_true(hold("%cardio", WP__LANE__ROUTINE));
     assert_string_equal(run(), "1");
     const Wp__Envelope *envelope = sealed();
@@ -242,9 +240,8 @@ static void test_a_role_gets_only_held_parts_for_devices_that_open_them(void **s
     assert_int_equal(fixture.asked, before + 1);
 }
 
-static void test_a_stat_to_a_person_is_held_for_the_covers_once(void **state)
+TEST(test_a_stat_to_a_person_is_held_for_the_covers_once)
 {
-    (void)state;
     assert_false(hold("bob", WP__LANE__URGENT));
     assert_int_equal(fixture.asked, 0);
     assert_true(hold("bob", WP__LANE__STAT));
@@ -258,9 +255,8 @@ static void test_a_stat_to_a_person_is_held_for_the_covers_once(void **state)
     assert_null(sealed()->held);
 }
 
-static void test_a_stat_renews_a_recent_plan_without_waiting(void **state)
+TEST(test_a_stat_renews_a_recent_plan_without_waiting)
 {
-    (void)state;
     assert_true(hold("bob", WP__LANE__STAT));
     assert_string_equal(run(), "1");
     fixture.now_ms += WP_PLAN_GRACE_MS;
@@ -274,9 +270,8 @@ static void test_a_stat_renews_a_recent_plan_without_waiting(void **state)
     assert_true(hold("bob", WP__LANE__STAT));
 }
 
-static void test_a_stat_to_a_role_waits_for_the_holder_but_not_for_recent_steps(void **state)
+TEST(test_a_stat_to_a_role_waits_for_the_holder_but_not_for_recent_steps)
 {
-    (void)state;
     assert_true(hold("%cardio", WP__LANE__STAT));
     assert_string_equal(run(), "1");
     fixture.now_ms += WP_PLAN_GRACE_MS / 2;
@@ -289,9 +284,8 @@ static void test_a_stat_to_a_role_waits_for_the_holder_but_not_for_recent_steps(
     assert_string_equal(run(), "");
 }
 
-static void test_a_locked_device_gets_no_part(void **state)
+TEST(test_a_locked_device_gets_no_part)
 {
-    (void)state;
     fixture.locked = "bob";
     assert_true(hold("%cardio", WP__LANE__STAT));
     assert_string_equal(run(), "1");
@@ -301,18 +295,16 @@ static void test_a_locked_device_gets_no_part(void **state)
     assert_opens(sealed(), 0, CAT, "bob");
 }
 
-static void test_a_stat_does_not_wait_for_a_shard_without_a_leader(void **state)
+TEST(test_a_stat_does_not_wait_for_a_shard_without_a_leader)
 {
-    (void)state;
     fixture.down = "cat";
     assert_true(hold("bob", WP__LANE__STAT));
     assert_string_equal(run(), "1");
     assert_null(sealed()->held);
 }
 
-static void test_a_silent_shard_costs_one_short_wait_and_no_order(void **state)
+TEST(test_a_silent_shard_costs_one_short_wait_and_no_order)
 {
-    (void)state;
     fixture.silent = "cat";
     assert_true(hold("bob", WP__LANE__STAT));
     assert_string_equal(run(), "");
@@ -323,9 +315,8 @@ static void test_a_silent_shard_costs_one_short_wait_and_no_order(void **state)
     assert_false(hold("bob", WP__LANE__STAT));
 }
 
-static void test_a_stat_passes_a_routine_message_that_waits_longer(void **state)
+TEST(test_a_stat_passes_a_routine_message_that_waits_longer)
 {
-    (void)state;
     fixture.silent = "old";
     assert_true(hold("%cardio", WP__LANE__ROUTINE));
     assert_true(hold("%cardio", WP__LANE__STAT));
@@ -336,9 +327,8 @@ static void test_a_stat_passes_a_routine_message_that_waits_longer(void **state)
     assert_string_equal(run(), "1");
 }
 
-static void test_a_role_without_a_plan_is_sealed_for_nobody(void **state)
+TEST(test_a_role_without_a_plan_is_sealed_for_nobody)
 {
-    (void)state;
     fixture.silent = "%cardio";
     assert_true(hold("%cardio", WP__LANE__STAT));
     fixture.now_ms += (uint64_t)WP_PLANNING_WAIT_MS * WP_PLAN_PATIENCE;
@@ -346,26 +336,23 @@ static void test_a_role_without_a_plan_is_sealed_for_nobody(void **state)
     assert_null(sealed()->held);
 }
 
-static void test_an_integration_is_asked_about_once(void **state)
+TEST(test_an_integration_is_asked_about_once)
 {
-    (void)state;
     assert_true(hold("printer", WP__LANE__STAT));
     assert_string_equal(run(), "1");
     fixture.now_ms += 10ULL * WP_PLAN_KEYS_FRESH_MS;
     assert_false(hold("printer", WP__LANE__STAT));
 }
 
-static void test_a_closed_connection_leaves_nothing(void **state)
+TEST(test_a_closed_connection_leaves_nothing)
 {
-    (void)state;
     assert_true(hold("bob", WP__LANE__STAT));
     wp_planning_forget(fixture.planning, OWNER);
     assert_string_equal(run(), "");
 }
 
-static void test_only_a_device_with_a_part_is_given_the_released_text(void **state)
+TEST(test_only_a_device_with_a_part_is_given_the_released_text)
 {
-    (void)state;
     assert_true(hold("%cardio", WP__LANE__STAT));
     assert_string_equal(run(), "1");
     const Wp__HeldParts *held = sealed()->held;
@@ -394,9 +381,8 @@ static void onward_begin(void)
     wp_buffer_free(&packed);
 }
 
-static void test_a_routine_message_to_a_person_is_held_for_the_fallback(void **state)
+TEST(test_a_routine_message_to_a_person_is_held_for_the_fallback)
 {
-    (void)state;
     onward_begin();
     assert_true(hold("bob", WP__LANE__ROUTINE));
     assert_string_equal(run(), "1");
@@ -413,17 +399,15 @@ static void test_a_routine_message_to_a_person_is_held_for_the_fallback(void **s
     assert_null(sealed()->held);
 }
 
-static void test_a_message_to_an_unknown_user_asks_nothing(void **state)
+TEST(test_a_message_to_an_unknown_user_asks_nothing)
 {
-    (void)state;
     onward_begin();
     assert_false(hold("printer", WP__LANE__URGENT));
     assert_int_equal(fixture.asked, 0);
 }
 
-static void test_a_silent_fallback_delays_one_message_briefly(void **state)
+TEST(test_a_silent_fallback_delays_one_message_briefly)
 {
-    (void)state;
     onward_begin();
     fixture.silent = "cat";
     assert_true(hold("bob", WP__LANE__ROUTINE));
@@ -448,9 +432,8 @@ static void choice_add(Wp__Header *header)
     header->skips_fallback = true;
 }
 
-static void test_the_sender_s_choices_replace_the_fallback(void **state)
+TEST(test_the_sender_s_choices_replace_the_fallback)
 {
-    (void)state;
     onward_begin();
     fixture.header_change = fallback_skip;
     hold("bob", WP__LANE__URGENT);
@@ -467,9 +450,8 @@ static void refusal_set(Wp__Header *header)
     header->refusal = WP_E_INVALID;
 }
 
-static void test_a_refused_message_gets_a_fresh_plan_that_may_name_its_addressee(void **state)
+TEST(test_a_refused_message_gets_a_fresh_plan_that_may_name_its_addressee)
 {
-    (void)state;
     onward_begin();
     hold("bob", WP__LANE__ROUTINE);
     run();
@@ -487,29 +469,4 @@ static void test_a_refused_message_gets_a_fresh_plan_that_may_name_its_addressee
     wp_buffer_free(&packed);
     assert_int_equal(envelope->n_key_parts, 0);
     assert_opens(envelope, 0, BOB, "bob");
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-    const struct CMUnitTest tests[] = {
-        TEST(test_a_role_gets_only_held_parts_for_devices_that_open_them),
-        TEST(test_a_stat_to_a_person_is_held_for_the_covers_once),
-        TEST(test_a_stat_renews_a_recent_plan_without_waiting),
-        TEST(test_a_stat_to_a_role_waits_for_the_holder_but_not_for_recent_steps),
-        TEST(test_a_locked_device_gets_no_part),
-        TEST(test_a_stat_does_not_wait_for_a_shard_without_a_leader),
-        TEST(test_a_silent_shard_costs_one_short_wait_and_no_order),
-        TEST(test_a_stat_passes_a_routine_message_that_waits_longer),
-        TEST(test_a_role_without_a_plan_is_sealed_for_nobody),
-        TEST(test_an_integration_is_asked_about_once),
-        TEST(test_a_closed_connection_leaves_nothing),
-        TEST(test_only_a_device_with_a_part_is_given_the_released_text),
-        TEST(test_a_routine_message_to_a_person_is_held_for_the_fallback),
-        TEST(test_a_message_to_an_unknown_user_asks_nothing),
-        TEST(test_a_silent_fallback_delays_one_message_briefly),
-        TEST(test_the_sender_s_choices_replace_the_fallback),
-        TEST(test_a_refused_message_gets_a_fresh_plan_that_may_name_its_addressee),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

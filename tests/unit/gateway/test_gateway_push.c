@@ -1,10 +1,6 @@
 /* The push sender, with a listener on loopback that never answers. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <openssl/pem.h>
 #include <unistd.h>
 
@@ -12,6 +8,7 @@
 #include "base/metric.h"
 #include "gateway/push/request.h"
 #include "gateway/push/sender.h"
+#include "tests/support/test.h"
 
 static char key_file[] = "push-key-XXXXXX";
 static char contact[] = "mailto:it@ward.example";
@@ -64,9 +61,10 @@ static int tear_down(void **state)
     return unlink(key_file);
 }
 
-static void test_a_host_that_is_not_listed_gets_no_connection_at_a_private_address(void **state)
+TEST_GROUP_FIXTURE(set_up, tear_down);
+
+TEST(test_a_host_that_is_not_listed_gets_no_connection_at_a_private_address)
 {
-    (void)state;
     struct wp_vapid *vapid = NULL;
     struct wp_push_request request = {.push = &push};
     Wp__PushReply reply = WP__PUSH_REPLY__INIT;
@@ -78,9 +76,8 @@ static void test_a_host_that_is_not_listed_gets_no_connection_at_a_private_addre
     wp_vapid_destroy(&vapid);
 }
 
-static void test_only_the_old_sockets_of_one_service_are_shut_down(void **state)
+TEST(test_only_the_old_sockets_of_one_service_are_shut_down)
 {
-    (void)state;
     struct wp_push_sockets sockets = {0};
     const struct curl_sockaddr kind = {.family = AF_INET, .socktype = SOCK_STREAM};
     int fds[] = {wp_push_sockets_open(&sockets, "a", &kind, 1), wp_push_sockets_open(&sockets, "a", &kind, 2),
@@ -103,9 +100,8 @@ static void test_only_the_old_sockets_of_one_service_are_shut_down(void **state)
     wp_push_sockets_fini(&sockets);
 }
 
-static void test_a_slow_service_holds_a_bounded_number_of_requests_and_leaves_room_for_stat(void **state)
+TEST(test_a_slow_service_holds_a_bounded_number_of_requests_and_leaves_room_for_stat)
 {
-    (void)state;
     char none[] = "";
     const struct wp_gateway_config config = {.push = {key_file, contact, host, none, none}};
     struct wp_push_sender *sender = NULL;
@@ -126,13 +122,4 @@ static void test_a_slow_service_holds_a_bounded_number_of_requests_and_leaves_ro
     wp_push_sender_destroy(&sender);
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&loop), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_host_that_is_not_listed_gets_no_connection_at_a_private_address),
-        cmocka_unit_test(test_only_the_old_sockets_of_one_service_are_shut_down),
-        cmocka_unit_test(test_a_slow_service_holds_a_bounded_number_of_requests_and_leaves_room_for_stat)};
-    return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -1,15 +1,12 @@
 /* What a flood of refused messages costs, and that none of them goes uncounted. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "gateway/relay/refusal_limit.h"
+#include "tests/support/test.h"
 
 static struct {
     struct wp_refusal_limit *limit;
@@ -32,6 +29,8 @@ static int teardown(void **state)
     wp_refusal_limit_destroy(&fixture.limit);
     return 0;
 }
+
+TEST_FIXTURE(setup, teardown);
 
 static int report_take(void *context, const struct wp_refusal_report *report)
 {
@@ -64,9 +63,8 @@ static void answer(int error)
     }
 }
 
-static void test_a_flood_is_counted_exactly_with_one_report_a_second(void **state)
+TEST(test_a_flood_is_counted_exactly_with_one_report_a_second)
 {
-    (void)state;
     for (uint32_t i = 0; i < 10000; i++) {
         char recipient[16];
         (void)snprintf(recipient, sizeof recipient, "bed-%u", i % 100);
@@ -82,9 +80,8 @@ static void test_a_flood_is_counted_exactly_with_one_report_a_second(void **stat
     assert_int_equal(fixture.total, 10000);
 }
 
-static void test_a_count_outlasts_an_outage_and_goes_to_another_shard(void **state)
+TEST(test_a_count_outlasts_an_outage_and_goes_to_another_shard)
 {
-    (void)state;
     count("bob");
     pass(WP_REFUSED_REPORT_MS);
     assert_string_equal(fixture.recipient, "bob");
@@ -96,9 +93,8 @@ static void test_a_count_outlasts_an_outage_and_goes_to_another_shard(void **sta
     assert_int_equal(fixture.open, 2);
 }
 
-static void test_a_flood_uses_up_neither_stats_nor_other_senders(void **state)
+TEST(test_a_flood_uses_up_neither_stats_nor_other_senders)
 {
-    (void)state;
     for (uint32_t i = 0; i <= WP_REFUSED_PASSED_MAX; i++) {
         assert_int_equal(
             wp_refusal_limit_admit(fixture.limit, "lab", false, fixture.now_ms), i < WP_REFUSED_PASSED_MAX);
@@ -110,9 +106,8 @@ static void test_a_flood_uses_up_neither_stats_nor_other_senders(void **state)
     assert_true(wp_refusal_limit_admit(fixture.limit, "lab", false, fixture.now_ms));
 }
 
-static void test_a_sender_who_keeps_retrying_is_heard_of_again(void **state)
+TEST(test_a_sender_who_keeps_retrying_is_heard_of_again)
 {
-    (void)state;
     wp_refusal_limit_remember(fixture.limit, 7, fixture.now_ms);
     assert_false(wp_refusal_limit_knows(fixture.limit, 8, fixture.now_ms));
     pass(WP_REFUSED_MEMORY_MS - 1);
@@ -120,16 +115,4 @@ static void test_a_sender_who_keeps_retrying_is_heard_of_again(void **state)
     assert_true(wp_refusal_limit_knows(fixture.limit, 7, fixture.now_ms));
     pass(1);
     assert_false(wp_refusal_limit_knows(fixture.limit, 7, fixture.now_ms));
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-    const struct CMUnitTest tests[] = {
-        TEST(test_a_flood_is_counted_exactly_with_one_report_a_second),
-        TEST(test_a_count_outlasts_an_outage_and_goes_to_another_shard),
-        TEST(test_a_flood_uses_up_neither_stats_nor_other_senders),
-        TEST(test_a_sender_who_keeps_retrying_is_heard_of_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,6 @@
 /* How --check-config asks a running gateway for /trust, against a scripted server on loopback. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
@@ -16,6 +12,7 @@
 #include "base/clock.h"
 #include "gateway/edge/renewal.h"
 #include "tests/support/steady_clock.h"
+#include "tests/support/test.h"
 
 #define ANSWER_SIZE_MAX 32767
 #define PATIENCE_MS 20000
@@ -114,9 +111,23 @@ static bool fetch(struct server *server, const char *node)
     return taken;
 }
 
-static void test_only_a_whole_answer_of_the_named_node_counts(void **state)
+static int group_set_up(void **state)
 {
     (void)state;
+    /* The caller's environment must neither hide a use of the proxy nor receive a request. */
+    static const char *const inherited[] = {"http_proxy", "all_proxy", "ALL_PROXY", "no_proxy", "NO_PROXY"};
+    for (size_t i = 0; i < sizeof inherited / sizeof inherited[0]; i++) {
+        unsetenv(inherited[i]);
+    }
+    (void)signal(SIGPIPE, SIG_DFL);
+    steady_clock_start();
+    return 0;
+}
+
+TEST_GROUP_FIXTURE(group_set_up, NULL);
+
+TEST(test_only_a_whole_answer_of_the_named_node_counts)
+{
     struct server server;
     server_listen(&server, "127.0.0.1", "127.0.0.1");
     server_prepare(&server, 0, 0);
@@ -132,9 +143,8 @@ static void test_only_a_whole_answer_of_the_named_node_counts(void **state)
     close(server.listener);
 }
 
-static void test_the_management_address_may_be_a_wildcard(void **state)
+TEST(test_the_management_address_may_be_a_wildcard)
 {
-    (void)state;
     struct server server;
     server_listen(&server, "127.0.0.1", "0.0.0.0");
     server_prepare(&server, 0, 0);
@@ -142,9 +152,8 @@ static void test_the_management_address_may_be_a_wildcard(void **state)
     close(server.listener);
 }
 
-static void test_the_management_address_may_be_ipv6(void **state)
+TEST(test_the_management_address_may_be_ipv6)
 {
-    (void)state;
     struct server server;
     server_listen(&server, "::1", "[::1]");
     server_prepare(&server, 0, 0);
@@ -152,9 +161,8 @@ static void test_the_management_address_may_be_ipv6(void **state)
     close(server.listener);
 }
 
-static void test_headers_and_body_share_one_size_limit(void **state)
+TEST(test_headers_and_body_share_one_size_limit)
 {
-    (void)state;
     struct server server;
     server_listen(&server, "127.0.0.1", "127.0.0.1");
     server_prepare(&server, 0, 0);
@@ -168,9 +176,8 @@ static void test_headers_and_body_share_one_size_limit(void **state)
     close(server.listener);
 }
 
-static void test_a_slow_answer_is_abandoned_after_two_seconds(void **state)
+TEST(test_a_slow_answer_is_abandoned_after_two_seconds)
 {
-    (void)state;
     struct server server;
     server_listen(&server, "127.0.0.1", "127.0.0.1");
     server_prepare(&server, 0, 0);
@@ -181,9 +188,8 @@ static void test_a_slow_answer_is_abandoned_after_two_seconds(void **state)
     close(server.listener);
 }
 
-static void test_neither_a_proxy_nor_a_redirect_leads_elsewhere(void **state)
+TEST(test_neither_a_proxy_nor_a_redirect_leads_elsewhere)
 {
-    (void)state;
     struct server server;
     struct server other;
     server_listen(&server, "127.0.0.1", "127.0.0.1");
@@ -198,24 +204,4 @@ static void test_neither_a_proxy_nor_a_redirect_leads_elsewhere(void **state)
     assert_false(server_called(&other, 0));
     close(server.listener);
     close(other.listener);
-}
-
-int main(void)
-{
-    /* The caller's environment must neither hide a use of the proxy nor receive a request. */
-    static const char *const inherited[] = {"http_proxy", "all_proxy", "ALL_PROXY", "no_proxy", "NO_PROXY"};
-    for (size_t i = 0; i < sizeof inherited / sizeof inherited[0]; i++) {
-        unsetenv(inherited[i]);
-    }
-    (void)signal(SIGPIPE, SIG_DFL);
-    steady_clock_start();
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_only_a_whole_answer_of_the_named_node_counts),
-        cmocka_unit_test(test_the_management_address_may_be_a_wildcard),
-        cmocka_unit_test(test_the_management_address_may_be_ipv6),
-        cmocka_unit_test(test_headers_and_body_share_one_size_limit),
-        cmocka_unit_test(test_a_slow_answer_is_abandoned_after_two_seconds),
-        cmocka_unit_test(test_neither_a_proxy_nor_a_redirect_leads_elsewhere),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* Which MQTT 3.1.1 publishes count as repeats, and which refusals as permanent. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "gateway/mqtt/refusal.h"
 #include "gateway/mqtt/repeats.h"
 #include "proto/frame.h"
+#include "tests/support/test.h"
 
 #define CLIENT_ID 7U
 
@@ -31,9 +27,8 @@ static struct wp_attempt attempt(Wp__RefusedPublish *earlier, uint64_t now_ms, u
     return result;
 }
 
-static void test_a_repeat_is_told_from_a_new_run(void **state)
+TEST(test_a_repeat_is_told_from_a_new_run)
 {
-    (void)state;
     uint8_t id[WP_UUID_SIZE] = {0};
     Wp__RefusedPublish earlier = WP__REFUSED_PUBLISH__INIT;
     earlier.id = (ProtobufCBinaryData){sizeof id, id};
@@ -54,9 +49,8 @@ static void test_a_repeat_is_told_from_a_new_run(void **state)
     assert_false(attempt(&earlier, 0, 1, false).repeat);
 }
 
-static void test_load_and_outages_are_never_permanent(void **state)
+TEST(test_load_and_outages_are_never_permanent)
 {
-    (void)state;
     assert_true(wp_refusal_permanent(WP_E_UNKNOWN_RECIPIENT));
     assert_true(wp_refusal_permanent(WP_E_REASSIGNED));
     assert_true(wp_refusal_permanent(WP_E_NOT_TEXT));
@@ -65,13 +59,4 @@ static void test_load_and_outages_are_never_permanent(void **state)
     for (size_t i = 0; i < sizeof temporary / sizeof temporary[0]; i++) {
         assert_false(wp_refusal_permanent(temporary[i]));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_repeat_is_told_from_a_new_run),
-        cmocka_unit_test(test_load_and_outages_are_never_permanent),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,15 @@
 /* Which routers a gateway connects to and remembers, when its configuration, its file or a router's list is
  * outdated. Nothing is connected: a link is only a number. Router N is at port N, and its key consists of N.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "gateway/upstream/routers.h"
+#include "tests/support/test.h"
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 int __wrap_wp_fabric_connect(
@@ -118,9 +115,8 @@ static void expect(const char *linked, const char *known)
     assert_true(wp_router_list_same(wp_routers_known(routers), &wanted));
 }
 
-static void test_a_removed_router_that_answers_first_does_not_mislead(void **state)
+TEST(test_a_removed_router_that_answers_first_does_not_mislead)
 {
-    (void)state;
     const struct wp_router_list known = list_of(0, 20, "456");
     start("123", &known);
     tell(0, 5, "123");
@@ -134,9 +130,8 @@ static void test_a_removed_router_that_answers_first_does_not_mislead(void **sta
     wp_routers_destroy(&routers);
 }
 
-static void test_a_file_from_before_a_restore_is_replaced(void **state)
+TEST(test_a_file_from_before_a_restore_is_replaced)
 {
-    (void)state;
     const struct wp_router_list known = list_of(0, 20, "123");
     start("956", &known);
     tell(0, 20, "123");
@@ -152,9 +147,8 @@ static void test_a_file_from_before_a_restore_is_replaced(void **state)
     wp_routers_destroy(&routers);
 }
 
-static void test_a_file_from_the_future_yields_to_a_cluster_that_serves(void **state)
+TEST(test_a_file_from_the_future_yields_to_a_cluster_that_serves)
 {
-    (void)state;
     const struct wp_router_list known = list_of(99, 99, "456");
     start("1", &known);
     tell(0, 2, "12");
@@ -163,9 +157,8 @@ static void test_a_file_from_the_future_yields_to_a_cluster_that_serves(void **s
     wp_routers_destroy(&routers);
 }
 
-static void test_the_configuration_is_tried_again_while_a_shard_has_no_leader(void **state)
+TEST(test_the_configuration_is_tried_again_while_a_shard_has_no_leader)
 {
-    (void)state;
     start("123", NULL);
     tell(0, 0, "12");
     expect("123", "");
@@ -189,9 +182,8 @@ static bool is_stray(uint64_t epoch, uint64_t version, const char *numbers)
         routers, wp_routers_reach(routers, "router-1", "tcp://127.0.0.1:1"), epoch, &map);
 }
 
-static void test_an_emptied_pilot_is_not_taken_for_the_grown_cluster(void **state)
+TEST(test_an_emptied_pilot_is_not_taken_for_the_grown_cluster)
 {
-    (void)state;
     const struct wp_router_list known = list_of(0, 20, "123");
     start("1", &known);
     assert_true(is_stray(0, 0, "1"));
@@ -205,9 +197,8 @@ static void test_an_emptied_pilot_is_not_taken_for_the_grown_cluster(void **stat
     wp_routers_destroy(&routers);
 }
 
-static void test_the_text_is_read_whole_or_not_at_all(void **state)
+TEST(test_the_text_is_read_whole_or_not_at_all)
 {
-    (void)state;
     const struct wp_router_list list = list_of(7, 8, "123");
     struct wp_router_list read = {0};
     char *text = wp_router_list_format(&list, UINT64_MAX);
@@ -222,17 +213,4 @@ static void test_the_text_is_read_whole_or_not_at_all(void **state)
     strstr(text, "tcp")[0] = 'u';
     assert_int_equal(wp_router_list_parse(wp_slice(text, strlen(text)), UINT64_MAX, &read), WP_E_MALFORMED);
     free(text);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_removed_router_that_answers_first_does_not_mislead),
-        cmocka_unit_test(test_a_file_from_before_a_restore_is_replaced),
-        cmocka_unit_test(test_a_file_from_the_future_yields_to_a_cluster_that_serves),
-        cmocka_unit_test(test_the_configuration_is_tried_again_while_a_shard_has_no_leader),
-        cmocka_unit_test(test_an_emptied_pilot_is_not_taken_for_the_grown_cluster),
-        cmocka_unit_test(test_the_text_is_read_whole_or_not_at_all),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

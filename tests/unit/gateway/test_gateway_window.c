@@ -1,12 +1,7 @@
 /* The routine window in fake time, against a cluster that commits at a fixed rate after a fixed delay. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
 #include "gateway/upstream/window.h"
 #include "node/throttle.h"
+#include "tests/support/test.h"
 
 #define ROUNDS 60U
 
@@ -20,6 +15,8 @@ static int set_up(void **state)
     now_ms = 10 * (uint64_t)WP_WINDOW_READY_MS;
     return 0;
 }
+
+TEST_FIXTURE(set_up, NULL);
 
 /* One message meets an idle cluster, and then a sender keeps the window full. Returns the final window. */
 static uint32_t saturate(uint64_t idle_delay_ms, uint32_t commits_per_ms)
@@ -39,9 +36,8 @@ static void ready_enter(void)
     wp_window_stat_seen(&window, now_ms - WP_CALM_MS);
 }
 
-static void the_mode_follows_the_last_stat(void **state)
+TEST(the_mode_follows_the_last_stat)
 {
-    (void)state;
     assert_int_equal(wp_window_mode(&window, 0), WP_WINDOW_BULK);
     wp_window_stat_seen(&window, now_ms);
     assert_int_equal(wp_window_mode(&window, now_ms + WP_CALM_MS - 1), WP_WINDOW_CALM);
@@ -51,9 +47,8 @@ static void the_mode_follows_the_last_stat(void **state)
 }
 
 /* The targets allow 52, 9 and 2 ms of queuing here. */
-static void each_mode_settles_at_its_delay(void **state)
+TEST(each_mode_settles_at_its_delay)
 {
-    (void)state;
     assert_in_range(saturate(2, 40), 39 * 40, 60 * 40);
     ready_enter();
     assert_in_range(saturate(2, 40), 7 * 40, 12 * 40);
@@ -61,23 +56,20 @@ static void each_mode_settles_at_its_delay(void **state)
     assert_in_range(saturate(2, 40), 2 * 40, 4 * 40);
 }
 
-static void an_overloaded_cluster_still_gets_routine_messages(void **state)
+TEST(an_overloaded_cluster_still_gets_routine_messages)
 {
-    (void)state;
     wp_window_stat_seen(&window, now_ms);
     assert_int_equal(saturate(1, 1), 16);
 }
 
-static void a_slow_disk_does_not_close_the_window(void **state)
+TEST(a_slow_disk_does_not_close_the_window)
 {
-    (void)state;
     ready_enter();
     assert_in_range(saturate(30, 40), 27 * 40, 43 * 40);
 }
 
-static void a_delay_that_is_no_longer_reached_is_forgotten(void **state)
+TEST(a_delay_that_is_no_longer_reached_is_forgotten)
 {
-    (void)state;
     ready_enter();
     wp_window_answered(&window, 1, 1, now_ms);
     for (unsigned period = 0; period < 2; period++) {
@@ -88,9 +80,8 @@ static void a_delay_that_is_no_longer_reached_is_forgotten(void **state)
     assert_in_range(saturate(30, 40), 27 * 40, 43 * 40);
 }
 
-static void an_unused_window_does_not_grow(void **state)
+TEST(an_unused_window_does_not_grow)
 {
-    (void)state;
     ready_enter();
     uint32_t before = wp_window_limit(&window, now_ms);
     for (unsigned i = 0; i < 100 * before; i++) {
@@ -99,28 +90,13 @@ static void an_unused_window_does_not_grow(void **state)
     assert_int_equal(wp_window_limit(&window, now_ms), before);
 }
 
-static void one_slow_shard_in_four_does_not_close_the_window(void **state)
+TEST(one_slow_shard_in_four_does_not_close_the_window)
 {
     static const uint64_t delays_ms[] = {1, 1, 1, 900};
-    (void)state;
     ready_enter();
     uint32_t before = wp_window_limit(&window, now_ms);
     for (unsigned i = 0; i < 4 * before; i++) {
         wp_window_answered(&window, delays_ms[i % 4], wp_window_limit(&window, now_ms), now_ms);
     }
     assert_true(wp_window_limit(&window, now_ms) > before);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(the_mode_follows_the_last_stat, set_up),
-        cmocka_unit_test_setup(each_mode_settles_at_its_delay, set_up),
-        cmocka_unit_test_setup(an_overloaded_cluster_still_gets_routine_messages, set_up),
-        cmocka_unit_test_setup(a_slow_disk_does_not_close_the_window, set_up),
-        cmocka_unit_test_setup(a_delay_that_is_no_longer_reached_is_forgotten, set_up),
-        cmocka_unit_test_setup(an_unused_window_does_not_grow, set_up),
-        cmocka_unit_test_setup(one_slow_shard_in_four_does_not_close_the_window, set_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

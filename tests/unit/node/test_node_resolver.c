@@ -1,15 +1,11 @@
 /* The resolver never blocks its caller, follows a changed name and outlasts a DNS outage. */
 #include <netdb.h>
 #include <semaphore.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "node/fabric/resolver.h"
+#include "tests/support/test.h"
 
 #define ENDPOINT "tcp://router.example:7401"
 
@@ -45,21 +41,18 @@ static void lookup_answer(const char *address)
     sem_post(&answered);
 }
 
-static void test_a_name_is_resolved_in_the_background(void **state)
+static int group_set_up(void **state)
 {
     (void)state;
-    assert_string_equal(during_next_lookup(), "unknown");
-    lookup_answer("127.0.0.2");
-    assert_string_equal(during_next_lookup(), "tcp://127.0.0.2:7401");
-    lookup_answer(NULL);
-    assert_string_equal(during_next_lookup(), "tcp://127.0.0.2:7401");
-    lookup_answer("::1");
-    assert_string_equal(during_next_lookup(), "tcp://[::1]:7401");
+    sem_init(&asked, 0, 0);
+    sem_init(&answered, 0, 0);
+    return 0;
 }
 
-static void test_an_address_needs_no_lookup(void **state)
+TEST_GROUP_FIXTURE(group_set_up, NULL);
+
+TEST(test_an_address_needs_no_lookup)
 {
-    (void)state;
     char endpoint[WP_RESOLVED_SIZE];
     assert_true(wp_resolver_get("tcp://127.0.0.1:7401", 3, endpoint));
     assert_string_equal(endpoint, "tcp://127.0.0.1:7401");
@@ -67,13 +60,13 @@ static void test_an_address_needs_no_lookup(void **state)
     assert_string_equal(endpoint, "tcp://[::1]:7401");
 }
 
-int main(void)
+TEST(test_a_name_is_resolved_in_the_background)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_address_needs_no_lookup),
-        cmocka_unit_test(test_a_name_is_resolved_in_the_background),
-    };
-    sem_init(&asked, 0, 0);
-    sem_init(&answered, 0, 0);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    assert_string_equal(during_next_lookup(), "unknown");
+    lookup_answer("127.0.0.2");
+    assert_string_equal(during_next_lookup(), "tcp://127.0.0.2:7401");
+    lookup_answer(NULL);
+    assert_string_equal(during_next_lookup(), "tcp://127.0.0.2:7401");
+    lookup_answer("::1");
+    assert_string_equal(during_next_lookup(), "tcp://[::1]:7401");
 }

@@ -1,17 +1,11 @@
 /* The rates that follow from a lag, and the pacer that keeps to them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
 #include "node/throttle.h"
+#include "tests/support/test.h"
 
 #define MIB (UINT64_C(1) << 20)
 
-static void rates_fall_with_the_square_of_the_lag(void **state)
+TEST(rates_fall_with_the_square_of_the_lag)
 {
-    (void)state;
     struct wp_throttle_rates rates = wp_throttle_rates(0, 0, 4);
     assert_int_equal(rates.routine_bytes_per_s + rates.urgent_bytes_per_s + rates.team_submits_per_s, 0);
     rates = wp_throttle_rates(50, 10, 4);
@@ -23,18 +17,16 @@ static void rates_fall_with_the_square_of_the_lag(void **state)
     assert_int_equal(rates.team_submits_per_s, 0);
 }
 
-static void no_lag_stops_traffic(void **state)
+TEST(no_lag_stops_traffic)
 {
-    (void)state;
     struct wp_throttle_rates rates = wp_throttle_rates(UINT32_MAX, UINT32_MAX, UINT32_MAX);
     assert_int_equal(rates.routine_bytes_per_s, 64 * 1024);
     assert_int_equal(rates.urgent_bytes_per_s, 64 * 1024);
     assert_int_equal(rates.team_submits_per_s, 4);
 }
 
-static void a_pacer_keeps_its_rate_when_asked_every_tick(void **state)
+TEST(a_pacer_keeps_its_rate_when_asked_every_tick)
 {
-    (void)state;
     struct wp_pacer pacer = {0};
     unsigned sent = 0;
     for (uint64_t now_ms = 1000; now_ms <= 11000; now_ms += 20) {
@@ -46,9 +38,8 @@ static void a_pacer_keeps_its_rate_when_asked_every_tick(void **state)
     assert_in_range(sent, 10000, 10030);
 }
 
-static void a_pacer_opens_again_whatever_it_was_charged(void **state)
+TEST(a_pacer_opens_again_whatever_it_was_charged)
 {
-    (void)state;
     struct wp_pacer pacer = {0};
     wp_pacer_set(&pacer, 1, 1000);
     wp_pacer_charge(&pacer, UINT32_MAX, 1000);
@@ -57,15 +48,4 @@ static void a_pacer_opens_again_whatever_it_was_charged(void **state)
     assert_true(wp_pacer_open(&pacer, 1000 + WP_THROTTLE_PAUSE_MS_MAX));
     assert_int_equal(wp_pacer_rate(&pacer, 1000 + WP_THROTTLE_VALID_MS - 1), 1);
     assert_int_equal(wp_pacer_rate(&pacer, 1000 + WP_THROTTLE_VALID_MS), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rates_fall_with_the_square_of_the_lag),
-        cmocka_unit_test(no_lag_stops_traffic),
-        cmocka_unit_test(a_pacer_keeps_its_rate_when_asked_every_tick),
-        cmocka_unit_test(a_pacer_opens_again_whatever_it_was_charged),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,6 @@
 /* The backup file: what is written is read back, and no cut, flipped bit or foreign chunk goes unnoticed. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <sys/mman.h>
@@ -14,6 +10,7 @@
 #include "proto/backup/reader.h"
 #include "proto/backup/writer.h"
 #include "proto/frame.h"
+#include "tests/support/test.h"
 
 static const struct wp_backup_manifest manifest = {.level = 2, .shard_count = 1, .cluster_id = 7, .id = {1}};
 static const uint8_t cluster_key[WP_BACKUP_KEY_SIZE] = {1};
@@ -76,9 +73,8 @@ static void bit_flip(off_t offset)
     assert_int_equal(pwrite(fd, &byte, 1, offset), 1);
 }
 
-static void every_flip_and_cut_is_noticed_with_and_without_keys(void **state)
+TEST(every_flip_and_cut_is_noticed_with_and_without_keys)
 {
-    (void)state;
     for (int encrypted = 0; encrypted < 2; encrypted++) {
         off_t size = file_write(&manifest, encrypted ? public_key : NULL);
         assert_int_equal(file_read(secret_path, cluster_key), 2);
@@ -100,9 +96,8 @@ static void every_flip_and_cut_is_noticed_with_and_without_keys(void **state)
     }
 }
 
-static void correct_checksums_are_not_enough(void **state)
+TEST(correct_checksums_are_not_enough)
 {
-    (void)state;
     const uint8_t other_key[WP_BACKUP_KEY_SIZE] = {2};
     file_write(&manifest, public_key);
     assert_int_equal(file_read(NULL, cluster_key), WP_E_DENIED);
@@ -131,9 +126,8 @@ static int second_chunk_scan(struct wp_backup_chunk second, uint8_t key_group, u
     return error;
 }
 
-static void chunks_continue_one_view_in_order(void **state)
+TEST(chunks_continue_one_view_in_order)
 {
-    (void)state;
     assert_int_equal(second_chunk_scan((struct wp_backup_chunk){.number = 1}, 0, 6), WP_OK);
     assert_int_equal(second_chunk_scan((struct wp_backup_chunk){.number = 1}, 0, 5), WP_E_CORRUPT);
     assert_int_equal(second_chunk_scan((struct wp_backup_chunk){.number = 1}, 1, 6), WP_E_CORRUPT);
@@ -157,12 +151,4 @@ static int files_create(void **state)
     return dprintf(secret_fd, "%s", text) < 0;
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_flip_and_cut_is_noticed_with_and_without_keys),
-        cmocka_unit_test(correct_checksums_are_not_enough),
-        cmocka_unit_test(chunks_continue_one_view_in_order),
-    };
-    return cmocka_run_group_tests(tests, files_create, NULL);
-}
+TEST_GROUP_FIXTURE(files_create, NULL);

@@ -1,21 +1,16 @@
 /* Web origins: which are allowed, and which entries of a list are invalid. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "proto/origin.h"
+#include "tests/support/test.h"
 
 static struct wp_slice text(const char *string)
 {
     return wp_slice(string, strlen(string));
 }
 
-static void test_own_host_and_listed_origins_are_allowed(void **state)
+TEST(test_own_host_and_listed_origins_are_allowed)
 {
-    (void)state;
     static const char list[] = " https://ward.example:443/,http://desk:8080  capacitor://localhost";
     static const struct {
         const char *origin, *host;
@@ -55,22 +50,12 @@ static void test_own_host_and_listed_origins_are_allowed(void **state)
     assert_int_equal(wp_origin_find_invalid(list).size, 0);
 }
 
-static void test_an_invalid_entry_is_found(void **state)
+TEST(test_an_invalid_entry_is_found)
 {
-    (void)state;
     static const char *const entries[] = {"*", "null", "ward.example", "https://*.example", "https://a/page"};
     for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++) {
         assert_true(wp_slice_equal(wp_origin_find_invalid(entries[i]), text(entries[i])));
     }
     assert_true(wp_slice_equal(wp_origin_find_invalid("https://a, b, https://c"), text("b")));
     assert_int_equal(wp_origin_find_invalid("").size, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_own_host_and_listed_origins_are_allowed),
-        cmocka_unit_test(test_an_invalid_entry_is_found),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* Whom a directory search finds, and in which order (proto/search.c). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "proto/search.h"
 #include "proto/search_words.h"
+#include "tests/support/test.h"
 
 static const char *const staff[][4] = {
     {"omar", "Omar Haddad", "Registrar", "Cardiology"},
@@ -62,9 +58,8 @@ static const char *found(const char *text)
     return ids;
 }
 
-static void whole_names_come_before_their_beginnings(void **state)
+TEST(whole_names_come_before_their_beginnings)
 {
-    (void)state;
     assert_string_equal(found("Haddad"), "ali omar hadi ~lena");
     assert_string_equal(found("li"), "kat lisa maya");
     assert_string_equal(found("haddad, omar"), "omar");
@@ -72,9 +67,8 @@ static void whole_names_come_before_their_beginnings(void **state)
     assert_string_equal(found("小明"), "u1001");
 }
 
-static void an_honorific_is_optional_and_prefers_doctors(void **state)
+TEST(an_honorific_is_optional_and_prefers_doctors)
 {
-    (void)state;
     assert_string_equal(found("Dr Haddad"), "omar ali hadi ~lena");
     assert_string_equal(found("Dr. Raman"), "priya drew");
     assert_string_equal(found("Prof Dr Muller"), "zoe");
@@ -84,9 +78,8 @@ static void an_honorific_is_optional_and_prefers_doctors(void **state)
     assert_string_equal(found("Dr Nobody"), "");
 }
 
-static void a_misspelt_name_is_found_after_the_right_one(void **state)
+TEST(a_misspelt_name_is_found_after_the_right_one)
 {
-    (void)state;
     assert_string_equal(found("Hadad"), "lena ~ali ~omar ~hadi");
     assert_string_equal(found("Omra Haddad"), "~omar");
     assert_string_equal(found("Catherine"), "~kat");
@@ -97,9 +90,8 @@ static void a_misspelt_name_is_found_after_the_right_one(void **state)
     assert_string_equal(found("pharmcist"), "~lena");
 }
 
-static void a_job_is_found_by_its_usual_words(void **state)
+TEST(a_job_is_found_by_its_usual_words)
 {
-    (void)state;
     assert_string_equal(found("cardiologist"), "zoe omar cardio hadi");
     assert_string_equal(found("cardiologis"), "zoe cardio hadi omar");
     assert_string_equal(found("ICU nurse"), "ivo maya");
@@ -112,9 +104,8 @@ static void a_job_is_found_by_its_usual_words(void **state)
     assert_string_equal(found("cardiologist on call"), "cardio");
 }
 
-static void a_neighbouring_word_with_another_meaning_is_not_found(void **state)
+TEST(a_neighbouring_word_with_another_meaning_is_not_found)
 {
-    (void)state;
     assert_string_equal(found("NICU"), "");
     assert_string_equal(found("nephrology"), "");
     assert_string_equal(found("urology"), "");
@@ -135,9 +126,8 @@ static bool finds(const char *text, const char *id, const char *name, bool role)
         &query, id, (const char *const[]){folded, "", ""}, order);
 }
 
-static void words_are_found_joined_or_apart(void **state)
+TEST(words_are_found_joined_or_apart)
 {
-    (void)state;
     const char *const spellings[][4] = {{"ward 4", "ward4", "ward-4", "ward_4"},
         {"renal on call", "renal-oncall", "renaloncall", "renal.on-call"},
         {"anne marie", "annemarie", "anne-marie", "anne.marie"}};
@@ -155,9 +145,8 @@ static void words_are_found_joined_or_apart(void **state)
     assert_false(finds("lia", "x", "Li Adams", false));
 }
 
-static void a_role_is_found_with_its_holders_grade(void **state)
+TEST(a_role_is_found_with_its_holders_grade)
 {
-    (void)state;
     assert_true(finds("cardiology registrar on call", "cardio", "Cardiology on call", true));
     assert_true(finds("cardiology regis", "cardio", "Cardiology on call", true));
     assert_false(finds("cardiology registrar on call", "cardio", "Cardiology consultant on call", true));
@@ -195,9 +184,8 @@ static void word_make(unsigned number, char ret_word[WORD_SIZE + 1])
     ret_word[size] = '\0';
 }
 
-static void resemblance_agrees_with_the_edit_distance(void **state)
+TEST(resemblance_agrees_with_the_edit_distance)
 {
-    (void)state;
     const unsigned words = 364; /* All with up to five of those letters. */
     for (unsigned pair = 0; pair < words * words; pair++) {
         char text[WORD_SIZE + 1];
@@ -208,19 +196,4 @@ static void resemblance_agrees_with_the_edit_distance(void **state)
             assert_int_equal(wp_words_resemble(text, word, edits, false), distance(text, word) <= edits);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whole_names_come_before_their_beginnings),
-        cmocka_unit_test(an_honorific_is_optional_and_prefers_doctors),
-        cmocka_unit_test(a_misspelt_name_is_found_after_the_right_one),
-        cmocka_unit_test(a_job_is_found_by_its_usual_words),
-        cmocka_unit_test(words_are_found_joined_or_apart),
-        cmocka_unit_test(a_role_is_found_with_its_holders_grade),
-        cmocka_unit_test(a_neighbouring_word_with_another_meaning_is_not_found),
-        cmocka_unit_test(resemblance_agrees_with_the_edit_distance),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

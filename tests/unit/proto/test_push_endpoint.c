@@ -1,19 +1,14 @@
 /* The rule for push endpoints and their addresses. Nothing is sent. */
 #include <arpa/inet.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "proto/push_endpoint.h"
+#include "tests/support/test.h"
 
 #define HOSTS "ntfy.ward.example:8443, *.push.example"
 
-static void test_vendors_and_listed_hosts_are_allowed(void **state)
+TEST(test_vendors_and_listed_hosts_are_allowed)
 {
-    (void)state;
     static const struct {
         const char *url, *origin;
         bool listed, apple;
@@ -34,9 +29,8 @@ static void test_vendors_and_listed_hosts_are_allowed(void **state)
     }
 }
 
-static void test_other_endpoints_are_refused(void **state)
+TEST(test_other_endpoints_are_refused)
 {
-    (void)state;
     static const char *const urls[] = {"", "https://", "http://fcm.googleapis.com/",
         "https://fcm.googleapis.com:8443/", "https://fcm.googleapis.com:/",
         "https://fcm.googleapis.com:4294967739/", "https://a.fcm.googleapis.com/",
@@ -53,9 +47,8 @@ static void test_other_endpoints_are_refused(void **state)
     assert_int_equal(wp_push_hosts_find_invalid(HOSTS ", *").size, 1);
 }
 
-static void test_a_contact_needs_a_domain_that_apple_accepts(void **state)
+TEST(test_a_contact_needs_a_domain_that_apple_accepts)
 {
-    (void)state;
     static const char *const good[] = {"mailto:it@ward.example", "mailto:it@local.example?subject=push",
         "https://ward.example", "https://ward.example:8443/it"};
     static const char *const bad[] = {"", "it@ward.example", "mailto:", "mailto:ward.example", "mailto:it@",
@@ -78,9 +71,8 @@ static bool is_public(const char *text)
     return wp_push_address_public(wp_slice(bytes, six ? 16 : 4));
 }
 
-static void test_only_global_addresses_are_public(void **state)
+TEST(test_only_global_addresses_are_public)
 {
-    (void)state;
     static const char *const special[] = {"0.0.0.0", "10.1.2.3", "100.127.255.255", "127.0.0.1",
         "169.254.1.1", "172.16.0.0", "172.31.255.255", "192.168.1.1", "198.19.0.1", "224.0.0.1",
         "255.255.255.255", "::", "::1", "::ffff:10.0.0.1", "64:ff9b::10.0.0.1", "2001::1",
@@ -93,13 +85,4 @@ static void test_only_global_addresses_are_public(void **state)
     for (size_t i = 0; i < sizeof global / sizeof global[0]; i++) {
         assert_true(is_public(global[i]));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_vendors_and_listed_hosts_are_allowed),
-        cmocka_unit_test(test_other_endpoints_are_refused),
-        cmocka_unit_test(test_a_contact_needs_a_domain_that_apple_accepts),
-        cmocka_unit_test(test_only_global_addresses_are_public)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

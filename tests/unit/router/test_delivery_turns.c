@@ -10,6 +10,7 @@
 #include "router/delivery/lag.h"
 #include "router/reactor/reactor_state.h"
 #include "router/state/recall.h"
+#include "tests/support/test.h"
 
 #define SHARDS 4U
 #define PER_SHARD ((size_t)FIX_MAILBOXES * FIX_DEVICES)
@@ -178,6 +179,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 /* Applies one envelope to mailboxes [first, end) of a shard: a team message if they are several. */
 static void apply(uint32_t shard, uint64_t first, uint64_t end, Wp__Lane lane, struct wp_slice envelope)
 {
@@ -256,9 +259,8 @@ static uint32_t lag(void)
     return world.shards[0].delivery_lag;
 }
 
-static void shards_share_a_link_evenly(void **state)
+TEST(shards_share_a_link_evenly)
 {
-    (void)state;
     to_team(100, 200);
     for (int round = 0; round < 40; round++) {
         credit_return(200); /* One frame, for a whole shard. */
@@ -266,9 +268,8 @@ static void shards_share_a_link_evenly(void **state)
     assert_each_got(10, 10);
 }
 
-static void devices_take_turns_when_the_credit_ends_within_a_turn(void **state)
+TEST(devices_take_turns_when_the_credit_ends_within_a_turn)
 {
-    (void)state;
     to_each(30);
     for (uint32_t round = 0; round < 2 * MEMBERS; round++) {
         credit_return(600);
@@ -277,9 +278,8 @@ static void devices_take_turns_when_the_credit_ends_within_a_turn(void **state)
 }
 
 /* A frame has room for two copies, so most members are never part of the first one. */
-static void members_who_share_frames_take_turns(void **state)
+TEST(members_who_share_frames_take_turns)
 {
-    (void)state;
     to_team(20, 100000);
     for (uint32_t round = 0; round < 3 * MEMBERS / 2; round++) {
         credit_return(100000);
@@ -287,9 +287,8 @@ static void members_who_share_frames_take_turns(void **state)
     assert_each_got(3, 3);
 }
 
-static void small_frames_do_not_keep_a_large_one_out(void **state)
+TEST(small_frames_do_not_keep_a_large_one_out)
 {
-    (void)state;
     apply(2, 0, FIX_MAILBOXES, WP__LANE__ROUTINE, plain(5000));
     for (int round = 0; round < 10; round++) {
         apply(0, 0, FIX_MAILBOXES, WP__LANE__ROUTINE, plain(1000));
@@ -299,9 +298,8 @@ static void small_frames_do_not_keep_a_large_one_out(void **state)
 }
 
 /* The last member of the last shard has a full window when its STAT comes, so the STAT has to queue. */
-static void a_queued_stat_goes_before_every_shard(void **state)
+TEST(a_queued_stat_goes_before_every_shard)
 {
-    (void)state;
     const uint32_t last = MEMBERS - 1;
     attach(last, 1);
     pump();
@@ -316,9 +314,8 @@ static void a_queued_stat_goes_before_every_shard(void **state)
     assert_int_equal(world.stat_frame, before + 1);
 }
 
-static void a_stat_does_not_wait_for_the_credit_of_routine_messages(void **state)
+TEST(a_stat_does_not_wait_for_the_credit_of_routine_messages)
 {
-    (void)state;
     attach(0, 1);
     pump();
     for (int i = 0; i < 20; i++) { /* More than its weight, so that routine gets a turn between them. */
@@ -334,9 +331,8 @@ static void a_stat_does_not_wait_for_the_credit_of_routine_messages(void **state
 }
 
 /* Member 0 acknowledges nothing. Its window is filled by count, and that of member 3 by bytes. */
-static void a_stat_does_not_wait_for_an_acknowledgement_of_routine_messages(void **state)
+TEST(a_stat_does_not_wait_for_an_acknowledgement_of_routine_messages)
 {
-    (void)state;
     world.credit = SIZE_MAX;
     for (uint32_t member = 0; member < 2 * FIX_DEVICES; member++) {
         attach(member, 64);
@@ -357,9 +353,8 @@ static void a_stat_does_not_wait_for_an_acknowledgement_of_routine_messages(void
     }
 }
 
-static void a_turn_is_bounded_for_the_whole_reactor(void **state)
+TEST(a_turn_is_bounded_for_the_whole_reactor)
 {
-    (void)state;
     to_each(30);
     world.credit = SIZE_MAX;
     wp_reactor_pump_writable(&world.reactor, &world.peer);
@@ -390,9 +385,8 @@ static struct wp_slice sealed(void)
     return wp_slice(packed, wp__envelope__pack(&envelope, packed));
 }
 
-static void an_encrypted_message_shares_frames_live_and_when_catching_up(void **state)
+TEST(an_encrypted_message_shares_frames_live_and_when_catching_up)
 {
-    (void)state;
     apply(0, 0, FIX_MAILBOXES, WP__LANE__ROUTINE, sealed());
     assert_int_equal(world.frames, 0);
     credit_return(100000);
@@ -406,9 +400,8 @@ static void an_encrypted_message_shares_frames_live_and_when_catching_up(void **
     }
 }
 
-static void the_lag_follows_the_backlog_of_the_members(void **state)
+TEST(the_lag_follows_the_backlog_of_the_members)
 {
-    (void)state;
     world.credit = SIZE_MAX;
     to_team(WP_LAG_FREE, 200);
     assert_int_equal(lag(), 0);
@@ -422,9 +415,8 @@ static void the_lag_follows_the_backlog_of_the_members(void **state)
     assert_int_equal(lag(), 0);
 }
 
-static void a_few_slow_phones_cause_no_lag(void **state)
+TEST(a_few_slow_phones_cause_no_lag)
 {
-    (void)state;
     const uint32_t slow = MEMBERS / 4 - 1;
     world.credit = SIZE_MAX;
     for (int round = 0; round < 20; round++) {
@@ -436,9 +428,8 @@ static void a_few_slow_phones_cause_no_lag(void **state)
     }
 }
 
-static void a_person_counts_once_however_many_devices_are_slow(void **state)
+TEST(a_person_counts_once_however_many_devices_are_slow)
 {
-    (void)state;
     world.credit = SIZE_MAX;
     for (int i = 0; i < 200; i++) {
         apply(0, 0, FIX_MAILBOXES, WP__LANE__ROUTINE, plain(200)); /* 6 persons with 18 devices. */
@@ -446,9 +437,8 @@ static void a_person_counts_once_however_many_devices_are_slow(void **state)
     assert_int_equal(lag(), 0);
 }
 
-static void stuck_phones_are_left_out_unless_they_wait_for_the_link(void **state)
+TEST(stuck_phones_are_left_out_unless_they_wait_for_the_link)
 {
-    (void)state;
     to_team(100, 200);
     pass(WP_LAG_STUCK_MS);
     assert_int_equal(lag(), 100);
@@ -457,9 +447,8 @@ static void stuck_phones_are_left_out_unless_they_wait_for_the_link(void **state
     assert_int_equal(lag(), 0);
 }
 
-static void what_was_queued_before_a_device_connected_is_no_lag(void **state)
+TEST(what_was_queued_before_a_device_connected_is_no_lag)
 {
-    (void)state;
     to_team(100, 200);
     for (uint32_t member = 0; member < MEMBERS; member++) {
         attach(member, 256);
@@ -468,9 +457,8 @@ static void what_was_queued_before_a_device_connected_is_no_lag(void **state)
     assert_int_equal(lag(), 25);
 }
 
-static void devices_that_stay_behind_are_counted(void **state)
+TEST(devices_that_stay_behind_are_counted)
 {
-    (void)state;
     const struct wp_dispatch *dispatch = world.fixes[1]->dispatch;
     apply(1, 0, 2, WP__LANE__ROUTINE, plain(200));
     pass(1000);
@@ -481,28 +469,4 @@ static void devices_that_stay_behind_are_counted(void **state)
     credit_return(200);
     pass(1000);
     assert_int_equal(wp_dispatch_starved(dispatch), 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(shards_share_a_link_evenly),
-        TEST(devices_take_turns_when_the_credit_ends_within_a_turn),
-        TEST(members_who_share_frames_take_turns),
-        TEST(small_frames_do_not_keep_a_large_one_out),
-        TEST(a_queued_stat_goes_before_every_shard),
-        TEST(a_stat_does_not_wait_for_the_credit_of_routine_messages),
-        TEST(a_stat_does_not_wait_for_an_acknowledgement_of_routine_messages),
-        TEST(a_turn_is_bounded_for_the_whole_reactor),
-        TEST(an_encrypted_message_shares_frames_live_and_when_catching_up),
-        TEST(the_lag_follows_the_backlog_of_the_members),
-        TEST(a_few_slow_phones_cause_no_lag),
-        TEST(a_person_counts_once_however_many_devices_are_slow),
-        TEST(stuck_phones_are_left_out_unless_they_wait_for_the_link),
-        TEST(what_was_queued_before_a_device_connected_is_no_lag),
-        TEST(devices_that_stay_behind_are_counted),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

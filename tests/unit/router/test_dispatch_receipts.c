@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "router/delivery/receipts.h"
+#include "tests/support/test.h"
 
 enum { LINK = 1, SESSION = 10, TTL_MS = 60000 };
 
@@ -25,6 +26,8 @@ static int tear_down(void **state)
     fix_destroy(&fix);
     return 0;
 }
+
+TEST_FIXTURE(set_up, tear_down);
 
 static void attach(uint32_t device, uint32_t window, bool batches, const Wp__Resume *resume)
 {
@@ -83,9 +86,8 @@ static void acknowledge(uint64_t first, uint64_t last)
     }
 }
 
-static void a_batch_takes_one_place_in_the_window(void **state)
+TEST(a_batch_takes_one_place_in_the_window)
 {
-    (void)state;
     attach(0, 2, true, NULL);
     receipts_queue(600);
     assert_string_equal(sent(), "1-256 257-512");
@@ -96,17 +98,15 @@ static void a_batch_takes_one_place_in_the_window(void **state)
     assert_false(fix_find(fix, 0, WP__LANE__RECEIPT, 257)->acknowledged);
 }
 
-static void other_devices_get_single_receipts(void **state)
+TEST(other_devices_get_single_receipts)
 {
-    (void)state;
     attach(0, 8, false, NULL);
     receipts_queue(3);
     assert_string_equal(sent(), "1 2 3");
 }
 
-static void another_state_ends_a_batch_and_keeps_its_place(void **state)
+TEST(another_state_ends_a_batch_and_keeps_its_place)
 {
-    (void)state;
     attach(0, 8, true, NULL);
     receipts_queue(7);
     fix_find(fix, 0, WP__LANE__RECEIPT, 4)->refused = true;
@@ -114,9 +114,8 @@ static void another_state_ends_a_batch_and_keeps_its_place(void **state)
     assert_string_equal(sent(), "1-3 4 5 6 7");
 }
 
-static void a_new_leader_leaves_out_what_the_gateway_has(void **state)
+TEST(a_new_leader_leaves_out_what_the_gateway_has)
 {
-    (void)state;
     uint64_t open[] = {3, 4};
     Wp__Positions positions = WP__POSITIONS__INIT, *list = &positions;
     Wp__Resume resume = WP__RESUME__INIT;
@@ -132,9 +131,8 @@ static void a_new_leader_leaves_out_what_the_gateway_has(void **state)
     acknowledge(1, 7);
 }
 
-static void a_batch_that_the_link_refuses_is_sent_again(void **state)
+TEST(a_batch_that_the_link_refuses_is_sent_again)
 {
-    (void)state;
     struct wp_effect effect;
     attach(0, 8, true, NULL);
     receipts_queue(5);
@@ -146,9 +144,8 @@ static void a_batch_that_the_link_refuses_is_sent_again(void **state)
     acknowledge(1, 6);
 }
 
-static void an_own_message_goes_to_the_other_device_without_a_read(void **state)
+TEST(an_own_message_goes_to_the_other_device_without_a_read)
 {
-    (void)state;
     struct wp_effect effect;
     attach(0, 8, true, NULL);
     attach(1, 8, true, NULL);
@@ -161,18 +158,4 @@ static void an_own_message_goes_to_the_other_device_without_a_read(void **state)
     assert_true(effect.type == WP_EFFECT_DELIVER && effect.session == SESSION + 1);
     assert_false(wp_dispatch_next(fix->dispatch, &effect));
     assert_int_equal(wp_body_cache_bytes(fix->cache), 0);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(a_batch_takes_one_place_in_the_window),
-        TEST(other_devices_get_single_receipts),
-        TEST(another_state_ends_a_batch_and_keeps_its_place),
-        TEST(a_new_leader_leaves_out_what_the_gateway_has),
-        TEST(a_batch_that_the_link_refuses_is_sent_again),
-        TEST(an_own_message_goes_to_the_other_device_without_a_read),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* The manual's table of a STAT's transitions is the one that the code uses. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "router/page/lifecycle.h"
+#include "tests/support/test.h"
 
 static void words_print(FILE *out, const char *const *words, unsigned bits)
 {
@@ -21,7 +17,7 @@ static void words_print(FILE *out, const char *const *words, unsigned bits)
     fputs(" |", out);
 }
 
-static void the_manual_has_the_same_table(void **state)
+TEST(the_manual_has_the_same_table)
 {
     static const char *const states[] = {[WP_PAGE_WAITING] = "waiting",
         [WP_PAGE_ESCALATING] = "escalating",
@@ -48,7 +44,6 @@ static void the_manual_has_the_same_table(void **state)
     static const char *const actions[] = {
         "raises the alarm", "tells the next cover", "tells the last resort", "tells everybody"};
     static char table[4096], manual[65536];
-    (void)state;
     FILE *out = fmemopen(table, sizeof table, "w");
     fputs("| In the state | When | It becomes | And the cluster |\n|---|---|---|---|\n", out);
     for (const struct wp_page_transition *row = wp_page_transitions; row->from; row++) {
@@ -71,9 +66,8 @@ static void the_manual_has_the_same_table(void **state)
     }
 }
 
-static void only_a_person_an_operator_or_a_delivery_ends_a_stat(void **state)
+TEST(only_a_person_an_operator_or_a_delivery_ends_a_stat)
 {
-    (void)state;
     for (const struct wp_page_transition *row = wp_page_transitions; row->from; row++) {
         if (row->from == 1U << WP_PAGE_ROUTING || row->from == 1U << WP_PAGE_ROUTED) { /* It is no STAT. */
             assert_false(row->actions & WP_ACTION_ALARM);
@@ -86,13 +80,4 @@ static void only_a_person_an_operator_or_a_delivery_ends_a_stat(void **state)
         assert_int_equal((row->actions & WP_ACTION_ANNOUNCE) != 0, ends);
         assert_true(ends || !(row->from >> WP_PAGE_WAITING & 1) || row->actions & WP_ACTION_ALARM);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_manual_has_the_same_table),
-        cmocka_unit_test(only_a_person_an_operator_or_a_delivery_ends_a_stat),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

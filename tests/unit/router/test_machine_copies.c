@@ -4,6 +4,7 @@
 #include "router/state/member_keys.h"
 #include "router/state/paging/paging.h"
 #include "router/state/tables/keys.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define MEMBERS(...) ((const char *const[]){__VA_ARGS__, NULL})
@@ -48,6 +49,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 static const struct wp_result *batch_send(uint64_t sequence, const char *const *members)
 {
     uint8_t packed[256];
@@ -85,9 +88,8 @@ static struct wp_machine_totals totals(void)
     return now;
 }
 
-static void members_share_one_body_and_each_has_one_outcome(void **state)
+TEST(members_share_one_body_and_each_has_one_outcome)
 {
-    (void)state;
     assert_batch(batch_send(1, MEMBERS("ann", "bob", "noor", "stranger")), WP_OK, 4, 0);
     assert_int_equal(f.applied.appended_count, 2);
     assert_true(totals().bytes < 2 * f.applied.appended[0].envelope.size); /* Each counts its own key part. */
@@ -98,9 +100,8 @@ static void members_share_one_body_and_each_has_one_outcome(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_MESSAGE), 0);
 }
 
-static void a_retry_may_be_split_differently_or_into_single_copies(void **state)
+TEST(a_retry_may_be_split_differently_or_into_single_copies)
 {
-    (void)state;
     struct message copy = page;
     copy.to_team = false;
     copy.team = "icu";
@@ -114,9 +115,8 @@ static void a_retry_may_be_split_differently_or_into_single_copies(void **state)
     assert_int_equal(totals().messages, 2);
 }
 
-static void stale_members_hold_back_what_follows(void **state)
+TEST(stale_members_hold_back_what_follows)
 {
-    (void)state;
     fixture_enrol_now(&f, "bob", "tablet", 3);
     const struct wp_result *result = batch_send(1, MEMBERS("ann", "bob", "board"));
     assert_batch(result, WP_E_STALE_DEVICES, 1, 0);
@@ -142,9 +142,8 @@ static void stale_members_hold_back_what_follows(void **state)
 }
 
 /* The gateway does not know Ann's phone yet, and she alone can answer. */
-static void a_stat_in_two_batches_has_one_trace_and_its_full_deadline(void **state)
+TEST(a_stat_in_two_batches_has_one_trace_and_its_full_deadline)
 {
-    (void)state;
     fixture_begin(&f);
     fixture_lock(&f, "bob", "phone", true);
     fixture_apply(&f);
@@ -164,9 +163,8 @@ static void a_stat_in_two_batches_has_one_trace_and_its_full_deadline(void **sta
     assert_true(wp_machine_stat_due(f.machine, f.time_ms + 120000));
 }
 
-static void a_refusal_of_the_message_consumes_the_number(void **state)
+TEST(a_refusal_of_the_message_consumes_the_number)
 {
-    (void)state;
     page.ttl_ms = f.limits.ttl_max_ms + 1;
     assert_batch(batch_send(1, MEMBERS("ann", "bob")), WP_E_EXPIRY_TOO_LONG, 0, 0);
     page.ttl_ms = 0;
@@ -188,9 +186,8 @@ static uint32_t window_fill(Wp__Lane lane)
     }
 }
 
-static void a_full_window_shows_and_keeps_room_for_higher_lanes(void **state)
+TEST(a_full_window_shows_and_keeps_room_for_higher_lanes)
 {
-    (void)state;
     f.limits.seen_ids_max = 16;
     f.limits.stat_per_minute_max = 0;
     fixture_begin(&f);
@@ -205,18 +202,4 @@ static void a_full_window_shows_and_keeps_room_for_higher_lanes(void **state)
     assert_int_equal(window_fill(WP__LANE__STAT), 2);
     f.time_ms += 10 * MINUTE_MS + 1;
     assert_int_equal(window_fill(WP__LANE__ROUTINE), 16);
-}
-
-int main(void)
-{
-#define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        T(members_share_one_body_and_each_has_one_outcome),
-        T(a_retry_may_be_split_differently_or_into_single_copies),
-        T(stale_members_hold_back_what_follows),
-        T(a_stat_in_two_batches_has_one_trace_and_its_full_deadline),
-        T(a_refusal_of_the_message_consumes_the_number),
-        T(a_full_window_shows_and_keeps_room_for_higher_lanes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* Links to the staff directory, and people who leave it and come back. Every step survives a restart. */
 #include "base/error.h"
 #include "router/state/directory.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define TRY(command, ...) (fixture_begin(&f), fixture_##command(&f, __VA_ARGS__), apply_kept())
@@ -41,9 +42,10 @@ static int teardown(void **state)
     return 0;
 }
 
-static void test_a_return_undoes_only_the_syncs_own_locks(void **state)
+TEST_FIXTURE(setup, teardown);
+
+TEST(test_a_return_undoes_only_the_syncs_own_locks)
 {
-    (void)state;
     fixture_enrol_now(&f, "ann", "before", 2);
     fixture_enrol_now(&f, "ann", "after", 3);
     fixture_enrol_now(&f, "ann", "wiped", 4);
@@ -59,9 +61,8 @@ static void test_a_return_undoes_only_the_syncs_own_locks(void **state)
     assert_int_equal(barred("wiped"), WP_E_WIPED);
 }
 
-static void test_the_help_desk_can_undo_a_leavers_lock(void **state)
+TEST(test_the_help_desk_can_undo_a_leavers_lock)
 {
-    (void)state;
     assert_int_equal(SYNC(SUSPEND, "ann", ANN), WP_OK);
     assert_int_equal(SYNC(RELINK, "ann", 0), WP_OK);
     assert_int_equal(barred("phone"), WP_OK);
@@ -73,9 +74,8 @@ static void test_the_help_desk_can_undo_a_leavers_lock(void **state)
     assert_int_equal(barred("phone"), WP_OK);
 }
 
-static void test_a_leavers_card_works_only_after_the_return(void **state)
+TEST(test_a_leavers_card_works_only_after_the_return)
 {
-    (void)state;
     DO(grant_add, "ann", 5, HOUR_MS);
     assert_int_equal(SYNC(SUSPEND, "ann", ANN), WP_OK);
     assert_int_equal(TRY(enrol, "ann", "new", 5, 5, f.time_ms), WP_E_AUTH);
@@ -84,9 +84,8 @@ static void test_a_leavers_card_works_only_after_the_return(void **state)
     DO(enrol, "ann", "new", 5, 5, f.time_ms);
 }
 
-static void test_deactivation_waits_for_the_time_since_the_last_departure(void **state)
+TEST(test_deactivation_waits_for_the_time_since_the_last_departure)
 {
-    (void)state;
     assert_int_equal(SYNC(SUSPEND, "ann", ANN), WP_OK);
     f.time_ms += DAY_MS;
     assert_int_equal(SYNC(RESUME, "ann", ANN), WP_OK);
@@ -101,9 +100,8 @@ static void test_deactivation_waits_for_the_time_since_the_last_departure(void *
     assert_int_equal(SYNC(RESUME, "ann", ANN), WP_E_DEACTIVATED);
 }
 
-static void test_an_outdated_sync_does_not_hit_the_next_holder(void **state)
+TEST(test_an_outdated_sync_does_not_hit_the_next_holder)
 {
-    (void)state;
     assert_int_equal(SYNC(LINK, "ann", OTHER), WP_E_EXISTS);
     assert_int_equal(SYNC(SUSPEND, "ann", ANN), WP_OK);
     assert_int_equal(SYNC(LINK, "ann", OTHER), WP_E_EXISTS);
@@ -117,9 +115,8 @@ static void test_an_outdated_sync_does_not_hit_the_next_holder(void **state)
     assert_int_equal(barred("phone"), WP_OK);
 }
 
-static void test_a_sync_neither_revives_a_dismissed_user_nor_takes_an_integration(void **state)
+TEST(test_a_sync_neither_revives_a_dismissed_user_nor_takes_an_integration)
 {
-    (void)state;
     DO(deactivate, "ann");
     assert_int_equal(SYNC(LINK, "ann", ANN), WP_OK);
     assert_false(wp_machine_user_active(f.machine, "ann"));
@@ -136,9 +133,8 @@ static const char *phone_of(const char *address)
     return result.teams.count ? result.teams.best[0]->phone : "";
 }
 
-static void test_a_teams_number_outlasts_its_links_but_not_the_team(void **state)
+TEST(test_a_teams_number_outlasts_its_links_but_not_the_team)
 {
-    (void)state;
     assert_int_equal(TRY(team_phone, "icu", "4711"), WP_E_NOT_FOUND);
     DO(team_add, "icu");
     uint64_t before = fixture_hash(&f);
@@ -163,9 +159,8 @@ static const char *name_found(const char *text)
     return result.teams.count ? result.teams.best[0]->name : "(none)";
 }
 
-static void test_a_teams_name_needs_level_4_and_leaves_its_number(void **state)
+TEST(test_a_teams_name_needs_level_4_and_leaves_its_number)
 {
-    (void)state;
     DO(team_add, "w4");
     DO(team_open, "w4", true);
     DO(team_phone, "w4", "4711");
@@ -180,21 +175,4 @@ static void test_a_teams_name_needs_level_4_and_leaves_its_number(void **state)
     assert_string_equal(phone_of("#w4"), "4711");
     DO(team_name, "w4", "");
     assert_string_equal(name_found("stroke"), "(none)");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_a_return_undoes_only_the_syncs_own_locks),
-        TEST(test_the_help_desk_can_undo_a_leavers_lock),
-        TEST(test_a_leavers_card_works_only_after_the_return),
-        TEST(test_deactivation_waits_for_the_time_since_the_last_departure),
-        TEST(test_an_outdated_sync_does_not_hit_the_next_holder),
-        TEST(test_a_sync_neither_revives_a_dismissed_user_nor_takes_an_integration),
-        TEST(test_a_teams_number_outlasts_its_links_but_not_the_team),
-        TEST(test_a_teams_name_needs_level_4_and_leaves_its_number),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "router/state/groups.h"
 #include "router/state/teams.h"
 #include "router/state/users.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define IDLE_MS (UINT64_C(30) * DAY_MS)
@@ -159,18 +160,18 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void members_are_told_before_anybody_writes(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(members_are_told_before_anybody_writes)
 {
-    (void)state;
     assert_true(wp_group_id_valid(id));
     assert_string_equal(view_of("bob"), "ann* bob cem; ann CREATE ann bob cem");
     assert_int_equal(notices("bob", WP__RECEIPT_STATE__GROUP, WP_OK), 1);
     assert_int_equal(notices("dev", WP__RECEIPT_STATE__GROUP, WP_OK), 0);
 }
 
-static void a_newcomer_gets_no_earlier_message_change_or_stat(void **state)
+TEST(a_newcomer_gets_no_earlier_message_change_or_stat)
 {
-    (void)state;
     assert_int_equal(send_from("ann"), WP_OK);
     assert_int_equal(send_as("ann", WP__LANE__STAT, WP__SEALING__DEVICE), WP_OK);
     assert_int_equal(CHANGE("bob", ADD, "dev"), WP_OK);
@@ -182,9 +183,8 @@ static void a_newcomer_gets_no_earlier_message_change_or_stat(void **state)
     assert_int_equal(queued("dev", WP__LANE__ROUTINE), 1);
 }
 
-static void to_a_removed_member_the_group_does_not_exist(void **state)
+TEST(to_a_removed_member_the_group_does_not_exist)
 {
-    (void)state;
     assert_int_equal(CHANGE("bob", REMOVE, "cem"), WP_E_DENIED);
     assert_int_equal(CHANGE("bob", OWNER, "bob"), WP_E_DENIED);
     assert_int_equal(CHANGE("ann", REMOVE, "cem"), WP_OK);
@@ -198,9 +198,8 @@ static void to_a_removed_member_the_group_does_not_exist(void **state)
     assert_int_equal(send_as("ann", WP__LANE__ROUTINE, WP__SEALING__PLAIN), WP_E_UNKNOWN_RECIPIENT);
 }
 
-static void a_repeated_request_does_not_undo_a_removal(void **state)
+TEST(a_repeated_request_does_not_undo_a_removal)
 {
-    (void)state;
     const char *dev[] = {"dev", NULL};
     assert_int_equal(change("bob", WP_GROUP_CHANGE(ADD), UINT64_MAX, dev), WP_OK);
     assert_int_equal(CHANGE("ann", REMOVE, "dev"), WP_OK);
@@ -211,9 +210,8 @@ static void a_repeated_request_does_not_undo_a_removal(void **state)
     assert_int_equal(f.machine->group_count, 1);
 }
 
-static void the_longest_standing_member_succeeds_the_last_owner(void **state)
+TEST(the_longest_standing_member_succeeds_the_last_owner)
 {
-    (void)state;
     assert_int_equal(CHANGE("bob", LEAVE, NULL), WP_OK);
     assert_int_equal(CHANGE("cem", ADD, "bob"), WP_OK);
     assert_int_equal(CHANGE("ann", LEAVE, NULL), WP_OK);
@@ -224,9 +222,8 @@ static void the_longest_standing_member_succeeds_the_last_owner(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_GROUP) + fixture_rows(&f, WP_KEY_MEMBER), 0);
 }
 
-static void leavers_drop_out_but_a_suspension_can_be_undone(void **state)
+TEST(leavers_drop_out_but_a_suspension_can_be_undone)
 {
-    (void)state;
     assert_int_equal(APPLY(directory, WP__DIRECTORY_ACTION__USER_LINK, "ann", 1), WP_OK);
     assert_int_equal(APPLY(directory, WP__DIRECTORY_ACTION__USER_SUSPEND, "ann", 1), WP_OK);
     assert_string_equal(view_of("bob"), "ann* bob cem; ann CREATE ann bob cem");
@@ -236,9 +233,8 @@ static void leavers_drop_out_but_a_suspension_can_be_undone(void **state)
     assert_string_equal(view_of("ann"), "unknown-recipient");
 }
 
-static void integrations_and_unknown_names_cannot_stay(void **state)
+TEST(integrations_and_unknown_names_cannot_stay)
 {
-    (void)state;
     assert_int_equal(CHANGE("bob", ADD, "lab", "nobody"), WP_OK);
     assert_string_equal(view_of("bob"),
         "ann* bob cem; ann CREATE ann bob cem; bob ADD lab nobody; - REMOVE lab; - REMOVE nobody");
@@ -246,9 +242,8 @@ static void integrations_and_unknown_names_cannot_stay(void **state)
     assert_int_equal(CHANGE("bob", ADD, "No Name"), WP_E_INVALID);
 }
 
-static void policies_bound_members_and_groups(void **state)
+TEST(policies_bound_members_and_groups)
 {
-    (void)state;
     policies.members_max = 4;
     assert_int_equal(CHANGE("bob", ADD, "dev", "desk"), WP_E_TOO_LARGE);
     assert_int_equal(CHANGE("bob", ADD, "dev", "cem"), WP_OK);
@@ -264,9 +259,8 @@ static void policies_bound_members_and_groups(void **state)
     assert_int_equal(start_another("cem"), WP_OK);
 }
 
-static void the_change_log_is_bounded(void **state)
+TEST(the_change_log_is_bounded)
 {
-    (void)state;
     for (int i = 0; i < 40; i++) {
         assert_int_equal(CHANGE("ann", ADD, "dev"), WP_OK);
         assert_int_equal(CHANGE("dev", LEAVE, NULL), WP_OK);
@@ -278,9 +272,8 @@ static void the_change_log_is_bounded(void **state)
     assert_int_equal(changes, 32);
 }
 
-static void a_group_expires_only_when_it_is_idle(void **state)
+TEST(a_group_expires_only_when_it_is_idle)
 {
-    (void)state;
     time_pass(IDLE_MS - HOUR_MS);
     assert_int_equal(send_from("bob"), WP_OK);
     time_pass(HOUR_MS - 1);
@@ -292,9 +285,8 @@ static void a_group_expires_only_when_it_is_idle(void **state)
     assert_int_equal(notices("cem", WP__RECEIPT_STATE__GROUP, WP_E_EXPIRED), 1);
 }
 
-static void a_stat_escalates_at_its_deadline_or_when_its_readers_have_left(void **state)
+TEST(a_stat_escalates_at_its_deadline_or_when_its_readers_have_left)
 {
-    (void)state;
     assert_int_equal(send_as("ann", WP__LANE__STAT, WP__SEALING__DEVICE), WP_OK);
     time_pass(DEADLINE_MS - 1);
     assert_int_equal(queued("desk", WP__LANE__STAT), 0);
@@ -316,9 +308,8 @@ static void team_count(void *context, const struct wp_team_view *view)
     ++*(unsigned *)context;
 }
 
-static void operators_and_searches_neither_see_nor_change_it(void **state)
+TEST(operators_and_searches_neither_see_nor_change_it)
 {
-    (void)state;
     static struct wp_search_result result;
     const char *dev = "dev", *bob = "bob";
     unsigned teams = 0;
@@ -350,17 +341,15 @@ static void operators_and_searches_neither_see_nor_change_it(void **state)
     assert_int_equal(result.teams.best[0]->epoch, 1);
 }
 
-static void a_group_lives_on_its_creators_shard(void **state)
+TEST(a_group_lives_on_its_creators_shard)
 {
-    (void)state;
     fixture_ring(&f, 16);
     assert_int_equal(start_another("cem"), WP_OK);
     assert_int_equal(fixture_shard_of(&f, id), FIXTURE_SHARD);
 }
 
-static void notices_of_changes_displace_no_failure(void **state)
+TEST(notices_of_changes_displace_no_failure)
 {
-    (void)state;
     assert_int_equal(CHANGE("ann", CREATE, "bob", "desk"), WP_OK);
     assert_int_equal(send_from("bob"), WP_OK); /* It has no key part for "desk". */
     char *user = wp_lend_text("dev");
@@ -383,27 +372,4 @@ static void notices_of_changes_displace_no_failure(void **state)
     assert_int_equal(queued("bob", WP__LANE__RECEIPT), WP_RECEIPTS_MAX);
     assert_int_equal(
         wp_lane_row(&mailbox("bob")->lanes[WP__LANE__RECEIPT], 0)->receipt_state, WP__RECEIPT_STATE__REFUSED);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(members_are_told_before_anybody_writes),
-        TEST(a_newcomer_gets_no_earlier_message_change_or_stat),
-        TEST(to_a_removed_member_the_group_does_not_exist),
-        TEST(a_repeated_request_does_not_undo_a_removal),
-        TEST(the_longest_standing_member_succeeds_the_last_owner),
-        TEST(leavers_drop_out_but_a_suspension_can_be_undone),
-        TEST(integrations_and_unknown_names_cannot_stay),
-        TEST(policies_bound_members_and_groups),
-        TEST(the_change_log_is_bounded),
-        TEST(a_group_expires_only_when_it_is_idle),
-        TEST(a_stat_escalates_at_its_deadline_or_when_its_readers_have_left),
-        TEST(operators_and_searches_neither_see_nor_change_it),
-        TEST(a_group_lives_on_its_creators_shard),
-        TEST(notices_of_changes_displace_no_failure),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

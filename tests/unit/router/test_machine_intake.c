@@ -1,10 +1,6 @@
 /* Aliases, the ledger of pages and the watch for silence, in a cluster of one shard. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,6 +8,7 @@
 #include "proto/frame.h"
 #include "router/state/intake/intake.h"
 #include "router/state/tables/keys.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"
 
 static struct fixture f;
@@ -51,6 +48,8 @@ static int teardown(void **state)
     return 0;
 }
 
+TEST_FIXTURE(setup, teardown);
+
 static int run(uint8_t type, const ProtobufCMessage *command)
 {
     fixture_begin(&f);
@@ -88,9 +87,8 @@ static Wp__Target target_of(const char *name, uint64_t named_ms)
     return target;
 }
 
-static void test_an_alias_precedes_a_name_and_ignores_case_and_blanks(void **state)
+TEST(test_an_alias_precedes_a_name_and_ignores_case_and_blanks)
 {
-    (void)state;
     assert_string_equal(target_of("bob", 0).address, "bob");
     assert_string_equal(target_of("lab", 0).address, ""); /* The unit "LAB" is not its own sender. */
     assert_int_equal(alias_set("BOB", "#icu"), WP_OK);
@@ -108,9 +106,8 @@ static void test_an_alias_precedes_a_name_and_ignores_case_and_blanks(void **sta
     assert_int_equal(alias_set("4711", "Bob"), WP_E_INVALID);
 }
 
-static void test_a_target_that_nobody_reads_is_an_obstacle(void **state)
+TEST(test_a_target_that_nobody_reads_is_an_obstacle)
 {
-    (void)state;
     uint64_t named_ms = f.time_ms++;
     fixture_begin(&f);
     fixture_user_add(&f, "ann");
@@ -178,9 +175,8 @@ static uint64_t drops(enum wp_drop drop)
     return totals.drops[drop];
 }
 
-static void test_a_repeat_is_known_for_a_day_from_any_device(void **state)
+TEST(test_a_repeat_is_known_for_a_day_from_any_device)
 {
-    (void)state;
     uint8_t first[WP_UUID_SIZE];
     uint8_t id[WP_UUID_SIZE];
     assert_false(page_send(&bridges[0], 7, first)->submit.duplicate);
@@ -204,9 +200,8 @@ static void test_a_repeat_is_known_for_a_day_from_any_device(void **state)
 }
 
 /* The ledger has not heard of the first attempt, and the PUBACK will name the address of the second. */
-static void test_an_attempt_to_another_address_of_the_shard_is_not_a_duplicate(void **state)
+TEST(test_an_attempt_to_another_address_of_the_shard_is_not_a_duplicate)
 {
-    (void)state;
     const char *const members[] = {"lab", "bob"};
     fixture_begin(&f);
     fixture_team_add(&f, "xray");
@@ -227,9 +222,8 @@ static void test_an_attempt_to_another_address_of_the_shard_is_not_a_duplicate(v
     }
 }
 
-static void test_a_second_attempt_waits_for_news_of_the_first(void **state)
+TEST(test_a_second_attempt_waits_for_news_of_the_first)
 {
-    (void)state;
     uint8_t first[WP_UUID_SIZE];
     uint8_t second[WP_UUID_SIZE];
     assert_false(wp_ledger_in_doubt(f.machine, id_of(7, first), 5000));
@@ -250,9 +244,8 @@ static int claim(const char *sender, const uint8_t *id, const char *address)
     return run(WP_COMMAND_LEDGER_CLAIM, &command.base);
 }
 
-static void test_the_first_claim_wins_and_can_move_until_it_is_complete(void **state)
+TEST(test_the_first_claim_wins_and_can_move_until_it_is_complete)
 {
-    (void)state;
     uint8_t first[WP_UUID_SIZE];
     uint8_t second[WP_UUID_SIZE];
     assert_int_equal(claim("lab", id_of(7, first), "#icu"), WP_OK);
@@ -282,9 +275,8 @@ static void read_mark(const uint8_t *id)
     assert_int_equal(run(WP_COMMAND_READ, &command.base), WP_OK);
 }
 
-static void test_a_routine_page_has_a_state_for_a_week_that_only_its_sender_sees(void **state)
+TEST(test_a_routine_page_has_a_state_for_a_week_that_only_its_sender_sees)
 {
-    (void)state;
     uint8_t id[WP_UUID_SIZE];
     Wp__LedgerEntry *entry;
     assert_int_equal(
@@ -307,9 +299,8 @@ static void test_a_routine_page_has_a_state_for_a_week_that_only_its_sender_sees
     assert_int_equal(drops(WP_DROP_CHANGES), 1);
 }
 
-static void test_a_team_s_first_and_last_failures_are_events(void **state)
+TEST(test_a_team_s_first_and_last_failures_are_events)
 {
-    (void)state;
     static const char *const members[] = {"bob", "xray", "eve"};
     uint8_t packed[64];
     Wp__LedgerEntry page = WP__LEDGER_ENTRY__INIT, *entry;
@@ -333,9 +324,8 @@ static void test_a_team_s_first_and_last_failures_are_events(void **state)
     assert_int_equal(entry->events[2]->state, WP__RECEIPT_STATE__EXPIRED);
 }
 
-static void test_acknowledging_the_text_after_its_notice_is_a_second_event(void **state)
+TEST(test_acknowledging_the_text_after_its_notice_is_a_second_event)
 {
-    (void)state;
     uint8_t packed[64];
     Wp__LedgerEntry page = WP__LEDGER_ENTRY__INIT, *entry;
     page.address = wp_lend_text("bob");
@@ -402,9 +392,8 @@ static void expire(void)
     fixture_expire_now(&f, 16);
 }
 
-static void test_the_repeat_of_a_lost_page_is_delivered_once(void **state)
+TEST(test_the_repeat_of_a_lost_page_is_delivered_once)
 {
-    (void)state;
     uint8_t first[WP_UUID_SIZE];
     uint8_t second[WP_UUID_SIZE];
     uint8_t id[WP_UUID_SIZE];
@@ -425,9 +414,8 @@ static void test_the_repeat_of_a_lost_page_is_delivered_once(void **state)
     assert_false(earlier_of("lab", 7)->lost);
 }
 
-static void test_a_claim_wins_over_the_attempt_that_it_names_as_lost(void **state)
+TEST(test_a_claim_wins_over_the_attempt_that_it_names_as_lost)
 {
-    (void)state;
     uint8_t first[WP_UUID_SIZE];
     uint8_t ids[2][WP_UUID_SIZE];
     level_raise();
@@ -447,9 +435,8 @@ static void test_a_claim_wins_over_the_attempt_that_it_names_as_lost(void **stat
     }
 }
 
-static void test_a_lost_stat_that_was_answered_is_not_delivered_again(void **state)
+TEST(test_a_lost_stat_that_was_answered_is_not_delivered_again)
 {
-    (void)state;
     uint8_t first[WP_UUID_SIZE];
     level_raise();
     attempt_send(WP__LANE__STAT, 0, first);
@@ -463,9 +450,8 @@ static void test_a_lost_stat_that_was_answered_is_not_delivered_again(void **sta
     assert_false(earlier_of("lab", 7)->lost);
 }
 
-static void test_a_page_is_not_read_because_its_fallback_has_read_it(void **state)
+TEST(test_a_page_is_not_read_because_its_fallback_has_read_it)
 {
-    (void)state;
     static const char *const addresses[] = {"xray", "#icu", "bob"};
     level_raise();
     for (uint32_t i = 0; i < 3; i++) {
@@ -501,9 +487,8 @@ static void confirm(const char *sender, uint64_t sequence)
     assert_int_equal(run(WP_COMMAND_LEDGER_CONFIRM, &command.base), WP_OK);
 }
 
-static void test_a_change_stays_until_its_sender_confirms_it(void **state)
+TEST(test_a_change_stays_until_its_sender_confirms_it)
 {
-    (void)state;
     uint8_t id[WP_UUID_SIZE];
     page_send(&bridges[0], 7, id);
     uint64_t accepted = changes_of("lab", 30)->sequence;
@@ -534,9 +519,8 @@ static bool is_offered_next(const uint8_t *id)
     return changes.n_entries == 1 && memcmp(changes.entries[0]->id.data, id, WP_UUID_SIZE) == 0;
 }
 
-static void test_new_changes_go_first_and_unconfirmed_ones_take_turns(void **state)
+TEST(test_new_changes_go_first_and_unconfirmed_ones_take_turns)
 {
-    (void)state;
     uint8_t ids[5][WP_UUID_SIZE];
     page_send(&bridges[0], 7, ids[0]);
     page_send(&bridges[0], 8, ids[1]);
@@ -555,9 +539,8 @@ static void test_new_changes_go_first_and_unconfirmed_ones_take_turns(void **sta
     assert_true(is_offered_next(ids[4]) && is_offered_next(ids[3]));
 }
 
-static void test_the_next_holder_of_a_name_sees_no_page(void **state)
+TEST(test_the_next_holder_of_a_name_sees_no_page)
 {
-    (void)state;
     uint8_t id[WP_UUID_SIZE];
     Wp__LedgerEntry *entry;
     page_send(&bridges[0], 7, id);
@@ -571,9 +554,8 @@ static void test_the_next_holder_of_a_name_sees_no_page(void **state)
     assert_null(changes_of("lab", 0));
 }
 
-static void test_a_flood_displaces_only_its_own_sender_s_pages(void **state)
+TEST(test_a_flood_displaces_only_its_own_sender_s_pages)
 {
-    (void)state;
     enum { ROOM = WP_LEDGER_BYTES_MAX / (WP_LEDGER_ENTRY_BYTES + WP_PAGE_CONTEXT_MAX) };
     uint8_t id[WP_UUID_SIZE];
     char context[WP_PAGE_CONTEXT_MAX + 1] = "";
@@ -615,9 +597,8 @@ static const char *silent_after(uint64_t ms)
     return users;
 }
 
-static void test_silence_is_measured_across_restarts(void **state)
+TEST(test_silence_is_measured_across_restarts)
 {
-    (void)state;
     assert_int_equal(watch("xray", 160, false), WP_OK);
     assert_int_equal(watch("lab", 160, false), WP_OK);
     assert_int_equal(watch("bob", 0, true), WP_OK);
@@ -638,9 +619,8 @@ static void test_silence_is_measured_across_restarts(void **state)
     assert_int_equal(watch("lab", 160, false), WP_E_NOT_FOUND);
 }
 
-static void test_below_level_3_nothing_is_kept(void **state)
+TEST(test_below_level_3_nothing_is_kept)
 {
-    (void)state;
     uint8_t id[WP_UUID_SIZE];
     fixture_fini(&f);
     fixture_init(&f);
@@ -655,32 +635,4 @@ static void test_below_level_3_nothing_is_kept(void **state)
     assert_false(page_send(&bridges[0], 7, id)->submit.duplicate);
     assert_false(page_send(&bridges[1], 7, id)->submit.duplicate);
     assert_int_equal(fixture_rows(&f, WP_KEY_LEDGER), 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_an_alias_precedes_a_name_and_ignores_case_and_blanks),
-        TEST(test_a_target_that_nobody_reads_is_an_obstacle),
-        TEST(test_a_repeat_is_known_for_a_day_from_any_device),
-        TEST(test_an_attempt_to_another_address_of_the_shard_is_not_a_duplicate),
-        TEST(test_a_second_attempt_waits_for_news_of_the_first),
-        TEST(test_the_first_claim_wins_and_can_move_until_it_is_complete),
-        TEST(test_a_routine_page_has_a_state_for_a_week_that_only_its_sender_sees),
-        TEST(test_a_team_s_first_and_last_failures_are_events),
-        TEST(test_acknowledging_the_text_after_its_notice_is_a_second_event),
-        TEST(test_the_repeat_of_a_lost_page_is_delivered_once),
-        TEST(test_a_claim_wins_over_the_attempt_that_it_names_as_lost),
-        TEST(test_a_lost_stat_that_was_answered_is_not_delivered_again),
-        TEST(test_a_page_is_not_read_because_its_fallback_has_read_it),
-        TEST(test_a_change_stays_until_its_sender_confirms_it),
-        TEST(test_new_changes_go_first_and_unconfirmed_ones_take_turns),
-        TEST(test_the_next_holder_of_a_name_sees_no_page),
-        TEST(test_a_flood_displaces_only_its_own_sender_s_pages),
-        TEST(test_silence_is_measured_across_restarts),
-        TEST(test_below_level_3_nothing_is_kept),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

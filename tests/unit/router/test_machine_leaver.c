@@ -1,14 +1,10 @@
 /* Deactivation, the reuse of a name, and teams that are open to non-members. */
 #include "tests/unit/router/machine_fixture.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 
 #include "base/error.h"
+#include "tests/support/test.h"
 
 static void level_two(struct fixture *f)
 {
@@ -44,9 +40,8 @@ static void receipts_subscribe(struct fixture *f, const char *user)
     assert_int_equal(fixture_apply(f)->error, WP_OK);
 }
 
-static void test_deactivation_ends_waiting_messages_with_a_receipt(void **state)
+TEST(test_deactivation_ends_waiting_messages_with_a_receipt)
 {
-    (void)state;
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0};
     struct wp_receipt_view receipt;
@@ -68,9 +63,8 @@ static void test_deactivation_ends_waiting_messages_with_a_receipt(void **state)
     fixture_fini(&f);
 }
 
-static void test_a_new_holder_gets_no_earlier_message_or_receipt(void **state)
+TEST(test_a_new_holder_gets_no_earlier_message_or_receipt)
 {
-    (void)state;
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0}, bob = {"bob", "d1", 1, 0};
     struct message old = {.recipient = "bob"};
@@ -92,9 +86,8 @@ static void test_a_new_holder_gets_no_earlier_message_or_receipt(void **state)
 
 /* Of two messages to a team on another shard, only the one accepted after the hand-over is for the new
  * holder. */
-static void test_a_new_holder_gets_no_team_message_that_was_on_its_way(void **state)
+TEST(test_a_new_holder_gets_no_team_message_that_was_on_its_way)
 {
-    (void)state;
     struct fixture home;
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0};
@@ -131,9 +124,8 @@ static void test_a_new_holder_gets_no_team_message_that_was_on_its_way(void **st
     fixture_fini(&f);
 }
 
-static void test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder(void **state)
+TEST(test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder)
 {
-    (void)state;
     struct fixture f;
     struct sender ann = {"ann", "d1", 1, 0};
     struct message old = {.recipient = "bob", .sealing = WP__SEALING__DEVICE, .parts = {{"bob/phone", 1}}};
@@ -146,9 +138,8 @@ static void test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder(void **
     fixture_fini(&f);
 }
 
-static void test_a_non_member_sends_only_to_an_open_team(void **state)
+TEST(test_a_non_member_sends_only_to_an_open_team)
 {
-    (void)state;
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0};
     level_two(&f);
@@ -168,9 +159,8 @@ static void test_a_non_member_sends_only_to_an_open_team(void **state)
     fixture_fini(&f);
 }
 
-static void test_level_1_refuses_the_commands_and_keeps_its_messages(void **state)
+TEST(test_level_1_refuses_the_commands_and_keeps_its_messages)
 {
-    (void)state;
     struct fixture f;
     struct sender lab = {"lab", "d1", 1, 0};
     fixture_init(&f);
@@ -198,17 +188,4 @@ static void test_level_1_refuses_the_commands_and_keeps_its_messages(void **stat
     assert_int_equal(fixture_messages(&f), 0);
     assert_string_equal(fixture_pending(&f, mailbox, 1, WP__LANE__RECEIPT), "1");
     fixture_fini(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_deactivation_ends_waiting_messages_with_a_receipt),
-        cmocka_unit_test(test_a_new_holder_gets_no_earlier_message_or_receipt),
-        cmocka_unit_test(test_a_new_holder_gets_no_team_message_that_was_on_its_way),
-        cmocka_unit_test(test_a_sender_is_not_asked_to_encrypt_again_for_a_new_holder),
-        cmocka_unit_test(test_a_non_member_sends_only_to_an_open_team),
-        cmocka_unit_test(test_level_1_refuses_the_commands_and_keeps_its_messages),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

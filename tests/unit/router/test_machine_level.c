@@ -1,15 +1,10 @@
 /* The feature level in a shard's log. TEAM_ADD stands in for a command of level 2. */
 #include "tests/unit/router/machine_fixture.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "router/state/command.h"
 #include "router/state/tables/keys.h"
+#include "tests/support/test.h"
 
 static struct wp_command_kind newer;
 
@@ -20,9 +15,18 @@ const struct wp_command_kind *__wrap_wp_command_find(uint32_t type)
     return type == WP_COMMAND_TEAM_ADD ? &newer : __real_wp_command_find(type);
 }
 
-static void test_the_level_applies_from_its_place_in_the_log(void **state)
+static int group_set_up(void **state)
 {
     (void)state;
+    newer = wp_command_team_add;
+    newer.level = 2;
+    return 0;
+}
+
+TEST_GROUP_FIXTURE(group_set_up, NULL);
+
+TEST(test_the_level_applies_from_its_place_in_the_log)
+{
     struct fixture f;
     fixture_init(&f);
     assert_int_equal(wp_machine_level(f.machine), 1);
@@ -36,9 +40,8 @@ static void test_the_level_applies_from_its_place_in_the_log(void **state)
     fixture_fini(&f);
 }
 
-static void test_the_level_is_kept_and_never_falls(void **state)
+TEST(test_the_level_is_kept_and_never_falls)
 {
-    (void)state;
     struct fixture f;
     fixture_init(&f);
     fixture_begin(&f);
@@ -55,9 +58,8 @@ static void test_the_level_is_kept_and_never_falls(void **state)
     fixture_fini(&f);
 }
 
-static void test_an_unknown_level_stops_the_machine_without_calling_it_corrupt(void **state)
+TEST(test_an_unknown_level_stops_the_machine_without_calling_it_corrupt)
 {
-    (void)state;
     struct fixture f;
     fixture_init(&f);
     fixture_begin(&f);
@@ -65,16 +67,4 @@ static void test_an_unknown_level_stops_the_machine_without_calling_it_corrupt(v
     struct wp_slice entry = wp_slice(f.entry.data, f.entry.size);
     assert_int_equal(wp_machine_apply(f.machine, f.index + 1, 1, entry, &f.arena, &f.applied), WP_E_VERSION);
     fixture_fini(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_level_applies_from_its_place_in_the_log),
-        cmocka_unit_test(test_the_level_is_kept_and_never_falls),
-        cmocka_unit_test(test_an_unknown_level_stops_the_machine_without_calling_it_corrupt),
-    };
-    newer = wp_command_team_add;
-    newer.level = 2;
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,17 +2,13 @@
  * so all state that decides must be stored. */
 #include "tests/unit/router/machine_fixture.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/state/listing.h"
+#include "tests/support/test.h"
 
 #define ANN 1u /* Mailbox of the sender, a person or an integration according to the message's sealing. */
 #define BOB 2u
@@ -142,9 +138,10 @@ static int end(void **state)
     return 0;
 }
 
-static void test_a_locked_phone_warns_and_may_turn_up(void **state)
+TEST_FIXTURE(begin, end);
+
+TEST(test_a_locked_phone_warns_and_may_turn_up)
 {
-    (void)state;
     assert_false(send_to("bob", WP__SEALING__DEVICE).submit.locked);
     lock("phone", true);
     assert_string_equal(receipts(), "queued:locked");
@@ -159,9 +156,8 @@ static void test_a_locked_phone_warns_and_may_turn_up(void **state)
     assert_string_equal(receipts(), "delivered:ok");
 }
 
-static void test_a_wiped_phone_refuses(void **state)
+TEST(test_a_wiped_phone_refuses)
 {
-    (void)state;
     fixture_wipe(&f, "bob", "phone", "root", true);
     done();
     assert_int_equal(send_to("bob", WP__SEALING__GATEWAY).error, WP_E_NO_DEVICE);
@@ -170,9 +166,8 @@ static void test_a_wiped_phone_refuses(void **state)
     assert_int_equal(fixture_messages(&f), 0);
 }
 
-static void test_a_new_phone_beside_a_locked_one(void **state)
+TEST(test_a_new_phone_beside_a_locked_one)
 {
-    (void)state;
     send_to("bob", WP__SEALING__DEVICE);
     send_to("bob", WP__SEALING__GATEWAY);
     assert_int_equal(enrol("new", 2, NULL), WP_OK);
@@ -190,9 +185,8 @@ static void test_a_new_phone_beside_a_locked_one(void **state)
     assert_int_equal(fixture_messages(&f), 0);
 }
 
-static void test_a_notice_waits_for_a_usable_device_and_ends_once(void **state)
+TEST(test_a_notice_waits_for_a_usable_device_and_ends_once)
 {
-    (void)state;
     send_to("bob", WP__SEALING__GATEWAY);
     assert_int_equal(enrol("tablet", 2, NULL), WP_OK);
     lock("tablet", true);
@@ -211,18 +205,16 @@ static void test_a_notice_waits_for_a_usable_device_and_ends_once(void **state)
     assert_int_equal(fixture_messages(&f), 0);
 }
 
-static void test_a_plain_message_reaches_the_new_phone(void **state)
+TEST(test_a_plain_message_reaches_the_new_phone)
 {
-    (void)state;
     send_to("ward", WP__SEALING__PLAIN);
     assert_int_equal(enrol("new", 2, "phone"), WP_OK);
     acknowledge(2, 1);
     assert_string_equal(receipts(), "delivered:ok");
 }
 
-static void test_a_grant_replaces_only_its_device(void **state)
+TEST(test_a_grant_replaces_only_its_device)
 {
-    (void)state;
     struct wp_device_view view;
     assert_int_equal(enrol("new", 9, "nothing"), WP_E_NOT_FOUND);
     fixture_grant_replace(&f, "bob", 8, "phone");
@@ -237,9 +229,8 @@ static void test_a_grant_replaces_only_its_device(void **state)
     assert_int_equal(apply().error, WP_E_EXISTS);
 }
 
-static void test_level_1_keeps_its_rules_and_its_messages_carry_over(void **state)
+TEST_WITH(test_level_1_keeps_its_rules_and_its_messages_carry_over, begin_at_level_1, end)
 {
-    (void)state;
     fixture_grant_replace(&f, "bob", 9, "phone");
     assert_int_equal(apply().error, WP_E_FEATURE_LEVEL);
     fixture_wipe(&f, "bob", "phone", "root", true);
@@ -308,9 +299,8 @@ static uint64_t shares_lost(void)
     return totals.shares_lost;
 }
 
-static void test_senders_are_warned_until_a_lost_share_is_deposited(void **state)
+TEST_WITH(test_senders_are_warned_until_a_lost_share_is_deposited, begin_with_a_share, end)
 {
-    (void)state;
     assert_false(send_to("bob", WP__SEALING__DEVICE).submit.locked);
     share_change(WP_LOSS_SHARE);
     assert_string_equal(receipts(), "queued:locked");
@@ -327,9 +317,8 @@ static void test_senders_are_warned_until_a_lost_share_is_deposited(void **state
     assert_int_equal(share_ask(9), WP_OK);
 }
 
-static void test_messages_leave_a_device_whose_share_is_lost(void **state)
+TEST_WITH(test_messages_leave_a_device_whose_share_is_lost, begin_with_a_share, end)
 {
-    (void)state;
     share_change(WP_LOSS_SHARE);
     send_to("bob", WP__SEALING__DEVICE);
     assert_string_equal(receipts(), "queued:locked");
@@ -354,9 +343,8 @@ static void card_print(uint8_t number)
     done();
 }
 
-static void test_a_card_does_not_replace_a_device_that_works_again(void **state)
+TEST_WITH(test_a_card_does_not_replace_a_device_that_works_again, begin_with_a_share, end)
 {
-    (void)state;
     card_print(2);
     assert_int_equal(deposit(3, 7), WP_OK);
     assert_int_equal(card_use(2), WP_E_LINK_EXPIRED);
@@ -369,9 +357,8 @@ static void test_a_card_does_not_replace_a_device_that_works_again(void **state)
     assert_int_equal(card_use(4), WP_OK);
 }
 
-static void test_a_deposit_gives_no_more_guesses(void **state)
+TEST_WITH(test_a_deposit_gives_no_more_guesses, begin_with_a_share, end)
 {
-    (void)state;
     for (int i = 0; i < 9; i++) {
         assert_int_equal(share_ask(8), WP_E_PIN);
     }
@@ -380,9 +367,8 @@ static void test_a_deposit_gives_no_more_guesses(void **state)
     assert_int_equal(share_ask(8), WP_E_LOCKED);
 }
 
-static void test_a_deposit_undoes_no_lock_and_no_wipe(void **state)
+TEST_WITH(test_a_deposit_undoes_no_lock_and_no_wipe, begin_with_a_share, end)
 {
-    (void)state;
     share_change(WP_LOSS_SHARE);
     lock("phone", true);
     assert_int_equal(deposit(3, 7), WP_E_LOCKED);
@@ -395,9 +381,8 @@ static void test_a_deposit_undoes_no_lock_and_no_wipe(void **state)
     assert_int_equal(share_ask(7), WP_E_WIPED);
 }
 
-static void test_a_vault_that_turns_up_brings_back_a_share_but_no_proof(void **state)
+TEST_WITH(test_a_vault_that_turns_up_brings_back_a_share_but_no_proof, begin_with_a_share, end)
 {
-    (void)state;
     share_change(WP_LOSS_SHARE);
     share_change(WP_LOSS_NONE);
     assert_int_equal(shares_lost(), 0);
@@ -408,9 +393,8 @@ static void test_a_vault_that_turns_up_brings_back_a_share_but_no_proof(void **s
     assert_int_equal(shares_lost(), 0);
 }
 
-static void test_below_level_3_a_deposit_is_an_ordinary_proof(void **state)
+TEST(test_below_level_3_a_deposit_is_an_ordinary_proof)
 {
-    (void)state;
     fixture_share_ask(&f, "bob", "phone", 1, 7, 0, 3);
     done();
     assert_int_equal(deposit(3, 9), WP_E_PIN);
@@ -437,9 +421,9 @@ static int begin_with_a_delivered_urgent_message(void **state)
     return 0;
 }
 
-static void test_a_new_phone_hears_once_of_urgent_messages_on_the_lost_one(void **state)
+TEST_WITH(test_a_new_phone_hears_once_of_urgent_messages_on_the_lost_one,
+    begin_with_a_delivered_urgent_message, end)
 {
-    (void)state;
     assert_int_equal(enrol("new", 2, NULL), WP_OK);
     prekey("new", 2);
     assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "");
@@ -450,41 +434,10 @@ static void test_a_new_phone_hears_once_of_urgent_messages_on_the_lost_one(void 
     assert_string_equal(receipts(), "delivered:ok");
 }
 
-static void test_a_new_phone_does_not_hear_of_old_urgent_messages(void **state)
+TEST_WITH(test_a_new_phone_does_not_hear_of_old_urgent_messages, begin_with_a_delivered_urgent_message, end)
 {
-    (void)state;
     f.time_ms += UINT64_C(72) * 60 * MINUTE_MS;
     assert_int_equal(enrol("phone", 2, "phone"), WP_OK);
     prekey("phone", 2);
     assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_a_new_phone_hears_once_of_urgent_messages_on_the_lost_one,
-            begin_with_a_delivered_urgent_message, end),
-        cmocka_unit_test_setup_teardown(test_a_new_phone_does_not_hear_of_old_urgent_messages,
-            begin_with_a_delivered_urgent_message, end),
-        cmocka_unit_test_setup_teardown(
-            test_senders_are_warned_until_a_lost_share_is_deposited, begin_with_a_share, end),
-        cmocka_unit_test_setup_teardown(
-            test_messages_leave_a_device_whose_share_is_lost, begin_with_a_share, end),
-        cmocka_unit_test_setup_teardown(
-            test_a_card_does_not_replace_a_device_that_works_again, begin_with_a_share, end),
-        cmocka_unit_test_setup_teardown(test_a_deposit_gives_no_more_guesses, begin_with_a_share, end),
-        cmocka_unit_test_setup_teardown(test_a_deposit_undoes_no_lock_and_no_wipe, begin_with_a_share, end),
-        cmocka_unit_test_setup_teardown(
-            test_a_vault_that_turns_up_brings_back_a_share_but_no_proof, begin_with_a_share, end),
-        cmocka_unit_test_setup_teardown(test_below_level_3_a_deposit_is_an_ordinary_proof, begin, end),
-        cmocka_unit_test_setup_teardown(test_a_locked_phone_warns_and_may_turn_up, begin, end),
-        cmocka_unit_test_setup_teardown(test_a_wiped_phone_refuses, begin, end),
-        cmocka_unit_test_setup_teardown(test_a_new_phone_beside_a_locked_one, begin, end),
-        cmocka_unit_test_setup_teardown(test_a_notice_waits_for_a_usable_device_and_ends_once, begin, end),
-        cmocka_unit_test_setup_teardown(test_a_plain_message_reaches_the_new_phone, begin, end),
-        cmocka_unit_test_setup_teardown(test_a_grant_replaces_only_its_device, begin, end),
-        cmocka_unit_test_setup_teardown(
-            test_level_1_keeps_its_rules_and_its_messages_carry_over, begin_at_level_1, end),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

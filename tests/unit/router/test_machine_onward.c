@@ -6,6 +6,7 @@
 #include "router/state/epoch.h"
 #include "router/state/intake/intake.h"
 #include "router/state/tables/keys.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define URGENT_MS UINT64_C(600000)
@@ -253,9 +254,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void a_delivered_page_goes_nowhere_else(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(a_delivered_page_goes_nowhere_else)
 {
-    (void)state;
     page.lane = WP__LANE__URGENT;
     assert_int_equal(send_to("bob"), WP_OK);
     assert_string_equal(after(URGENT_MS - 1), "");
@@ -266,14 +268,13 @@ static void a_delivered_page_goes_nowhere_else(void **state)
     assert_string_equal(got("sue"), "nothing");
 }
 
-static void a_refused_page_is_still_refused_and_reaches_the_fallback(void **state)
+TEST(a_refused_page_is_still_refused_and_reaches_the_fallback)
 {
     static const struct {
         const char *to;
         int refusal;
     } cases[] = {{"nobody", WP_E_UNKNOWN_RECIPIENT}, {"%nobody", WP_E_UNKNOWN_RECIPIENT},
         {"nia", WP_E_NO_DEVICE}, {"cem", WP_E_UNKNOWN_RECIPIENT}, {"bob", WP_E_MAILBOX_FULL}};
-    (void)state;
     assert_int_equal(APPLY(deactivate, "cem"), WP_OK);
     while (send_to("bob") == WP_OK) {
     }
@@ -289,9 +290,8 @@ static void a_refused_page_is_still_refused_and_reaches_the_fallback(void **stat
     assert_string_equal(got("desk"), "nothing");
 }
 
-static void what_the_gateway_refused_never_goes_to_its_address(void **state)
+TEST(what_the_gateway_refused_never_goes_to_its_address)
 {
-    (void)state;
     cover_set("bob", "cem");
     page.lane = WP__LANE__STAT;
     page.refusal = WP_E_DENIED;
@@ -303,9 +303,8 @@ static void what_the_gateway_refused_never_goes_to_its_address(void **state)
 }
 
 /* The gateway only repeats the leader's refusal of the plain text. */
-static void a_stat_that_the_gateway_refused_for_a_leaver_goes_to_the_cover(void **state)
+TEST(a_stat_that_the_gateway_refused_for_a_leaver_goes_to_the_cover)
 {
-    (void)state;
     cover_set("bob", "cem");
     assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
     page.lane = WP__LANE__STAT;
@@ -314,9 +313,8 @@ static void a_stat_that_the_gateway_refused_for_a_leaver_goes_to_the_cover(void 
     assert_string_equal(after(0), "OVERDUE bob, COVERED cem");
 }
 
-static void a_refused_message_to_an_integration_pages_nobody(void **state)
+TEST(a_refused_message_to_an_integration_pages_nobody)
 {
-    (void)state;
     fixture_user(&f, "printer", 1);
     page.refusal = WP_E_INVALID;
     assert_int_equal(send_to("printer"), WP_E_INVALID);
@@ -324,9 +322,8 @@ static void a_refused_message_to_an_integration_pages_nobody(void **state)
     assert_string_equal(got("sue"), "nothing");
 }
 
-static void the_text_for_a_deactivated_integration_reaches_no_person(void **state)
+TEST(the_text_for_a_deactivated_integration_reaches_no_person)
 {
-    (void)state;
     fixture_user(&f, "printer", 1);
     team_add("feeds", NAMES("printer"));
     assert_int_equal(APPLY(deactivate, "printer"), WP_OK);
@@ -348,7 +345,7 @@ static void the_text_for_a_deactivated_integration_reaches_no_person(void **stat
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
 }
 
-static void a_team_that_is_not_known_to_have_people_yields_only_a_notice(void **state)
+TEST(a_team_that_is_not_known_to_have_people_yields_only_a_notice)
 {
     static const struct {
         const char *to;
@@ -356,7 +353,6 @@ static void a_team_that_is_not_known_to_have_people_yields_only_a_notice(void **
         const char *got;
     } cases[] = {{"#feeds", WP_E_INVALID, "unreached"}, {"#removed", WP_E_UNKNOWN_RECIPIENT, "unreached"},
         {"#alone", WP_OK, "unreached"}, {"#mixed", WP_E_INVALID, "unreached with text"}};
-    (void)state;
     fixture_user(&f, "printer", 1);
     team_add("feeds", NAMES("lab", "printer"));
     team_add("alone", NAMES("lab"));
@@ -384,7 +380,7 @@ static const char *refused_twice(const char *address, uint64_t made_ms, int refu
     return got("sue");
 }
 
-static void a_page_with_a_wrong_time_or_size_reaches_the_fallback(void **state)
+TEST(a_page_with_a_wrong_time_or_size_reaches_the_fallback)
 {
     static const struct {
         Wp__Lane lane;
@@ -392,7 +388,6 @@ static void a_page_with_a_wrong_time_or_size_reaches_the_fallback(void **state)
     } cases[] = {{WP__LANE__ROUTINE, "bob", "unreached with text", "unreached"},
         {WP__LANE__STAT, "bob", "cover with text", "cover"},
         {WP__LANE__STAT, "printer", "nothing", "nothing"}};
-    (void)state;
     fixture_user(&f, "printer", 1);
     f.limits.body_bytes_max = 1000;
     fixture_restart(&f);
@@ -414,9 +409,8 @@ static void a_page_with_a_wrong_time_or_size_reaches_the_fallback(void **state)
     assert_string_equal(refused_twice("bob", f.time_ms, WP_E_BODY_TOO_LARGE), "nothing");
 }
 
-static void a_plain_page_to_a_team_is_followed_only_for_its_people(void **state)
+TEST(a_plain_page_to_a_team_is_followed_only_for_its_people)
 {
-    (void)state;
     fixture_user(&f, "printer", 1);
     page.is_plain = true;
     team_add("feeds", NAMES("lab", "printer"));
@@ -438,9 +432,8 @@ static void a_plain_page_to_a_team_is_followed_only_for_its_people(void **state)
     assert_string_equal(after(0), "COVERED sue");
 }
 
-static void a_leavers_page_takes_the_whole_path_with_one_final_receipt(void **state)
+TEST(a_leavers_page_takes_the_whole_path_with_one_final_receipt)
 {
-    (void)state;
     page.choice = "cem";
     assert_int_equal(send_to("bob"), WP_OK);
     assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
@@ -456,9 +449,8 @@ static void a_leavers_page_takes_the_whole_path_with_one_final_receipt(void **st
     assert_int_equal(wp_trace_newest(f.machine, page.id)->page.state, WP_PAGE_ROUTED);
 }
 
-static void an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text(void **state)
+TEST(an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text)
 {
-    (void)state;
     page.ttl_ms = MINUTE_MS;
     assert_int_equal(send_to("bob"), WP_OK);
     pass(MINUTE_MS);
@@ -472,9 +464,8 @@ static void an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_te
     assert_string_equal(after(0), "REFUSED cem, COVERED sue");
 }
 
-static void a_routine_page_that_is_delivered_never_gets_a_trace(void **state)
+TEST(a_routine_page_that_is_delivered_never_gets_a_trace)
 {
-    (void)state;
     assert_int_equal(send_to("bob"), WP_OK);
     assert_string_equal(after(HOUR_MS), "");
     assert_int_equal(fixture_rows(&f, WP_KEY_DEFERRED), 1);
@@ -484,9 +475,8 @@ static void a_routine_page_that_is_delivered_never_gets_a_trace(void **state)
     assert_string_equal(after(DAY_MS), "DELIVERED bob");
 }
 
-static void a_deferred_page_starts_as_of_its_acceptance_when_the_phone_is_locked(void **state)
+TEST(a_deferred_page_starts_as_of_its_acceptance_when_the_phone_is_locked)
 {
-    (void)state;
     uint64_t accepted_ms = f.time_ms;
     page.skips_fallback = true;
     assert_int_equal(send_to("bob"), WP_OK);
@@ -499,9 +489,8 @@ static void a_deferred_page_starts_as_of_its_acceptance_when_the_phone_is_locked
 }
 
 /* The store does not have the page's record yet. */
-static void a_deferred_page_can_start_in_the_entry_that_accepts_it(void **state)
+TEST(a_deferred_page_can_start_in_the_entry_that_accepts_it)
 {
-    (void)state;
     page.leaver = "bob";
     assert_int_equal(send_to("bob"), WP_OK);
     assert_string_equal(after(0), "REFUSED bob, COVERED sue");
@@ -509,9 +498,8 @@ static void a_deferred_page_can_start_in_the_entry_that_accepts_it(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_DEFERRED), 0);
 }
 
-static void deferred_pages_reach_the_fallback_before_a_later_page(void **state)
+TEST(deferred_pages_reach_the_fallback_before_a_later_page)
 {
-    (void)state;
     uint8_t ids[3][WP_UUID_SIZE];
     for (int i = 0; i < 3; i++) {
         f.limits.trace_lanes = i == 1 ? WP_TRACE_ROUTINE : WP_TRACE_URGENT; /* The second is not deferred. */
@@ -527,18 +515,16 @@ static void deferred_pages_reach_the_fallback_before_a_later_page(void **state)
     }
 }
 
-static void a_routine_page_is_traced_at_once_if_its_lane_is_shown(void **state)
+TEST(a_routine_page_is_traced_at_once_if_its_lane_is_shown)
 {
-    (void)state;
     f.limits.trace_lanes = WP_TRACE_ROUTINE;
     fixture_restart(&f);
     assert_int_equal(send_to("bob"), WP_OK);
     assert_non_null(wp_trace_newest(f.machine, page.id));
 }
 
-static void a_retry_is_not_accepted_for_a_role_that_it_would_never_reach(void **state)
+TEST(a_retry_is_not_accepted_for_a_role_that_it_would_never_reach)
 {
-    (void)state;
     Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
     command.role = wp_lend_text("cardio");
     command.action = WP__COMMAND_ROLE__ACTION__ADD;
@@ -557,9 +543,8 @@ static void a_retry_is_not_accepted_for_a_role_that_it_would_never_reach(void **
     assert_int_equal(send_to("%cardio"), WP_OK);
 }
 
-static void a_page_that_expires_at_a_roles_step_goes_onward(void **state)
+TEST(a_page_that_expires_at_a_roles_step_goes_onward)
 {
-    (void)state;
     Wp__RoleEntry step = WP__ROLE_ENTRY__INIT, *steps = &step;
     Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
     command.role = wp_lend_text("cardio");
@@ -581,9 +566,8 @@ static void a_page_that_expires_at_a_roles_step_goes_onward(void **state)
 }
 
 /* Eva has no key part, so the page goes on from her to her team, and she gets a second notice. */
-static void a_notice_of_an_earlier_step_does_not_end_the_page(void **state)
+TEST(a_notice_of_an_earlier_step_does_not_end_the_page)
 {
-    (void)state;
     person_add("eva");
     team_add("night", NAMES("eva"));
     Wp__RoleEntry first = WP__ROLE_ENTRY__INIT, second = WP__ROLE_ENTRY__INIT, *steps[] = {&first, &second};
@@ -607,9 +591,8 @@ static void a_notice_of_an_earlier_step_does_not_end_the_page(void **state)
     assert_int_equal(wp_trace_newest(f.machine, page.id)->page.state, WP_PAGE_ROUTED);
 }
 
-static void a_notice_for_the_former_holder_of_a_name_does_not_serve_the_next(void **state)
+TEST(a_notice_for_the_former_holder_of_a_name_does_not_serve_the_next)
 {
-    (void)state;
     restart_with("#night");
     team_add("night", NAMES("cem"));
     page.choice = "cem";
@@ -632,9 +615,8 @@ static void a_notice_for_the_former_holder_of_a_name_does_not_serve_the_next(voi
     assert_string_equal(got("cem"), "unreached");
 }
 
-static void a_persons_stat_to_an_unknown_team_goes_onward_unless_it_may_be_a_group(void **state)
+TEST(a_persons_stat_to_an_unknown_team_goes_onward_unless_it_may_be_a_group)
 {
-    (void)state;
     as_ann(WP__LANE__STAT);
     assert_int_equal(send_to("#group-m9mvbwsxsczfzz"), WP_E_UNKNOWN_RECIPIENT);
     pass(0);
@@ -644,9 +626,8 @@ static void a_persons_stat_to_an_unknown_team_goes_onward_unless_it_may_be_a_gro
     assert_int_equal(queued("sue", page.lane), 1);
 }
 
-static void a_roles_page_outlives_a_short_time_to_live_at_the_last_resort(void **state)
+TEST(a_roles_page_outlives_a_short_time_to_live_at_the_last_resort)
 {
-    (void)state;
     Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
     command.role = wp_lend_text("cardio");
     command.action = WP__COMMAND_ROLE__ACTION__ADD;
@@ -661,9 +642,8 @@ static void a_roles_page_outlives_a_short_time_to_live_at_the_last_resort(void *
     assert_string_equal(after(0), "DELIVERED desk");
 }
 
-static void a_vacant_role_without_a_last_resort_still_refuses_the_page(void **state)
+TEST(a_vacant_role_without_a_last_resort_still_refuses_the_page)
 {
-    (void)state;
     Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
     command.role = wp_lend_text("cardio");
     command.action = WP__COMMAND_ROLE__ACTION__ADD;
@@ -676,9 +656,8 @@ static void a_vacant_role_without_a_last_resort_still_refuses_the_page(void **st
     assert_string_equal(after(DAY_MS), "");
 }
 
-static void a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice(void **state)
+TEST(a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice)
 {
-    (void)state;
     page.ttl_ms = UINT64_C(8) * DAY_MS;
     assert_int_equal(send_to("bob"), WP_OK);
     assert_string_equal(after(page.ttl_ms), "");
@@ -690,9 +669,8 @@ static void a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice
     assert_null(wp_trace_newest(f.machine, page.id));
 }
 
-static void a_team_goes_onward_only_if_no_member_has_a_phone(void **state)
+TEST(a_team_goes_onward_only_if_no_member_has_a_phone)
 {
-    (void)state;
     team_add("ward", NAMES("nia", "bob"));
     fixture_id(&f, f.time_ms, page.id);
     assert_int_equal(submit("nia", "ward"), WP_OK);
@@ -708,9 +686,8 @@ static void a_team_goes_onward_only_if_no_member_has_a_phone(void **state)
     assert_string_equal(got("sue"), "unreached with text");
 }
 
-static void an_urgent_page_that_no_device_takes_is_reported(void **state)
+TEST(an_urgent_page_that_no_device_takes_is_reported)
 {
-    (void)state;
     page.lane = WP__LANE__URGENT;
     assert_int_equal(send_to("bob"), WP_OK);
     assert_string_equal(after(URGENT_MS - 1), "");
@@ -721,9 +698,8 @@ static void an_urgent_page_that_no_device_takes_is_reported(void **state)
     assert_string_equal(after(0), "DELIVERED bob");
 }
 
-static void an_urgent_page_is_reported_in_time_also_after_it_has_gone_onward(void **state)
+TEST(an_urgent_page_is_reported_in_time_also_after_it_has_gone_onward)
 {
-    (void)state;
     page.lane = WP__LANE__URGENT;
     assert_int_equal(send_to("bob"), WP_OK);
     assert_string_equal(after(URGENT_MS / 2), "");
@@ -734,9 +710,8 @@ static void an_urgent_page_is_reported_in_time_also_after_it_has_gone_onward(voi
     assert_string_equal(after(URGENT_MS / 2), "COVERED desk");
 }
 
-static void an_urgent_page_that_can_go_nowhere_is_reported_at_once(void **state)
+TEST(an_urgent_page_that_can_go_nowhere_is_reported_at_once)
 {
-    (void)state;
     restart_with("");
     page.lane = WP__LANE__URGENT;
     page.skips_fallback = true;
@@ -745,9 +720,8 @@ static void an_urgent_page_that_can_go_nowhere_is_reported_at_once(void **state)
     assert_string_equal(after(0), "DELAYED bob");
 }
 
-static void a_persons_urgent_message_is_reported_only_to_that_person(void **state)
+TEST(a_persons_urgent_message_is_reported_only_to_that_person)
 {
-    (void)state;
     as_ann(WP__LANE__URGENT);
     assert_int_equal(send_to("bob"), WP_OK);
     assert_int_equal(send_to("cem"), WP_OK);
@@ -759,9 +733,8 @@ static void a_persons_urgent_message_is_reported_only_to_that_person(void **stat
     assert_true(queued("sue", page.lane) + queued("desk", page.lane) == 0);
 }
 
-static void a_persons_stat_to_somebody_without_a_device_goes_to_the_covers(void **state)
+TEST(a_persons_stat_to_somebody_without_a_device_goes_to_the_covers)
 {
-    (void)state;
     cover_set("nia", "cem");
     as_ann(WP__LANE__STAT);
     assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
@@ -782,9 +755,8 @@ static bool is_told_unreached(const char *user)
     return is_marked;
 }
 
-static void a_cover_is_told_whether_a_stat_has_reached_nobody(void **state)
+TEST(a_cover_is_told_whether_a_stat_has_reached_nobody)
 {
-    (void)state;
     page.lane = WP__LANE__STAT;
     assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
     after(0);
@@ -807,9 +779,8 @@ static void a_cover_is_told_whether_a_stat_has_reached_nobody(void **state)
     assert_true(is_told_unreached("sue"));
 }
 
-static void a_covers_next_phone_is_also_told_that_a_stat_has_reached_nobody(void **state)
+TEST(a_covers_next_phone_is_also_told_that_a_stat_has_reached_nobody)
 {
-    (void)state;
     page.lane = WP__LANE__STAT;
     assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
     after(0);
@@ -837,9 +808,8 @@ static const char *listed(void)
     return text;
 }
 
-static void the_operators_list_says_where_a_page_has_gone(void **state)
+TEST(the_operators_list_says_where_a_page_has_gone)
 {
-    (void)state;
     page.lane = WP__LANE__URGENT;
     assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
     after(0);
@@ -861,9 +831,8 @@ static void the_operators_list_says_where_a_page_has_gone(void **state)
     assert_string_equal(listed(), "refused: refused, not on a device");
 }
 
-static void the_fallback_stands_in_for_the_last_resort(void **state)
+TEST(the_fallback_stands_in_for_the_last_resort)
 {
-    (void)state;
     as_ann(WP__LANE__STAT);
     assert_int_equal(send_to("bob"), WP_OK);
     assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED desk");
@@ -876,9 +845,8 @@ static void the_fallback_stands_in_for_the_last_resort(void **state)
     assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED sue");
 }
 
-static void a_stat_keeps_its_text_beyond_its_time_to_live(void **state)
+TEST(a_stat_keeps_its_text_beyond_its_time_to_live)
 {
-    (void)state;
     cover_set("bob", "cem");
     as_ann(WP__LANE__STAT);
     page.ttl_ms = 1000;
@@ -890,9 +858,8 @@ static void a_stat_keeps_its_text_beyond_its_time_to_live(void **state)
     assert_string_equal(got("desk"), "cover with text");
 }
 
-static void routine_texts_never_displace_that_of_a_stat(void **state)
+TEST(routine_texts_never_displace_that_of_a_stat)
 {
-    (void)state;
     f.limits.trace_lanes = WP_TRACE_ROUTINE; /* Otherwise their pages are deferred, and hold no memory. */
     fixture_restart(&f);
     page.lane = WP__LANE__STAT;
@@ -909,9 +876,8 @@ static void routine_texts_never_displace_that_of_a_stat(void **state)
     assert_non_null(stat->held);
 }
 
-static void a_routine_backlog_that_starts_late_displaces_no_urgent_page(void **state)
+TEST(a_routine_backlog_that_starts_late_displaces_no_urgent_page)
 {
-    (void)state;
     f.limits.shard_count = 64; /* Each has the least room. */
     f.limits.mailbox_messages_max = 10000;
     fixture_restart(&f);
@@ -927,9 +893,8 @@ static void a_routine_backlog_that_starts_late_displaces_no_urgent_page(void **s
     assert_true(urgent && urgent->held);
 }
 
-static void the_list_has_the_newest_page_although_older_ones_started_later(void **state)
+TEST(the_list_has_the_newest_page_although_older_ones_started_later)
 {
-    (void)state;
     for (int i = 0; i < 3; i++) {
         assert_int_equal(send_to("bob"), WP_OK);
     }
@@ -951,9 +916,8 @@ static int second_wake(struct wp_machine *machine, void *context)
     return wp_machine_notified(machine, bob, bob->devices[0], wp_lane_row(&bob->lanes[page.lane], 1));
 }
 
-static void a_wake_up_for_a_later_page_keeps_the_order(void **state)
+TEST(a_wake_up_for_a_later_page_keeps_the_order)
 {
-    (void)state;
     assert_int_equal(send_to("bob"), WP_OK);
     assert_int_equal(send_to("bob"), WP_OK);
     assert_int_equal(wp_machine_edit(f.machine, f.time_ms, second_wake, NULL), WP_OK);
@@ -963,9 +927,8 @@ static void a_wake_up_for_a_later_page_keeps_the_order(void **state)
     assert_memory_equal(wp_lane_row(&mailbox("sue")->lanes[page.lane], 1)->id, page.id, WP_UUID_SIZE);
 }
 
-static void a_cover_whose_mailbox_is_full_does_not_hold_the_stat_back(void **state)
+TEST(a_cover_whose_mailbox_is_full_does_not_hold_the_stat_back)
 {
-    (void)state;
     page.lane = WP__LANE__STAT;
     f.limits.stat_per_minute_max = f.limits.stat_deadline_s = 0;
     fixture_restart(&f);
@@ -988,9 +951,8 @@ static const char *flood_text(void)
     return text;
 }
 
-static void a_flood_becomes_one_notice_with_a_count(void **state)
+TEST(a_flood_becomes_one_notice_with_a_count)
 {
-    (void)state;
     for (int i = 0; i < 50; i++) {
         assert_int_equal(send_to("bob"), WP_OK);
     }
@@ -1014,9 +976,8 @@ static void a_flood_becomes_one_notice_with_a_count(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_FLOOD), 0);
 }
 
-static void stats_beyond_the_senders_limit_are_counted(void **state)
+TEST(stats_beyond_the_senders_limit_are_counted)
 {
-    (void)state;
     page.lane = WP__LANE__STAT;
     for (int i = 0; i < 23; i++) {
         assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
@@ -1027,9 +988,8 @@ static void stats_beyond_the_senders_limit_are_counted(void **state)
     assert_non_null(strstr(flood_text(), "A retry may have arrived"));
 }
 
-static void an_old_overdue_stat_rings_for_no_new_member(void **state)
+TEST(an_old_overdue_stat_rings_for_no_new_member)
 {
-    (void)state;
     team_add("ward", NAMES("bob"));
     page.lane = WP__LANE__STAT;
     fixture_id(&f, f.time_ms, page.id);
@@ -1043,9 +1003,8 @@ static void an_old_overdue_stat_rings_for_no_new_member(void **state)
     assert_int_equal(wp_machine_stat_totals(f.machine, f.time_ms).overdue, 1);
 }
 
-static void a_load_test_wakes_no_real_person(void **state)
+TEST(a_load_test_wakes_no_real_person)
 {
-    (void)state;
     static const char sender[] = "bench-0123456789ab-s", user[] = "bench-0123456789ab-p";
     person_add(user);
     fixture_user(&f, sender, 1);
@@ -1063,9 +1022,8 @@ static void a_load_test_wakes_no_real_person(void **state)
     assert_true(queued("sue", page.lane) + queued("desk", page.lane) == 0);
 }
 
-static void an_upgrade_finds_the_fallback(void **state)
+TEST_WITH(an_upgrade_finds_the_fallback, set_up_at_level_3, tear_down)
 {
-    (void)state;
     assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
     assert_string_equal(after(0), "");
     assert_int_equal(APPLY(level, 4), WP_OK);
@@ -1082,9 +1040,8 @@ static int fallback_change(struct wp_machine *machine, void *target)
 }
 
 /* The signal for the first shard fills the outbox. */
-static void a_new_fallback_goes_to_every_shard_through_a_full_outbox(void **state)
+TEST(a_new_fallback_goes_to_every_shard_through_a_full_outbox)
 {
-    (void)state;
     f.limits.outbox_bytes_max = 1;
     fixture_ring(&f, 4);
     assert_int_equal(wp_machine_edit(f.machine, f.time_ms, fallback_change, wp_lend_text("desk")), WP_OK);
@@ -1100,9 +1057,8 @@ static int fallback_agree(struct wp_machine *machine, void *owner)
     return wp_machine_fallback_agree(machine, owner);
 }
 
-static void a_restore_gives_a_shard_the_fallback_of_the_aliass_shard(void **state)
+TEST(a_restore_gives_a_shard_the_fallback_of_the_aliass_shard)
 {
-    (void)state;
     struct fixture owner; /* It has lost the alias. */
     fixture_init(&owner);
     assert_int_equal(wp_machine_edit(f.machine, f.time_ms, fallback_agree, owner.machine), WP_OK);
@@ -1110,60 +1066,4 @@ static void a_restore_gives_a_shard_the_fallback_of_the_aliass_shard(void **stat
     fixture_fini(&owner);
     assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
     assert_string_equal(after(0), "COVERED desk");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_delivered_page_goes_nowhere_else),
-        TEST(a_refused_page_is_still_refused_and_reaches_the_fallback),
-        TEST(what_the_gateway_refused_never_goes_to_its_address),
-        TEST(a_stat_that_the_gateway_refused_for_a_leaver_goes_to_the_cover),
-        TEST(a_refused_message_to_an_integration_pages_nobody),
-        TEST(the_text_for_a_deactivated_integration_reaches_no_person),
-        TEST(a_team_that_is_not_known_to_have_people_yields_only_a_notice),
-        TEST(a_page_with_a_wrong_time_or_size_reaches_the_fallback),
-        TEST(a_plain_page_to_a_team_is_followed_only_for_its_people),
-        TEST(a_leavers_page_takes_the_whole_path_with_one_final_receipt),
-        TEST(an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text),
-        TEST(a_routine_page_that_is_delivered_never_gets_a_trace),
-        TEST(a_deferred_page_starts_as_of_its_acceptance_when_the_phone_is_locked),
-        TEST(a_deferred_page_can_start_in_the_entry_that_accepts_it),
-        TEST(deferred_pages_reach_the_fallback_before_a_later_page),
-        TEST(a_routine_page_is_traced_at_once_if_its_lane_is_shown),
-        TEST(a_retry_is_not_accepted_for_a_role_that_it_would_never_reach),
-        TEST(a_page_that_expires_at_a_roles_step_goes_onward),
-        TEST(a_notice_for_the_former_holder_of_a_name_does_not_serve_the_next),
-        TEST(a_persons_stat_to_an_unknown_team_goes_onward_unless_it_may_be_a_group),
-        TEST(a_notice_of_an_earlier_step_does_not_end_the_page),
-        TEST(a_roles_page_outlives_a_short_time_to_live_at_the_last_resort),
-        TEST(a_vacant_role_without_a_last_resort_still_refuses_the_page),
-        TEST(a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice),
-        TEST(a_team_goes_onward_only_if_no_member_has_a_phone),
-        TEST(an_urgent_page_that_no_device_takes_is_reported),
-        TEST(an_urgent_page_is_reported_in_time_also_after_it_has_gone_onward),
-        TEST(an_urgent_page_that_can_go_nowhere_is_reported_at_once),
-        TEST(a_persons_urgent_message_is_reported_only_to_that_person),
-        TEST(a_persons_stat_to_somebody_without_a_device_goes_to_the_covers),
-        TEST(a_cover_is_told_whether_a_stat_has_reached_nobody),
-        TEST(a_covers_next_phone_is_also_told_that_a_stat_has_reached_nobody),
-        TEST(the_operators_list_says_where_a_page_has_gone),
-        TEST(the_fallback_stands_in_for_the_last_resort),
-        TEST(a_stat_keeps_its_text_beyond_its_time_to_live),
-        TEST(routine_texts_never_displace_that_of_a_stat),
-        TEST(a_routine_backlog_that_starts_late_displaces_no_urgent_page),
-        TEST(the_list_has_the_newest_page_although_older_ones_started_later),
-        TEST(a_wake_up_for_a_later_page_keeps_the_order),
-        TEST(a_cover_whose_mailbox_is_full_does_not_hold_the_stat_back),
-        TEST(a_flood_becomes_one_notice_with_a_count),
-        TEST(stats_beyond_the_senders_limit_are_counted),
-        TEST(an_old_overdue_stat_rings_for_no_new_member),
-        TEST(a_load_test_wakes_no_real_person),
-        TEST(a_new_fallback_goes_to_every_shard_through_a_full_outbox),
-        TEST(a_restore_gives_a_shard_the_fallback_of_the_aliass_shard),
-        cmocka_unit_test_setup_teardown(an_upgrade_finds_the_fallback, set_up_at_level_3, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

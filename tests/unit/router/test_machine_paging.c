@@ -7,6 +7,7 @@
 #include "router/state/push.h"
 #include "router/state/tables/keys.h"
 #include "router/state/users.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define GATHER_MS 2000U
@@ -194,9 +195,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void the_last_resort_follows_three_covers_and_ends_the_chain(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(the_last_resort_follows_three_covers_and_ends_the_chain)
 {
-    (void)state;
     cover_set("bob", "cem");
     cover_set("cem", "dev");
     cover_set("dev", "eva");
@@ -214,9 +216,8 @@ static void the_last_resort_follows_three_covers_and_ends_the_chain(void **state
     assert_int_equal(alarms(), 0);
 }
 
-static void covers_who_cannot_answer_take_no_time_and_are_not_counted(void **state)
+TEST(covers_who_cannot_answer_take_no_time_and_are_not_counted)
 {
-    (void)state;
     APPLY(team_add, "empty");
     cover_set("bob", "display");
     cover_set("display", "#empty");
@@ -235,9 +236,8 @@ static void covers_who_cannot_answer_take_no_time_and_are_not_counted(void **sta
     assert_int_equal(waiting_for("cem"), 1);
 }
 
-static void a_recipient_who_cannot_answer_is_passed_at_once(void **state)
+TEST(a_recipient_who_cannot_answer_is_passed_at_once)
 {
-    (void)state;
     send_to("bob");
     deliver("bob");
     APPLY(lock, "bob", "phone", true);
@@ -272,9 +272,8 @@ static int offer_new(const char *user)
     return offer(user);
 }
 
-static void a_refused_stat_for_a_known_user_is_escalated_once(void **state)
+TEST(a_refused_stat_for_a_known_user_is_escalated_once)
 {
-    (void)state;
     cover_set("bob", "cem");
     APPLY(wipe, "bob", "phone", "helpdesk", true);
     assert_int_equal(offer_new("bob"), WP_E_NO_DEVICE);
@@ -305,9 +304,8 @@ static void a_refused_stat_for_a_known_user_is_escalated_once(void **state)
     assert_int_equal(alarms(), 0);
 }
 
-static void other_refusals_and_those_beyond_the_rate_are_only_traced(void **state)
+TEST(other_refusals_and_those_beyond_the_rate_are_only_traced)
 {
-    (void)state;
     f.limits.stat_per_minute_max = 2;
     fixture_restart(&f);
     APPLY(user_add, "gus");
@@ -331,9 +329,8 @@ static void other_refusals_and_those_beyond_the_rate_are_only_traced(void **stat
     assert_int_equal(alarms(), 3);
 }
 
-static void a_decline_moves_on_when_nobody_else_can_answer(void **state)
+TEST(a_decline_moves_on_when_nobody_else_can_answer)
 {
-    (void)state;
     join("icu", "bob");
     join("icu", "cem");
     cover_set("#icu", "dev");
@@ -350,9 +347,8 @@ static void a_decline_moves_on_when_nobody_else_can_answer(void **state)
     assert_string_equal(heard(), "ACKNOWLEDGED bob");
 }
 
-static void delivery_settles_only_where_no_person_could_acknowledge(void **state)
+TEST(delivery_settles_only_where_no_person_could_acknowledge)
 {
-    (void)state;
     person_add("old", false);
     join("screens", "display");
     send_to("display");
@@ -370,9 +366,8 @@ static void delivery_settles_only_where_no_person_could_acknowledge(void **state
     assert_string_equal(after(0), "DELIVERED old, ACKNOWLEDGED_DELIVERY old");
 }
 
-static void a_display_settles_nothing_for_people_or_with_a_cover(void **state)
+TEST(a_display_settles_nothing_for_people_or_with_a_cover)
 {
-    (void)state;
     static const char *const teams[] = {"#locked", "#own", "#covered"};
     join("locked", "bob");
     APPLY(lock, "bob", "phone", true);
@@ -390,9 +385,8 @@ static void a_display_settles_nothing_for_people_or_with_a_cover(void **state)
     assert_int_equal(alarms(), 3);
 }
 
-static void a_message_that_every_device_rejects_is_refused(void **state)
+TEST(a_message_that_every_device_rejects_is_refused)
 {
-    (void)state;
     fixture_user(&f, "orders", 2);
     uint64_t epoch = fixture_attach_now(&f, "orders", "d2")->attach.epoch;
     APPLY(subscribe, "orders", "d2", epoch, true);
@@ -408,9 +402,8 @@ static void a_message_that_every_device_rejects_is_refused(void **state)
     assert_int_equal(mailbox("orders")->lanes[WP__LANE__STAT].count, 0);
 }
 
-static void a_notice_follows_to_each_replacement_phone(void **state)
+TEST(a_notice_follows_to_each_replacement_phone)
 {
-    (void)state;
     send_to("bob");
     for (int phone = 0; phone < 2; phone++) {
         deliver("bob");
@@ -425,9 +418,8 @@ static void a_notice_follows_to_each_replacement_phone(void **state)
     assert_int_equal(waiting_for("bob"), 0);
 }
 
-static void acknowledging_a_notice_ends_a_turn_and_not_the_stat(void **state)
+TEST(acknowledging_a_notice_ends_a_turn_and_not_the_stat)
 {
-    (void)state;
     cover_set("bob", "cem");
     send_to("bob");
     deliver("bob");
@@ -446,9 +438,8 @@ static void acknowledging_a_notice_ends_a_turn_and_not_the_stat(void **state)
     assert_int_equal(alarms(), 0);
 }
 
-static void a_new_phone_with_the_old_name_has_not_had_the_text(void **state)
+TEST(a_new_phone_with_the_old_name_has_not_had_the_text)
 {
-    (void)state;
     send_to("bob");
     deliver("bob");
     phone_replace("bob");
@@ -462,9 +453,8 @@ static void a_new_phone_with_the_old_name_has_not_had_the_text(void **state)
     assert_int_equal(alarms(), 0);
 }
 
-static void a_member_without_the_text_leaves_the_stat_to_the_others(void **state)
+TEST(a_member_without_the_text_leaves_the_stat_to_the_others)
 {
-    (void)state;
     join("icu", "bob");
     send_to("#icu");
     join("icu", "cem");
@@ -492,9 +482,8 @@ static struct message notice_then_text(bool is_release_020)
     return resend;
 }
 
-static void a_text_that_is_only_stored_does_not_count_as_seen(void **state)
+TEST(a_text_that_is_only_stored_does_not_count_as_seen)
 {
-    (void)state;
     notice_then_text(false);
     acknowledge_unopened("bob");
     assert_string_equal(after(0), "ACKNOWLEDGED bob, OVERDUE bob, WANTED desk, COVERED desk");
@@ -504,9 +493,8 @@ static void a_text_that_is_only_stored_does_not_count_as_seen(void **state)
     assert_int_equal(alarms(), 0);
 }
 
-static void release_020_ends_a_resent_stat_only_under_the_id_of_its_text(void **state)
+TEST(release_020_ends_a_resent_stat_only_under_the_id_of_its_text)
 {
-    (void)state;
     const struct message resend = notice_then_text(true);
     acknowledge_unopened("bob");
     pass(0);
@@ -517,9 +505,8 @@ static void release_020_ends_a_resent_stat_only_under_the_id_of_its_text(void **
 }
 
 /* Bob has the text, and then gets a notice too, as a member of the covering team. */
-static void only_release_020_is_taken_to_have_shown_a_delivered_text(void **state)
+TEST(only_release_020_is_taken_to_have_shown_a_delivered_text)
 {
-    (void)state;
     assert_int_equal(APPLY(level, 4), WP_OK);
     join("icu", "bob");
     cover_set("bob", "#icu");
@@ -549,9 +536,8 @@ static int close_as(const char *user)
     return apply(WP_COMMAND_SENDER_CLOSE, &command.base);
 }
 
-static void only_its_sender_closes_a_stat_and_everybody_hears_who_did(void **state)
+TEST(only_its_sender_closes_a_stat_and_everybody_hears_who_did)
 {
-    (void)state;
     cover_set("bob", "cem");
     send_to("bob"); /* It began before the upgrade. */
     assert_int_equal(close_as("ann"), WP_E_FEATURE_LEVEL);
@@ -574,9 +560,8 @@ static void only_its_sender_closes_a_stat_and_everybody_hears_who_did(void **sta
     }
 }
 
-static void a_stat_that_is_closed_before_it_arrives_does_not_escalate(void **state)
+TEST(a_stat_that_is_closed_before_it_arrives_does_not_escalate)
 {
-    (void)state;
     assert_int_equal(APPLY(level, 4), WP_OK);
     page = (struct message){0};
     fixture_id(&f, f.time_ms, page.id);
@@ -586,9 +571,8 @@ static void a_stat_that_is_closed_before_it_arrives_does_not_escalate(void **sta
     assert_int_equal(alarms() + waiting_for("desk"), 0);
 }
 
-static void a_sender_hears_that_a_former_member_does_not_get_it(void **state)
+TEST(a_sender_hears_that_a_former_member_does_not_get_it)
 {
-    (void)state;
     assert_int_equal(APPLY(level, 4), WP_OK);
     join("icu", "bob");
     struct message message = {.recipient = "icu", .to_team = true, .sealing = WP__SEALING__DEVICE};
@@ -599,9 +583,8 @@ static void a_sender_hears_that_a_former_member_does_not_get_it(void **state)
     assert_string_equal(after(0), "REFUSED cem");
 }
 
-static void the_wake_up_for_a_delayed_message_does_not_speak_of_a_stat(void **state)
+TEST(the_wake_up_for_a_delayed_message_does_not_speak_of_a_stat)
 {
-    (void)state;
     struct wp_push_backlog backlog;
     f.limits.urgent_deadline_s = 60;
     fixture_restart(&f);
@@ -619,9 +602,8 @@ static void the_wake_up_for_a_delayed_message_does_not_speak_of_a_stat(void **st
     assert_false(backlog.delayed);
 }
 
-static void the_text_follows_if_the_sender_wakes_in_time(void **state)
+TEST(the_text_follows_if_the_sender_wakes_in_time)
 {
-    (void)state;
     struct wp_push_backlog backlog;
     APPLY(push_set, mailbox("ann")->number, 1, "https://push.example/");
     page = (struct message){0};
@@ -641,9 +623,8 @@ static void the_text_follows_if_the_sender_wakes_in_time(void **state)
     assert_int_equal(waiting_for("bob"), 1);
 }
 
-static void an_integrations_message_does_not_wait_for_a_locked_phone(void **state)
+TEST(an_integrations_message_does_not_wait_for_a_locked_phone)
 {
-    (void)state;
     send_to("bob");
     fixture_enrol_now(&f, "bob", "spare", ++keys);
     phone_start("bob", true);
@@ -653,9 +634,8 @@ static void an_integrations_message_does_not_wait_for_a_locked_phone(void **stat
     assert_int_equal(waiting_for("bob"), 2); /* That a message is lost, and the notice of the STAT. */
 }
 
-static void an_open_stat_follows_its_team_and_its_covering_team(void **state)
+TEST(an_open_stat_follows_its_team_and_its_covering_team)
 {
-    (void)state;
     join("oncall", "bob");
     join("night", "dev");
     cover_set("#oncall", "#night");
@@ -676,9 +656,8 @@ static void an_open_stat_follows_its_team_and_its_covering_team(void **state)
     assert_int_equal(waiting_for("desk"), 0);
 }
 
-static void the_alarm_lasts_until_an_operator_closes_it(void **state)
+TEST(the_alarm_lasts_until_an_operator_closes_it)
 {
-    (void)state;
     struct wp_audit_view before, audited;
     send_to("bob");
     struct message first = page;
@@ -701,9 +680,8 @@ static void the_alarm_lasts_until_an_operator_closes_it(void **state)
     assert_int_equal(alarms() + fixture_rows(&f, WP_KEY_TRACE), 0);
 }
 
-static void a_full_shard_tells_the_last_resort_before_it_forgets(void **state)
+TEST(a_full_shard_tells_the_last_resort_before_it_forgets)
 {
-    (void)state;
     struct wp_machine_totals totals;
     send_to("bob");
     f.machine->traces.records += 1000000; /* As if it were full of STAT messages that are newer. */
@@ -721,9 +699,8 @@ static const struct wp_incidents *incidents(enum wp_incident_kind kind)
 }
 
 /* Each `pass` restarts the machine, which forgets the incidents so far. */
-static void an_overdue_stat_is_one_incident_also_after_a_restart(void **state)
+TEST(an_overdue_stat_is_one_incident_also_after_a_restart)
 {
-    (void)state;
     cover_set("bob", "cem");
     send_to("bob");
     assert_int_equal(incidents(WP_INCIDENT_OVERDUE)->count, 0);
@@ -739,9 +716,8 @@ static void an_overdue_stat_is_one_incident_also_after_a_restart(void **state)
     assert_int_equal(incidents(WP_INCIDENT_UNREACHED)->count, 0);
 }
 
-static void a_last_resort_without_a_device_is_one_incident(void **state)
+TEST(a_last_resort_without_a_device_is_one_incident)
 {
-    (void)state;
     APPLY(lock, "desk", "phone", true);
     send_to("bob");
     pass(DEADLINE_MS);
@@ -759,9 +735,8 @@ static void a_last_resort_without_a_device_is_one_incident(void **state)
     assert_int_equal(incidents(WP_INCIDENT_UNREACHED)->count, 1);
 }
 
-static void the_traces_show_how_full_they_are(void **state)
+TEST(the_traces_show_how_full_they_are)
 {
-    (void)state;
     send_to("bob");
     struct wp_trace_usage usage = wp_machine_trace_usage(f.machine);
     assert_true(usage.records > 1);
@@ -772,9 +747,8 @@ static void the_traces_show_how_full_they_are(void **state)
     assert_int_equal(wp_machine_trace_usage(f.machine).open, 0);
 }
 
-static void a_team_that_loses_its_last_person_raises_an_alarm(void **state)
+TEST(a_team_that_loses_its_last_person_raises_an_alarm)
 {
-    (void)state;
     join("screens", "display");
     join("icu", "display");
     join("icu", "bob");
@@ -789,9 +763,8 @@ static void a_team_that_loses_its_last_person_raises_an_alarm(void **state)
     assert_int_equal(wp_machine_unstaffed(f.machine).count, 0);
 }
 
-static void a_leaver_of_the_directory_is_gone_until_the_return(void **state)
+TEST(a_leaver_of_the_directory_is_gone_until_the_return)
 {
-    (void)state;
     pass(1);
     cover_set("bob", "dev");
     duty_off("bob", "cem");
@@ -820,9 +793,8 @@ static void a_leaver_of_the_directory_is_gone_until_the_return(void **state)
     assert_string_equal(wp_machine_duty(f.machine, "bob").cover, "dev");
 }
 
-static void off_duty_ends_at_its_time_and_not_before(void **state)
+TEST(off_duty_ends_at_its_time_and_not_before)
 {
-    (void)state;
     uint64_t until_ms = f.time_ms + HOUR_MS;
     assert_int_equal(duty_off_until("bob", "cem", until_ms), WP_OK);
     assert_int_equal(duty_off_until("eva", "cem", until_ms), WP_OK);
@@ -842,9 +814,8 @@ static void off_duty_ends_at_its_time_and_not_before(void **state)
     assert_true(wp_machine_stat_due(f.machine, f.time_ms + HOUR_MS));
 }
 
-static void a_stat_does_not_go_to_a_cover_whose_time_is_over(void **state)
+TEST(a_stat_does_not_go_to_a_cover_whose_time_is_over)
 {
-    (void)state;
     cover_set("bob", "dev");
     duty_off_until("bob", "cem", f.time_ms + DEADLINE_MS / 2);
     send_to("bob");
@@ -853,9 +824,8 @@ static void a_stat_does_not_go_to_a_cover_whose_time_is_over(void **state)
     assert_int_equal(waiting_for("dev"), 1);
 }
 
-static void a_cover_who_has_left_is_not_shown(void **state)
+TEST(a_cover_who_has_left_is_not_shown)
 {
-    (void)state;
     cover_set("bob", "dev");
     duty_off("bob", "cem");
     APPLY(deactivate, "cem");
@@ -870,9 +840,8 @@ static void a_cover_who_has_left_is_not_shown(void **state)
     assert_string_equal(wp_machine_duty(f.machine, "bob").cover, "dev");
 }
 
-static void a_load_test_raises_the_alarm_and_pages_nobody(void **state)
+TEST(a_load_test_raises_the_alarm_and_pages_nobody)
 {
-    (void)state;
     assert_int_equal(duty_off("bob", WP_COVER_LOAD_TEST), WP_E_INVALID);
     person_add(BENCH_USER, true);
     cover_set(BENCH_USER, WP_COVER_LOAD_TEST);
@@ -882,9 +851,8 @@ static void a_load_test_raises_the_alarm_and_pages_nobody(void **state)
     assert_int_equal(alarms(), 1);
 }
 
-static void the_load_tests_cover_takes_nobody_elses_last_resort(void **state)
+TEST(the_load_tests_cover_takes_nobody_elses_last_resort)
 {
-    (void)state;
     cover_set("bob", WP_COVER_LOAD_TEST);
     send_to("bob");
     assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED desk");
@@ -896,9 +864,8 @@ static void the_load_tests_cover_takes_nobody_elses_last_resort(void **state)
     assert_string_equal(after(DEADLINE_MS), "COVERED desk");
 }
 
-static void a_second_device_does_not_keep_it_from_a_replacement_phone(void **state)
+TEST(a_second_device_does_not_keep_it_from_a_replacement_phone)
 {
-    (void)state;
     send_to("bob");
     deliver("bob");
     pass(DEADLINE_MS);
@@ -914,9 +881,8 @@ static void a_second_device_does_not_keep_it_from_a_replacement_phone(void **sta
     }
 }
 
-static void a_removed_team_is_passed_at_once_and_its_namesake_gets_nothing(void **state)
+TEST(a_removed_team_is_passed_at_once_and_its_namesake_gets_nothing)
 {
-    (void)state;
     join("icu", "bob");
     join("night", "cem");
     cover_set("#icu", "#night");
@@ -937,9 +903,8 @@ static void a_removed_team_is_passed_at_once_and_its_namesake_gets_nothing(void 
     assert_int_equal(waiting_for("fay"), 0);
 }
 
-static void a_cover_who_was_told_with_a_team_still_has_a_turn(void **state)
+TEST(a_cover_who_was_told_with_a_team_still_has_a_turn)
 {
-    (void)state;
     join("night", "cem");
     cover_set("bob", "#night");
     cover_set("#night", "cem");
@@ -950,9 +915,8 @@ static void a_cover_who_was_told_with_a_team_still_has_a_turn(void **state)
     assert_string_equal(after(DEADLINE_MS), "COVERED desk");
 }
 
-static void a_stat_without_a_deadline_does_not_age_out_in_silence(void **state)
+TEST(a_stat_without_a_deadline_does_not_age_out_in_silence)
 {
-    (void)state;
     struct wp_machine_totals totals;
     f.limits.stat_deadline_s = 0;
     fixture_restart(&f);
@@ -965,9 +929,8 @@ static void a_stat_without_a_deadline_does_not_age_out_in_silence(void **state)
     assert_int_equal(waiting_for("desk"), 1);
 }
 
-static void an_upgrade_finds_the_persons_and_leavers_and_keeps_old_rules(void **state)
+TEST(an_upgrade_finds_the_persons_and_leavers_and_keeps_old_rules)
 {
-    (void)state;
     struct wp_machine_limits limits = f.limits;
     fixture_fini(&f);
     fixture_init(&f);
@@ -992,52 +955,4 @@ static void an_upgrade_finds_the_persons_and_leavers_and_keeps_old_rules(void **
     pass(UINT64_C(12) * HOUR_MS);
     assert_int_equal(alarms(), 0);
     assert_int_equal(close_with("old"), WP_OK);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(the_last_resort_follows_three_covers_and_ends_the_chain),
-        TEST(covers_who_cannot_answer_take_no_time_and_are_not_counted),
-        TEST(a_recipient_who_cannot_answer_is_passed_at_once),
-        TEST(a_refused_stat_for_a_known_user_is_escalated_once),
-        TEST(other_refusals_and_those_beyond_the_rate_are_only_traced),
-        TEST(a_decline_moves_on_when_nobody_else_can_answer),
-        TEST(delivery_settles_only_where_no_person_could_acknowledge),
-        TEST(a_display_settles_nothing_for_people_or_with_a_cover),
-        TEST(a_message_that_every_device_rejects_is_refused),
-        TEST(a_notice_follows_to_each_replacement_phone),
-        TEST(acknowledging_a_notice_ends_a_turn_and_not_the_stat),
-        TEST(a_new_phone_with_the_old_name_has_not_had_the_text),
-        TEST(a_member_without_the_text_leaves_the_stat_to_the_others),
-        TEST(a_text_that_is_only_stored_does_not_count_as_seen),
-        TEST(release_020_ends_a_resent_stat_only_under_the_id_of_its_text),
-        TEST(only_release_020_is_taken_to_have_shown_a_delivered_text),
-        TEST(only_its_sender_closes_a_stat_and_everybody_hears_who_did),
-        TEST(a_stat_that_is_closed_before_it_arrives_does_not_escalate),
-        TEST(a_sender_hears_that_a_former_member_does_not_get_it),
-        TEST(the_wake_up_for_a_delayed_message_does_not_speak_of_a_stat),
-        TEST(the_text_follows_if_the_sender_wakes_in_time),
-        TEST(an_integrations_message_does_not_wait_for_a_locked_phone),
-        TEST(an_open_stat_follows_its_team_and_its_covering_team),
-        TEST(the_alarm_lasts_until_an_operator_closes_it),
-        TEST(a_full_shard_tells_the_last_resort_before_it_forgets),
-        TEST(an_overdue_stat_is_one_incident_also_after_a_restart),
-        TEST(a_last_resort_without_a_device_is_one_incident),
-        TEST(the_traces_show_how_full_they_are),
-        TEST(a_team_that_loses_its_last_person_raises_an_alarm),
-        TEST(a_leaver_of_the_directory_is_gone_until_the_return),
-        TEST(a_cover_who_has_left_is_not_shown),
-        TEST(off_duty_ends_at_its_time_and_not_before),
-        TEST(a_stat_does_not_go_to_a_cover_whose_time_is_over),
-        TEST(a_load_test_raises_the_alarm_and_pages_nobody),
-        TEST(the_load_tests_cover_takes_nobody_elses_last_resort),
-        TEST(a_second_device_does_not_keep_it_from_a_replacement_phone),
-        TEST(a_removed_team_is_passed_at_once_and_its_namesake_gets_nothing),
-        TEST(a_cover_who_was_told_with_a_team_still_has_a_turn),
-        TEST(a_stat_without_a_deadline_does_not_age_out_in_silence),
-        TEST(an_upgrade_finds_the_persons_and_leavers_and_keeps_old_rules),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* Push subscriptions in the state machine. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/state/push.h"
 #include "router/state/tables/keys.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"
 
 /* Gives the only phone a subscription, and returns its id. */
@@ -44,9 +40,8 @@ static int first_unwoken(struct fixture *f)
                                                                   : -1;
 }
 
-static void test_an_outcome_counts_only_for_its_own_subscription_and_messages(void **state)
+TEST(test_an_outcome_counts_only_for_its_own_subscription_and_messages)
 {
-    (void)state;
     struct fixture f;
     fixture_init(&f);
     fixture_begin(&f);
@@ -82,11 +77,4 @@ static void test_an_outcome_counts_only_for_its_own_subscription_and_messages(vo
     fixture_apply(&f);
     assert_int_equal(fixture_rows(&f, WP_KEY_PUSH), 0);
     fixture_fini(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_outcome_counts_only_for_its_own_subscription_and_messages)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,13 +2,8 @@
  * return to the device that wrote them. Every step ends with a restart. */
 #include "tests/unit/router/machine_fixture.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
 #include "base/error.h"
+#include "tests/support/test.h"
 
 enum { ANN = 1, BOB }; /* Mailboxes. Ann has the devices 1 and 2, and writes on the first. Bob has one. */
 
@@ -42,6 +37,8 @@ static int end(void **state)
     return 0;
 }
 
+TEST_FIXTURE(NULL, end);
+
 static void submit(struct sender *sender, struct message message)
 {
     fixture_submit(&f, sender, &message);
@@ -64,9 +61,8 @@ static const char *owed_to_ann(uint32_t device)
     return fixture_pending(&f, ANN, device, WP__LANE__ROUTINE);
 }
 
-static void only_what_a_sender_sees_is_reported_as_delivered(void **state)
+TEST(only_what_a_sender_sees_is_reported_as_delivered)
 {
-    (void)state;
     begin_at(3);
     submit(&ann, (struct message){.recipient = "bob", .quiet = true});
     acknowledge(BOB, 1, WP__LANE__ROUTINE, 1);
@@ -83,9 +79,8 @@ static void only_what_a_sender_sees_is_reported_as_delivered(void **state)
     assert_string_equal(receipts(), "1,2");
 }
 
-static void a_quiet_message_that_expires_is_reported(void **state)
+TEST(a_quiet_message_that_expires_is_reported)
 {
-    (void)state;
     struct wp_receipt_view view;
     begin_at(3);
     submit(&ann, (struct message){.recipient = "bob", .ttl_ms = MINUTE_MS, .quiet = true});
@@ -95,9 +90,8 @@ static void a_quiet_message_that_expires_is_reported(void **state)
     assert_int_equal(view.state, WP__RECEIPT_STATE__EXPIRED);
 }
 
-static void a_copy_goes_only_to_the_other_device(void **state)
+TEST(a_copy_goes_only_to_the_other_device)
 {
-    (void)state;
     struct sender bob = {.user = "bob", .device = "d1", .epoch = 1};
     struct wp_pending earlier;
     begin_at(3);
@@ -117,18 +111,16 @@ static void a_copy_goes_only_to_the_other_device(void **state)
     assert_string_equal(receipts(), "");
 }
 
-static void a_note_to_oneself_reaches_every_device(void **state)
+TEST(a_note_to_oneself_reaches_every_device)
 {
-    (void)state;
     begin_at(3);
     submit(&ann, (struct message){.recipient = "ann"});
     assert_string_equal(owed_to_ann(1), "1");
     assert_string_equal(owed_to_ann(2), "1");
 }
 
-static void the_copy_of_an_only_device_is_not_kept(void **state)
+TEST(the_copy_of_an_only_device_is_not_kept)
 {
-    (void)state;
     begin_at(3);
     fixture_device_remove(&f, "ann", "d2");
     submit(&ann, (struct message){.recipient = "ann", .ttl_ms = MINUTE_MS, .quiet = true});
@@ -139,9 +131,8 @@ static void the_copy_of_an_only_device_is_not_kept(void **state)
 }
 
 /* Otherwise each message of its backlog would become a gap in its cursor. */
-static void a_device_with_a_backlog_gets_its_copy_back(void **state)
+TEST(a_device_with_a_backlog_gets_its_copy_back)
 {
-    (void)state;
     struct sender bob = {.user = "bob", .device = "d1", .epoch = 1};
     struct wp_pending copy;
     begin_at(3);
@@ -151,26 +142,11 @@ static void a_device_with_a_backlog_gets_its_copy_back(void **state)
     assert_true(wp_machine_next_pending(f.machine, ANN, 1, WP__LANE__ROUTINE, 100, f.time_ms, &copy));
 }
 
-static void level_2_applies_as_it_did(void **state)
+TEST(level_2_applies_as_it_did)
 {
-    (void)state;
     begin_at(2);
     submit(&ann, (struct message){.recipient = "ann", .quiet = true});
     assert_string_equal(owed_to_ann(1), "1");
     acknowledge(ANN, 1, WP__LANE__ROUTINE, 1);
     assert_string_equal(receipts(), "1");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(only_what_a_sender_sees_is_reported_as_delivered, end),
-        cmocka_unit_test_teardown(a_quiet_message_that_expires_is_reported, end),
-        cmocka_unit_test_teardown(a_copy_goes_only_to_the_other_device, end),
-        cmocka_unit_test_teardown(a_note_to_oneself_reaches_every_device, end),
-        cmocka_unit_test_teardown(the_copy_of_an_only_device_is_not_kept, end),
-        cmocka_unit_test_teardown(a_device_with_a_backlog_gets_its_copy_back, end),
-        cmocka_unit_test_teardown(level_2_applies_as_it_did, end),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

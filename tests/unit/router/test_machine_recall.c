@@ -8,6 +8,7 @@
 #include "router/state/push.h"
 #include "router/state/recall.h"
 #include "router/state/users.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 static const char *const people[] = {"ann", "bob", "cem", "dev", "desk"};
@@ -209,9 +210,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void a_recall_takes_the_place_of_its_message(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(a_recall_takes_the_place_of_its_message)
 {
-    (void)state;
     struct page wrong = sent((struct page){.to = "bob"}), next = sent((struct page){.to = "bob"});
     struct page recall = sent((struct page){"bob", .recalls = &wrong});
     assert_string_equal(undelivered(), "bob");
@@ -228,9 +230,8 @@ static void a_recall_takes_the_place_of_its_message(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_BODY) + fixture_messages(&f) + mailbox("bob")->bytes, 0);
 }
 
-static void only_the_leader_that_queued_it_and_never_sent_it_says_so(void **state)
+TEST(only_the_leader_that_queued_it_and_never_sent_it_says_so)
 {
-    (void)state;
     struct page page = sent((struct page){.to = "#icu"});
     wp_machine_expose(f.machine, mailbox("bob")->number, WP__LANE__ROUTINE, 1);
     struct page recall = sent((struct page){"#icu", WP__LANE__URGENT, .recalls = &page});
@@ -246,9 +247,8 @@ static void only_the_leader_that_queued_it_and_never_sent_it_says_so(void **stat
     assert_string_equal(undelivered(), "");
 }
 
-static void only_the_sender_can_recall(void **state)
+TEST(only_the_sender_can_recall)
 {
-    (void)state;
     struct page page = sent((struct page){.to = "bob", .lane = WP__LANE__STAT, .key = 1});
     assert_int_equal(send_as(&cem, &(struct page){"bob", .recalls = &page}), WP_OK);
     assert_int_equal(recall_as("cem", &page), WP_OK);
@@ -259,9 +259,8 @@ static void only_the_sender_can_recall(void **state)
     assert_string_equal(heard("bob"), "");
 }
 
-static void a_recall_that_is_refused_still_removes_the_message(void **state)
+TEST(a_recall_that_is_refused_still_removes_the_message)
 {
-    (void)state;
     f.limits.mailbox_messages_max = 1;
     assert_int_equal(APPLY(limits, 1, &f.limits), WP_OK);
     struct page page = sent((struct page){.to = "bob"});
@@ -270,9 +269,8 @@ static void a_recall_that_is_refused_still_removes_the_message(void **state)
     assert_int_equal(fixture_messages(&f), 0);
 }
 
-static void a_recalled_stat_stops_and_everybody_who_was_told_hears(void **state)
+TEST(a_recalled_stat_stops_and_everybody_who_was_told_hears)
 {
-    (void)state;
     cover_set("#icu", "cem");
     struct page page = sent((struct page){.to = "#icu", .lane = WP__LANE__STAT});
     pass(DEADLINE_MS);
@@ -288,9 +286,8 @@ static void a_recalled_stat_stops_and_everybody_who_was_told_hears(void **state)
     }
 }
 
-static void a_stat_that_arrives_after_its_recall_does_not_escalate(void **state)
+TEST(a_stat_that_arrives_after_its_recall_does_not_escalate)
 {
-    (void)state;
     struct page page = {.to = "bob", .lane = WP__LANE__STAT};
     fixture_id(&f, f.time_ms, page.id);
     assert_int_equal(recall_as("ann", &page), WP_OK);
@@ -300,9 +297,8 @@ static void a_stat_that_arrives_after_its_recall_does_not_escalate(void **state)
     assert_string_equal(heard("bob"), "RECALLED ann");
 }
 
-static void a_sleeping_phone_learns_whether_another_stat_is_open(void **state)
+TEST(a_sleeping_phone_learns_whether_another_stat_is_open)
 {
-    (void)state;
     struct wp_push_backlog backlog;
     uint64_t bob = mailbox("bob")->number;
     assert_int_equal(APPLY(push_set, bob, 1, "https://push.example/bob"), WP_OK);
@@ -315,9 +311,8 @@ static void a_sleeping_phone_learns_whether_another_stat_is_open(void **state)
     assert_true(backlog.recalled && backlog.no_stat);
 }
 
-static void below_level_3_nothing_is_taken_back(void **state)
+TEST(below_level_3_nothing_is_taken_back)
 {
-    (void)state;
     fixture_fini(&f);
     cluster_start(2);
     struct page page = alert("bob", 1);
@@ -328,9 +323,8 @@ static void below_level_3_nothing_is_taken_back(void **state)
     assert_true(holds("bob", WP__LANE__STAT, 1, &page));
 }
 
-static void a_cancel_ends_the_page_in_any_lane_and_may_be_repeated(void **state)
+TEST(a_cancel_ends_the_page_in_any_lane_and_may_be_repeated)
 {
-    (void)state;
     assert_int_equal(cancel(1, 1), WP_E_UNKNOWN_RECIPIENT);
     for (uint8_t lane = 0; lane < 3; lane++) {
         sent((struct page){"#icu", lane, .key = 1});
@@ -349,9 +343,8 @@ static void a_cancel_ends_the_page_in_any_lane_and_may_be_repeated(void **state)
     assert_true(holds("bob", WP__LANE__STAT, 3, &again));
 }
 
-static void whoever_acknowledged_learns_that_it_ended(void **state)
+TEST(whoever_acknowledged_learns_that_it_ended)
 {
-    (void)state;
     struct page page = alert("bob", 1);
     fixture_acknowledge_one(&f, mailbox("bob")->number, 1, WP__LANE__STAT, 1);
     acknowledge("bob", &page);
@@ -359,9 +352,8 @@ static void whoever_acknowledged_learns_that_it_ended(void **state)
     assert_string_equal(heard("bob"), "ACKNOWLEDGED bob, CANCELLED ann");
 }
 
-static void a_page_replaces_the_last_one_wherever_that_went(void **state)
+TEST(a_page_replaces_the_last_one_wherever_that_went)
 {
-    (void)state;
     struct page first = alert("bob", 1), other = alert("bob", 2);
     assert_int_equal(
         send_as(&ann, &(struct page){"nobody", WP__LANE__STAT, .key = 1}), WP_E_UNKNOWN_RECIPIENT);
@@ -374,9 +366,8 @@ static void a_page_replaces_the_last_one_wherever_that_went(void **state)
     assert_true(holds("bob", WP__LANE__STAT, 2, &other) && holds("cem", WP__LANE__STAT, 1, &second));
 }
 
-static void a_page_that_is_overtaken_ends_at_once(void **state)
+TEST(a_page_that_is_overtaken_ends_at_once)
 {
-    (void)state;
     struct page late = {"bob", WP__LANE__STAT, .key = 1, .order = order_next()};
     struct page newer = alert("cem", 1);
     sent(late);
@@ -392,9 +383,8 @@ static void a_page_that_is_overtaken_ends_at_once(void **state)
     assert_int_equal(stat_rows("bob"), 1);
 }
 
-static void a_page_that_is_replaced_again_and_again_escalates_in_time(void **state)
+TEST(a_page_that_is_replaced_again_and_again_escalates_in_time)
 {
-    (void)state;
     cover_set("bob", "cem");
     struct page page;
     for (uint64_t age_ms = 0; age_ms < 3 * DEADLINE_MS; age_ms += DEADLINE_MS / 4) {
@@ -416,9 +406,8 @@ static void a_page_that_is_replaced_again_and_again_escalates_in_time(void **sta
     assert_int_equal(alarms(), 1);
 }
 
-static void an_older_cancel_spares_a_newer_page(void **state)
+TEST(an_older_cancel_spares_a_newer_page)
 {
-    (void)state;
     uint64_t start = wp_alert_order_next(8, f.time_ms - 2), end = wp_alert_order_next(start, f.time_ms - 1);
     alert("bob", 1);
     assert_int_equal(alert_ask("ann", 1, 1, end), WP_E_UNKNOWN_RECIPIENT);
@@ -445,9 +434,8 @@ static void alert_begun(uint64_t time_s)
     sent(page);
 }
 
-static void the_end_of_an_earlier_alarm_spares_the_page(void **state)
+TEST(the_end_of_an_earlier_alarm_spares_the_page)
 {
-    (void)state;
     const uint64_t start_s = 1772352060;
     alert_begun(start_s);
     alert_begun(0); /* A follow-up. */
@@ -469,9 +457,8 @@ static void the_end_of_an_earlier_alarm_spares_the_page(void **state)
     assert_int_equal(stat_rows("bob"), 0);
 }
 
-static void an_earlier_alarm_that_is_sent_late_does_not_replace_the_page(void **state)
+TEST(an_earlier_alarm_that_is_sent_late_does_not_replace_the_page)
 {
-    (void)state;
     const uint64_t start_s = 1772352060;
     sent((struct page){"bob", WP__LANE__STAT, .key = 1, .time_s = start_s}); /* Nothing announced it. */
     sent((struct page){"cem", WP__LANE__STAT, .key = 1, .time_s = start_s - 60});
@@ -491,9 +478,8 @@ static void an_earlier_alarm_that_is_sent_late_does_not_replace_the_page(void **
     assert_int_equal(stat_rows("dev"), 1);
 }
 
-static void a_client_that_repeats_several_cancels_keeps_its_last_page(void **state)
+TEST(a_client_that_repeats_several_cancels_keeps_its_last_page)
 {
-    (void)state;
     alert("bob", 1);
     for (uint8_t id = 1; id <= 10; id++) {
         assert_int_equal(cancel(1, id), WP_OK);
@@ -506,17 +492,15 @@ static void a_client_that_repeats_several_cancels_keeps_its_last_page(void **sta
     assert_int_equal(stat_rows("bob"), 1);
 }
 
-static void a_refused_copy_below_stat_replaces_nothing(void **state)
+TEST(a_refused_copy_below_stat_replaces_nothing)
 {
-    (void)state;
     struct page first = alert("bob", 1);
     sent((struct page){"nobody", .key = 1, .team = "icu"});
     assert_true(holds("bob", WP__LANE__STAT, 1, &first));
 }
 
-static void an_alarm_that_alternates_between_lanes_escalates_in_time(void **state)
+TEST(an_alarm_that_alternates_between_lanes_escalates_in_time)
 {
-    (void)state;
     alert("bob", 1);
     pass(DEADLINE_MS / 2);
     sent((struct page){"bob", WP__LANE__URGENT, .key = 1});
@@ -531,9 +515,8 @@ static void an_alarm_that_alternates_between_lanes_escalates_in_time(void **stat
     assert_int_equal(alarms(), 0);
 }
 
-static void a_recall_is_traced_in_a_lane_that_is_not(void **state)
+TEST(a_recall_is_traced_in_a_lane_that_is_not)
 {
-    (void)state;
     struct page page = sent((struct page){.to = "bob"});
     assert_null(wp_trace_newest(f.machine, page.id));
     assert_int_equal(recall_as("ann", &page), WP_OK);
@@ -547,9 +530,8 @@ static void a_recall_is_traced_in_a_lane_that_is_not(void **state)
     assert_null(wp_trace_newest(f.machine, page.id));
 }
 
-static void a_table_full_of_pages_keeps_recent_cancels(void **state)
+TEST(a_table_full_of_pages_keeps_recent_cancels)
 {
-    (void)state;
     for (uint32_t key = 1; key <= WP_ALERTS_MAX; key++) {
         sent((struct page){"#icu", .key = key});
     }
@@ -561,9 +543,8 @@ static void a_table_full_of_pages_keeps_recent_cancels(void **state)
     assert_int_equal(f.machine->alerts.by_key.count, WP_ALERTS_MAX);
 }
 
-static void a_full_table_forgets_keys_without_a_page_first(void **state)
+TEST(a_full_table_forgets_keys_without_a_page_first)
 {
-    (void)state;
     alert("bob", 1);
     for (uint32_t key = 2; key <= WP_ALERTS_MAX + 10; key++) {
         cancel(key, 1);
@@ -571,34 +552,4 @@ static void a_full_table_forgets_keys_without_a_page_first(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_ALERT), WP_ALERTS_MAX);
     assert_int_equal(f.machine->alerts.by_key.count, WP_ALERTS_MAX);
     assert_int_equal(cancel(1, 1), WP_OK);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(a_recall_takes_the_place_of_its_message),
-        TEST(only_the_leader_that_queued_it_and_never_sent_it_says_so),
-        TEST(only_the_sender_can_recall),
-        TEST(a_recall_that_is_refused_still_removes_the_message),
-        TEST(a_recalled_stat_stops_and_everybody_who_was_told_hears),
-        TEST(a_stat_that_arrives_after_its_recall_does_not_escalate),
-        TEST(a_sleeping_phone_learns_whether_another_stat_is_open),
-        TEST(below_level_3_nothing_is_taken_back),
-        TEST(a_cancel_ends_the_page_in_any_lane_and_may_be_repeated),
-        TEST(whoever_acknowledged_learns_that_it_ended),
-        TEST(a_page_replaces_the_last_one_wherever_that_went),
-        TEST(a_page_that_is_overtaken_ends_at_once),
-        TEST(a_page_that_is_replaced_again_and_again_escalates_in_time),
-        TEST(an_older_cancel_spares_a_newer_page),
-        TEST(the_end_of_an_earlier_alarm_spares_the_page),
-        TEST(an_earlier_alarm_that_is_sent_late_does_not_replace_the_page),
-        TEST(a_client_that_repeats_several_cancels_keeps_its_last_page),
-        TEST(a_refused_copy_below_stat_replaces_nothing),
-        TEST(an_alarm_that_alternates_between_lanes_escalates_in_time),
-        TEST(a_recall_is_traced_in_a_lane_that_is_not),
-        TEST(a_table_full_of_pages_keeps_recent_cancels),
-        TEST(a_full_table_forgets_keys_without_a_page_first),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "router/report/scan.h"
 #include "router/state/machine_inner.h"
 #include "router/state/tables/keys.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define STAT WP__LANE__STAT
@@ -301,6 +302,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 static struct page overdue_sent(void)
 {
     struct page page = SENT("bob", STAT);
@@ -309,9 +312,8 @@ static struct page overdue_sent(void)
     return page;
 }
 
-static void a_stat_takes_over_with_the_alarm_on_and_in_its_place(void **state)
+TEST(a_stat_takes_over_with_the_alarm_on_and_in_its_place)
 {
-    (void)state;
     struct page first = overdue_sent();
     pass(DEADLINE_MS / 2);
     struct page second = SENT("bob", STAT);
@@ -339,9 +341,8 @@ static int forward(const char *user, const struct page *page, const char *person
     return apply(WP_COMMAND_FORWARD, &command.base);
 }
 
-static void a_correction_follows_a_forward(void **state)
+TEST(a_correction_follows_a_forward)
 {
-    (void)state;
     struct page first = SENT("bob", STAT);
     assert_int_equal(forward("dev", &first, "eva", false), WP_E_NOT_FOUND);
     assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
@@ -360,9 +361,8 @@ static void a_correction_follows_a_forward(void **state)
     assert_string_equal(heard("dev"), "CANCELLED lab");
 }
 
-static void a_forward_outlasts_the_recall_of_another(void **state)
+TEST(a_forward_outlasts_the_recall_of_another)
 {
-    (void)state;
     struct page first = overdue_sent();
     assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
     assert_int_equal(forward("cem", &first, "dev", false), WP_OK);
@@ -372,18 +372,16 @@ static void a_forward_outlasts_the_recall_of_another(void **state)
     assert_string_equal(holders(&second), "bob cem dev eva");
 }
 
-static void a_forward_that_crosses_the_correction_brings_it(void **state)
+TEST(a_forward_that_crosses_the_correction_brings_it)
 {
-    (void)state;
     struct page first = SENT("bob", ROUTINE), second = SENT("bob", ROUTINE);
     assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
     assert_string_equal(heard("dev"), "REPLACED lab");
     assert_string_equal(holders(&second), "bob dev");
 }
 
-static void no_correction_follows_a_forward_that_was_taken_back(void **state)
+TEST(no_correction_follows_a_forward_that_was_taken_back)
 {
-    (void)state;
     struct page first = SENT("bob", STAT);
     assert_int_equal(forward("bob", &first, "dev", false), WP_OK);
     assert_int_equal(forward("dev", &first, "eva", false), WP_OK);
@@ -399,9 +397,8 @@ static void no_correction_follows_a_forward_that_was_taken_back(void **state)
     assert_int_equal(forward("bob", &other, "dev", false), WP_E_NOT_FOUND);
 }
 
-static void the_alarm_stays_on_without_a_deadline(void **state)
+TEST(the_alarm_stays_on_without_a_deadline)
 {
-    (void)state;
     f.limits.stat_deadline_s = 0;
     assert_int_equal(APPLY(limits, 1, &f.limits), WP_OK);
     struct page first = SENT("bob", STAT);
@@ -413,9 +410,8 @@ static void the_alarm_stays_on_without_a_deadline(void **state)
     assert_string_equal(holders(&second), "bob cem");
 }
 
-static void a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers(void **state)
+TEST(a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers)
 {
-    (void)state;
     struct page first = overdue_sent(), second = SENT("bob", URGENT);
     assert_int_equal(alarms(), 1);
     assert_string_equal(holders(&second), "bob cem");
@@ -432,9 +428,8 @@ static void a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers(void 
     assert_string_equal(holders(&fourth), "bob cem desk");
 }
 
-static void a_cancel_ends_the_stat_that_a_lower_lane_left_open(void **state)
+TEST(a_cancel_ends_the_stat_that_a_lower_lane_left_open)
 {
-    (void)state;
     struct page first = overdue_sent(), second = SENT("bob", URGENT);
     pass(0);
     assert_true(cancel(0));
@@ -443,9 +438,8 @@ static void a_cancel_ends_the_stat_that_a_lower_lane_left_open(void **state)
     assert_string_equal(holders(&next), "dev");
 }
 
-static void a_cancel_that_is_overtaken_ends_only_the_stat_before_it(void **state)
+TEST(a_cancel_that_is_overtaken_ends_only_the_stat_before_it)
 {
-    (void)state;
     struct page first = SENT("bob", STAT);
     uint64_t between = order_next();
     struct page second = SENT("bob", URGENT);
@@ -453,9 +447,8 @@ static void a_cancel_that_is_overtaken_ends_only_the_stat_before_it(void **state
     assert_true(state_of(&first) == WP_PAGE_RECALLED && state_of(&second) == WP_PAGE_ROUTING);
 }
 
-static void a_stat_that_is_overtaken_by_its_correction_stays_open(void **state)
+TEST(a_stat_that_is_overtaken_by_its_correction_stays_open)
 {
-    (void)state;
     struct page first = {.to = "bob", .lane = STAT};
     announce(&first);
     previous_ask(0);
@@ -467,9 +460,8 @@ static void a_stat_that_is_overtaken_by_its_correction_stays_open(void **state)
     assert_true(cancel(0) && state_of(&first) == WP_PAGE_RECALLED);
 }
 
-static void another_address_does_not_leave_the_readers_behind(void **state)
+TEST(another_address_does_not_leave_the_readers_behind)
 {
-    (void)state;
     overdue_sent();
     previous_ask(0);
     assert_string_equal(previous.readers, "cem bob");
@@ -483,9 +475,8 @@ static void another_address_does_not_leave_the_readers_behind(void **state)
     assert_int_equal(alarms(), 0);
 }
 
-static void whoever_acted_on_the_old_value_gets_the_correction(void **state)
+TEST(whoever_acted_on_the_old_value_gets_the_correction)
 {
-    (void)state;
     struct page first = overdue_sent();
     acknowledge("cem", &first);
     pass(UINT64_C(3) * DAY_MS);
@@ -506,9 +497,8 @@ static void whoever_acted_on_the_old_value_gets_the_correction(void **state)
     assert_string_equal(holders(&fourth), "bob");
 }
 
-static void a_former_member_gets_it_and_a_leaver_does_not(void **state)
+TEST(a_former_member_gets_it_and_a_leaver_does_not)
 {
-    (void)state;
     static const char *const members[] = {"bob", "dev", "eva"};
     assert_int_equal(APPLY(team_add, "icu"), WP_OK);
     assert_int_equal(APPLY(team_open, "icu", true), WP_OK);
@@ -533,9 +523,8 @@ static void role_apply(Wp__CommandRole__Action action, const char *holder)
     assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
 }
 
-static void a_former_holder_gets_it(void **state)
+TEST(a_former_holder_gets_it)
 {
-    (void)state;
     role_apply(WP__COMMAND_ROLE__ACTION__ADD, "");
     role_apply(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "dev");
     struct page first = SENT("%cardio", STAT);
@@ -545,9 +534,8 @@ static void a_former_holder_gets_it(void **state)
     assert_string_equal(holders(&second), "dev eva");
 }
 
-static void a_refused_correction_reaches_the_readers(void **state)
+TEST(a_refused_correction_reaches_the_readers)
 {
-    (void)state;
     struct page first = overdue_sent();
     struct page second = SENT("nobody", URGENT, .refusal = WP_E_UNKNOWN_RECIPIENT);
     pass(0);
@@ -558,9 +546,8 @@ static void a_refused_correction_reaches_the_readers(void **state)
     assert_true(state_of(&first) == WP_PAGE_RECALLED && alarms() == 1);
 }
 
-static void a_page_without_text_takes_over_only_from_another(void **state)
+TEST(a_page_without_text_takes_over_only_from_another)
 {
-    (void)state;
     struct page first = SENT("bob", STAT), second = SENT("bob", STAT, .refusal = WP_E_NOT_TEXT);
     assert_int_equal(state_of(&first), WP_PAGE_WAITING);
     struct page third = SENT("nobody", STAT, .refusal = WP_E_UNKNOWN_RECIPIENT, .no_parts = true);
@@ -573,18 +560,16 @@ static void a_page_without_text_takes_over_only_from_another(void **state)
     assert_true(cancel(0) && state_of(&fourth) == WP_PAGE_RECALLED && alarms() == 0);
 }
 
-static void a_page_without_text_leaves_an_urgent_one_queued(void **state)
+TEST(a_page_without_text_leaves_an_urgent_one_queued)
 {
-    (void)state;
     struct page first = SENT("bob", URGENT);
     SENT("bob", URGENT, .refusal = WP_E_NOT_TEXT);
     pass(URGENT_MS);
     assert_string_equal(holders(&first), "bob desk");
 }
 
-static void a_page_for_an_integration_takes_over_only_from_another(void **state)
+TEST(a_page_for_an_integration_takes_over_only_from_another)
 {
-    (void)state;
     fixture_user(&f, "display", 1);
     fixture_attach_now(&f, "display", "d1");
     struct page first = overdue_sent(), second = SENT("display", STAT, .plain = true);
@@ -597,9 +582,8 @@ static void a_page_for_an_integration_takes_over_only_from_another(void **state)
     assert_true(cancel(0) && alarms() == 0);
 }
 
-static void a_delivery_does_not_settle_what_its_readers_can_acknowledge(void **state)
+TEST(a_delivery_does_not_settle_what_its_readers_can_acknowledge)
 {
-    (void)state;
     SENT("bob", STAT);
     struct page second = SENT("old", STAT);
     fixture_acknowledge_one(&f, mailbox("old")->number, 1, STAT, 1);
@@ -607,9 +591,8 @@ static void a_delivery_does_not_settle_what_its_readers_can_acknowledge(void **s
     assert_true(wp_page_overdue(state_of(&second)));
 }
 
-static void an_update_inherits_the_wait_of_an_urgent_page(void **state)
+TEST(an_update_inherits_the_wait_of_an_urgent_page)
 {
-    (void)state;
     static const Wp__Lane lanes[] = {URGENT, ROUTINE, ROUTINE};
     struct page page = SENT("bob", URGENT);
     for (size_t i = 0; i < 3; i++) {
@@ -622,9 +605,8 @@ static void an_update_inherits_the_wait_of_an_urgent_page(void **state)
     assert_string_equal(holders(&page), "bob desk");
 }
 
-static void no_wait_passes_from_a_delivered_page_or_to_a_stat(void **state)
+TEST(no_wait_passes_from_a_delivered_page_or_to_a_stat)
 {
-    (void)state;
     SENT("bob", URGENT);
     fixture_acknowledge_one(&f, mailbox("bob")->number, 1, URGENT, 1);
     struct page page = SENT("bob", ROUTINE);
@@ -637,9 +619,8 @@ static void no_wait_passes_from_a_delivered_page_or_to_a_stat(void **state)
     assert_int_equal(state_of(&page), WP_PAGE_WAITING);
 }
 
-static void a_condition_that_begins_again_has_no_earlier_readers(void **state)
+TEST(a_condition_that_begins_again_has_no_earlier_readers)
 {
-    (void)state;
     struct page first = SENT("dev", STAT, .time_s = START_S);
     acknowledge("dev", &first);
     struct page update = SENT("eva", STAT, .seen_s = START_S + 10);
@@ -652,9 +633,8 @@ static void a_condition_that_begins_again_has_no_earlier_readers(void **state)
     assert_string_equal(holders(&update), "bob eva");
 }
 
-static void another_condition_replaces_nothing(void **state)
+TEST(another_condition_replaces_nothing)
 {
-    (void)state;
     struct page first = SENT("dev", STAT);
     SENT("dev", URGENT);
     struct page other = SENT("bob", URGENT, .condition = 1);
@@ -663,9 +643,8 @@ static void another_condition_replaces_nothing(void **state)
     assert_int_equal(state_of(&first), WP_PAGE_WAITING);
 }
 
-static void a_readers_copy_is_no_delivery_to_the_recipient(void **state)
+TEST(a_readers_copy_is_no_delivery_to_the_recipient)
 {
-    (void)state;
     SENT("dev", URGENT);
     struct page second = SENT("bob", URGENT);
     fixture_acknowledge_one(&f, mailbox("dev")->number, 1, URGENT, 2);
@@ -690,9 +669,8 @@ static struct page correction_misses_the_cover(void)
     return correction;
 }
 
-static void a_correction_waits_for_whoever_acknowledged(void **state)
+TEST(a_correction_waits_for_whoever_acknowledged)
 {
-    (void)state;
     struct page correction = correction_misses_the_cover();
     pass(URGENT_MS - 1);
     assert_string_equal(holders(&correction), "cem");
@@ -753,9 +731,8 @@ static void cover_acknowledges(void)
     acknowledge("cem", &stat);
 }
 
-static void each_correction_is_followed_to_the_owner_for_a_day(void **state)
+TEST(each_correction_is_followed_to_the_owner_for_a_day)
 {
-    (void)state;
     cover_acknowledges();
     pass(UINT64_C(3) * DAY_MS);
     assert_string_equal(correction_misses(), "@cem");
@@ -769,17 +746,15 @@ static void each_correction_is_followed_to_the_owner_for_a_day(void **state)
     assert_string_equal(correction_misses(), "");
 }
 
-static void an_owner_is_named_although_it_has_reached_nobody(void **state)
+TEST(an_owner_is_named_although_it_has_reached_nobody)
 {
-    (void)state;
     cover_acknowledges();
     struct page correction = SENT("bob", URGENT);
     assert_string_equal(desk_calls(&correction), "@cem");
 }
 
-static void a_missed_correction_is_not_merged_into_a_flood(void **state)
+TEST(a_missed_correction_is_not_merged_into_a_flood)
 {
-    (void)state;
     cover_acknowledges();
     for (uint32_t i = 0; i < 20; i++) {
         SENT("eva", URGENT, .has_no_key = true, .announced = true);
@@ -788,9 +763,8 @@ static void a_missed_correction_is_not_merged_into_a_flood(void **state)
     assert_string_equal(correction_misses(), "@cem");
 }
 
-static void a_readers_notice_does_not_stand_for_a_holders_text(void **state)
+TEST(a_readers_notice_does_not_stand_for_a_holders_text)
 {
-    (void)state;
     role_apply(WP__COMMAND_ROLE__ACTION__ADD, "");
     SENT("bob", URGENT);
     Wp__RoleEntry step = WP__ROLE_ENTRY__INIT, *steps = &step;
@@ -807,9 +781,8 @@ static void a_readers_notice_does_not_stand_for_a_holders_text(void **state)
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTING);
 }
 
-static void a_page_in_another_lane_keeps_the_owner(void **state)
+TEST(a_page_in_another_lane_keeps_the_owner)
 {
-    (void)state;
     cover_acknowledges();
     struct page stat = SENT("bob", STAT);
     acknowledge("bob", &stat);
@@ -820,9 +793,8 @@ static void a_page_in_another_lane_keeps_the_owner(void **state)
     assert_string_equal(correction_misses(), "@cem");
 }
 
-static void everybody_who_acknowledged_is_named(void **state)
+TEST(everybody_who_acknowledged_is_named)
 {
-    (void)state;
     SENT("dev", STAT);
     SENT("eva", STAT);
     struct page stat = SENT("bob", STAT);
@@ -833,9 +805,8 @@ static void everybody_who_acknowledged_is_named(void **state)
     assert_string_equal(missed_by(&correction), "@eva@dev");
 }
 
-static void a_notice_without_the_text_does_not_reach_an_owner(void **state)
+TEST(a_notice_without_the_text_does_not_reach_an_owner)
 {
-    (void)state;
     cover_acknowledges();
     struct page correction = SENT("bob", URGENT, .no_parts = true);
     fetch("cem", URGENT);
@@ -853,27 +824,24 @@ static void new_phone_fetches(const char *user)
         &f, mailbox(user)->number, newest_phone(user)->number, URGENT, mailbox(user)->lanes[URGENT].tail);
 }
 
-static void a_key_part_for_a_lost_phone_does_not_reach_an_owner(void **state)
+TEST(a_key_part_for_a_lost_phone_does_not_reach_an_owner)
 {
-    (void)state;
     cover_acknowledges();
     struct page correction = SENT("bob", URGENT);
     new_phone_fetches("cem");
     assert_string_equal(missed_by(&correction), "@cem");
 }
 
-static void a_correction_ends_when_whoever_acknowledged_has_it(void **state)
+TEST(a_correction_ends_when_whoever_acknowledged_has_it)
 {
-    (void)state;
     struct page correction = correction_misses_the_cover();
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTING);
     fetch("cem", URGENT);
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
 }
 
-static void an_update_of_a_correction_waits_in_its_place(void **state)
+TEST(an_update_of_a_correction_waits_in_its_place)
 {
-    (void)state;
     correction_misses_the_cover();
     pass(URGENT_MS / 2);
     struct page update = SENT("bob", ROUTINE);
@@ -882,9 +850,8 @@ static void an_update_of_a_correction_waits_in_its_place(void **state)
     assert_string_equal(holders(&update), "cem desk");
 }
 
-static void a_fallback_that_had_the_earlier_text_is_told_that_it_reached_nobody(void **state)
+TEST(a_fallback_that_had_the_earlier_text_is_told_that_it_reached_nobody)
 {
-    (void)state;
     SENT("desk", URGENT);
     struct page correction = SENT("bob", URGENT);
     fetch("desk", URGENT);
@@ -894,9 +861,8 @@ static void a_fallback_that_had_the_earlier_text_is_told_that_it_reached_nobody(
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
 }
 
-static void a_raised_lane_is_not_refused_for_the_stat_limit(void **state)
+TEST(a_raised_lane_is_not_refused_for_the_stat_limit)
 {
-    (void)state;
     f.limits.stat_per_minute_max = 1;
     assert_int_equal(APPLY(limits, 1, &f.limits), WP_OK);
     SENT("bob", STAT);
@@ -906,9 +872,8 @@ static void a_raised_lane_is_not_refused_for_the_stat_limit(void **state)
     assert_int_equal(previous.gravity, wp_alert_gravity(URGENT, 3));
 }
 
-static void the_text_is_kept_for_a_minute_after_an_answer(void **state)
+TEST(the_text_is_kept_for_a_minute_after_an_answer)
 {
-    (void)state;
     struct page page = SENT("bob", STAT);
     acknowledge("bob", &page);
     pass(MINUTE_MS - 1);
@@ -927,9 +892,8 @@ static void time_step(int64_t step_ms)
     f.time_ms = correction.time_ms;
 }
 
-static void the_text_outlasts_a_step_forward(void **state)
+TEST(the_text_outlasts_a_step_forward)
 {
-    (void)state;
     struct page page = SENT("bob", STAT);
     acknowledge("bob", &page);
     time_step(HOUR_MS);
@@ -939,9 +903,8 @@ static void the_text_outlasts_a_step_forward(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
 }
 
-static void a_correction_that_ends_the_minute_deletes_the_text(void **state)
+TEST(a_correction_that_ends_the_minute_deletes_the_text)
 {
-    (void)state;
     struct page page = SENT("bob", STAT);
     acknowledge("bob", &page);
     f.time_ms += MINUTE_MS;
@@ -949,9 +912,8 @@ static void a_correction_that_ends_the_minute_deletes_the_text(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
 }
 
-static void a_page_stands_while_it_is_answered_or_under_way(void **state)
+TEST(a_page_stands_while_it_is_answered_or_under_way)
 {
-    (void)state;
     SENT("bob", STAT);
     pass(DAY_MS - 1);
     previous_ask(0);
@@ -972,9 +934,8 @@ static void a_page_stands_while_it_is_answered_or_under_way(void **state)
     assert_false(previous.stands);
 }
 
-static void an_end_in_the_second_of_a_start_is_doubted_if_another_alarm_lacks_one(void **state)
+TEST(an_end_in_the_second_of_a_start_is_doubted_if_another_alarm_lacks_one)
 {
-    (void)state;
     SENT("bob", STAT, .time_s = START_S);
     assert_true(cancel(START_S));
     SENT("bob", STAT, .time_s = START_S + 10);
@@ -996,9 +957,8 @@ static bool cancel_seen(uint64_t seen_s, bool resent)
     return alert_apply(ask) == WP_OK;
 }
 
-static void an_end_with_its_last_observation_is_doubted_only_for_a_day_after_another(void **state)
+TEST(an_end_with_its_last_observation_is_doubted_only_for_a_day_after_another)
 {
-    (void)state;
     SENT("bob", STAT, .time_s = START_S);
     assert_true(cancel_seen(START_S - 5, false));
     SENT("bob", STAT, .time_s = START_S + 10);
@@ -1009,9 +969,8 @@ static void an_end_with_its_last_observation_is_doubted_only_for_a_day_after_ano
     assert_true(cancel_seen(START_S + 89995, false));
 }
 
-static void a_follow_up_dates_an_alarm_whose_start_did_not_page(void **state)
+TEST(a_follow_up_dates_an_alarm_whose_start_did_not_page)
 {
-    (void)state;
     struct page page = SENT("bob", STAT, .seen_s = START_S + 30);
     pass(0);
     assert_false(cancel(START_S + 10));
@@ -1024,9 +983,8 @@ static void a_follow_up_dates_an_alarm_whose_start_did_not_page(void **state)
     assert_true(cancel(START_S + 40));
 }
 
-static void a_late_follow_up_replaces_nothing(void **state)
+TEST(a_late_follow_up_replaces_nothing)
 {
-    (void)state;
     struct page page = SENT("bob", STAT, .time_s = START_S);
     previous_ask(START_S - 5);
     assert_true(previous.late);
@@ -1040,9 +998,8 @@ static void a_late_follow_up_replaces_nothing(void **state)
 }
 
 /* After a restore, a laboratory resends a result whose correction has arrived already. */
-static void a_late_stat_ends_with_the_next_correction(void **state)
+TEST(a_late_stat_ends_with_the_next_correction)
 {
-    (void)state;
     SENT("bob", URGENT, .seen_s = START_S);
     struct page late = SENT("bob", STAT, .seen_s = START_S - 5);
     pass(DEADLINE_MS);
@@ -1054,9 +1011,8 @@ static void a_late_stat_ends_with_the_next_correction(void **state)
     assert_string_equal(holders(&correction), "bob cem");
 }
 
-static void an_alarm_from_days_ago_ends_no_newer_page(void **state)
+TEST(an_alarm_from_days_ago_ends_no_newer_page)
 {
-    (void)state;
     struct page page = SENT("bob", STAT, .time_s = START_S);
     assert_false(cancel(START_S - 200000));
     struct page old = SENT("dev", STAT, .time_s = START_S - 200000);
@@ -1064,27 +1020,24 @@ static void an_alarm_from_days_ago_ends_no_newer_page(void **state)
     assert_true(state_of(&old) == WP_PAGE_RECALLED && state_of(&page) == WP_PAGE_WAITING);
 }
 
-static void a_page_that_is_dated_after_a_cancel_outlives_it(void **state)
+TEST(a_page_that_is_dated_after_a_cancel_outlives_it)
 {
-    (void)state;
     struct page page = {"bob", STAT, .order = order_next(), .time_s = START_S, .announced = true};
     assert_false(cancel(START_S - 1));
     page = sent(page);
     assert_int_equal(state_of(&page), WP_PAGE_WAITING);
 }
 
-static void a_cancel_on_another_connection_must_come_after_the_page_was_known(void **state)
+TEST(a_cancel_on_another_connection_must_come_after_the_page_was_known)
 {
-    (void)state;
     /* The page's gateway is 50 ms behind, and the cancel reached its own gateway 20 ms before the page. */
     SENT("bob", STAT, .order = wp_alert_order_next(8, f.time_ms - 50));
     assert_false(cancel_with(wp_alert_order_next(9, f.time_ms - 20), 0, false));
     assert_true(cancel_with(wp_alert_order_next(9, f.time_ms), 0, false));
 }
 
-static void a_cancel_that_is_sent_again_needs_a_time(void **state)
+TEST(a_cancel_that_is_sent_again_needs_a_time)
 {
-    (void)state;
     struct page page = SENT("bob", STAT, .time_s = START_S);
     pass(5000);
     assert_false(cancel_with(wp_alert_order_next(9, f.time_ms), 0, true));
@@ -1092,9 +1045,8 @@ static void a_cancel_that_is_sent_again_needs_a_time(void **state)
     assert_true(cancel_with(wp_alert_order_next(9, f.time_ms), START_S + 1, true));
 }
 
-static void a_cancel_from_a_clock_that_was_ahead_ends_no_later_page(void **state)
+TEST(a_cancel_from_a_clock_that_was_ahead_ends_no_later_page)
 {
-    (void)state;
     assert_false(cancel_with(wp_alert_order_next(9, f.time_ms + HOUR_MS), 0, false));
     struct page page = SENT("bob", STAT);
     assert_int_equal(state_of(&page), WP_PAGE_WAITING);
@@ -1102,9 +1054,8 @@ static void a_cancel_from_a_clock_that_was_ahead_ends_no_later_page(void **state
 }
 
 /* The gateways' time ran on through an outage that the routers' clocks did not show. */
-static void a_cancel_ends_a_page_that_was_stamped_ahead(void **state)
+TEST(a_cancel_ends_a_page_that_was_stamped_ahead)
 {
-    (void)state;
     struct page page = SENT("bob", STAT, .order = wp_alert_order_next(8, f.time_ms + 4000));
     assert_false(cancel_with(wp_alert_order_next(9, f.time_ms - 20), 0, false));
     pass(3500);
@@ -1112,17 +1063,15 @@ static void a_cancel_ends_a_page_that_was_stamped_ahead(void **state)
     assert_int_equal(state_of(&page), WP_PAGE_RECALLED);
 }
 
-static void a_stamp_from_before_a_step_back_ends_no_page_that_overtook_it(void **state)
+TEST(a_stamp_from_before_a_step_back_ends_no_page_that_overtook_it)
 {
-    (void)state;
     struct page page = SENT("bob", STAT);
     assert_false(cancel_with(wp_alert_order_next(9, f.time_ms + HOUR_MS), 0, false));
     assert_int_equal(state_of(&page), WP_PAGE_WAITING);
 }
 
-static void without_times_one_connection_keeps_its_order(void **state)
+TEST(without_times_one_connection_keeps_its_order)
 {
-    (void)state;
     struct page overtaken = {.to = "bob", .lane = STAT};
     announce(&overtaken);
     assert_true(cancel(0));
@@ -1134,9 +1083,8 @@ static void without_times_one_connection_keeps_its_order(void **state)
     assert_true(cancel(0) && state_of(&page) == WP_PAGE_RECALLED);
 }
 
-static void a_page_in_flight_during_a_step_forward_outlives_the_cancel_before_it(void **state)
+TEST(a_page_in_flight_during_a_step_forward_outlives_the_cancel_before_it)
 {
-    (void)state;
     assert_false(cancel(0));
     uint64_t stamp = order_next();
     time_step(HOUR_MS);
@@ -1144,9 +1092,8 @@ static void a_page_in_flight_during_a_step_forward_outlives_the_cancel_before_it
     assert_int_equal(state_of(&page), WP_PAGE_WAITING);
 }
 
-static void a_page_in_flight_during_a_step_back_does_not_replace_the_next(void **state)
+TEST(a_page_in_flight_during_a_step_back_does_not_replace_the_next)
 {
-    (void)state;
     uint64_t stamp = order_next();
     struct page next = SENT("bob", STAT);
     time_step(-(int64_t)HOUR_MS);
@@ -1154,9 +1101,8 @@ static void a_page_in_flight_during_a_step_back_does_not_replace_the_next(void *
     assert_true(state_of(&overtaken) == WP_PAGE_RECALLED && state_of(&next) == WP_PAGE_WAITING);
 }
 
-static void a_cancel_in_flight_during_a_step_keeps_its_place(void **state)
+TEST(a_cancel_in_flight_during_a_step_keeps_its_place)
 {
-    (void)state;
     for (int64_t sign = -1; sign <= 1; sign += 2) {
         order = (uint64_t)(9 + sign); /* Devices reconnect after a step. */
         uint64_t before = order_next();
@@ -1190,9 +1136,8 @@ static void attempts_send(struct page *first, struct page *repeat)
     *repeat = sent(*repeat);
 }
 
-static void a_raised_repeat_does_not_replace_its_first_attempt(void **state)
+TEST(a_raised_repeat_does_not_replace_its_first_attempt)
 {
-    (void)state;
     struct page earlier = SENT("dev", STAT);
     struct page first = {.lane = ROUTINE}, repeat = {.lane = STAT, .lanes_raised = 2};
     attempts_send(&first, &repeat);
@@ -1203,9 +1148,8 @@ static void a_raised_repeat_does_not_replace_its_first_attempt(void **state)
     assert_true(state_of(&first) == WP_PAGE_RECALLED && state_of(&repeat) == WP_PAGE_RECALLED);
 }
 
-static void a_repeat_in_a_lower_lane_ends_only_with_the_stat(void **state)
+TEST(a_repeat_in_a_lower_lane_ends_only_with_the_stat)
 {
-    (void)state;
     struct page first = {.lane = STAT, .lanes_raised = 2}, repeat = {.lane = ROUTINE};
     attempts_send(&first, &repeat);
     previous_ask(0);
@@ -1217,9 +1161,8 @@ static void a_repeat_in_a_lower_lane_ends_only_with_the_stat(void **state)
     assert_true(state_of(&first) == WP_PAGE_RECALLED && state_of(&repeat) == WP_PAGE_RECALLED);
 }
 
-static void a_raised_repeat_of_a_replaced_page_ends_at_once(void **state)
+TEST(a_raised_repeat_of_a_replaced_page_ends_at_once)
 {
-    (void)state;
     team_make();
     struct page first = SENT("#icu", ROUTINE, .member = "bob"), update = SENT("dev", ROUTINE);
     struct page repeat = SENT("#icu", STAT, .lanes_raised = 2, .member = "eva", .repeats = &first);
@@ -1251,9 +1194,8 @@ static json_int_t reported(const char *figure)
     return value;
 }
 
-static void a_correction_does_not_shorten_the_response_time(void **state)
+TEST(a_correction_does_not_shorten_the_response_time)
 {
-    (void)state;
     SENT("bob", STAT);
     pass(DEADLINE_MS);
     struct page correction = SENT("dev", STAT);
@@ -1272,9 +1214,8 @@ static void a_correction_does_not_shorten_the_response_time(void **state)
     assert_int_equal(reported("median_ms"), DEADLINE_MS + 7000);
 }
 
-static void a_cancel_does_not_hide_an_overdue_stat_from_the_report(void **state)
+TEST(a_cancel_does_not_hide_an_overdue_stat_from_the_report)
 {
-    (void)state;
     SENT("bob", STAT);
     pass(DEADLINE_MS);
     assert_true(cancel(0));
@@ -1286,9 +1227,8 @@ static void a_cancel_does_not_hide_an_overdue_stat_from_the_report(void **state)
     assert_int_equal(reported("p90_ms"), -1);
 }
 
-static void a_scan_goes_on_after_dropped_traces_and_reports_their_loss(void **state)
+TEST(a_scan_goes_on_after_dropped_traces_and_reports_their_loss)
 {
-    (void)state;
     for (uint32_t i = 0; i < WP_SCAN_TRACES_MAX + 500; i++) {
         SENT("bob", STAT);
     }
@@ -1315,9 +1255,8 @@ static void a_scan_goes_on_after_dropped_traces_and_reports_their_loss(void **st
     wp__stat_batch__free_unpacked(rest, NULL);
 }
 
-static void a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out(void **state)
+TEST(a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out)
 {
-    (void)state;
     uint64_t accepted_ms = f.time_ms;
     struct page page = SENT("bob", STAT);
     acknowledge("bob", &page);
@@ -1330,9 +1269,8 @@ static void a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out(void
     wp__stat_batch__free_unpacked(batch, NULL);
 }
 
-static void a_correction_reaches_whoever_acknowledged_before_the_upgrade(void **state)
+TEST_WITH(a_correction_reaches_whoever_acknowledged_before_the_upgrade, set_up_at_level_3, tear_down)
 {
-    (void)state;
     cover_acknowledges();
     APPLY(level, 4);
     struct page correction = SENT("bob", URGENT);
@@ -1340,9 +1278,8 @@ static void a_correction_reaches_whoever_acknowledged_before_the_upgrade(void **
     assert_string_equal(missed_by(&correction), "@cem");
 }
 
-static void only_a_correction_replaces_a_result_from_before_the_upgrade(void **state)
+TEST_WITH(only_a_correction_replaces_a_result_from_before_the_upgrade, set_up_at_level_3, tear_down)
 {
-    (void)state;
     struct page old = overdue_sent();
     APPLY(level, 4);
     struct page report = SENT("bob", STAT, .seen_s = 10);
@@ -1353,9 +1290,8 @@ static void only_a_correction_replaces_a_result_from_before_the_upgrade(void **s
     assert_int_equal(state_of(&report), WP_PAGE_RECALLED);
 }
 
-static void a_correction_needs_no_date_of_the_page_that_it_replaces(void **state)
+TEST_WITH(a_correction_needs_no_date_of_the_page_that_it_replaces, set_up_at_level_3, tear_down)
 {
-    (void)state;
     struct page old = SENT("bob", STAT);
     APPLY(level, 4);
     SENT("bob", STAT, .seen_s = 20, .severity = 1);
@@ -1401,9 +1337,8 @@ static struct wp_page_head distant_stat_covered(void)
     return head;
 }
 
-static void a_covers_shard_passes_on_its_readers_from_before_the_upgrade(void **state)
+TEST_WITH(a_covers_shard_passes_on_its_readers_from_before_the_upgrade, set_up_at_level_3, tear_down)
 {
-    (void)state;
     const struct wp_page_head head = distant_stat_covered();
     APPLY(level, 4);
     Wp__TraceHead stored = wp_page_head_encode(&head);
@@ -1420,9 +1355,8 @@ static void a_covers_shard_passes_on_its_readers_from_before_the_upgrade(void **
     assert_string_equal(holders(&correction), "bob cem");
 }
 
-static void a_covers_shard_keeps_an_open_stat_through_a_leap_in_time(void **state)
+TEST(a_covers_shard_keeps_an_open_stat_through_a_leap_in_time)
 {
-    (void)state;
     const struct wp_page_head head = distant_stat_covered();
     pass(UINT64_C(9) * DAY_MS);
     const struct wp_step cancelled = {WP_STEP_RECALLED, .recall.reason = WP_RECALL_CANCELLED};
@@ -1433,9 +1367,8 @@ static void a_covers_shard_keeps_an_open_stat_through_a_leap_in_time(void **stat
 }
 
 /* A member's shard has the page first, and the shard of somebody to whom it is forwarded reports sooner. */
-static void a_forward_that_overtakes_a_teams_page_is_registered(void **state)
+TEST(a_forward_that_overtakes_a_teams_page_is_registered)
 {
-    (void)state;
     f.limits.shard_count = 4;
     while (!is_local("lab") || !is_local("bob") || !is_local("#icu") || !is_local("icu") || is_local("far")) {
         assert_int_not_equal(++f.limits.hash_key[0], 0);
@@ -1465,83 +1398,4 @@ static void a_forward_that_overtakes_a_teams_page_is_registered(void **state)
     assert_null(wp_trace_newest(f.machine, head.id));
     home_signals(&head, (struct wp_page_event){WP_ON_STEP, .step = join});
     assert_null(wp_trace_newest(f.machine, head.id));
-}
-
-int main(void)
-{
-#define UPGRADE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up_at_level_3, tear_down)
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(a_stat_takes_over_with_the_alarm_on_and_in_its_place),
-        TEST(a_correction_follows_a_forward),
-        TEST(a_forward_that_overtakes_a_teams_page_is_registered),
-        TEST(a_forward_outlasts_the_recall_of_another),
-        TEST(a_forward_that_crosses_the_correction_brings_it),
-        TEST(no_correction_follows_a_forward_that_was_taken_back),
-        TEST(the_alarm_stays_on_without_a_deadline),
-        TEST(a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers),
-        TEST(a_cancel_ends_the_stat_that_a_lower_lane_left_open),
-        TEST(a_cancel_that_is_overtaken_ends_only_the_stat_before_it),
-        TEST(a_stat_that_is_overtaken_by_its_correction_stays_open),
-        TEST(another_address_does_not_leave_the_readers_behind),
-        TEST(whoever_acted_on_the_old_value_gets_the_correction),
-        TEST(a_former_member_gets_it_and_a_leaver_does_not),
-        TEST(a_former_holder_gets_it),
-        TEST(a_refused_correction_reaches_the_readers),
-        TEST(a_page_without_text_takes_over_only_from_another),
-        TEST(a_page_without_text_leaves_an_urgent_one_queued),
-        TEST(a_page_for_an_integration_takes_over_only_from_another),
-        TEST(a_delivery_does_not_settle_what_its_readers_can_acknowledge),
-        TEST(an_update_inherits_the_wait_of_an_urgent_page),
-        TEST(no_wait_passes_from_a_delivered_page_or_to_a_stat),
-        TEST(a_condition_that_begins_again_has_no_earlier_readers),
-        TEST(another_condition_replaces_nothing),
-        TEST(a_readers_copy_is_no_delivery_to_the_recipient),
-        TEST(a_correction_waits_for_whoever_acknowledged),
-        TEST(each_correction_is_followed_to_the_owner_for_a_day),
-        TEST(an_owner_is_named_although_it_has_reached_nobody),
-        TEST(a_missed_correction_is_not_merged_into_a_flood),
-        TEST(a_readers_notice_does_not_stand_for_a_holders_text),
-        TEST(a_page_in_another_lane_keeps_the_owner),
-        TEST(everybody_who_acknowledged_is_named),
-        TEST(a_notice_without_the_text_does_not_reach_an_owner),
-        TEST(a_key_part_for_a_lost_phone_does_not_reach_an_owner),
-        TEST(a_correction_ends_when_whoever_acknowledged_has_it),
-        TEST(an_update_of_a_correction_waits_in_its_place),
-        TEST(a_fallback_that_had_the_earlier_text_is_told_that_it_reached_nobody),
-        TEST(a_raised_lane_is_not_refused_for_the_stat_limit),
-        TEST(the_text_is_kept_for_a_minute_after_an_answer),
-        TEST(the_text_outlasts_a_step_forward),
-        TEST(a_correction_that_ends_the_minute_deletes_the_text),
-        TEST(a_page_stands_while_it_is_answered_or_under_way),
-        TEST(an_end_in_the_second_of_a_start_is_doubted_if_another_alarm_lacks_one),
-        TEST(an_end_with_its_last_observation_is_doubted_only_for_a_day_after_another),
-        TEST(a_follow_up_dates_an_alarm_whose_start_did_not_page),
-        TEST(a_late_follow_up_replaces_nothing),
-        TEST(a_late_stat_ends_with_the_next_correction),
-        TEST(an_alarm_from_days_ago_ends_no_newer_page),
-        TEST(a_page_that_is_dated_after_a_cancel_outlives_it),
-        TEST(a_cancel_on_another_connection_must_come_after_the_page_was_known),
-        TEST(a_cancel_that_is_sent_again_needs_a_time),
-        TEST(a_cancel_from_a_clock_that_was_ahead_ends_no_later_page),
-        TEST(a_cancel_ends_a_page_that_was_stamped_ahead),
-        TEST(a_stamp_from_before_a_step_back_ends_no_page_that_overtook_it),
-        TEST(without_times_one_connection_keeps_its_order),
-        TEST(a_page_in_flight_during_a_step_forward_outlives_the_cancel_before_it),
-        TEST(a_page_in_flight_during_a_step_back_does_not_replace_the_next),
-        TEST(a_cancel_in_flight_during_a_step_keeps_its_place),
-        TEST(a_raised_repeat_does_not_replace_its_first_attempt),
-        TEST(a_repeat_in_a_lower_lane_ends_only_with_the_stat),
-        TEST(a_raised_repeat_of_a_replaced_page_ends_at_once),
-        TEST(a_correction_does_not_shorten_the_response_time),
-        TEST(a_cancel_does_not_hide_an_overdue_stat_from_the_report),
-        TEST(a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out),
-        TEST(a_scan_goes_on_after_dropped_traces_and_reports_their_loss),
-        TEST(a_covers_shard_keeps_an_open_stat_through_a_leap_in_time),
-        UPGRADE_TEST(a_correction_reaches_whoever_acknowledged_before_the_upgrade),
-        UPGRADE_TEST(a_covers_shard_passes_on_its_readers_from_before_the_upgrade),
-        UPGRADE_TEST(only_a_correction_replaces_a_result_from_before_the_upgrade),
-        UPGRADE_TEST(a_correction_needs_no_date_of_the_page_that_it_replaces),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

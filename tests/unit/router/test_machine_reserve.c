@@ -1,12 +1,8 @@
 /* A full mailbox keeps room for STAT messages from feature level 2. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"
 
 #define PHOTO_SIZE 327697u
@@ -33,9 +29,8 @@ static void upgrade(struct fixture *f)
     fixture_restart(f);
 }
 
-static void a_mailbox_full_of_photos_takes_stat_messages(void **state)
+TEST(a_mailbox_full_of_photos_takes_stat_messages)
 {
-    (void)state;
     struct fixture f;
     struct sender ann = {.user = "ann", .device = "d1", .epoch = 1};
     fixture_init(&f);
@@ -53,9 +48,8 @@ static void a_mailbox_full_of_photos_takes_stat_messages(void **state)
     fixture_fini(&f);
 }
 
-static void stat_messages_may_exceed_the_count_by_a_quarter(void **state)
+TEST(stat_messages_may_exceed_the_count_by_a_quarter)
 {
-    (void)state;
     struct fixture f;
     struct sender ann = {.user = "ann", .device = "d1", .epoch = 1};
     fixture_init(&f);
@@ -66,13 +60,4 @@ static void stat_messages_may_exceed_the_count_by_a_quarter(void **state)
     assert_int_equal(fill(&f, &ann, WP__LANE__ROUTINE, TEXT_SIZE), 10);
     assert_int_equal(fill(&f, &ann, WP__LANE__STAT, TEXT_SIZE), 3);
     fixture_fini(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_mailbox_full_of_photos_takes_stat_messages),
-        cmocka_unit_test(stat_messages_may_exceed_the_count_by_a_quarter),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include "router/state/paging/alert_key.h"
 #include "router/state/retime.h"
 #include "router/state/roles.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define AHEAD_MS (INT64_C(3) * HOUR_MS)
@@ -35,6 +36,8 @@ static int tear_down(void **state)
     fixture_fini(&f);
     return 0;
 }
+
+TEST_FIXTURE(set_up, tear_down);
 
 static Wp__CommandTimeSet correction_by(int64_t step_ms)
 {
@@ -96,9 +99,8 @@ static const char *holder_after(uint64_t time_ms)
     return holder ? holder->address : "";
 }
 
-static void test_a_deadline_has_as_long_left_in_either_direction(void **state)
+TEST(test_a_deadline_has_as_long_left_in_either_direction)
 {
-    (void)state;
     f.time_ms += AHEAD_MS;
     stat_send();
     assert_int_equal(overdue_after(100000), 0);
@@ -109,9 +111,8 @@ static void test_a_deadline_has_as_long_left_in_either_direction(void **state)
     assert_int_equal(overdue_after(1), 1);
 }
 
-static void test_a_message_has_as_long_left_in_either_direction(void **state)
+TEST(test_a_message_has_as_long_left_in_either_direction)
 {
-    (void)state;
     f.time_ms += AHEAD_MS;
     fixture_send(&f, &lab, &(struct message){.recipient = "bob", .ttl_ms = HOUR_MS});
     f.time_ms += HOUR_MS / 2;
@@ -124,9 +125,8 @@ static void test_a_message_has_as_long_left_in_either_direction(void **state)
     assert_int_equal(fixture_expire_now(&f, 10)->expire.expired, 1);
 }
 
-static void test_a_repeat_is_recognised_and_its_id_shuts_out_no_later_one(void **state)
+TEST(test_a_repeat_is_recognised_and_its_id_shuts_out_no_later_one)
 {
-    (void)state;
     struct message early = {.recipient = "bob"};
     f.time_ms += UINT64_C(5) * DAY_MS;
     assert_int_equal(fixture_send(&f, &lab, &early)->error, WP_OK);
@@ -137,9 +137,8 @@ static void test_a_repeat_is_recognised_and_its_id_shuts_out_no_later_one(void *
     }
 }
 
-static void test_an_id_from_before_the_correction_is_still_taken(void **state)
+TEST(test_an_id_from_before_the_correction_is_still_taken)
 {
-    (void)state;
     struct message on_its_way = {.recipient = "bob"}, further = {.recipient = "bob"};
     f.time_ms += AHEAD_MS;
     fixture_id(&f, f.time_ms, on_its_way.id);
@@ -157,9 +156,8 @@ static void test_an_id_from_before_the_correction_is_still_taken(void **state)
     assert_int_equal(fixture_send(&f, &lab, &further)->error, WP_E_ID_IN_FUTURE);
 }
 
-static void test_the_holders_of_a_name_are_still_told_apart(void **state)
+TEST(test_the_holders_of_a_name_are_still_told_apart)
 {
-    (void)state;
     struct message old = {.recipient = "bob"}, ahead = old;
     fixture_id(&f, f.time_ms, old.id);
     fixture_user(&f, "cem", 1);
@@ -185,18 +183,16 @@ static void test_the_holders_of_a_name_are_still_told_apart(void **state)
     assert_int_equal(fixture_send(&f, &lab, &(struct message){.recipient = "bob"})->error, WP_OK);
 }
 
-static void test_what_happened_before_keeps_its_date(void **state)
+TEST(test_what_happened_before_keeps_its_date)
 {
-    (void)state;
     uint64_t created_ms = newest_phone("bob")->created_ms;
     f.time_ms += AHEAD_MS;
     time_set(-AHEAD_MS);
     assert_int_equal(newest_phone("bob")->created_ms, created_ms);
 }
 
-static void test_a_phone_connects_with_a_token_of_the_new_time(void **state)
+TEST(test_a_phone_connects_with_a_token_of_the_new_time)
 {
-    (void)state;
     assert_int_equal(APPLY(user_add, "ann"), WP_OK);
     f.time_ms += AHEAD_MS;
     assert_int_equal(fixture_enrol_now(&f, "ann", "phone", 1)->error, WP_OK);
@@ -205,9 +201,8 @@ static void test_a_phone_connects_with_a_token_of_the_new_time(void **state)
     assert_int_equal(APPLY(attach_token, "ann", "phone", 1, f.time_ms, 8), WP_OK);
 }
 
-static void test_shifts_and_the_end_of_a_take_follow_the_calendar(void **state)
+TEST(test_shifts_and_the_end_of_a_take_follow_the_calendar)
 {
-    (void)state;
     uint64_t start_ms = f.time_ms;
     role_change(WP__COMMAND_ROLE__ACTION__ADD, "", 0, 0);
     role_change(WP__COMMAND_ROLE__ACTION__SHIFTS, "day", start_ms, start_ms + UINT64_C(2) * HOUR_MS);
@@ -225,9 +220,8 @@ static void test_shifts_and_the_end_of_a_take_follow_the_calendar(void **state)
     assert_string_equal(holder_after(1), "night");
 }
 
-static void test_off_duty_ends_at_the_hour_that_was_named(void **state)
+TEST(test_off_duty_ends_at_the_hour_that_was_named)
 {
-    (void)state;
     f.time_ms += AHEAD_MS;
     Wp__Duty duty = WP__DUTY__INIT;
     duty.off_duty = true;
@@ -258,9 +252,8 @@ static uint64_t step_ms_of(unsigned kind)
     return 0;
 }
 
-static void test_an_open_page_from_before_the_wrong_time_keeps_its_times(void **state)
+TEST(test_an_open_page_from_before_the_wrong_time_keeps_its_times)
 {
-    (void)state;
     fixture_user(&f, "cem", 1);
     phone_subscribe("cem", true);
     cover_set("bob", "cem");
@@ -277,9 +270,8 @@ static void test_an_open_page_from_before_the_wrong_time_keeps_its_times(void **
 }
 
 /* Otherwise the new phone would seem to have had the text. */
-static void test_a_step_stays_before_a_later_enrolment(void **state)
+TEST(test_a_step_stays_before_a_later_enrolment)
 {
-    (void)state;
     stat_send();
     f.time_ms += 1000;
     assert_int_equal(APPLY(device_add, "bob", "d2"), WP_OK);
@@ -308,9 +300,8 @@ static void cems_shift_run_out(void)
     assert_int_equal(cems_notices(), 1); /* It says "until", and that is in the future again below. */
 }
 
-static void test_a_shift_that_ran_out_ahead_of_time_is_taken_back(void **state)
+TEST(test_a_shift_that_ran_out_ahead_of_time_is_taken_back)
 {
-    (void)state;
     cems_shift_run_out();
     time_set(-AHEAD_MS);
     assert_string_equal(holder_after(0), "");
@@ -322,9 +313,8 @@ static void test_a_shift_that_ran_out_ahead_of_time_is_taken_back(void **state)
 }
 
 /* The phone is offline, and a message's life does not grow with the step as the rest of the shift does. */
-static void test_a_holders_notice_waits_for_the_whole_shift_after_a_step_back(void **state)
+TEST(test_a_holders_notice_waits_for_the_whole_shift_after_a_step_back)
 {
-    (void)state;
     cems_shift_run_out();
     role_change(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "cem", 0, f.time_ms + HOUR_MS);
     time_set(-AHEAD_MS);
@@ -337,9 +327,8 @@ static void test_a_holders_notice_waits_for_the_whole_shift_after_a_step_back(vo
     assert_int_equal(cems_notices(), notices);
 }
 
-static void test_a_shift_of_a_removed_role_is_taken_back(void **state)
+TEST(test_a_shift_of_a_removed_role_is_taken_back)
 {
-    (void)state;
     cems_shift_run_out();
     role_change(WP__COMMAND_ROLE__ACTION__REMOVE, "", 0, 0);
     assert_int_equal(cems_notices(), 1);
@@ -353,9 +342,8 @@ static void test_a_shift_of_a_removed_role_is_taken_back(void **state)
     assert_int_equal(cems_notices(), 2);
 }
 
-static void test_a_shift_of_a_role_that_was_added_again_is_taken_back_once(void **state)
+TEST(test_a_shift_of_a_role_that_was_added_again_is_taken_back_once)
 {
-    (void)state;
     cems_shift_run_out();
     role_change(WP__COMMAND_ROLE__ACTION__REMOVE, "", 0, 0);
     role_change(WP__COMMAND_ROLE__ACTION__ADD, "", 0, 0);
@@ -365,9 +353,8 @@ static void test_a_shift_of_a_role_that_was_added_again_is_taken_back_once(void 
     assert_int_equal(cems_notices(), 2);
 }
 
-static void test_only_the_latest_removed_roles_are_kept(void **state)
+TEST(test_only_the_latest_removed_roles_are_kept)
 {
-    (void)state;
     Wp__RoleEntry former = WP__ROLE_ENTRY__INIT, *list = &former;
     former.address = wp_lend_text("bob");
     former.until_ms = f.time_ms + HOUR_MS;
@@ -391,9 +378,8 @@ static void test_only_the_latest_removed_roles_are_kept(void **state)
     assert_null(wp_machine_removed_role(f.machine, name));
 }
 
-static void test_a_correction_applies_once_and_only_alone(void **state)
+TEST(test_a_correction_applies_once_and_only_alone)
 {
-    (void)state;
     const Wp__CommandTimeSet command = correction_by(-(int64_t)MINUTE_MS);
     fixture_begin(&f);
     fixture_user_add(&f, "cem");
@@ -405,9 +391,8 @@ static void test_a_correction_applies_once_and_only_alone(void **state)
 }
 
 /* Its copy of a team's message would otherwise expire, or outlive its time. */
-static void test_items_pass_only_between_shards_with_the_same_time(void **state)
+TEST(test_items_pass_only_between_shards_with_the_same_time)
 {
-    (void)state;
     const struct wp_slice item = wp_slice("\022", 2); /* No receipts. */
     fixture_ring(&f, 4);
     time_set(-(int64_t)MINUTE_MS);
@@ -428,9 +413,8 @@ static int signal_queue(struct wp_machine *machine, void *signal)
 }
 
 /* A later page with the same alert key must not look like an earlier one. */
-static void test_signals_on_their_way_are_corrected(void **state)
+TEST(test_signals_on_their_way_are_corrected)
 {
-    (void)state;
     Wp__AlertSignal alert = WP__ALERT_SIGNAL__INIT;
     Wp__TraceSignal signal = WP__TRACE_SIGNAL__INIT, *queued;
     Wp__OutboxItem *item;
@@ -484,9 +468,8 @@ static bool remote_page_register(uint64_t stamp_ms)
 }
 
 /* Its home missed both steps and made them as one, which left the stamp as it was. */
-static void test_a_page_from_between_two_steps_back_is_replaced_by_a_later_one(void **state)
+TEST(test_a_page_from_between_two_steps_back_is_replaced_by_a_later_one)
 {
-    (void)state;
     fixture_ring(&f, 4);
     f.time_ms += AHEAD_MS + MINUTE_MS;
     time_set(-AHEAD_MS);
@@ -499,9 +482,8 @@ static void test_a_page_from_between_two_steps_back_is_replaced_by_a_later_one(v
 }
 
 /* A member's shard tells the team's when it accepted its copy. The one machine plays both. */
-static void test_a_deadline_whose_start_is_on_its_way_has_as_long_left(void **state)
+TEST(test_a_deadline_whose_start_is_on_its_way_has_as_long_left)
 {
-    (void)state;
     char team[16] = "#icu";
     fixture_ring(&f, 4);
     for (uint32_t i = 0; fixture_shard_of(&f, team + 1) != FIXTURE_SHARD; i++) {
@@ -534,9 +516,8 @@ static void test_a_deadline_whose_start_is_on_its_way_has_as_long_left(void **st
     assert_int_equal(home->page.timer.escalate_ms, f.time_ms - 1000 + DEADLINE_MS);
 }
 
-static void test_lost_time_ends_only_the_rounds_that_had_begun(void **state)
+TEST(test_lost_time_ends_only_the_rounds_that_had_begun)
 {
-    (void)state;
     uint64_t lost_ms = f.time_ms;
     stat_send();
     f.time_ms += 1;
@@ -548,9 +529,8 @@ static void test_lost_time_ends_only_the_rounds_that_had_begun(void **state)
 }
 
 /* A leader logs only the incidents beyond the count that it has seen. */
-static void test_incidents_are_counted_on_after_a_correction(void **state)
+TEST(test_incidents_are_counted_on_after_a_correction)
 {
-    (void)state;
     stat_send();
     time_lose(f.time_ms);
     const Wp__CommandTimeSet command = correction_by(AHEAD_MS);
@@ -566,9 +546,8 @@ static int accept_ahead(struct wp_machine *machine, void *header)
     return wp_stat_accepted(machine, header, machine->time_ms + AHEAD_MS, wp_text_slice("bob"));
 }
 
-static void test_a_page_from_a_shard_that_is_ahead_starts_now(void **state)
+TEST(test_a_page_from_a_shard_that_is_ahead_starts_now)
 {
-    (void)state;
     uint8_t id[WP_UUID_SIZE];
     fixture_id(&f, f.time_ms, id);
     Wp__Header header = WP__HEADER__INIT;
@@ -579,31 +558,4 @@ static void test_a_page_from_a_shard_that_is_ahead_starts_now(void **state)
     assert_int_equal(wp_machine_edit(f.machine, f.time_ms, accept_ahead, &header), WP_OK);
     f.index++;
     assert_int_equal(overdue_after(DEADLINE_MS), 1);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {TEST(test_a_deadline_has_as_long_left_in_either_direction),
-        TEST(test_a_message_has_as_long_left_in_either_direction),
-        TEST(test_a_repeat_is_recognised_and_its_id_shuts_out_no_later_one),
-        TEST(test_an_id_from_before_the_correction_is_still_taken),
-        TEST(test_the_holders_of_a_name_are_still_told_apart), TEST(test_what_happened_before_keeps_its_date),
-        TEST(test_a_phone_connects_with_a_token_of_the_new_time),
-        TEST(test_shifts_and_the_end_of_a_take_follow_the_calendar),
-        TEST(test_off_duty_ends_at_the_hour_that_was_named),
-        TEST(test_an_open_page_from_before_the_wrong_time_keeps_its_times),
-        TEST(test_a_step_stays_before_a_later_enrolment), TEST(test_a_correction_applies_once_and_only_alone),
-        TEST(test_a_shift_that_ran_out_ahead_of_time_is_taken_back),
-        TEST(test_a_holders_notice_waits_for_the_whole_shift_after_a_step_back),
-        TEST(test_a_shift_of_a_removed_role_is_taken_back), TEST(test_only_the_latest_removed_roles_are_kept),
-        TEST(test_a_shift_of_a_role_that_was_added_again_is_taken_back_once),
-        TEST(test_items_pass_only_between_shards_with_the_same_time),
-        TEST(test_signals_on_their_way_are_corrected),
-        TEST(test_a_page_from_between_two_steps_back_is_replaced_by_a_later_one),
-        TEST(test_a_deadline_whose_start_is_on_its_way_has_as_long_left),
-        TEST(test_lost_time_ends_only_the_rounds_that_had_begun),
-        TEST(test_incidents_are_counted_on_after_a_correction),
-        TEST(test_a_page_from_a_shard_that_is_ahead_starts_now)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

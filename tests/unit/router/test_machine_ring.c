@@ -4,6 +4,7 @@
 
 #include "proto/alert_order.h"
 #include "router/state/ring/due.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define SECONDS(count) ((count) * UINT64_C(1000))
@@ -265,6 +266,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 static void escalation_start(const char *last_resort)
 {
     f.limits.stat_deadline_s = DEADLINE_MS / 1000;
@@ -272,9 +275,8 @@ static void escalation_start(const char *last_resort)
     fixture_restart(&f);
 }
 
-static void a_delivered_stat_rings_twice_and_stays_open(void **state)
+TEST(a_delivered_stat_rings_twice_and_stays_open)
 {
-    (void)state;
     stat_to("bob");
     fixture_acknowledge_one(&f, mailbox("bob")->number, 1, WP__LANE__STAT, 1);
     assert_string_equal(due_after(SECONDS(29)), "");
@@ -290,9 +292,8 @@ static void a_delivered_stat_rings_twice_and_stays_open(void **state)
     assert_int_equal(trace()->page.state, WP_PAGE_WAITING);
 }
 
-static void the_key_ends_the_calls_but_not_the_escalation(void **state)
+TEST(the_key_ends_the_calls_but_not_the_escalation)
 {
-    (void)state;
     escalation_start("");
     cover_set("bob", "cem");
     stat_to("bob");
@@ -305,9 +306,8 @@ static void the_key_ends_the_calls_but_not_the_escalation(void **state)
     assert_int_equal(ring_of("cem")->claim->notice, WP__RING_NOTICE__NOTICE_UNANSWERED);
 }
 
-static void whoever_cannot_be_woken_is_rung_at_once(void **state)
+TEST(whoever_cannot_be_woken_is_rung_at_once)
 {
-    (void)state;
     now.unreachable = "bob";
     stat_to("bob");
     stat_to("cem");
@@ -318,9 +318,8 @@ static void whoever_cannot_be_woken_is_rung_at_once(void **state)
     assert_string_equal(due_after(SECONDS(10)), "bob nia");
 }
 
-static void no_claim_succeeds_after_the_end_and_a_call_is_stopped(void **state)
+TEST(no_claim_succeeds_after_the_end_and_a_call_is_stopped)
 {
-    (void)state;
     stat_to("bob");
     assert_string_equal(due_after(SECONDS(30)), "bob");
     answer(WP_COMMAND_ACKNOWLEDGE, "bob");
@@ -336,9 +335,8 @@ static void no_claim_succeeds_after_the_end_and_a_call_is_stopped(void **state)
     assert_string_equal(due_after(HOUR_MS), "");
 }
 
-static void a_target_has_one_claim_and_a_lost_one_uses_no_attempt(void **state)
+TEST(a_target_has_one_claim_and_a_lost_one_uses_no_attempt)
 {
-    (void)state;
     stat_to("bob");
     pass(SECONDS(30));
     assert_int_equal(claim_as(7, "bob", NAMES("ann")), WP_OK);
@@ -353,9 +351,8 @@ static void a_target_has_one_claim_and_a_lost_one_uses_no_attempt(void **state)
     assert_string_equal(due_after(0), "bob");
 }
 
-static void the_sender_hears_once_that_no_bridge_can_call(void **state)
+TEST(the_sender_hears_once_that_no_bridge_can_call)
 {
-    (void)state;
     stat_to("bob");
     pass(SECONDS(30));
     assert_int_equal(result_as(0, "bob", WP_RING(RING_UNAVAILABLE)), WP_OK);
@@ -365,9 +362,8 @@ static void the_sender_hears_once_that_no_bridge_can_call(void **state)
     assert_string_equal(due_after(HOUR_MS), "");
 }
 
-static void a_long_outage_neither_fills_the_trace_nor_uses_the_attempts(void **state)
+TEST(a_long_outage_neither_fills_the_trace_nor_uses_the_attempts)
 {
-    (void)state;
     stat_to("bob");
     pass(SECONDS(30));
     for (int i = 0; i < 100; i++) {
@@ -380,9 +376,8 @@ static void a_long_outage_neither_fills_the_trace_nor_uses_the_attempts(void **s
     assert_string_equal(due_after(HOUR_MS), "");
 }
 
-static void a_storm_makes_a_handful_of_calls_and_drops_none(void **state)
+TEST(a_storm_makes_a_handful_of_calls_and_drops_none)
 {
-    (void)state;
     uint32_t calls = 0;
     for (uint32_t second = 0; second < 600; second++) {
         for (uint32_t i = 0; second < 20 && i < 10; i++) {
@@ -402,9 +397,8 @@ static void a_storm_makes_a_handful_of_calls_and_drops_none(void **state)
     }
 }
 
-static void a_person_rests_after_a_call_and_the_next_stat_waits(void **state)
+TEST(a_person_rests_after_a_call_and_the_next_stat_waits)
 {
-    (void)state;
     stat_to("bob");
     pass(SECONDS(30));
     ring("bob", WP_RING(RING_CONFIRMED));
@@ -413,9 +407,8 @@ static void a_person_rests_after_a_call_and_the_next_stat_waits(void **state)
     assert_string_equal(due_after(SECONDS(1)), "bob");
 }
 
-static void a_stat_gets_its_second_call_whatever_became_of_the_one_before(void **state)
+TEST(a_stat_gets_its_second_call_whatever_became_of_the_one_before)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         stat_to("bob");
         pass(SECONDS(30));
@@ -425,9 +418,8 @@ static void a_stat_gets_its_second_call_whatever_became_of_the_one_before(void *
     }
 }
 
-static void a_call_that_lacked_the_number_is_made_again(void **state)
+TEST(a_call_that_lacked_the_number_is_made_again)
 {
-    (void)state;
     assert_int_equal(stat_from("ann", "nia", NULL), WP_E_NO_DEVICE);
     assert_int_equal(claim("nia"), WP_OK);
     Wp__RingKey key = key_of("nia", now.claims);
@@ -439,9 +431,8 @@ static void a_call_that_lacked_the_number_is_made_again(void **state)
     assert_string_equal(due_after(SECONDS(60)), "nia");
 }
 
-static void members_are_not_rung_but_their_team_is(void **state)
+TEST(members_are_not_rung_but_their_team_is)
 {
-    (void)state;
     team_add("#icu", "bob");
     assert_int_equal(stat_from("ann", "#icu", "bob"), WP_OK);
     assert_string_equal(due_after(SECONDS(29)), "");
@@ -450,9 +441,8 @@ static void members_are_not_rung_but_their_team_is(void **state)
     assert_string_equal(heard(), "ring-started #icu, ring-confirmed #icu");
 }
 
-static void a_role_rings_its_present_holder_even_off_duty(void **state)
+TEST(a_role_rings_its_present_holder_even_off_duty)
 {
-    (void)state;
     role_apply(ROLE(ADD), NULL);
     role_apply(ROLE(OVERRIDE_ADD), "bob");
     off_duty_set("bob");
@@ -465,9 +455,8 @@ static void a_role_rings_its_present_holder_even_off_duty(void **state)
     assert_string_equal(due_after(SECONDS(30)), "cem");
 }
 
-static void a_covering_role_does_not_ring_its_former_holder(void **state)
+TEST(a_covering_role_does_not_ring_its_former_holder)
 {
-    (void)state;
     escalation_start("");
     role_apply(ROLE(ADD), NULL);
     role_apply(ROLE(OVERRIDE_ADD), "bob");
@@ -479,9 +468,8 @@ static void a_covering_role_does_not_ring_its_former_holder(void **state)
     assert_string_equal(due_after(SECONDS(30)), "cem nia");
 }
 
-static void a_roles_telephone_rings_again_for_its_next_holder(void **state)
+TEST(a_roles_telephone_rings_again_for_its_next_holder)
 {
-    (void)state;
     role_apply(ROLE(ADD), NULL);
     role_apply(ROLE(OVERRIDE_ADD), "bob");
     assert_int_equal(target_set("%cardio", WP_RING_CALL, "4200"), WP_OK);
@@ -506,9 +494,8 @@ static uint64_t queued_ms(const char *address)
     return time_ms;
 }
 
-static void the_last_resort_and_first_calls_go_before_a_second_call(void **state)
+TEST(the_last_resort_and_first_calls_go_before_a_second_call)
 {
-    (void)state;
     escalation_start("desk");
     stat_to("bob");
     stat_to("cem");
@@ -518,9 +505,8 @@ static void the_last_resort_and_first_calls_go_before_a_second_call(void **state
     assert_true(queued_ms("desk") < queued_ms("cem") && queued_ms("cem") < queued_ms("bob"));
 }
 
-static void a_vacant_role_rings_its_own_number_at_once(void **state)
+TEST(a_vacant_role_rings_its_own_number_at_once)
 {
-    (void)state;
     role_apply(ROLE(ADD), NULL);
     assert_int_equal(target_set("%cardio", WP_RING_CALL, "4200"), WP_OK);
     escalation_start("desk");
@@ -530,9 +516,8 @@ static void a_vacant_role_rings_its_own_number_at_once(void **state)
     assert_null(ring_of("%cardio"));
 }
 
-static void the_last_resort_is_rung_until_somebody_responds(void **state)
+TEST(the_last_resort_is_rung_until_somebody_responds)
 {
-    (void)state;
     team_add("#switchboard", NULL);
     escalation_start("#switchboard");
     assert_int_equal(target_set("bob", WP_RING_CALL, ""), WP_OK);
@@ -553,9 +538,8 @@ static void the_last_resort_is_rung_until_somebody_responds(void **state)
     assert_true(wp_page_overdue(trace()->page.state));
 }
 
-static void without_a_device_a_call_counts_only_for_the_senders_it_announces(void **state)
+TEST(without_a_device_a_call_counts_only_for_the_senders_it_announces)
 {
-    (void)state;
     for (size_t i = 5; i-- > 0;) {
         assert_int_equal(stat_from(senders[i], "nia", NULL), WP_E_NO_DEVICE);
     }
@@ -569,9 +553,8 @@ static void without_a_device_a_call_counts_only_for_the_senders_it_announces(voi
     assert_string_equal(due_after(HOUR_MS), "");
 }
 
-static void a_text_is_sent_once_whatever_becomes_of_the_call(void **state)
+TEST(a_text_is_sent_once_whatever_becomes_of_the_call)
 {
-    (void)state;
     assert_int_equal(target_set("bob", WP_RING_TEXT, "pager:4711"), WP_OK);
     stat_to("bob");
     pass(SECONDS(30));
@@ -584,9 +567,8 @@ static void a_text_is_sent_once_whatever_becomes_of_the_call(void **state)
     assert_string_equal(heard(), "ring-started bob, text-failed bob, text-accepted bob");
 }
 
-static void an_alarm_that_is_often_replaced_rings_in_time_and_to_the_end(void **state)
+TEST(an_alarm_that_is_often_replaced_rings_in_time_and_to_the_end)
 {
-    (void)state;
     for (int i = 0; i < 3; i++) {
         assert_string_equal(due_after(0), "");
         assert_int_equal(stat_from("lab", "bob", "bob"), WP_OK);
@@ -598,9 +580,8 @@ static void an_alarm_that_is_often_replaced_rings_in_time_and_to_the_end(void **
     assert_true(is_needed("bob"));
 }
 
-static void a_corrected_number_is_rung_anew(void **state)
+TEST(a_corrected_number_is_rung_anew)
 {
-    (void)state;
     stat_to("bob");
     pass(SECONDS(30));
     ring("bob", WP_RING(RING_FAILED));
@@ -615,9 +596,8 @@ static void a_corrected_number_is_rung_anew(void **state)
     assert_string_equal(due_after(0), "bob");
 }
 
-static void a_leavers_number_goes_with_them(void **state)
+TEST(a_leavers_number_goes_with_them)
 {
-    (void)state;
     stat_to("bob");
     pass(SECONDS(30));
     assert_int_equal(claim("bob"), WP_OK);
@@ -629,9 +609,8 @@ static void a_leavers_number_goes_with_them(void **state)
     restart();
 }
 
-static void a_test_rings_once_and_gives_way_to_a_stat(void **state)
+TEST(a_test_rings_once_and_gives_way_to_a_stat)
 {
-    (void)state;
     Wp__CommandRingTest command = WP__COMMAND_RING_TEST__INIT;
     command.address = wp_lend_text("ann");
     assert_int_equal(apply(WP_COMMAND_RING_TEST, &command.base), WP_E_NOT_FOUND);
@@ -647,9 +626,8 @@ static void a_test_rings_once_and_gives_way_to_a_stat(void **state)
     assert_string_equal(due_after(0), "nia");
 }
 
-static void bad_targets_are_refused(void **state)
+TEST(bad_targets_are_refused)
 {
-    (void)state;
     for (const char *const *number = NAMES("+", "47 11", "4711;x", "4711@host", "sms:1"); *number; number++) {
         assert_int_equal(target_set("bob", WP_RING_CALL, *number), WP_E_INVALID);
     }
@@ -660,38 +638,4 @@ static void bad_targets_are_refused(void **state)
     assert_int_equal(target_set("bob", (Wp__RingChannel)2, "4711"), WP_E_INVALID);
     assert_int_equal(target_set("#bob", WP_RING_CALL, "4711"), WP_E_NOT_FOUND);
     assert_string_equal(ring_of("bob")->target, "4711");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_delivered_stat_rings_twice_and_stays_open),
-        TEST(the_key_ends_the_calls_but_not_the_escalation),
-        TEST(whoever_cannot_be_woken_is_rung_at_once),
-        TEST(no_claim_succeeds_after_the_end_and_a_call_is_stopped),
-        TEST(a_target_has_one_claim_and_a_lost_one_uses_no_attempt),
-        TEST(the_sender_hears_once_that_no_bridge_can_call),
-        TEST(a_long_outage_neither_fills_the_trace_nor_uses_the_attempts),
-        TEST(a_storm_makes_a_handful_of_calls_and_drops_none),
-        TEST(a_person_rests_after_a_call_and_the_next_stat_waits),
-        TEST(a_stat_gets_its_second_call_whatever_became_of_the_one_before),
-        TEST(a_call_that_lacked_the_number_is_made_again),
-        TEST(members_are_not_rung_but_their_team_is),
-        TEST(a_role_rings_its_present_holder_even_off_duty),
-        TEST(a_covering_role_does_not_ring_its_former_holder),
-        TEST(a_roles_telephone_rings_again_for_its_next_holder),
-        TEST(the_last_resort_and_first_calls_go_before_a_second_call),
-        TEST(a_vacant_role_rings_its_own_number_at_once),
-        TEST(the_last_resort_is_rung_until_somebody_responds),
-        TEST(without_a_device_a_call_counts_only_for_the_senders_it_announces),
-        TEST(a_text_is_sent_once_whatever_becomes_of_the_call),
-        TEST(an_alarm_that_is_often_replaced_rings_in_time_and_to_the_end),
-        TEST(a_corrected_number_is_rung_anew),
-        TEST(a_leavers_number_goes_with_them),
-        TEST(a_test_rings_once_and_gives_way_to_a_stat),
-        TEST(bad_targets_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "router/state/roles.h"
 #include "router/state/tables/keys.h"
 #include "router/state/users.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define ACTION(name) WP__COMMAND_ROLE__ACTION__##name
@@ -331,9 +332,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void each_step_gets_the_text_after_its_delay_and_not_before(void **state)
+TEST_FIXTURE(set_up, tear_down);
+
+TEST(each_step_gets_the_text_after_its_delay_and_not_before)
 {
-    (void)state;
     APPLY(team_add, "icu");
     APPLY(members_add, "icu", NAMES("dev", "eva"), 2);
     assert_int_equal(role_apply(command_of("lead", ACTION(ADD)), NULL, 0), WP_OK);
@@ -364,9 +366,8 @@ static void each_step_gets_the_text_after_its_delay_and_not_before(void **state)
     assert_string_equal(after(0), "ACKNOWLEDGED_COVER eva");
 }
 
-static void after_an_outage_one_step_fires_and_has_its_full_delay(void **state)
+TEST(after_an_outage_one_step_fires_and_has_its_full_delay)
 {
-    (void)state;
     STEPS(TO("cem", 10), TO("dev", 10));
     send_to("%cardio", EVERYBODY);
     assert_string_equal(after(HOUR_MS), "ROUTED bob, OVERDUE_ROLE cardio, COVERED cem");
@@ -376,9 +377,8 @@ static void after_an_outage_one_step_fires_and_has_its_full_delay(void **state)
     assert_string_equal(got("dev"), "nothing");
 }
 
-static void a_sleeping_sender_is_woken_when_the_stat_is_overdue(void **state)
+TEST(a_sleeping_sender_is_woken_when_the_stat_is_overdue)
 {
-    (void)state;
     struct wp_push_backlog backlog;
     APPLY(push_set, mailbox("ann")->number, newest_phone("ann")->number, "https://push.example/ann");
     send_to("%cardio", EVERYBODY);
@@ -391,9 +391,8 @@ static void a_sleeping_sender_is_woken_when_the_stat_is_overdue(void **state)
     assert_int_not_equal(backlog.first[WP__LANE__RECEIPT], 0);
 }
 
-static void a_recall_deletes_the_held_parts_and_what_was_released(void **state)
+TEST(a_recall_deletes_the_held_parts_and_what_was_released)
 {
-    (void)state;
     Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
     Wp__CommandRecall recall = WP__COMMAND_RECALL__INIT;
     ask.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
@@ -412,9 +411,8 @@ static void a_recall_deletes_the_held_parts_and_what_was_released(void **state)
     assert_string_equal(got("cem"), "nothing");
 }
 
-static void a_page_that_is_replaced_again_and_again_takes_each_step_in_time(void **state)
+TEST(a_page_that_is_replaced_again_and_again_takes_each_step_in_time)
 {
-    (void)state;
     STEPS(TO("dev", 30), TO("eva", 300));
     for (int i = 0; i < 3; i++) {
         alert_order += 1U << 16;
@@ -434,9 +432,8 @@ static void a_page_that_is_replaced_again_and_again_takes_each_step_in_time(void
     assert_string_equal(got("eva"), "eva/phone");
 }
 
-static void a_holder_who_does_not_exist_is_passed_over_and_one_off_duty_is_not(void **state)
+TEST(a_holder_who_does_not_exist_is_passed_over_and_one_off_duty_is_not)
 {
-    (void)state;
     Wp__Duty duty = WP__DUTY__INIT;
     Wp__CommandDuty leave = WP__COMMAND_DUTY__INIT;
     duty.off_duty = true;
@@ -458,9 +455,8 @@ static void a_holder_who_does_not_exist_is_passed_over_and_one_off_duty_is_not(v
     assert_string_equal(got("dev"), "dev/phone");
 }
 
-static void a_stat_passes_over_a_holder_who_cannot_answer(void **state)
+TEST(a_stat_passes_over_a_holder_who_cannot_answer)
 {
-    (void)state;
     STEPS(TO("dev", 600));
     send_to("%cardio", EVERYBODY);
     answer(WP_COMMAND_DECLINE, "bob", true);
@@ -478,9 +474,8 @@ static void a_stat_passes_over_a_holder_who_cannot_answer(void **state)
     assert_string_equal(after(0), "OVERDUE_ROLE cardio, COVERED dev");
 }
 
-static void below_stat_the_first_who_can_read_it_gets_it_or_it_comes_back(void **state)
+TEST(below_stat_the_first_who_can_read_it_gets_it_or_it_comes_back)
 {
-    (void)state;
     page.lane = WP__LANE__ROUTINE;
     STEPS(TO("nobody", 0), TO("dev", 0), TO("eva", 0));
     send_to("%cardio", EVERYBODY);
@@ -503,9 +498,8 @@ static void below_stat_the_first_who_can_read_it_gets_it_or_it_comes_back(void *
     assert_int_equal(send_raw("%nobody", EVERYBODY, wp_text_slice("")), WP_E_UNKNOWN_RECIPIENT);
 }
 
-static void without_a_part_the_holder_gets_a_notice_and_the_sender_is_asked(void **state)
+TEST(without_a_part_the_holder_gets_a_notice_and_the_sender_is_asked)
 {
-    (void)state;
     send_to("%cardio", NAMES("cem"));
     assert_string_equal(got("bob"), "notice");
     const Wp__Envelope *notice = newest_envelope("bob", WP__LANE__STAT);
@@ -533,9 +527,8 @@ static uint32_t requests(const char *user, const char *person)
     return count;
 }
 
-static void former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the_stat(void **state)
+TEST(former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the_stat)
 {
-    (void)state;
     APPLY(level, 4);
     send_to("%cardio", NAMES("bob"));
     deliver("bob");
@@ -565,9 +558,8 @@ static void former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the
     assert_string_equal(receipts_take("dev", &until), "RECALLED ann");
 }
 
-static void the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open(void **state)
+TEST(the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open)
 {
-    (void)state;
     APPLY(level, 4);
     cover_set("dev", "eva");
     cover_set("eva", "fay");
@@ -588,9 +580,8 @@ static void the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_o
 }
 
 /* A device opens no part from a sender's device that it knows to be removed. */
-static void the_text_is_requested_for_a_cover_whose_part_did_not_open(void **state)
+TEST(the_text_is_requested_for_a_cover_whose_part_did_not_open)
 {
-    (void)state;
     APPLY(level, 4);
     cover_set("dev", "eva");
     send_to("dev", NAMES("eva"));
@@ -601,9 +592,8 @@ static void the_text_is_requested_for_a_cover_whose_part_did_not_open(void **sta
     assert_int_equal(requests("dev", "eva"), 1);
 }
 
-static void a_device_reports_an_unopened_part_and_its_turn_goes_on(void **state)
+TEST(a_device_reports_an_unopened_part_and_its_turn_goes_on)
 {
-    (void)state;
     APPLY(level, 4);
     cover_set("dev", "eva");
     send_to("dev", NAMES("eva"));
@@ -643,9 +633,8 @@ static void wake(const char *user, Wp__Lane lane)
     assert_int_equal(APPLY(push_result, &command), WP_OK);
 }
 
-static void a_request_for_the_text_wakes_the_sender_and_no_reader(void **state)
+TEST(a_request_for_the_text_wakes_the_sender_and_no_reader)
 {
-    (void)state;
     APPLY(level, 4);
     cover_set("dev", "eva");
     cover_set("eva", "fay");
@@ -669,9 +658,8 @@ static void duty_set(const char *user, bool off_duty)
     assert_int_equal(apply(WP_COMMAND_DUTY, &command.base), WP_OK);
 }
 
-static void off_duty_routine_messages_wait_for_one_wake_up(void **state)
+TEST(off_duty_routine_messages_wait_for_one_wake_up)
 {
-    (void)state;
     duty_set("dev", true);
     page.lane = WP__LANE__ROUTINE;
     send_to("dev", NULL);
@@ -693,9 +681,8 @@ static void off_duty_routine_messages_wait_for_one_wake_up(void **state)
     assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 0);
 }
 
-static void off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps(void **state)
+TEST(off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps)
 {
-    (void)state;
     APPLY(level, 4);
     duty_set("bob", true);
     duty_set("desk", true);
@@ -716,9 +703,8 @@ static void off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps(
     assert_int_equal(backlog_of("desk").first[WP__LANE__ROUTINE], 1);
 }
 
-static void off_duty_a_reply_about_a_role_wakes_only_its_holder(void **state)
+TEST(off_duty_a_reply_about_a_role_wakes_only_its_holder)
 {
-    (void)state;
     APPLY(level, 4);
     duty_set("bob", true);
     duty_set("dev", true);
@@ -733,9 +719,8 @@ static void off_duty_a_reply_about_a_role_wakes_only_its_holder(void **state)
     assert_int_equal(backlog_of("dev").first[WP__LANE__ROUTINE], 0);
 }
 
-static void off_duty_a_routine_page_that_reached_nobody_wakes_the_last_resort(void **state)
+TEST(off_duty_a_routine_page_that_reached_nobody_wakes_the_last_resort)
 {
-    (void)state;
     APPLY(level, 4);
     duty_set("desk", true);
     struct message lost = {.recipient = "nobody", .sealing = WP__SEALING__GATEWAY, .body_size = 9};
@@ -744,9 +729,8 @@ static void off_duty_a_routine_page_that_reached_nobody_wakes_the_last_resort(vo
     assert_int_equal(backlog_of("desk").first[WP__LANE__ROUTINE], 1);
 }
 
-static void large_teams_bring_few_requests(void **state)
+TEST(large_teams_bring_few_requests)
 {
-    (void)state;
     enum { MEMBERS = 12 };
     char names[MEMBERS][8];
     APPLY(level, 4);
@@ -781,9 +765,8 @@ static void large_teams_bring_few_requests(void **state)
     assert_int_equal(requests("m00", "desk"), 1);
 }
 
-static void a_device_without_a_part_does_not_make_it_delivered(void **state)
+TEST(a_device_without_a_part_does_not_make_it_delivered)
 {
-    (void)state;
     uint32_t older = newest_phone("bob")->number;
     assert_int_equal(fixture_enrol_now(&f, "bob", "tablet", ++keys)->error, WP_OK);
     assert_int_equal(
@@ -800,9 +783,8 @@ static void a_device_without_a_part_does_not_make_it_delivered(void **state)
     }
 }
 
-static void a_message_does_not_wait_for_a_locked_device_behind_a_notice(void **state)
+TEST(a_message_does_not_wait_for_a_locked_device_behind_a_notice)
 {
-    (void)state;
     APPLY(level, 4);
     uint32_t older = newest_phone("bob")->number;
     assert_int_equal(fixture_enrol_now(&f, "bob", "tablet", ++keys)->error, WP_OK);
@@ -816,9 +798,8 @@ static void a_message_does_not_wait_for_a_locked_device_behind_a_notice(void **s
 }
 
 /* The page begins at level 3, so deliveries decide who has its text, as for any phone of release 0.2.0. */
-static void a_former_holders_new_phone_has_only_a_notice(void **state)
+TEST(a_former_holders_new_phone_has_only_a_notice)
 {
-    (void)state;
     sealing = WP__SEALING__GATEWAY;
     send_to("%cardio", EVERYBODY);
     sealing = WP__SEALING__DEVICE;
@@ -834,9 +815,8 @@ static void a_former_holders_new_phone_has_only_a_notice(void **state)
     assert_string_equal(after(DEADLINE_MS), "OVERDUE_ROLE cardio, COVERED desk");
 }
 
-static void a_cover_reads_a_persons_stat_unless_the_phone_is_new(void **state)
+TEST(a_cover_reads_a_persons_stat_unless_the_phone_is_new)
 {
-    (void)state;
     cover_set("dev", "eva");
     cover_set("eva", "%cardio");
     send_to("dev", EVERYBODY);
@@ -855,18 +835,16 @@ static void a_cover_reads_a_persons_stat_unless_the_phone_is_new(void **state)
     assert_string_equal(after(0), "DELIVERED dev, ACKNOWLEDGED dev");
 }
 
-static void malformed_held_parts_refuse_nothing(void **state)
+TEST(malformed_held_parts_refuse_nothing)
 {
-    (void)state;
     assert_int_equal(send_raw("dev", NULL, wp_text_slice("\x7a\x03\x12\x7f\x01")), WP_OK);
     assert_int_equal(send_raw("%cardio", NULL, wp_text_slice("\x7a\x05\x12\x03\x0a\x01x")), WP_OK);
     assert_string_equal(got("bob"), "notice");
     assert_int_equal(fixture_rows(&f, WP_KEY_HELD), 0);
 }
 
-static void held_parts_end_with_closing_expiry_or_the_shards_bound(void **state)
+TEST(held_parts_end_with_closing_expiry_or_the_shards_bound)
 {
-    (void)state;
     Wp__CommandClose close = WP__COMMAND_CLOSE__INIT;
     close.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
     close.actor = close.reason = wp_lend_text("helpdesk");
@@ -907,17 +885,15 @@ static void bob_is_rung_when_the_role_comes_back(void)
     assert_string_equal(got("bob"), "nothing");
 }
 
-static void a_role_that_comes_back_rings_its_holder_again(void **state)
+TEST(a_role_that_comes_back_rings_its_holder_again)
 {
-    (void)state;
     APPLY(level, 4);
     send_to("%cardio", EVERYBODY);
     bob_is_rung_when_the_role_comes_back();
 }
 
-static void a_covering_role_that_comes_back_rings_its_holder_again(void **state)
+TEST(a_covering_role_that_comes_back_rings_its_holder_again)
 {
-    (void)state;
     APPLY(level, 4);
     role_apply(command_of("vacant", ACTION(ADD)), NULL, 0);
     role_apply(command_of("vacant", ACTION(STEPS)), ENTRIES(TO("%cardio", 60)));
@@ -927,9 +903,8 @@ static void a_covering_role_that_comes_back_rings_its_holder_again(void **state)
     bob_is_rung_when_the_role_comes_back();
 }
 
-static void an_open_stat_passes_to_the_next_holder_who_is_told(void **state)
+TEST(an_open_stat_passes_to_the_next_holder_who_is_told)
 {
-    (void)state;
     after(8 * (uint64_t)HOUR_MS - 1000);
     send_to("%cardio", EVERYBODY);
     answer(WP_COMMAND_ACKNOWLEDGE, "bob", true);
@@ -973,9 +948,8 @@ static void shift_set(const char *user, uint64_t until_hours)
     assert_int_equal(shifts_set(HOURS(0), HOURS(9999), ENTRIES(SHIFT(user, 0, until_hours))), WP_OK);
 }
 
-static void a_newer_notice_about_a_role_replaces_the_one_that_waits(void **state)
+TEST(a_newer_notice_about_a_role_replaces_the_one_that_waits)
 {
-    (void)state;
     APPLY(level, 4);
     assign("cardio", "dev", HOURS(12));
     assign("cardio", "eva", HOURS(1));
@@ -991,9 +965,8 @@ static void a_newer_notice_about_a_role_replaces_the_one_that_waits(void **state
     assert_int_equal(mailbox("fay")->lanes[WP__LANE__URGENT].count, 2);
 }
 
-static void a_holder_hears_of_each_new_end_but_not_of_the_expected_one(void **state)
+TEST(a_holder_hears_of_each_new_end_but_not_of_the_expected_one)
 {
-    (void)state;
     APPLY(level, 4);
     shift_set("dev", 8);
     assert_string_equal(notice_read("dev"), "until 8");
@@ -1007,9 +980,8 @@ static void a_holder_hears_of_each_new_end_but_not_of_the_expected_one(void **st
     assert_string_equal(notice_read("dev"), "nothing");
 }
 
-static void a_correction_waits_as_long_as_the_notice_that_it_corrects_applies(void **state)
+TEST(a_correction_waits_as_long_as_the_notice_that_it_corrects_applies)
 {
-    (void)state;
     APPLY(level, 4);
     shift_set("dev", 2000);
     assert_string_equal(notice_read("dev"), "until 2000");
@@ -1021,9 +993,8 @@ static void a_correction_waits_as_long_as_the_notice_that_it_corrects_applies(vo
     assert_string_equal(notice_read("dev"), "ended");
 }
 
-static void a_distant_end_that_keeps_moving_is_announced_a_week_ahead(void **state)
+TEST(a_distant_end_that_keeps_moving_is_announced_a_week_ahead)
 {
-    (void)state;
     APPLY(level, 4);
     shift_set("dev", 200);
     assert_string_equal(notice_read("dev"), "until 200");
@@ -1035,9 +1006,8 @@ static void a_distant_end_that_keeps_moving_is_announced_a_week_ahead(void **sta
     assert_string_equal(notice_read("dev"), "until 248");
 }
 
-static void a_full_mailbox_takes_the_notice_about_a_role(void **state)
+TEST(a_full_mailbox_takes_the_notice_about_a_role)
 {
-    (void)state;
     APPLY(level, 4);
     page.lane = WP__LANE__ROUTINE;
     page.body_size = 60000;
@@ -1053,9 +1023,8 @@ static void a_full_mailbox_takes_the_notice_about_a_role(void **state)
     assert_string_equal(property(newest_envelope("dev", WP__LANE__URGENT), "wp-notice"), "role-ended");
 }
 
-static void a_sender_is_warned_of_a_holder_only_while_the_message_waits(void **state)
+TEST(a_sender_is_warned_of_a_holder_only_while_the_message_waits)
 {
-    (void)state;
     Wp__Undelivered message = WP__UNDELIVERED__INIT;
     Wp__CommandUnreachable command = WP__COMMAND_UNREACHABLE__INIT;
     message.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
@@ -1073,9 +1042,8 @@ static void a_sender_is_warned_of_a_holder_only_while_the_message_waits(void **s
     assert_string_equal(after(0), "DELIVERED bob");
 }
 
-static void removing_a_role_moves_its_stat_on(void **state)
+TEST(removing_a_role_moves_its_stat_on)
 {
-    (void)state;
     STEPS(TO("dev", 600));
     send_to("%cardio", EVERYBODY);
     assert_int_equal(role_apply(command_of("cardio", ACTION(REMOVE)), NULL, 0), WP_OK);
@@ -1084,9 +1052,8 @@ static void removing_a_role_moves_its_stat_on(void **state)
     assert_int_equal(fixture_rows(&f, WP_KEY_ROLE) + fixture_rows(&f, WP_KEY_HOLDING), 0);
 }
 
-static void only_eligible_people_take_a_role_and_only_its_holder_hands_it_over(void **state)
+TEST(only_eligible_people_take_a_role_and_only_its_holder_hands_it_over)
 {
-    (void)state;
     uint64_t audited = fixture_rows(&f, WP_KEY_AUDIT);
     role_apply(command_of("cardio", ACTION(ELIGIBLE)), ENTRIES(TO("dev", 0), TO("eva", 0)));
     assert_int_equal(take("fay", "fay"), WP_E_DENIED);
@@ -1102,9 +1069,8 @@ static void only_eligible_people_take_a_role_and_only_its_holder_hands_it_over(v
     assert_int_equal(fixture_rows(&f, WP_KEY_AUDIT), audited + 2);
 }
 
-static void an_import_replaces_only_its_window_and_leaves_overrides(void **state)
+TEST(an_import_replaces_only_its_window_and_leaves_overrides)
 {
-    (void)state;
     assign("cardio", "fay", HOURS(5));
     assert_int_equal(
         shifts_set(HOURS(4), HOURS(20), ENTRIES(SHIFT("eva", 10, 12), SHIFT("dev", 4, 16))), WP_OK);
@@ -1127,9 +1093,8 @@ static void an_import_replaces_only_its_window_and_leaves_overrides(void **state
         wp_rota_gap_ms(wp_machine_role(f.machine, "cardio"), f.time_ms), year[WP_ROLE_SHIFTS_MAX].from_ms);
 }
 
-static void a_clock_that_is_ahead_deletes_no_shift_or_override(void **state)
+TEST(a_clock_that_is_ahead_deletes_no_shift_or_override)
 {
-    (void)state;
     APPLY(level, 4);
     role_apply(command_of("cardio", ACTION(OVERRIDE_ADD)), ENTRIES(SHIFT("eva", 10, 12)));
     f.time_ms = HOURS(1000);
@@ -1138,9 +1103,8 @@ static void a_clock_that_is_ahead_deletes_no_shift_or_override(void **state)
     assert_string_equal(timeline(), "0 bob, 8 cem, 10 eva, 12 cem, 48 -, 1000 dev, 1001 fay, 1002 -");
 }
 
-static void a_full_role_drops_only_what_ended_first(void **state)
+TEST(a_full_role_drops_only_what_ended_first)
 {
-    (void)state;
     APPLY(level, 4);
     for (uint64_t i = 0; i < WP_ROLE_OVERRIDES_MAX; i++) {
         assert_int_equal(assign("cardio", "dev", HOURS(WP_ROLE_OVERRIDES_MAX - i)), WP_OK);
@@ -1168,9 +1132,8 @@ static int staff_signals_send(struct wp_machine *machine, void *asked)
 }
 
 /* The signal for the first shard fills the outbox. */
-static void staff_updates_and_questions_go_through_a_full_outbox(void **state)
+TEST(staff_updates_and_questions_go_through_a_full_outbox)
 {
-    (void)state;
     APPLY(level, 4);
     f.limits.outbox_bytes_max = 1;
     fixture_ring(&f, 4);
@@ -1185,9 +1148,8 @@ static void staff_updates_and_questions_go_through_a_full_outbox(void **state)
     }
 }
 
-static void bad_steps_are_refused(void **state)
+TEST(bad_steps_are_refused)
 {
-    (void)state;
     assert_int_equal(
         STEPS(TO("a", 0), TO("b", 0), TO("c", 0), TO("d", 0), TO("e", 0), TO("f", 0)), WP_E_FULL);
     assert_int_equal(STEPS(TO("bob", 0), TO("bob", 0)), WP_E_INVALID);
@@ -1197,9 +1159,8 @@ static void bad_steps_are_refused(void **state)
     assert_int_equal(role_apply(command_of("cardio", ACTION(ADD)), NULL, 0), WP_E_EXISTS);
 }
 
-static void a_leavers_shifts_are_gaps_also_when_the_name_is_reused(void **state)
+TEST(a_leavers_shifts_are_gaps_also_when_the_name_is_reused)
 {
-    (void)state;
     role_apply(command_of("cardio", ACTION(ELIGIBLE)), ENTRIES(TO("bob", 0)));
     send_to("%cardio", EVERYBODY);
     f.time_ms++;
@@ -1217,9 +1178,8 @@ static void a_leavers_shifts_are_gaps_also_when_the_name_is_reused(void **state)
     assert_string_equal(timeline(), "8 cem, 48 -");
 }
 
-static void alarms_come_before_a_gap_and_for_a_holder_without_a_device(void **state)
+TEST(alarms_come_before_a_gap_and_for_a_holder_without_a_device)
 {
-    (void)state;
     assert_string_equal(alarms(), "");
     APPLY(lock, "bob", "phone", true);
     assert_string_equal(alarms(), "unreachable cardio");
@@ -1237,9 +1197,8 @@ static void alarms_come_before_a_gap_and_for_a_holder_without_a_device(void **st
     assert_string_equal(alarms(), "unreachable cardio");
 }
 
-static void the_plan_names_the_next_shift_and_every_step(void **state)
+TEST(the_plan_names_the_next_shift_and_every_step)
 {
-    (void)state;
     APPLY(team_add, "icu");
     APPLY(members_add, "icu", NAMES("dev", "eva"), 2);
     shifts_set(HOURS(16), HOURS(20), ENTRIES(SHIFT("fay", 16, 20)));
@@ -1252,7 +1211,7 @@ static void the_plan_names_the_next_shift_and_every_step(void **state)
     assert_string_equal(plan("eva", true), "eva, cover ");
 }
 
-static void the_directory_finds_a_role_with_its_holder(void **state)
+TEST(the_directory_finds_a_role_with_its_holder)
 {
     static struct wp_search_result result;
     static const struct {
@@ -1260,7 +1219,6 @@ static void the_directory_finds_a_role_with_its_holder(void **state)
         uint32_t count;
     } cases[] = {{"ann", "cardiology call", 1}, {"ann", "%", 1}, {"ann", "@cardio", 0}, {"ann", "", 0},
         {"bob", "", 1}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         uint64_t cursor = 0;
         wp_search_result_init(&result, 10);
@@ -1273,9 +1231,8 @@ static void the_directory_finds_a_role_with_its_holder(void **state)
     assert_int_equal(result.roles.best[0]->holder_until_ms, HOURS(8));
 }
 
-static void below_level_3_no_command_takes_a_role(void **state)
+TEST_WITH(below_level_3_no_command_takes_a_role, NULL, NULL)
 {
-    (void)state;
     fixture_init(&f);
     APPLY(level, 2);
     fixture_user(&f, "lab", 1);
@@ -1296,59 +1253,4 @@ static void below_level_3_no_command_takes_a_role(void **state)
     assert_int_equal(apply(WP_COMMAND_USER_RULES, &rules.base), WP_OK);
     assert_int_equal(apply(WP_COMMAND_LIMITS, &limits.base), WP_OK);
     fixture_fini(&f);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(each_step_gets_the_text_after_its_delay_and_not_before),
-        TEST(after_an_outage_one_step_fires_and_has_its_full_delay),
-        TEST(a_sleeping_sender_is_woken_when_the_stat_is_overdue),
-        TEST(a_recall_deletes_the_held_parts_and_what_was_released),
-        TEST(a_page_that_is_replaced_again_and_again_takes_each_step_in_time),
-        TEST(a_holder_who_does_not_exist_is_passed_over_and_one_off_duty_is_not),
-        TEST(a_stat_passes_over_a_holder_who_cannot_answer),
-        TEST(below_stat_the_first_who_can_read_it_gets_it_or_it_comes_back),
-        TEST(without_a_part_the_holder_gets_a_notice_and_the_sender_is_asked),
-        TEST(former_holders_are_asked_for_the_text_and_the_new_holder_can_end_the_stat),
-        TEST(the_text_is_requested_for_a_cover_without_a_part_while_the_stat_is_open),
-        TEST(the_text_is_requested_for_a_cover_whose_part_did_not_open),
-        TEST(a_device_reports_an_unopened_part_and_its_turn_goes_on),
-        TEST(a_request_for_the_text_wakes_the_sender_and_no_reader),
-        TEST(off_duty_routine_messages_wait_for_one_wake_up),
-        TEST(off_duty_a_routine_message_to_a_role_wakes_its_holder_and_its_steps),
-        TEST(off_duty_a_reply_about_a_role_wakes_only_its_holder),
-        TEST(off_duty_a_routine_page_that_reached_nobody_wakes_the_last_resort),
-        TEST(large_teams_bring_few_requests),
-        TEST(a_device_without_a_part_does_not_make_it_delivered),
-        TEST(a_message_does_not_wait_for_a_locked_device_behind_a_notice),
-        TEST(a_former_holders_new_phone_has_only_a_notice),
-        TEST(a_cover_reads_a_persons_stat_unless_the_phone_is_new),
-        TEST(malformed_held_parts_refuse_nothing),
-        TEST(held_parts_end_with_closing_expiry_or_the_shards_bound),
-        TEST(a_role_that_comes_back_rings_its_holder_again),
-        TEST(a_covering_role_that_comes_back_rings_its_holder_again),
-        TEST(an_open_stat_passes_to_the_next_holder_who_is_told),
-        TEST(a_newer_notice_about_a_role_replaces_the_one_that_waits),
-        TEST(a_holder_hears_of_each_new_end_but_not_of_the_expected_one),
-        TEST(a_correction_waits_as_long_as_the_notice_that_it_corrects_applies),
-        TEST(a_distant_end_that_keeps_moving_is_announced_a_week_ahead),
-        TEST(a_full_mailbox_takes_the_notice_about_a_role),
-        TEST(a_sender_is_warned_of_a_holder_only_while_the_message_waits),
-        TEST(removing_a_role_moves_its_stat_on),
-        TEST(only_eligible_people_take_a_role_and_only_its_holder_hands_it_over),
-        TEST(an_import_replaces_only_its_window_and_leaves_overrides),
-        TEST(a_clock_that_is_ahead_deletes_no_shift_or_override),
-        TEST(a_full_role_drops_only_what_ended_first),
-        TEST(staff_updates_and_questions_go_through_a_full_outbox),
-        TEST(bad_steps_are_refused),
-        TEST(a_leavers_shifts_are_gaps_also_when_the_name_is_reused),
-        TEST(alarms_come_before_a_gap_and_for_a_holder_without_a_device),
-        TEST(the_plan_names_the_next_shift_and_every_step),
-        TEST(the_directory_finds_a_role_with_its_holder),
-        cmocka_unit_test(below_level_3_no_command_takes_a_role),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

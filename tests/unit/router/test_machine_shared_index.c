@@ -2,6 +2,7 @@
 #include "proto/frame.h"
 #include "router/state/outbox.h"
 #include "router/state/tables/keys.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define MEMBERS_MAX 300U
@@ -19,6 +20,8 @@ static int tear_down(void **state)
     fixture_fini(&f);
     return 0;
 }
+
+TEST_FIXTURE(NULL, tear_down);
 
 /* A name with this prefix, on the fixture's shard or on another one. */
 static void name_find(const char *prefix, unsigned number, bool is_local, char name[16])
@@ -94,9 +97,8 @@ static void assert_records(uint64_t shared, uint64_t own)
     assert_int_equal(fixture_rows(&f, WP_KEY_INDEX), own);
 }
 
-static void one_record_lists_the_members_until_the_last_has_the_message(void **state)
+TEST(one_record_lists_the_members_until_the_last_has_the_message)
 {
-    (void)state;
     plain_team_start(4, 40, 1, false);
     team_send();
     assert_records(1, 0);
@@ -111,17 +113,15 @@ static void one_record_lists_the_members_until_the_last_has_the_message(void **s
     assert_int_equal(fixture_rows(&f, WP_KEY_BODY), 0);
 }
 
-static void a_record_has_between_four_and_256_rows(void **state)
+TEST(a_record_has_between_four_and_256_rows)
 {
-    (void)state;
     plain_team_start(4, 259, 1, false);
     team_send();
     assert_records(1, 3);
 }
 
-static void a_row_that_changes_gets_its_own_record(void **state)
+TEST(a_row_that_changes_gets_its_own_record)
 {
-    (void)state;
     plain_team_start(4, 5, 2, false);
     team_send();
     members_acknowledge(0, 2, 1, 1);
@@ -132,9 +132,8 @@ static void a_row_that_changes_gets_its_own_record(void **state)
     assert_records(0, 3);
 }
 
-static void a_lane_is_loaded_in_order_from_both_kinds_of_record(void **state)
+TEST(a_lane_is_loaded_in_order_from_both_kinds_of_record)
 {
-    (void)state;
     plain_team_start(4, 5, 1, false);
     team_send();
     fixture_fill(&f, &lab, members[2], WP__LANE__ROUTINE, 1);
@@ -145,9 +144,8 @@ static void a_lane_is_loaded_in_order_from_both_kinds_of_record(void **state)
     assert_string_equal(pending(2, 1), "1,2,3");
 }
 
-static void nothing_is_shared_below_level_4(void **state)
+TEST(nothing_is_shared_below_level_4)
 {
-    (void)state;
     plain_team_start(3, 10, 1, true);
     team_send();
     assert_records(0, 10);
@@ -159,9 +157,8 @@ static void nothing_is_shared_below_level_4(void **state)
 }
 
 /* Each member acknowledges both messages, so their deliveries alternate within the entry. */
-static void the_senders_shard_stores_one_record_of_receipts_for_each_message(void **state)
+TEST(the_senders_shard_stores_one_record_of_receipts_for_each_message)
 {
-    (void)state;
     plain_team_start(4, 10, 1, true);
     team_send();
     team_send();
@@ -188,9 +185,8 @@ static const Wp__OutboxItem *first_item(uint32_t expected_receipts)
     return item;
 }
 
-static void one_receipt_carries_the_members_to_another_shard(void **state)
+TEST(one_receipt_carries_the_members_to_another_shard)
 {
-    (void)state;
     plain_team_start(4, 10, 1, false);
     team_send();
     members_acknowledge(0, 10, 1, 1);
@@ -202,18 +198,16 @@ static void one_receipt_carries_the_members_to_another_shard(void **state)
     assert_string_equal(item->receipts_4->receipts[0]->others[8], members[9]);
 }
 
-static void a_shard_at_level_3_sends_each_receipt_singly(void **state)
+TEST(a_shard_at_level_3_sends_each_receipt_singly)
 {
-    (void)state;
     plain_team_start(3, 10, 1, false);
     team_send();
     members_acknowledge(0, 10, 1, 1);
     assert_int_equal(first_item(10)->receipts->n_receipts, 10);
 }
 
-static void a_shard_at_level_3_waits_for_a_receipt_that_lists_members(void **state)
+TEST(a_shard_at_level_3_waits_for_a_receipt_that_lists_members)
 {
-    (void)state;
     plain_team_start(3, 2, 1, true);
     uint8_t packed[256];
     uint64_t heard_until = 0;
@@ -285,9 +279,8 @@ static const struct wp_page *page(void)
     return &wp_trace_newest(f.machine, message.id)->page;
 }
 
-static void a_deferred_members_delivery_ends_the_teams_page(void **state)
+TEST(a_deferred_members_delivery_ends_the_teams_page)
 {
-    (void)state;
     team_page_send(0);
     assert_int_equal(page()->parties.count, 8);
     members_acknowledge(PERSONS - 1, PERSONS, 1, 1);
@@ -297,9 +290,8 @@ static void a_deferred_members_delivery_ends_the_teams_page(void **state)
     assert_int_equal(page()->step_count, steps);
 }
 
-static void a_teams_page_that_expires_records_every_member_and_goes_onward(void **state)
+TEST(a_teams_page_that_expires_records_every_member_and_goes_onward)
 {
-    (void)state;
     team_page_send(0);
     pass(MINUTE_MS);
     fixture_expire_now(&f, 100);
@@ -310,9 +302,8 @@ static void a_teams_page_that_expires_records_every_member_and_goes_onward(void 
     assert_string_equal(wp_page_chain_cover(&page()->chain), "desk");
 }
 
-static void a_teams_page_stays_while_only_a_deferred_member_can_take_it(void **state)
+TEST(a_teams_page_stays_while_only_a_deferred_member_can_take_it)
 {
-    (void)state;
     team_page_send(0);
     for (uint32_t i = 0; i < PERSONS - 1; i++) {
         assert_int_equal(APPLY(lock, members[i], "phone", true), WP_OK);
@@ -324,34 +315,11 @@ static void a_teams_page_stays_while_only_a_deferred_member_can_take_it(void **s
     assert_string_equal(wp_page_chain_cover(&page()->chain), "desk");
 }
 
-static void a_teams_page_waits_for_the_only_member_whose_phone_is_not_locked(void **state)
+TEST(a_teams_page_waits_for_the_only_member_whose_phone_is_not_locked)
 {
-    (void)state;
     team_page_send(PERSONS - 1);
     pass(30000);
     assert_int_equal(page()->chain.cover_count, 0);
     members_acknowledge(PERSONS - 1, PERSONS, 1, 1);
     assert_int_equal(page()->state, WP_PAGE_ROUTED);
-}
-
-#define TEST(name) cmocka_unit_test_teardown(name, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(one_record_lists_the_members_until_the_last_has_the_message),
-        TEST(a_record_has_between_four_and_256_rows),
-        TEST(a_row_that_changes_gets_its_own_record),
-        TEST(a_lane_is_loaded_in_order_from_both_kinds_of_record),
-        TEST(nothing_is_shared_below_level_4),
-        TEST(the_senders_shard_stores_one_record_of_receipts_for_each_message),
-        TEST(one_receipt_carries_the_members_to_another_shard),
-        TEST(a_shard_at_level_3_sends_each_receipt_singly),
-        TEST(a_shard_at_level_3_waits_for_a_receipt_that_lists_members),
-        TEST(a_deferred_members_delivery_ends_the_teams_page),
-        TEST(a_teams_page_waits_for_the_only_member_whose_phone_is_not_locked),
-        TEST(a_teams_page_that_expires_records_every_member_and_goes_onward),
-        TEST(a_teams_page_stays_while_only_a_deferred_member_can_take_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

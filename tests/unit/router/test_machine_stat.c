@@ -5,6 +5,7 @@
 #include "proto/frame.h"
 #include "router/state/paging/paging.h"
 #include "router/state/tables/keys.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 static struct sender ann;
@@ -36,6 +37,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 static uint32_t fired_after(uint64_t wait_ms)
 {
     Wp__CommandStatDue command = WP__COMMAND_STAT_DUE__INIT;
@@ -55,9 +58,8 @@ static int acknowledge(const char *user, const uint8_t *id)
     return apply(WP_COMMAND_ACKNOWLEDGE, &command.base);
 }
 
-static void a_deadline_fires_once_and_on_time_across_restarts(void **state)
+TEST(a_deadline_fires_once_and_on_time_across_restarts)
 {
-    (void)state;
     assert_int_equal(fired_after(119999), 0);
     fixture_restart(&f);
     assert_false(wp_machine_stat_due(f.machine, f.time_ms));
@@ -68,9 +70,8 @@ static void a_deadline_fires_once_and_on_time_across_restarts(void **state)
     assert_int_equal(fixture_messages(&f), 2);
 }
 
-static void only_those_who_were_told_can_acknowledge(void **state)
+TEST(only_those_who_were_told_can_acknowledge)
 {
-    (void)state;
     assert_int_equal(acknowledge("cem", page.id), WP_E_NOT_FOUND);
     assert_int_equal(fired_after(120000), 1);
     assert_int_equal(acknowledge("cem", page.id), WP_OK);
@@ -80,18 +81,16 @@ static void only_those_who_were_told_can_acknowledge(void **state)
     assert_int_equal(wp_trace_newest(f.machine, page.id)->page.rank, WP_BY_RECIPIENT);
 }
 
-static void a_resend_shares_the_deadline_of_its_first_copy(void **state)
+TEST(a_resend_shares_the_deadline_of_its_first_copy)
 {
-    (void)state;
     struct message again = {.recipient = "bob", .lane = WP__LANE__STAT, .resends = page.id};
     assert_int_equal(fixture_send(&f, &ann, &again)->error, WP_OK);
     assert_int_equal(acknowledge("bob", again.id), WP_OK);
     assert_int_equal(fired_after(HOUR_MS), 0);
 }
 
-static void the_next_holder_of_a_name_inherits_no_cover(void **state)
+TEST(the_next_holder_of_a_name_inherits_no_cover)
 {
-    (void)state;
     f.time_ms++;
     fixture_begin(&f);
     fixture_deactivate(&f, "cem");
@@ -108,9 +107,8 @@ static void the_next_holder_of_a_name_inherits_no_cover(void **state)
     assert_int_equal(acknowledge("bob", page.id), WP_E_NOT_FOUND);
 }
 
-static void traces_are_bounded_in_size_and_age_and_deadlines_stay(void **state)
+TEST(traces_are_bounded_in_size_and_age_and_deadlines_stay)
 {
-    (void)state;
     char name[16];
     fixture_ring(&f, 64); /* Each shard then keeps 20,000 records. */
     for (unsigned i = 0; i == 0 || fixture_shard_of(&f, name) != FIXTURE_SHARD; i++) {
@@ -133,17 +131,4 @@ static void traces_are_bounded_in_size_and_age_and_deadlines_stay(void **state)
         fired_after(0);
     }
     assert_int_equal(fixture_rows(&f, WP_KEY_TRACE), 0);
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(a_deadline_fires_once_and_on_time_across_restarts),
-        TEST(only_those_who_were_told_can_acknowledge),
-        TEST(a_resend_shares_the_deadline_of_its_first_copy),
-        TEST(the_next_holder_of_a_name_inherits_no_cover),
-        TEST(traces_are_bounded_in_size_and_age_and_deadlines_stay),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

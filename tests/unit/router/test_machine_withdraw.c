@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 /* Link number `link`, from an issuer that was created at `issuer_ms`. */
@@ -76,9 +77,10 @@ static int teardown(void **state)
     return 0;
 }
 
-static void test_a_void_link_enrols_nothing_and_cannot_be_added_again(void **state)
+TEST_FIXTURE(setup, teardown);
+
+TEST(test_a_void_link_enrols_nothing_and_cannot_be_added_again)
 {
-    (void)state;
     assert_int_equal(wp_machine_links_open(f.machine, "ann", f.time_ms), 1);
     assert_int_equal(links_void("nobody"), WP_E_NOT_FOUND);
     assert_int_equal(links_void("ann"), WP_OK);
@@ -94,9 +96,8 @@ static void test_a_void_link_enrols_nothing_and_cannot_be_added_again(void **sta
     assert_int_equal(enrol("ann", "desk", 4), WP_OK);
 }
 
-static void test_a_revoked_issuer_certifies_no_more_devices(void **state)
+TEST(test_a_revoked_issuer_certifies_no_more_devices)
 {
-    (void)state;
     issuers_revoke(200);
     issuers_revoke(50); /* It cannot be taken back. */
     fixture_restart(&f);
@@ -108,14 +109,4 @@ static void test_a_revoked_issuer_certifies_no_more_devices(void **state)
     assert_int_equal(phone_connect(), WP_OK);
     assert_int_equal(enrol("bob", "phone", 3), WP_OK);
     assert_int_equal(invite("ann", 4, 200), WP_OK);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(
-            test_a_void_link_enrols_nothing_and_cannot_be_added_again, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_a_revoked_issuer_certifies_no_more_devices, setup, teardown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,13 @@
 /* The page's state machine by itself, in a world of one shard whose only user has no device. tests/explore
  * searches its rules for a STAT. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "proto/cover.h"
 #include "router/page/codec.h"
 #include "router/page/page.h"
+#include "tests/support/test.h"
 
 static struct wp_intern names;
 static struct wp_page page;
@@ -52,6 +48,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(NULL, tear_down);
+
 static void handle_at(uint64_t now_ms, struct wp_page_event event)
 {
     static const struct wp_page_view view = {.user = user_without_device, .role = role_of_load_test};
@@ -71,9 +69,8 @@ static void handle(struct wp_page_event event)
     handle_at(1000, event);
 }
 
-static void a_resend_may_follow_a_chain_that_ended_without_an_outcome(void **state)
+TEST(a_resend_may_follow_a_chain_that_ended_without_an_outcome)
 {
-    (void)state;
     page_begin("%load-0123456789ab-cardio", WP__LANE__URGENT);
     handle((struct wp_page_event){WP_ON_ACCEPTED, .accepted = {NULL, 1000}});
     handle((struct wp_page_event){.kind = WP_ON_REVIEW});
@@ -87,9 +84,8 @@ static void a_resend_may_follow_a_chain_that_ended_without_an_outcome(void **sta
 }
 
 /* Until then, passing it on or returning it could give its sender a second final receipt. */
-static void a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard(void **state)
+TEST(a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard)
 {
-    (void)state;
     page_begin("%cardio", WP__LANE__URGENT);
     page.head.rules = &wp_page_rules_level_4;
     handle((struct wp_page_event){WP_ON_ACCEPTED, .accepted = {NULL, 1000}});
@@ -105,9 +101,8 @@ static void a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard(v
 }
 
 /* The member may have a key part as a cover, and live on a shard that has nothing of the page. */
-static void the_held_text_travels_to_a_new_member_from_level_4(void **state)
+TEST(the_held_text_travels_to_a_new_member_from_level_4)
 {
-    (void)state;
     const struct wp_page_event joined = {
         WP_ON_TEAM_CHANGED, .team = {.address = "#icu", .people = wp_page_people_one("bob"), .joined = true}};
     page_begin("#icu", WP__LANE__STAT);
@@ -136,9 +131,8 @@ static bool signal_take(struct wp_step step)
 }
 
 /* A receipt with any other name could not be stored, or loaded again. */
-static void a_malformed_signal_puts_only_a_username_into_a_receipt(void **state)
+TEST(a_malformed_signal_puts_only_a_username_into_a_receipt)
 {
-    (void)state;
     page_begin("bob", WP__LANE__STAT);
     assert_false(signal_take((struct wp_step){WP_STEP_REACHED, .name = ""}));
     assert_false(signal_take((struct wp_step){WP_STEP_REACHED_PERSON, .name = ""}));
@@ -146,16 +140,4 @@ static void a_malformed_signal_puts_only_a_username_into_a_receipt(void **state)
     assert_true(signal_take((struct wp_step){WP_STEP_ACKNOWLEDGED, .name = "#bob", .ack.rank = WP_BY_COVER}));
     assert_int_equal(effects.items[effects.count - 1].kind, WP_DO_RECEIPT);
     assert_string_equal(effects.items[effects.count - 1].receipt.name, "bob");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(a_resend_may_follow_a_chain_that_ended_without_an_outcome, tear_down),
-        cmocka_unit_test_teardown(
-            a_roles_urgent_message_is_reported_and_waits_for_the_holders_shard, tear_down),
-        cmocka_unit_test_teardown(the_held_text_travels_to_a_new_member_from_level_4, tear_down),
-        cmocka_unit_test_teardown(a_malformed_signal_puts_only_a_username_into_a_receipt, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

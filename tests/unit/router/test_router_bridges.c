@@ -1,12 +1,8 @@
 /* When a bridge counts as missing, with fake time. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "cluster/meta/bridges.h"
+#include "tests/support/test.h"
 
 enum report { NOTHING, OFFLINE, ONLINE, PARTLY };
 
@@ -35,9 +31,10 @@ static int router_start(void **state)
     return 0;
 }
 
-static void test_a_restart_is_no_alarm_but_a_longer_absence_is(void **state)
+TEST_FIXTURE(router_start, NULL);
+
+TEST(test_a_restart_is_no_alarm_but_a_longer_absence_is)
 {
-    (void)state;
     assert_int_equal(pass(60, ONLINE, WP_COVERAGE_ALL), 0);
     assert_int_equal(pass(29, OFFLINE, WP_COVERAGE_ALL), 0);
     assert_int_equal(pass(1, ONLINE, WP_COVERAGE_ALL), 0);
@@ -45,9 +42,8 @@ static void test_a_restart_is_no_alarm_but_a_longer_absence_is(void **state)
     assert_int_equal(pass(1, ONLINE, WP_COVERAGE_ALL), 0);
 }
 
-static void test_a_connected_bridge_that_lacks_a_login_is_an_alarm(void **state)
+TEST(test_a_connected_bridge_that_lacks_a_login_is_an_alarm)
 {
-    (void)state;
     assert_int_equal(pass(29, PARTLY, WP_COVERAGE_ALL), 0);
     assert_int_equal(pass(10, ONLINE, WP_COVERAGE_ALL), 0);
     assert_int_equal(pass(60, PARTLY, WP_COVERAGE_LED), 0);
@@ -56,9 +52,8 @@ static void test_a_connected_bridge_that_lacks_a_login_is_an_alarm(void **state)
     assert_int_equal(pass(60, ONLINE, WP_COVERAGE_ALL), 5);
 }
 
-static void test_the_alarm_outlasts_an_election_and_ends_with_the_devices(void **state)
+TEST(test_the_alarm_outlasts_an_election_and_ends_with_the_devices)
 {
-    (void)state;
     assert_int_equal(pass(31, OFFLINE, WP_COVERAGE_ALL), 1);
     assert_int_equal(pass(4, NOTHING, WP_COVERAGE_ALL), 4);
     assert_int_equal(pass(60, NOTHING, WP_COVERAGE_LED), 60);
@@ -67,9 +62,8 @@ static void test_the_alarm_outlasts_an_election_and_ends_with_the_devices(void *
     assert_int_equal(bridges.count, 0);
 }
 
-static void test_a_bridge_is_not_blamed_for_shards_that_do_not_report(void **state)
+TEST(test_a_bridge_is_not_blamed_for_shards_that_do_not_report)
 {
-    (void)state;
     pass(1, ONLINE, WP_COVERAGE_ALL);
     assert_int_equal(pass(60, OFFLINE, WP_COVERAGE_LED), 0);
     assert_int_equal(pass(31, OFFLINE, WP_COVERAGE_ALL), 1);
@@ -77,9 +71,8 @@ static void test_a_bridge_is_not_blamed_for_shards_that_do_not_report(void **sta
     assert_int_equal(bridges.rows[0].state, WP_BRIDGE_UNKNOWN);
 }
 
-static void test_the_list_is_sorted_and_bounded(void **state)
+TEST(test_the_list_is_sorted_and_bounded)
 {
-    (void)state;
     for (unsigned i = 99; i >= 10; i--) {
         char name[16];
         (void)snprintf(name, sizeof name, "b%u", i);
@@ -87,16 +80,4 @@ static void test_the_list_is_sorted_and_bounded(void **state)
     }
     assert_int_equal(bridges.count, WP_BRIDGES_MAX);
     assert_string_equal(bridges.rows[WP_BRIDGES_MAX - 1].name, "b99");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_a_restart_is_no_alarm_but_a_longer_absence_is, router_start),
-        cmocka_unit_test_setup(test_the_alarm_outlasts_an_election_and_ends_with_the_devices, router_start),
-        cmocka_unit_test_setup(test_a_bridge_is_not_blamed_for_shards_that_do_not_report, router_start),
-        cmocka_unit_test_setup(test_a_connected_bridge_that_lacks_a_login_is_an_alarm, router_start),
-        cmocka_unit_test_setup(test_the_list_is_sorted_and_bounded, router_start),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* The views from which backups are read: what they skip, and how long they stay open. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include "router/admin/export.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/sim_store/sim.h"
+#include "tests/support/test.h"
 
 #define ROWS 100u /* Of each kind; each fills several chunks. */
 
@@ -44,15 +40,16 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 static int chunk_read(uint8_t backup, uint32_t number, uint64_t now_ms)
 {
     chunk = (struct wp_backup_chunk){.group = 1, .number = number};
     return wp_exports_read(exports, &(struct wp_backup_manifest){.id = {backup}}, now_ms, &chunk, &rows);
 }
 
-static void messages_and_traces_are_skipped(void **state)
+TEST(messages_and_traces_are_skipped)
 {
-    (void)state;
     uint32_t number = 0, count = 0;
     do {
         assert_int_equal(chunk_read(1, number++, 1), WP_OK);
@@ -65,9 +62,8 @@ static void messages_and_traces_are_skipped(void **state)
     assert_int_equal(chunk_read(1, number, 1), WP_E_NOT_FOUND);
 }
 
-static void idle_and_surplus_views_are_closed(void **state)
+TEST(idle_and_surplus_views_are_closed)
 {
-    (void)state;
     for (uint8_t backup = 1; backup <= WP_EXPORTS_MAX + 1; backup++) {
         assert_int_equal(chunk_read(backup, 0, backup), WP_OK);
     }
@@ -77,13 +73,4 @@ static void idle_and_surplus_views_are_closed(void **state)
     wp_exports_expire(exports, later_ms);
     assert_int_equal(chunk_read(3, 1, later_ms), WP_E_NOT_FOUND);
     assert_int_equal(chunk_read(2, 2, later_ms), WP_OK);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(messages_and_traces_are_skipped, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(idle_and_surplus_views_are_closed, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

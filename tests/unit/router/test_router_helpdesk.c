@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "cluster/meta/sync_status.h"
 #include "router/admin/meta.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/router_fixture.h"
 
 #define KEY "{\"key\":\"6f1c2a34-9b7d-4e21-8c55-0a1b2c3d4e5f\",\"grace_s\":1}"
@@ -52,9 +53,10 @@ static int down(void **state)
     return 0;
 }
 
-static void test_an_integration_is_changed_only_with_the_power(void **state)
+TEST_FIXTURE(up, down);
+
+TEST(test_an_integration_is_changed_only_with_the_power)
 {
-    (void)state;
     static const struct {
         const char *method, *path, *body;
         int status; /* With the power. */
@@ -83,9 +85,8 @@ static void test_an_integration_is_changed_only_with_the_power(void **state)
 }
 
 /* A link would turn it into a person, which takes its name and ends its watch. */
-static void test_an_integration_without_a_device_is_still_one(void **state)
+TEST(test_an_integration_without_a_device_is_still_one)
 {
-    (void)state;
     as_admin(200, "DELETE", "/v1/users/lab/devices/lis", NULL);
     as_admin(201, "POST", "/v1/users", "{\"user\":\"watched\"}");
     as_admin(200, "POST", "/v1/users/watched/watch", "{\"silence_max_s\":60}");
@@ -96,9 +97,8 @@ static void test_an_integration_without_a_device_is_still_one(void **state)
     assert_int_equal(as_desk("secrets", "POST", "/v1/users/limited/grants", "{}"), 0);
 }
 
-static void test_a_new_name_is_managed_but_gets_no_secret(void **state)
+TEST(test_a_new_name_is_managed_but_gets_no_secret)
 {
-    (void)state;
     assert_int_equal(as_desk("secrets", "POST", "/v1/users", "{\"user\":\"ann\"}"), 201);
     assert_int_equal(as_desk("secrets", "POST", "/v1/users/ann/devices", "{\"device\":\"mine\"}"), 0);
     assert_int_equal(as_desk("secrets", "POST", "/v1/users/ann/deactivate", ""), 200);
@@ -108,9 +108,8 @@ static void test_a_new_name_is_managed_but_gets_no_secret(void **state)
     assert_int_equal(as_desk("secrets", "POST", "/v1/users/lab/profile", "{\"name\":\"Lab\"}"), 200);
 }
 
-static void test_a_watch_is_started_but_not_changed(void **state)
+TEST(test_a_watch_is_started_but_not_changed)
 {
-    (void)state;
     const char *path = "/v1/users/lab/watch";
     router.admin->config.helpdesk = (struct wp_helpdesk_powers){.wipe = true, .secrets = true};
     assert_int_equal(as_desk("alarms", "POST", path, "{\"silence_max_s\":60}"), 200);
@@ -158,21 +157,8 @@ static void reports_check(const char *path, const char *key)
     assert_false(has_failed(key));
 }
 
-static void test_a_report_raises_a_sync_alarm_but_ends_none(void **state)
+TEST(test_a_report_raises_a_sync_alarm_but_ends_none)
 {
-    (void)state;
     reports_check("/v1/directory/status", WP_SYNC_STATUS_KEY);
     reports_check("/v1/schedules/status", WP_SCHEDULES_STATUS_KEY);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_an_integration_is_changed_only_with_the_power, up, down),
-        cmocka_unit_test_setup_teardown(test_an_integration_without_a_device_is_still_one, up, down),
-        cmocka_unit_test_setup_teardown(test_a_new_name_is_managed_but_gets_no_secret, up, down),
-        cmocka_unit_test_setup_teardown(test_a_watch_is_started_but_not_changed, up, down),
-        cmocka_unit_test_setup_teardown(test_a_report_raises_a_sync_alarm_but_ends_none, up, down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,7 @@
 /* The lock journal from commands to lines and back. `live` is the cluster that is lost; `restored` repeats
  * its log up to the backup, begins an epoch and replays the lines. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -14,6 +10,7 @@
 #include "router/journal/reader.h"
 #include "router/state/machine_inner.h"
 #include "router/state/teams.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"
 
 #define CLUSTER 7u
@@ -170,9 +167,10 @@ static int teardown(void **state)
     return 0;
 }
 
-static void test_each_kind_of_change_is_repeated(void **state)
+TEST_FIXTURE(setup, teardown);
+
+TEST(test_each_kind_of_change_is_repeated)
 {
-    (void)state;
     DO(&live, share_ask, "ann", "phone", 1, 7, 0, 3);
     while (TRY(&live, share_ask, "ann", "phone", 1, 8, 0, 0) == WP_E_PIN) {
     }
@@ -204,9 +202,8 @@ static void test_each_kind_of_change_is_repeated(void **state)
     assert_false(wp_machine_user_active(restored.machine, "bob"));
 }
 
-static void test_older_entries_spare_namesakes_and_later_decisions(void **state)
+TEST(test_older_entries_spare_namesakes_and_later_decisions)
 {
-    (void)state;
     DO(&live, deactivate, "lab");
     DO(&live, reuse, "lab");
     DO(&live, device_add, "lab", "phone");
@@ -224,9 +221,8 @@ static void test_older_entries_spare_namesakes_and_later_decisions(void **state)
     assert_int_equal(fixture_rows(&restored, WP_KEY_JOURNAL), 1);
 }
 
-static void test_a_gap_holds_persons_and_unlocks_nothing(void **state)
+TEST(test_a_gap_holds_persons_and_unlocks_nothing)
 {
-    (void)state;
     DO(&live, lock, "lab", "phone", true);
     DO(&live, lock, "lab", "phone", false);
     DO(&live, lock, "lab", "phone", true);
@@ -236,9 +232,8 @@ static void test_a_gap_holds_persons_and_unlocks_nothing(void **state)
     assert_int_equal(phone_of("lab"), WP_E_LOCKED);
 }
 
-static void test_the_log_of_a_minority_or_an_old_one_is_incomplete(void **state)
+TEST(test_the_log_of_a_minority_or_an_old_one_is_incomplete)
 {
-    (void)state;
     collect_from(&live, "router-1", 0);
     collect_from(&live, "router-1", 0);
     restore();
@@ -256,9 +251,8 @@ static void test_the_log_of_a_minority_or_an_old_one_is_incomplete(void **state)
     assert_int_equal(phone_of("bob"), WP_OK);
 }
 
-static void test_lines_of_an_empty_replacement_cluster_prove_nothing(void **state)
+TEST(test_lines_of_an_empty_replacement_cluster_prove_nothing)
 {
-    (void)state;
     DO(&restored, level, 2);
     collect(&restored, 0);
     restore();
@@ -268,9 +262,8 @@ static void test_lines_of_an_empty_replacement_cluster_prove_nothing(void **stat
     assert_int_equal(phone_of("bob"), WP_OK);
 }
 
-static void test_a_backup_of_level_1_is_never_covered(void **state)
+TEST(test_a_backup_of_level_1_is_never_covered)
 {
-    (void)state;
     backup--;
     DO(&live, lock, "ann", "phone", true);
     collect(&live, 0);
@@ -279,9 +272,8 @@ static void test_a_backup_of_level_1_is_never_covered(void **state)
     assert_int_equal(phone_of("ann"), WP_E_LOCKED);
 }
 
-static void test_a_second_restore_needs_every_epoch(void **state)
+TEST(test_a_second_restore_needs_every_epoch)
 {
-    (void)state;
     DO(&live, lock, "ann", "phone", true);
     collect(&live, 0);
     size_t first_epoch = text.size;
@@ -300,9 +292,8 @@ static void test_a_second_restore_needs_every_epoch(void **state)
 }
 
 /* The next epoch must be above it, whatever the clock says. */
-static void test_the_journal_names_an_epoch_that_the_backup_lacks(void **state)
+TEST(test_the_journal_names_an_epoch_that_the_backup_lacks)
 {
-    (void)state;
     restore();
     collect(&restored, 0);
     collect(&live, 0);
@@ -313,9 +304,8 @@ static void test_the_journal_names_an_epoch_that_the_backup_lacks(void **state)
     wp_journal_destroy(&journal);
 }
 
-static void test_an_uncommitted_entry_does_not_hide_a_lock(void **state)
+TEST(test_an_uncommitted_entry_does_not_hide_a_lock)
 {
-    (void)state;
     backup_load();
     DO(&restored, lock, "lab", "phone", true);
     DO(&live, lock, "ann", "phone", true);
@@ -330,9 +320,8 @@ static int release(struct wp_machine *machine, void *command)
     return wp_command_device_release.apply(machine, command, &(struct wp_result){0});
 }
 
-static void test_a_held_device_gets_nothing_until_it_is_released(void **state)
+TEST(test_a_held_device_gets_nothing_until_it_is_released)
 {
-    (void)state;
     restore();
     assert_incomplete("no journal");
     assert_int_equal(report.held, 2);
@@ -347,9 +336,8 @@ static void test_a_held_device_gets_nothing_until_it_is_released(void **state)
     DO(&restored, attach_token, "bob", "phone", 1, now_ms, 1);
 }
 
-static void test_the_reader_finds_lines_among_anything(void **state)
+TEST(test_the_reader_finds_lines_among_anything)
 {
-    (void)state;
     struct wp_journal_line line = {.shard = UINT32_MAX,
         .head = {.epoch = UINT64_MAX, .began_ms = UINT64_MAX},
         .entry = {.time_ms = UINT64_MAX,
@@ -385,9 +373,8 @@ static void test_the_reader_finds_lines_among_anything(void **state)
     assert_int_equal(wp_journal_load("/", CLUSTER, seed, &journal, problem, sizeof problem), WP_E_IO);
 }
 
-static void test_the_feed_repeats_what_was_not_written(void **state)
+TEST(test_the_feed_repeats_what_was_not_written)
 {
-    (void)state;
     const struct wp_journal_line *lines;
     DO(&live, lock, "ann", "phone", true);
     now_ms += DAY_MS;
@@ -420,9 +407,8 @@ static void fixture_revoke(struct fixture *f, uint64_t before_ms)
     assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_ISSUERS_REVOKE, &command.base), WP_OK);
 }
 
-static void test_a_revocation_is_repeated_with_the_level_that_it_needs(void **state)
+TEST(test_a_revocation_is_repeated_with_the_level_that_it_needs)
 {
-    (void)state;
     DO(&live, level, 3);
     DO(&live, revoke, 1000);
     DO(&live, revoke, 2000);
@@ -451,21 +437,18 @@ static void leaver_lock_check(bool collected)
     assert_int_equal(phone_of("bob"), WP_E_LOCKED);
 }
 
-static void test_a_leavers_return_does_not_undo_a_repeated_lock(void **state)
+TEST(test_a_leavers_return_does_not_undo_a_repeated_lock)
 {
-    (void)state;
     leaver_lock_check(true);
 }
 
-static void test_a_leavers_return_unlocks_nothing_without_a_journal(void **state)
+TEST(test_a_leavers_return_unlocks_nothing_without_a_journal)
 {
-    (void)state;
     leaver_lock_check(false);
 }
 
-static void test_leaving_and_returning_does_not_end_a_hold(void **state)
+TEST(test_leaving_and_returning_does_not_end_a_hold)
 {
-    (void)state;
     restore();
     DO(&restored, level, 3);
     DO(&restored, directory, WP__DIRECTORY_ACTION__USER_LINK, "bob", 1);
@@ -474,9 +457,8 @@ static void test_leaving_and_returning_does_not_end_a_hold(void **state)
     assert_int_equal(phone_of("bob"), WP_E_LOCKED);
 }
 
-static void test_who_was_removed_from_a_group_does_not_return(void **state)
+TEST(test_who_was_removed_from_a_group_does_not_return)
 {
-    (void)state;
     char id[WP_NAME_SIZE_MAX + 1];
     DO(&live, level, 3);
     DO(&live, group, "ann", NULL, "bob");
@@ -492,30 +474,4 @@ static void test_who_was_removed_from_a_group_does_not_return(void **state)
     collect(&live, 0);
     restore();
     assert_int_equal(restored.machine->group_count, 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_each_kind_of_change_is_repeated),
-        TEST(test_who_was_removed_from_a_group_does_not_return),
-        TEST(test_a_revocation_is_repeated_with_the_level_that_it_needs),
-        TEST(test_older_entries_spare_namesakes_and_later_decisions),
-        TEST(test_a_gap_holds_persons_and_unlocks_nothing),
-        TEST(test_the_log_of_a_minority_or_an_old_one_is_incomplete),
-        TEST(test_lines_of_an_empty_replacement_cluster_prove_nothing),
-        TEST(test_a_backup_of_level_1_is_never_covered),
-        TEST(test_a_second_restore_needs_every_epoch),
-        TEST(test_the_journal_names_an_epoch_that_the_backup_lacks),
-        TEST(test_an_uncommitted_entry_does_not_hide_a_lock),
-        TEST(test_a_held_device_gets_nothing_until_it_is_released),
-        TEST(test_a_leavers_return_does_not_undo_a_repeated_lock),
-        TEST(test_a_leavers_return_unlocks_nothing_without_a_journal),
-        TEST(test_leaving_and_returning_does_not_end_a_hold),
-        TEST(test_the_reader_finds_lines_among_anything),
-        TEST(test_the_feed_repeats_what_was_not_written),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

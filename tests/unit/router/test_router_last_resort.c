@@ -1,14 +1,10 @@
 /* What the watch on the last resort logs. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "router/admin/last_resort.h"
 #include "tests/support/capture.h"
+#include "tests/support/test.h"
 
 static const char *log_of(struct wp_last_resort_log *log, const char *address, enum admin_reach reach)
 {
@@ -18,9 +14,8 @@ static const char *log_of(struct wp_last_resort_log *log, const char *address, e
     return capture_end(&capture);
 }
 
-static void test_each_change_is_logged_once(void **state)
+TEST(test_each_change_is_logged_once)
 {
-    (void)state;
     struct wp_last_resort_log log = {.is_clear = true};
     assert_string_equal(log_of(&log, "desk", ADMIN_REACH_SOMEBODY), "");
     assert_non_null(strstr(log_of(&log, "desk", ADMIN_REACH_NOBODY), "event=last_resort_lost"));
@@ -30,18 +25,10 @@ static void test_each_change_is_logged_once(void **state)
     assert_string_equal(log_of(&log, "ada", ADMIN_REACH_SOMEBODY), "");
 }
 
-static void test_a_router_that_takes_over_logs_its_first_result(void **state)
+TEST(test_a_router_that_takes_over_logs_its_first_result)
 {
-    (void)state;
     struct wp_last_resort_log log = {0};
     assert_string_equal(log_of(&log, "ada", ADMIN_REACH_UNKNOWN), "");
     assert_non_null(strstr(log_of(&log, "ada", ADMIN_REACH_SOMEBODY), "event=last_resort_restored"));
     assert_string_equal(log_of(&log, "ada", ADMIN_REACH_SOMEBODY), "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_change_is_logged_once),
-        cmocka_unit_test(test_a_router_that_takes_over_logs_its_first_result)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "router/reactor/shard.h"
 #include "router/state/command.h"
+#include "tests/support/test.h"
 
 static struct wp_command_kind newer;
 
@@ -63,9 +64,18 @@ static json_t *team_add(struct router *router, int status)
     return router_request(router, status, "POST", "/v1/teams", "{\"team\":\"icu\"}");
 }
 
-static void test_a_newer_command_is_refused_until_the_upgrade(void **state)
+static int group_set_up(void **state)
 {
     (void)state;
+    newer = wp_command_team_add;
+    newer.level = 2;
+    return 0;
+}
+
+TEST_GROUP_FIXTURE(group_set_up, NULL);
+
+TEST(test_a_newer_command_is_refused_until_the_upgrade)
+{
     struct router router;
     router_init(&router);
     router.feature_level = 1;
@@ -116,9 +126,8 @@ static int command_try(struct router *router, uint8_t type, uint64_t confirmed_m
 }
 
 /* A deposed leader may have missed the upgrade, and a device does not retry after "feature-level". */
-static void test_only_a_confirmed_leader_refuses_a_devices_command_as_too_new(void **state)
+TEST(test_only_a_confirmed_leader_refuses_a_devices_command_as_too_new)
 {
-    (void)state;
     const uint8_t types[] = {WP_COMMAND_ACKNOWLEDGE, WP_COMMAND_FORWARD, WP_COMMAND_DECLINE,
         WP_COMMAND_RECALL, WP_COMMAND_SENDER_CLOSE};
     const uint64_t never_ms = 0, always_ms = INT64_MAX;
@@ -135,9 +144,8 @@ static void test_only_a_confirmed_leader_refuses_a_devices_command_as_too_new(vo
     router_fini(&router);
 }
 
-static void test_an_idle_shard_records_the_level_too(void **state)
+TEST(test_an_idle_shard_records_the_level_too)
 {
-    (void)state;
     struct router router;
     router_init(&router);
     router.feature_level = 1;
@@ -150,9 +158,8 @@ static void test_an_idle_shard_records_the_level_too(void **state)
 }
 
 /* After an upgrade of the programs, the configuration proposes the highest level at every start. */
-static void test_a_restart_does_not_raise_the_level(void **state)
+TEST(test_a_restart_does_not_raise_the_level)
 {
-    (void)state;
     struct router router;
     router_init(&router);
     router.feature_level = 1;
@@ -166,9 +173,8 @@ static void test_a_restart_does_not_raise_the_level(void **state)
     router_fini(&router);
 }
 
-static void test_a_new_cluster_takes_newer_commands_once_it_is_ready(void **state)
+TEST(test_a_new_cluster_takes_newer_commands_once_it_is_ready)
 {
-    (void)state;
     struct router router;
     router_init(&router);
     router.feature_level = WP_FEATURE_LEVEL_MAX;
@@ -176,18 +182,4 @@ static void test_a_new_cluster_takes_newer_commands_once_it_is_ready(void **stat
     json_decref(team_add(&router, 201));
     router_down(&router);
     router_fini(&router);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_newer_command_is_refused_until_the_upgrade),
-        cmocka_unit_test(test_only_a_confirmed_leader_refuses_a_devices_command_as_too_new),
-        cmocka_unit_test(test_an_idle_shard_records_the_level_too),
-        cmocka_unit_test(test_a_restart_does_not_raise_the_level),
-        cmocka_unit_test(test_a_new_cluster_takes_newer_commands_once_it_is_ready),
-    };
-    newer = wp_command_team_add;
-    newer.level = 2;
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* What the reactor reads from packed items of the outbox agrees with their schema. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
 #include "proto/schema.h"
 #include "router/reactor/messages/outbox_item.h"
+#include "tests/support/test.h"
 
 static struct wp_slice packed(const Wp__OutboxItem *item)
 {
@@ -14,9 +9,8 @@ static struct wp_slice packed(const Wp__OutboxItem *item)
     return wp_slice(bytes, wp__outbox_item__pack(item, bytes));
 }
 
-static void a_team_message_has_copies_and_a_lane(void **state)
+TEST(a_team_message_has_copies_and_a_lane)
 {
-    (void)state;
     char name[] = "kim", *recipients[] = {name, name, name};
     uint8_t bytes[64];
     for (Wp__Lane lane = WP__LANE__ROUTINE; lane <= WP__LANE__STAT; lane++) {
@@ -37,9 +31,8 @@ static void a_team_message_has_copies_and_a_lane(void **state)
     }
 }
 
-static void signals_are_about_stat_and_receipts_are_not(void **state)
+TEST(signals_are_about_stat_and_receipts_are_not)
 {
-    (void)state;
     uint8_t signal[] = {8, 1};
     Wp__OutboxItem items[] = {WP__OUTBOX_ITEM__INIT, WP__OUTBOX_ITEM__INIT, WP__OUTBOX_ITEM__INIT};
     Wp__OutboxReceipts receipts = WP__OUTBOX_RECEIPTS__INIT;
@@ -49,13 +42,4 @@ static void signals_are_about_stat_and_receipts_are_not(void **state)
         assert_int_equal(wp_outbox_item_copies(packed(&items[i])), 0);
         assert_int_equal(wp_outbox_item_stat(packed(&items[i])), i > 0);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_team_message_has_copies_and_a_lane),
-        cmocka_unit_test(signals_are_about_stat_and_receipts_are_not),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

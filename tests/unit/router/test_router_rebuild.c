@@ -3,6 +3,7 @@
 #include "router/recovery/rebuild.h"
 #include "router/state/outbox.h"
 #include "tests/support/sim_store/sim.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define SHARDS 4U
@@ -59,6 +60,8 @@ static int tear_down(void **state)
     fixture_fini(&f);
     return 0;
 }
+
+TEST_FIXTURE(set_up, tear_down);
 
 /* The destination takes the source's item `content` under the number `sequence`. */
 static void take(uint64_t sequence, uint64_t content)
@@ -132,60 +135,41 @@ static uint64_t pending_after_recovery(void)
     return view.last + 1 - view.first;
 }
 
-static void test_items_that_were_taken_are_not_sent_again(void **state)
+TEST(test_items_that_were_taken_are_not_sent_again)
 {
-    (void)state;
     take(1, 1);
     take(2, 2);
     assert_int_equal(pending_after_recovery(), 1);
 }
 
-static void test_items_are_sent_if_a_lost_leader_used_their_numbers(void **state)
+TEST(test_items_are_sent_if_a_lost_leader_used_their_numbers)
 {
-    (void)state;
     for (uint64_t sequence = 1; sequence <= ITEMS + 1; sequence++) {
         take(sequence, 1);
     }
     assert_int_equal(pending_after_recovery(), ITEMS - 1);
 }
 
-static void test_team_items_are_sent_if_the_log_is_trimmed(void **state)
+TEST(test_team_items_are_sent_if_the_log_is_trimmed)
 {
-    (void)state;
     take(1, 1);
     take(2, 1);
     trim(2);
     assert_int_equal(pending_after_recovery(), ITEMS);
 }
 
-static void test_a_reuse_may_begin_before_the_retained_log(void **state)
+TEST(test_a_reuse_may_begin_before_the_retained_log)
 {
-    (void)state;
     take(1, 3);
     take(2, 3);
     trim(1);
     assert_int_equal(pending_after_recovery(), ITEMS);
 }
 
-static void test_a_retained_team_item_confirms_those_before_it(void **state)
+TEST(test_a_retained_team_item_confirms_those_before_it)
 {
-    (void)state;
     take(1, 1);
     take(2, 2);
     trim(1);
     assert_int_equal(pending_after_recovery(), 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_items_that_were_taken_are_not_sent_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            test_items_are_sent_if_a_lost_leader_used_their_numbers, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_team_items_are_sent_if_the_log_is_trimmed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_a_reuse_may_begin_before_the_retained_log, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            test_a_retained_team_item_confirms_those_before_it, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,9 @@
 /* When a router drops a replica that the roster no longer wants. The replica is a candidate whose Raft state
  * is mocked, and the leader is known only from its reports. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/report_table.h"
+#include "tests/support/test.h"
 
 enum { SHARD = 1, REPLICA = 1, LEADER = 2, TERM = 9, LAST_INDEX = 100 };
 
@@ -99,40 +94,25 @@ static bool is_dropped(struct group_report leader)
     return !shards[0].group;
 }
 
-static void test_a_removed_replica_is_dropped_in_the_leaders_term(void **state)
+TEST(test_a_removed_replica_is_dropped_in_the_leaders_term)
 {
-    (void)state;
     assert_true(is_dropped(leader_at(TERM, LAST_INDEX - 1)));
 }
 
-static void test_a_removed_replica_is_dropped_after_it_has_raised_its_term(void **state)
+TEST(test_a_removed_replica_is_dropped_after_it_has_raised_its_term)
 {
-    (void)state;
     assert_true(is_dropped(leader_at(TERM - 1, LAST_INDEX)));
 }
 
 /* That leader may have been deposed before the replica was added. */
-static void test_a_replica_that_is_ahead_in_term_and_log_stays(void **state)
+TEST(test_a_replica_that_is_ahead_in_term_and_log_stays)
 {
-    (void)state;
     assert_false(is_dropped(leader_at(TERM - 1, LAST_INDEX - 1)));
 }
 
-static void test_a_replica_stays_while_it_is_a_member(void **state)
+TEST(test_a_replica_stays_while_it_is_a_member)
 {
-    (void)state;
     struct group_report leader = leader_at(TERM, LAST_INDEX);
     leader.membership.members[leader.membership.count++].id = REPLICA;
     assert_false(is_dropped(leader));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_removed_replica_is_dropped_in_the_leaders_term),
-        cmocka_unit_test(test_a_removed_replica_is_dropped_after_it_has_raised_its_term),
-        cmocka_unit_test(test_a_replica_that_is_ahead_in_term_and_log_stays),
-        cmocka_unit_test(test_a_replica_stays_while_it_is_a_member),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

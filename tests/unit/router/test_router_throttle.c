@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "node/throttle.h"
+#include "tests/support/test.h"
 
 static uint32_t lag, gateway_level; /* Atomic. */
 
@@ -55,6 +56,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+TEST_FIXTURE(set_up, tear_down);
+
 static void brake_await(bool on)
 {
     for (int tries = 0; __atomic_load_n(&brake_on, __ATOMIC_RELAXED) != on; tries++) {
@@ -63,9 +66,8 @@ static void brake_await(bool on)
     }
 }
 
-static void a_rate_is_repeated_until_the_lag_ends(void **state)
+TEST(a_rate_is_repeated_until_the_lag_ends)
 {
-    (void)state;
     brake_await(false);
     __atomic_store_n(&lag, 50, __ATOMIC_RELAXED);
     uint64_t rate = wp_throttle_rates(50, 0, 1).routine_bytes_per_s;
@@ -78,9 +80,8 @@ static void a_rate_is_repeated_until_the_lag_ends(void **state)
     gateway_quiet(&gateway, WP_FRAME_THROTTLE, 2 * WP_THROTTLE_REPEAT_MS);
 }
 
-static void an_old_gateway_gets_no_rate_and_keeps_the_brake_on(void **state)
+TEST(an_old_gateway_gets_no_rate_and_keeps_the_brake_on)
 {
-    (void)state;
     brake_await(false);
     __atomic_store_n(&gateway_level, WP_THROTTLE_LEVEL - 1, __ATOMIC_RELAXED);
     brake_await(true);
@@ -89,14 +90,4 @@ static void an_old_gateway_gets_no_rate_and_keeps_the_brake_on(void **state)
     __atomic_store_n(&gateway_level, WP_THROTTLE_LEVEL, __ATOMIC_RELAXED);
     assert_true(gateway_next(&gateway, WP_FRAME_THROTTLE)->number > 0);
     brake_await(false);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_rate_is_repeated_until_the_lag_ends, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            an_old_gateway_gets_no_rate_and_keeps_the_brake_on, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

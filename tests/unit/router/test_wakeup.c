@@ -1,12 +1,8 @@
 /* The schedule of one device's wake-ups. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "router/reactor/devices/wakeup.h"
+#include "tests/support/test.h"
 
 #define NEVER_MS 4000000U
 
@@ -49,9 +45,8 @@ static bool answer(struct phone *phone, Wp__PushState outcome, uint32_t retry_af
     return recorded;
 }
 
-static void test_routine_is_coalesced_until_the_phone_has_fetched_it(void **state)
+TEST(test_routine_is_coalesced_until_the_phone_has_fetched_it)
 {
-    (void)state;
     struct phone phone = {.now_ms = 1};
     for (int i = 0; i < 3; i++) {
         phone.backlog.ignored = i == 1;
@@ -61,9 +56,8 @@ static void test_routine_is_coalesced_until_the_phone_has_fetched_it(void **stat
     }
 }
 
-static void test_a_stat_repeats_for_a_bounded_time_and_does_not_hide_an_overdue_notice(void **state)
+TEST(test_a_stat_repeats_for_a_bounded_time_and_does_not_hide_an_overdue_notice)
 {
-    (void)state;
     static const uint64_t waits_ms[] = {2000, 0, 30000, 30000, NEVER_MS};
     struct phone phone = {.now_ms = 1, .connected = true};
     queue(&phone, WP__LANE__STAT);
@@ -79,9 +73,8 @@ static void test_a_stat_repeats_for_a_bounded_time_and_does_not_hide_an_overdue_
     assert_true(wp_wakeup_idle(&phone.wakeup, phone.now_ms));
 }
 
-static void test_failures_back_off_and_a_stat_overtakes(void **state)
+TEST(test_failures_back_off_and_a_stat_overtakes)
 {
-    (void)state;
     static const uint64_t waits_s[] = {0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300};
     struct phone phone = {.now_ms = 1};
     queue(&phone, WP__LANE__ROUTINE);
@@ -101,9 +94,8 @@ static void test_failures_back_off_and_a_stat_overtakes(void **state)
     assert_int_equal(next_ms(&phone), 500);
 }
 
-static void test_nothing_that_happened_to_another_message_delays_a_stat(void **state)
+TEST(test_nothing_that_happened_to_another_message_delays_a_stat)
 {
-    (void)state;
     for (int lane = 0; lane < (int)WP_SEQUENCE_COUNT; lane++) {
         /* PUSH_DENIED stands for an attempt that is still open. */
         for (int outcome = WP__PUSH_STATE__PUSH_OFF; outcome <= WP__PUSH_STATE__PUSH_UNREACHABLE; outcome++) {
@@ -123,9 +115,8 @@ static void test_nothing_that_happened_to_another_message_delays_a_stat(void **s
     }
 }
 
-static void test_a_long_retry_after_is_recorded_and_holds_a_stat_only_until_its_repeat(void **state)
+TEST(test_a_long_retry_after_is_recorded_and_holds_a_stat_only_until_its_repeat)
 {
-    (void)state;
     struct phone phone = {.now_ms = 1};
     queue(&phone, WP__LANE__ROUTINE);
     assert_int_equal(next_ms(&phone), 0);
@@ -139,9 +130,8 @@ static void test_a_long_retry_after_is_recorded_and_holds_a_stat_only_until_its_
     assert_int_equal(next_ms(&phone), WP_WAKEUP_REPEAT_MS);
 }
 
-static void test_a_new_urgent_message_or_stat_inherits_no_long_retry_after(void **state)
+TEST(test_a_new_urgent_message_or_stat_inherits_no_long_retry_after)
 {
-    (void)state;
     for (Wp__Lane lane = WP__LANE__URGENT; lane <= WP__LANE__STAT; lane++) {
         struct phone phone = {.now_ms = 1};
         queue(&phone, lane);
@@ -152,9 +142,8 @@ static void test_a_new_urgent_message_or_stat_inherits_no_long_retry_after(void 
     }
 }
 
-static void test_a_refusal_of_a_stat_or_an_overdue_notice_counts_only_the_third_time(void **state)
+TEST(test_a_refusal_of_a_stat_or_an_overdue_notice_counts_only_the_third_time)
 {
-    (void)state;
     for (int i = 0; i < 4; i++) {
         struct phone phone = {.now_ms = 1};
         queue(&phone, i < 2 ? WP__LANE__STAT : WP__LANE__RECEIPT);
@@ -165,17 +154,4 @@ static void test_a_refusal_of_a_stat_or_an_overdue_notice_counts_only_the_third_
                 attempt == 2);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_routine_is_coalesced_until_the_phone_has_fetched_it),
-        cmocka_unit_test(test_a_stat_repeats_for_a_bounded_time_and_does_not_hide_an_overdue_notice),
-        cmocka_unit_test(test_failures_back_off_and_a_stat_overtakes),
-        cmocka_unit_test(test_nothing_that_happened_to_another_message_delays_a_stat),
-        cmocka_unit_test(test_a_long_retry_after_is_recorded_and_holds_a_stat_only_until_its_repeat),
-        cmocka_unit_test(test_a_new_urgent_message_or_stat_inherits_no_long_retry_after),
-        cmocka_unit_test(test_a_refusal_of_a_stat_or_an_overdue_notice_counts_only_the_third_time)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

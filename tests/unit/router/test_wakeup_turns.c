@@ -1,10 +1,5 @@
 /* When more phones are due than a tick may wake, the one that has waited longest goes first. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include "base/error.h"
 #include "router/reactor/devices/push.h"
@@ -12,6 +7,7 @@
 #include "router/reactor/replicas/clock.h"
 #include "router/state/paging/paging.h"
 #include "router/state/push.h"
+#include "tests/support/test.h"
 
 #define PAGED_PER_TICK 50U
 
@@ -92,7 +88,7 @@ void __wrap_wp_machine_unacknowledged_each(const struct wp_machine *machine, uin
 {
 }
 
-static void newer_pages_do_not_overtake_older_ones(void **state)
+TEST(newer_pages_do_not_overtake_older_ones)
 {
     static struct reactor_core core;
     struct peer gateway = {.number = PEERS_MAX};
@@ -118,9 +114,3 @@ static void newer_pages_do_not_overtake_older_ones(void **state)
 }
 
 /* NOLINTEND(misc-unused-parameters) */
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(newer_pages_do_not_overtake_older_ones)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}

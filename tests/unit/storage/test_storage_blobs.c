@@ -15,6 +15,7 @@
 #include "storage/rocks/blobs.h"
 #include "storage/rocks/reclaim.h"
 #include "storage/rocks/rocks.h"
+#include "tests/support/test.h"
 
 #define MIB (UINT64_C(1) << 20)
 #define SHARD 1u
@@ -85,6 +86,8 @@ static int tear_down(void **state)
     rocks_directory_remove(directory);
     return 0;
 }
+
+TEST_FIXTURE(set_up, tear_down);
 
 /* Message n is for recipient n % RECIPIENTS, so every file has some of each. */
 static struct wp_slice key_of(uint32_t message, uint8_t key[KEY_SIZE])
@@ -206,9 +209,8 @@ static void body_damage(uint32_t message, char ret_path[256])
     close(file);
 }
 
-static void compactions_leave_bodies_where_they_are(void **state)
+TEST(compactions_leave_bodies_where_they_are)
 {
-    (void)state;
     char before[256], after[256];
     queue(MESSAGES);
     assert_true(body_find(0, before) >= 0);
@@ -225,9 +227,8 @@ static void compactions_leave_bodies_where_they_are(void **state)
     expect_waiting_for(RECIPIENTS);
 }
 
-static void a_drained_queue_leaves_no_file(void **state)
+TEST(a_drained_queue_leaves_no_file)
 {
-    (void)state;
     queue(MESSAGES);
     deliver_from(0);
     assert_true(rocks_reclaim(rocks(), ROCKS_RECLAIM_WASTE));
@@ -236,9 +237,8 @@ static void a_drained_queue_leaves_no_file(void **state)
 }
 
 /* The thread does it by itself, in a store to which nothing more is written. */
-static void one_absent_recipient_in_twenty_does_not_pin_the_files(void **state)
+TEST(one_absent_recipient_in_twenty_does_not_pin_the_files)
 {
-    (void)state;
     wp_store_close(&store);
     store = rocks_open(directory);
     wp_store_queued_set(store, QUEUED_BYTES);
@@ -251,9 +251,8 @@ static void one_absent_recipient_in_twenty_does_not_pin_the_files(void **state)
     expect_waiting_for(1);
 }
 
-static void a_purge_removes_every_deleted_body(void **state)
+TEST(a_purge_removes_every_deleted_body)
 {
-    (void)state;
     char path[256];
     queue(MESSAGES);
     deliver_from(RECIPIENTS - 1);
@@ -264,9 +263,8 @@ static void a_purge_removes_every_deleted_body(void **state)
     expect_waiting_for(RECIPIENTS - 1);
 }
 
-static void a_view_keeps_its_bodies_and_the_pass_is_repeated(void **state)
+TEST(a_view_keeps_its_bodies_and_the_pass_is_repeated)
 {
-    (void)state;
     uint64_t index, term;
     uint32_t count = 0;
     queue(MESSAGES);
@@ -284,9 +282,8 @@ static void a_view_keeps_its_bodies_and_the_pass_is_repeated(void **state)
 }
 
 /* The snapshot is made of the shard's own rows, as another replica would send them. */
-static void a_snapshot_carries_bodies_and_frees_those_that_it_replaces(void **state)
+TEST(a_snapshot_carries_bodies_and_frees_those_that_it_replaces)
 {
-    (void)state;
     uint64_t index, term;
     struct wp_state_install *install;
     queue(MESSAGES);
@@ -309,9 +306,8 @@ static void a_snapshot_carries_bodies_and_frees_those_that_it_replaces(void **st
     expect_waiting_for(2);
 }
 
-static void a_full_disk_is_relieved_within_the_space_that_is_left(void **state)
+TEST(a_full_disk_is_relieved_within_the_space_that_is_left)
 {
-    (void)state;
     queue(MESSAGES);
     deliver_from(RECIPIENTS / 2);
     uint64_t passes = wp_metric_get(WP_M_RECLAIMS);
@@ -325,9 +321,8 @@ static void a_full_disk_is_relieved_within_the_space_that_is_left(void **state)
     expect_waiting_for(RECIPIENTS / 2);
 }
 
-static void a_damaged_body_is_never_served(void **state)
+TEST(a_damaged_body_is_never_served)
 {
-    (void)state;
     char path[256], text[512];
     uint8_t from[KEY_SIZE], to[KEY_SIZE];
     queue(RECIPIENTS);
@@ -343,9 +338,8 @@ static void a_damaged_body_is_never_served(void **state)
     assert_true(wp_store_damaged(directory));
 }
 
-static void damage_that_a_pass_finds_fails_the_store(void **state)
+TEST(damage_that_a_pass_finds_fails_the_store)
 {
-    (void)state;
     char path[256];
     queue(MESSAGES);
     body_damage(0, path);
@@ -356,9 +350,8 @@ static void damage_that_a_pass_finds_fails_the_store(void **state)
     assert_true(wp_store_damaged(directory));
 }
 
-static void a_short_or_missing_file_is_noticed_at_the_open(void **state)
+TEST(a_short_or_missing_file_is_noticed_at_the_open)
 {
-    (void)state;
     char path[256], text[1024];
     struct wp_store_config config = rocks_test_config(directory);
     queue(RECIPIENTS);
@@ -372,9 +365,8 @@ static void a_short_or_missing_file_is_noticed_at_the_open(void **state)
     assert_non_null(strstr(text, ".blob\" is missing"));
 }
 
-static void passes_have_a_reason(void **state)
+TEST_WITH(passes_have_a_reason, NULL, NULL)
 {
-    (void)state;
     const struct wp_store_sizes sizes = {.write_buffer_bytes = 64 * MIB};
     const struct {
         struct rocks_reclaim_view view;
@@ -400,24 +392,4 @@ static void passes_have_a_reason(void **state)
     assert_int_equal(rocks_blobs_to_collect(&blobs, 0, 1000), 3);
     assert_int_equal(rocks_blobs_to_collect(&blobs, 0, 159), 2);
     assert_int_equal(rocks_blobs_to_collect(&blobs, 0, 9), 0);
-}
-
-int main(void)
-{
-#define STEP(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        STEP(compactions_leave_bodies_where_they_are),
-        STEP(a_drained_queue_leaves_no_file),
-        STEP(one_absent_recipient_in_twenty_does_not_pin_the_files),
-        STEP(a_purge_removes_every_deleted_body),
-        STEP(a_view_keeps_its_bodies_and_the_pass_is_repeated),
-        STEP(a_snapshot_carries_bodies_and_frees_those_that_it_replaces),
-        STEP(a_full_disk_is_relieved_within_the_space_that_is_left),
-        STEP(a_damaged_body_is_never_served),
-        STEP(damage_that_a_pass_finds_fails_the_store),
-        STEP(a_short_or_missing_file_is_noticed_at_the_open),
-        cmocka_unit_test(passes_have_a_reason),
-    };
-#undef STEP
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }
