@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "client/core/prekeys.h"
+#include "client/core/keys/prekeys.h"
 #include "client/mqtt/connection.h"
 #include "client/mqtt/uplink.h"
 #include "ctl/api/operator.h"

@@ -16,6 +16,11 @@ REACTOR = NODE | CLUSTER | STATE | {"proto/crypto", "router/delivery", "router/r
 CODECS = {"proto/mqtt", "proto/crypto"}
 RELAY = NODE | CODECS | {"gateway/mqtt", "gateway/upstream", "gateway/relay"}
 ADAPTER = {"node/config", "bridge/core"}
+# The folders of the device core, lowest first. Each may include only those before it.
+CORE_LAYERS = [f"client/core/{name}" for name in (
+    "state", "people", "keys", "status", "history", "outbox", "directory", "pages", "recall", "sending", "receiving",
+    "requests")] + ["client/core"]
+CORE = CODECS | {"client/mqtt", *CORE_LAYERS}
 ALLOWED = {
     "base": set(),
     "proto": set(),
@@ -48,12 +53,12 @@ ALLOWED = {
     "gateway/push": RELAY,
     "gateway": RELAY | {"gateway/edge", "gateway/push", "gateway/web"},
     "client/mqtt": CODECS | {"proto/x509"},
-    "client/core": CODECS | {"client/mqtt"},
-    "client/device": CODECS | {"client/mqtt", "client/core"},
-    "client/agent": CODECS | {"client/mqtt", "client/core", "client/device"},
+    **{layer: CODECS | {"client/mqtt", *CORE_LAYERS[:i]} for i, layer in enumerate(CORE_LAYERS)},
+    "client/device": CORE,
+    "client/agent": CORE | {"client/device"},
     "client/wasm": {"client/device"},
     "client/lib": {"client/agent"},
-    "client/cli": CODECS | {"client/mqtt", "client/core", "client/agent"},
+    "client/cli": CORE | {"client/agent"},
     "bridge/core": {"node/config"},
     "bridge/hl7": ADAPTER,
     "bridge/http": ADAPTER,
@@ -69,7 +74,7 @@ ALLOWED = {
     "ctl/api": set(),
     "ctl": {"proto/crypto", "proto/x509", "ctl/api", "node/config", "node/fabric", "node/http"},
     "bench/check": set(),
-    "bench": CODECS | {"client/mqtt", "client/core", "ctl", "ctl/api", "bench/check"},
+    "bench": CORE | {"ctl", "ctl/api", "bench/check"},
     "tools": NODE,
 }
 # Libraries that only the named folders may include; the rest reaches them through a facade.
@@ -89,7 +94,7 @@ LIBRARY_OWNERS = {
     "re.h": {"bridge/call"},
     "wslay/": {"gateway/edge"},
     "curl/": {"ctl/api", "ctl/schedule", "bridge/net", "gateway/edge", "gateway/push"},
-    "sqlite3.h": {"client/core", "client/wasm"},
+    "sqlite3.h": {"client/core/state", "client/wasm"},
     "ncurses.h": {"client/cli"},
     "qrencode.h": {"ctl"},
     "csv.h": {"ctl/csv"},

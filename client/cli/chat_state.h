@@ -6,7 +6,7 @@
 #include "client/cli/show.h"
 #include "client/cli/show_page.h"
 #include "proto/address.h"
-#include "client/core/core.h"
+#include "client/core/state/core.h"
 
 enum wp_chat_mode {
     WP_CHAT_LIST, /* choose a page or a conversation */

@@ -9,7 +9,7 @@
 #ifndef WP_CORE_DISPATCHER_H
 #define WP_CORE_DISPATCHER_H
 
-#include "client/core/core.h"
+#include "client/core/state/core.h"
 
 struct wp_core_config {
     struct wp_core_identity identity;

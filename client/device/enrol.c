@@ -12,8 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/core/prekeys.h"
-#include "client/core/questions.h"
+#include "client/core/keys/prekeys.h"
+#include "client/core/state/questions.h"
 #include "client/device/service_internal.h"
 
 #define SHOW_MS 30000u

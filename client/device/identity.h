@@ -4,7 +4,7 @@
 #define WP_DEVICE_IDENTITY_H
 
 #include "base/error.h"
-#include "client/core/core.h"
+#include "client/core/state/core.h"
 #include "client/device/unlock.h"
 
 /* Holds keys, so it belongs in memory that never reaches a disk (sodium_malloc). */

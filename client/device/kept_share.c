@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
-#include "client/core/cluster_time.h"
+#include "client/core/state/cluster_time.h"
 
 #define VERSION 1u
 #define REFRESH_MS 60000u

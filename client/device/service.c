@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/core/contacts.h"
-#include "client/core/effects.h"
-#include "client/core/messages.h"
-#include "client/core/names.h"
-#include "client/core/outbox.h"
+#include "client/core/history/messages.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/people/names.h"
+#include "client/core/state/effects.h"
 #include "client/device/service_internal.h"
 
 #define STEPS_MS 10u /* Of a turn, for requests that take many steps. */

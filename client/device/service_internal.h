@@ -3,7 +3,7 @@
 #define WP_DEVICE_SERVICE_INTERNAL_H
 
 #include "base/error.h"
-#include "client/core/requests.h"
+#include "client/core/requests/requests.h"
 #include "client/device/deposit.h"
 #include "client/device/identity.h"
 #include "client/device/kept_share.h"

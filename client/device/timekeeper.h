@@ -3,7 +3,7 @@
 #ifndef WP_DEVICE_TIMEKEEPER_H
 #define WP_DEVICE_TIMEKEEPER_H
 
-#include "client/core/cluster_time.h"
+#include "client/core/state/cluster_time.h"
 #include "client/device/host.h"
 
 struct wp_timekeeper {

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "client/core/store.h"
+#include "client/core/state/store.h"
 #include "client/device/biometric.h"
 #include "client/device/host.h"
 

@@ -1,6 +1,6 @@
 /* Fuzz target for the reader of JPEG headers. */
 #include "base/assert.h"
-#include "client/core/jpeg.h"
+#include "client/core/history/jpeg.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

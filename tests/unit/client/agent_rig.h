@@ -5,7 +5,7 @@
 #define WP_TESTS_AGENT_RIG_H
 
 #include "client/core/dispatcher.h"
-#include "client/core/requests.h"
+#include "client/core/requests/requests.h"
 #include "client/device/identity.h"
 
 #define RIG_DEVICES_MAX 12u

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/error.h"
-#include "client/core/outbox.h"
+#include "client/core/outbox/outbox.h"
 #include "client/mqtt/connection_internal.h"
 #include "proto/crypto/held.h"
 #include "proto/crypto/letter.h"

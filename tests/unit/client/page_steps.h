@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "client/core/outbox.h"
+#include "client/core/outbox/outbox.h"
 #include "tests/unit/client/page_rig.h"
 
 static struct rig_device *dan;

@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "base/error.h"
-#include "client/core/fold.h"
-#include "client/core/prekeys.h"
+#include "client/core/state/fold.h"
+#include "client/core/keys/prekeys.h"
 #include "tests/unit/client/agent_rig.h"
 
 static void people_talk_and_see_what_was_read(void **state)

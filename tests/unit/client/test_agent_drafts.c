@@ -1,10 +1,10 @@
-/* Drafts in the device's store (client/core/drafts.c). */
+/* Drafts in the device's store (client/core/requests/drafts.c). */
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/drafts.h"
+#include "client/core/requests/drafts.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 

@@ -1,9 +1,9 @@
-/* The device core across a restore or recovery (client/core/epoch.c). */
+/* The device core across a restore or recovery (client/core/receiving/epoch.c). */
 #include <stdint.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/stat.h"
+#include "client/core/pages/stat.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/contacts.h"
-#include "client/core/outbox.h"
-#include "client/core/sessions.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/keys/sessions.h"
+#include "client/core/outbox/outbox.h"
 #include "proto/crypto/held.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/page_rig.h"

@@ -1,13 +1,13 @@
-/* Groups on devices (client/core/group*.c), against a cluster that keeps one group and misbehaves on request.
+/* Groups on devices, against a cluster that keeps one group and misbehaves on request.
  */
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/groups.h"
-#include "client/core/names.h"
-#include "client/core/outbox.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/people/groups.h"
+#include "client/core/people/names.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 

@@ -11,10 +11,10 @@
 #include <cmocka.h>
 
 #include "base/error.h"
-#include "client/core/contacts.h"
-#include "client/core/messages.h"
-#include "client/core/outbox.h"
-#include "client/core/prekeys.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/history/messages.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/keys/prekeys.h"
 #include "tests/unit/client/agent_rig.h"
 
 static const char *sealing_of(struct rig_device *device, const char *chat)

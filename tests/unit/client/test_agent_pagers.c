@@ -1,11 +1,11 @@
-/* Replies to a team page reach the sender outside the team (client/core/pagers.c). */
+/* Replies to a team page reach the sender outside the team (client/core/pages/pagers.c). */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/outbox.h"
-#include "client/core/pagers.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/pages/pagers.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 

@@ -1,6 +1,6 @@
 /* Taking, forwarding and finishing pages, and the status that each person sees. */
 #include "base/error.h"
-#include "client/core/outbox.h"
+#include "client/core/outbox/outbox.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
 

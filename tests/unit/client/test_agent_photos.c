@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/messages.h"
-#include "client/core/photos.h"
+#include "client/core/history/messages.h"
+#include "client/core/history/photos.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_json.h"
 

@@ -1,10 +1,10 @@
-/* Recalls in the device core (client/core/recall.c and recall_outcome.c). */
+/* Recalls in the device core (client/core/recall/recall.c and recall_outcome.c). */
 #include <sodium.h>
 #include <stdint.h>
 #include <stdio.h>
 
 #include "base/error.h"
-#include "client/core/outbox.h"
+#include "client/core/outbox/outbox.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 

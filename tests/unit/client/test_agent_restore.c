@@ -1,5 +1,5 @@
-/* Open STAT messages, roles and duty across a restore or recovery (client/core/stat_raise.c, statement.c and
- * restore_check.c).
+/* Open STAT messages, roles and duty across a restore or recovery (client/core/pages/stat_raise.c,
+ * statement.c and restore_check.c).
  *
  * Ann writes to Bob, or to the team of Bob and Cat. The cluster knows only the STAT messages that it has
  * accepted in its present epoch, and refuses an acknowledgement of any other. */
@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/outbox.h"
+#include "client/core/outbox/outbox.h"
 #include "proto/search.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"

@@ -1,11 +1,11 @@
-/* What a device knows about rings (client/core/ring_status.c), and the terminal's words for them. */
+/* What a device knows about rings (client/core/status/ring_status.c), and the terminal's words for them. */
 #include <stdint.h>
 #include <stdio.h>
 
 #include "base/error.h"
 #include "client/cli/show_page.h"
-#include "client/core/ring_callers.h"
-#include "client/core/ring_status.h"
+#include "client/core/people/ring_callers.h"
+#include "client/core/status/ring_status.h"
 #include "client/mqtt/connection_internal.h"
 #include "proto/address.h"
 #include "proto/ring.h"

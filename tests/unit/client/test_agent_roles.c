@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/held_parts.h"
-#include "client/core/outbox.h"
-#include "client/core/prekeys.h"
-#include "client/core/stat.h"
+#include "client/core/keys/prekeys.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/pages/stat.h"
+#include "client/core/sending/held_parts.h"
 #include "proto/crypto/held.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/page_rig.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/messages.h"
+#include "client/core/history/messages.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 

@@ -22,8 +22,8 @@
 #include "client/agent/agent.h"
 #include "client/agent/home.h"
 #include "client/agent/server.h"
-#include "client/core/messages.h"
-#include "client/core/outbox.h"
+#include "client/core/history/messages.h"
+#include "client/core/outbox/outbox.h"
 #include "tests/unit/client/agent_rig.h"
 
 #ifdef __SANITIZE_ADDRESS__

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "base/error.h"
-#include "client/core/messages.h"
-#include "client/core/salvage.h"
+#include "client/core/history/messages.h"
+#include "client/core/history/salvage.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 

@@ -1,10 +1,10 @@
-/* Acknowledgements, reminders and notices in the device core (client/core/stat.c). */
+/* Acknowledgements, reminders and notices in the device core (client/core/pages/stat.c). */
 #include <stdint.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/outbox.h"
-#include "client/core/stat.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/pages/stat.h"
 #include "client/mqtt/connection_internal.h"
 #include "proto/search.h"
 #include "tests/support/test.h"

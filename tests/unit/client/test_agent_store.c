@@ -14,7 +14,7 @@
 #include <sqlite3.h>
 
 #include "base/error.h"
-#include "client/core/store.h"
+#include "client/core/state/store.h"
 
 static char folder[64];
 static const uint8_t key[WP_STORE_KEY_SIZE] = {1, 2, 3};

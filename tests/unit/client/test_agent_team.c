@@ -11,7 +11,7 @@
 
 #include "base/error.h"
 #include "base/prng.h"
-#include "client/core/messages.h"
+#include "client/core/history/messages.h"
 #include "tests/unit/client/agent_rig.h"
 
 static struct rig *team_rig(void)

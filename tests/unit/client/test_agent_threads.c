@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "client/core/outbox.h"
+#include "client/core/outbox/outbox.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
 

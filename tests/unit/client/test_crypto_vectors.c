@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "client/core/dispatcher.h"
-#include "client/core/unseal.h"
+#include "client/core/keys/unseal.h"
 #include "proto/crypto/held.h"
 #include "proto/crypto/letter_signature.h"
 #include "proto/crypto/signed.h"

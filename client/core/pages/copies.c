@@ -1,0 +1,511 @@
+/* Invariants:
+ *   1. A message leaves by itself only from a STAT that is recent and that nobody has answered, as far as
+ * this device knows, or to the first who answers. So the cluster cannot ask for old messages.
+ *   2. Nothing that was written in a group is passed on.
+ *   3. What was written to a team leaves it only if the page's sender wrote it or was given it.
+ *   4. A reply for a role that names no thread goes only to somebody to whom a person forwards the page. */
+#include "client/core/pages/copies.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/try.h"
+#include "client/core/history/messages.h"
+#include "client/core/history/original.h"
+#include "client/core/history/photos.h"
+#include "client/core/history/quotation.h"
+#include "client/core/history/sequence.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/pages/stat.h"
+#include "client/core/status/stat_status.h"
+#include "client/core/status/thread_status.h"
+#include "proto/address.h"
+#include "proto/group_id.h"
+
+#define COPIES_MAX 48U /* That are recorded in one message. */
+#define REPEATS_MAX 3U /* Of a STAT for one person, who may get another phone meanwhile. */
+
+/* To whom copies go, and why. */
+struct order {
+    const char *person;
+    Wp__Lane lane;
+    int64_t reply;  /* HomeCopy.reply */
+    int64_t before; /* Only messages with lower keys are passed on; 0: all. */
+    bool lacks_all; /* What the person was given earlier does not count. */
+    bool is_replay;
+};
+
+static size_t copies_count(const Wp__HomeMessage *message, const char *person)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < message->n_copies; i++) {
+        count += !message->copies[i]->recalled && strcmp(message->copies[i]->person, person) == 0;
+    }
+    return count;
+}
+
+static bool can_pass(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    bool is_readable = row->state != WP__HOME_STATE__HOME_UNREADABLE &&
+                       row->state != WP__HOME_STATE__HOME_UNREADABLE_SEEN && !message->lost;
+    return is_readable && !row->is_damaged && !message->recall &&
+           !(message->stat && message->stat->withdrawn) && !wp_group_id_of_chat(message->chat);
+}
+
+static void copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeCopy *copy)
+{
+    if (message->n_copies == COPIES_MAX) {
+        message->copies++;
+        message->n_copies--;
+        message->exposed = true;
+    }
+    size_t size = sizeof(Wp__HomeCopy *);
+    Wp__HomeCopy **copies =
+        (Wp__HomeCopy **)wp_arena_copy(core, (void *)message->copies, message->n_copies * size, size);
+    Wp__HomeCopy *kept = wp_arena_copy(core, copy, sizeof *copy, 0);
+    if (copies && kept) {
+        copies[message->n_copies++] = kept;
+        message->copies = copies;
+    }
+}
+
+/* The cluster then sends the page's cancel or correction to the person, also while this device is off. */
+static void forward_report(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeCopy *copy)
+{
+    const Wp__Reference reference = wp_message_reference(page);
+    Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
+    ask.id = reference.id;
+    ask.sender = reference.sender;
+    ask.person = copy->person;
+    ask.undone = copy->recalled;
+    wp_stat_forward_queue(core, &ask);
+}
+
+static void copy_queue(
+    struct wp_core *core, const struct order *order, struct wp_row *row, Wp__HomeMessage *message)
+{
+    if (!can_pass(row, message) || strcmp(message->from, order->person) == 0) {
+        return;
+    }
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__HomeCopy copy = WP__HOME_COPY__INIT;
+    uint8_t id[WP_UUID_SIZE];
+    wp_id_make(core, id);
+    copy.id = outgoing.id = letter.id = wp_lend_bytes(id, sizeof id);
+    copy.person = outgoing.to = wp_lend_text(order->person);
+    copy.reply = order->reply;
+    outgoing.lane = order->lane;
+    outgoing.alone = true;
+    outgoing.replay = order->is_replay;
+    outgoing.passes = row->key;
+    letter.written_ms = wp_message_written_ms(message);
+    letter.time_corrected = true;
+    if (wp_outbox_add(core, &outgoing, &letter) != WP_OK) {
+        return;
+    }
+    copy.reported = order->reply != 0 && core->policy.is_level_4 && !message->mine &&
+                    message->sealing != WP__SEALING__DEVICE && !message->unverified;
+    if (copy.reported) {
+        forward_report(core, message, &copy);
+    }
+    copy_record(core, message, &copy);
+    wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
+/* Others in a team may have written only for its members. */
+static bool may_leave_team(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeMessage *message)
+{
+    Wp__HomeContact *team;
+    if (page->mine && wp_contact_load(core, message->chat, &team) == WP_OK &&
+        !wp_contact_has_member(team, core->identity.user)) {
+        return true; /* This user has only what was written for outsiders. */
+    }
+    return strcmp(message->from, page->from) == 0 || (message->mine && wp_message_had(message, page->from));
+}
+
+/* A message keeps listing those whom it failed to reach, such as a member who had just left the team. */
+static bool was_sent_to(const Wp__HomeMessage *message, const char *person)
+{
+    for (size_t i = 0; i < message->n_people; i++) {
+        const Wp__HomePerson *entry = message->people[i];
+        if (strcmp(entry->person, person) == 0) {
+            return entry->state != WP__HOME_STATE__HOME_REFUSED &&
+                   entry->state != WP__HOME_STATE__HOME_EXPIRED;
+        }
+    }
+    return wp_message_had(message, person);
+}
+
+static bool is_needed(struct wp_core *core, const struct order *order, const Wp__HomeMessage *page,
+    const Wp__HomeMessage *message)
+{
+    const Wp__Thread *thread = message->thread;
+    if (!thread || !thread->page) {
+        return order->reply != 0;
+    }
+    if (wp_message_address(message).kind == WP_ADDRESS_TEAM && !may_leave_team(core, page, message)) {
+        return false;
+    }
+    bool has = wp_names_have(thread->people, thread->n_people, order->person) ||
+               (message->mine && was_sent_to(message, order->person)) ||
+               strcmp(message->passed_by, order->person) == 0 || copies_count(message, order->person) > 0;
+    return order->lacks_all || !has;
+}
+
+static void thread_queue(struct wp_core *core, const struct order *order, const struct wp_thread *thread)
+{
+    int64_t keys[WP_THREAD_MESSAGES_MAX];
+    memcpy(keys, thread->keys, sizeof keys);
+    wp_sequence_sort(core, keys, thread->count);
+    /* Place 0 is the page. Replays leave in the reverse of the order in which they are queued. */
+    for (size_t i = 0; i <= thread->count; i++) {
+        size_t place = order->is_replay ? thread->count - i : i;
+        int64_t key = place == 0 ? thread->key : keys[place - 1];
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if ((order->before == 0 || key < order->before) &&
+            wp_message_get(core, key, &row, &message) == WP_OK &&
+            (place == 0 ? order->lacks_all : is_needed(core, order, thread->page, message))) {
+            copy_queue(core, order, &row, message);
+        }
+        wp_scope_end(core, outer);
+    }
+}
+
+static void reply_precede(struct wp_core *core, const Wp__HomeMessage *reply, struct order order)
+{
+    struct wp_thread thread;
+    Wp__HomeMessage loaded = *reply;
+    if (wp_message_introduces(reply, order.person)) {
+        order.reply = order.before;
+        order.lacks_all = true;
+    }
+    wp_thread_load(core, order.before, &loaded, &thread);
+    if (thread.key != order.before) {
+        thread_queue(core, &order, &thread);
+    }
+}
+
+void wp_copies_for_reply(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person,
+    Wp__Lane lane, bool is_resend)
+{
+    reply_precede(
+        core, reply, (struct order){.person = person, .lane = lane, .before = key, .lacks_all = is_resend});
+}
+
+void wp_copies_replay(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person)
+{
+    reply_precede(core, reply,
+        (struct order){.person = person,
+            .lane = wp_reply_lane(reply, person),
+            .before = key,
+            .lacks_all = true,
+            .is_replay = true});
+}
+
+/* The cluster tells a device the time, and so could turn it back. It cannot undo later messages. */
+static bool is_recent(struct wp_core *core, const Wp__HomeMessage *page)
+{
+    struct wp_scan scan = {.table = WP_TABLE_SEEN, .down = true};
+    struct wp_row newest;
+    uint64_t since_ms = page->mine ? page->time_ms : page->received_ms;
+    if (wp_store_next(core->store, &scan, &newest) == WP_OK && newest.time_ms > since_ms + WP_SHIFT_MS) {
+        return false;
+    }
+    return wp_time_distance_ms(core->now_ms, since_ms) <= WP_SHIFT_MS;
+}
+
+static bool is_open(struct wp_core *core, const Wp__HomeMessage *page)
+{
+    const Wp__HomeStat *stat = page->stat;
+    if (page->lane != WP__LANE__STAT || !wp_page_can_travel(page) || !is_recent(core, page)) {
+        return false;
+    }
+    if (!stat) {
+        return page->mine;
+    }
+    bool is_answered = stat->n_takers > 0 || (stat->answer && !stat->answer->notice_only);
+    return !is_answered && !stat->closed && !stat->close_ms && !stat->done && !stat->forwarded;
+}
+
+void wp_copies_wanted(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person)
+{
+    /* The cluster can forge such a text, and this device would lend it its name. */
+    bool is_forged = wp_message_unauthenticated(core, page) && !page->unverified;
+    if (is_forged || !is_open(core, page) || page->n_copies == COPIES_MAX ||
+        copies_count(page, person) >= REPEATS_MAX) {
+        return;
+    }
+    struct wp_thread thread;
+    const struct order order = {.person = person, .lane = WP__LANE__ROUTINE, .lacks_all = true};
+    wp_thread_load(core, key, page, &thread);
+    if (thread.key == key) {
+        thread_queue(core, &order, &thread);
+    }
+}
+
+static void replies_queue(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person)
+{
+    struct wp_thread thread;
+    const struct order order = {.person = person, .lane = WP__LANE__ROUTINE};
+    wp_thread_load(core, key, page, &thread);
+    if (thread.key == key) {
+        thread_queue(core, &order, &thread);
+    }
+}
+
+void wp_copies_for_covers(struct wp_core *core, int64_t key)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (wp_message_get(core, key, &row, &page) != WP_OK || !page->mine || !page->stat ||
+        !is_open(core, page)) {
+        return;
+    }
+    for (size_t i = 0; i < page->stat->n_covers; i++) {
+        if (wp_message_plans_for(page, page->stat->covers[i])) {
+            replies_queue(core, key, page, page->stat->covers[i]);
+        }
+    }
+    for (size_t i = 0; i < page->stat->n_viewers; i++) {
+        replies_queue(core, key, page, page->stat->viewers[i]);
+    }
+}
+
+/* Replies go to the page's address, and so reach these without help. */
+static bool is_addressee(const Wp__HomeMessage *page, const char *person)
+{
+    if (wp_message_address(page).kind == WP_ADDRESS_ROLE) {
+        return page->n_people == 0 || strcmp(page->people[0]->person, person) == 0;
+    }
+    return wp_message_had(page, person);
+}
+
+void wp_copies_for_viewer(struct wp_core *core, struct wp_slice id, const char *person)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    char alias[WP_NAME_SIZE_MAX + 1];
+    const struct wp_arena outer = wp_scope_begin(core);
+    if (wp_message_find(core, core->identity.user, id, &row, &page, alias) == WP_OK && is_open(core, page) &&
+        wp_message_plans_for(page, person) && !is_addressee(page, person) && wp_stat_ensure(core, page) &&
+        !wp_names_have(page->stat->viewers, page->stat->n_viewers, person)) {
+        Wp__HomeStat *stat = page->stat;
+        char **viewers = (char **)wp_arena_copy(
+            core, (void *)stat->viewers, stat->n_viewers * sizeof(char *), sizeof(char *));
+        if (viewers) {
+            viewers[stat->n_viewers++] = wp_lend_text(person);
+            stat->viewers = viewers;
+            wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
+            replies_queue(core, row.key, page, person);
+        }
+    }
+    wp_scope_end(core, outer);
+}
+
+void wp_copies_for_taker(struct wp_core *core, int64_t key, const char *person)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (wp_message_get(core, key, &row, &page) != WP_OK || !wp_page_can_travel(page)) {
+        return;
+    }
+    const Wp__HomeStat *stat = page->stat;
+    if (!stat || stat->n_takers == 0 || strcmp(stat->takers[0]->name, person) != 0 || stat->closed ||
+        stat->done || strcmp(person, core->identity.user) == 0 || !is_recent(core, page)) {
+        return;
+    }
+    /* Every member of a team would send the same. */
+    bool was_paged_alone =
+        !stat->covering && !stat->forwarded && wp_message_address(page).kind == WP_ADDRESS_USER;
+    if (page->mine || was_paged_alone) {
+        replies_queue(core, key, page, person);
+    }
+}
+
+bool wp_copy_stands(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (wp_message_get(core, outgoing->passes, &row, &message) != WP_OK || !can_pass(&row, message)) {
+        return false;
+    }
+    for (size_t i = 0; i < message->n_copies; i++) {
+        if (wp_slice_equal(wp_binary_slice(message->copies[i]->id), wp_binary_slice(letter->id))) {
+            return !message->copies[i]->recalled;
+        }
+    }
+    return true;
+}
+
+/* To whom the message was written, as far as this device knows. */
+static char *address_of(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    if (message->addressed[0]) {
+        return message->addressed;
+    }
+    if (message->mine || wp_address_parse_chat(message->chat).kind == WP_ADDRESS_TEAM) {
+        return wp_lend_text(wp_address_of_chat(message->chat));
+    }
+    return wp_lend_text(core->identity.user);
+}
+
+/* Makes the letter of a message that has no original. This user's own is signed now. */
+static int letter_remake(
+    struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, Wp__Passed *passed)
+{
+    Wp__HomeOutgoing source;
+    Wp__Letter letter;
+    WP_TRY(wp_message_letter(core, row, message, &source, &letter));
+    WP_TRY(wp_photo_fill(core, &source, &letter));
+    letter.lane = message->lane;
+    letter.reply = NULL;
+    if (message->written_ms) {
+        letter.written_ms = message->written_ms;
+    }
+    passed->address = address_of(core, message);
+    passed->id = wp_message_reference(message).id;
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    int error;
+    if (message->mine) {
+        struct wp_signature_cache cache = {0};
+        passed->sender_device = wp_lend_text(core->identity.device);
+        passed->chain = wp_own_chain(core);
+        const struct wp_letter_bound bound =
+            wp_letter_bound_to(passed->sender, passed->sender_device, passed->address, passed->id.data);
+        error = wp_letter_sign(&core->keys->sign, &bound, &letter, &cache, &packed);
+    } else {
+        passed->automated =
+            message->sealing != WP__SEALING__DEVICE && !wp_message_unauthenticated(core, message);
+        error = wp_pack(&letter.base, &packed);
+    }
+    if (!error) {
+        passed->letter = wp_lend_bytes(wp_arena_copy(core, packed.data, packed.size, 0), packed.size);
+        explicit_bzero(packed.data, packed.size);
+    }
+    wp_buffer_free(&packed);
+    return wp_core_fail(core, error);
+}
+
+int wp_copy_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, bool for_older, Wp__Letter *letter)
+{
+    static const Wp__Passed empty = WP__PASSED__INIT;
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    WP_TRY(wp_core_fail(core, wp_message_get(core, outgoing->passes, &row, &message)));
+    Wp__Passed *passed = letter->passed = wp_arena_copy(core, &empty, sizeof empty, 0);
+    if (!passed) {
+        return core->failed;
+    }
+    letter->text = wp_binary(wp_text_slice("(A forwarded message cannot be displayed here.)"));
+    if (for_older) {
+        letter->text = wp_binary(wp_forward_text(core, message, address_of(core, message), row.body));
+    }
+    passed->sender = message->from;
+    passed->sender_device = message->from_device;
+    if (!message->original || message->original->letter.len == 0) {
+        WP_TRY(letter_remake(core, &row, message, passed));
+        return core->failed;
+    }
+    struct wp_slice packed;
+    WP_TRY(wp_core_fail(core, wp_original_letter(core, row.key, message, &packed)));
+    passed->letter = wp_binary(packed);
+    passed->address = message->original->address;
+    passed->id = message->original->id;
+    passed->chain = wp_contact_chain(core, message->from, message->from_device);
+    return core->failed;
+}
+
+/* The recall names the letter that carried the copy, so every release from 0.3.0 on follows it. */
+static void copy_recall(
+    struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeCopy *copy, const Wp__HomeNotice *withdrawn)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    Wp__Answer answer = WP__ANSWER__INIT;
+    outgoing.to = copy->person;
+    letter.kind = WP__LETTER__KIND__RECALL;
+    letter.recall = true;
+    letter.text = wp_binary(wp_text_slice("(A forwarded message was withdrawn.)"));
+    letter.id = copy->id;
+    letter.read = &copy->id;
+    letter.without = &copy->person; /* If the copy never came, no marker stands for it. */
+    letter.n_read = letter.n_without = 1;
+    Wp__Thread thread = WP__THREAD__INIT;
+    if (!withdrawn && !message->recall) { /* Only a forward has ended, and another may stand. */
+        letter.thread = &thread;
+    }
+    if (withdrawn) {
+        letter.answer = &answer;
+        if (withdrawn->kind == WP__HOME_NOTICE__KIND__CANCELLED) {
+            answer.kind = WP__ANSWER__KIND__CANCELLED;
+        } else if (withdrawn->kind == WP__HOME_NOTICE__KIND__REPLACED) {
+            answer.kind = WP__ANSWER__KIND__REPLACED;
+        }
+    }
+    if (withdrawn && copy->reply != 0) { /* They were asked to deal with it, and may be on the way. */
+        outgoing.lane = WP__LANE__URGENT;
+    }
+    /* This user's other devices hear of it as this one did. */
+    bool is_own = strcmp(copy->person, core->identity.user) == 0;
+    copy->recalled = is_own || wp_outbox_add(core, &outgoing, &letter) == WP_OK;
+    /* If only the forward is withdrawn, and not the page, the person is to get no correction. */
+    if (copy->reported && !withdrawn && copies_count(message, copy->person) == 0) {
+        forward_report(core, message, copy);
+    }
+}
+
+void wp_copies_recall(struct wp_core *core, Wp__HomeMessage *message)
+{
+    const Wp__HomeNotice *withdrawn = message->stat ? message->stat->withdrawn : NULL;
+    for (size_t i = 0; i < message->n_copies; i++) {
+        if (!message->copies[i]->recalled) {
+            copy_recall(core, message, message->copies[i], withdrawn);
+        }
+    }
+}
+
+void wp_copies_recall_repeat(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    const Wp__HomeNotice *withdrawn = message->stat ? message->stat->withdrawn : NULL;
+    for (size_t i = 0; i < message->n_copies; i++) {
+        Wp__HomeCopy copy = *message->copies[i];
+        if (copy.recalled) {
+            copy.reported = false; /* The cluster's record of the reader went with the page. */
+            copy_recall(core, message, &copy, withdrawn);
+        }
+    }
+}
+
+static void forward_recall(struct wp_core *core, int64_t reply_key, const Wp__HomeMessage *reply, int64_t key)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    bool changed = false;
+    const struct wp_arena outer = wp_scope_begin(core);
+    size_t count = wp_message_get(core, key, &row, &message) == WP_OK ? message->n_copies : 0;
+    for (size_t i = 0; i < count; i++) {
+        Wp__HomeCopy *copy = message->copies[i];
+        if (copy->reply == reply_key && !copy->recalled && wp_forward_is_void(reply, copy->person)) {
+            copy_recall(core, message, copy, NULL);
+            changed = true;
+        }
+    }
+    if (changed) {
+        wp_message_change(core, &row, message, wp_slice(NULL, 0));
+    }
+    wp_scope_end(core, outer);
+}
+
+void wp_copies_recall_forward(
+    struct wp_core *core, const struct wp_thread *thread, int64_t key, const Wp__HomeMessage *reply)
+{
+    forward_recall(core, key, reply, thread->key);
+    for (size_t i = 0; i < thread->count && thread->keys[i] < key; i++) {
+        forward_recall(core, key, reply, thread->keys[i]);
+    }
+}

@@ -1,0 +1,1082 @@
+/* What is known about a STAT is stored in its message (HomeStat). The table STATS holds references to
+ * messages: the lists, one group for each id that a notice may name, and those of thread.c. A reference can
+ * outlive its message. */
+#include "client/core/pages/stat.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/try.h"
+#include "client/core/history/lists.h"
+#include "client/core/history/messages.h"
+#include "client/core/history/thread.h"
+#include "client/core/outbox/channel.h"
+#include "client/core/pages/statement.h"
+#include "client/core/state/effects.h"
+#include "client/core/state/questions.h"
+#include "client/core/status/assignment.h"
+#include "client/core/status/ring_status.h"
+#include "client/core/status/stat_status.h"
+#include "client/core/status/thread_status.h"
+#include "proto/address.h"
+
+#define IDS_MAX 8U
+#define COVERS_MAX 16U
+#define NOTICES_MAX 64U /* In each list of a STAT. */
+#define RPCS_MAX 8U
+#define LISTED_MAX 10U
+#define OPEN_LISTED_MAX 100U
+
+/* Stored as groups. In UNACKNOWLEDGED, a row's state counts reminders and its time is the last alert's. In
+ * those that are unsent, the state is 1 once the cluster has answered `feature-level`, and the time is when
+ * it did. */
+enum list {
+    UNACKNOWLEDGED = 1,
+    OVERDUE = 2,
+    UNSENT = 3,
+    UNSENT_DECLINES = 4,
+    UNSENT_RECALLS = 5,
+    UNSENT_CLOSES = 6,
+    DELAYED = 7,
+    TAKEN = WP_LIST_TAKEN,
+    AWAITING = 9,
+    UNSENT_FORWARDS = 10,
+    UNANSWERED = 11, /* This user's pages to a role, below STAT. */
+    ROLE_PAGES = 12, /* Those that this user has got. */
+    CALLING = 13,    /* This user's STAT messages about which a telephone is being called. */
+    UNSENT_UNOPENED = 14,
+};
+
+static bool is_word(struct wp_slice text, const char *word)
+{
+    return wp_slice_equal(text, wp_slice(word, strlen(word)));
+}
+
+static int64_t id_group(const struct wp_core *core, struct wp_slice id)
+{
+    uint8_t mark[WP_MARK_SIZE];
+    wp_store_mark(core->store, WP_TABLE_STATS, id, wp_slice(NULL, 0), mark);
+    return (int64_t)wp_get_u64le(mark);
+}
+
+/* The head of the next row; NULL at the end or after a failure. */
+static void *head_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *row)
+{
+    ProtobufCMessage *head = NULL;
+    int error = core->failed ? core->failed : wp_store_next(core->store, scan, row);
+    if (error) {
+        wp_core_fail(core, error == WP_E_NOT_FOUND ? WP_OK : error);
+        return NULL;
+    }
+    error = wp_row_head(core, row,
+        scan->table == WP_TABLE_STATS ? &wp__home_reference__descriptor : &wp__home_notice__descriptor,
+        &head);
+    return error ? NULL : head;
+}
+
+static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
+{
+    const Wp__HomeStat *stat = message->stat;
+    if (message->mine) {
+        bool open = wp_stat_is_unanswered(message) && !stat->closed;
+        wp_list_set(core, OVERDUE, key, wp_stat_is_overdue(stat) && open && !stat->dismissed);
+        wp_list_set(core, DELAYED, key, stat->delayed && !stat->dismissed);
+        if (stat->delayed || wp_stat_is_overdue(stat) || stat->n_forwards > 0) {
+            wp_list_set(core, AWAITING, key, true);
+        }
+    } else {
+        /* Only a recipient silences the STAT for the recipients. */
+        bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
+        bool open = as_cover ? !stat->answer : wp_stat_can_acknowledge(message);
+        wp_list_set(core, UNACKNOWLEDGED, key, open && !stat->forwarded && !wp_stat_is_set_aside(stat));
+    }
+}
+
+int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
+{
+    lists_update(core, row->key, message);
+    return wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
+static bool has_failed(const struct wp_row *row)
+{
+    return row->state == WP__HOME_STATE__HOME_REFUSED || row->state == WP__HOME_STATE__HOME_EXPIRED;
+}
+
+int wp_stat_outcome_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    if (message->lane == WP__LANE__URGENT && has_failed(row) && !message->recall && !message->direct &&
+        wp_stat_ensure(core, message)) {
+        message->stat->delayed = true;
+        return wp_stat_save(core, row, message);
+    }
+    return wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
+static bool cover_add(struct wp_core *core, Wp__HomeStat *stat, char *name)
+{
+    for (size_t i = 0; i < stat->n_covers; i++) {
+        if (strcmp(stat->covers[i], name) == 0) {
+            return false;
+        }
+    }
+    char **covers =
+        (char **)wp_arena_copy(core, (void *)stat->covers, stat->n_covers * sizeof name, sizeof name);
+    if (!covers || stat->n_covers >= COVERS_MAX) {
+        return false;
+    }
+    covers[stat->n_covers++] = name;
+    stat->covers = covers;
+    stat->overdue = true;
+    return true;
+}
+
+static bool flag_raise(protobuf_c_boolean *flag)
+{
+    bool changed = !*flag;
+    *flag = true;
+    return changed;
+}
+
+static bool notified_set(Wp__HomeMessage *message, const char *person)
+{
+    bool changed = flag_raise(&message->stat->notified) || message->unreachable;
+    message->unreachable = false;
+    for (size_t i = 0; i < message->n_people; i++) {
+        if (strcmp(message->people[i]->person, person) == 0) {
+            changed = flag_raise(&message->people[i]->notified) || changed;
+            message->people[i]->unreachable = false;
+        }
+    }
+    return changed;
+}
+
+bool wp_stat_list_add(struct wp_core *core, Wp__HomeNotice ***list, size_t *count, Wp__HomeNotice *notice)
+{
+    if (*count >= NOTICES_MAX || wp_notices_have(*list, *count, notice)) {
+        return false;
+    }
+    size_t size = sizeof(Wp__HomeNotice *);
+    Wp__HomeNotice **longer = (Wp__HomeNotice **)wp_arena_copy(core, (void *)*list, *count * size, size);
+    if (!longer) {
+        return false;
+    }
+    longer[(*count)++] = notice;
+    *list = longer;
+    return true;
+}
+
+/* This user has declined, perhaps on another device. That does not answer a later notice to them as a cover.
+ */
+static bool own_decline_confirm(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeNotice *notice)
+{
+    Wp__HomeStat *stat = message->stat;
+    if (strcmp(notice->name, core->identity.user) != 0 ||
+        ((stat->cover_sender[0] || stat->covering) && notice->time_ms <= message->time_ms)) {
+        return false;
+    }
+    stat->declined_ms = stat->declined_ms ? stat->declined_ms : core->now_ms;
+    return flag_raise(&stat->decline_accepted);
+}
+
+static bool withdraws(const Wp__HomeNotice *notice)
+{
+    return notice->kind >= WP__HOME_NOTICE__KIND__RECALLED && notice->kind <= WP__HOME_NOTICE__KIND__REPLACED;
+}
+
+static bool withdrawn_set(Wp__HomeStat *stat, Wp__HomeNotice *notice)
+{
+    stat->closed = stat->closed ? stat->closed : notice;
+    stat->withdrawn = stat->withdrawn ? stat->withdrawn : notice;
+    return stat->withdrawn == notice;
+}
+
+/* Takes a notice that the sender has taken the message back. That can happen in any lane. */
+static void withdrawal_apply(
+    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, Wp__HomeNotice *notice)
+{
+    if (strcmp(wp_stat_reference(message).sender, notice->name) != 0 || !wp_stat_ensure(core, message) ||
+        !withdrawn_set(message->stat, notice)) {
+        return;
+    }
+    /* A member of a covering team gets no recall from the sender. */
+    bool is_second_hand = message->stat->covering || message->passed_by[0];
+    if (notice->kind == WP__HOME_NOTICE__KIND__RECALLED && is_second_hand && !message->recall) {
+        message->passed_by = wp_lend_text("");
+        wp_message_erase(core, row, message, notice->time_ms);
+    }
+    wp_stat_save(core, row, message);
+}
+
+void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *message, uint64_t time_ms)
+{
+    Wp__HomeNotice recalled = WP__HOME_NOTICE__INIT;
+    recalled.kind = WP__HOME_NOTICE__KIND__RECALLED;
+    recalled.name = message->from;
+    recalled.time_ms = time_ms;
+    if (message->lane == WP__LANE__STAT && wp_stat_ensure(core, message)) {
+        withdrawn_set(message->stat, wp_arena_copy(core, &recalled, sizeof recalled, 0));
+        lists_update(core, key, message);
+    }
+}
+
+static bool takes_text(const Wp__HomeNotice *notice)
+{
+    bool by_person = notice->kind == WP__HOME_NOTICE__KIND__BY_COVER ||
+                     notice->kind == WP__HOME_NOTICE__KIND__BY_RECIPIENT;
+    return by_person && !notice->notice_only;
+}
+
+/* Two people can take a page at the same moment. The cluster reports only one, so the other tells them. */
+static bool taker_add(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
+{
+    Wp__HomeStat *stat = message->stat;
+    if (!takes_text(notice) || !wp_stat_list_add(core, &stat->takers, &stat->n_takers, notice)) {
+        return false;
+    }
+    if (strcmp(notice->name, core->identity.user) != 0 && stat->acknowledged_here && stat->assigned &&
+        !wp_message_unauthenticated(core, message)) {
+        wp_statement_send(core, message, WP__ANSWER__KIND__TAKEN, notice->name);
+    }
+    return true;
+}
+
+/* Returns whether the message changed. */
+static bool answer_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
+{
+    Wp__HomeStat *stat = message->stat;
+    switch (notice->kind) {
+    case WP__HOME_NOTICE__KIND__NOTIFIED:
+        return message->mine && notified_set(message, notice->name);
+    case WP__HOME_NOTICE__KIND__OVERDUE:
+        return message->mine && flag_raise(&stat->overdue);
+    case WP__HOME_NOTICE__KIND__DELAYED:
+        return message->mine && flag_raise(&stat->delayed);
+    case WP__HOME_NOTICE__KIND__COVERED:
+        return message->mine && cover_add(core, stat, notice->name);
+    case WP__HOME_NOTICE__KIND__DECLINED:
+        if (!message->mine) {
+            return own_decline_confirm(core, message, notice);
+        }
+        return wp_stat_list_add(core, &stat->declines, &stat->n_declines, notice);
+    case WP__HOME_NOTICE__KIND__CLOSED:
+        stat->closed = stat->closed ? stat->closed : notice;
+        return stat->closed == notice;
+    case WP__HOME_NOTICE__KIND__BY_DELIVERY:
+    case WP__HOME_NOTICE__KIND__BY_COVER:
+    case WP__HOME_NOTICE__KIND__BY_RECIPIENT:
+        break;
+    default:
+        return false; /* A later release stored it. */
+    }
+    /* The acknowledgement of a notice leaves the STAT open, so the sender is shown any reader instead. */
+    if (message->mine && wp_stat_has_answer(stat, WP__HOME_NOTICE__KIND__BY_COVER) &&
+        notice->kind != WP__HOME_NOTICE__KIND__BY_DELIVERY &&
+        stat->answer->notice_only != notice->notice_only) {
+        stat->answer = notice->notice_only ? stat->answer : notice;
+        return stat->answer == notice;
+    }
+    /* Among equals, the cluster decides who was first. */
+    bool settles = stat->answer && stat->answer->kind == notice->kind && stat->answer->provisional &&
+                   !notice->provisional;
+    if (wp_stat_has_answer(stat, notice->kind) && !settles) {
+        return false;
+    }
+    stat->answer = notice;
+    return true;
+}
+
+static bool notice_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *notice)
+{
+    bool changed = taker_add(core, message, notice);
+    return answer_merge(core, message, notice) || changed;
+}
+
+bool wp_stat_event_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *said)
+{
+    Wp__HomeEvent event = *said;
+    struct wp_assignment assignment;
+    bool is_own = strcmp(event.person, core->identity.user) == 0;
+    wp_assignment_get(core, page, &assignment);
+    bool is_put_away = is_own && event.kind >= WP_EVENT(DONE) && event.kind != WP_EVENT(ENDED) &&
+                       wp_assignment_is_forwarding(&assignment, event.person);
+    if (is_put_away && event.clock == event.time_ms * 1000) { /* This is "Done for me" of release 0.4.0. */
+        event.kind = WP_EVENT(HIDDEN);
+    }
+    if ((event.kind == WP_EVENT(HIDDEN) && !is_own) || !wp_event_add(core, page, &event)) {
+        return false;
+    }
+    wp_assignment_get(core, page, &assignment);
+    if (is_put_away || wp_assignment_state(&assignment, event.person) == WP_ASSIGNEE_DONE) {
+        Wp__HomeNotice done = WP__HOME_NOTICE__INIT;
+        done.kind = WP__HOME_NOTICE__KIND__DONE;
+        done.name = event.person;
+        done.time_ms = event.time_ms;
+        done.signed_for = page->from;
+        page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
+    }
+    return true;
+}
+
+static bool statement_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *statement)
+{
+    Wp__HomeStat *stat = message->stat;
+    if (statement->event) { /* It is about the message itself, even if that is a notice. */
+        return strcmp(statement->signed_for, message->from) == 0 &&
+               wp_stat_event_merge(core, message, statement->event);
+    }
+    /* Somebody else may have given the id to a page of their own. */
+    if (strcmp(statement->signed_for, wp_stat_reference(message).sender) != 0) {
+        return false;
+    }
+    if (statement->kind == WP__HOME_NOTICE__KIND__CLOSED) {
+        return answer_merge(core, message, statement);
+    }
+    bool changed = wp_stat_list_add(core, &stat->statements, &stat->n_statements, statement);
+    if (wp_statement_counts(core, message, statement)) {
+        return notice_merge(core, message, statement) || changed;
+    }
+    /* Anybody can say that they have taken it too, which silences nothing. */
+    return (stat->n_takers > 0 && taker_add(core, message, statement)) || changed;
+}
+
+static void rings_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message)
+{
+    wp_list_set(core, CALLING, row->key, wp_ring_is_calling(message->stat));
+    wp_message_change_quietly(core, row, message);
+}
+
+/* Whether the message's sender says that it is closed. After a restore, such a STAT comes as a routine
+ * message. */
+static bool is_closure_of(const Wp__HomeNotice *notice, const Wp__HomeMessage *message)
+{
+    return notice->kind == WP__HOME_NOTICE__KIND__CLOSED && strcmp(notice->signed_for, message->from) == 0;
+}
+
+static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (wp_message_get(core, key, &row, &message) != WP_OK) {
+        return;
+    }
+    if (withdraws(notice)) {
+        withdrawal_apply(core, &row, message, notice);
+        return;
+    }
+    if (notice->kind == WP__HOME_NOTICE__KIND__RING) {
+        if (message->mine && wp_stat_ensure(core, message) &&
+            wp_ring_notice_merge(core, message->stat, notice)) {
+            rings_save(core, &row, message);
+        }
+        return;
+    }
+    if (!(message->mine || message->stat || notice->event || is_closure_of(notice, message)) ||
+        !wp_stat_ensure(core, message)) {
+        return;
+    }
+    if (notice->signed_for[0] ? statement_merge(core, message, notice)
+                              : notice_merge(core, message, notice)) {
+        wp_stat_save(core, &row, message);
+    }
+}
+
+static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
+{
+    const struct wp_arena outer = wp_scope_begin(core);
+    notice_save(core, key, notice);
+    wp_scope_end(core, outer);
+}
+
+void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotice *notice)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = id_group(core, id)};
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    char person[WP_NAME_SIZE_MAX + 1];
+    const char *sender = withdraws(notice) ? notice->name : core->identity.user;
+    if (notice->signed_for[0]) {
+        sender = notice->signed_for;
+    }
+    if (wp_message_find(core, sender, id, &row, &message, person) == WP_OK) {
+        notice_apply(core, row.key, notice);
+    }
+    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, &row));) {
+        notice_apply(core, reference->message, notice);
+    }
+    /* The message, or a cover's notice about it, may still be on its way. */
+    row =
+        (struct wp_row){.group = scan.group, .state = notice->signed_for[0] != '\0', .time_ms = core->now_ms};
+    if (row.state == 0 || wp_store_count(core->store, WP_TABLE_EARLY, row.state, &scan.group) < NOTICES_MAX) {
+        wp_row_save(core, WP_TABLE_EARLY, &row, &notice->base, wp_slice(NULL, 0));
+    }
+}
+
+void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id)
+{
+    struct wp_scan scan = {.table = WP_TABLE_EARLY, .by_group = true, .group = id_group(core, id)};
+    struct wp_row row;
+    for (Wp__HomeNotice *notice; (notice = head_next(core, &scan, &row));) {
+        notice_apply(core, key, notice);
+    }
+}
+
+void wp_stat_closure_prepare(struct wp_core *core, Wp__HomeMessage *message)
+{
+    struct wp_scan scan = {
+        .table = WP_TABLE_EARLY, .by_group = true, .group = id_group(core, wp_binary_slice(message->id))};
+    struct wp_row row;
+    for (Wp__HomeNotice *notice; (notice = head_next(core, &scan, &row));) {
+        if (is_closure_of(notice, message) && wp_stat_ensure(core, message)) {
+            message->stat->closed = notice;
+        }
+    }
+}
+
+void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *receipt)
+{
+    static const char *const states[] = {[WP__HOME_NOTICE__KIND__NOTIFIED] = "notified",
+        [WP__HOME_NOTICE__KIND__OVERDUE] = "overdue",
+        [WP__HOME_NOTICE__KIND__COVERED] = "covered",
+        [WP__HOME_NOTICE__KIND__BY_DELIVERY] = "acknowledged",
+        [WP__HOME_NOTICE__KIND__BY_COVER] = "acknowledged",
+        [WP__HOME_NOTICE__KIND__BY_RECIPIENT] = "acknowledged",
+        [WP__HOME_NOTICE__KIND__DECLINED] = "declined",
+        [WP__HOME_NOTICE__KIND__CLOSED] = "closed",
+        [WP__HOME_NOTICE__KIND__DELAYED] = "delayed",
+        [WP__HOME_NOTICE__KIND__RECALLED] = "recalled",
+        [WP__HOME_NOTICE__KIND__CANCELLED] = "cancelled",
+        [WP__HOME_NOTICE__KIND__REPLACED] = "replaced"};
+    Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
+    notice.name = wp_address_copy(core, receipt->team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, receipt->person);
+    notice.notice_only = receipt->notice_only;
+    notice.by_sender = is_word(receipt->by, "sender");
+    notice.time_ms = receipt->time_ms;
+    wp_effect_acknowledge(core, receipt->packet_id);
+    if (receipt->has_id && is_word(receipt->state, "ring") && wp_ring_notice_read(core, receipt, &notice)) {
+        wp_stat_notice_take(core, wp_slice(receipt->id, WP_UUID_SIZE), &notice);
+        return;
+    }
+    for (size_t kind = 0; receipt->has_id && notice.name && kind < sizeof states / sizeof states[0]; kind++) {
+        const char *role = kind < WP_STAT_NOTICE_KINDS ? wp_stat_roles[kind] : NULL;
+        if (states[kind] && is_word(receipt->state, states[kind]) && (!role || is_word(receipt->by, role))) {
+            notice.kind = (Wp__HomeNotice__Kind)kind;
+            wp_stat_notice_take(core, wp_slice(receipt->id, WP_UUID_SIZE), &notice);
+        }
+    }
+}
+
+static Wp__HomeNotice provisional_answer(Wp__HomeNotice__Kind role, const char *person, uint64_t time_ms)
+{
+    Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
+    notice.kind = role;
+    notice.name = wp_lend_text(person);
+    notice.time_ms = time_ms;
+    notice.provisional = true;
+    return notice;
+}
+
+void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms)
+{
+    Wp__HomeNotice notice = provisional_answer(WP__HOME_NOTICE__KIND__BY_RECIPIENT, person, time_ms);
+    notice.signed_for = wp_lend_text(core->identity.user);
+    wp_stat_notice_take(core, id, &notice);
+}
+
+void wp_stat_prepare(
+    struct wp_core *core, Wp__HomeMessage *message, const struct wp_connection_message *delivery)
+{
+    const struct wp_connection_cover *cover = &delivery->cover;
+    if (message->lane != WP__LANE__STAT || strcmp(message->from, core->identity.user) == 0 ||
+        !wp_stat_ensure(core, message) || !cover->present || message->sealing != WP__SEALING__PLAIN) {
+        return;
+    }
+    char *sender = wp_address_copy(core, WP_ADDRESS_USER, cover->sender);
+    char *to = wp_address_copy(core, WP_ADDRESS_ROLE, delivery->service.role);
+    to = to ? to : wp_address_copy(core, cover->to_team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, cover->to);
+    if (sender && to) {
+        message->stat->cover_id = wp_lend_bytes(cover->id, WP_UUID_SIZE);
+        message->stat->cover_sender = sender;
+        message->stat->cover_to = to;
+        message->stat->cover_time_ms = cover->time_ms;
+        message->stat->followed = cover->followed;
+        message->unreached = cover->unreached;
+    }
+}
+
+/* The STAT itself or, for a notice, its text if that was shown here before the answer. Otherwise NULL. */
+static const Wp__HomeMessage *text_find(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    const Wp__HomeStat *stat = message->stat;
+    struct wp_row row;
+    Wp__HomeMessage *text;
+    char person[WP_NAME_SIZE_MAX + 1];
+    if (!stat->cover_sender[0]) {
+        return message;
+    }
+    if (stat->acknowledged_here && !wp_stat_has_taker(stat, core->identity.user)) {
+        return NULL;
+    }
+    if (wp_message_find(core, stat->cover_sender, wp_binary_slice(stat->cover_id), &row, &text, person)) {
+        return NULL;
+    }
+    return row.state == WP__HOME_STATE__HOME_SEEN && !text->lost && !row.is_damaged ? text : NULL;
+}
+
+/* Signs this user's answer for the sender, and an acknowledgement also for the user's other devices. An
+ * answer to a text that is not verified says nothing about the real one, which may have the same id. */
+static void statements_send(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    const Wp__HomeMessage *text = text_find(core, message);
+    Wp__Answer__Kind kind = WP__ANSWER__KIND__DECLINED;
+    if (message->stat->acknowledged_here) {
+        kind = text ? WP__ANSWER__KIND__TAKEN : WP__ANSWER__KIND__NOTICE_SEEN;
+    }
+    if (text && wp_message_unauthenticated(core, text)) {
+        return;
+    }
+    if (!text || text->sealing == WP__SEALING__DEVICE) {
+        wp_statement_send(core, message, kind, wp_stat_reference(message).sender);
+    }
+    if (kind != WP__ANSWER__KIND__DECLINED) {
+        wp_statement_send(core, message, kind, core->identity.user);
+    }
+}
+
+/* Queues the RPCs for the message's ids from `first` on. They are sent even if the message is deleted. */
+static void rpcs_queue(
+    struct wp_core *core, enum list list, int64_t key, const Wp__HomeMessage *message, size_t first)
+{
+    Wp__HomeStat *stat = message->stat;
+    for (size_t i = first; i < stat->n_ids; i++) {
+        struct wp_row row = {.group = list, .time_ms = core->now_ms};
+        Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+        reference.message = key;
+        reference.id = stat->ids[i];
+        reference.sender = wp_stat_reference(message).sender;
+        reference.opened = text_find(core, message) != NULL;
+        wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    }
+    core->acknowledgements_asked = false;
+}
+
+void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, Wp__RecallAsk *ask)
+{
+    static const enum list lists[] = {[WP_STAT_RECALL] = UNSENT_RECALLS, [WP_STAT_CLOSE] = UNSENT_CLOSES};
+    struct wp_row row = {.group = lists[end], .time_ms = core->now_ms};
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    reference.message = key;
+    reference.recall = ask;
+    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    core->acknowledgements_asked = false;
+}
+
+void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask)
+{
+    struct wp_row row = {.group = UNSENT_FORWARDS, .time_ms = core->now_ms};
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    reference.forward = ask;
+    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    core->acknowledgements_asked = false;
+}
+
+void wp_stat_unopened_queue(struct wp_core *core, const Wp__Header *page)
+{
+    struct wp_row row = {.group = UNSENT_UNOPENED, .time_ms = core->now_ms};
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    reference.id = page->message_id;
+    reference.sender = page->sender;
+    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    core->acknowledgements_asked = false;
+}
+
+void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
+{
+    if (message->stat && message->stat->acknowledged_here && message->stat->accepted) {
+        rpcs_queue(core, UNSENT, key, message, 0);
+    } else if (message->stat && message->stat->decline_accepted && wp_stat_can_acknowledge(message)) {
+        rpcs_queue(core, UNSENT_DECLINES, key, message, 0);
+    }
+    if (message->stat && (message->stat->acknowledged_here || wp_stat_is_declined(message->stat))) {
+        statements_send(core, message);
+    }
+}
+
+static void id_add(struct wp_core *core, Wp__HomeStat *stat, ProtobufCBinaryData id)
+{
+    for (size_t i = 0; i < stat->n_ids; i++) {
+        if (wp_slice_equal(wp_binary_slice(stat->ids[i]), wp_binary_slice(id))) {
+            return;
+        }
+    }
+    ProtobufCBinaryData *ids = wp_arena_copy(core, stat->ids, stat->n_ids * sizeof id, sizeof id);
+    if (ids && stat->n_ids < IDS_MAX) {
+        ids[stat->n_ids++] = id;
+        stat->ids = ids;
+    }
+}
+
+void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (wp_message_get(core, key, &row, &message) != WP_OK || message->mine || !message->stat) {
+        return;
+    }
+    Wp__HomeStat *stat = message->stat;
+    size_t known = stat->n_ids;
+    if (stat->cover_sender[0]) {
+        id_add(core, stat, stat->cover_id);
+    } else if (wire_id.size > 0) {
+        /* A resend by release 0.1.0 has a deadline under each of its ids. */
+        id_add(core, stat, message->id);
+        id_add(core, stat, wp_binary(wire_id));
+    }
+    if (stat->acknowledged_here) {
+        rpcs_queue(core, UNSENT, key, message, known);
+    } else if (wp_stat_is_declined(stat)) {
+        rpcs_queue(core, UNSENT_DECLINES, key, message, known);
+    }
+    /* The copy that was answered may not have been verified. */
+    if (known > 0 && stat->n_ids > known && (stat->acknowledged_here || wp_stat_is_declined(stat))) {
+        statements_send(core, message);
+    }
+    wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
+    lists_update(core, key, message);
+    wp_list_set(core, id_group(core, wp_binary_slice(message->id)), key, true);
+    for (size_t i = known; i < stat->n_ids; i++) {
+        wp_list_set(core, id_group(core, wp_binary_slice(stat->ids[i])), key, true);
+        wp_stat_catch_up(core, key, wp_binary_slice(stat->ids[i]));
+    }
+}
+
+/* Tells the people of a STAT's thread, apart from its sender, that this user has taken it. */
+static void thread_tell(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
+{
+    struct wp_thread thread;
+    struct wp_people people = {0};
+    wp_thread_load(core, key, page, &thread);
+    wp_thread_people(core, &thread, &people);
+    for (size_t i = 0; i < people.count; i++) {
+        if (strcmp(people.names[i], page->from) != 0) {
+            wp_statement_send(core, page, WP__ANSWER__KIND__TAKEN, people.names[i]);
+        }
+    }
+}
+
+int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    Wp__HomeNotice answer =
+        provisional_answer(wp_stat_own_role(message->stat), core->identity.user, core->now_ms);
+    answer.notice_only = !text_find(core, message);
+    message->stat->answer = wp_arena_copy(core, &answer, sizeof answer, 0);
+    message->stat->acknowledged_here = true;
+    if (message->stat->answer) {
+        taker_add(core, message, message->stat->answer);
+    }
+    rpcs_queue(core, UNSENT, row->key, message, 0);
+    wp_channel_acknowledge(core, message);
+    statements_send(core, message);
+    if (message->sealing == WP__SEALING__DEVICE) {
+        thread_tell(core, row->key, message);
+    }
+    return wp_stat_save(core, row, message);
+}
+
+void wp_stat_stored(struct wp_core *core, int64_t key, int64_t page, const Wp__HomeMessage *message)
+{
+    if (message->lane == WP__LANE__STAT && message->mine) {
+        wp_list_set(core, AWAITING, key, true);
+    } else if (page != 0 && !message->mine) {
+        wp_list_set(core, UNANSWERED, page, false);
+    } else if (page == 0 && message->mine && wp_message_address(message).kind == WP_ADDRESS_ROLE) {
+        wp_list_set(core, UNANSWERED, key, true);
+    } else if (page == 0 && message->lane != WP__LANE__STAT &&
+               wp_address_parse(message->addressed).kind == WP_ADDRESS_ROLE) {
+        struct wp_thread thread;
+        Wp__HomeMessage loaded = *message;
+        wp_thread_load(core, key, &loaded, &thread);
+        for (size_t i = 0; i < thread.count; i++) { /* These overtook it, and stood in for it. */
+            wp_list_set(core, ROLE_PAGES, thread.keys[i], false);
+        }
+        wp_list_set(core, ROLE_PAGES, key, true);
+    }
+}
+
+/* A decline that the cluster has refused can be tried again. */
+int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    if (wp_stat_is_declined(message->stat)) {
+        return WP_OK;
+    }
+    message->stat->declined_ms = core->now_ms;
+    /* Offline, no refusal would come to say that the cluster is too old. The RPC is tried all the same. */
+    bool too_old = !core->up && !core->policy.can_decline;
+    message->stat->decline_refusals = too_old ? IDS_MAX : 0;
+    message->stat->decline_error = too_old ? WP_E_FEATURE_LEVEL : WP_OK;
+    rpcs_queue(core, UNSENT_DECLINES, row->key, message, 0);
+    statements_send(core, message);
+    return wp_stat_save(core, row, message);
+}
+
+int wp_stat_find(
+    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = id_group(core, id)};
+    /* The cluster's notice about a STAT is found under its id too, but the text comes first. */
+    int64_t key = 0;
+    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, ret_row));) {
+        if (wp_message_get(core, reference->message, ret_row, ret_message) == WP_OK &&
+            (key == 0 || wp_slice_equal(wp_binary_slice((*ret_message)->id), id))) {
+            key = reference->message;
+        }
+    }
+    return wp_message_get(core, key, ret_row, ret_message);
+}
+
+bool wp_stat_notice_find(
+    struct wp_core *core, const Wp__HomeMessage *text, struct wp_row *ret_row, Wp__HomeMessage **ret_notice)
+{
+    struct wp_scan scan = {
+        .table = WP_TABLE_STATS, .by_group = true, .group = id_group(core, wp_binary_slice(text->id))};
+    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, ret_row));) {
+        if (wp_message_get(core, reference->message, ret_row, ret_notice) == WP_OK && (*ret_notice)->stat &&
+            strcmp((*ret_notice)->stat->cover_sender, text->from) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The message that a request names by `key`, or an incoming STAT by `id`. */
+static int requested_get(
+    struct wp_core *core, const struct wp_request *request, struct wp_row *row, Wp__HomeMessage **ret_message)
+{
+    const json_t *text = json_object_get(request->in, "id");
+    uint8_t id[WP_UUID_SIZE];
+    if (!text) {
+        return wp_message_get(
+            core, json_integer_value(json_object_get(request->in, "key")), row, ret_message);
+    }
+    if (wp_uuid_parse(wp_slice(json_string_value(text), json_string_length(text)), id) != WP_OK) {
+        return WP_E_INVALID;
+    }
+    return wp_stat_find(core, wp_slice(id, sizeof id), row, ret_message);
+}
+
+static int answer_request(struct wp_core *core, struct wp_request *request,
+    int (*answer)(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message))
+{
+    struct wp_row row;
+    Wp__HomeMessage *message = NULL;
+    int error = requested_get(core, request, &row, &message);
+    if (error || message->mine || !message->stat) {
+        return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "%s",
+            error == WP_E_INVALID ? "invalid message ID: expected a UUID"
+                                  : "this device has not received such a STAT message");
+    }
+    if (row.is_damaged && answer == wp_stat_acknowledge) {
+        return WP_REFUSE(
+            request, WP_E_INVALID, "this STAT cannot be shown, so decline it and call its sender");
+    }
+    error = wp_stat_can_acknowledge(message) ? answer(core, &row, message) : WP_OK;
+    if (!error) {
+        json_object_set_new(request->out, "message", wp_message_json(core, &row, message));
+    }
+    return error;
+}
+
+int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request)
+{
+    return answer_request(core, request, wp_stat_acknowledge);
+}
+
+int wp_stat_decline_request(struct wp_core *core, struct wp_request *request)
+{
+    return answer_request(core, request, wp_stat_decline);
+}
+
+static bool needs_call(const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    const Wp__HomeStat *stat = message->stat;
+    return message->mine && (has_failed(row) || message->n_events > 0 ||
+                                (stat && (wp_stat_is_overdue(stat) || stat->delayed || stat->n_declines > 0 ||
+                                             (stat->answer && stat->answer->notice_only))));
+}
+
+int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message = NULL;
+    int error = requested_get(core, request, &row, &message);
+    if (error || !needs_call(&row, message) || !wp_stat_ensure(core, message)) {
+        return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "there is no such overdue message");
+    }
+    message->stat->dismissed = true;
+    return wp_stat_save(core, &row, message);
+}
+
+int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    if (!wp_stat_ensure(core, message)) {
+        return core->failed;
+    }
+    message->stat->close_ms = core->now_ms;
+    message->stat->close_error = WP_OK;
+    return wp_stat_save(core, row, message);
+}
+
+static int rpcs_open(struct wp_core *core, enum list list, const char *method)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = list};
+    struct wp_row row;
+    const Wp__HomeReference *reference;
+    int error = WP_OK;
+    wp_arena_reset(&core->arena);
+    for (unsigned i = 0; i < RPCS_MAX && !error && (reference = head_next(core, &scan, &row)); i++) {
+        char name[24];
+        Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
+        ask.id = reference->id;
+        ask.sender = reference->sender;
+        ask.opened = reference->opened;
+        (void)snprintf(name, sizeof name, "%lld", (long long)row.key);
+        if (reference->forward) { /* One at a time, because the next may undo it. */
+            return wp_question_ask(core, method, name, NULL, &reference->forward->base);
+        }
+        error = wp_question_ask(
+            core, method, name, NULL, reference->recall ? &reference->recall->base : &ask.base);
+    }
+    return error;
+}
+
+void wp_stat_turn(struct wp_core *core)
+{
+    if (core->up && !core->acknowledgements_asked) {
+        core->acknowledgements_asked = rpcs_open(core, UNSENT, "acknowledge") == WP_OK &&
+                                       rpcs_open(core, UNSENT_DECLINES, "decline") == WP_OK &&
+                                       rpcs_open(core, UNSENT_RECALLS, "recall") == WP_OK &&
+                                       rpcs_open(core, UNSENT_CLOSES, "close") == WP_OK &&
+                                       rpcs_open(core, UNSENT_FORWARDS, "forward") == WP_OK &&
+                                       rpcs_open(core, UNSENT_UNOPENED, "unopened") == WP_OK;
+    }
+}
+
+/* A STAT is closed once the cluster has taken that for each of its ids. The cluster sends no notice for one
+ * that it has forgotten. */
+static void close_confirm(struct wp_core *core, int64_t key, Wp__HomeMessage *message)
+{
+    Wp__HomeStat *stat = message->stat;
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = UNSENT_CLOSES};
+    struct wp_row row;
+    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, &row));) {
+        if (reference->message == key) {
+            return;
+        }
+    }
+    Wp__HomeNotice closed = WP__HOME_NOTICE__INIT;
+    closed.kind = WP__HOME_NOTICE__KIND__CLOSED;
+    closed.by_sender = true;
+    closed.time_ms = stat->close_ms;
+    if (!stat->closed) {
+        stat->closed = wp_arena_copy(core, &closed, sizeof closed, 0);
+    }
+    for (size_t i = 0; i < stat->n_forwards; i++) {
+        wp_closure_send(core, message, stat->forwards[i]->name);
+    }
+}
+
+/* Records the cluster's answer in the message. Each RPC counts as refused at most once. */
+static void verdict_note(struct wp_core *core, int64_t key, enum list list, int error, bool refused_before)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (list == UNSENT_RECALLS || list == UNSENT_FORWARDS || list == UNSENT_UNOPENED ||
+        (error && refused_before) || wp_message_get(core, key, &row, &message) != WP_OK || !message->stat) {
+        return;
+    }
+    Wp__HomeStat *stat = message->stat;
+    if (list == UNSENT) {
+        stat->accepted = stat->accepted || !error;
+        stat->refusals += error != WP_OK;
+    } else if (list == UNSENT_CLOSES) {
+        stat->close_error = error;
+        if (!error) {
+            close_confirm(core, key, message);
+        }
+    } else {
+        stat->decline_accepted = stat->decline_accepted || !error;
+        stat->decline_refusals += error != WP_OK;
+        stat->decline_error = error;
+    }
+    wp_stat_save(core, &row, message);
+}
+
+bool wp_stat_answer(struct wp_core *core, const char *name, int error)
+{
+    if (error && error != WP_E_NOT_FOUND && error != WP_E_FEATURE_LEVEL && error != WP_E_DENIED &&
+        error != WP_E_INVALID) {
+        return false;
+    }
+    int64_t key = strtoll(name, NULL, 10);
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .from = key - 1};
+    struct wp_row row;
+    const Wp__HomeReference *reference = head_next(core, &scan, &row);
+    core->acknowledgements_asked = false;
+    if (!reference || row.key != key) {
+        return true;
+    }
+    /* The user hears of `feature-level` at once, because the level may never be raised. */
+    bool refused_before = row.state != 0;
+    bool again = error == WP_E_FEATURE_LEVEL &&
+                 (!refused_before || wp_time_distance_ms(row.time_ms, core->now_ms) < WP_UPGRADE_RETRY_MS);
+    if (!again) {
+        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, key));
+    } else if (!refused_before) {
+        row.state = 1;
+        row.time_ms = core->now_ms;
+        wp_row_save(core, WP_TABLE_STATS, &row, &reference->base, wp_slice(NULL, 0));
+    }
+    verdict_note(core, reference->message, (enum list)row.group, error, refused_before);
+    return !again;
+}
+
+static bool belongs(
+    const struct wp_core *core, int64_t list, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    if (list == AWAITING) {
+        bool is_delayed = wp_stat_is_delayed(row, message) && !(has_failed(row) && message->stat->dismissed);
+        return wp_stat_awaits_answer(row, message) || is_delayed ||
+               wp_stat_awaits_reader(message, core->now_ms);
+    }
+    if (list == UNANSWERED) {
+        return !message->recall && wp_time_distance_ms(core->now_ms, message->time_ms) < WP_PAGE_RECENT_MS;
+    }
+    if (list == ROLE_PAGES) {
+        return !message->recall && wp_time_distance_ms(core->now_ms, message->received_ms) < WP_SHIFT_MS;
+    }
+    if (list == TAKEN) {
+        return message->stat && message->stat->assigned;
+    }
+    return message->stat && (list != DELAYED || wp_stat_is_delayed(row, message));
+}
+
+/* The next message of a list as JSON, or NULL. Drops stale references. Resets the arena. */
+static json_t *listed_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *entry)
+{
+    for (;;) {
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        wp_arena_reset(&core->arena);
+        const Wp__HomeReference *reference = head_next(core, scan, entry);
+        if (!reference) {
+            return NULL;
+        }
+        if (wp_message_get(core, reference->message, &row, &message) == WP_OK &&
+            belongs(core, scan->group, &row, message)) {
+            return wp_message_json(core, &row, message);
+        }
+        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, entry->key));
+    }
+}
+
+static void list_add(struct wp_core *core, enum list list, const char *member, unsigned count, json_t *out)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .down = true, .by_group = true, .group = list};
+    struct wp_row entry;
+    json_t *messages = json_array();
+    json_t *message;
+    for (unsigned i = 0; i < count && (message = listed_next(core, &scan, &entry)); i++) {
+        if (list == ROLE_PAGES) {
+            json_object_set(message, "open", json_object_get(json_object_get(message, "work"), "open"));
+        }
+        json_array_append_new(messages, message);
+    }
+    if (json_array_size(messages) > 0) {
+        json_object_set(out, member, messages);
+    }
+    json_decref(messages);
+}
+
+void wp_stat_delayed_add(struct wp_core *core, json_t *out)
+{
+    list_add(core, DELAYED, "delayed", LISTED_MAX, out);
+}
+
+void wp_stat_lists_add(struct wp_core *core, json_t *out)
+{
+    list_add(core, UNACKNOWLEDGED, "unacknowledged", LISTED_MAX, out);
+    list_add(core, OVERDUE, "overdue", LISTED_MAX, out);
+    wp_stat_delayed_add(core, out);
+    list_add(core, TAKEN, "taken", OPEN_LISTED_MAX, out);
+    list_add(core, AWAITING, "awaiting", OPEN_LISTED_MAX, out);
+    list_add(core, UNANSWERED, "unanswered", OPEN_LISTED_MAX, out);
+    list_add(core, ROLE_PAGES, "role_pages", OPEN_LISTED_MAX, out);
+}
+
+static void calls_expire(struct wp_core *core)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = CALLING};
+    struct wp_row entry;
+    for (const Wp__HomeReference *reference; (reference = head_next(core, &scan, &entry));) {
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        if (wp_message_get(core, reference->message, &row, &message) != WP_OK || !message->stat) {
+            wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, entry.key));
+        } else if (wp_ring_calls_expire(message->stat, core->now_ms)) {
+            rings_save(core, &row, message);
+        }
+        wp_arena_reset(&core->arena);
+    }
+}
+
+static void reminder_emit(struct wp_core *core, json_t *message)
+{
+    json_object_del(message, "text");
+    json_object_del(message, "quote");
+    json_object_del(message, "group");
+    wp_effect_tell(core, 0, json_pack("{s:s, s:O}", "event", "remind", "stat", message));
+}
+
+void wp_stat_ring_again(struct wp_core *core, int64_t key)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (wp_message_get(core, key, &row, &message) != WP_OK || !wp_stat_can_acknowledge(message) ||
+        wp_stat_is_set_aside(message->stat)) {
+        return;
+    }
+    json_t *shown = wp_message_json(core, &row, message);
+    reminder_emit(core, shown);
+    json_decref(shown);
+    wp_list_set(core, UNACKNOWLEDGED, key, false);
+    lists_update(core, key, message);
+}
+
+/* Only the newest STAT reminds, so that many of them ring no more often than one. */
+static void reminder_send(struct wp_core *core)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .down = true, .by_group = true, .group = UNACKNOWLEDGED};
+    struct wp_row entry;
+    json_t *message;
+    while ((message = listed_next(core, &scan, &entry)) && json_object_get(message, "takers")) {
+        json_decref(message); /* A cover has taken it. */
+    }
+    if (message && entry.state < WP_REMINDERS_MAX &&
+        wp_time_distance_ms(entry.time_ms, core->now_ms) >= WP_REMIND_MS) {
+        Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+        reference.message = json_integer_value(json_object_get(message, "key"));
+        entry.state++;
+        entry.time_ms = core->now_ms;
+        wp_row_save(core, WP_TABLE_STATS, &entry, &reference.base, wp_slice(NULL, 0));
+        reminder_emit(core, message);
+    }
+    json_decref(message);
+}
+
+void wp_stat_tick(struct wp_core *core)
+{
+    calls_expire(core);
+    reminder_send(core);
+}

@@ -1,0 +1,31 @@
+/* Statements: acknowledgements and declines that go from device to device, in signed letters.
+ *
+ * The cluster decides about escalation by the RPCs of stat.h, and reports them in notices, which it could
+ * forge. A statement confirms such a report. It waits in its reader's mailbox, so it also replaces a notice
+ * that a restore has lost. */
+#ifndef WP_CORE_STATEMENT_H
+#define WP_CORE_STATEMENT_H
+
+#include "client/core/state/core.h"
+
+/* The STAT that a message is, or that it is the cluster's notice about. It borrows from the message. */
+Wp__Reference wp_stat_reference(const Wp__HomeMessage *message);
+/* Queues a statement about a STAT for one person, who may be this user. Only CLOSED is about their own. */
+void wp_statement_send(
+    struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person);
+/* If this user has closed their page, tells a person who was forwarded it. The cluster does not know them. */
+void wp_closure_send(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
+/* Says that this user's page is closed, ahead of the replay that has just been queued for the person. */
+void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const char *person);
+/* Queues this user's event on the page `key` for one person, who may be this user (assignment.h). */
+void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const Wp__HomeEvent *event,
+    const char *person);
+/* Turns the signed letter of `person` into a notice, which borrows from both. False: it is no statement. */
+bool wp_statement_read(struct wp_core *core, const char *person, const Wp__Letter *letter, uint64_t time_ms,
+    Wp__HomeNotice *ret_notice);
+/* Whether a statement about this message counts without the cluster's report. If so, its role is corrected
+ * to what this device knows. */
+bool wp_statement_counts(
+    const struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeNotice *statement);
+
+#endif

@@ -1,0 +1,164 @@
+/* An entry of the cache is {"name", "title", "department", "phone", "deactivated", "off_duty", "cover",
+ * "off_duty_until", "key", "checked"}: `key` is its row, or 0, and `checked` is when the cluster confirmed
+ * it. That time is not stored, so each name is checked again after a start. A full cache drops its oldest
+ * entry. */
+#include "client/core/people/names.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "proto/profile.h"
+
+#define NAMES_MAX 10000U
+#define WANTED_MAX 5000U
+#define FRESH_MS (10ULL * 60 * 1000)
+
+static json_int_t number_of(const json_t *entry, const char *member)
+{
+    return json_integer_value(json_object_get(entry, member));
+}
+
+static json_t *entry_create(const Wp__DirectoryEntry *entry, int64_t key, uint64_t checked_ms)
+{
+    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:b, s:s, s:I, s:I, s:I}", "name", entry->name, "title",
+        entry->title, "department", entry->department, "phone", entry->phone, "deactivated",
+        entry->deactivated, "off_duty", entry->off_duty, "cover", entry->cover, "off_duty_until",
+        (json_int_t)entry->off_duty_until_ms, "key", (json_int_t)key, "checked", (json_int_t)checked_ms);
+}
+
+int wp_name_cache_load(struct wp_core *core)
+{
+    wp_name_cache_free(core);
+    core->directory.names = json_object();
+    core->directory.wanted = json_object();
+    struct wp_scan scan = {.table = WP_TABLE_NAMES};
+    struct wp_row row;
+    int error = core->directory.names && core->directory.wanted ? WP_OK : WP_E_NOMEM;
+    while (!error && (error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
+        Wp__DirectoryEntry *entry;
+        wp_arena_reset(&core->arena);
+        error = wp_row_head(core, &row, &wp__directory_entry__descriptor, (ProtobufCMessage **)&entry);
+        if (!error &&
+            json_object_set_new(core->directory.names, entry->id, entry_create(entry, row.key, 0))) {
+            error = WP_E_NOMEM;
+        }
+    }
+    return error == WP_E_NOT_FOUND ? WP_OK : error;
+}
+
+void wp_name_cache_free(struct wp_core *core)
+{
+    json_decref(core->directory.names);
+    json_decref(core->directory.wanted);
+    core->directory.names = NULL;
+    core->directory.wanted = NULL;
+}
+
+const json_t *wp_name_peek(const struct wp_core *core, const char *user)
+{
+    return json_object_get(core->directory.names, user);
+}
+
+void wp_name_refresh(struct wp_core *core, const char *user)
+{
+    /* A cluster below feature level 3 knows only users, and would refuse the whole look-up for a role. */
+    bool known = core->policy.can_decline ? wp_address_well_formed(user) : wp_address_valid(user);
+    if (json_object_size(core->directory.wanted) < WANTED_MAX && known) {
+        json_object_set_new(core->directory.wanted, user, json_true());
+    }
+}
+
+static const json_t *name_use(struct wp_core *core, const char *user)
+{
+    const json_t *entry = wp_name_peek(core, user);
+    bool fresh = number_of(entry, "key") && core->now_ms - (uint64_t)number_of(entry, "checked") < FRESH_MS;
+    if (!fresh) {
+        wp_name_refresh(core, user);
+    }
+    return entry;
+}
+
+static void text_add(json_t *object, const char *member, json_t *text)
+{
+    if (json_string_length(text) > 0) {
+        json_object_set(object, member, text);
+    }
+}
+
+void wp_name_add(struct wp_core *core, json_t *object, const char *member, const char *user)
+{
+    text_add(object, member, json_object_get(name_use(core, user), "name"));
+}
+
+void wp_name_add_phone(struct wp_core *core, json_t *object, const char *address)
+{
+    text_add(object, "phone", json_object_get(name_use(core, address), "phone"));
+}
+
+void wp_name_add_profile(struct wp_core *core, json_t *object, const char *user)
+{
+    const json_t *entry = name_use(core, user);
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        text_add(object, wp_profile_fields[i], json_object_get(entry, wp_profile_fields[i]));
+    }
+    json_int_t until_ms = number_of(entry, "off_duty_until");
+    if (json_is_true(json_object_get(entry, "off_duty")) &&
+        (!until_ms || (uint64_t)until_ms > core->now_ms)) {
+        json_t *cover = json_object_get(entry, "cover");
+        json_object_set_new(object, "off_duty_until", until_ms ? json_integer(until_ms) : NULL);
+        json_object_set_new(object, "off_duty", json_true());
+        text_add(object, "cover", cover);
+        wp_name_add(core, object, "cover_name", json_string_value(cover));
+    }
+}
+
+static void oldest_drop(struct wp_core *core)
+{
+    void *oldest = json_object_iter(core->directory.names);
+    int64_t key = number_of(json_object_iter_value(oldest), "key");
+    if (key) {
+        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_NAMES, key));
+    }
+    json_object_del(core->directory.names, json_object_iter_key(oldest));
+}
+
+static bool differs(const json_t *old, const Wp__DirectoryEntry *entry)
+{
+    const char *const fields[WP_PROFILE_FIELDS] = {
+        entry->name, entry->title, entry->department, entry->phone};
+    for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
+        const char *before = json_string_value(json_object_get(old, wp_profile_fields[i]));
+        if (strcmp(before ? before : "", fields[i]) != 0) {
+            return true;
+        }
+    }
+    const char *cover = json_string_value(json_object_get(old, "cover"));
+    return strcmp(cover ? cover : "", entry->cover) != 0 ||
+           (uint64_t)number_of(old, "off_duty_until") != entry->off_duty_until_ms ||
+           json_is_true(json_object_get(old, "off_duty")) != (bool)entry->off_duty ||
+           json_is_true(json_object_get(old, "deactivated")) != (bool)entry->deactivated;
+}
+
+bool wp_name_learn(struct wp_core *core, const Wp__DirectoryEntry *entry)
+{
+    const json_t *old = wp_name_peek(core, entry->id);
+    struct wp_row row = {.key = number_of(old, "key")};
+    bool shown = row.key || json_object_get(core->directory.wanted, entry->id);
+    bool changed = differs(old, entry);
+    if (!old && json_object_size(core->directory.names) >= NAMES_MAX) {
+        oldest_drop(core);
+    }
+    if (shown && (changed || !row.key)) {
+        wp_row_save(core, WP_TABLE_NAMES, &row, &entry->base, wp_slice(NULL, 0));
+    }
+    json_object_set_new(core->directory.names, entry->id, entry_create(entry, row.key, core->now_ms));
+    json_object_del(core->directory.wanted, entry->id);
+    return shown && changed;
+}
+
+const char *wp_display_name(struct wp_core *core, const char *address)
+{
+    wp_name_add(core, NULL, "name", address);
+    const char *name = json_string_value(json_object_get(wp_name_peek(core, address), "name"));
+    return name && name[0] ? name : address;
+}

@@ -1,0 +1,292 @@
+/* The sentences are chosen from the message's JSON (docs/integrator/agent.md), so that each fact which a
+ * program can see is one row here. */
+#include "client/core/requests/details.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/try.h"
+#include "client/core/history/messages.h"
+#include "client/core/people/names.h"
+#include "client/core/requests/reply.h"
+#include "client/core/status/status.h"
+
+/* A row applies to the object at `path`, or to each object of a list there, that has `member`; with `value`,
+ * only if the member is that text. "%" stands for the object's name. */
+static const struct fact {
+    const char *path, *member, *value, *text;
+} reasons[] =
+    {
+        {"", "state", "waiting", "It has not been sent yet. Keep Wardpost open. If it is urgent, call."},
+        {"", "state", "expired", "It was not collected in time, and will not arrive."},
+        {"", "state", "unreadable", "It could not be decrypted. If it is not resent, ask the sender."},
+        {"", "warning", "locked", "All of the recipient's devices are locked."},
+        {"", "warning", "unreachable", "All of the recipient's devices are offline and cannot be woken."},
+        {"people", "warning", "locked", "All devices of % are locked."},
+        {"people", "warning", "unreachable", "All devices of % are offline and cannot be woken."},
+        {"people", "state", "expired", "% did not collect it in time."},
+        {"", "delayed", NULL, "It has reached no device in time, and nobody else is told."},
+        {"", "overdue", NULL, "Nobody has taken it."},
+        {"overdue", "restored", NULL, "The service was restored, and may no longer pass it to a cover."},
+        {"told", "chat", NULL, "The cover % was told."},
+        {"rings", "call", "ring-started", "Calling the telephone of %."},
+        {"rings", "call", "ring-confirmed", "Somebody took the call to %, but has not heard your text."},
+        {"rings", "call", "ring-unconfirmed", "% was not reached by telephone."},
+        {"rings", "call", "ring-unanswered", "% was not reached by telephone."},
+        {"rings", "call", "ring-busy", "% was not reached by telephone."},
+        {"rings", "call", "ring-failed", "% could not be called."},
+        {"rings", "call", "ring-unavailable", "% could not be called."},
+        {"rings", "call", "ring-lost", "% could not be called."},
+        {"rings", "text", "text-accepted", "A pager or SMS notice was sent to %, without your text."},
+        {"rings", "text", "text-failed", "A pager or SMS notice could not be sent to %."},
+        {"rings", "text", "text-unavailable", "A pager or SMS notice could not be sent to %."},
+        {"acknowledged", "notice_only", NULL,
+            "% saw only a notice, not the text. The STAT goes on to the next cover."},
+        {"acknowledged", "by", "delivery", "It reached a system or an old device, which cannot take a page."},
+        {"acknowledged", "unsent", "queued",
+            "Your Take has not been sent yet, so the STAT still goes to covers."},
+        {"acknowledged", "unsent", "refused", "Your Take could not be passed on. Reply or call."},
+        {"declined_here", "unsent", NULL,
+            "Your Can't has not been passed on. If that lasts, call the sender."},
+        {"closing", "unsent", NULL,
+            "It is not closed yet, and still goes to covers. If that lasts, call the help desk."},
+        {"recalled", "outcome", "cancelled", "It was never sent."},
+        {"recalled.people", "outcome", "read", "% had already read it. If it matters, call."},
+        {"recalled.people", "outcome", "unconfirmed",
+            "The recall is not confirmed for %, who may still read it."},
+        {"recalled.people", "outcome", "removed", "It was removed before % read it."},
+        {"recalled.people", "outcome", "undelivered", "It was never delivered to %."},
+        {"recalled", "partial", NULL, "For anybody else, the recall is not confirmed."},
+        {"recalled", "copies", NULL, "It was passed on or quoted, so copies may remain."},
+        {"withdrawn", "reason", "replaced",
+            "Its sender has replaced it with a later page. If you lack that, call."},
+        {"", "unauthenticated", NULL,
+            "Nothing proves that the named sender wrote it. Call before you act on it."},
+        {"", "replaced", NULL, "It replaces a forged message. Tell your administrator."},
+        {"", "damaged", NULL, "It is damaged on this device. Tell the help desk."},
+        {"", "missing", NULL, "An earlier message from this sender is missing."},
+        {"", "notice", NULL, "Only a device that you no longer have could show its text."},
+        {"cover.sender", "chat", NULL, "This is only a notice. Call % for the text."},
+        {"service.sender", "chat", NULL, "This is only a notice. Call % for the text."},
+        {"", "late", NULL, "It arrived late. Check that it still applies."},
+        {"", "claimed", NULL, "By its sender's clock it is old. Check that it still applies."},
+        {"", "recovered", NULL, "It was resent after a device was lost. A later correction may be missing."},
+        {"", "overtaken", NULL, "A newer message arrived before it."},
+        {"", "changed", NULL, "The sender's safety number has changed. They may have a new device."},
+        {"", "unreached", NULL, "It reached nobody, so it was passed on to you."},
+        {"addressed", "chat", NULL, "It was written to %."},
+        {"as_role", "chat", NULL, "It answers for %."},
+        {"passed_by", "person", NULL, "% passed it on to you."},
+        {"passed_to", "person", NULL, "This device passed it on to %."},
+        {"to", "person", NULL, "It was written to %."},
+        {"people", "outsider", NULL, "% is not in the team, and gets it too."},
+        {"", "non_member", NULL, "Its sender is not a member."},
+        {"", "direct", NULL, "It went directly from phone to phone."},
+        {"", "notified", NULL, "A notification was sent towards the recipient's phone."},
+        {"planned", "person", NULL, "% can read it if it goes to them."},
+},
+  milestones[] = {
+      {"declined", "verified", NULL, "% can't take it"},
+      {"declined", "!verified", NULL, "The server reports that % can't take it"},
+      {"declined_here", "time", NULL, "You can't take it"},
+      {"takers", "verified", NULL, "% took it"},
+      {"takers", "!verified", NULL, "The server reports that % took it"},
+      {"withdrawn", "reason", "cancelled", "Its sender cancelled it"},
+      {"withdrawn", "reason", "replaced", "Its sender corrected it"},
+      {"recalled", "time", NULL, "It was recalled"},
+};
+
+static const json_t *json_at(const json_t *value, const char *path)
+{
+    while (path[0]) {
+        size_t size = strcspn(path, ".");
+        value = json_object_getn(value, path, size);
+        path += size + (path[size] == '.');
+    }
+    return value;
+}
+
+static const char *text_at(const json_t *value, const char *path)
+{
+    const char *text = json_string_value(json_at(value, path));
+    return text ? text : "";
+}
+
+/* Takes the sentence. */
+static void history_add(json_t *history, json_t *sentence, uint64_t time_ms)
+{
+    size_t at = json_array_size(history);
+    while (
+        at > 0 && (uint64_t)json_integer_value(json_at(json_array_get(history, at - 1), "time")) > time_ms) {
+        at--;
+    }
+    json_array_insert_new(
+        history, at, json_pack("{s:o, s:I}", "text", sentence, "time", (json_int_t)time_ms));
+}
+
+/* NULL if the row does not apply to the object. A member that begins with "!" must be absent. */
+static json_t *sentence_of(struct wp_core *core, const struct fact *fact, const json_t *object)
+{
+    bool is_negated = fact->member[0] == '!';
+    if (!object || (json_at(object, fact->member + is_negated) != NULL) == is_negated ||
+        (fact->value && strcmp(text_at(object, fact->member), fact->value) != 0)) {
+        return NULL;
+    }
+    const char *gap = strchr(fact->text, '%'), *address = text_at(object, "person");
+    if (!gap) {
+        return json_string(fact->text);
+    }
+    if (!address[0]) {
+        address = wp_address_of_chat(text_at(object, "chat"));
+    }
+    return json_sprintf(
+        "%.*s%s%s", (int)(gap - fact->text), fact->text, wp_display_name(core, address), gap + 1);
+}
+
+static void fact_add(
+    struct wp_core *core, const struct fact *fact, const json_t *shown, bool is_dated, json_t *out)
+{
+    const json_t *found = json_at(shown, fact->path);
+    size_t count = json_is_array(found) ? json_array_size(found) : 1;
+    for (size_t i = 0; i < count; i++) {
+        const json_t *object = json_is_array(found) ? json_array_get(found, i) : found;
+        json_t *sentence = sentence_of(core, fact, object);
+        if (sentence && is_dated) {
+            history_add(out, sentence, (uint64_t)json_integer_value(json_at(object, "time")));
+        } else if (sentence) {
+            json_array_append_new(out, sentence);
+        }
+    }
+}
+
+static const char *refusal_text(int error, const char *otherwise)
+{
+    switch (error) {
+    case WP_E_UNKNOWN_RECIPIENT:
+        return "this recipient does not exist or has left";
+    case WP_E_NO_DEVICE:
+        return "this person has no usable device";
+    case WP_E_VACANT:
+        return "nobody holds this role, and nobody could take it instead";
+    case WP_E_PLAIN:
+        return "this recipient cannot read encrypted messages. If it is a person, tell your administrator";
+    default:
+        return otherwise[0] ? otherwise : wp_error_text(error);
+    }
+}
+
+static void refusals_add(
+    struct wp_core *core, const Wp__HomeMessage *message, const json_t *shown, json_t *out)
+{
+    if (message->error) { /* For a group, one error has several causes, and the stored reason says which. */
+        const char *reason = text_at(shown, "reason");
+        json_array_append_new(
+            out, json_sprintf("It was refused: %s.",
+                     json_at(shown, "group") ? reason : refusal_text(message->error, reason)));
+    }
+    for (size_t i = 0; i < message->n_people && json_array_size(out) < WP_PEOPLE_SHOWN; i++) {
+        const Wp__HomePerson *person = message->people[i];
+        if (person->error) {
+            json_array_append_new(
+                out, json_sprintf("It did not reach %s: %s.", wp_display_name(core, person->person),
+                         refusal_text(person->error, "")));
+        }
+    }
+}
+
+static json_t *reasons_json(struct wp_core *core, const Wp__HomeMessage *message, const json_t *shown)
+{
+    bool is_automated = !message->mine && message->sealing == WP__SEALING__GATEWAY && !message->unverified;
+    bool is_waiting = message->mine && strcmp(text_at(shown, "status.code"), "waiting") == 0;
+    const struct {
+        bool applies;
+        const char *text;
+    } rows[] = {
+        {message->is_ambiguous,
+            "The sender's older app chose the page for this reply. It may be about another patient."},
+        {wp_reply_is_orphan(message, shown), "It is about a page that is not on this device."},
+        {message->mine && json_at(shown, "caution"),
+            "Their phone has not confirmed that they took it. If it matters, call."},
+        {is_waiting && !json_at(shown, "closable"),
+            "It does not go on to a cover. If it cannot wait, send it as a STAT."},
+        {message->stat && message->stat->covering, "Nobody had taken it, and you are the cover."},
+        {message->was_escalating, "Nobody had taken it when it was forwarded, so it may also go to covers."},
+        {is_automated, "It is an automated message."},
+        {is_automated && message->passed_by[0], "Only the person who passed it on vouches for it."},
+    };
+    json_t *out = json_array();
+    refusals_add(core, message, shown, out);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (rows[i].applies) {
+            json_array_append_new(out, json_string(rows[i].text));
+        }
+    }
+    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
+        if (!message->recall || strncmp(reasons[i].path, "recalled", strlen("recalled")) == 0) {
+            fact_add(core, &reasons[i], shown, false, out);
+        }
+    }
+    return out;
+}
+
+static json_t *history_json(struct wp_core *core, const Wp__HomeMessage *message, const json_t *shown)
+{
+    static const char *const deeds[] = {[WP_EVENT(TAKEN)] = "took it",
+        [WP_EVENT(DECLINED)] = "can't take it",
+        [WP_EVENT(DONE)] = "finished",
+        [WP_EVENT(FORWARDED)] = "forwarded it to ",
+        [WP_EVENT(ENDED)] = "ended it",
+        [WP_EVENT(FOLLOWED_UP)] = "followed up"};
+    json_t *out = json_array();
+    history_add(out, json_string("Written"), (uint64_t)json_integer_value(json_at(shown, "written")));
+    if (json_at(shown, "received")) {
+        history_add(out, json_string("Reached this device"), message->received_ms);
+    }
+    for (size_t i = 0; i < sizeof milestones / sizeof milestones[0]; i++) {
+        fact_add(core, &milestones[i], shown, true, out);
+    }
+    if (message->stat && message->stat->closed && !message->stat->withdrawn) {
+        const Wp__HomeNotice *closed = message->stat->closed;
+        history_add(out, json_sprintf("%s closed it", closed->by_sender ? "Its sender" : "An administrator"),
+            closed->time_ms);
+    }
+    for (size_t i = 0; i < message->n_events; i++) {
+        const Wp__HomeEvent *event = message->events[i];
+        if ((size_t)event->kind < sizeof deeds / sizeof deeds[0]) {
+            history_add(out,
+                json_sprintf("%s %s%s", wp_display_name(core, event->person), deeds[event->kind],
+                    event->to[0] ? wp_display_name(core, event->to) : ""),
+                event->time_ms);
+        }
+    }
+    return out;
+}
+
+int wp_details_request(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    WP_TRY(wp_named_message_get(core, request, NULL, &row, &message));
+    json_t *shown = wp_message_json(core, &row, message);
+    json_object_set_new(request->out, "reasons", reasons_json(core, message, shown));
+    json_object_set_new(request->out, "history", history_json(core, message, shown));
+    Wp__HomePerson only = WP__HOME_PERSON__INIT, *list = &only;
+    Wp__HomeMessage listed = *message;
+    if (message->mine && wp_message_address(message).kind == WP_ADDRESS_USER) {
+        only.person = wp_lend_text(wp_message_address(message).name);
+        only.state = (Wp__HomeState)row.state;
+        only.locked = message->locked;
+        only.unreachable = message->unreachable;
+        listed.people = &list;
+        listed.n_people = 1;
+    }
+    if (message->recall) { /* The reasons say what became of it for each person. */
+        listed.n_people = 0;
+    }
+    json_t *people = wp_people_json(core, &listed, false);
+    for (size_t i = 0; i < listed.n_people; i++) {
+        json_object_set_new(json_array_get(people, i), "status", wp_recipient_status_json(listed.people[i]));
+    }
+    json_object_set_new(shown, "people", people);
+    return json_object_set_new(request->out, "message", shown) ? WP_E_NOMEM : WP_OK;
+}

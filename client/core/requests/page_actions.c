@@ -1,0 +1,223 @@
+#include "client/core/requests/page_actions.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/try.h"
+#include "client/core/history/messages.h"
+#include "client/core/pages/stat.h"
+#include "client/core/pages/statement.h"
+#include "client/core/recall/recall.h"
+#include "client/core/requests/reply.h"
+#include "client/core/status/stat_status.h"
+#include "client/core/status/status.h"
+
+struct page {
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    struct wp_work work;
+};
+
+static int page_get(struct wp_core *core, struct wp_request *request, struct page *ret_page)
+{
+    WP_TRY(wp_named_page_get(core, request, NULL, &ret_page->row, &ret_page->message));
+    wp_work_get(core, &ret_page->row, ret_page->message, &ret_page->work);
+    return WP_OK;
+}
+
+static bool asks(const struct wp_request *request, const char *verb)
+{
+    return strcmp(json_string_value(json_object_get(request->in, "do")), verb) == 0;
+}
+
+/* An answer to a text that is not verified says nothing about the real one, which may have the same id. So
+ * the page's sender does not hear of it. */
+static void people_notify(struct wp_core *core, const struct page *page, const Wp__HomeEvent *event)
+{
+    Wp__HomeMessage *message = page->message;
+    struct wp_thread thread;
+    struct wp_people people = {0};
+    wp_thread_load(core, page->row.key, message, &thread);
+    wp_thread_people(core, &thread, &people);
+    bool is_untaken = message->mine && !page->work.assignment.was_taken;
+    for (size_t i = 0; is_untaken && i < message->n_planned; i++) {
+        wp_people_add(core, &people, message->planned[i]);
+    }
+    for (size_t i = 0; i < people.count; i++) {
+        if (strcmp(people.names[i], message->from) != 0 || !wp_message_unauthenticated(core, message)) {
+            wp_event_send(core, page->row.key, message, event, people.names[i]);
+        }
+    }
+    for (size_t i = 0; is_untaken && i < message->n_people && i < WP_PEOPLE_SHOWN; i++) {
+        if (!wp_names_have(people.names, people.count, message->people[i]->person)) {
+            wp_event_send(core, page->row.key, message, event, message->people[i]->person);
+        }
+    }
+}
+
+/* Records what this user has done, and tells those whom it concerns. */
+static int event_state(struct wp_core *core, struct page *page, Wp__HomeEvent__Kind kind)
+{
+    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
+    event.kind = kind;
+    event.person = wp_lend_text(core->identity.user);
+    event.clock = wp_event_clock_next(page->message);
+    event.time_ms = core->now_ms;
+    if (kind != WP_EVENT(HIDDEN) && !page->message->recall) {
+        people_notify(core, page, &event);
+    }
+    wp_event_send(core, page->row.key, page->message, &event, core->identity.user);
+    if (!wp_stat_ensure(core, page->message)) {
+        return core->failed;
+    }
+    wp_stat_event_merge(core, page->message, &event);
+    return wp_stat_save(core, &page->row, page->message);
+}
+
+static int answer_write(const struct page *page, const char *answer, const char *text, json_t **ret_send)
+{
+    bool is_teams = wp_message_address(page->message).kind == WP_ADDRESS_TEAM &&
+                    !page->work.assignment.people[0].forwarder;
+    *ret_send = json_pack("{s:I, s:s, s:s, s:s}", "page", (json_int_t)page->row.key, "answer", answer, "text",
+        text, "lane", is_teams ? "routine" : "urgent");
+    return *ret_send ? WP_OK : WP_E_NOMEM;
+}
+
+static int take(struct wp_core *core, struct page *page, json_t **ret_send)
+{
+    const struct wp_work *work = &page->work;
+    if (wp_stat_can_acknowledge(page->message)) {
+        WP_TRY(wp_stat_acknowledge(core, &page->row, page->message));
+        /* An acknowledgement has no place in the log, so it would not undo this user's earlier events. */
+        if (work->assignment.people[0].state == WP_ASSIGNEE_NONE || page->message->stat->cover_sender[0]) {
+            return WP_OK;
+        }
+    } else if (wp_message_address(page->message).kind == WP_ADDRESS_TEAM &&
+               !wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN) && !work->ends_by_opening &&
+               !wp_message_unauthenticated(core, page->message)) {
+        return answer_write(page, "take", "I am taking this page.", ret_send);
+    }
+    return event_state(core, page, WP_EVENT(TAKEN));
+}
+
+static int cant_begin(struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
+{
+    const struct wp_work *work = &page->work;
+    if (!work->can_decline && (work->is_open || page->message->mine)) {
+        return WP_REFUSE(request, WP_E_INVALID, "this page does not await your answer; forward or finish it");
+    }
+    if (!work->can_decline) {
+        return WP_OK;
+    }
+    if (work->is_escalating && wp_stat_can_acknowledge(page->message)) {
+        WP_TRY(wp_stat_decline(core, &page->row, page->message));
+        if (!wp_assignment_is_own(&work->assignment)) {
+            return WP_OK;
+        }
+    }
+    return answer_write(page, "cant", "I can't take this page.", ret_send);
+}
+
+static bool has_unread_follow_up(struct wp_core *core, const Wp__HomeMessage *page)
+{
+    for (size_t i = 0; i < page->n_events; i++) {
+        struct wp_row row;
+        if (page->events[i]->kind == WP_EVENT(FOLLOWED_UP) &&
+            wp_store_get(core->store, WP_TABLE_MESSAGES, page->events[i]->reply, &row) == WP_OK &&
+            wp_row_is_unread(&row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int finish_begin(
+    struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
+{
+    const struct wp_work *work = &page->work;
+    const json_t *version = json_object_get(request->in, "version");
+    if (version && (uint64_t)json_integer_value(version) != work->version) {
+        return WP_REFUSE(request, WP_E_EXISTS, "the page has changed, so it is not finished; read it again");
+    }
+    if (work->can_finish && !work->is_withdrawn && has_unread_follow_up(core, page->message)) {
+        return WP_REFUSE(
+            request, WP_E_EXISTS, "the page has an unread follow-up, so it is not finished; read that first");
+    }
+    if (work->is_open && !work->can_finish && !(page->message->mine && work->is_escalating)) {
+        return WP_REFUSE(request, WP_E_INVALID, "%s",
+            work->is_forwarding
+                ? "the page stays yours until it is taken; to take it back, recall the forward"
+                : "a page that has no text or is not sent yet cannot be finished");
+    }
+    if (work->can_finish && work->can_take) {
+        return take(core, page, ret_send);
+    }
+    if (work->can_finish && page->message->mine && wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN)) {
+        *ret_send = json_pack("{s:I, s:s, s:b}", "page", (json_int_t)page->row.key, "text",
+            "I have ended this page.", "quiet", true);
+    }
+    return WP_OK;
+}
+
+int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_t **ret_send)
+{
+    struct page page;
+    WP_TRY(page_get(core, request, &page));
+    const struct wp_work *work = &page.work;
+    const Wp__HomeStat *stat = page.message->stat;
+    if (asks(request, "cant")) {
+        return cant_begin(core, request, &page, ret_send);
+    }
+    if (asks(request, "finish")) {
+        return finish_begin(core, request, &page, ret_send);
+    }
+    if (asks(request, "done") && !(stat && (stat->assigned || stat->done || stat->handed_on))) {
+        return WP_REFUSE(request, WP_E_INVALID,
+            "only a page that you took, or that was forwarded to you, can be marked done");
+    }
+    if (asks(request, "hide") && work->is_open) {
+        if (!work->can_hide) {
+            return WP_REFUSE(request, WP_E_INVALID, "this page is yours to answer, so it cannot be hidden");
+        }
+        return event_state(core, &page, WP_EVENT(HIDDEN));
+    }
+    if (asks(request, "take") && work->can_take) {
+        return take(core, &page, ret_send);
+    }
+    if (asks(request, "take") && work->assignment.people[0].state != WP_ASSIGNEE_TAKEN &&
+        !(stat && stat->acknowledged_here)) {
+        return WP_REFUSE(request, WP_E_INVALID, "%s",
+            work->is_finished ? "this page has ended, so it was not taken" : "you cannot take this page");
+    }
+    return WP_OK;
+}
+
+static int finish(struct wp_core *core, struct page *page)
+{
+    if (page->work.is_withdrawn) {
+        if (wp_assignment_is_own(&page->work.assignment) && !page->work.is_forwarding) {
+            WP_TRY(event_state(core, page, WP_EVENT(DONE)));
+        }
+        return event_state(core, page, WP_EVENT(HIDDEN));
+    }
+    if (!page->message->mine) {
+        return event_state(core, page, page->work.is_forwarding ? WP_EVENT(HIDDEN) : WP_EVENT(DONE));
+    }
+    if (page->work.is_escalating) {
+        return wp_recall_close(core, &page->row, page->message);
+    }
+    return event_state(core, page, WP_EVENT(ENDED));
+}
+
+int wp_page_action_end(struct wp_core *core, struct wp_request *request)
+{
+    struct page page;
+    WP_TRY(page_get(core, request, &page));
+    if ((asks(request, "finish") && page.work.can_finish) ||
+        (asks(request, "done") && page.message->stat->assigned)) {
+        WP_TRY(finish(core, &page));
+    }
+    WP_TRY(wp_message_get(core, page.row.key, &page.row, &page.message));
+    json_t *shown = wp_message_json(core, &page.row, page.message);
+    return json_object_set_new(request->out, "message", shown) ? WP_E_NOMEM : WP_OK;
+}

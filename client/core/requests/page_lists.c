@@ -1,0 +1,211 @@
+#include "client/core/requests/page_lists.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/try.h"
+#include "client/core/history/lists.h"
+#include "client/core/history/messages.h"
+#include "client/core/history/sequence.h"
+#include "client/core/requests/drafts.h"
+#include "client/core/requests/reply.h"
+#include "client/core/status/status.h"
+
+#define PAGES_STANDARD 50U
+#define PAGES_MAX 500U
+#define REPLIES_MAX 1000U
+#define SKIPPED_MIN 8U            /* Fewer messages are read again, which is cheaper than a commit. */
+#define TEXTS_SIZE_MAX (2U << 20) /* Bytes in one reply to a request. */
+
+struct replies {
+    size_t count;
+    int64_t keys[REPLIES_MAX];
+};
+
+static void replies_load(struct wp_core *core, int64_t page, struct replies *ret_replies)
+{
+    struct wp_scan scan = wp_list_scan(-page);
+    ret_replies->count = 0;
+    for (int64_t key; ret_replies->count < REPLIES_MAX && (key = wp_list_next(core, &scan));) {
+        ret_replies->keys[ret_replies->count++] = key;
+    }
+    wp_sequence_sort(core, ret_replies->keys, ret_replies->count);
+}
+
+/* Yields the page's replies, newest first. A thread can list a message twice, or one that is chat. */
+static bool reply_next(struct wp_core *core, int64_t page, struct replies *replies, struct wp_row *row,
+    Wp__HomeMessage **ret_reply)
+{
+    while (replies->count > 0) {
+        int64_t key = replies->keys[--replies->count];
+        wp_arena_reset(&core->arena);
+        if ((replies->count == 0 || replies->keys[replies->count - 1] != key) &&
+            wp_message_get(core, key, row, ret_reply) == WP_OK && (*ret_reply)->page_key == page) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns 1 for an unread message, which is also counted in `by_chat` unless that is NULL. */
+static unsigned unread_count(const struct wp_row *row, const Wp__HomeMessage *message, json_t *by_chat)
+{
+    if (!wp_row_is_unread(row)) {
+        return 0;
+    }
+    json_int_t count = json_integer_value(json_object_get(by_chat, message->chat));
+    json_object_set_new(by_chat, message->chat, json_integer(count + 1));
+    return 1;
+}
+
+/* A page as a list shows it, or NULL if the message is gone or is no page. */
+static json_t *row_json(struct wp_core *core, int64_t key, json_t *unread_by_chat)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    struct replies replies;
+    wp_arena_reset(&core->arena);
+    if (wp_message_get(core, key, &row, &message) != WP_OK || !wp_message_is_page(message)) {
+        return NULL;
+    }
+    json_t *out = wp_message_json(core, &row, message);
+    unsigned unread = unread_count(&row, message, unread_by_chat);
+    replies_load(core, key, &replies);
+    while (reply_next(core, key, &replies, &row, &message)) {
+        unread += unread_count(&row, message, unread_by_chat);
+        if (!json_object_get(out, "last_reply")) {
+            json_object_set_new(out, "last_reply", wp_message_json(core, &row, message));
+        }
+    }
+    json_object_set_new(out, "unread", json_integer(unread));
+    return out;
+}
+
+static bool work_has(const json_t *page, const char *member)
+{
+    return json_object_get(json_object_get(page, "work"), member) != NULL;
+}
+
+static bool is_sending(const json_t *message)
+{
+    const char *code = json_string_value(json_object_get(json_object_get(message, "status"), "code"));
+    return code && strcmp(code, "sending") == 0;
+}
+
+static bool is_active(struct wp_core *core, int64_t key, const json_t *page)
+{
+    return is_sending(page) || is_sending(json_object_get(page, "last_reply")) || work_has(page, "open") ||
+           json_integer_value(json_object_get(page, "unread")) > 0 || (page && wp_page_has_draft(core, key));
+}
+
+/* Reading a page does not move its row. */
+static unsigned rank_of(const json_t *page)
+{
+    const char *lane = json_string_value(json_object_get(page, "lane"));
+    if (!work_has(page, "open")) {
+        return 0;
+    }
+    return 1U + work_has(page, "alert") + (strcmp(lane, "urgent") == 0 ? 2U : 0U) +
+           (strcmp(lane, "stat") == 0 ? 4U : 0U);
+}
+
+json_t *wp_active_pages_add(struct wp_core *core, json_t *out)
+{
+    json_t *pages = json_array(), *unread_by_chat = json_object();
+    struct wp_scan scan = wp_list_scan(WP_LIST_ACTIVE_PAGES);
+    for (int64_t key; (key = wp_list_next(core, &scan));) {
+        json_t *page = row_json(core, key, unread_by_chat);
+        if (!is_active(core, key, page)) {
+            wp_list_set(core, WP_LIST_ACTIVE_PAGES, key, false);
+            json_decref(page);
+            continue;
+        }
+        size_t at = json_array_size(pages);
+        while (at > 0 && rank_of(json_array_get(pages, at - 1)) < rank_of(page)) {
+            at--;
+        }
+        json_array_insert_new(pages, at, page);
+        if (json_array_remove(pages, PAGES_MAX) == 0) {
+            json_object_set_new(out, "more", json_true());
+        }
+    }
+    json_object_set_new(out, "pages", pages);
+    return unread_by_chat;
+}
+
+int64_t wp_chat_last_plain(struct wp_core *core, struct wp_row *row, Wp__HomeChat *chat)
+{
+    struct wp_scan scan = wp_chat_scan(core, chat->chat);
+    struct wp_row other;
+    Wp__HomeMessage *message;
+    int64_t found = 0, first = 0;
+    unsigned skipped = 0;
+    const struct wp_arena outer = wp_scope_begin(core);
+    while (found == 0 && wp_message_next(core, &scan, &other, &message)) {
+        first = first ? first : other.key;
+        if (wp_message_is_plain(core, message)) {
+            found = other.key;
+        } else if (other.key <= chat->pages_until && other.key > chat->pages_after) {
+            scan.from = chat->pages_after + 1;
+        } else {
+            skipped++;
+        }
+        wp_arena_reset(&core->arena);
+    }
+    if (skipped >= SKIPPED_MIN) {
+        chat->pages_after = found;
+        chat->pages_until = first;
+        wp_row_save(core, WP_TABLE_CHATS, row, &chat->base, wp_slice(NULL, 0));
+    }
+    if (found != 0 && wp_message_get(core, found, &other, &message) == WP_OK &&
+        wp_message_get(core, message->overtaken_by, &other, &message) == WP_OK && other.group == scan.group &&
+        wp_message_is_plain(core, message)) {
+        found = other.key;
+    }
+    wp_scope_end(core, outer);
+    return found;
+}
+
+int wp_pages_request(struct wp_core *core, struct wp_request *request)
+{
+    json_int_t before = json_integer_value(json_object_get(request->in, "before"));
+    json_int_t count = json_integer_value(json_object_get(request->in, "count"));
+    struct wp_scan scan = wp_list_scan(WP_LIST_PAGES);
+    json_t *pages = json_array();
+    size_t size = 0;
+    if (count <= 0) {
+        count = PAGES_STANDARD;
+    }
+    for (int64_t key; (json_int_t)json_array_size(pages) < count && json_array_size(pages) < PAGES_MAX &&
+                      size < TEXTS_SIZE_MAX && (key = wp_list_next(core, &scan));) {
+        if (before != 0) { /* A forward makes an old message a page, so the keys are not sorted. */
+            before = key == before ? 0 : before;
+            continue;
+        }
+        json_t *page = row_json(core, key, NULL);
+        if (page && !is_active(core, key, page)) {
+            size += json_string_length(json_object_get(page, "text"));
+            json_array_append(pages, page);
+        }
+        json_decref(page);
+    }
+    return json_object_set_new(request->out, "pages", pages) ? WP_E_NOMEM : WP_OK;
+}
+
+int wp_page_request(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    struct replies replies;
+    WP_TRY(wp_named_page_get(core, request, NULL, &row, &message));
+    int64_t page = row.key;
+    json_object_set_new(request->out, "page", wp_message_json(core, &row, message));
+    json_object_set_new(request->out, "to", wp_reply_recipients_json(core, page, message));
+    json_t *list = json_array();
+    replies_load(core, page, &replies);
+    for (size_t size = 0; size < TEXTS_SIZE_MAX && reply_next(core, page, &replies, &row, &message);) {
+        size += row.body.size;
+        json_array_insert_new(list, 0, wp_message_json(core, &row, message));
+    }
+    return json_object_set_new(request->out, "replies", list) ? WP_E_NOMEM : WP_OK;
+}

@@ -1,0 +1,71 @@
+#include "client/core/requests/push.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "base/error.h"
+#include "client/core/directory/directory.h"
+#include "proto/push.h"
+
+#define BASE64URL sodium_base64_VARIANT_URLSAFE_NO_PADDING
+
+static char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return wp_lend_text(text ? text : "");
+}
+
+/* Empty if `text` is not base64url or does not fit. */
+static ProtobufCBinaryData key_decode(const char *text, uint8_t *bytes, size_t size_max)
+{
+    size_t size = 0;
+    int failed = sodium_base642bin(bytes, size_max, text, strlen(text), "=", &size, NULL, BASE64URL);
+    return (ProtobufCBinaryData){failed ? 0 : size, bytes};
+}
+
+static int reply_fill(struct wp_core *core, struct wp_slice payload, json_t *out)
+{
+    Wp__PushStatus *status;
+    char key[sodium_base64_ENCODED_LEN(WP_PUSH_KEY_SIZE, BASE64URL)];
+    if (wp_schema_decode(&wp__push_status__descriptor, payload, &core->arena, (ProtobufCMessage **)&status) ||
+        status->server_key.len != WP_PUSH_KEY_SIZE) {
+        return WP_E_MALFORMED;
+    }
+    sodium_bin2base64(key, sizeof key, status->server_key.data, WP_PUSH_KEY_SIZE, BASE64URL);
+    json_t *reply = json_pack("{s:s, s:I, s:b, s:s}", "state", wp_push_state_name(status->state),
+        "http_status", (json_int_t)status->http_status, "testing", status->testing, "server_key", key);
+    return json_object_update_new(out, reply) ? WP_E_NOMEM : WP_OK;
+}
+
+int wp_push_request(struct wp_core *core, struct wp_request *request)
+{
+    const json_t *given = json_object_get(request->in, "subscription");
+    const json_t *keys = json_object_get(given, "keys");
+    uint8_t key[WP_PUSH_KEY_SIZE];
+    uint8_t auth[WP_PUSH_AUTH_SIZE];
+    Wp__PushSubscription subscription = WP__PUSH_SUBSCRIPTION__INIT;
+    subscription.endpoint = text_of(given, "endpoint");
+    subscription.key = key_decode(text_of(keys, "p256dh"), key, sizeof key);
+    subscription.auth = key_decode(text_of(keys, "auth"), auth, sizeof auth);
+    subscription.app = text_of(request->in, "app");
+    Wp__PushChoice choice = WP__PUSH_CHOICE__INIT;
+    choice.subscription = given && !json_is_null(given) ? &subscription : NULL;
+    choice.denied = json_is_true(json_object_get(request->in, "denied"));
+    if (choice.subscription && !wp_push_subscription_valid(&subscription)) {
+        return WP_REFUSE(request, WP_E_INVALID,
+            "a subscription needs a valid \"endpoint\", \"keys.p256dh\", \"keys.auth\" and \"app\"");
+    }
+    Wp__PushAsk ask = WP__PUSH_ASK__INIT;
+    ask.set = given ? &choice : NULL;
+    ask.test = json_is_true(json_object_get(request->in, "test"));
+    struct wp_slice payload;
+    int error = wp_directory_call(core, request, WP_PUSH_METHOD, &ask.base, &payload);
+    if (error == WP_E_NOT_FOUND || error == WP_E_FEATURE_LEVEL) {
+        return json_object_set_new(request->out, "state", json_string("unconfigured")) ? WP_E_NOMEM : WP_OK;
+    }
+    if (error == WP_E_DENIED) {
+        (void)snprintf(
+            request->text, sizeof request->text, "this push service is not allowed; see push.hosts");
+    }
+    return error ? error : reply_fill(core, payload, request->out);
+}

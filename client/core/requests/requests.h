@@ -1,0 +1,10 @@
+/* Requests about messages and contacts from local programs (docs/integrator/agent.md). */
+#ifndef WP_CORE_REQUESTS_H
+#define WP_CORE_REQUESTS_H
+
+#include "client/core/state/request.h"
+
+/* WP_OK; WP_E_BUSY: unfinished, call again after other work; WP_E_VERSION: unknown request; or an error. */
+int wp_request_do(struct wp_core *core, struct wp_request *request);
+
+#endif

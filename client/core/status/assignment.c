@@ -1,0 +1,346 @@
+#include "client/core/status/assignment.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "client/core/status/stat_status.h"
+#include "client/core/status/thread_status.h"
+#include "proto/address.h"
+
+#define EVENTS_MAX 128U
+#define ALIKE_MAX 8U /* Events of one kind by one person. The oldest then gives way. */
+
+bool wp_message_is_page(const Wp__HomeMessage *message)
+{
+    if (message->page_key != 0 || message->change) {
+        return false;
+    }
+    if (message->is_page || message->lane == WP__LANE__STAT) {
+        return true;
+    }
+    if (message->service) { /* A notice with a sender stands for a page that cannot be shown. */
+        return message->service->sender[0] != '\0';
+    }
+    if (!message->mine) { /* This includes a follow-up whose page is missing, which must not be overlooked. */
+        return message->lane == WP__LANE__URGENT || message->addressed[0] || message->passed_by[0] ||
+               message->unreached;
+    }
+    return !(message->thread && message->thread->page) &&
+           (message->lane == WP__LANE__URGENT || wp_message_address(message).kind == WP_ADDRESS_ROLE);
+}
+
+static bool is_same(const char *a, const char *b)
+{
+    return a && b && strcmp(a, b) == 0;
+}
+
+static bool precedes(const Wp__HomeEvent *a, const Wp__HomeEvent *b)
+{
+    if (a->clock != b->clock) {
+        return a->clock < b->clock;
+    }
+    if (a->kind != b->kind) {
+        return a->kind < b->kind;
+    }
+    return strcmp(a->person, b->person) < 0;
+}
+
+static void event_remove(Wp__HomeMessage *page, size_t index)
+{
+    WP_ASSERT(index < page->n_events);
+    for (page->n_events--; index < page->n_events; index++) {
+        page->events[index] = page->events[index + 1];
+    }
+}
+
+bool wp_event_add(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *event)
+{
+    size_t alike = 0, oldest = 0;
+    for (size_t i = page->n_events; i-- > 0;) {
+        const Wp__HomeEvent *other = page->events[i];
+        if (other->kind != event->kind || !is_same(other->person, event->person)) {
+            continue;
+        }
+        if (other->reply == event->reply && is_same(other->to, event->to) &&
+            (event->reply != 0 || other->clock == event->clock)) {
+            return false;
+        }
+        alike++;
+        oldest = i;
+    }
+    bool is_vital = is_same(event->person, core->identity.user) || is_same(event->person, page->from) ||
+                    is_same(event->to, core->identity.user);
+    if (alike >= ALIKE_MAX) {
+        event_remove(page, oldest);
+    } else if (page->n_events >= EVENTS_MAX && !is_vital) {
+        return false;
+    }
+    size_t size = sizeof(Wp__HomeEvent *), at = page->n_events;
+    Wp__HomeEvent **events = (Wp__HomeEvent **)wp_arena_copy(core, (void *)page->events, at * size, size);
+    Wp__HomeEvent *kept = wp_arena_copy(core, event, sizeof *event, 0);
+    if (!events || !kept) {
+        return false;
+    }
+    for (; at > 0 && precedes(kept, events[at - 1]); at--) {
+        events[at] = events[at - 1];
+    }
+    events[at] = kept;
+    page->events = events;
+    page->n_events++;
+    return true;
+}
+
+bool wp_events_revoke(
+    const struct wp_core *core, Wp__HomeMessage *page, int64_t key, const Wp__HomeMessage *reply)
+{
+    size_t before = page->n_events;
+    const char *target = NULL;
+    for (size_t i = 0; i < page->n_events;) {
+        const Wp__HomeEvent *event = page->events[i];
+        bool is_void = event->reply == key && (reply->recall || wp_forward_is_void(reply, event->to));
+        if (event->kind == WP_EVENT(FORWARDED) && is_void) {
+            target = event->to;
+        } else if (event->kind == WP_EVENT(FORWARDED) && is_same(event->to, target)) {
+            target = NULL;
+        } else if (event->kind == WP_EVENT(TAKEN) && is_same(event->person, target)) {
+            is_void = !is_same(target, core->identity.user); /* The taker has to confirm the withdrawal. */
+        } else if (event->kind == WP_EVENT(HIDDEN)) {
+            is_void = target && reply->mine; /* The user had put the page away as somebody else's. */
+        }
+        if (is_void) {
+            event_remove(page, i);
+        } else {
+            i++;
+        }
+    }
+    return page->n_events < before;
+}
+
+uint64_t wp_event_clock_next(const Wp__HomeMessage *page)
+{
+    return page->n_events > 0 ? page->events[page->n_events - 1]->clock + 1 : 1;
+}
+
+/* Finds or adds the person. NULL if there is no room. */
+static struct wp_assignee *assignee_of(struct wp_assignment *assignment, const char *person)
+{
+    for (size_t i = 0; i < assignment->count; i++) {
+        if (is_same(assignment->people[i].person, person)) {
+            return &assignment->people[i];
+        }
+    }
+    if (assignment->count == WP_ASSIGNEES_MAX) {
+        return NULL;
+    }
+    assignment->people[assignment->count].person = person;
+    return &assignment->people[assignment->count++];
+}
+
+static void state_set(struct wp_assignee *assignee, enum wp_assignee_state state)
+{
+    assignee->state = state;
+    assignee->forwarder = NULL;
+    assignee->replaces_all = false;
+}
+
+static void states_replace(
+    struct wp_assignment *assignment, enum wp_assignee_state before, enum wp_assignee_state after)
+{
+    for (size_t i = 0; i < assignment->count; i++) {
+        if (assignment->people[i].state == before && !assignment->people[i].forwarder) {
+            assignment->people[i].state = after;
+        }
+    }
+}
+
+/* A Take relieves the chain of people who forwarded the page, and the others whom those had asked. */
+static void take_apply(struct wp_assignment *assignment, struct wp_assignee *taker)
+{
+    for (size_t i = 0; taker->replaces_all && i < assignment->count; i++) {
+        if (&assignment->people[i] != taker && assignment->people[i].state != WP_ASSIGNEE_NONE) {
+            state_set(&assignment->people[i], WP_ASSIGNEE_RELIEVED);
+        }
+        assignment->awaits_addressee = false;
+    }
+    for (const char *forwarder = taker->forwarder, *next; forwarder; forwarder = next) {
+        next = NULL;
+        for (struct wp_assignee *other = assignment->people; other < assignment->people + assignment->count;
+            other++) {
+            if (is_same(other->person, forwarder)) {
+                next = other->forwarder;
+            }
+            if (is_same(other->person, forwarder) || is_same(other->forwarder, forwarder)) {
+                state_set(other, WP_ASSIGNEE_RELIEVED);
+            }
+        }
+    }
+    states_replace(assignment, WP_ASSIGNEE_ASKED, WP_ASSIGNEE_RELIEVED);
+    state_set(taker, WP_ASSIGNEE_TAKEN);
+    assignment->was_taken = true;
+}
+
+static void forward_apply(struct wp_assignment *assignment, const char *sender, struct wp_assignee *forwarder,
+    const Wp__HomeEvent *event)
+{
+    const char *to = event->to;
+    struct wp_assignee *target = assignee_of(assignment, to);
+    if (!target || target == forwarder || is_same(to, sender)) {
+        return;
+    }
+    assignment->is_ended = false;
+    if (is_same(forwarder->forwarder, to)) { /* The page goes back where it came from. */
+        state_set(forwarder, WP_ASSIGNEE_DECLINED);
+        return;
+    }
+    if (is_same(forwarder->person, sender)) {
+        target->replaces_all = event->effect == WP__THREAD__EFFECT__REASSIGNS;
+        assignment->awaits_addressee =
+            assignment->awaits_addressee || (!assignment->was_taken && target != assignment->people &&
+                                                !wp_assignment_find(assignment, WP_ASSIGNEE_DECLINED));
+    } else if (forwarder->state != WP_ASSIGNEE_TAKEN) {
+        forwarder->state = WP_ASSIGNEE_ASKED;
+    }
+    if (!target->forwarder || !is_same(forwarder->person, sender)) {
+        target->forwarder = forwarder->person;
+    }
+    if (target->state == WP_ASSIGNEE_TAKEN) {
+        take_apply(assignment, target);
+    } else {
+        target->state = WP_ASSIGNEE_ASKED;
+    }
+}
+
+/* Anybody who knows a page's id can write a statement, so only people who were given the page count. A member
+ * cannot know who else was in the team at the time. */
+static bool may_answer(const Wp__HomeMessage *page, const struct wp_assignee *assignee)
+{
+    if (is_same(assignee->person, page->from)) {
+        return false;
+    }
+    if (assignee->state != WP_ASSIGNEE_NONE) {
+        return true;
+    }
+    for (size_t i = 0; i < page->n_copies; i++) { /* A role's new holder gets a copy with a follow-up. */
+        if (!page->copies[i]->recalled && is_same(page->copies[i]->person, assignee->person)) {
+            return true;
+        }
+    }
+    if (page->mine) {
+        return wp_message_had(page, assignee->person) || wp_message_plans_for(page, assignee->person);
+    }
+    return wp_message_address(page).kind == WP_ADDRESS_TEAM;
+}
+
+static void event_apply(
+    struct wp_assignment *assignment, const Wp__HomeMessage *page, const Wp__HomeEvent *event)
+{
+    struct wp_assignee *actor = assignee_of(assignment, event->person);
+    bool is_own = actor == &assignment->people[0];
+    bool is_answer = event->kind <= WP_EVENT(DONE);
+    if (!actor || (is_answer && !is_own && !may_answer(page, actor))) {
+        return;
+    }
+    const char *user = assignment->people[0].person;
+    if (is_own || is_same(event->to, user) || event->kind == WP_EVENT(FOLLOWED_UP) ||
+        (event->kind == WP_EVENT(DECLINED) && is_same(actor->forwarder, user))) {
+        assignment->is_hidden = event->kind == WP_EVENT(HIDDEN);
+    }
+    bool is_addressee = page->mine ? wp_message_had(page, event->person) : actor->state == WP_ASSIGNEE_NONE;
+    if (is_addressee && !is_same(event->person, page->from)) {
+        assignment->awaits_addressee = false;
+    }
+    switch (event->kind) {
+    case WP_EVENT(TAKEN):
+        take_apply(assignment, actor);
+        break;
+    case WP_EVENT(DECLINED):
+        state_set(actor, WP_ASSIGNEE_DECLINED);
+        break;
+    case WP_EVENT(DONE):
+        take_apply(assignment, actor);
+        actor->state = WP_ASSIGNEE_DONE;
+        break;
+    case WP_EVENT(FORWARDED):
+        forward_apply(assignment, page->from, actor, event);
+        break;
+    case WP_EVENT(ENDED):
+        assignment->is_ended = true;
+        states_replace(assignment, WP_ASSIGNEE_TAKEN, WP_ASSIGNEE_DONE);
+        break;
+    case WP_EVENT(FOLLOWED_UP):
+        assignment->is_ended = false;
+        if (event->effect == WP__THREAD__EFFECT__REOPENS) { /* A team's other members do not hear of Done. */
+            states_replace(assignment, WP_ASSIGNEE_TAKEN, WP_ASSIGNEE_DONE);
+        }
+        if (!wp_assignment_find(assignment, WP_ASSIGNEE_TAKEN)) {
+            states_replace(assignment, WP_ASSIGNEE_DONE, WP_ASSIGNEE_ASKED);
+        }
+        break;
+    default:
+        break;
+    }
+}
+
+static void acknowledgement_apply(struct wp_assignment *assignment, const Wp__HomeNotice *answer)
+{
+    struct wp_assignee *taker = assignee_of(assignment, answer->name);
+    if (taker) {
+        take_apply(assignment, taker);
+    }
+}
+
+void wp_assignment_get(
+    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment)
+{
+    const Wp__HomeStat *stat = page->stat;
+    *ret_assignment = (struct wp_assignment){.count = 1, .people[0].person = core->identity.user};
+    assignee_of(ret_assignment, page->from); /* The sender's events always find room. */
+    for (size_t i = 0; stat && i < stat->n_takers; i++) {
+        acknowledgement_apply(ret_assignment, stat->takers[i]);
+    }
+    if (stat && stat->n_takers == 0 && wp_stat_is_taken(stat)) { /* Release 0.3.0 kept no list. */
+        acknowledgement_apply(ret_assignment, stat->answer);
+    }
+    for (size_t i = 0; i < page->n_events; i++) {
+        event_apply(ret_assignment, page, page->events[i]);
+    }
+}
+
+enum wp_assignee_state wp_assignment_state(const struct wp_assignment *assignment, const char *person)
+{
+    for (size_t i = 0; i < assignment->count; i++) {
+        if (is_same(assignment->people[i].person, person)) {
+            return assignment->people[i].state;
+        }
+    }
+    return WP_ASSIGNEE_NONE;
+}
+
+bool wp_assignment_is_forwarding(const struct wp_assignment *assignment, const char *person)
+{
+    for (size_t i = 0; i < assignment->count; i++) {
+        if (is_same(assignment->people[i].forwarder, person)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *wp_assignment_find(const struct wp_assignment *assignment, enum wp_assignee_state state)
+{
+    const char *found = NULL;
+    for (size_t i = 0; i < assignment->count; i++) {
+        if (assignment->people[i].state == state &&
+            (!found || wp_assignment_is_forwarding(assignment, found))) {
+            found = assignment->people[i].person;
+        }
+    }
+    return found;
+}
+
+bool wp_assignment_is_own(const struct wp_assignment *assignment)
+{
+    enum wp_assignee_state state = assignment->people[0].state;
+    return (state == WP_ASSIGNEE_ASKED || state == WP_ASSIGNEE_TAKEN) && !assignment->is_ended &&
+           !assignment->is_hidden;
+}

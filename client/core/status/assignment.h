@@ -1,0 +1,69 @@
+/* Who is responsible for a page.
+ *
+ * The cluster knows only who has acknowledged a STAT. Everything else travels between devices, and arrives in
+ * any order: Otto's Take can reach the nurse before the forward that gave Otto the page. So a page keeps a
+ * log of events, sorted by a Lamport clock, and each device replays that log. Devices with the same events
+ * agree.
+ *
+ * A statement's clock is just above the last event that its writer had, and a reply's is the reply's order
+ * (sequence.h). A Done that crosses the follow-up "BP now 70" therefore sorts before the follow-up, which
+ * reopens the page.
+ *
+ * Nothing here uses the store. */
+#ifndef WP_CORE_ASSIGNMENT_H
+#define WP_CORE_ASSIGNMENT_H
+
+#include "client/core/state/core.h"
+
+#define WP_ASSIGNEES_MAX 64U
+#define WP_EVENT(name) WP__HOME_EVENT__KIND__##name
+
+enum wp_assignee_state {
+    WP_ASSIGNEE_NONE,
+    WP_ASSIGNEE_ASKED, /* The page was forwarded to the person, came back, or was reopened. */
+    WP_ASSIGNEE_TAKEN,
+    WP_ASSIGNEE_DONE,
+    WP_ASSIGNEE_DECLINED,
+    WP_ASSIGNEE_RELIEVED, /* Somebody else has taken it over. */
+};
+
+struct wp_assignee {
+    const char *person;
+    enum wp_assignee_state state;
+    const char *forwarder; /* Who awaits this person's Take, or NULL. */
+    bool replaces_all;     /* The sender has asked this person instead of the others. */
+};
+
+/* Its names are borrowed from the page. */
+struct wp_assignment {
+    size_t count;
+    struct wp_assignee people[WP_ASSIGNEES_MAX]; /* The first is this user. */
+    bool was_taken;
+    bool awaits_addressee; /* The sender has only added somebody, such as the next nurse. */
+    bool is_ended;         /* By its sender. */
+    bool is_hidden;        /* By this user. */
+};
+
+/* Whether the message asks somebody to act (docs/developer/threads.md). */
+bool wp_message_is_page(const Wp__HomeMessage *message);
+
+/* Inserts a copy of the event. Returns false if the log has it already, or is full. */
+bool wp_event_add(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *event);
+/* Removes what the reply `key` has caused, as far as it was recalled or has failed. Returns whether the log
+ * changed. */
+bool wp_events_revoke(
+    const struct wp_core *core, Wp__HomeMessage *page, int64_t key, const Wp__HomeMessage *reply);
+/* The clock for an event that follows all known ones. */
+uint64_t wp_event_clock_next(const Wp__HomeMessage *page);
+
+void wp_assignment_get(
+    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment);
+enum wp_assignee_state wp_assignment_state(const struct wp_assignment *assignment, const char *person);
+/* A person in this state, or NULL. It prefers this user, and anybody who has not forwarded the page. */
+const char *wp_assignment_find(const struct wp_assignment *assignment, enum wp_assignee_state state);
+/* Whether somebody to whom the person has forwarded the page has yet to answer. */
+bool wp_assignment_is_forwarding(const struct wp_assignment *assignment, const char *person);
+/* Whether this user has taken the page or is asked to, and has not finished. */
+bool wp_assignment_is_own(const struct wp_assignment *assignment);
+
+#endif

@@ -1,0 +1,14 @@
+/* What a stored message says about roles and held key parts, as JSON (docs/integrator/agent.md). */
+#ifndef WP_CORE_ROLE_STATUS_H
+#define WP_CORE_ROLE_STATUS_H
+
+#include "client/core/state/core.h"
+
+/* {"person", "name"} */
+json_t *wp_person_json(struct wp_core *core, const char *user);
+/* {"kind", "role", "until", "sender"} */
+json_t *wp_service_json(struct wp_core *core, const Wp__HomeService *service);
+/* Adds `addressed`, `as_cover`, `as_role`, `planned` and `service`, as far as they apply. */
+void wp_role_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out);
+
+#endif

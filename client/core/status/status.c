@@ -1,0 +1,545 @@
+/* A status has few words, so it must never sound safer than the truth. Each function therefore tests the
+ * worst case first. details.c gives the reasons. */
+#include "client/core/status/status.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "client/core/people/names.h"
+#include "client/core/status/role_status.h"
+#include "client/core/status/stat_status.h"
+#include "client/core/status/thread_status.h"
+#include "proto/address.h"
+#include "proto/group_id.h"
+
+#define SIGNATURE_WAIT_MS 15000U /* A taker's statement follows the cluster's report. */
+#define COVER_WAIT_MS 120000U    /* The default deadline. No notice says that the last cover is silent. */
+
+enum code {
+    NONE,
+    SENDING,
+    SENT,
+    DELIVERED,
+    READ,
+    UNDELIVERED,
+    WAITING,
+    UNANSWERED,
+    TAKEN,
+    DONE,
+    CLOSED,
+    CORRECTED,
+    WITHDRAWN,
+};
+
+static const struct {
+    const char *code, *text;
+} statuses[] = {
+    [SENDING] = {"sending", "Sending"},
+    [SENT] = {"sent", "Sent"},
+    [DELIVERED] = {"delivered", "Delivered"},
+    [READ] = {"read", "Read"},
+    [UNDELIVERED] = {"undelivered", "Not delivered: call"},
+    [WAITING] = {"waiting", "Waiting for "},
+    [UNANSWERED] = {"unanswered", "No answer: call"},
+    [TAKEN] = {"taken", "Taken by "},
+    [DONE] = {"done", "Done"},
+    [CLOSED] = {"closed", "Closed, not taken"},
+    [CORRECTED] = {"corrected", "Corrected"},
+    [WITHDRAWN] = {"withdrawn", "Withdrawn"},
+};
+
+struct status {
+    enum code code;
+    const char *address; /* Whom it is about, or NULL. */
+};
+
+static const Wp__HomeStat *stat_of(const Wp__HomeMessage *message)
+{
+    static const Wp__HomeStat empty = WP__HOME_STAT__INIT;
+    return message->stat ? message->stat : &empty;
+}
+
+static enum code progress_of(int64_t state, bool is_warned)
+{
+    switch (state) {
+    case WP__HOME_STATE__HOME_WAITING:
+        return SENDING;
+    case WP__HOME_STATE__HOME_SENT:
+        return is_warned ? UNDELIVERED : SENT;
+    case WP__HOME_STATE__HOME_DELIVERED:
+        return DELIVERED;
+    case WP__HOME_STATE__HOME_READ:
+        return READ;
+    default:
+        return UNDELIVERED;
+    }
+}
+
+static enum code recipient_progress(const Wp__HomePerson *person)
+{
+    return progress_of(person->state, person->locked || person->unreachable);
+}
+
+/* A team or role needs only one reader. Each person who was named must get the message. */
+static enum code delivery_of(const struct wp_row *row, const Wp__HomeMessage *message, size_t *ret_reached)
+{
+    size_t counts[UNDELIVERED + 1] = {0};
+    bool has_missed = wp_stat_is_delayed(row, message);
+    for (size_t i = 0; i < message->n_people; i++) {
+        const Wp__HomePerson *person = message->people[i];
+        enum code code = recipient_progress(person);
+        counts[code]++;
+        has_missed =
+            has_missed || (code == UNDELIVERED && (person->outsider || wp_message_is_listed(message)));
+    }
+    *ret_reached = counts[DELIVERED] + counts[READ];
+    enum code code = progress_of(row->state, (message->locked || message->unreachable) && !message->direct);
+    if (has_missed || (code == SENT && message->n_people > 0 && counts[UNDELIVERED] == message->n_people)) {
+        return UNDELIVERED;
+    }
+    return code == SENT && *ret_reached > 0 ? DELIVERED : code;
+}
+
+static bool is_escalating(const struct wp_row *row, const Wp__HomeMessage *page)
+{
+    const Wp__HomeStat *stat = stat_of(page);
+    if (page->mine) {
+        return wp_stat_awaits_answer(row, page);
+    }
+    if (page->lane != WP__LANE__STAT || stat->closed || wp_stat_is_taken(stat)) {
+        return false;
+    }
+    return !stat->forwarded || (page->was_escalating && stat->n_statements == 0);
+}
+
+/* Whether the page went to a system or an old client, which will never take it. */
+static bool ends_by_delivery(const struct wp_row *row, const Wp__HomeMessage *page)
+{
+    const Wp__HomeNotice *answer = stat_of(page)->answer;
+    if (answer) {
+        return page->mine && answer->kind == WP__HOME_NOTICE__KIND__BY_DELIVERY;
+    }
+    return page->mine && page->sealing == WP__SEALING__PLAIN && row->state == WP__HOME_STATE__HOME_DELIVERED;
+}
+
+static bool is_finished(const struct wp_row *row, const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    const struct wp_assignment *assignment = &work->assignment;
+    if (work->is_withdrawn || work->is_escalating) {
+        return work->is_withdrawn;
+    }
+    if (assignment->is_ended || (stat_of(page)->closed && !assignment->was_taken)) {
+        return true;
+    }
+    if (wp_assignment_find(assignment, WP_ASSIGNEE_ASKED) ||
+        wp_assignment_find(assignment, WP_ASSIGNEE_TAKEN)) {
+        return false;
+    }
+    return wp_assignment_find(assignment, WP_ASSIGNEE_DONE) || ends_by_delivery(row, page) ||
+           (work->ends_by_opening && !wp_row_is_unread(row));
+}
+
+/* Whether the cluster awaits this user's answer to a STAT that nobody has taken. */
+static bool is_ringing(const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    return work->is_escalating && wp_stat_can_acknowledge(page) && !wp_stat_is_declined(page->stat);
+}
+
+static bool is_open(const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    const struct wp_assignment *assignment = &work->assignment;
+    if (work->is_finished) { /* Whoever has acted on a text must learn that it no longer stands. */
+        bool has_acted = assignment->people[0].state == WP_ASSIGNEE_DONE && !assignment->is_hidden;
+        return work->is_withdrawn && (has_acted || wp_assignment_is_own(assignment));
+    }
+    if (page->mine) {
+        return work->is_escalating || !assignment->is_hidden;
+    }
+    bool is_offered = assignment->people[0].state == WP_ASSIGNEE_NONE &&
+                      (!assignment->was_taken || assignment->awaits_addressee) && !assignment->is_hidden &&
+                      !wp_stat_is_declined(stat_of(page));
+    return is_offered || is_ringing(page, work) || wp_assignment_is_own(assignment);
+}
+
+static void actions_decide(const struct wp_row *row, const Wp__HomeMessage *page, struct wp_work *work)
+{
+    const struct wp_assignee *own = &work->assignment.people[0];
+    bool has_text = !row->is_damaged && !page->lost && row->state < WP__HOME_STATE__HOME_UNREADABLE &&
+                    strcmp(page->from, WP_SERVICE_NAME) != 0;
+    if (work->is_withdrawn) {
+        work->can_finish = work->is_open;
+        return;
+    }
+    /* A team hears of a Take, but not of a forward. */
+    bool awaits_team = !page->mine && wp_message_address(page).kind == WP_ADDRESS_TEAM &&
+                       !work->ends_by_opening && !work->assignment.was_taken && !own->forwarder;
+    work->can_forward = has_text && !awaits_team && !wp_group_id_of_chat(page->chat) &&
+                        (!work->is_escalating || stat_of(page)->forwarded) &&
+                        (!stat_of(page)->closed || work->assignment.was_taken);
+    if (page->mine && work->is_escalating) {
+        work->can_finish = wp_stat_can_close(row, page);
+    } else if (page->mine) { /* The recipients of a queued page are not known yet. It can be recalled. */
+        work->can_finish = !work->is_finished && row->state != WP__HOME_STATE__HOME_WAITING;
+    } else if (work->is_escalating && wp_stat_can_acknowledge(page)) {
+        work->can_take = !row->is_damaged;
+        work->can_decline = is_ringing(page, work);
+        work->can_finish = has_text && !work->is_forwarding;
+    } else if (!has_text) {
+        work->can_hide = work->is_open;
+    } else if (!work->is_forwarding) {
+        bool is_new = work->is_open && own->state != WP_ASSIGNEE_TAKEN;
+        work->can_take = own->state != WP_ASSIGNEE_TAKEN && (!work->is_finished || work->ends_by_opening);
+        work->can_decline = is_new && (own->forwarder || !work->ends_by_opening);
+        work->can_finish = work->is_open;
+        work->can_hide = work->can_decline && own->state == WP_ASSIGNEE_NONE &&
+                         wp_message_address(page).kind == WP_ADDRESS_TEAM;
+    }
+}
+
+void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
+    struct wp_work *ret_work)
+{
+    struct wp_work work = {0};
+    wp_assignment_get(core, page, &work.assignment);
+    work.is_withdrawn = page->recall || stat_of(page)->withdrawn;
+    work.is_escalating = !work.is_withdrawn && is_escalating(row, page);
+    /* A notice without the text asks for a telephone call, which opening it does not make. */
+    work.ends_by_opening = !page->mine && page->lane != WP__LANE__STAT &&
+                           page->sealing != WP__SEALING__DEVICE && !page->unverified && !page->service &&
+                           !page->lost;
+    work.is_forwarding = wp_assignment_is_forwarding(&work.assignment, core->identity.user);
+    work.is_finished = is_finished(row, page, &work);
+    work.is_open = is_open(page, &work);
+    actions_decide(row, page, &work);
+    for (size_t i = 0; i < page->n_events; i++) {
+        if (page->events[i]->kind == WP_EVENT(FOLLOWED_UP)) {
+            work.version = 2 * page->events[i]->clock;
+        }
+    }
+    work.version += work.is_withdrawn;
+    *ret_work = work;
+}
+
+/* How this user's own last answer stands, until it has left the device; otherwise NONE. */
+static enum code answer_progress(
+    const struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const json_t *shown)
+{
+    static const char *const answers[] = {"acknowledged", "declined_here", "closing"};
+    for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
+        const char *unsent = json_string_value(json_object_get(json_object_get(shown, answers[i]), "unsent"));
+        if (unsent) {
+            return strcmp(unsent, "queued") == 0 ? SENDING : UNDELIVERED;
+        }
+    }
+    for (size_t i = 0; page->n_events > 0 && i < core->outgoing_count; i++) {
+        const struct wp_outgoing *entry = &core->outgoing[i];
+        const Wp__HomeEvent *last = page->events[page->n_events - 1];
+        bool is_answer = last->reply != 0 && last->kind != WP_EVENT(FOLLOWED_UP);
+        if (entry->answers == key || (is_answer && entry->message == last->reply && !entry->follows)) {
+            return SENDING;
+        }
+    }
+    return NONE;
+}
+
+static bool has_declined(const Wp__HomeMessage *page, const struct wp_work *work, const char *person)
+{
+    Wp__HomeNotice decline = WP__HOME_NOTICE__INIT;
+    decline.kind = WP__HOME_NOTICE__KIND__DECLINED;
+    decline.name = wp_lend_text(person);
+    return wp_assignment_state(&work->assignment, person) == WP_ASSIGNEE_DECLINED ||
+           wp_notices_have(stat_of(page)->declines, stat_of(page)->n_declines, &decline);
+}
+
+/* Who can still answer this user's page at its address, or NULL. */
+static const char *addressee_of(const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    const char *address = wp_address_of_chat(page->chat);
+    if (page->n_people == 0) {
+        return has_declined(page, work, address) ? NULL : address;
+    }
+    for (size_t i = page->n_people; i-- > 0;) {
+        const Wp__HomePerson *person = page->people[i];
+        if (person->state < WP__HOME_STATE__HOME_EXPIRED && !has_declined(page, work, person->person)) {
+            return wp_message_address(page).kind == WP_ADDRESS_TEAM ? address : person->person;
+        }
+    }
+    return NULL;
+}
+
+/* The cluster calls a STAT overdue at the first Can't, although a cover's time has only just begun. */
+static struct status overdue_status(
+    const struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    const Wp__HomeStat *stat = page->stat;
+    if (stat->n_covers == 0 || stat->n_covers > stat->n_declines || stat->lapsed || stat->answer) {
+        return (struct status){UNANSWERED, NULL};
+    }
+    const char *cover = stat->covers[stat->n_covers - 1];
+    uint64_t waited_ms = wp_time_distance_ms(core->now_ms, stat->declines[stat->n_declines - 1]->time_ms);
+    if (addressee_of(page, work) || has_declined(page, work, cover) || waited_ms >= COVER_WAIT_MS) {
+        return (struct status){UNANSWERED, NULL};
+    }
+    return (struct status){WAITING, cover};
+}
+
+static struct status untaken_status(
+    const struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, enum code delivery)
+{
+    const Wp__HomeStat *stat = stat_of(page);
+    if (work->is_escalating && stat->answer && stat->answer->notice_only && !is_ringing(page, work)) {
+        return (struct status){UNANSWERED, stat->answer->name};
+    }
+    if (!work->is_escalating && work->assignment.is_hidden) {
+        return (struct status){page->mine ? delivery : READ, NULL};
+    }
+    if (!page->mine) {
+        bool is_awaited = work->is_open && work->can_take;
+        if (wp_message_address(page).kind == WP_ADDRESS_TEAM) {
+            return (struct status){WAITING, page->chat};
+        }
+        return (struct status){
+            WAITING, is_awaited || work->can_hide || work->can_decline ? core->identity.user : NULL};
+    }
+    if (wp_stat_is_overdue(stat)) {
+        return overdue_status(core, page, work);
+    }
+    if (delivery == SENDING || delivery == UNDELIVERED) {
+        return (struct status){delivery, NULL};
+    }
+    const char *addressee = addressee_of(page, work);
+    if (!addressee || (work->assignment.was_taken && !work->is_escalating &&
+                          !work->assignment.awaits_addressee)) { /* Its taker has given it up. */
+        return (struct status){UNANSWERED, NULL};
+    }
+    return (struct status){WAITING, addressee};
+}
+
+/* `work` is NULL unless the message is a page. */
+static struct status status_of(const struct wp_core *core, const struct wp_row *row,
+    const Wp__HomeMessage *message, const struct wp_work *work, enum code delivery, const json_t *shown)
+{
+    const Wp__HomeNotice *withdrawn = stat_of(message)->withdrawn;
+    if (message->recall || withdrawn) {
+        bool is_replaced = withdrawn && withdrawn->kind == WP__HOME_NOTICE__KIND__REPLACED;
+        return (struct status){is_replaced ? CORRECTED : WITHDRAWN, NULL};
+    }
+    if (!work) {
+        return (struct status){delivery, NULL};
+    }
+    const struct wp_assignment *assignment = &work->assignment;
+    enum code unsent = answer_progress(core, row->key, message, shown);
+    if (unsent != NONE) {
+        return (struct status){unsent, NULL};
+    }
+    if (work->is_finished && (assignment->was_taken || work->ends_by_opening)) {
+        return (struct status){DONE, wp_assignment_find(assignment, WP_ASSIGNEE_DONE)};
+    }
+    if (work->is_finished) {
+        return (struct status){ends_by_delivery(row, message) ? DELIVERED : CLOSED, NULL};
+    }
+    const char *asked = wp_assignment_find(assignment, WP_ASSIGNEE_ASKED);
+    const char *taker = wp_assignment_find(assignment, WP_ASSIGNEE_TAKEN);
+    if (work->is_escalating || (!asked && !taker) ||
+        (assignment->awaits_addressee &&
+            (message->mine ? !asked : assignment->people[0].state == WP_ASSIGNEE_NONE))) {
+        return untaken_status(core, message, work, delivery);
+    }
+    if (asked) {
+        return (struct status){WAITING, asked};
+    }
+    return (struct status){TAKEN, taker};
+}
+
+static void flag_add(json_t *out, const char *name, bool is_set)
+{
+    if (is_set) {
+        json_object_set_new(out, name, json_true());
+    }
+}
+
+static json_t *status_json(enum code code, const char *name)
+{
+    json_t *out = json_pack("{s:s, s:s+, s:s*}", "code", statuses[code].code, "text", statuses[code].text,
+        name ? name : "", "name", name);
+    flag_add(out, "failed", code == UNDELIVERED || code == UNANSWERED);
+    return out;
+}
+
+json_t *wp_recipient_status_json(const Wp__HomePerson *person)
+{
+    return status_json(recipient_progress(person), NULL);
+}
+
+static const char *name_of(struct wp_core *core, struct status status)
+{
+    if (status.code != WAITING && status.code != TAKEN) {
+        return NULL;
+    }
+    if (!status.address) {
+        return "somebody else";
+    }
+    if (wp_group_id_of_chat(status.address)) {
+        return "the group";
+    }
+    return strcmp(status.address, core->identity.user) == 0 ? "you" : wp_display_name(core, status.address);
+}
+
+/* The other party or, if that has left or has no number, the latest cover who has one. */
+static json_t *callee_json(struct wp_core *core, const Wp__HomeMessage *page, const char *responsible)
+{
+    const Wp__HomeStat *stat = stat_of(page);
+    if (!page->mine) {
+        const char *sender = page->service ? page->service->sender : stat->cover_sender;
+        return wp_stat_peer_json(core, sender[0] ? sender : page->from);
+    }
+    json_t *callee = wp_stat_peer_json(core, responsible ? responsible : wp_address_of_chat(page->chat));
+    if (!responsible && page->error == WP_E_UNKNOWN_RECIPIENT) {
+        json_object_del(callee, "phone");
+    }
+    for (size_t i = stat->n_covers; !responsible && !json_object_get(callee, "phone") && i-- > 0;) {
+        json_t *cover = wp_stat_peer_json(core, stat->covers[i]);
+        if (json_object_get(cover, "phone")) {
+            json_object_clear(callee);
+            json_object_update(callee, cover);
+        }
+        json_decref(cover);
+    }
+    return callee;
+}
+
+static json_t *work_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
+    const struct wp_work *work, struct status status)
+{
+    const Wp__HomeStat *stat = stat_of(page);
+    const char *forwarder = work->assignment.people[0].forwarder;
+    bool can_reopen = page->mine && work->is_finished && !work->is_withdrawn && !stat->closed;
+    bool has_failed = row->state >= WP__HOME_STATE__HOME_EXPIRED || stat->delayed || wp_stat_is_overdue(stat);
+    const char *alert = NULL, *hand_over = NULL;
+    if (is_ringing(page, work)) {
+        alert = hand_over = "answer";
+    } else if (work->is_open && work->is_withdrawn) {
+        alert = "changed";
+        hand_over = "confirm";
+    } else if (work->is_open && !page->mine && work->can_forward) {
+        hand_over = "forward";
+    } else if (work->is_open && page->mine && !stat->dismissed &&
+               (status.code == UNANSWERED || (status.code == UNDELIVERED && has_failed))) {
+        alert = "call";
+    }
+    json_t *out = json_pack("{s:[s*, s*, s*, s*, s*, s*], s:s*, s:s*, s:o, s:I}", "actions",
+        work->can_take ? "take" : NULL, work->can_decline ? "cant" : NULL,
+        work->can_forward ? "forward" : NULL, work->can_finish ? "finish" : NULL,
+        work->can_hide ? "hide" : NULL, can_reopen ? "reopen" : NULL, "alert", alert, "hand_over", hand_over,
+        "call", callee_json(core, page, status.address), "version", (json_int_t)work->version);
+    flag_add(out, "open", work->is_open);
+    flag_add(out, "finished", work->is_finished);
+    flag_add(out, "untaken", work->is_escalating || !work->assignment.was_taken);
+    if (forwarder && work->can_decline) {
+        json_object_set_new(out, "forwarded_by", wp_person_json(core, forwarder));
+    }
+    return out;
+}
+
+bool wp_reply_is_orphan(const Wp__HomeMessage *message, const json_t *shown)
+{
+    const Wp__Thread *thread = message->thread;
+    return !json_object_get(shown, "page_key") && !message->is_page &&
+           (message->page_key != 0 ||
+               (thread && thread->page && (thread->is_chosen || !thread->quote) && message->lacks_page));
+}
+
+static json_t *caution_json(
+    struct wp_core *core, const Wp__HomeMessage *message, struct status status, const json_t *shown)
+{
+    static const char *const doubts[] = {
+        "unauthenticated", "replaced", "damaged", "missing", "notice", "cover"};
+    const json_t *answer = json_object_get(shown, "acknowledged");
+    if (message->mine && status.code == TAKEN && answer && !json_object_get(answer, "verified") &&
+        strcmp(message->stat->answer->name, status.address) == 0 &&
+        wp_time_distance_ms(core->now_ms, message->stat->answer->time_ms) >= SIGNATURE_WAIT_MS) {
+        return json_pack("{s:s, s:s+}", "code", "check", "text", "Check with ", name_of(core, status));
+    }
+    if (message->mine || message->recall) {
+        return NULL;
+    }
+    bool is_doubtful = message->is_ambiguous || wp_reply_is_orphan(message, shown) ||
+                       (message->service && message->service->sender[0]) ||
+                       (message->passed_by[0] && message->sealing != WP__SEALING__DEVICE) ||
+                       strcmp(json_string_value(json_object_get(shown, "state")), "unreadable") == 0;
+    for (size_t i = 0; i < sizeof doubts / sizeof doubts[0]; i++) {
+        is_doubtful = is_doubtful || json_object_get(shown, doubts[i]);
+    }
+    if (is_doubtful) {
+        return json_pack("{s:s, s:s}", "code", "check", "text", "Check with the sender");
+    }
+    json_t *time = json_object_get(shown, "claimed");
+    bool is_late =
+        json_object_get(shown, "late") && !message->passed_by[0]; /* Every forwarded text is old. */
+    if (!time && (message->recovered || is_late)) {
+        time = json_object_get(shown, "written");
+    }
+    if (!time) {
+        return NULL;
+    }
+    return json_pack("{s:s, s:s, s:O}", "code", "written", "text", "Written at", "time", time);
+}
+
+/* Who is responsible until the person whom the status names has taken a forwarded page, or NULL. */
+static json_t *keeper_note(
+    struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, const char *asked)
+{
+    const char *keeper = wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN);
+    for (size_t i = 0; i < work->assignment.count; i++) {
+        const struct wp_assignee *each = &work->assignment.people[i];
+        if (each->person == asked && each->forwarder && strcmp(each->forwarder, page->from) != 0) {
+            keeper = each->forwarder;
+        }
+    }
+    if (!page->mine && (work->is_forwarding || work->assignment.people[0].state == WP_ASSIGNEE_TAKEN)) {
+        return json_string("still yours");
+    }
+    return keeper ? json_sprintf("still with %s", wp_display_name(core, keeper)) : NULL;
+}
+
+static bool may_have_been_seen(const json_t *recalled)
+{
+    const char *outcome = json_string_value(json_object_get(recalled, "outcome"));
+    return outcome && (strcmp(outcome, "read") == 0 || strcmp(outcome, "unconfirmed") == 0 ||
+                          json_object_get(recalled, "copies"));
+}
+
+void wp_status_json_add(
+    struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, json_t *out)
+{
+    struct wp_work work;
+    bool is_page = wp_message_is_page(message);
+    size_t reached = 0;
+    enum code delivery = NONE;
+    if (message->mine) {
+        delivery = delivery_of(row, message, &reached);
+    }
+    if (is_page) {
+        wp_work_get(core, row, message, &work);
+    }
+    const struct status status = status_of(core, row, message, is_page ? &work : NULL, delivery, out);
+    if (is_page) {
+        json_object_set_new(out, "work", work_json(core, row, message, &work, status));
+    }
+    json_object_set_new(out, "caution", caution_json(core, message, status, out));
+    if (status.code == NONE) {
+        return;
+    }
+    json_t *shown = status_json(status.code, name_of(core, status));
+    if (may_have_been_seen(json_object_get(out, "recalled"))) {
+        json_object_set_new(shown, "note", json_string("may have been seen"));
+        flag_add(shown, "failed", true);
+    } else if (is_page && status.code == WAITING && !work.is_escalating &&
+               !work.assignment.awaits_addressee) {
+        json_object_set_new(shown, "note", keeper_note(core, message, &work, status.address));
+    } else if ((status.code == DELIVERED || status.code == READ) && reached > 0 &&
+               reached < message->n_people) {
+        json_object_set_new(shown, "note", json_sprintf("%zu of %zu", reached, message->n_people));
+    }
+    json_object_set_new(out, "status", shown);
+}

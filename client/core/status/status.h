@@ -1,0 +1,31 @@
+/* What a person is told about a message, and may do with a page (docs/clinician/status.md). The app and the
+ * terminal only draw the result. Nothing here changes a message or uses the store. */
+#ifndef WP_CORE_STATUS_H
+#define WP_CORE_STATUS_H
+
+#include "client/core/status/assignment.h"
+
+/* How a page stands for this user. */
+struct wp_work {
+    struct wp_assignment assignment;
+    bool is_withdrawn;
+    bool is_escalating; /* It is a STAT for which the cluster still looks for a taker. */
+    bool ends_by_opening;
+    bool is_finished;
+    bool is_open; /* It belongs on this user's list. */
+    bool is_forwarding;
+    bool can_take, can_decline, can_forward, can_finish, can_hide;
+    uint64_t version;
+};
+
+void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
+    struct wp_work *ret_work);
+/* Adds `status`, `caution` and `work` to a message's JSON, which must have all its other members. */
+void wp_status_json_add(
+    struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, json_t *out);
+/* The status of this user's message with one of its recipients. */
+json_t *wp_recipient_status_json(const Wp__HomePerson *person);
+/* Whether the message answers a page that this device lacks. `shown` is its JSON. */
+bool wp_reply_is_orphan(const Wp__HomeMessage *message, const json_t *shown);
+
+#endif
