@@ -27,7 +27,7 @@ static inline uint64_t wp_alert_order_ms(uint64_t order)
 }
 
 /* How bad a condition is: the lane that its sender asked for counts first, then Header.alert_severity. */
-static inline uint32_t wp_alert_gravity(uint32_t lane, uint32_t severity)
+static inline uint32_t wp_alert_rank(uint32_t lane, uint32_t severity)
 {
     return lane * 10 + severity;
 }

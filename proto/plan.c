@@ -15,7 +15,7 @@
 
 #define REPEAT_MS 1000U /* Whoever asked may have disconnected. */
 #define STEPS_MAX 15U   /* The cluster tries no more covers. */
-#define ONWARD_SUBJECT "-"
+#define REROUTE_SUBJECT "-"
 
 struct node {
     struct wp_map_node link;
@@ -44,8 +44,8 @@ static const struct age recipient_keys_age = {WP_PLAN_FRESH_MS, 0};
 static const struct age chain_age = {WP_PLAN_FRESH_MS, WP_PLAN_GRACE_MS};
 static const struct age cover_keys_age = {WP_PLAN_KEYS_FRESH_MS, WP_PLAN_GRACE_MS};
 /* All messages share these few answers, so steady traffic keeps them fresh and never waits. */
-static const struct age onward_age = {250, 750};
-static const struct age onward_keys_age = {WP_PLAN_FRESH_MS / 2, WP_PLAN_FRESH_MS / 2};
+static const struct age reroute_age = {250, 750};
+static const struct age reroute_keys_age = {WP_PLAN_FRESH_MS / 2, WP_PLAN_FRESH_MS / 2};
 
 /* A phone may be enrolled or unlocked at any moment. */
 static const struct age negative_age = {WP_PLAN_FRESH_MS / 2, WP_PLAN_FRESH_MS / 2};
@@ -173,13 +173,13 @@ bool wp_plan_has_chain(const Wp__Header *header)
 /* A role's message below STAT is patient, because even its recipient reads it by a held part. */
 static bool hurries(const struct wp_plan_walk *walk)
 {
-    return walk->lane == WP__LANE__STAT || (walk->onward && !is_role(walk->address));
+    return walk->lane == WP__LANE__STAT || (walk->reroute && !is_role(walk->address));
 }
 
 /* A refused message has no recipient but those of its plan. */
 static bool is_refused(const struct wp_plan_walk *walk)
 {
-    return walk->onward && walk->onward->refusal;
+    return walk->reroute && walk->reroute->refusal;
 }
 
 /* The addressee has ordinary key parts. */
@@ -292,7 +292,7 @@ static void chain_add(struct wp_plans *plans, struct wp_plan_walk *walk, const W
             address = is_role(walk->address) ? NULL : cover;
         }
     }
-    if (walk->onward) {
+    if (walk->reroute) {
         return;
     }
     (void)step_add(plans, walk, plan->last_resort, chain_age, cover_keys_age);
@@ -315,20 +315,20 @@ static void addressee_add(struct wp_plans *plans, struct wp_plan_walk *walk)
 }
 
 /* Adds the sender's further choices, the fallback and the last resort. Their covers do not count. */
-static void onward_add(struct wp_plans *plans, struct wp_plan_walk *walk)
+static void reroute_add(struct wp_plans *plans, struct wp_plan_walk *walk)
 {
-    const Wp__Header *header = walk->onward;
-    for (size_t i = 0; i < header->n_onward; i++) {
-        (void)step_add(plans, walk, header->onward[i]->address, onward_age, onward_keys_age);
+    const Wp__Header *header = walk->reroute;
+    for (size_t i = 0; i < header->n_reroutes; i++) {
+        (void)step_add(plans, walk, header->reroutes[i]->address, reroute_age, reroute_keys_age);
     }
-    const struct node *node = visit(plans, walk, WP_PLAN_ONWARD, ONWARD_SUBJECT, onward_age);
+    const struct node *node = visit(plans, walk, WP_PLAN_REROUTE, REROUTE_SUBJECT, reroute_age);
     if (!node || !node->plan) {
         return;
     }
     if (!header->skips_fallback) {
-        (void)step_add(plans, walk, node->plan->fallback, onward_age, onward_keys_age);
+        (void)step_add(plans, walk, node->plan->fallback, reroute_age, reroute_keys_age);
     }
-    (void)step_add(plans, walk, node->plan->last_resort, onward_age, onward_keys_age);
+    (void)step_add(plans, walk, node->plan->last_resort, reroute_age, reroute_keys_age);
 }
 
 bool wp_plans_walk(struct wp_plans *plans, struct wp_plan_walk *walk)
@@ -340,11 +340,11 @@ bool wp_plans_walk(struct wp_plans *plans, struct wp_plan_walk *walk)
     plans->walks++;
     walk->count = 0;
     walk->due_ms = 0;
-    if (!walk->onward || wp_plan_has_chain(walk->onward)) {
+    if (!walk->reroute || wp_plan_has_chain(walk->reroute)) {
         addressee_add(plans, walk);
     }
-    if (walk->onward) {
-        onward_add(plans, walk);
+    if (walk->reroute) {
+        reroute_add(plans, walk);
     }
     const Wp__Plan readers = {.n_people = walk->reader_count, .people = walk->readers};
     people_add(plans, walk, &readers, recipient_keys_age);

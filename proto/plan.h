@@ -26,7 +26,7 @@ enum wp_plan_query {
     WP_PLAN_ADDRESSEE, /* The RPC `plan`. */
     WP_PLAN_STEP,      /* The same with PlanAsk.step. */
     WP_PLAN_KEYS,      /* The RPC `devices`. */
-    WP_PLAN_ONWARD,    /* `plan` with PlanAsk.below_stat, which any shard answers alike. It has no subject. */
+    WP_PLAN_REROUTE,   /* `plan` with PlanAsk.below_stat, which any shard answers alike. It has no subject. */
 };
 
 struct wp_plan_question {
@@ -45,8 +45,8 @@ struct wp_plan_walk {
     const char *sender; /* Left out of `people`, like the addressee. */
     Wp__Lane lane;
     bool skips_fallback; /* It is a person's message below STAT. */
-    /* Of an integration's message from feature level 4, which can go onward; otherwise NULL. */
-    const Wp__Header *onward;
+    /* Of an integration's message from feature level 4, which can be rerouted; otherwise NULL. */
+    const Wp__Header *reroute;
     char **readers; /* They had the text that it replaces, and come last. */
     size_t reader_count;
     wp_plan_asker *ask; /* NULL: list what is known, and ignore the members below up to `count`. */

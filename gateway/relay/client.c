@@ -17,7 +17,7 @@
 #include "base/metric.h"
 #include "base/names.h"
 #include "gateway/relay/intake.h"
-#include "gateway/relay/onward.h"
+#include "gateway/relay/reroute.h"
 #include "gateway/relay/previous.h"
 
 #define CALM_READS_US 500u    /* for routine reads, in one iteration of the loop */
@@ -208,7 +208,7 @@ static void client_end(struct wp_client *client)
         wp_penalty_add(
             &client->gateway->penalties, client->session.user, client->session.device, wp_gateway_now_ms());
     }
-    wp_onward_abandon(client);
+    wp_reroute_abandon(client);
     wp_client_detach(client);
     streams_close(client);
     wp_client_asks_forget(client);
@@ -279,7 +279,7 @@ void wp_client_turn_end(struct wp_client *client, struct wp_session_turn *turn)
         denial_log(client, &turn->denial);
     }
     if (turn->refused.count > 0) {
-        wp_onward_count(client, turn->refused.recipient, turn->refused.count);
+        wp_reroute_count(client, turn->refused.recipient, turn->refused.count);
     }
     if (client->session.repeats) {
         wp_client_refusals_record(client, turn);
@@ -432,11 +432,11 @@ bool wp_client_refusal_pass(
 {
     struct wp_refused_message refused;
     struct wp_session_publish *open = wp_session_publish_find(&client->session, publish);
-    if (!open || !wp_onward_admit(client, open, envelope, error, &refused)) {
+    if (!open || !wp_reroute_admit(client, open, envelope, error, &refused)) {
         return false;
     }
     if (wp_client_push_unreached(client, publish, &refused.envelope, wp_gateway_now_ms())) {
-        wp_onward_lost(client, envelope->header);
+        wp_reroute_lost(client, envelope->header);
         return false;
     }
     wp_session_refuse_later(&client->session, open, error, detail);
@@ -539,7 +539,7 @@ void wp_client_submit(
     if (effect->submit.page) {
         error = page_take(client, turn, effect);
     } else {
-        wp_onward_retry_mark(client, publish, envelope->header);
+        wp_reroute_retry_mark(client, publish, envelope->header);
         error = wp_client_push(client, publish, envelope, turn->now_ms);
     }
     if (error && (effect->submit.page || !wp_client_refusal_pass(client, publish, envelope, error, NULL))) {

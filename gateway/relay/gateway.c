@@ -18,7 +18,7 @@
 #include "gateway/relay/direct.h"
 #include "gateway/relay/gateway_internal.h"
 #include "gateway/relay/intake.h"
-#include "gateway/relay/onward.h"
+#include "gateway/relay/reroute.h"
 #include "gateway/relay/previous.h"
 #include "gateway/relay/search.h"
 #include "node/fabric/zloop.h"
@@ -183,7 +183,7 @@ void wp_gateway_answer(struct wp_gateway *gateway, const struct wp_submit_answer
         return;
     }
     if (whole.error) {
-        wp_onward_answered(client, whole.publish, whole.error);
+        wp_reroute_answered(client, whole.publish, whole.error);
     }
     whole.error = wp_client_error_relayed(client, whole.error);
     wp_client_teams_release(client);
@@ -577,7 +577,7 @@ static void on_timer(uv_timer_t *timer)
     if (gateway->phase % 5 == 0 && gateway->submits) {
         wp_routing_tick(gateway->routing, wp_gateway_now_ms());
         give_up_late(gateway);
-        wp_onward_report(gateway);
+        wp_reroute_report(gateway);
         wp_gateway_asks_pump(gateway);
         wp_gateway_asks_give_up(gateway);
         pump_all(gateway);

@@ -9,7 +9,7 @@
  * 4. If the repeat key is the alert key, the digest includes that key's last cancel, which is asked for
  * first.
  * 5. A repeat of a lost page is a new page with the same digest, and Header.lost_ms tells the two apart.
- * 6. The further choices never refuse a page, and delay it by little more than ONWARD_WAIT_MS. */
+ * 6. The further choices never refuse a page, and delay it by little more than REROUTE_WAIT_MS. */
 #include "gateway/relay/intake.h"
 
 #include <sodium.h>
@@ -26,12 +26,12 @@
 #include "base/try.h"
 #include "gateway/mqtt/refused.h"
 #include "gateway/relay/gateway_internal.h"
-#include "gateway/relay/onward.h"
 #include "gateway/relay/page_json.h"
+#include "gateway/relay/reroute.h"
 
 #define WAITING_BYTES_MAX ((size_t)4 << 20) /* Of one connection; a single page may be larger. */
 #define QUESTIONS_MAX 32U
-#define ONWARD_WAIT_MS 250U
+#define REROUTE_WAIT_MS 250U
 
 /* A page, or the question "resolve", which has no envelope. */
 struct page {
@@ -313,7 +313,7 @@ int wp_intake_page(
     }
     wp__envelope__pack(envelope, page->data);
     page->publish = effect->submit.publish;
-    page->route.lists_onward = client->session.passes_on;
+    page->route.lists_reroutes = client->session.passes_on;
     page->alert = header->alert.len ? wp_names_hash(wp_slice(header->alert.data, header->alert.len)) | 1 : 0;
     page->line = header->lane;
     for (uint32_t i = 0; i < page->route.name_count; i++) {
@@ -398,7 +398,7 @@ static int refused_take(
         return WP_E_FEATURE_LEVEL;
     }
     WP_TRY(wp_refused_question_read(effect->ask.question, &count));
-    wp_onward_count(client, "", count);
+    wp_reroute_count(client, "", count);
     wp_session_answer(
         &client->session, turn, WP_METHOD_REFUSED, effect->ask.correlation, WP_OK, wp_text_slice("{}"));
     return WP_OK;
@@ -568,31 +568,31 @@ static bool is_decided(const struct wp_intake *intake, const struct page *page, 
     if (page->error || page->complete) {
         return true;
     }
-    bool waited = page->route.chosen && now_ms - page->chosen_ms >= ONWARD_WAIT_MS;
+    bool waited = page->route.chosen && now_ms - page->chosen_ms >= REROUTE_WAIT_MS;
     return !page->ledger_ask && (!page->route.question[0] || waited) &&
            (page->route.error || !page->publish || !must_follow(intake, page));
 }
 
-static int onward_fill(const struct wp_page_route *route, struct wp_arena *arena, Wp__Header *header)
+static int reroute_fill(const struct wp_page_route *route, struct wp_arena *arena, Wp__Header *header)
 {
     header->skips_fallback = route->own_fallback || route->choice.fallback;
-    if (route->onward_count == 0) {
+    if (route->reroute_count == 0) {
         return WP_OK;
     }
     struct listed {
         Wp__Choice choice;
         char address[WP_ADDRESS_SIZE];
-    } *listed = wp_arena_alloc(arena, route->onward_count * sizeof *listed);
-    header->onward = (Wp__Choice **)wp_arena_alloc(arena, route->onward_count * sizeof(Wp__Choice *));
-    if (!listed || !header->onward) {
+    } *listed = wp_arena_alloc(arena, route->reroute_count * sizeof *listed);
+    header->reroutes = (Wp__Choice **)wp_arena_alloc(arena, route->reroute_count * sizeof(Wp__Choice *));
+    if (!listed || !header->reroutes) {
         return WP_E_NOMEM;
     }
-    for (uint32_t i = 0; i < route->onward_count; i++) {
+    for (uint32_t i = 0; i < route->reroute_count; i++) {
         Wp__Choice *choice = &listed[i].choice;
         wp__choice__init(choice);
-        choice->address = memcpy(listed[i].address, route->onward[i].address, WP_ADDRESS_SIZE);
-        choice->named_ms = route->onward[i].named_ms ? route->onward[i].named_ms : header->received_ms;
-        header->onward[header->n_onward++] = choice;
+        choice->address = memcpy(listed[i].address, route->reroutes[i].address, WP_ADDRESS_SIZE);
+        choice->named_ms = route->reroutes[i].named_ms ? route->reroutes[i].named_ms : header->received_ms;
+        header->reroutes[header->n_reroutes++] = choice;
     }
     return WP_OK;
 }
@@ -618,7 +618,7 @@ static int envelope_open(const struct page *page, struct wp_address to, bool is_
     header->keyed = true;
     header->lost_ms = page->lost_ms;
     header->passed_on = page->passed_on;
-    if (page->route.lists_onward && page->route.meant_for[0]) {
+    if (page->route.lists_reroutes && page->route.meant_for[0]) {
         char *meant_for = wp_arena_alloc(arena, WP_ADDRESS_SIZE);
         if (!meant_for) {
             return WP_E_NOMEM;
@@ -644,8 +644,8 @@ static int envelope_address(const struct page *page, struct wp_arena *arena, Wp_
     if (to.kind == WP_ADDRESS_USER) {
         header->ledger_entry = wp_lend_bytes(packed, wp__ledger_entry__pack(&entry, packed));
     }
-    if (page->route.lists_onward) {
-        WP_TRY(onward_fill(&page->route, arena, header));
+    if (page->route.lists_reroutes) {
+        WP_TRY(reroute_fill(&page->route, arena, header));
     }
     /* The lost STAT is still open, and an answer to this one is to end it. An alert key does that itself. */
     if (page->lost_ms && page->lane == WP__LANE__STAT && !page->alert && to.kind == WP_ADDRESS_USER) {

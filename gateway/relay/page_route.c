@@ -26,7 +26,7 @@ static void name_next(struct wp_page_route *route)
 {
     route->named_ms = 0;
     uint32_t end = route->name_count;
-    if (route->chosen && !route->lists_onward) {
+    if (route->chosen && !route->lists_reroutes) {
         end = 0;
     } else if (route->chosen && !route->own_fallback) {
         end = route->candidate_count; /* The shards know the operator's fallback. */
@@ -76,7 +76,7 @@ void wp_page_route_pin(struct wp_page_route *route, const Wp__LedgerEntry *earli
 {
     route->choice = (struct wp_page_choice){0};
     route->error = WP_OK;
-    route->next = route->onward_count = 0;
+    route->next = route->reroute_count = 0;
     route->chosen = false;
     route->asks_fallback = earlier->fallback;
     address_ask(route, earlier->address, earlier->time_ms);
@@ -94,15 +94,15 @@ static void obstacle_note(struct wp_page_route *route, int error)
     }
 }
 
-static void onward_add(struct wp_page_route *route, const Wp__Target *target)
+static void reroute_add(struct wp_page_route *route, const Wp__Target *target)
 {
     bool known = strcmp(target->address, route->choice.address) == 0;
-    for (uint32_t i = 0; i < route->onward_count && !known; i++) {
-        known = strcmp(target->address, route->onward[i].address) == 0;
+    for (uint32_t i = 0; i < route->reroute_count && !known; i++) {
+        known = strcmp(target->address, route->reroutes[i].address) == 0;
     }
-    if (!known && route->onward_count < WP_PAGE_NAMES_MAX) {
-        (void)snprintf(route->onward[route->onward_count].address, WP_ADDRESS_SIZE, "%s", target->address);
-        route->onward[route->onward_count++].named_ms = target->named_ms;
+    if (!known && route->reroute_count < WP_PAGE_NAMES_MAX) {
+        (void)snprintf(route->reroutes[route->reroute_count].address, WP_ADDRESS_SIZE, "%s", target->address);
+        route->reroutes[route->reroute_count++].named_ms = target->named_ms;
     }
 }
 
@@ -120,7 +120,7 @@ void wp_page_route_answer(struct wp_page_route *route, const Wp__Target *target,
     if (route->chosen) {
         /* Somebody without a usable device may have one when their turn comes. */
         if (!obstacle || is_absent) {
-            onward_add(route, target);
+            reroute_add(route, target);
         }
         name_next(route);
         return;

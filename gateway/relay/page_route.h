@@ -25,13 +25,13 @@ struct wp_page_route {
     char names[WP_PAGE_NAMES_MAX + 1][WP_ALIAS_SIZE]; /* Canonical; the fallback follows the candidates. */
     uint32_t candidate_count, name_count;
     /* Set it after wp_page_route_begin to have the names behind the choice asked about too. */
-    bool lists_onward;
-    bool chosen; /* `choice` is final, and any further question is for `onward`. */
+    bool lists_reroutes;
+    bool chosen; /* `choice` is final, and any further question is for `reroutes`. */
     struct {
         char address[WP_ADDRESS_SIZE];
         uint64_t named_ms; /* 0: it was not named by an alias. */
-    } onward[WP_PAGE_NAMES_MAX];
-    uint32_t onward_count;
+    } reroutes[WP_PAGE_NAMES_MAX];
+    uint32_t reroute_count;
     bool own_fallback;               /* The sender has named one, or none, in place of the operator's. */
     char meant_for[WP_ADDRESS_SIZE]; /* The first candidate where nobody could be paged; empty: none. */
 

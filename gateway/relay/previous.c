@@ -235,7 +235,7 @@ bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *
     return queue_append(client, publish);
 }
 
-static void readers_take(struct publish *publish, const Wp__Previous *previous)
+static void readers_add(struct publish *publish, const Wp__Previous *previous)
 {
     for (size_t i = 0; i < previous->n_readers && publish->reader_count < WP_PREVIOUS_READERS_MAX; i++) {
         bool known = false;
@@ -250,17 +250,17 @@ static void readers_take(struct publish *publish, const Wp__Previous *previous)
 }
 
 /* Takes the answer of the sender's shard, and asks the homes. */
-static void key_take(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
+static void key_handle(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
 {
     const Wp__Header *header = publish->envelope->header;
     publish->replaces_nothing = previous->late;
     if (previous->condition && header->alert_condition) {
-        uint32_t gravity = wp_alert_gravity(header->lane, header->alert_severity);
-        /* The key knows only the gravity of its page, so without a page for an improvement, the next
+        uint32_t rank = wp_alert_rank(header->lane, header->alert_severity);
+        /* The key knows only the rank of its page, so without a page for an improvement, the next
          * deterioration would be a repeat. */
-        bool is_better = gravity < previous->gravity && header->alert_severity > 0 && !previous->late;
+        bool is_better = rank < previous->rank && header->alert_severity > 0 && !previous->late;
         publish->is_same =
-            previous->condition == header->alert_condition && gravity <= previous->gravity && !is_better;
+            previous->condition == header->alert_condition && rank <= previous->rank && !is_better;
         publish->has_changed = !publish->is_same;
         if (previous->n_pages > 0 && previous->condition != header->alert_condition) {
             publish->replaces_nothing = true;
@@ -280,11 +280,11 @@ static void key_take(struct wp_client *client, struct publish *publish, const Wp
     }
 }
 
-static void previous_take(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
+static void previous_handle(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
 {
     publish->open_stat = publish->open_stat || previous->open_stat;
     if (!publish->address[0]) {
-        key_take(client, publish, previous);
+        key_handle(client, publish, previous);
         return;
     }
     if (previous->n_pages != 1 || previous->pages[0]->id.len != WP_UUID_SIZE) {
@@ -293,7 +293,7 @@ static void previous_take(struct wp_client *client, struct publish *publish, con
     if (previous->stands && memcmp(previous->pages[0]->id.data, publish->id, WP_UUID_SIZE) == 0) {
         publish->stands = true;
     }
-    readers_take(publish, previous);
+    readers_add(publish, previous);
     for (size_t i = 0; i < previous->n_shards; i++) {
         uint32_t shard = previous->shards[i];
         if (shard >= 1 && shard <= wp_routing_shard_count(client->gateway->routing)) {
@@ -384,7 +384,7 @@ void wp_previous_release(struct wp_client *client, struct wp_session_turn *turn,
     }
 }
 
-static void answer_take(
+static void answer_handle(
     struct wp_client *client, struct wp_arena *arena, struct publish *publish, const struct wp_answer *answer)
 {
     if (answer->method == own_alert) {
@@ -398,7 +398,7 @@ static void answer_take(
     publish->questions--;
     if (!answer->error && wp_schema_decode(&wp__previous__descriptor, answer->payload, arena,
                               (ProtobufCMessage **)&previous) == WP_OK) {
-        previous_take(client, publish, previous);
+        previous_handle(client, publish, previous);
     }
 }
 
@@ -417,7 +417,7 @@ bool wp_previous_answer(
     for (struct publish *publish = TAILQ_FIRST(&queue->publishes); publish;
         publish = TAILQ_NEXT(publish, next)) {
         if ((uint32_t)publish->number == number) {
-            answer_take(client, turn->arena, publish, answer);
+            answer_handle(client, turn->arena, publish, answer);
         }
     }
     return true;

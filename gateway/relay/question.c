@@ -224,7 +224,7 @@ int wp_gateway_plan_ask(void *context, uint64_t owner, const struct wp_plan_ques
     if (!client) {
         return WP_E_UNAVAILABLE;
     }
-    const char *subject = question->query == WP_PLAN_ONWARD ? client->session.user : question->subject;
+    const char *subject = question->query == WP_PLAN_REROUTE ? client->session.user : question->subject;
     uint32_t shard = wp_routing_shard_of(gateway->routing, wp_address_parse(subject).name);
     if (question->hurries && !wp_routing_shard_up(gateway->routing, shard)) {
         return WP_E_UNAVAILABLE;
@@ -235,7 +235,7 @@ int wp_gateway_plan_ask(void *context, uint64_t owner, const struct wp_plan_ques
     Wp__PlanAsk plan = WP__PLAN_ASK__INIT;
     Wp__DevicesAsk devices = WP__DEVICES_ASK__INIT;
     plan.address = devices.user = wp_lend_text(subject);
-    plan.below_stat = question->query == WP_PLAN_ONWARD;
+    plan.below_stat = question->query == WP_PLAN_REROUTE;
     plan.step = question->query == WP_PLAN_STEP;
     int error = question->query == WP_PLAN_KEYS
                     ? wp_client_ask_own(client, shard, own_devices, &devices.base, question->number)

@@ -544,7 +544,7 @@ static int held_append(
         .sender = letter->header.sender,
         .readers = letter->readers,
         .reader_count = letter->reader_count,
-        .onward = wp_sealing_onward(sealing, &letter->header)};
+        .reroute = wp_sealing_onward(sealing, &letter->header)};
     uint32_t parts = 0;
     int error = WP_OK;
     sealing->held.size = 0;
@@ -641,7 +641,7 @@ static bool is_only_held(struct wp_sealing *sealing, const Wp__Header *header)
     }
     const struct wp_recipient *planned = planned_find(sealing, header->recipient);
     struct wp_plan_walk walk = {
-        .address = address, .sender = header->sender, .onward = wp_sealing_onward(sealing, header)};
+        .address = address, .sender = header->sender, .reroute = wp_sealing_onward(sealing, header)};
     return planned && planned->unusable && wp_plans_walk(sealing->plans, &walk) && walk.count > 0;
 }
 

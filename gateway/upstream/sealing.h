@@ -35,7 +35,7 @@ void wp_sealing_member_told(struct wp_sealing *sealing, const Wp__MemberKeys *me
 struct wp_plans *wp_sealing_plans(struct wp_sealing *sealing);
 /* From now until it is cleared, messages can go onward, as from feature level 4. */
 void wp_sealing_onward_enable(struct wp_sealing *sealing);
-/* The value of wp_plan_walk.onward for a message. */
+/* The value of wp_plan_walk.reroute for a message. */
 const Wp__Header *wp_sealing_onward(const struct wp_sealing *sealing, const Wp__Header *header);
 /* Whether a message with this header may get held key parts. If so, writes its address. Below STAT, a user
  * must be known to be a person, so that messages between integrations never wait for a plan. */

@@ -141,7 +141,7 @@ static bool is_in_state(const struct wp_trace *trace, size_t state, const char *
                           !wp_page_has(page, WP_STEP_ACCEPTED) && !wp_page_has(page, WP_STEP_JOINED);
     bool found_nobody = wp_party_find(&page->parties, trace->address)->refusal == WP_E_VACANT;
     if (wp_page_is_rejected(page) || never_accepted || found_nobody || page->head.merged ||
-        (page->state == WP_PAGE_RETURNED && wp_page_is_unplaced(page))) {
+        (page->state == WP_PAGE_RETURNED && wp_page_not_yet_queued(page))) {
         return states[state].kind == WP_STEP_REFUSED;
     }
     if (states[state].shared) {
@@ -210,8 +210,8 @@ static bool is_visible(const struct wp_machine *machine, const struct wp_page *p
     /* A role's message, a recall and a page that reached nobody are shown in any lane, unless tracing is off.
      */
     bool recalled = page->state == WP_PAGE_RECALLED && page->outcome.recall.reason == WP_RECALL_PERSON;
-    bool went_onward = wp_page_has(page, WP_STEP_VACANT) || wp_page_has(page, WP_STEP_CALLED);
-    if (page->target->has_holder || recalled || went_onward) {
+    bool was_rerouted = wp_page_has(page, WP_STEP_VACANT) || wp_page_has(page, WP_STEP_CALLED);
+    if (page->addressing->has_holder || recalled || was_rerouted) {
         return wp_trace_lane_shown(machine, WP__LANE__STAT);
     }
     return wp_trace_lane_shown(machine, page->head.lane);
@@ -245,7 +245,7 @@ static json_t *message_pack(const struct wp_trace *trace, const char *user)
     json_t *row = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s, s:o}", "id", id, "time_ms",
         (json_int_t)head->time_ms, "sender", head->sender, "to", head->address, "lane", lanes[head->lane],
         "state", states[state].name, "state_text", state_text_pack(page, state));
-    if (wp_page_is_active(page) && (wp_page_is_stat(page) || wp_page_is_unplaced(page))) {
+    if (wp_page_is_active(page) && (wp_page_is_stat(page) || wp_page_not_yet_queued(page))) {
         json_object_set_new(row, "open", json_true());
     }
     uint64_t wait_ms = wp_page_wait_ms(page, 0);

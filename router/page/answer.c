@@ -32,7 +32,7 @@ static int turn_end(struct wp_page_run *run, enum wp_page_step_kind kind, const 
     return wp_page_review_later(run, NULL);
 }
 
-static int acknowledgement_take(struct wp_page_run *run, const struct wp_page_answer *answer)
+static int acknowledgement_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     const struct wp_step step = answer_step(run, WP_STEP_ACKNOWLEDGED, answer);
     if (!run->page->head.alert_order &&
@@ -44,7 +44,7 @@ static int acknowledgement_take(struct wp_page_run *run, const struct wp_page_an
 
 /* Only the sender is notified. Any other device, even this person's, may have the text and must go on
  * ringing. */
-static int notice_acknowledgement_take(struct wp_page_run *run, const struct wp_page_answer *answer)
+static int notice_acknowledgement_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     const struct wp_page *page = run->page;
     if (!wp_page_open(page->state) || wp_party_find(&page->parties, answer->person)->acknowledged_notice) {
@@ -60,7 +60,7 @@ static int notice_acknowledgement_take(struct wp_page_run *run, const struct wp_
 }
 
 /* The person's other devices are notified too, so that they stop ringing. */
-static int decline_take(struct wp_page_run *run, const struct wp_page_answer *answer)
+static int decline_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     const struct wp_page *page = run->page;
     if (!wp_page_open(page->state) || wp_party_has_passed(wp_party_find(&page->parties, answer->person))) {
@@ -71,18 +71,18 @@ static int decline_take(struct wp_page_run *run, const struct wp_page_answer *an
     return wp_page_receipt(run, answer->person, WP__RECEIPT_STATE__DECLINED, answer->person, WP_OK);
 }
 
-static int answer_take(struct wp_page_run *run, const struct wp_page_answer *answer)
+static int answer_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     WP_ASSERT(answer->rank == WP_BY_COVER || answer->rank == WP_BY_RECIPIENT);
     switch (answer->kind) {
     case WP_ANSWER_ACKNOWLEDGE:
-        return acknowledgement_take(run, answer);
+        return acknowledgement_handle(run, answer);
     case WP_ANSWER_ACKNOWLEDGE_NOTICE:
-        return notice_acknowledgement_take(run, answer);
+        return notice_acknowledgement_handle(run, answer);
     case WP_ANSWER_UNOPENED:
-        return wp_page_unopened_take(run, answer->person);
+        return wp_page_unopened_handle(run, answer->person);
     default:
-        return decline_take(run, answer);
+        return decline_handle(run, answer);
     }
 }
 
@@ -114,7 +114,7 @@ static bool is_first_reader(const struct wp_page *page, const struct wp_page_ans
 {
     const struct wp_party_contact *copy =
         wp_party_contact_find(&page->parties, answer->person, WP_CONTACT_RECIPIENT);
-    return copy && !page->target->has_holder && answer->device_created_ms < copy->time_ms;
+    return copy && !page->addressing->has_holder && answer->device_created_ms < copy->time_ms;
 }
 
 /* Whether the device acknowledges a notice, and has not shown the text. */
@@ -153,7 +153,7 @@ int wp_page_on_answer(struct wp_page_run *run, const struct wp_page_event *event
         answer.kind = WP_ANSWER_ACKNOWLEDGE_NOTICE;
     }
     if (!run->world->has_original) {
-        return answer_take(run, &answer);
+        return answer_handle(run, &answer);
     }
     const struct wp_page_effect forward = {WP_DO_FORWARD, .event = {WP_ON_RESEND_ANSWERED, .answer = answer}};
     WP_TRY(wp_page_emit(run, forward));
@@ -165,7 +165,7 @@ int wp_page_on_answer(struct wp_page_run *run, const struct wp_page_event *event
 
 int wp_page_on_resend_answered(struct wp_page_run *run, const struct wp_page_event *event)
 {
-    return answer_take(run, &event->answer);
+    return answer_handle(run, &event->answer);
 }
 
 int wp_page_on_close(struct wp_page_run *run, const struct wp_page_event *event)

@@ -43,20 +43,20 @@ static int call_note(struct wp_page_run *run, struct wp_page_call call)
 int wp_page_on_call_cover(struct wp_page_run *run, const struct wp_page_event *event)
 {
     struct wp_page_call call = event->cover.call;
-    const struct wp_page_target *target = wp_page_target_of(call.address);
+    const struct wp_page_addressing *addressing = wp_page_addressing_of(call.address);
     struct wp_page_event called = {WP_ON_COVER_CALLED, .cover = event->cover};
     struct wp_page_resolved resolved;
     WP_TRY(call_note(run, call));
-    WP_TRY(target->resolve(run->world, wp_address_parse(call.address).name, call.named_ms, &resolved));
+    WP_TRY(addressing->resolve(run->world, wp_address_parse(call.address).name, call.named_ms, &resolved));
     called.cover.shards = 1;
-    if (target->vacancy && !any_can_cover(run->page, resolved.people)) {
-        WP_TRY(wp_page_record(run,
-            (struct wp_step){WP_STEP_COVER_REFUSED, .name = call.address, .refusal.error = target->vacancy}));
+    if (addressing->vacancy && !any_can_cover(run->page, resolved.people)) {
+        WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_COVER_REFUSED, .name = call.address,
+                                       .refusal.error = addressing->vacancy}));
         return wp_page_raise(run, called);
     }
     called.cover.shards += wp_page_other_shards(run, resolved.people, "");
     /* The people of a team or role may live on other shards, so this one cannot see what they get. */
-    called.cover.notified = target->has_members || target->has_holder;
+    called.cover.notified = addressing->has_members || addressing->has_holder;
     call.named_ms = resolved.named_ms;
     WP_TRY(wp_page_send_people(run, WP_ON_CALL_PEOPLE, call, resolved.people));
     return wp_page_raise(run, called);
@@ -66,8 +66,7 @@ int wp_page_on_cover_called(struct wp_page_run *run, const struct wp_page_event 
 {
     const struct wp_page *page = run->page;
     const struct wp_page_call *call = &event->cover.call;
-    const struct wp_page_nominee next =
-        run->world->view->covers(run->world->context, call->address).in_effect;
+    const struct wp_page_target next = run->world->view->covers(run->world->context, call->address).in_effect;
     struct wp_step reply = {
         WP_STEP_NEXT, .time_ms = next.named_ms, .name = next.address, .next.number = event->cover.number};
     if (page->head.rules->detects_vacancy) { /* The home concludes from the reports who was notified. */
@@ -121,7 +120,8 @@ static bool has_role_back(const struct wp_page_run *run, const struct wp_page_ev
     const struct wp_page *page = run->page;
     const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, event->turn.person);
     return page->head.rules->rings_on_return && wp_page_is_stat(page) && turn &&
-           turn->round == event->turn.call.round && wp_page_target_of(event->turn.call.address)->has_holder &&
+           turn->round == event->turn.call.round &&
+           wp_page_addressing_of(event->turn.call.address)->has_holder &&
            !run->world->view->is_queued(run->world->context, event->turn.person);
 }
 
@@ -180,7 +180,7 @@ int wp_page_on_cover_offered(struct wp_page_run *run, const struct wp_page_event
         return WP_OK;
     }
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_COVER_NOTIFIED, .name = person, .round = round}));
-    if (wp_page_target_of(event->turn.call.address)->has_holder) {
+    if (wp_page_addressing_of(event->turn.call.address)->has_holder) {
         WP_TRY(wp_page_notify_covered(run, person));
     }
     return wp_page_notice_queue(run, person, false);

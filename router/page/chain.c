@@ -21,7 +21,7 @@ static int plan_add(struct wp_page_chain *chain, const struct wp_step *step)
 static int choice_add(struct wp_page_chain *chain, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(chain->choices, chain->choice_count, chain->choice_capacity, 1));
-    chain->choices[chain->choice_count++] = (struct wp_page_nominee){step->name, step->time_ms};
+    chain->choices[chain->choice_count++] = (struct wp_page_target){step->name, step->time_ms};
     return WP_OK;
 }
 
@@ -53,7 +53,7 @@ static int report_add(struct wp_page_chain *chain, const struct wp_step *step)
     return WP_OK;
 }
 
-int wp_page_chain_take(struct wp_page_chain *chain, const struct wp_step *step, bool has_holder)
+int wp_page_chain_replay(struct wp_page_chain *chain, const struct wp_step *step, bool has_holder)
 {
     switch (step->kind) {
     case WP_STEP_PLANNED:
@@ -98,7 +98,7 @@ int wp_page_chain_take(struct wp_page_chain *chain, const struct wp_step *step, 
         break;
     case WP_STEP_NEXT:
     case WP_STEP_NEXT_NOW:
-        chain->next = (struct wp_page_nominee){step->name, step->time_ms};
+        chain->next = (struct wp_page_target){step->name, step->time_ms};
         break;
     default:
         break;

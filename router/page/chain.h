@@ -1,7 +1,7 @@
 /* The chain of a page at its home: the rounds so far, who follows, and what the shards have reported.
  *
  * A round is the turn of one address: 0 is the addressee's, and n is the nth cover's. The chain changes only
- * by wp_page_chain_take, so it is the same after the steps are loaded again. */
+ * by wp_page_chain_replay, so it is the same after the steps are loaded again. */
 #ifndef WP_ROUTER_PAGE_CHAIN_H
 #define WP_ROUTER_PAGE_CHAIN_H
 
@@ -12,7 +12,7 @@
 
 /* One of a role's steps, as it was when the page was accepted. */
 struct wp_page_planned {
-    struct wp_page_nominee cover;
+    struct wp_page_target cover;
     uint32_t delay_s; /* How long the round before it lasts. */
 };
 
@@ -23,10 +23,10 @@ struct wp_page_report {
 
 struct wp_page_chain {
     struct wp_page_planned *plan;
-    struct wp_page_nominee *choices; /* The sender's further ones. */
-    const char **covers;             /* The address of each round from 1. Interned. */
-    struct wp_page_report *reports;  /* Each shard's last one in the current round. */
-    struct wp_page_nominee next; /* The last cover's own cover. Its address is NULL until one has replied. */
+    struct wp_page_target *choices; /* The sender's further ones. */
+    const char **covers;            /* The address of each round from 1. Interned. */
+    struct wp_page_report *reports; /* Each shard's last one in the current round. */
+    struct wp_page_target next; /* The last cover's own cover. Its address is NULL until one has replied. */
     uint32_t plan_count, plan_capacity;
     uint32_t choice_count, choice_capacity;
     uint32_t cover_count, cover_capacity; /* The count is the number of the current round. */
@@ -41,7 +41,7 @@ struct wp_page_chain {
 };
 
 /* Takes a recorded step. WP_OK or WP_E_NOMEM. */
-int wp_page_chain_take(struct wp_page_chain *chain, const struct wp_step *step, bool has_holder);
+int wp_page_chain_replay(struct wp_page_chain *chain, const struct wp_step *step, bool has_holder);
 void wp_page_chain_fini(struct wp_page_chain *chain);
 
 /* The role's step that follows this round, or NULL. */

@@ -36,7 +36,7 @@ static int recipient_add(struct wp_page_run *run, const char *person, uint64_t a
 
 static int choices_report(struct wp_page_run *run, const struct wp_page_event *event)
 {
-    for (size_t i = 0; wp_page_goes_onward(run->page) && i < event->accepted.choice_count; i++) {
+    for (size_t i = 0; wp_page_can_reroute(run->page) && i < event->accepted.choice_count; i++) {
         const Wp__Choice *choice = event->accepted.choices[i];
         if (wp_address_well_formed(choice->address)) {
             WP_TRY(wp_page_report(
@@ -92,7 +92,7 @@ static int delivery_count(struct wp_page_run *run, const struct wp_page_event *e
         wp_page_user_find(run, person).kind == WP_PAGE_USER_PERSON) {
         WP_TRY(wp_page_share_once(run, delivery_step(WP_STEP_REACHED_PERSON, event)));
     }
-    if (page->target->settles_at_once && wp_page_settled_by(page)) {
+    if (page->addressing->settles_at_once && wp_page_settled_by(page)) {
         return wp_page_settle(run);
     }
     return WP_OK;
@@ -104,13 +104,13 @@ static bool is_only_notice(const struct wp_page *page, const struct wp_page_even
     if (event->delivered.is_notice) {
         return true;
     }
-    return page->target->has_holder &&
+    return page->addressing->has_holder &&
            !wp_party_device_find(&page->parties, event->delivered.person, event->delivered.device)
                 ->released_ms;
 }
 
 /* Below STAT, nobody answers, so a page ends when a person to whom it was passed on has the notice. */
-static int notice_delivery_take(struct wp_page_run *run, const struct wp_page_event *event)
+static int notice_delivery_handle(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     const char *person = event->delivered.person;
@@ -143,7 +143,7 @@ int wp_page_on_delivered(struct wp_page_run *run, const struct wp_page_event *ev
 {
     const struct wp_page *page = run->page;
     if (is_only_notice(page, event)) {
-        return notice_delivery_take(run, event);
+        return notice_delivery_handle(run, event);
     }
     WP_TRY(wp_page_record(run, delivery_step(WP_STEP_DELIVERED, event)));
     if (run->world->has_original) {

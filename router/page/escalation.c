@@ -53,9 +53,9 @@ static const char *missed_list(const struct wp_page_run *run)
 static bool is_passed_as_unreached(const struct wp_page *page)
 {
     if (!wp_page_is_stat(page)) {
-        return !wp_page_is_unplaced(page);
+        return !wp_page_not_yet_queued(page);
     }
-    return wp_page_goes_onward(page) && page->chain.is_vacant && !page->first_reached &&
+    return wp_page_can_reroute(page) && page->chain.is_vacant && !page->first_reached &&
            page->chain.skipped == page->chain.cover_count;
 }
 
@@ -67,21 +67,21 @@ static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
     if (!missed) {
         return WP_E_NOMEM;
     }
-    struct wp_step cover = {WP_STEP_COVER, .name = next.nominee.address};
-    if (page->head.rules->goes_onward) {
+    struct wp_step cover = {WP_STEP_COVER, .name = next.target.address};
+    if (page->head.rules->reroutes) {
         cover.cover.kind = next.kind;
     }
     WP_ASSERT(page->chain.cover_count < UINT8_MAX);
     WP_TRY(wp_page_record(run, cover));
-    struct wp_page_event call = {WP_ON_CALL_COVER, .cover = {.call = {.address = next.nominee.address,
-                                                                 .named_ms = next.nominee.named_ms,
+    struct wp_page_event call = {WP_ON_CALL_COVER, .cover = {.call = {.address = next.target.address,
+                                                                 .named_ms = next.target.named_ms,
                                                                  .as_notice = as_notice,
                                                                  .missed = missed},
                                                        .number = (int32_t)page->chain.cover_count}};
     if (page->head.rules->detects_vacancy) {
         call.cover.call.round = (uint8_t)page->chain.cover_count;
     }
-    return wp_page_send(run, next.nominee.address, call, true);
+    return wp_page_send(run, next.target.address, call, true);
 }
 
 static int chain_end(struct wp_page_run *run)
@@ -94,10 +94,10 @@ static int stat_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
     const struct wp_page *page = run->page;
     const struct wp_page_successor next = wp_page_successor_choose(run, trigger);
     bool has_ended = page->state == WP_PAGE_UNANSWERED;
-    if (!next.nominee.address && has_ended) {
+    if (!next.target.address && has_ended) {
         return WP_OK;
     }
-    if (!next.nominee.address) {
+    if (!next.target.address) {
         return chain_end(run);
     }
     WP_TRY(round_begin(run, next));
@@ -126,7 +126,7 @@ static int delay_report(struct wp_page_run *run)
 /* Gives up a page below STAT that has reached nobody. Its deadline ends with it. */
 static int message_return(struct wp_page_run *run)
 {
-    if (!wp_page_is_unplaced(run->page)) { /* Otherwise its sender gets a refusal. */
+    if (!wp_page_not_yet_queued(run->page)) { /* Otherwise its sender gets a refusal. */
         WP_TRY(delay_report(run));
     }
     return wp_page_announce(run, (struct wp_step){WP_STEP_RETURNED, .refusal.error = WP_E_VACANT});
@@ -154,11 +154,11 @@ static int message_merge(struct wp_page_run *run)
     return message_leave(run);
 }
 
-static int onward_begin(struct wp_page_run *run, struct wp_page_successor next)
+static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
     bool can_flood = next.kind >= WP_COVER_FALLBACK && page->chain.stage < WP_COVER_FALLBACK &&
-                     !wp_page_is_unplaced(page) && !page->head.merged &&
+                     !wp_page_not_yet_queued(page) && !page->head.merged &&
                      !wp_party_owner_awaited(&page->parties);
     if (can_flood && run->world->view->is_flooded(run->world->context, page->head.sender)) {
         return message_merge(run);
@@ -176,7 +176,7 @@ static int role_refuse(struct wp_page_run *run, struct wp_page_successor next)
     const struct wp_page_head *head = &run->page->head;
     WP_TRY(wp_page_record(
         run, (struct wp_step){WP_STEP_REFUSED, .name = head->address, .refusal.error = WP_E_VACANT}));
-    WP_TRY(onward_begin(run, next));
+    WP_TRY(reroute_begin(run, next));
     return wp_page_receipt(
         run, head->sender, WP__RECEIPT_STATE__REFUSED, wp_address_parse(head->address).name, WP_E_VACANT);
 }
@@ -187,32 +187,32 @@ static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger
     if (trigger == WP_WHEN_DEADLINE) {
         WP_TRY(delay_report(run));
     }
-    if (trigger == WP_WHEN_DEADLINE && wp_page_is_unplaced(page)) {
+    if (trigger == WP_WHEN_DEADLINE && wp_page_not_yet_queued(page)) {
         WP_ASSERT(wp_page_has(page, WP_STEP_DELAYED));
         return WP_OK; /* If it moved on now, its sender could get a final receipt from two rounds. */
     }
     bool is_test = wp_page_is_load_test(run);
-    if (!wp_page_is_unplaced(page) && (!page->head.from_system || !is_for_people(page) || is_test)) {
+    if (!wp_page_not_yet_queued(page) && (!page->head.from_system || !is_for_people(page) || is_test)) {
         return message_leave(run);
     }
-    if (is_test && !page->head.rules->goes_onward) {
+    if (is_test && !page->head.rules->reroutes) {
         return chain_end(run);
     }
     const struct wp_page_successor next = wp_page_successor_choose(run, trigger);
-    if (!next.nominee.address) {
+    if (!next.target.address) {
         return message_return(run);
     }
-    if (wp_page_is_unplaced(page) && next.kind != WP_COVER_NAMED && !run->world->last_resort[0]) {
+    if (wp_page_not_yet_queued(page) && next.kind != WP_COVER_NAMED && !run->world->last_resort[0]) {
         return role_refuse(run, next);
     }
-    return onward_begin(run, next);
+    return reroute_begin(run, next);
 }
 
 /* A page that is dropped can be followed no further, so an integration's is counted as lost. */
 static int message_evict(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
-    if (wp_page_is_unplaced(page)) {
+    if (wp_page_not_yet_queued(page)) {
         return message_return(run);
     }
     if (page->head.from_system && !page->head.merged && is_for_people(page) && !wp_page_is_load_test(run)) {

@@ -55,7 +55,7 @@ static uint32_t forwards_count(const struct wp_parties *parties)
     return count;
 }
 
-int wp_page_forward_take(struct wp_page_run *run, const struct wp_page_event *event)
+int wp_page_forward_handle(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     const struct wp_step *step = &event->step;

@@ -7,6 +7,6 @@
 wp_page_handler wp_page_on_forward;
 
 /* Takes a WP_STEP_FORWARDED at the shard of the person whom it names. */
-int wp_page_forward_take(struct wp_page_run *run, const struct wp_page_event *event);
+int wp_page_forward_handle(struct wp_page_run *run, const struct wp_page_event *event);
 
 #endif

@@ -24,7 +24,7 @@ int wp_page_on_text_held(struct wp_page_run *run, const struct wp_page_event *ev
 {
     (void)event;
     const struct wp_page *page = run->page;
-    if (!page->target->has_holder || page->head.is_unrouted || wp_page_has(page, WP_STEP_HOLDER) ||
+    if (!page->addressing->has_holder || page->head.is_unrouted || wp_page_has(page, WP_STEP_HOLDER) ||
         wp_page_has(page, WP_STEP_HOLDER_REACHED)) {
         return WP_OK;
     }

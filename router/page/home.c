@@ -22,7 +22,7 @@ static int step_send(struct wp_page_run *run, uint32_t shard, struct wp_step ste
         (struct wp_page_effect){WP_DO_SEND, .send = {.event = {WP_ON_STEP, .step = step}, .shard = shard}});
 }
 
-static int peer_take(struct wp_page_run *run, struct wp_step join)
+static int peer_handle(struct wp_page_run *run, struct wp_step join)
 {
     const struct wp_page *page = run->page;
     uint32_t shard = join.join.shard;
@@ -52,14 +52,14 @@ static int peer_take(struct wp_page_run *run, struct wp_step join)
     return wp_page_record(run, join);
 }
 
-static int ability_take(struct wp_page_run *run, struct wp_step step)
+static int ability_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
     if (!page->head.rules->detects_vacancy || !wp_page_open(page->state) ||
         step.round != page->chain.cover_count) {
         return WP_OK;
     }
-    if (page->state == WP_PAGE_ROUTING && wp_page_is_unplaced(page)) {
+    if (page->state == WP_PAGE_ROUTING && wp_page_not_yet_queued(page)) {
         if (step.report.ability == WP_CAN_ANSWER && !wp_page_awaits_delivery(page)) {
             return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
         }
@@ -82,7 +82,7 @@ static int record_if(struct wp_page_run *run, bool condition, struct wp_step ste
 }
 
 /* Every shard that has accepted a copy reports the choices. */
-static int choice_take(struct wp_page_run *run, struct wp_step step)
+static int choice_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page_chain *chain = &run->page->chain;
     for (uint32_t i = 0; i < chain->choice_count; i++) {
@@ -90,10 +90,10 @@ static int choice_take(struct wp_page_run *run, struct wp_step step)
             return WP_OK;
         }
     }
-    return record_if(run, wp_page_goes_onward(run->page) && chain->choice_count < CHOICES_MAX, step);
+    return record_if(run, wp_page_can_reroute(run->page) && chain->choice_count < CHOICES_MAX, step);
 }
 
-static int delivery_take(struct wp_page_run *run, struct wp_step step)
+static int delivery_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
     bool is_new = !wp_page_has(page, step.kind) || step.kind == WP_STEP_OWNER_REACHED ||
@@ -109,7 +109,7 @@ static int delivery_take(struct wp_page_run *run, struct wp_step step)
 }
 
 /* Somebody who acknowledges too late to change the outcome acts on the text all the same. */
-static int acknowledgement_take(struct wp_page_run *run, struct wp_step step)
+static int acknowledgement_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
     if (!page->head.alert_order || wp_page_transition_find(page->state, wp_page_trigger_of(&step))) {
@@ -128,14 +128,14 @@ int wp_page_report(struct wp_page_run *run, struct wp_step step)
     uint32_t round = page->chain.cover_count;
     switch (step.kind) {
     case WP_STEP_ACKNOWLEDGED:
-        return acknowledgement_take(run, step);
+        return acknowledgement_handle(run, step);
     case WP_STEP_CLOSED:
         return wp_page_announce(run, step);
     case WP_STEP_JOINED:
     case WP_STEP_COVER_JOINED:
-        return peer_take(run, step);
+        return peer_handle(run, step);
     case WP_STEP_REPORT:
-        return ability_take(run, step);
+        return ability_handle(run, step);
     case WP_STEP_NEXT:
     case WP_STEP_NEXT_NOW:
         return record_if(run, step.next.number == (int32_t)round, step);
@@ -144,11 +144,11 @@ int wp_page_report(struct wp_page_run *run, struct wp_step step)
     case WP_STEP_HOLDER_REACHED:
         return wp_page_record(run, step);
     case WP_STEP_CHOICE:
-        return choice_take(run, step);
+        return choice_handle(run, step);
     case WP_STEP_REACHED:
     case WP_STEP_REACHED_PERSON:
     case WP_STEP_OWNER_REACHED:
-        return delivery_take(run, step);
+        return delivery_handle(run, step);
     case WP_STEP_CAPABLE:
     case WP_STEP_FOR_PEOPLE:
         return record_if(run, !wp_page_has(page, step.kind), step);
@@ -281,7 +281,7 @@ static int members_expect(struct wp_page_run *run, const char *name)
     const struct wp_page_head *head = &run->page->head;
     struct wp_page_team team;
     WP_TRY(world->view->team(world->context, name, &team));
-    if (!team.exists && head->rules->goes_onward) { /* It was just removed, and may have had people. */
+    if (!team.exists && head->rules->reroutes) { /* It was just removed, and may have had people. */
         return wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_FOR_PEOPLE});
     }
     if (!team.exists) {
@@ -299,7 +299,7 @@ static int members_expect(struct wp_page_run *run, const char *name)
 int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms)
 {
     const struct wp_page *page = run->page;
-    bool is_page = wp_page_is_stat(page) || page->target->has_holder || wp_page_awaits_delivery(page);
+    bool is_page = wp_page_is_stat(page) || page->addressing->has_holder || wp_page_awaits_delivery(page);
     if (!is_page || !page->is_home || page->timer.started_ms || page->head.is_resend) {
         return WP_OK;
     }
@@ -307,12 +307,12 @@ int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms)
         accepted_ms = MIN(accepted_ms, run->world->now_ms);
     }
     const char *name = wp_address_parse(page->head.address).name;
-    if (page->target->has_holder && !page->head.is_unrouted) {
+    if (page->addressing->has_holder && !page->head.is_unrouted) {
         WP_TRY(role_plan(run, name));
     }
     WP_TRY(wp_page_record(
         run, (struct wp_step){WP_STEP_STARTED, .time_ms = accepted_ms, .start.deadline_s = wait_s(run, 0)}));
-    if (page->target->has_members && !page->head.is_unrouted) {
+    if (page->addressing->has_members && !page->head.is_unrouted) {
         WP_TRY(members_expect(run, name));
     }
     return wp_page_review_later(run, NULL);

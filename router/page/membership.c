@@ -101,7 +101,7 @@ int wp_page_on_add_people(struct wp_page_run *run, const struct wp_page_event *e
         if (!wp_page_can_be_party(run->page, people[i])) {
             continue;
         }
-        if (run->page->target->has_holder) {
+        if (run->page->addressing->has_holder) {
             const struct wp_page_event turn = {
                 WP_ON_HOLDER_TURN, .turn = {.call = event->people.call, .person = people[i]}};
             WP_TRY(wp_page_raise(run, turn));

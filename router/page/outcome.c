@@ -26,19 +26,19 @@ static int outcome_notify(struct wp_page_run *run, const char *user)
     WP_ASSERT(page->has_outcome);
     switch (outcome->kind) {
     case WP_STEP_OVERDUE:
-        return wp_page_receipt(run, user, page->target->overdue, addressee, WP_OK);
+        return wp_page_receipt(run, user, page->addressing->overdue, addressee, WP_OK);
     case WP_STEP_ACKNOWLEDGED:
         return wp_page_receipt(
             run, user, answers[outcome->ack.rank], wp_address_parse(outcome->name).name, WP_OK);
     case WP_STEP_CLOSED:
         if (outcome->name[0]) {
-            return wp_page_receipt(run, user, page->target->closed, addressee, WP_E_CLOSED);
+            return wp_page_receipt(run, user, page->addressing->closed, addressee, WP_E_CLOSED);
         }
-        return wp_page_receipt(run, user, page->target->closed, addressee, WP_OK);
+        return wp_page_receipt(run, user, page->addressing->closed, addressee, WP_OK);
     case WP_STEP_RECALLED:
         return wp_page_receipt(run, user, recalls[outcome->recall.reason], page->head.sender, WP_OK);
     case WP_STEP_RETURNED:
-        if (!wp_page_is_sender(page, user) || !wp_page_is_unplaced(page)) {
+        if (!wp_page_is_sender(page, user) || !wp_page_not_yet_queued(page)) {
             return WP_OK;
         }
         return wp_page_receipt(run, user, WP__RECEIPT_STATE__REFUSED, addressee, outcome->refusal.error);
@@ -155,12 +155,13 @@ int wp_page_notify_latecomer(struct wp_page_run *run, const char *person)
 
 int wp_page_notify_covered(struct wp_page_run *run, const char *cover)
 {
-    const struct wp_page_target *target = wp_page_target_of(cover);
+    const struct wp_page_addressing *addressing = wp_page_addressing_of(cover);
     if (run->page->head.merged) {
         return WP_OK; /* It is no message of the sender's. */
     }
-    if (target->has_holder) {
+    if (addressing->has_holder) {
         return WP_OK; /* The holder's shard names the person. */
     }
-    return wp_page_receipt(run, run->page->head.sender, target->covered, wp_address_parse(cover).name, WP_OK);
+    return wp_page_receipt(
+        run, run->page->head.sender, addressing->covered, wp_address_parse(cover).name, WP_OK);
 }

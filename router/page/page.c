@@ -33,10 +33,10 @@ static int on_text(struct wp_page_run *run, const struct wp_page_event *event)
 static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
 {
     if (event->step.kind == WP_STEP_WANTED) {
-        return wp_page_request_take(run, event->step);
+        return wp_page_request_handle(run, event->step);
     }
     if (event->step.kind == WP_STEP_FORWARDED) {
-        return wp_page_forward_take(run, event);
+        return wp_page_forward_handle(run, event);
     }
     return wp_page_on_step(run, event);
 }

@@ -68,7 +68,8 @@ static void standing_set(
 }
 
 /* A copy for outdated devices is resent or replaced by a notice, so that refusal changes no standing. */
-static void refusal_take(struct wp_parties *parties, const struct wp_party *party, const struct wp_step *step)
+static void refusal_replay(
+    struct wp_parties *parties, const struct wp_party *party, const struct wp_step *step)
 {
     if (step->refusal.error == WP_E_REASSIGNED) {
         standing_set(parties, party, step->round, WP_STANDING_OUT);
@@ -77,7 +78,7 @@ static void refusal_take(struct wp_parties *parties, const struct wp_party *part
     }
 }
 
-static void owner_take(
+static void owner_replay(
     struct wp_parties *parties, struct wp_party *party, enum wp_owner_kind kind, uint64_t time_ms)
 {
     parties->owner_count += party->owner_ms == 0;
@@ -86,7 +87,7 @@ static void owner_take(
     party->acknowledged = party->acknowledged || kind == WP_OWNER_LATE;
 }
 
-static int forward_take(struct wp_parties *parties, struct wp_party *party, const struct wp_step *step)
+static int forward_replay(struct wp_parties *parties, struct wp_party *party, const struct wp_step *step)
 {
     if (!step->forward.undone) {
         WP_TRY(contact_add(parties, party, WP_CONTACT_FORWARD, step));
@@ -102,7 +103,7 @@ static int forward_take(struct wp_parties *parties, struct wp_party *party, cons
     return WP_OK;
 }
 
-static int party_take(struct wp_parties *parties, const struct wp_step *step)
+static int party_replay(struct wp_parties *parties, const struct wp_step *step)
 {
     struct wp_party *party = party_get(parties, step->name);
     if (!party) {
@@ -116,7 +117,7 @@ static int party_take(struct wp_parties *parties, const struct wp_step *step)
     case WP_STEP_READER:
         return contact_add(parties, party, WP_CONTACT_READER, step);
     case WP_STEP_FORWARDED:
-        return forward_take(parties, party, step);
+        return forward_replay(parties, party, step);
     case WP_STEP_RESEND_ASKED:
         return contact_add(parties, party, WP_CONTACT_RESEND, step);
     case WP_STEP_COVER_NOTIFIED:
@@ -131,10 +132,10 @@ static int party_take(struct wp_parties *parties, const struct wp_step *step)
     case WP_STEP_REFUSED:
         party->refusal = step->refusal.error;
         party->refused_ms = step->time_ms;
-        refusal_take(parties, party, step);
+        refusal_replay(parties, party, step);
         break;
     case WP_STEP_COVER_REFUSED:
-        refusal_take(parties, party, step);
+        refusal_replay(parties, party, step);
         break;
     case WP_STEP_EXPIRED:
         party->expired = true;
@@ -153,10 +154,10 @@ static int party_take(struct wp_parties *parties, const struct wp_step *step)
         standing_set(parties, party, EVERY_ROUND, WP_STANDING_OUT);
         break;
     case WP_STEP_ACKNOWLEDGED:
-        owner_take(parties, party, WP_OWNER_LATE, step->time_ms);
+        owner_replay(parties, party, WP_OWNER_LATE, step->time_ms);
         break;
     case WP_STEP_OWNER:
-        owner_take(parties, party, step->owner.kind, step->time_ms);
+        owner_replay(parties, party, step->owner.kind, step->time_ms);
         break;
     case WP_STEP_OWNER_REACHED:
         party->is_awaited = false;
@@ -171,7 +172,7 @@ static int party_take(struct wp_parties *parties, const struct wp_step *step)
     return WP_OK;
 }
 
-int wp_parties_take(struct wp_parties *parties, const struct wp_step *step)
+int wp_parties_replay(struct wp_parties *parties, const struct wp_step *step)
 {
     switch (step->kind) {
     case WP_STEP_RESEND_DUE:
@@ -181,7 +182,7 @@ int wp_parties_take(struct wp_parties *parties, const struct wp_step *step)
         if (step->ack.rank == WP_BY_DELIVERY) {
             return WP_OK;
         }
-        return party_take(parties, step);
+        return party_replay(parties, step);
     case WP_STEP_OWNER:
     case WP_STEP_OWNER_REACHED:
     case WP_STEP_WANTED:
@@ -199,7 +200,7 @@ int wp_parties_take(struct wp_parties *parties, const struct wp_step *step)
     case WP_STEP_REMOVED:
     case WP_STEP_DECLINED:
     case WP_STEP_NOTICE_ACKNOWLEDGED:
-        return party_take(parties, step);
+        return party_replay(parties, step);
     default:
         return WP_OK;
     }
@@ -221,7 +222,7 @@ static struct wp_party_device *device_get(struct wp_parties *parties, const stru
     return &parties->devices[parties->device_count++];
 }
 
-int wp_party_devices_take(struct wp_parties *parties, const struct wp_step *step)
+int wp_party_devices_replay(struct wp_parties *parties, const struct wp_step *step)
 {
     if (step->kind != WP_STEP_DELIVERED && step->kind != WP_STEP_NOTICE_DELIVERED &&
         step->kind != WP_STEP_COVER_DELIVERED && step->kind != WP_STEP_RELEASED) {

@@ -87,9 +87,9 @@ static inline bool wp_party_contact_is_turn(const struct wp_party_contact *conta
 }
 
 /* Takes a recorded step into the parties and their contacts. WP_OK or WP_E_NOMEM. */
-int wp_parties_take(struct wp_parties *parties, const struct wp_step *step);
+int wp_parties_replay(struct wp_parties *parties, const struct wp_step *step);
 /* The same for the devices, which only pages that follow people need. */
-int wp_party_devices_take(struct wp_parties *parties, const struct wp_step *step);
+int wp_party_devices_replay(struct wp_parties *parties, const struct wp_step *step);
 void wp_parties_fini(struct wp_parties *parties);
 
 /* What the following return is valid until the next step. */

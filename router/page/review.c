@@ -110,7 +110,7 @@ static enum wp_notice_reason reason_of(const struct wp_page *page, const struct 
     if (turn->round > 0) {
         return WP_NOTICE_OVERDUE;
     }
-    if (page->target->has_holder) {
+    if (page->addressing->has_holder) {
         return WP_NOTICE_ROLE;
     }
     if (turn->kind == WP_CONTACT_ADDED) {
@@ -133,7 +133,7 @@ int wp_page_on_notice_offered(struct wp_page_run *run, const struct wp_page_even
     uint8_t round = event->turn.call.round;
     if (event->turn.refusal) {
         const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, person);
-        if (!page->head.rules->goes_onward || turn->standing == WP_STANDING_REFUSED) {
+        if (!page->head.rules->reroutes || turn->standing == WP_STANDING_REFUSED) {
             return WP_OK;
         }
         struct wp_step refused = {
@@ -149,7 +149,7 @@ int wp_page_on_notice_offered(struct wp_page_run *run, const struct wp_page_even
     }
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_NOTICE_QUEUED, .name = person}));
     WP_TRY(wp_page_notice_queue(run, person, false));
-    if (page->target->has_holder) {
+    if (page->addressing->has_holder) {
         return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__ROUTED, person, WP_OK);
     }
     return WP_OK;

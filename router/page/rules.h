@@ -28,7 +28,7 @@ struct wp_page_rules {
     /* A text that is stored on a device, but was never shown, does not count as seen. */
     bool needs_shown_text;
     /* If it reaches nobody, it goes to the sender's next choice, the fallback and the last resort. */
-    bool goes_onward;
+    bool reroutes;
     /* Its text is held while it is open, whatever its time to live. */
     bool holds_text_until_end;
     /* A team's new member gets the held text, because they may have a key part as a cover. */

@@ -70,7 +70,7 @@ int wp_page_send(struct wp_page_run *run, const char *address, struct wp_page_ev
 int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind, struct wp_page_call call,
     struct wp_page_people people)
 {
-    bool may_have_part = run->page->target->has_holder || run->page->head.rules->releases_to_new_members;
+    bool may_have_part = run->page->addressing->has_holder || run->page->head.rules->releases_to_new_members;
     bool with_text =
         kind == WP_ON_CALL_PEOPLE || kind == WP_ON_ADD_READERS || (kind == WP_ON_ADD_PEOPLE && may_have_part);
     const struct wp_page_event event = {kind, .people = {call, people}};

@@ -26,7 +26,7 @@ _Static_assert(WP_STEP_KINDS <= 64, "wp_page.kinds has a bit for each.");
 void wp_page_init(struct wp_page *page, const struct wp_page_head *head, bool is_home)
 {
     *page = (struct wp_page){.head = *head,
-        .target = wp_page_target_of(head->address),
+        .addressing = wp_page_addressing_of(head->address),
         .is_home = is_home,
         .state = WP_PAGE_WAITING};
     if (head->rules->routes_below_stat && !wp_page_is_stat(page)) {
@@ -79,7 +79,7 @@ static void round_time(struct wp_page *page, uint64_t time_ms)
 {
     uint64_t wait_ms = wp_page_wait_ms(page, page->chain.cover_count);
     /* Nothing else would tell the page that its notices have expired. */
-    if (page->chain.cover_count > 0 && wp_page_awaits_delivery(page) && !wp_page_is_unplaced(page) &&
+    if (page->chain.cover_count > 0 && wp_page_awaits_delivery(page) && !wp_page_not_yet_queued(page) &&
         (wait_ms == 0 || wait_ms > WP_NOTICE_LIFE_MS)) {
         wait_ms = WP_NOTICE_LIFE_MS;
     }
@@ -92,7 +92,7 @@ static void round_time(struct wp_page *page, uint64_t time_ms)
     }
 }
 
-static void timer_take(struct wp_page *page, const struct wp_step *step)
+static void timer_replay(struct wp_page *page, const struct wp_step *step)
 {
     struct wp_page_timer *timer = &page->timer;
     switch (step->kind) {
@@ -150,7 +150,7 @@ static void timer_take(struct wp_page *page, const struct wp_step *step)
     }
 }
 
-static void lifecycle_take(struct wp_page *page, const struct wp_step *step)
+static void lifecycle_replay(struct wp_page *page, const struct wp_step *step)
 {
     const struct wp_page_transition *transition =
         wp_page_transition_find(page->state, wp_page_trigger_of(step));
@@ -186,7 +186,7 @@ static int call_add(struct wp_page *page, const struct wp_step *step)
     return WP_OK;
 }
 
-static int facts_take(struct wp_page *page, uint32_t shard, const struct wp_step *step)
+static int facts_replay(struct wp_page *page, uint32_t shard, const struct wp_step *step)
 {
     switch (step->kind) {
     case WP_STEP_JOINED:
@@ -232,16 +232,16 @@ int wp_page_replay(struct wp_page *page, uint32_t shard, struct wp_intern *names
     }
     page->step_count++;
     page->kinds |= UINT64_C(1) << step->kind;
-    lifecycle_take(page, step);
-    WP_TRY(facts_take(page, shard, step));
-    WP_TRY(wp_parties_take(&page->parties, step));
+    lifecycle_replay(page, step);
+    WP_TRY(facts_replay(page, shard, step));
+    WP_TRY(wp_parties_replay(&page->parties, step));
     if (page->head.rules->follows_people) {
-        WP_TRY(wp_party_devices_take(&page->parties, step));
+        WP_TRY(wp_party_devices_replay(&page->parties, step));
     }
     if (page->is_home || step->kind != WP_STEP_REPORT) { /* Other shards record only their own reports. */
-        WP_TRY(wp_page_chain_take(&page->chain, step, page->target->has_holder));
+        WP_TRY(wp_page_chain_replay(&page->chain, step, page->addressing->has_holder));
     }
-    timer_take(page, step);
+    timer_replay(page, step);
     return WP_OK;
 }
 
@@ -366,10 +366,10 @@ static bool can_be_vacant(const struct wp_page *page)
         return false;
     }
     if (page->state == WP_PAGE_UNANSWERED) {
-        return page->head.rules->goes_onward && !page->chain.is_vacant;
+        return page->head.rules->reroutes && !page->chain.is_vacant;
     }
     /* A person's message to a role stays with the first who is queued it. */
-    return wp_page_is_stat(page) || page->head.from_system || wp_page_is_unplaced(page);
+    return wp_page_is_stat(page) || page->head.from_system || wp_page_not_yet_queued(page);
 }
 
 static bool misses_shards(const struct wp_page *page)
@@ -381,7 +381,7 @@ static bool misses_shards(const struct wp_page *page)
 static bool is_vacant(const struct wp_page *page)
 {
     if (!can_be_vacant(page) ||
-        (misses_shards(page) && (wp_page_is_stat(page) || page->target->has_holder))) {
+        (misses_shards(page) && (wp_page_is_stat(page) || page->addressing->has_holder))) {
         return false;
     }
     bool delivery_may_count = page->chain.cover_count == 0 && !wp_page_has(page, WP_STEP_FOR_PEOPLE) &&
@@ -399,7 +399,7 @@ static enum wp_page_trigger trigger_next(const struct wp_page *page, uint64_t *r
     uint64_t deadline_ms = UINT64_MAX;
     /* Below STAT, a role's message is reported as delayed, and then waits for the shard that may yet queue
      * it. */
-    bool awaits_shard = wp_page_has(page, WP_STEP_DELAYED) && wp_page_is_unplaced(page);
+    bool awaits_shard = wp_page_has(page, WP_STEP_DELAYED) && wp_page_not_yet_queued(page);
     if (timer->escalate_ms && !awaits_shard) {
         deadline_ms = timer->escalate_ms;
     }
@@ -411,7 +411,7 @@ static enum wp_page_trigger trigger_next(const struct wp_page *page, uint64_t *r
         uint64_t vacant_ms = timer->started_ms;
         bool has_copies = wp_page_has(page, WP_STEP_ACCEPTED) || wp_page_has(page, WP_STEP_JOINED);
         if (page->chain.cover_count == 0 && has_copies) {
-            vacant_ms += page->target->gather_ms;
+            vacant_ms += page->addressing->gather_ms;
         }
         if (misses_shards(page)) {
             vacant_ms = timer->started_ms + JOIN_WAIT_MS;
@@ -444,7 +444,7 @@ uint64_t wp_page_delay_due_ms(const struct wp_page *page)
     }
     const struct wp_party *party = wp_party_find(&page->parties, page->head.address);
     bool is_lost = party->expired || (party->refusal && party->refusal != WP_E_STALE_DEVICES);
-    if (is_lost || page->head.is_unrouted || (wp_page_has_no_copy(page) && !page->target->has_holder)) {
+    if (is_lost || page->head.is_unrouted || (wp_page_has_no_copy(page) && !page->addressing->has_holder)) {
         return UINT64_MAX;
     }
     if (timer->since_ms) {

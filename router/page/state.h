@@ -11,11 +11,11 @@
 #define WP_ROUTER_PAGE_STATE_H
 
 #include "proto/uuid.h"
+#include "router/page/addressing.h"
 #include "router/page/chain.h"
 #include "router/page/lifecycle.h"
 #include "router/page/party.h"
 #include "router/page/rules.h"
-#include "router/page/target.h"
 
 #define WP_NOTICE_LIFE_MS UINT64_C(43200000)
 
@@ -31,7 +31,7 @@ struct wp_page_head {
     Wp__Lane lane;
     bool is_resend;
     bool resendable; /* A device encrypted it, and can do so again. */
-    /* These need a rule set that goes onward. */
+    /* These need a rule set that reroutes. */
     bool from_system;    /* An integration sent it. */
     bool skips_fallback; /* The operator's. */
     bool is_unrouted;    /* It never goes to its address, nor to the covers of that. */
@@ -58,7 +58,7 @@ struct wp_page_timer {
 
 struct wp_page {
     struct wp_page_head head;
-    const struct wp_page_target *target; /* Of its address. */
+    const struct wp_page_addressing *addressing; /* Of its address. */
     bool is_home, has_outcome;
     bool was_passed_on; /* Below STAT: a person of a later round has it. */
     enum wp_page_state state;
@@ -121,28 +121,28 @@ static inline uint64_t wp_page_prior_wait_ms(const struct wp_page *page)
 }
 
 /* Whether it goes to the sender's further choices and the fallback, if it reaches nobody. */
-static inline bool wp_page_goes_onward(const struct wp_page *page)
+static inline bool wp_page_can_reroute(const struct wp_page *page)
 {
-    return page->head.rules->goes_onward && (wp_page_is_stat(page) || page->head.from_system);
+    return page->head.rules->reroutes && (wp_page_is_stat(page) || page->head.from_system);
 }
 
 /* Whether anybody follows if it reaches nobody. A person's urgent message is only reported to that person. */
 static inline bool wp_page_has_chain(const struct wp_page *page)
 {
-    return wp_page_is_stat(page) || page->target->has_holder || page->head.from_system;
+    return wp_page_is_stat(page) || page->addressing->has_holder || page->head.from_system;
 }
 
 /* Whether a page below STAT is open until a device has it. Otherwise, it ends as soon as it is queued. */
 static inline bool wp_page_awaits_delivery(const struct wp_page *page)
 {
-    return page->head.rules->goes_onward && !wp_page_is_stat(page) &&
+    return page->head.rules->reroutes && !wp_page_is_stat(page) &&
            (page->head.from_system || page->head.lane == WP__LANE__URGENT);
 }
 
 /* Whether it is a role's message that nobody has been queued, so that its sender is yet to get a receipt. */
-static inline bool wp_page_is_unplaced(const struct wp_page *page)
+static inline bool wp_page_not_yet_queued(const struct wp_page *page)
 {
-    return page->target->has_holder && !page->head.is_unrouted &&
+    return page->addressing->has_holder && !page->head.is_unrouted &&
            !(wp_page_awaits_delivery(page) && page->chain.was_queued) &&
            !wp_party_find(&page->parties, page->head.address)->refusal;
 }

@@ -93,7 +93,7 @@ enum wp_recall_reason { WP_RECALL_PERSON, WP_RECALL_CANCELLED, WP_RECALL_REPLACE
 /* The most that anybody in a round can do with a STAT. */
 enum wp_ability { WP_CAN_NOTHING, WP_CAN_RECEIVE, WP_CAN_ANSWER, WP_ABILITY_COUNT };
 
-/* Why an address has a round. A rule set that does not go onward stores only the first. */
+/* Why an address has a round. A rule set that does not reroute stores only the first. */
 enum wp_cover_kind {
     WP_COVER_NAMED,
     WP_COVER_CHOICE,

@@ -24,11 +24,11 @@ static bool is_untried(const struct wp_page *page, const char *cover)
 }
 
 static struct wp_page_successor first_untried(
-    const struct wp_page *page, const struct wp_page_nominee *nominees, size_t count, enum wp_cover_kind kind)
+    const struct wp_page *page, const struct wp_page_target *targets, size_t count, enum wp_cover_kind kind)
 {
     for (size_t i = 0; i < count; i++) {
-        if (is_untried(page, nominees[i].address)) {
-            return (struct wp_page_successor){nominees[i], kind};
+        if (is_untried(page, targets[i].address)) {
+            return (struct wp_page_successor){targets[i], kind};
         }
     }
     return nobody;
@@ -55,7 +55,7 @@ static struct wp_page_successor named_choose(const struct wp_page_run *run)
     if (chain->stage != WP_COVER_NAMED || page->head.is_unrouted) {
         return nobody;
     }
-    if (page->target->has_holder) {
+    if (page->addressing->has_holder) {
         return planned_choose(chain);
     }
     if (!wp_page_is_stat(page) || chain->cover_count >= WP_COVER_STEPS_MAX + chain->skipped ||
@@ -63,28 +63,28 @@ static struct wp_page_successor named_choose(const struct wp_page_run *run)
         return nobody;
     }
     const struct wp_page_covers own = run->world->view->covers(run->world->context, page->head.address);
-    const struct wp_page_nominee candidates[] = {chain->next, own.chosen, own.standing};
+    const struct wp_page_target candidates[] = {chain->next, own.chosen, own.standing};
     return first_untried(page, candidates, sizeof candidates / sizeof candidates[0], WP_COVER_NAMED);
 }
 
 static struct wp_page_successor fallback_choose(const struct wp_page_run *run)
 {
-    if (!wp_page_goes_onward(run->page) || run->page->head.skips_fallback || WP_BUG_IS(FALLBACK_SKIPPED)) {
+    if (!wp_page_can_reroute(run->page) || run->page->head.skips_fallback || WP_BUG_IS(FALLBACK_SKIPPED)) {
         return nobody;
     }
     return first_untried(run->page, &run->world->fallback, 1, WP_COVER_FALLBACK);
 }
 
-static struct wp_page_successor onward_choose(const struct wp_page_run *run, enum wp_page_trigger trigger)
+static struct wp_page_successor reroute_choose(const struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     const struct wp_page *page = run->page;
-    if (!wp_page_goes_onward(page) ||
+    if (!wp_page_can_reroute(page) ||
         (wp_page_is_stat(page) && (trigger != WP_WHEN_VACANCY || page->first_reached))) {
         return nobody;
     }
     struct wp_page_successor choice =
         first_untried(page, page->chain.choices, page->chain.choice_count, WP_COVER_CHOICE);
-    if (choice.nominee.address) {
+    if (choice.target.address) {
         return choice;
     }
     return fallback_choose(run);
@@ -92,7 +92,7 @@ static struct wp_page_successor onward_choose(const struct wp_page_run *run, enu
 
 static struct wp_page_successor last_resort_choose(const struct wp_page_run *run)
 {
-    const struct wp_page_nominee last_resort = {run->world->last_resort, run->world->now_ms};
+    const struct wp_page_target last_resort = {run->world->last_resort, run->world->now_ms};
     if (WP_BUG_IS(LAST_RESORT_SKIPPED) && run->page->chain.cover_count > 0) {
         return nobody;
     }
@@ -123,29 +123,29 @@ bool wp_page_is_load_test(const struct wp_page_run *run)
     if (!mark_find(head->address) || !head->rules->ends_with_last_resort) {
         return false;
     }
-    const char *cover = named_choose(run).nominee.address;
+    const char *cover = named_choose(run).target.address;
     if (cover) {
         return strcmp(cover, WP_COVER_LOAD_TEST) == 0;
     }
-    return head->rules->goes_onward && wp_page_within_load_test(head);
+    return head->rules->reroutes && wp_page_within_load_test(head);
 }
 
 struct wp_page_successor wp_page_successor_choose(const struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     struct wp_page_successor next = nobody;
-    if ((trigger != WP_WHEN_EVICTION || run->page->head.rules->goes_onward) && wp_page_is_load_test(run)) {
+    if ((trigger != WP_WHEN_EVICTION || run->page->head.rules->reroutes) && wp_page_is_load_test(run)) {
         return nobody;
     }
     if (trigger != WP_WHEN_EVICTION && run->page->state != WP_PAGE_UNANSWERED) {
         next = named_choose(run);
-        if (!next.nominee.address) {
-            next = onward_choose(run, trigger);
+        if (!next.target.address) {
+            next = reroute_choose(run, trigger);
         }
     }
-    if (!next.nominee.address) {
+    if (!next.target.address) {
         next = last_resort_choose(run);
     }
-    if (!next.nominee.address && (!run->world->last_resort[0] || trigger == WP_WHEN_VACANCY)) {
+    if (!next.target.address && (!run->world->last_resort[0] || trigger == WP_WHEN_VACANCY)) {
         next = fallback_choose(run);
     }
     return next;

@@ -5,7 +5,7 @@
 #include "router/page/run.h"
 
 struct wp_page_successor {
-    struct wp_page_nominee nominee; /* Its address is NULL if there is nobody. */
+    struct wp_page_target target; /* Its address is NULL if there is nobody. */
     enum wp_cover_kind kind;
 };
 

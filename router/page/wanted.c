@@ -23,7 +23,7 @@ enum text_evidence { TEXT_NONE, TEXT_SENT, TEXT_STORED };
 static bool takes_requests(const struct wp_page *page)
 {
     bool is_to_group =
-        page->target->has_members && wp_group_id_valid(wp_address_parse(page->head.address).name);
+        page->addressing->has_members && wp_group_id_valid(wp_address_parse(page->head.address).name);
     return page->head.rules->asks_readers && wp_page_is_stat(page) && wp_page_open(page->state) &&
            !is_to_group;
 }
@@ -49,7 +49,7 @@ static bool has_copy(const struct wp_page *page, const struct wp_party *party, u
 {
     const struct wp_party_contact *copy =
         wp_party_contact_find(&page->parties, party->name, WP_CONTACT_RECIPIENT);
-    return copy && copy->time_ms > since_ms && !page->target->has_holder && !party->refusal &&
+    return copy && copy->time_ms > since_ms && !page->addressing->has_holder && !party->refusal &&
            !party->expired;
 }
 
@@ -95,7 +95,8 @@ static int text_request(
     }
     const struct wp_party *party = wp_party_find(parties, person);
     const struct wp_party_contact *notice = notice_find(parties, person);
-    if (!notice && is_unopened && page->target->has_holder) { /* With a part, it counted as the message. */
+    if (!notice && is_unopened &&
+        page->addressing->has_holder) { /* With a part, it counted as the message. */
         notice = wp_party_contact_find(parties, person, WP_CONTACT_RECIPIENT);
     }
     const struct wp_page_user user = wp_page_user_find(run, person);
@@ -116,7 +117,7 @@ static int text_request(
         return WP_OK;
     }
     if (page->is_home) {
-        return wp_page_request_take(run, request);
+        return wp_page_request_handle(run, request);
     }
     return wp_page_share(run, request);
 }
@@ -126,7 +127,7 @@ int wp_page_text_request(struct wp_page_run *run, const char *person, const char
     return text_request(run, person, answered_on, false);
 }
 
-int wp_page_unopened_take(struct wp_page_run *run, const char *person)
+int wp_page_unopened_handle(struct wp_page_run *run, const char *person)
 {
     return text_request(run, person, NULL, true);
 }
@@ -199,7 +200,7 @@ static int peers_ask(struct wp_page_run *run, struct wp_step request)
     return WP_OK;
 }
 
-int wp_page_request_take(struct wp_page_run *run, struct wp_step request)
+int wp_page_request_handle(struct wp_page_run *run, struct wp_step request)
 {
     const struct wp_page *page = run->page;
     if (!takes_requests(page) || (page->is_home && !is_within_limit(&page->parties, &request))) {

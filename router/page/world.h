@@ -34,7 +34,7 @@ static inline char *const *wp_page_people_names(const struct wp_page_people *peo
 }
 
 /* An address that somebody has named. Whoever took over the name later is not meant. */
-struct wp_page_nominee {
+struct wp_page_target {
     const char *address; /* Empty: nobody. */
     uint64_t named_ms;
 };
@@ -77,9 +77,9 @@ struct wp_page_team {
 };
 
 struct wp_page_covers {
-    struct wp_page_nominee chosen;    /* By the person, when going off duty. */
-    struct wp_page_nominee standing;  /* By an operator. */
-    struct wp_page_nominee in_effect; /* The first of the two who has not left. */
+    struct wp_page_target chosen;    /* By the person, when going off duty. */
+    struct wp_page_target standing;  /* By an operator. */
+    struct wp_page_target in_effect; /* The first of the two who has not left. */
 };
 
 struct wp_page_view {
@@ -104,7 +104,7 @@ struct wp_page_world {
     uint32_t shard, shard_count;
     uint32_t deadline_s;     /* For new pages; 0: none. */
     const char *last_resort; /* Empty: none. */
-    struct wp_page_nominee fallback;
+    struct wp_page_target fallback;
     uint32_t urgent_deadline_s; /* For new pages; 0: none. */
     uint64_t ring_ms;           /* How long an overdue STAT follows its team or role; 0: without end. */
     bool has_original;          /* The page is a resend, and the page that it repeats is on this shard. */

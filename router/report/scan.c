@@ -67,7 +67,7 @@ static Wp__StatSummary summary_of(const struct wp_trace *trace)
     stat.sender = wp_lend_text(head->sender);
     stat.address = wp_lend_text(head->address);
     stat.from_system = head->from_system;
-    if (!head->rules->goes_onward) { /* Feature level 3 knows only that no device encrypted it. */
+    if (!head->rules->reroutes) { /* Feature level 3 knows only that no device encrypted it. */
         stat.from_system = head->rules->follows_people && !head->resendable;
     }
     stat.accepted_ms = wp_page_accepted_ms(&trace->page);

@@ -392,7 +392,7 @@ static void phone_remove(struct world *world, uint32_t person, int error)
                 world, scenario->head.sender, WP__RECEIPT_STATE__RESEND, person_names[person], WP_OK);
         }
     }
-    world->queued[person] &= HAS_NOTICE | HAS_ONWARD;
+    world->queued[person] &= HAS_NOTICE | HAS_REROUTE;
     world->stored[person] = world->earlier.stored[person] = world->earlier.queued[person] = 0;
 }
 

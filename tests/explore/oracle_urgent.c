@@ -6,7 +6,7 @@
 #include "tests/explore/oracle.h"
 
 /* A person can see to the page with its text, or with a notice that says that it has reached nobody. */
-#define USEFUL (HAS_TEXT | HAS_ONWARD)
+#define USEFUL (HAS_TEXT | HAS_REROUTE)
 
 static unsigned having(const uint8_t contents[PEOPLE], unsigned content)
 {
@@ -21,7 +21,7 @@ static void urgent_observe(struct world *world)
 {
     world->history.readers |= having(world->stored, USEFUL);
     world->history.told |= having(world->stored, USEFUL | HAS_CORRECTION);
-    world->history.was_passed_on |= having(world->stored, HAS_ONWARD) != 0;
+    world->history.was_passed_on |= having(world->stored, HAS_REROUTE) != 0;
     world->history.steady &= having(world->queued, USEFUL) | having(world->stored, USEFUL);
 }
 
@@ -109,7 +109,7 @@ static void urgent_at_rest(struct world *world, bool waits, bool resends)
         return;
     }
     require(waits || history->rounds + 1U == ROUNDS, "nobody has it, and it stands still");
-    require(waits || history->rounds + 1U < ROUNDS || having(world->queued, HAS_ONWARD) ||
+    require(waits || history->rounds + 1U < ROUNDS || having(world->queued, HAS_REROUTE) ||
                 world->left & BIT(DESK) || world->now_ms > history->round_ms,
         "it is given up before the last resort has been told");
     require(waits || history->final_rounds, "the sender gets no final receipt");

@@ -51,7 +51,7 @@ static struct wp_page_effects effects;
 static struct {
     struct world *world;
     uint32_t shard;
-    bool notice_has_text, notice_is_onward, notice_corrects, in_review, has_sent;
+    bool notice_has_text, notice_is_reroute, notice_corrects, in_review, has_sent;
     uint32_t review_count;
     const char *reviews[REVIEWS_MAX];
     bool is_earlier; /* The two pages have changed places in the world. */
@@ -279,8 +279,8 @@ static void notice_queue(enum person person, bool as_message)
     } else if (with_text) {
         content |= HAS_NOTICE_TEXT;
     }
-    if (entry.notice_is_onward) {
-        content |= HAS_ONWARD;
+    if (entry.notice_is_reroute) {
+        content |= HAS_REROUTE;
     }
     world->queued[person] |= content;
     if (entry.is_earlier) {
@@ -292,7 +292,7 @@ static void notice_queue(enum person person, bool as_message)
 
 static void notice_open(const struct wp_page_people *people, enum wp_notice_reason reason)
 {
-    entry.notice_is_onward = reason == WP_NOTICE_OVERDUE && scenario->head.lane != WP__LANE__STAT;
+    entry.notice_is_reroute = reason == WP_NOTICE_OVERDUE && scenario->head.lane != WP__LANE__STAT;
     entry.notice_corrects = reason == WP_NOTICE_REPLACED && scenario->head.lane != WP__LANE__STAT;
     entry.notice_has_text = false;
     for (size_t i = 0; i < people->count; i++) {

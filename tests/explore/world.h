@@ -23,7 +23,7 @@ enum content {
     HAS_MESSAGE = 1,
     HAS_NOTICE = 2,
     HAS_NOTICE_TEXT = 4,
-    HAS_ONWARD = 8,      /* The notice says that the page has reached nobody. */
+    HAS_REROUTE = 8,     /* The notice says that the page has reached nobody. */
     HAS_CORRECTION = 16, /* Below STAT, the notice has the text, in place of one that they were given. */
     HAS_TEXT = HAS_MESSAGE | HAS_NOTICE_TEXT
 };

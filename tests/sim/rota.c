@@ -24,7 +24,7 @@
 #define ROLES 2U
 #define TARGETS 4U /* The roles, then the ward's teams. */
 #define MESSAGES_MAX 1024U
-#define ONWARD_MAX 4U /* A choice, the fallback, the last resort, and the fallback in its place. */
+#define REROUTES_MAX 4U /* A choice, the fallback, the last resort, and the fallback in its place. */
 #define URGENT_DEADLINE_MS 2000U
 #define KEYS_MAX 512U
 #define REPLACEMENT_HELD_MS 60000U /* It keeps its text for the readers of the pages before it. */
@@ -38,7 +38,7 @@ struct sent {
         char address[WP_ADDRESS_SIZE];
         uint64_t delay_ms;
         bool is_optional;
-    } steps[WP_ROLE_STEPS_MAX + ONWARD_MAX];
+    } steps[WP_ROLE_STEPS_MAX + REROUTES_MAX];
     uint64_t accepted_us, accepted_ms, round_ms, created_ms;
     uint32_t rounds;
     uint64_t since_ms, delays_ms; /* When a page that it replaces began (0: none), and the delays so far. */
@@ -286,17 +286,17 @@ static void steps_expect(const struct wp_machine *machine, struct sent *sent, co
         step_add(sent, step->address, step->delay_s ? step->delay_s : deadline_s, false);
     }
     bool has_fallback = machine->level >= 4 && !header->skips_fallback;
-    if (header->n_onward > 0) {
-        step_add(sent, header->onward[0]->address, deadline_s, true);
+    if (header->n_reroutes > 0) {
+        step_add(sent, header->reroutes[0]->address, deadline_s, true);
     }
     if (has_fallback) {
         step_add(sent, sim_ward_fallback(), deadline_s, true);
     }
     if (sim_cluster.has_last_resort) {
         step_add(sent, SIM_WARD_DESK, deadline_s, false);
-    } else if (header->n_onward >
+    } else if (header->n_reroutes >
                0) { /* A STAT may have skipped it for a fallback where nobody can answer. */
-        step_add(sent, header->onward[0]->address, deadline_s, true);
+        step_add(sent, header->reroutes[0]->address, deadline_s, true);
     }
     if (has_fallback) {
         step_add(sent, sim_ward_fallback(), deadline_s, true);
@@ -463,7 +463,7 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
         sim_ward_key_fill(&head);
         turn_note(&head, step->name);
     }
-    if (rota.present && step->kind == WP_STEP_COVER && trace->page.target->has_members) {
+    if (rota.present && step->kind == WP_STEP_COVER && trace->page.addressing->has_members) {
         team_round_note(machine, &trace->page);
     }
     if (sent && (step->kind == WP_STEP_DECLINED || step->kind == WP_STEP_NOTICE_ACKNOWLEDGED)) {

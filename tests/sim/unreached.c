@@ -69,7 +69,7 @@ void sim_unreached_send(const Wp__Header *header)
         .to_team = header->to_team,
         .to_role = header->to_role,
         .skips_fallback = header->skips_fallback,
-        .has_choice = header->n_onward > 0,
+        .has_choice = header->n_reroutes > 0,
         .has_key = header->alert.len > 0,
         .from_person = header->sealing == WP__SEALING__DEVICE,
         .is_plain = header->sealing == WP__SEALING__PLAIN,
@@ -307,7 +307,7 @@ static uint32_t owners_missed(const struct page *page)
     return owners & ~sight->holders;
 }
 
-/* Whether a phone of its recipients has its text. If that came late, the page must also have gone onward,
+/* Whether a phone of its recipients has its text. If that came late, the page must also have been rerouted,
  * unless there were nurses to try first. */
 static bool has_arrived(const struct page *page)
 {

@@ -838,8 +838,8 @@ static void path_choose(struct copies *page)
         page->choice.address = ward.users[sim_random(SIM_WARD_NURSES)].name;
         page->choice.named_ms = sim_wall_ms();
         page->choices = &page->choice;
-        page->header.onward = &page->choices;
-        page->header.n_onward = 1;
+        page->header.reroutes = &page->choices;
+        page->header.n_reroutes = 1;
     }
 }
 

@@ -41,7 +41,7 @@ struct signal {
     const uint8_t *key;
     struct wp_alert_page page, later;
     uint64_t order, since_ms, time_s, seen_s, condition;
-    uint32_t gravity;
+    uint32_t rank;
     bool overdue, lacks_text, for_people, capable, urgent, owners;
     bool stays; /* With REPLACE, in the field `owners`: the page only passes on its readers and owners. */
     char **readers;
@@ -60,7 +60,7 @@ static int signal_send(struct wp_machine *machine, uint32_t shard, const struct 
     alert.time_s = signal->time_s;
     alert.seen_s = signal->seen_s;
     alert.condition = signal->condition;
-    alert.gravity = signal->gravity;
+    alert.rank = signal->rank;
     alert.overdue = signal->overdue;
     alert.lacks_text = signal->lacks_text;
     alert.for_people = signal->for_people;
@@ -87,29 +87,30 @@ static uint32_t home_of(const struct wp_machine *machine, const struct signal *s
     return wp_machine_home_of(machine, wp_address_parse(signal->page.address));
 }
 
-/* Calls `take` at once if the signal is for this shard. */
-static int to_shard(struct wp_machine *machine, uint32_t shard, const struct signal *signal, signal_fn *take)
+/* Calls `handle` at once if the signal is for this shard. */
+static int to_shard(
+    struct wp_machine *machine, uint32_t shard, const struct signal *signal, signal_fn *handle)
 {
     if (shard == machine->shard) {
-        return take(machine, signal);
+        return handle(machine, signal);
     }
     return signal_send(machine, shard, signal);
 }
 
-static int to_home(struct wp_machine *machine, const struct signal *signal, signal_fn *take)
+static int to_home(struct wp_machine *machine, const struct signal *signal, signal_fn *handle)
 {
-    return to_shard(machine, home_of(machine, signal), signal, take);
+    return to_shard(machine, home_of(machine, signal), signal, handle);
 }
 
-static int to_sender(struct wp_machine *machine, const struct signal *signal, signal_fn *take)
+static int to_sender(struct wp_machine *machine, const struct signal *signal, signal_fn *handle)
 {
-    return to_shard(machine, wp_machine_shard_of(machine, wp_text_slice(signal->sender)), signal, take);
+    return to_shard(machine, wp_machine_shard_of(machine, wp_text_slice(signal->sender)), signal, handle);
 }
 
-static int to_later(struct wp_machine *machine, const struct signal *signal, signal_fn *take)
+static int to_later(struct wp_machine *machine, const struct signal *signal, signal_fn *handle)
 {
     return to_shard(
-        machine, wp_machine_home_of(machine, wp_address_parse(signal->later.address)), signal, take);
+        machine, wp_machine_home_of(machine, wp_address_parse(signal->later.address)), signal, handle);
 }
 
 static struct wp_trace *trace_of(
@@ -129,7 +130,8 @@ static bool is_same(const struct wp_alert_page *page, const struct wp_alert_page
 static bool lacks_text(const struct wp_trace *trace)
 {
     const struct wp_page *page = &trace->page;
-    return page->head.alert_order && !trace->held && (wp_page_has_no_copy(page) || page->target->has_holder);
+    return page->head.alert_order && !trace->held &&
+           (wp_page_has_no_copy(page) || page->addressing->has_holder);
 }
 
 /* At its home: the attempt of the trace's page in this lane, if that has been accepted; or NULL. */
@@ -195,7 +197,7 @@ static int end_apply(struct wp_machine *machine, struct wp_trace *trace, const s
 }
 
 /* At the home of the newest page. */
-static int inherit_take(struct wp_machine *machine, const struct signal *signal)
+static int inherit_handle(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
@@ -206,17 +208,17 @@ static int inherit_take(struct wp_machine *machine, const struct signal *signal)
 }
 
 /* At the sender's shard. */
-static int unanswered_take(struct wp_machine *machine, const struct signal *signal)
+static int unanswered_handle(struct wp_machine *machine, const struct signal *signal)
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || wp_alert_precedes(signal->order, alert->cancel_order) ||
         (signal->urgent && alert->page.lane == WP__LANE__STAT) || WP_BUG_IS(REPLACEMENT_RESTARTS_WAIT)) {
         return WP_OK;
     }
-    struct signal onward = *signal;
-    onward.kind = SIGNAL(INHERIT);
-    onward.page = alert->page;
-    return to_home(machine, &onward, inherit_take);
+    struct signal relayed = *signal;
+    relayed.kind = SIGNAL(INHERIT);
+    relayed.page = alert->page;
+    return to_home(machine, &relayed, inherit_handle);
 }
 
 /* Passes on the readers and owners of a page from before feature level 4. Such a page does not know its key,
@@ -238,7 +240,7 @@ static int old_readers_pass(struct wp_machine *machine, struct wp_trace *trace, 
 }
 
 /* At the home of a page that is cancelled or replaced, or after old_readers_pass at another of its shards. */
-static int end_take(struct wp_machine *machine, const struct signal *signal)
+static int end_handle(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
@@ -274,7 +276,7 @@ static int end_take(struct wp_machine *machine, const struct signal *signal)
     if (!unanswered) {
         return WP_OK;
     }
-    return to_sender(machine, &report, unanswered_take);
+    return to_sender(machine, &report, unanswered_handle);
 }
 
 /* Tells the home of one of a key's pages, if there is such a page, that it is cancelled or replaced. */
@@ -289,11 +291,11 @@ static int end_send(struct wp_machine *machine, Wp__AlertSignal__Kind kind, cons
     if (!page->address[0]) {
         return WP_OK;
     }
-    return to_home(machine, &end, end_take);
+    return to_home(machine, &end, end_handle);
 }
 
 /* At the home of a superseded STAT. */
-static int taken_over_take(struct wp_machine *machine, const struct signal *signal)
+static int taken_over_handle(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
@@ -303,10 +305,10 @@ static int taken_over_take(struct wp_machine *machine, const struct signal *sign
         machine, trace, &(struct wp_page_event){WP_ON_TAKEN_OVER, .inherit.overdue = signal->overdue});
 }
 
-static signal_fn hand_over_take, readers_take;
+static signal_fn hand_over_handle, readers_handle;
 
 /* At the home of the later STAT. */
-static int take_over_take(struct wp_machine *machine, const struct signal *signal)
+static int take_over_handle(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
     const struct wp_page_event event = {
@@ -318,10 +320,10 @@ static int take_over_take(struct wp_machine *machine, const struct signal *signa
     struct signal reply = *signal;
     if (!confirmed) {
         reply.kind = SIGNAL(HAND_OVER);
-        return to_sender(machine, &reply, hand_over_take);
+        return to_sender(machine, &reply, hand_over_handle);
     }
     reply.kind = SIGNAL(TAKEN_OVER);
-    return to_home(machine, &reply, taken_over_take);
+    return to_home(machine, &reply, taken_over_handle);
 }
 
 /* The STAT that is to take over from the signal's page, or NULL. Neither is asked twice. */
@@ -340,7 +342,7 @@ static const struct wp_alert_page *later_stat(const struct wp_alert_key *alert, 
 }
 
 /* At the sender's shard. */
-static int hand_over_take(struct wp_machine *machine, const struct signal *signal)
+static int hand_over_handle(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || is_same(&alert->page, &signal->page) || is_same(&alert->open_stat, &signal->page)) {
@@ -352,13 +354,13 @@ static int hand_over_take(struct wp_machine *machine, const struct signal *signa
     }
     const struct wp_alert_page *later = later_stat(alert, signal);
     if (later) {
-        struct signal onward = *signal;
-        onward.kind = SIGNAL(TAKE_OVER);
-        onward.later = *later;
+        struct signal relayed = *signal;
+        relayed.kind = SIGNAL(TAKE_OVER);
+        relayed.later = *later;
         if (WP_BUG_IS(REPLACEMENT_RESTARTS_WAIT)) {
-            onward.since_ms = UINT64_MAX;
+            relayed.since_ms = UINT64_MAX;
         }
-        return to_later(machine, &onward, take_over_take);
+        return to_later(machine, &relayed, take_over_handle);
     }
     /* Of two with one order, neither would give way. */
     if (alert->open_stat_order == signal->order) {
@@ -376,7 +378,7 @@ static int hand_over_take(struct wp_machine *machine, const struct signal *signa
 }
 
 /* At the home of the later page. */
-static int add_readers_take(struct wp_machine *machine, const struct signal *signal)
+static int add_readers_handle(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
     struct wp_page_event event = {
@@ -394,27 +396,27 @@ static int add_readers_take(struct wp_machine *machine, const struct signal *sig
     }
     struct signal back = *signal;
     back.kind = SIGNAL(READERS);
-    return to_sender(machine, &back, readers_take);
+    return to_sender(machine, &back, readers_handle);
 }
 
 /* At the sender's shard. */
-static int readers_take(struct wp_machine *machine, const struct signal *signal)
+static int readers_handle(struct wp_machine *machine, const struct signal *signal)
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || is_same(&alert->page, &signal->later) ||
         wp_alert_precedes(signal->order, alert->cancel_order) || signal->order < alert->began_order) {
         return WP_OK;
     }
-    struct signal onward = *signal;
-    onward.kind = SIGNAL(ADD_READERS);
-    onward.later = alert->page;
-    return to_later(machine, &onward, add_readers_take);
+    struct signal relayed = *signal;
+    relayed.kind = SIGNAL(ADD_READERS);
+    relayed.later = alert->page;
+    return to_later(machine, &relayed, add_readers_handle);
 }
 
 static int readers_flush(struct wp_machine *machine, struct signal *signal)
 {
     if (signal->reader_count > 0) {
-        WP_TRY(to_sender(machine, signal, readers_take));
+        WP_TRY(to_sender(machine, signal, readers_handle));
     }
     signal->reader_count = 0;
     return WP_OK;
@@ -472,7 +474,7 @@ static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over
         signal.lacks_text = lacks_text(item->trace);
         signal.for_people = wp_page_goes_to_people(page);
         signal.capable = wp_page_has(page, WP_STEP_CAPABLE);
-        return to_sender(machine, &signal, hand_over_take);
+        return to_sender(machine, &signal, hand_over_handle);
     }
     signal.kind = SIGNAL(READERS);
     signal.readers = (char **)calloc(page->parties.contact_count + page->parties.count, sizeof(char *));
@@ -524,7 +526,7 @@ static bool begins_again(const struct wp_alert_key *alert, const struct signal *
 static bool may_be_late(const struct wp_alert_key *alert, const struct signal *signal)
 {
     return alert->page.address[0] && !alert->condition && !alert->page_time_s && !alert->began_s &&
-           signal->condition && signal->seen_s && signal->gravity % wp_alert_gravity(1, 0) == 0;
+           signal->condition && signal->seen_s && signal->rank % wp_alert_rank(1, 0) == 0;
 }
 
 /* Makes the signal's page the newest of an unsaved key. */
@@ -544,7 +546,7 @@ static void page_set(
         alert->replaced_ms = machine->time_ms;
         alert->page_time_s = MAX(signal->time_s, signal->seen_s);
         alert->condition = signal->condition;
-        alert->gravity = signal->gravity;
+        alert->rank = signal->rank;
     }
     if (signal->page.lane == WP__LANE__STAT || is_other) {
         alert->open_stat = (struct wp_alert_page){0};
@@ -593,7 +595,7 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
         if (has_page) {
             end.kind = SIGNAL(REPLACE);
         }
-        return to_home(machine, &end, end_take);
+        return to_home(machine, &end, end_handle);
     }
     bool is_older = has_page && stated_s && stated_s < was.page_time_s;
     /* If a later page is announced, the time may be that one's, and it replaces this page anyway. */
@@ -627,11 +629,11 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     end.page = was.page;
     end.order = was.page_order;
     end.stays = stays;
-    return to_home(machine, &end, end_take);
+    return to_home(machine, &end, end_handle);
 }
 
 /* At the page's home, from every shard that has accepted a copy. */
-static int page_take(struct wp_machine *machine, const struct signal *signal)
+static int page_handle(struct wp_machine *machine, const struct signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
@@ -689,30 +691,30 @@ int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header)
     if (machine->level >= 4) {
         signal.seen_s = header->alert_seen_s;
         signal.condition = header->alert_condition;
-        signal.gravity = wp_alert_gravity(header->lane - header->lanes_raised, header->alert_severity);
+        signal.rank = wp_alert_rank(header->lane - header->lanes_raised, header->alert_severity);
     }
     if (!trace->page.is_home) {
         WP_TRY(wp_trace_note(machine, trace, (struct wp_step){.kind = WP_STEP_ALERT}));
     }
-    return to_home(machine, &signal, page_take);
+    return to_home(machine, &signal, page_handle);
 }
 
-int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *signal)
+int wp_alert_signal_handle(struct wp_machine *machine, const Wp__TraceSignal *signal)
 {
-    static signal_fn *const takers[] = {[SIGNAL(PAGE)] = page_take,
-        [SIGNAL(CANCEL)] = end_take,
-        [SIGNAL(REPLACE)] = end_take,
-        [SIGNAL(UNANSWERED)] = unanswered_take,
-        [SIGNAL(INHERIT)] = inherit_take,
-        [SIGNAL(HAND_OVER)] = hand_over_take,
-        [SIGNAL(TAKE_OVER)] = take_over_take,
-        [SIGNAL(TAKEN_OVER)] = taken_over_take,
-        [SIGNAL(READERS)] = readers_take,
-        [SIGNAL(ADD_READERS)] = add_readers_take};
+    static signal_fn *const handlers[] = {[SIGNAL(PAGE)] = page_handle,
+        [SIGNAL(CANCEL)] = end_handle,
+        [SIGNAL(REPLACE)] = end_handle,
+        [SIGNAL(UNANSWERED)] = unanswered_handle,
+        [SIGNAL(INHERIT)] = inherit_handle,
+        [SIGNAL(HAND_OVER)] = hand_over_handle,
+        [SIGNAL(TAKE_OVER)] = take_over_handle,
+        [SIGNAL(TAKEN_OVER)] = taken_over_handle,
+        [SIGNAL(READERS)] = readers_handle,
+        [SIGNAL(ADD_READERS)] = add_readers_handle};
     const Wp__AlertSignal *alert = signal->alert;
     struct wp_page_head head;
     if (machine->level < 3 || !wp_page_head_decode(signal->head, &head) || alert->key.len != WP_ALERT_SIZE ||
-        (size_t)alert->kind >= sizeof takers / sizeof takers[0]) {
+        (size_t)alert->kind >= sizeof handlers / sizeof handlers[0]) {
         return WP_OK;
     }
     struct signal taken = {.kind = alert->kind,
@@ -724,7 +726,7 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
         .time_s = alert->time_s,
         .seen_s = alert->seen_s,
         .condition = alert->condition,
-        .gravity = alert->gravity,
+        .rank = alert->rank,
         .overdue = alert->overdue,
         .lacks_text = alert->lacks_text,
         .for_people = alert->for_people,
@@ -742,12 +744,13 @@ int wp_alert_signal_take(struct wp_machine *machine, const Wp__TraceSignal *sign
         taken.order = MIN(taken.order, wp_retime_order(machine, taken.order));
         return page_register(machine, &taken); /* It comes from the home. */
     }
-    return takers[taken.kind](machine, &taken);
+    return handlers[taken.kind](machine, &taken);
 }
 
 /* A gateway announces each page while it submits it, so that a cancel right behind it is not called unknown.
  */
-static int announcement_take(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *ask)
+static int announcement_handle(
+    struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *ask)
 {
     wp_alert_key_unsave(machine, alert);
     orders_void(machine, alert, ask->order);
@@ -774,7 +777,7 @@ static void cancel_remember(struct wp_alert_key *alert, const Wp__AlertAsk *canc
     alert->cancel_found = found;
 }
 
-static int cancel_take(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *cancel)
+static int cancel_handle(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *cancel)
 {
     const struct wp_alert_key was = *alert;
     bool late = wp_alert_key_doubts_end(machine, alert, cancel);
@@ -855,14 +858,14 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
     Wp__AlertAsk retimed = *ask;
     retimed.order = wp_retime_order(machine, ask->order);
     if (ask->cancel.len == 0) {
-        return announcement_take(machine, alert, &retimed);
+        return announcement_handle(machine, alert, &retimed);
     }
     uint32_t index = 0;
     while (index < alert->cancel_count && memcmp(alert->cancels[index], ask->cancel.data, FOUND_AT) != 0) {
         index++;
     }
     if (index == alert->cancel_count) { /* It is no repeat. */
-        WP_TRY(cancel_take(machine, alert, &retimed));
+        WP_TRY(cancel_handle(machine, alert, &retimed));
         index = 0;
     }
     if (!cancel_found(alert, index)) {

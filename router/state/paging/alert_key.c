@@ -154,7 +154,7 @@ int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert)
     record.stat_order = alert->stat_order;
     record.began_order = alert->began_order;
     record.condition = alert->condition;
-    record.gravity = alert->gravity;
+    record.rank = alert->rank;
     record.replaced_ms = alert->replaced_ms;
     record.before = page_encode(&alert->before, record.sender, &before);
     record.open_stat = page_encode(&alert->open_stat, record.sender, &open_stat);
@@ -313,7 +313,7 @@ static int load_alert(struct wp_machine *machine, struct wp_slice key, const voi
     alert->stat_order = record->stat_order;
     alert->began_order = record->began_order;
     alert->condition = record->condition;
-    alert->gravity = record->gravity;
+    alert->rank = record->rank;
     alert->replaced_ms = record->replaced_ms;
     TAILQ_INSERT_TAIL(list_of(&machine->alerts, alert), alert, list);
     return WP_OK;
@@ -331,8 +331,8 @@ static void hash_alerts(const struct wp_machine *machine, XXH3_state_t *state)
             wp_hash_bytes(state, wp_slice(alert->page.id, WP_UUID_SIZE));
             wp_hash_bytes(state, wp_slice(alert->cancels, sizeof alert->cancels));
             const uint64_t more[] = {alert->seen_s, alert->overlaps, alert->page_time_s, alert->heard_ms,
-                alert->stat_order, alert->condition, alert->gravity, alert->replaced_ms,
-                alert->open_stat_order, alert->began_order};
+                alert->stat_order, alert->condition, alert->rank, alert->replaced_ms, alert->open_stat_order,
+                alert->began_order};
             if (machine->level >= 4) {
                 wp_hash_bytes(state, wp_slice(more, sizeof more));
             }

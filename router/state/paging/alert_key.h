@@ -27,7 +27,7 @@ struct wp_alert_key {
     uint64_t began_s, seen_s, page_time_s;
     uint64_t heard_ms, replaced_ms;
     uint64_t condition;
-    uint32_t gravity;
+    uint32_t rank;
     uint8_t cancels[WP_ALERT_CANCELS_MAX][WP_UUID_SIZE]; /* Their ids, newest first. */
     uint8_t cancel_count;
     bool cancel_found; /* By the newest. */

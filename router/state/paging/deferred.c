@@ -44,7 +44,7 @@ static bool follows_enough_members(const struct wp_page *page)
 static bool is_team_page(const struct wp_trace *trace, struct wp_slice sender)
 {
     const struct wp_page *page = &trace->page;
-    return page->target->has_members && page->head.lane == WP__LANE__ROUTINE &&
+    return page->addressing->has_members && page->head.lane == WP__LANE__ROUTINE &&
            wp_slice_equal(wp_text_slice(page->head.sender), sender);
 }
 
@@ -82,7 +82,7 @@ int wp_page_defer(struct wp_machine *machine, const Wp__Header *header, const st
     WP_ASSERT(machine->time_ms > 0);
     row->deferred_ms = machine->time_ms;
     row->has_deferred_record =
-        !row->body && (parts.size > 0 || header->n_onward > 0 || header->skips_fallback);
+        !row->body && (parts.size > 0 || header->n_reroutes > 0 || header->skips_fallback);
     if (!row->has_deferred_record) {
         return WP_OK;
     }
@@ -90,8 +90,8 @@ int wp_page_defer(struct wp_machine *machine, const Wp__Header *header, const st
     WP_TRY(wp_held_make(machine, header, envelope, parts, &held));
     Wp__RecordDeferred record = WP__RECORD_DEFERRED__INIT;
     record.held = &held;
-    record.choices = header->onward;
-    record.n_choices = header->n_onward;
+    record.choices = header->reroutes;
+    record.n_choices = header->n_reroutes;
     record.skips_fallback = header->skips_fallback;
     uint8_t *packed = wp_arena_alloc(&machine->entry_arena, wp__record_deferred__get_packed_size(&record));
     if (!packed) {
@@ -271,7 +271,7 @@ int wp_deferred_start_earlier(struct wp_machine *machine, const char *person)
 static bool needs_other_members(const struct wp_machine *machine, const struct wp_page *page)
 {
     const struct wp_parties *parties = &page->parties;
-    if (!page->target->has_members || page->head.lane != WP__LANE__ROUTINE || !page->head.from_system ||
+    if (!page->addressing->has_members || page->head.lane != WP__LANE__ROUTINE || !page->head.from_system ||
         !wp_page_open(page->state) || parties->count < FOLLOWED_MEMBERS_MIN ||
         (page->has_reported && page->reported != WP_CAN_ANSWER)) {
         return false;

@@ -12,7 +12,7 @@
 /* Starts the pages that wp_page_start_later has queued, and gives them the losses of their copies. */
 int wp_deferred_start_queued(struct wp_machine *machine);
 /* Starts the person's deferred pages at once. It precedes the start of a later routine page to them, because
- * pages go onward in the order in which they started. */
+ * pages are rerouted in the order in which they started. */
 int wp_deferred_start_earlier(struct wp_machine *machine, const char *person);
 /* Precedes the entry's reviews: starts the deferred copies of each team's page that would otherwise report
  * that nobody can take it. */

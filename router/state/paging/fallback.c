@@ -11,7 +11,7 @@
 #include "router/state/epoch.h"
 #include "router/state/outbox.h"
 
-static bool fallback_take(struct wp_machine *machine, const Wp__Choice *fallback)
+static bool fallback_parse(struct wp_machine *machine, const Wp__Choice *fallback)
 {
     if (fallback->address[0] && !wp_address_well_formed(fallback->address)) {
         return false;
@@ -23,7 +23,7 @@ static bool fallback_take(struct wp_machine *machine, const Wp__Choice *fallback
 
 int wp_fallback_store(struct wp_machine *machine, const Wp__Choice *fallback)
 {
-    if (!fallback_take(machine, fallback)) {
+    if (!fallback_parse(machine, fallback)) {
         return WP_OK;
     }
     struct wp_key key;
@@ -63,7 +63,7 @@ int wp_machine_fallback_agree(struct wp_machine *machine, const struct wp_machin
 static int load_fallback(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     (void)key;
-    if (!fallback_take(machine, value)) {
+    if (!fallback_parse(machine, value)) {
         return WP_E_CORRUPT;
     }
     return WP_OK;

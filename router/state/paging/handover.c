@@ -31,7 +31,7 @@
 #define FORMER_MAX 16U
 
 /* `known` is this holder's record, or NULL. */
-static int level_3_take(
+static int level_3_handle(
     struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
 {
     if (update->ended && !known) {
@@ -57,7 +57,7 @@ static uint64_t correction_until_ms(
     return until_ms;
 }
 
-static int end_take(
+static int end_handle(
     struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
 {
     uint64_t until_ms = correction_until_ms(machine, update, known);
@@ -71,7 +71,7 @@ static int end_take(
     return wp_holding_store(machine, update);
 }
 
-static int shift_take(
+static int shift_handle(
     struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
 {
     if (update->holder->until_ms <= machine->time_ms) {
@@ -83,7 +83,7 @@ static int shift_take(
     return wp_holding_store(machine, update);
 }
 
-int wp_holding_take(struct wp_machine *machine, const Wp__RecordHolding *update)
+int wp_holding_handle(struct wp_machine *machine, const Wp__RecordHolding *update)
 {
     if (!wp_address_valid(update->role) || !update->holder || !wp_address_valid(update->holder->address)) {
         return WP_OK;
@@ -95,25 +95,25 @@ int wp_holding_take(struct wp_machine *machine, const Wp__RecordHolding *update)
         known = NULL;
     }
     if (machine->level < 4) {
-        return level_3_take(machine, update, known);
+        return level_3_handle(machine, update, known);
     }
     if (update->ended) {
-        return end_take(machine, update, known);
+        return end_handle(machine, update, known);
     }
     if (other) { /* A restore has lost the end of that shift. */
         Wp__RecordHolding end = *other;
         end.ended = true;
         end.successor = update->holder->address;
-        WP_TRY(end_take(machine, &end, other));
+        WP_TRY(end_handle(machine, &end, other));
     }
-    return shift_take(machine, update, known);
+    return shift_handle(machine, update, known);
 }
 
 static int holding_send(struct wp_machine *machine, Wp__RecordHolding *update)
 {
     uint32_t shard = wp_machine_shard_of(machine, wp_text_slice(update->holder->address));
     if (shard == machine->shard) {
-        return wp_holding_take(machine, update);
+        return wp_holding_handle(machine, update);
     }
     Wp__StaffSignal signal = WP__STAFF_SIGNAL__INIT;
     signal.holding = update;

@@ -6,6 +6,6 @@
 
 /* Records what a role's shard says about a user of this shard, and notifies the user. It ignores a malformed
  * update. WP_OK or WP_E_NOMEM. */
-int wp_holding_take(struct wp_machine *machine, const Wp__RecordHolding *update);
+int wp_holding_handle(struct wp_machine *machine, const Wp__RecordHolding *update);
 
 #endif

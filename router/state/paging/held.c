@@ -79,7 +79,7 @@ void wp_held_review(struct wp_traces *traces, struct wp_trace *trace)
     LIST_INSERT_HEAD(&traces->held_ended, held, ended);
 }
 
-static int held_take(struct wp_traces *traces, struct wp_trace *trace, const Wp__RecordHeld *record)
+static int held_insert(struct wp_traces *traces, struct wp_trace *trace, const Wp__RecordHeld *record)
 {
     struct wp_held_text *held = malloc(sizeof *held + record->envelope.len);
     if (!held) {
@@ -106,7 +106,7 @@ int wp_held_keep(struct wp_machine *machine, struct wp_trace *trace, const Wp__R
     struct wp_key key;
     wp_key_mailbox(&key, machine->shard, WP_KEY_HELD, trace->number);
     WP_TRY(wp_machine_put_packed(machine, &key, &record->base));
-    return held_take(&machine->traces, trace, record);
+    return held_insert(&machine->traces, trace, record);
 }
 
 void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace)
@@ -229,7 +229,7 @@ static int load_held(struct wp_machine *machine, struct wp_slice key, const void
     if (!trace) {
         return WP_E_CORRUPT;
     }
-    return held_take(&machine->traces, trace, record);
+    return held_insert(&machine->traces, trace, record);
 }
 
 static void hash_held(const struct wp_machine *machine, XXH3_state_t *state)

@@ -37,7 +37,7 @@ static void address_of(const Wp__Header *header, char ret_address[WP_ADDRESS_SIZ
     }
 }
 
-/* Below STAT, an attempt whose predecessor went onward counts as a person's message, and so does not. */
+/* Below STAT, an attempt whose predecessor was rerouted counts as a person's message, and so is not. */
 static bool is_from_system(const Wp__Header *header)
 {
     return header->sealing != WP__SEALING__DEVICE && !header->from_person &&
@@ -168,7 +168,7 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
         .rules = rules,
         .lane = header->lane,
         .resendable = rules->follows_people && header->sealing == WP__SEALING__DEVICE};
-    if (rules->goes_onward) {
+    if (rules->reroutes) {
         ret_head->from_system = is_from_system(header);
         ret_head->skips_fallback = header->skips_fallback;
         ret_head->is_unrouted = passes_on && is_unrouted(machine, header, refusal);
@@ -252,7 +252,8 @@ int wp_stat_rejected(struct wp_machine *machine, const Wp__Header *header, int r
 static struct wp_page_event accepted_event(const Wp__Header *header, uint64_t accepted_ms)
 {
     return (struct wp_page_event){WP_ON_ACCEPTED,
-        .accepted = {.time_ms = accepted_ms, .choices = header->onward, .choice_count = header->n_onward}};
+        .accepted = {
+            .time_ms = accepted_ms, .choices = header->reroutes, .choice_count = header->n_reroutes}};
 }
 
 int wp_stat_accepted(
@@ -393,7 +394,7 @@ static struct wp_trace *rerouted_notice_trace(
     }
     struct wp_slice sender = wp_intern_name(&machine->intern, row->sender);
     struct wp_trace *trace = wp_trace_of(machine, row->id, sender, mailbox->user, WP_CONTACT_RECIPIENT);
-    if (!trace || !trace->page.target->has_holder || !wp_page_is_stat(&trace->page)) {
+    if (!trace || !trace->page.addressing->has_holder || !wp_page_is_stat(&trace->page)) {
         return NULL;
     }
     return trace;
@@ -408,7 +409,7 @@ bool wp_stat_lacks_text(const struct wp_machine *machine, const struct wp_mailbo
     struct wp_slice sender = wp_intern_name(&machine->intern, row->sender);
     for (const struct wp_trace *trace = wp_trace_newest(machine, row->id); trace; trace = trace->same_id) {
         const struct wp_page *page = &trace->page;
-        if (page->target->has_holder && wp_slice_equal(sender, wp_text_slice(page->head.sender)) &&
+        if (page->addressing->has_holder && wp_slice_equal(sender, wp_text_slice(page->head.sender)) &&
             wp_party_has_release(&page->parties, mailbox->user)) {
             return !wp_party_device_find(&page->parties, mailbox->user, device->name)->released_ms;
         }
@@ -472,7 +473,7 @@ int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed)
         return WP_OK;
     }
     if (signal->alert) {
-        return wp_alert_signal_take(machine, signal);
+        return wp_alert_signal_handle(machine, signal);
     }
     if (signal->fallback && machine->level >= 4) {
         return wp_fallback_store(machine, signal->fallback);

@@ -183,7 +183,7 @@ static uint8_t *notice_pack(struct wp_machine *machine, const struct wp_trace *t
     wp_uuid_format(head->id, id);
     snprintf(time_ms, sizeof time_ms, "%" PRIu64, head->time_ms);
     const char *addressee = head->address;
-    if (page->target->has_holder) {
+    if (page->addressing->has_holder) {
         addressee = wp_address_parse(head->address).name;
     }
     struct own_message message = {.to = wp_address_parse(to).name, .lane = head->lane};
@@ -201,7 +201,7 @@ static uint8_t *notice_pack(struct wp_machine *machine, const struct wp_trace *t
     if (head->rules->follows_people) { /* One person can then get several notices, for different reasons. */
         seed += (uint64_t)trace->step_count << 40;
         property_add(&message, "wp-notice-reason", reasons[reason].word);
-        if (page->target->has_holder) {
+        if (page->addressing->has_holder) {
             property_add(&message, "wp-notice-role", addressee);
         }
     }

@@ -220,7 +220,7 @@ int wp_page_start_later(struct wp_machine *machine, const struct wp_mailbox *mai
 /* Precedes wp_stat_delivered for a deferred row, and likewise clears its mark. */
 int wp_page_deferred_delivered(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_row *row);
-/* The refusal with which an earlier attempt of this message went onward instead of to its address, or WP_OK.
+/* The refusal with which an earlier attempt of this message was rerouted instead of to its address, or WP_OK.
  */
 int wp_stat_earlier_refusal(const struct wp_machine *machine, const Wp__Header *header);
 /* Whether the message has begun to escalate. */

@@ -99,7 +99,7 @@ int wp_machine_plan(
         return WP_E_INVALID;
     }
     const struct wp_rota *rota = NULL;
-    if (wp_page_target_of(ask->address)->has_holder) {
+    if (wp_page_addressing_of(ask->address)->has_holder) {
         rota = wp_machine_role(machine, to.name);
         if (!rota) {
             return WP_E_UNKNOWN_RECIPIENT;

@@ -38,7 +38,7 @@ static void key_describe(
     if (!alert->page_time_s || ask->time_s <= alert->page_time_s) {
         answer->condition = alert->condition;
     }
-    answer->gravity = alert->gravity;
+    answer->rank = alert->rank;
     answer->late = wp_alert_key_is_late(alert, MAX(ask->time_s, ask->seen_s));
     answer->open_stat = alert->stat_order > MAX(alert->page_order, alert->cancel_order) &&
                         !wp_alert_precedes(ask->order, alert->stat_order) &&

@@ -42,7 +42,7 @@ static enum loss loss_of(const struct wp_machine *machine, const struct wp_page 
     if (wp_page_has(page, WP_STEP_MERGED) && wp_page_has(page, WP_STEP_REJECTED)) {
         return LOSS_REFUSAL;
     }
-    if (wp_page_awaits_delivery(page) && !page->target->has_holder && !wp_page_has(page, WP_STEP_ALERT) &&
+    if (wp_page_awaits_delivery(page) && !page->addressing->has_holder && !wp_page_has(page, WP_STEP_ALERT) &&
         !wp_page_has(page, WP_STEP_VACANT) && !wp_trace_lane_shown(machine, page->head.lane)) {
         return LOSS_UNSEEN_HISTORY;
     }

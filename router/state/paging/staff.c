@@ -35,7 +35,7 @@ static int team_update(struct wp_machine *machine, struct wp_team *team, const W
     return WP_OK;
 }
 
-static int update_take(struct wp_machine *machine, const Wp__StaffSignal *update)
+static int update_handle(struct wp_machine *machine, const Wp__StaffSignal *update)
 {
     WP_TRY(wp_groups_drop_users(machine, update->team, update->gone, update->n_gone));
     if (update->team[0]) {
@@ -92,7 +92,7 @@ static int update_deliver(struct wp_machine *machine, uint32_t shard, const Wp__
         return WP_OK;
     }
     if (shard == machine->shard) {
-        return update_take(machine, update);
+        return update_handle(machine, update);
     }
     return signal_send(machine, shard, update);
 }
@@ -161,12 +161,12 @@ int wp_staff_signal_apply(struct wp_machine *machine, struct wp_slice packed)
         return WP_OK;
     }
     if (signal->holding) {
-        return wp_holding_take(machine, signal->holding);
+        return wp_holding_handle(machine, signal->holding);
     }
     if (wp_outbox_peer(&machine->outbox, signal->asker)) {
         return update_send(machine, signal->asker, signal->team, signal->asked, signal->n_asked);
     }
-    return update_take(machine, signal);
+    return update_handle(machine, signal);
 }
 
 static int cover_ask(struct wp_machine *machine, const struct wp_cover *cover)

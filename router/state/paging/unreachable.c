@@ -23,7 +23,7 @@ bool wp_machine_role_copy(
     }
     const struct wp_row *row = wp_lane_row(rows, index);
     const struct wp_trace *trace = wp_trace_newest(machine, row->id);
-    if (!trace || !trace->page.target->has_holder) {
+    if (!trace || !trace->page.addressing->has_holder) {
         return false;
     }
     wp__undelivered__init(ret_message);

@@ -101,18 +101,18 @@ static const Wp__RecordRole *role_find(void *context, const char *name)
     return rota->role;
 }
 
-static struct wp_page_nominee nominee_of(const struct wp_cover *cover)
+static struct wp_page_target target_of(const struct wp_cover *cover)
 {
-    return (struct wp_page_nominee){cover->address, cover->named_ms};
+    return (struct wp_page_target){cover->address, cover->named_ms};
 }
 
 static struct wp_page_covers covers_find(void *context, const char *address)
 {
     const struct wp_paging_view *view = context;
     const struct wp_covers *covers = wp_machine_covers(view->machine, address);
-    return (struct wp_page_covers){.chosen = nominee_of(&covers->chosen),
-        .standing = nominee_of(&covers->standing),
-        .in_effect = nominee_of(wp_cover_in_effect(covers))};
+    return (struct wp_page_covers){.chosen = target_of(&covers->chosen),
+        .standing = target_of(&covers->standing),
+        .in_effect = target_of(wp_cover_in_effect(covers))};
 }
 
 static bool has_key_part(void *context, const char *person)
@@ -184,7 +184,7 @@ struct wp_page_world wp_paging_world(struct wp_paging_view *view)
         .shard_count = machine->outbox.peer_count,
         .deadline_s = machine->limits.stat_deadline_s,
         .last_resort = machine->limits.default_cover,
-        .fallback = nominee_of(&machine->fallback),
+        .fallback = target_of(&machine->fallback),
         .urgent_deadline_s = machine->limits.urgent_deadline_s,
         .ring_ms = machine->limits.stat_ring_hours * UINT64_C(3600000),
         .names = &machine->intern,

@@ -95,7 +95,7 @@ TEST(test_a_repeat_follows_an_unfinished_attempt_if_it_can)
     assert_string_equal(decision(&route), "ann");
 }
 
-TEST(test_the_later_choices_and_the_sender_s_own_fallback_go_onward)
+TEST(test_the_later_choices_and_the_sender_s_own_fallback_are_rerouted)
 {
     const char *const names[] = {"leaver", "4W^412", "private", "@ann", "old", "new", "leaver"};
     struct wp_page_request request = {.name_count = sizeof names / sizeof *names};
@@ -106,12 +106,12 @@ TEST(test_the_later_choices_and_the_sender_s_own_fallback_go_onward)
         struct wp_page_route route;
         request.fallback = wp_text_slice(own ? "#icu" : "");
         wp_page_route_begin(&route, &request, false);
-        route.lists_onward = true;
+        route.lists_reroutes = true;
         assert_string_equal(decision(&route), "ann");
         assert_int_equal(route.own_fallback, own);
-        assert_int_equal(route.onward_count, 1 + own);
-        assert_string_equal(route.onward[0].address, "new");
-        assert_string_equal(route.onward[1].address, own ? "#icu" : "");
+        assert_int_equal(route.reroute_count, 1 + own);
+        assert_string_equal(route.reroutes[0].address, "new");
+        assert_string_equal(route.reroutes[1].address, own ? "#icu" : "");
     }
 }
 

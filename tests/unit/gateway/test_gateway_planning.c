@@ -90,7 +90,7 @@ static void plan_pack(bool step, char *address, struct wp_buffer *out)
     assert_int_equal(wp_message_append(&plan.base, out), WP_OK);
 }
 
-static void onward_pack(struct wp_buffer *out)
+static void reroute_pack(struct wp_buffer *out)
 {
     Wp__Plan plan = WP__PLAN__INIT;
     plan.fallback = wp_lend_text(fixture.fallback);
@@ -112,8 +112,8 @@ static const char *run(void)
             enum wp_plan_query query = fixture.asks[fixture.answered].query;
             if (query == WP_PLAN_KEYS) {
                 devices_pack(subject, &packed);
-            } else if (query == WP_PLAN_ONWARD) {
-                onward_pack(&packed);
+            } else if (query == WP_PLAN_REROUTE) {
+                reroute_pack(&packed);
             } else {
                 plan_pack(query == WP_PLAN_STEP, subject, &packed);
             }
@@ -371,7 +371,7 @@ TEST(test_only_a_device_with_a_part_is_given_the_released_text)
 }
 
 /* Feature level 4, after Bob's shard has named his devices. Cat is the fallback. */
-static void onward_begin(void)
+static void reroute_begin(void)
 {
     struct wp_buffer packed = WP_BUFFER_INIT;
     wp_sealing_onward_enable(fixture.sealing);
@@ -383,7 +383,7 @@ static void onward_begin(void)
 
 TEST(test_a_routine_message_to_a_person_is_held_for_the_fallback)
 {
-    onward_begin();
+    reroute_begin();
     assert_true(hold("bob", WP__LANE__ROUTINE));
     assert_string_equal(run(), "1");
     assert_int_equal(sealed()->held->n_parts, 1);
@@ -401,14 +401,14 @@ TEST(test_a_routine_message_to_a_person_is_held_for_the_fallback)
 
 TEST(test_a_message_to_an_unknown_user_asks_nothing)
 {
-    onward_begin();
+    reroute_begin();
     assert_false(hold("printer", WP__LANE__URGENT));
     assert_int_equal(fixture.asked, 0);
 }
 
 TEST(test_a_silent_fallback_delays_one_message_briefly)
 {
-    onward_begin();
+    reroute_begin();
     fixture.silent = "cat";
     assert_true(hold("bob", WP__LANE__ROUTINE));
     assert_string_equal(run(), "");
@@ -427,14 +427,14 @@ static void choice_add(Wp__Header *header)
     static Wp__Choice choice = WP__CHOICE__INIT;
     static Wp__Choice *list = &choice;
     choice.address = wp_lend_text("cat");
-    header->onward = &list;
-    header->n_onward = 1;
+    header->reroutes = &list;
+    header->n_reroutes = 1;
     header->skips_fallback = true;
 }
 
 TEST(test_the_sender_s_choices_replace_the_fallback)
 {
-    onward_begin();
+    reroute_begin();
     fixture.header_change = fallback_skip;
     hold("bob", WP__LANE__URGENT);
     run();
@@ -452,7 +452,7 @@ static void refusal_set(Wp__Header *header)
 
 TEST(test_a_refused_message_gets_a_fresh_plan_that_may_name_its_addressee)
 {
-    onward_begin();
+    reroute_begin();
     hold("bob", WP__LANE__ROUTINE);
     run();
     fixture.fallback = "bob";

@@ -229,7 +229,7 @@ static const char *holders(const struct page *page)
 /* What a gateway learns before it submits the next page. */
 static struct {
     bool open_stat, stands, late;
-    uint32_t gravity;
+    uint32_t rank;
     char readers[128];
 } previous;
 
@@ -246,7 +246,7 @@ static void previous_ask(uint64_t seen_s)
     memset(&previous, 0, sizeof previous);
     previous.open_stat = of_key.answer.open_stat;
     previous.late = of_key.answer.late;
-    previous.gravity = of_key.answer.gravity;
+    previous.rank = of_key.answer.rank;
     ask.alert = NULL;
     for (size_t i = 0; i < of_key.answer.n_pages; i++) {
         ask.page = of_key.pages[i];
@@ -869,7 +869,7 @@ TEST(a_raised_lane_is_not_refused_for_the_stat_limit)
     SENT("bob", STAT, .refusal = WP_E_RATE);
     SENT("bob", STAT, .lanes_raised = 1, .severity = 3);
     previous_ask(0);
-    assert_int_equal(previous.gravity, wp_alert_gravity(URGENT, 3));
+    assert_int_equal(previous.rank, wp_alert_rank(URGENT, 3));
 }
 
 TEST(the_text_is_kept_for_a_minute_after_an_answer)

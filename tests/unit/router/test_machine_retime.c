@@ -439,7 +439,7 @@ TEST(test_signals_on_their_way_are_corrected)
 
 static int alert_signal_take(struct wp_machine *machine, void *signal)
 {
-    return wp_alert_signal_take(machine, signal);
+    return wp_alert_signal_handle(machine, signal);
 }
 
 /* A home on another shard reports a new page with this stamp. Returns whether it becomes its key's page. */

@@ -290,7 +290,7 @@ TEST(a_deferred_members_delivery_ends_the_teams_page)
     assert_int_equal(page()->step_count, steps);
 }
 
-TEST(a_teams_page_that_expires_records_every_member_and_goes_onward)
+TEST(a_teams_page_that_expires_records_every_member_and_is_rerouted)
 {
     team_page_send(0);
     pass(MINUTE_MS);

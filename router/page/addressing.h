@@ -1,7 +1,7 @@
 /* How a user, a team and a role differ as the addressee or the cover of a page. The other files of this
  * folder branch on these members, never on the kind of an address. */
-#ifndef WP_ROUTER_PAGE_TARGET_H
-#define WP_ROUTER_PAGE_TARGET_H
+#ifndef WP_ROUTER_PAGE_ADDRESSING_H
+#define WP_ROUTER_PAGE_ADDRESSING_H
 
 #include "proto/address.h"
 #include "router/page/world.h"
@@ -11,7 +11,7 @@ struct wp_page_resolved {
     uint64_t named_ms; /* When they were named. */
 };
 
-struct wp_page_target {
+struct wp_page_addressing {
     /* Who is called when the address is a cover that was named at `named_ms`. It runs on the shard of `name`.
      * WP_OK or WP_E_NOMEM. */
     int (*resolve)(const struct wp_page_world *world, const char *name, uint64_t named_ms,
@@ -31,6 +31,6 @@ struct wp_page_target {
 };
 
 /* Never NULL. */
-const struct wp_page_target *wp_page_target_of(const char *address);
+const struct wp_page_addressing *wp_page_addressing_of(const char *address);
 
 #endif

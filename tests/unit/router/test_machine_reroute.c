@@ -105,8 +105,8 @@ static int submit(const char *address, const char *team)
     header.refusal = page.refusal;
     if (page.choice) {
         choice.address = wp_lend_text(page.choice);
-        header.onward = &choices;
-        header.n_onward = 1;
+        header.reroutes = &choices;
+        header.n_reroutes = 1;
     }
     envelope.header = &header;
     envelope.body = wp_lend_bytes(body, page.body_size);
@@ -449,7 +449,7 @@ TEST(a_leavers_page_takes_the_whole_path_with_one_final_receipt)
     assert_int_equal(wp_trace_newest(f.machine, page.id)->page.state, WP_PAGE_ROUTED);
 }
 
-TEST(an_expired_page_and_one_for_a_replaced_phone_go_onward_with_their_text)
+TEST(an_expired_page_and_one_for_a_replaced_phone_are_rerouted_with_their_text)
 {
     page.ttl_ms = MINUTE_MS;
     assert_int_equal(send_to("bob"), WP_OK);
@@ -543,7 +543,7 @@ TEST(a_retry_is_not_accepted_for_a_role_that_it_would_never_reach)
     assert_int_equal(send_to("%cardio"), WP_OK);
 }
 
-TEST(a_page_that_expires_at_a_roles_step_goes_onward)
+TEST(a_page_that_expires_at_a_roles_step_is_rerouted)
 {
     Wp__RoleEntry step = WP__ROLE_ENTRY__INIT, *steps = &step;
     Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
@@ -615,7 +615,7 @@ TEST(a_notice_for_the_former_holder_of_a_name_does_not_serve_the_next)
     assert_string_equal(got("cem"), "unreached");
 }
 
-TEST(a_persons_stat_to_an_unknown_team_goes_onward_unless_it_may_be_a_group)
+TEST(a_persons_stat_to_an_unknown_team_is_rerouted_unless_it_may_be_a_group)
 {
     as_ann(WP__LANE__STAT);
     assert_int_equal(send_to("#group-m9mvbwsxsczfzz"), WP_E_UNKNOWN_RECIPIENT);
@@ -669,7 +669,7 @@ TEST(a_routine_page_outlasts_the_traces_age_limit_and_an_unfetched_notice)
     assert_null(wp_trace_newest(f.machine, page.id));
 }
 
-TEST(a_team_goes_onward_only_if_no_member_has_a_phone)
+TEST(a_team_is_rerouted_only_if_no_member_has_a_phone)
 {
     team_add("ward", NAMES("nia", "bob"));
     fixture_id(&f, f.time_ms, page.id);
@@ -698,7 +698,7 @@ TEST(an_urgent_page_that_no_device_takes_is_reported)
     assert_string_equal(after(0), "DELIVERED bob");
 }
 
-TEST(an_urgent_page_is_reported_in_time_also_after_it_has_gone_onward)
+TEST(an_urgent_page_is_reported_in_time_also_after_it_has_been_rerouted)
 {
     page.lane = WP__LANE__URGENT;
     assert_int_equal(send_to("bob"), WP_OK);

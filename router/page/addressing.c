@@ -1,5 +1,5 @@
-/* The table of targets, with one row for each kind of address. */
-#include "router/page/target.h"
+/* The table of by_kind, with one row for each kind of address. */
+#include "router/page/addressing.h"
 
 #include "base/assert.h"
 #include "base/error.h"
@@ -40,7 +40,7 @@ static int role_resolve(const struct wp_page_world *world, const char *name, uin
     return WP_OK;
 }
 
-static const struct wp_page_target targets[] = {
+static const struct wp_page_addressing by_kind[] = {
     [WP_ADDRESS_USER] =
         {
             .resolve = user_resolve,
@@ -69,11 +69,11 @@ static const struct wp_page_target targets[] = {
             .has_holder = true,
         },
 };
-_Static_assert(sizeof targets / sizeof targets[0] == WP_ADDRESS_NONE, "Each kind of address needs a row.");
+_Static_assert(sizeof by_kind / sizeof by_kind[0] == WP_ADDRESS_NONE, "Each kind of address needs a row.");
 
-const struct wp_page_target *wp_page_target_of(const char *address)
+const struct wp_page_addressing *wp_page_addressing_of(const char *address)
 {
     enum wp_address_kind kind = wp_address_parse(address).kind;
     WP_ASSERT(kind < WP_ADDRESS_NONE);
-    return &targets[kind];
+    return &by_kind[kind];
 }

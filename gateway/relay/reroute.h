@@ -1,8 +1,8 @@
 /* Lets a person hear of an integration's messages that are refused before a shard's log
  * (router/state/intake/README.md, "Refused messages"). It does nothing unless wp_session.passes_on is set.
  * The thread of the loop. */
-#ifndef WP_GATEWAY_RELAY_ONWARD_H
-#define WP_GATEWAY_RELAY_ONWARD_H
+#ifndef WP_GATEWAY_RELAY_REROUTE_H
+#define WP_GATEWAY_RELAY_REROUTE_H
 
 #include "gateway/relay/gateway.h"
 
@@ -14,25 +14,25 @@ struct wp_refused_message {
 
 /* The message is refused with `error`. Returns true if the caller is to submit *ret_refused. Otherwise it has
  * been counted if it is lost. */
-bool wp_onward_admit(struct wp_client *client, const struct wp_session_publish *publish,
+bool wp_reroute_admit(struct wp_client *client, const struct wp_session_publish *publish,
     const Wp__Envelope *envelope, int error, struct wp_refused_message *ret_refused);
 
 /* Counts a message that is lost without being passed on. */
-void wp_onward_lost(struct wp_client *client, const Wp__Header *header);
+void wp_reroute_lost(struct wp_client *client, const Wp__Header *header);
 
 /* Counts messages that are lost without being passed on. `recipient` is as in RefusedAsk. */
-void wp_onward_count(struct wp_client *client, const char *recipient, uint32_t count);
+void wp_reroute_count(struct wp_client *client, const char *recipient, uint32_t count);
 
 /* Sets Header.passed_on if the message is the retry of one that a shard has refused and passed on. */
-void wp_onward_retry_mark(struct wp_client *client, uint64_t publish, Wp__Header *header);
+void wp_reroute_retry_mark(struct wp_client *client, uint64_t publish, Wp__Header *header);
 
 /* The submit of a PUBLISH has failed. Call it before wp_session_submitted. */
-void wp_onward_answered(struct wp_client *client, uint64_t publish, int error);
+void wp_reroute_answered(struct wp_client *client, uint64_t publish, int error);
 
 /* The session is over, so what was being passed on is counted instead. */
-void wp_onward_abandon(struct wp_client *client);
+void wp_reroute_abandon(struct wp_client *client);
 
 /* Adds the counts that are due to the gateway's questions. */
-void wp_onward_report(struct wp_gateway *gateway);
+void wp_reroute_report(struct wp_gateway *gateway);
 
 #endif

@@ -1,7 +1,7 @@
 /* 1. The sender gets the same refusal whatever becomes of passing its message on, only a commit later.
  * 2. A lost message is passed on or counted. If it is unknown whether it was passed on, it is counted too.
  * 3. An outage or an overload loses nothing, because the sender is asked to retry, and so pages nobody. */
-#include "gateway/relay/onward.h"
+#include "gateway/relay/reroute.h"
 
 #include "base/error.h"
 #include "base/map.h"
@@ -12,7 +12,7 @@
 
 #define BY_SHARD WP_OK /* In a retry's key, it stands for any refusal that a shard passes on. */
 
-void wp_onward_count(struct wp_client *client, const char *recipient, uint32_t count)
+void wp_reroute_count(struct wp_client *client, const char *recipient, uint32_t count)
 {
     const struct wp_refusal_report report = {client->session.user, client->session.device, recipient, count};
     wp_refusal_limit_count(client->gateway->refusal_limit, &report, wp_gateway_now_ms());
@@ -72,12 +72,12 @@ static void refused_make(const Wp__Envelope *envelope, int error, struct wp_refu
     refused->header.refusal = shard_refusal(error);
 }
 
-void wp_onward_lost(struct wp_client *client, const Wp__Header *header)
+void wp_reroute_lost(struct wp_client *client, const Wp__Header *header)
 {
-    wp_onward_count(client, user_of(header), 1);
+    wp_reroute_count(client, user_of(header), 1);
 }
 
-bool wp_onward_admit(struct wp_client *client, const struct wp_session_publish *publish,
+bool wp_reroute_admit(struct wp_client *client, const struct wp_session_publish *publish,
     const Wp__Envelope *envelope, int error, struct wp_refused_message *ret_refused)
 {
     const Wp__Header *header = envelope->header;
@@ -91,14 +91,14 @@ bool wp_onward_admit(struct wp_client *client, const struct wp_session_publish *
     wp_refusal_limit_remember(limit, retry_key(client, publish, id, error), now_ms);
     if (error == WP_E_DENIED ||
         !wp_refusal_limit_admit(limit, client->session.user, header->lane == WP__LANE__STAT, now_ms)) {
-        wp_onward_lost(client, header);
+        wp_reroute_lost(client, header);
         return false;
     }
     refused_make(envelope, error, ret_refused);
     return true;
 }
 
-void wp_onward_retry_mark(struct wp_client *client, uint64_t publish, Wp__Header *header)
+void wp_reroute_retry_mark(struct wp_client *client, uint64_t publish, Wp__Header *header)
 {
     if (!client->session.passes_on || !(header->keyed || client->session.repeats)) {
         return; /* A shard recognises the retry of any other by its id. */
@@ -109,7 +109,7 @@ void wp_onward_retry_mark(struct wp_client *client, uint64_t publish, Wp__Header
     }
 }
 
-void wp_onward_answered(struct wp_client *client, uint64_t publish, int error)
+void wp_reroute_answered(struct wp_client *client, uint64_t publish, int error)
 {
     const struct wp_session_publish *open = wp_session_publish_find(&client->session, publish);
     if (!client->session.passes_on || !open) {
@@ -117,14 +117,14 @@ void wp_onward_answered(struct wp_client *client, uint64_t publish, int error)
     }
     if (open->refusal) {
         if (error != shard_refusal(open->refusal)) {
-            wp_onward_count(client, "", 1);
+            wp_reroute_count(client, "", 1);
         }
         return;
     }
     struct wp_refusal_limit *limit = client->gateway->refusal_limit;
     enum wp_refused_fate fate = wp_refused_fate(open, error);
     if (fate == WP_REFUSED_LOST && !is_retry(client, open, open->id, error)) {
-        wp_onward_count(client, open->to_user ? open->recipient : "", 1);
+        wp_reroute_count(client, open->to_user ? open->recipient : "", 1);
         wp_refusal_limit_remember(limit, retry_key(client, open, open->id, error), wp_gateway_now_ms());
     }
     if (fate == WP_REFUSED_PASSED_ON) {
@@ -132,11 +132,11 @@ void wp_onward_answered(struct wp_client *client, uint64_t publish, int error)
     }
 }
 
-void wp_onward_abandon(struct wp_client *client)
+void wp_reroute_abandon(struct wp_client *client)
 {
     uint32_t count = wp_session_refusals_open(&client->session);
     if (count > 0) {
-        wp_onward_count(client, "", count);
+        wp_reroute_count(client, "", count);
     }
 }
 
@@ -157,7 +157,7 @@ static int report_send(void *context, const struct wp_refusal_report *report)
     return wp_asks_add(gateway->asks, &question, wp_gateway_now_ms());
 }
 
-void wp_onward_report(struct wp_gateway *gateway)
+void wp_reroute_report(struct wp_gateway *gateway)
 {
     wp_refusal_limit_report(gateway->refusal_limit, report_send, gateway, wp_gateway_now_ms());
 }
