@@ -67,7 +67,7 @@ struct charset {
 
 /* ISO-8859-1 and -9 are read as their Windows supersets, as in the WHATWG Encoding Standard. */
 static const struct {
-    const char *labels; /* as parameter_take writes them, separated by spaces */
+    const char *labels; /* as parameter_parse writes them, separated by spaces */
     struct charset charset;
 } charsets[] = {
     {"usascii ascii", {.form = FORM_UNDECLARED}},
@@ -107,7 +107,7 @@ static bool has_label(const char *labels, struct wp_slice label)
 
 /* Consumes the media type or one parameter (RFC 9110 section 8.3.1). Returns its start in lower case, without
  * quotes, blanks and other punctuation than "=" and "/". */
-static struct wp_slice parameter_take(struct wp_slice *rest, uint8_t out[PARAMETER_SIZE])
+static struct wp_slice parameter_parse(struct wp_slice *rest, uint8_t out[PARAMETER_SIZE])
 {
     size_t size = 0;
     for (bool quoted = false; rest->size > 0;) {
@@ -131,7 +131,7 @@ static struct charset charset_declared(struct wp_slice content_type)
     static const char name[] = "charset=";
     uint8_t buffer[PARAMETER_SIZE];
     while (content_type.size > 0) {
-        struct wp_slice part = parameter_take(&content_type, buffer);
+        struct wp_slice part = parameter_parse(&content_type, buffer);
         if (has_prefix(part, "image/") || has_prefix(part, "audio/") || has_prefix(part, "video/") ||
             has_prefix(part, "application/pdf")) {
             return (struct charset){.form = FORM_MEDIA};
@@ -193,7 +193,7 @@ static bool looks_like_utf16(struct wp_slice body)
 }
 
 /* Applies rules 1 to 3 of the header, and removes the byte order mark. */
-static struct charset charset_take(struct wp_slice *body, struct wp_slice content_type)
+static struct charset charset_detect(struct wp_slice *body, struct wp_slice content_type)
 {
     static const struct {
         const char *bytes;
@@ -332,7 +332,7 @@ static size_t character_read(
 }
 
 /* Consumes one character, or returns 0 at the end. A run of NULs is one U+FFFD, or nothing at the end. */
-static uint32_t character_take(const struct charset *charset, struct wp_slice *rest)
+static uint32_t character_decode(const struct charset *charset, struct wp_slice *rest)
 {
     for (bool padding = false; rest->size > 0; padding = true) {
         uint32_t character;
@@ -358,7 +358,7 @@ static bool text_measure(const struct charset *charset, struct wp_slice body, si
         size += span;
         rest = wp_slice(rest.data + span, rest.size - span);
         uint8_t bytes[4];
-        uint32_t character = character_take(charset, &rest);
+        uint32_t character = character_decode(charset, &rest);
         if (character == 0) {
             break;
         }
@@ -375,7 +375,7 @@ static bool text_measure(const struct charset *charset, struct wp_slice body, si
 int wp_charset_decode(struct wp_slice *text, struct wp_slice content_type, struct wp_arena *arena)
 {
     struct wp_slice body = *text;
-    struct charset charset = charset_take(&body, content_type);
+    struct charset charset = charset_detect(&body, content_type);
     /* ISO-8859-1 is the default label of many libraries, whatever the bytes are. */
     bool may_be_utf8 = charset.form == FORM_TABLE
                            ? charset.table == windows_1252 || charset.table == iso_8859_15
@@ -397,7 +397,7 @@ int wp_charset_decode(struct wp_slice *text, struct wp_slice content_type, struc
         return WP_E_NOMEM;
     }
     for (size_t used = 0; used < size;) {
-        used += utf8_write(character_take(&charset, &body), out + used);
+        used += utf8_write(character_decode(&charset, &body), out + used);
     }
     *text = wp_slice(out, size);
     return 1;

@@ -178,7 +178,7 @@ static bool phase_complete(struct device *device, struct wp_connection_event *ev
 /* An answer of JetStream is a JSON object that has the member "error" on failure. It is searched, not parsed,
  * so that the generator does not slow NATS down. An empty answer is status 503: nothing serves the subject.
  */
-static bool answer_take(
+static bool answer_handle(
     struct device *device, const struct wp_nats_operation *answer, struct wp_connection_event *event)
 {
     static const char member[] = "\"error\":";
@@ -204,14 +204,14 @@ static bool answer_take(
 }
 
 /* Returns true if the operation is an event for the load. */
-static bool operation_take(
+static bool operation_handle(
     struct device *device, const struct wp_nats_operation *operation, struct wp_connection_event *event)
 {
     int error = WP_OK;
     switch (operation->kind) {
     case WP_NATS_MSG:
         if (wp_slice_equal(operation->sid, text_of(SID_ANSWERS))) {
-            return answer_take(device, operation, event);
+            return answer_handle(device, operation, event);
         }
         device->reply = operation->reply;
         event->kind = WP_CONNECTION_MESSAGE;
@@ -254,7 +254,7 @@ static bool event(void *context, struct wp_connection_event *ret_event)
             return end_with(ret_event, text_of("the server does not speak the NATS protocol"));
         }
         device->read += (size_t)size;
-        if (operation_take(device, &operation, ret_event)) {
+        if (operation_handle(device, &operation, ret_event)) {
             return true;
         }
     }

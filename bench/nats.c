@@ -36,7 +36,7 @@ static bool is_blank(uint8_t byte)
 }
 
 /* Removes the first field and the blanks after it from the line. */
-static struct wp_slice field_take(struct wp_slice *line)
+static struct wp_slice field_next(struct wp_slice *line)
 {
     size_t at = 0;
     while (at < line->size && !is_blank(line->data[at])) {
@@ -57,7 +57,7 @@ static int message_parse(struct wp_slice input, size_t start, struct wp_slice li
     struct wp_slice fields[FIELDS_MAX] = {{0}};
     unsigned count = 0;
     while (line.size > 0 && count < 3 + sizes) {
-        fields[count++] = field_take(&line);
+        fields[count++] = field_next(&line);
     }
     uint32_t total = 0, headers = 0;
     if (line.size > 0 || count < 2 + sizes ||
@@ -92,7 +92,7 @@ int wp_nats_parse(struct wp_slice input, struct wp_nats_operation *ret_operation
     }
     size_t size = (size_t)(end - input.data) + 1;
     struct wp_slice line = wp_slice(input.data, size - 2);
-    struct wp_slice name = field_take(&line);
+    struct wp_slice name = field_next(&line);
     for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
         if (name.size != strlen(operations[i].name) ||
             strncasecmp((const char *)name.data, operations[i].name, name.size) != 0) {

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "bridge/adapters.h"
 #include "bridge/net/callbacks.h"
-#include "bridge/net/poster.h"
+#include "bridge/net/http_client.h"
 #include "bridge/net/tcp.h"
 #include "bridge/net/web.h"
 #include "bridge/net/workers.h"
@@ -141,7 +141,7 @@ int wp_bridge_edges_check(const struct wp_bridge_config *config, char *ret_text,
     for (unsigned i = 0; i < config->senders_count && !error; i++) {
         error = protocols_check(config, &config->senders[i], ret_text, text_size);
         if (!error && config->senders[i].callback_url[0]) {
-            error = wp_poster_check(config, &config->senders[i], ret_text, text_size);
+            error = wp_http_client_check(config, &config->senders[i], ret_text, text_size);
         }
     }
     return error;

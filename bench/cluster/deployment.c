@@ -67,7 +67,7 @@ static int authority_read(struct wp_deployment *deployment, const char *dir)
     return error;
 }
 
-static int status_take(struct wp_deployment *deployment, const json_t *status)
+static int status_parse(struct wp_deployment *deployment, const json_t *status)
 {
     const char *id = json_string_value(json_object_get(status, "cluster_id"));
     if (!id || strcmp(id, deployment->cluster_id) != 0) {
@@ -100,7 +100,7 @@ int wp_deployment_open(struct wp_deployment *deployment, const char *socket, con
         .gateways = &deployment->gateways};
     int error = authority_read(deployment, authority_dir);
     error = error ? error : wp_deployment_call(deployment, NULL, &status, "GET", "/v1/cluster");
-    error = error ? error : status_take(deployment, status);
+    error = error ? error : status_parse(deployment, status);
     json_decref(status);
     return error;
 }

@@ -129,7 +129,7 @@ static int on_challenge(char **ret_username, char **ret_password, const char *re
 /* Ends the order if the final response refuses the login. Some PBXs answer a wrong password with 403. After a
  * provisional response, 403 more likely bars this number, and must not keep the bridge from calling others.
  */
-static bool refusal_take(int error, unsigned status)
+static bool refusal_handle(int error, unsigned status)
 {
     if (agent.state >= RINGING) {
         return false;
@@ -225,7 +225,7 @@ static void on_session_closed(int error, const struct sip_msg *response, void *c
         return;
     }
     unsigned status = response->scode;
-    if (refusal_take(error, status)) {
+    if (refusal_handle(error, status)) {
         return;
     }
     if (status == 486 || status == 600 || status == 603) {
@@ -330,7 +330,7 @@ static void on_probe_response(int error, const struct sip_msg *response, void *c
             return;
         }
     }
-    if (refusal_take(error, status)) {
+    if (refusal_handle(error, status)) {
         return;
     }
     if (status / 100 == 5 && status != 501) {

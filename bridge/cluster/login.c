@@ -144,7 +144,7 @@ static void on_ended(void *context)
     }
 }
 
-static int certificate_take(
+static int certificate_load(
     struct wp_bridge_login *login, const struct identity *identity, char *ret_text, size_t text_size)
 {
     int error = wp_device_identify(login->device, identity->certificate, identity->key, ret_text, text_size);
@@ -170,7 +170,7 @@ static void on_timer(uv_timer_t *timer)
     if (error) {
         on_offline(login, text);
         on_ended(login);
-    } else if (identity.certified && certificate_take(login, &identity, text, sizeof text) != WP_OK) {
+    } else if (identity.certified && certificate_load(login, &identity, text, sizeof text) != WP_OK) {
         on_offline(login, text);
         wp_device_stop(login->device);
     }
@@ -188,7 +188,7 @@ void wp_bridge_login_reload(struct wp_bridge_login *login)
     struct identity identity = identity_of(login);
     char text[TEXT_SIZE];
     if (login->device && identity.certified &&
-        certificate_take(login, &identity, text, sizeof text) != WP_OK) {
+        certificate_load(login, &identity, text, sizeof text) != WP_OK) {
         login_log(login, WP_LOG_ERROR, "certificate_kept", text);
     }
 }

@@ -317,7 +317,7 @@ static bool waits_for_pbx(const struct wp_dispatcher *dispatcher, const Wp__Ring
 }
 
 /* Starts a job for the oldest offer of the channel. Returns false if there is none. */
-static bool oldest_take(
+static bool oldest_start(
     struct wp_dispatcher *dispatcher, struct job *job, Wp__RingChannel channel, uint64_t now_ms)
 {
     struct shard *owner = NULL;
@@ -345,7 +345,7 @@ static bool oldest_take(
     return true;
 }
 
-static void offers_take(
+static void offers_handle(
     struct wp_dispatcher *dispatcher, Wp__RingChannel channel, uint32_t limit, uint64_t now_ms)
 {
     uint32_t busy = busy_count(dispatcher, channel);
@@ -355,7 +355,7 @@ static void offers_take(
         if (job->state != JOB_FREE) {
             continue;
         }
-        if (!oldest_take(dispatcher, job, channel, now_ms)) {
+        if (!oldest_start(dispatcher, job, channel, now_ms)) {
             return;
         }
         busy++;
@@ -377,8 +377,8 @@ void wp_dispatcher_tick(struct wp_dispatcher *dispatcher, uint64_t now_ms)
         }
     }
     if (!dispatcher->is_draining) {
-        offers_take(dispatcher, WP_RING_CALL, dispatcher->config.lines, now_ms);
-        offers_take(dispatcher, WP_RING_TEXT, TEXTS_MAX, now_ms);
+        offers_handle(dispatcher, WP_RING_CALL, dispatcher->config.lines, now_ms);
+        offers_handle(dispatcher, WP_RING_TEXT, TEXTS_MAX, now_ms);
         polls_send(dispatcher, now_ms);
     }
 }

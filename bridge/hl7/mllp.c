@@ -32,7 +32,7 @@ struct entry {
     enum { MESSAGE, FILE_HEADER, BATCH_HEADER } kind;
     struct wp_hl7_verdict verdict;
     size_t page_count, header_size;
-    const uint8_t *lanes; /* Set by entry_take. */
+    const uint8_t *lanes; /* Set by entry_parse. */
 };
 
 struct answer {
@@ -49,7 +49,7 @@ static bool entry_add(struct wp_buffer *memo, struct entry entry, struct wp_slic
            (entry.header_size == 0 || wp_buffer_append(memo, unit.data, entry.header_size) == WP_OK);
 }
 
-static struct entry entry_take(struct wp_slice *memo, struct wp_slice *ret_header)
+static struct entry entry_parse(struct wp_slice *memo, struct wp_slice *ret_header)
 {
     struct entry entry;
     WP_ASSERT(memo->size >= sizeof entry);
@@ -113,7 +113,7 @@ static void messages_acknowledge(const struct wp_bridge_sender_config *sender, s
 {
     for (size_t first = 0; memo.size > 0;) {
         struct wp_slice header;
-        struct entry entry = entry_take(&memo, &header);
+        struct entry entry = entry_parse(&memo, &header);
         if (entry.page_count > 0) {
             WP_ASSERT(outcomes);
             const struct wp_bridge_outcome *worst = wp_bridge_worst(outcomes + first, entry.page_count);
@@ -142,7 +142,7 @@ static bool must_repeat(const struct wp_bridge_sender_config *sender, struct wp_
 {
     for (size_t at = 0; memo.size > 0;) {
         struct wp_slice header;
-        struct entry entry = entry_take(&memo, &header);
+        struct entry entry = entry_parse(&memo, &header);
         for (size_t i = 0; i < entry.page_count; i++, at++) {
             if (outcomes[at].verdict == WP_BRIDGE_DEFERRED && !outcomes[at].passed_on &&
                 awaits_yes(sender, header) &&
@@ -314,7 +314,7 @@ static void frame_release(void *context)
     free(work);
 }
 
-static void frame_take(struct wp_exchange *exchange, struct wp_slice bytes)
+static void frame_handle(struct wp_exchange *exchange, struct wp_slice bytes)
 {
     static const struct wp_bridge_parser parser = {frame_parse, frame_finish, frame_release, SLOW_FRAME_SIZE};
     struct wp_hl7_verdict refusal = frame_check(exchange, bytes);
@@ -369,7 +369,7 @@ static size_t on_input(struct wp_exchange *exchange, struct wp_slice bytes)
     for (size_t at = connection->searched + 1; at + 1 < bytes.size; at++) {
         if (bytes.data[at] == END && (bytes.data[at + 1] == '\r' || bytes.data[at + 1] == '\n')) {
             connection->searched = 0;
-            frame_take(exchange, wp_slice(bytes.data + 1, at - 1));
+            frame_handle(exchange, wp_slice(bytes.data + 1, at - 1));
             return at + 2;
         }
         if (bytes.data[at] == START && restarts(bytes, at)) {

@@ -40,7 +40,7 @@ static const struct phrase units[] = {{"MDC_DIM", ""}, {"DIMLESS", ""}, {"X", ""
     {"SEC", "s"}, {"MIN", "min"}, {"HR", "h"}, {0}};
 
 /* Takes the leading parts that the table has, and returns their words. NULL if it has none. */
-static const char *phrase_take(struct wp_slice *name, const struct phrase *table)
+static const char *phrase_parse(struct wp_slice *name, const struct phrase *table)
 {
     for (; table->parts; table++) {
         size_t size = strlen(table->parts);
@@ -66,7 +66,7 @@ bool wp_hl7_is_term(struct wp_slice text)
 struct wp_slice wp_hl7_term_show(struct wp_hl7_message *message, struct wp_slice text)
 {
     struct wp_slice rest = text;
-    const char *words = phrase_take(&rest, numbers);
+    const char *words = phrase_parse(&rest, numbers);
     if (words && rest.size == 0) {
         return wp_text_slice(words);
     }
@@ -75,7 +75,7 @@ struct wp_slice wp_hl7_term_show(struct wp_hl7_message *message, struct wp_slice
     }
     struct wp_buffer out = WP_BUFFER_INIT;
     for (rest = text; rest.size > 0;) {
-        words = phrase_take(&rest, terms);
+        words = phrase_parse(&rest, terms);
         if (words) {
             wp_hl7_put(message, &out, " ", wp_text_slice(words));
             continue;
@@ -98,7 +98,7 @@ struct wp_slice wp_hl7_term_unit_show(struct wp_hl7_message *message, struct wp_
 {
     struct wp_buffer out = WP_BUFFER_INIT;
     for (struct wp_slice rest = name; rest.size > 0;) {
-        const char *symbol = phrase_take(&rest, units);
+        const char *symbol = phrase_parse(&rest, units);
         if (!symbol) {
             wp_buffer_free(&out);
             return name;

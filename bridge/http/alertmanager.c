@@ -131,7 +131,7 @@ static void batch_add(struct wp_alertmanager_group *group, json_t *alert)
     }
 }
 
-static void alert_take(
+static void alert_parse(
     struct wp_exchange *exchange, const struct wp_bridge_request *request, struct wp_slice item)
 {
     struct wp_alertmanager_group *group = wp_exchange_state(exchange);
@@ -154,7 +154,7 @@ static void alert_take(
 }
 
 /* The other members repeat what the alerts say, and can be as large. */
-static void member_take(struct wp_alertmanager_group *group, struct wp_slice item)
+static void member_parse(struct wp_alertmanager_group *group, struct wp_slice item)
 {
     char text[64], digits[16];
     (void)snprintf(text, sizeof text, "%.*s", (int)MIN(item.size, sizeof text - 1), (const char *)item.data);
@@ -175,9 +175,9 @@ size_t wp_alertmanager_stream(struct wp_exchange *exchange, const struct wp_brid
         if (has_ended) {
             struct wp_slice item = wp_slice(bytes + group->start, group->scanned - 1 - group->start);
             if (!is_alert) {
-                member_take(group, item);
+                member_parse(group, item);
             } else if (item.size > 0 || group->is_oversized) {
-                alert_take(exchange, request, item);
+                alert_parse(exchange, request, item);
             }
             group->start = group->scanned;
         }

@@ -1,16 +1,16 @@
-/* One cycle: ask for changes, give them to the poster, and wait until it has room for more. Each question
- * confirms what has been posted by then. At any time, exactly one of the timer, the question and the poster
- * is awaited. */
+/* One cycle: ask for changes, give them to the HTTP client, and wait until it has room for more. Each
+ * question confirms what has been posted by then. At any time, exactly one of the timer, the question and the
+ * HTTP client is awaited. */
 #include "bridge/net/callbacks.h"
 
 #include <stdlib.h>
 
-#include "bridge/net/poster.h"
+#include "bridge/net/http_client.h"
 
 #define POLL_MS 500u
 #define CHANGES_MAX 16U
 #define CONFIRMED_MAX 64U /* In one question. */
-#define HOLD_S (WP_POSTER_BUDGET_S + 10u)
+#define HOLD_S (WP_HTTP_CLIENT_BUDGET_S + 10u)
 
 struct wp_callbacks {
     struct wp_bridge_batch batch; /* First, so that the batch leads back here. */
@@ -18,7 +18,7 @@ struct wp_callbacks {
     const struct wp_bridge_host *host;
     struct wp_bridge_sender *sender;
     const struct wp_adapter *adapter;
-    struct wp_poster *poster;
+    struct wp_http_client *client;
     uv_timer_t timer;
     json_t *confirmed; /* Sequence numbers that the cluster has yet to hear of. */
 };
@@ -28,7 +28,7 @@ static void on_timer(uv_timer_t *timer);
 static void on_posted(void *context)
 {
     struct wp_callbacks *callbacks = context;
-    bool has_failed = wp_poster_collect(callbacks->poster, callbacks->confirmed, CONFIRMED_MAX);
+    bool has_failed = wp_http_client_collect(callbacks->client, callbacks->confirmed, CONFIRMED_MAX);
     uv_timer_start(&callbacks->timer, on_timer, has_failed ? POLL_MS : 0, 0);
 }
 
@@ -41,7 +41,7 @@ static bool change_add(struct wp_callbacks *callbacks, json_t *change)
         return false;
     }
     json_int_t sequence = json_integer_value(json_object_get(change, "sequence"));
-    return wp_poster_add(callbacks->poster, id, sequence, &body) == WP_OK;
+    return wp_http_client_add(callbacks->client, id, sequence, &body) == WP_OK;
 }
 
 static void on_answer(struct wp_bridge_batch *batch)
@@ -57,7 +57,7 @@ static void on_answer(struct wp_bridge_batch *batch)
         json_decref(callbacks->outcome.reply);
     }
     if (count > 0) {
-        wp_poster_flush(callbacks->poster);
+        wp_http_client_flush(callbacks->client);
     } else {
         uv_timer_start(&callbacks->timer, on_timer, POLL_MS, 0);
     }
@@ -66,7 +66,7 @@ static void on_answer(struct wp_bridge_batch *batch)
 static void on_timer(uv_timer_t *timer)
 {
     struct wp_callbacks *callbacks = timer->data;
-    wp_poster_collect(callbacks->poster, callbacks->confirmed, CONFIRMED_MAX);
+    wp_http_client_collect(callbacks->client, callbacks->confirmed, CONFIRMED_MAX);
     json_t *question = json_pack(
         "{s:O, s:i, s:i}", "confirm", callbacks->confirmed, "count", (int)CHANGES_MAX, "hold_s", (int)HOLD_S);
     char *text = json_dumps(question, JSON_COMPACT);
@@ -94,10 +94,10 @@ struct wp_callbacks *wp_callbacks_create(uv_loop_t *loop, const struct wp_bridge
     *callbacks =
         (struct wp_callbacks){.host = host, .sender = sender, .adapter = adapter, .confirmed = json_array()};
     if (callbacks->confirmed) {
-        callbacks->poster =
-            wp_poster_create(loop, host->senders->config, sender->config, adapter, on_posted, callbacks);
+        callbacks->client =
+            wp_http_client_create(loop, host->senders->config, sender->config, adapter, on_posted, callbacks);
     }
-    if (!callbacks->poster) {
+    if (!callbacks->client) {
         wp_callbacks_destroy(&callbacks);
         return NULL;
     }
@@ -109,7 +109,7 @@ struct wp_callbacks *wp_callbacks_create(uv_loop_t *loop, const struct wp_bridge
 
 void wp_callbacks_stop(struct wp_callbacks *callbacks)
 {
-    wp_poster_stop(callbacks->poster);
+    wp_http_client_stop(callbacks->client);
     uv_close((uv_handle_t *)&callbacks->timer, NULL);
 }
 
@@ -118,7 +118,7 @@ void wp_callbacks_destroy(struct wp_callbacks **callbacks)
     struct wp_callbacks *taken = *callbacks;
     *callbacks = NULL;
     if (taken) {
-        wp_poster_destroy(&taken->poster);
+        wp_http_client_destroy(&taken->client);
         json_decref(taken->confirmed);
         free(taken);
     }

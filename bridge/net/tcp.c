@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "bridge/core/report.h"
-#include "bridge/net/courier.h"
+#include "bridge/net/ack_sender.h"
 #include "node/http/management_socket.h"
 
 #define READ_SIZE 65536u
@@ -44,7 +44,7 @@ struct wp_bridge_tcp {
     uv_tcp_t socket;
     uv_timer_t timer;
     LIST_HEAD(, peer_connection) connections;
-    struct wp_couriers couriers;
+    struct wp_ack_senders ack_senders;
 };
 
 struct pending_write {
@@ -256,7 +256,7 @@ static void pump(void *owner)
     }
     struct wp_buffer *aside = wp_exchange_aside(connection->exchange);
     if (aside->size > 0) {
-        wp_couriers_send(&connection->tcp->couriers, connection->socket.loop,
+        wp_ack_senders_send(&connection->tcp->ack_senders, connection->socket.loop,
             wp_exchange_sender(connection->exchange), aside);
     }
     size_t unwritten = uv_stream_get_write_queue_size(stream_of(connection));
@@ -408,7 +408,7 @@ void wp_bridge_tcp_destroy(struct wp_bridge_tcp **tcp)
         while (!LIST_EMPTY(&taken->connections)) {
             connection_close(LIST_FIRST(&taken->connections));
         }
-        wp_couriers_stop(&taken->couriers);
+        wp_ack_senders_stop(&taken->ack_senders);
         uv_close((uv_handle_t *)&taken->socket, on_listener_closed);
     }
 }

@@ -6,7 +6,7 @@
 
 #include "base/try.h"
 #include "bridge/core/senders.h"
-#include "bridge/net/poster.h"
+#include "bridge/net/http_client.h"
 #include "bridge/ring/allow.h"
 #include "bridge/ring/template.h"
 #include "node/config/config.h"
@@ -122,7 +122,7 @@ static int route_check(const struct wp_bridge_config *settings, const struct wp_
     char *ret_text, size_t text_size)
 {
     const char *problem = wp_template_problem(route);
-    if (!problem && !wp_poster_url_valid(route->url)) {
+    if (!problem && !wp_http_client_url_valid(route->url)) {
         problem = "url is not a valid URL";
     }
     if (!problem && route->ca[0] && access(route->ca, R_OK) != 0) {

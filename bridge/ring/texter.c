@@ -1,4 +1,5 @@
-/* Each route has its own poster, so one that hangs delays no other. A poster starts with its first text. */
+/* Each route has its own HTTP client, so one that hangs delays no other. An HTTP client starts with its first
+ * text. */
 #include "bridge/ring/texter.h"
 
 #include <sodium.h>
@@ -9,12 +10,12 @@
 
 #include "base/assert.h"
 #include "base/try.h"
-#include "bridge/net/poster.h"
+#include "bridge/net/http_client.h"
 #include "bridge/ring/template.h"
 #include "bridge/wctp/xml.h"
 
 struct pending {
-    struct wp_poster_request request; /* First, so that the request leads back here. */
+    struct wp_http_client_request request; /* First, so that the request leads back here. */
     struct wp_template_request rendered;
     LIST_ENTRY(pending) next;
     struct route *route;
@@ -23,7 +24,7 @@ struct pending {
 };
 
 struct route {
-    struct wp_poster *poster;
+    struct wp_http_client *client;
     LIST_HEAD(, pending) pending;
     unsigned pending_count;
 };
@@ -126,7 +127,7 @@ static bool is_temporary(struct wp_slice response)
     return code / 100 == 6;
 }
 
-static void on_posted(struct wp_poster_request *request, const char *problem)
+static void on_posted(struct wp_http_client_request *request, const char *problem)
 {
     struct pending *pending = (struct pending *)request;
     void (*done)(void *context, const char *problem, bool is_deferred) = pending->done;
@@ -155,11 +156,11 @@ int wp_texter_send(
         return WP_E_FULL;
     }
     snprintf(ret_text, text_size, "out of memory");
-    if (!route->poster) {
-        route->poster = wp_poster_create(texter->loop, NULL, NULL, NULL, NULL, NULL);
+    if (!route->client) {
+        route->client = wp_http_client_create(texter->loop, NULL, NULL, NULL, NULL, NULL);
     }
     struct pending *pending = malloc(sizeof *pending);
-    if (!route->poster || !pending) {
+    if (!route->client || !pending) {
         free(pending);
         return WP_E_NOMEM;
     }
@@ -178,7 +179,7 @@ int wp_texter_send(
     route->pending_count++;
     int error = text_render(texter, config, text, &pending->rendered, ret_text, text_size);
     if (!error) {
-        error = wp_poster_send(route->poster, &pending->request);
+        error = wp_http_client_send(route->client, &pending->request);
     }
     if (error) {
         pending_free(pending);
@@ -189,8 +190,8 @@ int wp_texter_send(
 void wp_texter_stop(struct wp_texter *texter)
 {
     for (uint32_t i = 0; i < texter->settings->ring.routes_count; i++) {
-        if (texter->routes[i].poster) {
-            wp_poster_stop(texter->routes[i].poster);
+        if (texter->routes[i].client) {
+            wp_http_client_stop(texter->routes[i].client);
         }
     }
 }
@@ -200,7 +201,7 @@ void wp_texter_destroy(struct wp_texter **texter)
     struct wp_texter *taken = *texter;
     *texter = NULL;
     for (uint32_t i = 0; taken && i < taken->settings->ring.routes_count; i++) {
-        wp_poster_destroy(&taken->routes[i].poster);
+        wp_http_client_destroy(&taken->routes[i].client);
         for (struct pending *pending = LIST_FIRST(&taken->routes[i].pending), *later; pending;
             pending = later) {
             later = LIST_NEXT(pending, next);

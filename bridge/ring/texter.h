@@ -28,9 +28,10 @@ void wp_ring_sentence_write(const struct wp_ring_text *text, char ret_sentence[W
 /* The settings must have passed wp_ring_settings_check, and outlive the texter. NULL when out of memory. */
 struct wp_texter *wp_texter_create(uv_loop_t *loop, const struct wp_bridge_config *settings);
 
-/* After WP_OK, `done` is called once from the loop, within WP_POSTER_BUDGET_S and 15 s; `text` need not last.
- * Otherwise it is not called, and there is a sentence that can be logged: WP_E_NOT_FOUND (no such route),
- * WP_E_FULL, WP_E_INVALID or WP_E_TOO_LARGE (the target), WP_E_CONFIG (the credentials) or WP_E_NOMEM. */
+/* After WP_OK, `done` is called once from the loop, within WP_HTTP_CLIENT_BUDGET_S and 15 s; `text` need not
+ * last. Otherwise it is not called, and there is a sentence that can be logged: WP_E_NOT_FOUND (no such
+ * route), WP_E_FULL, WP_E_INVALID or WP_E_TOO_LARGE (the target), WP_E_CONFIG (the credentials) or
+ * WP_E_NOMEM. */
 int wp_texter_send(
     struct wp_texter *texter, const struct wp_ring_text *text, char *ret_text, size_t text_size);
 

@@ -31,7 +31,7 @@ static bool is_in_word(const char *at)
 }
 
 /* Consumes the next word that begins before `end`, and returns it for the caller to free; or NULL. */
-static char *word_take(const char **at, const char *end)
+static char *word_next(const char **at, const char *end)
 {
     while (*at < end && !is_in_word(*at)) {
         *at = g_utf8_next_char(*at);
@@ -48,7 +48,7 @@ static GString *lines_missing(const GString *text, const GString *other)
 {
     GHashTable *counts = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     const char *at = other->str;
-    for (char *word; (word = word_take(&at, other->str + MIN(other->len, COMPARED_SIZE_MAX)));) {
+    for (char *word; (word = word_next(&at, other->str + MIN(other->len, COMPARED_SIZE_MAX)));) {
         g_hash_table_insert(
             counts, word, GINT_TO_POINTER(GPOINTER_TO_INT(g_hash_table_lookup(counts, word)) + 1));
     }
@@ -58,7 +58,7 @@ static GString *lines_missing(const GString *text, const GString *other)
         end += *end == '\n';
         bool is_missing = false;
         at = line;
-        for (char *word; !is_missing && (word = word_take(&at, end));) {
+        for (char *word; !is_missing && (word = word_next(&at, end));) {
             int count = GPOINTER_TO_INT(g_hash_table_lookup(counts, word));
             is_missing = count <= 0;
             g_hash_table_insert(counts, word, GINT_TO_POINTER(count - 1));

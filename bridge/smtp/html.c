@@ -134,7 +134,7 @@ static void mark_put(GString *out, const char *mark)
 }
 
 /* These two return where the text goes on, or NULL if the character at `at` is only text. */
-static const char *entity_take(GString *out, const char *at)
+static const char *entity_parse(GString *out, const char *at)
 {
     bool numeric = at[1] == '#';
     const char *name = at + 1 + numeric;
@@ -428,7 +428,7 @@ static void value_put(GString *out, const char *start, const char *value)
 {
     g_string_append(out, start);
     for (const char *in = value, *next; *in; in = next ? next : in + 1) {
-        next = *in == '&' ? entity_take(out, in) : NULL;
+        next = *in == '&' ? entity_parse(out, in) : NULL;
         g_string_append_len(out, in, !next);
     }
     g_string_append(out, "] ");
@@ -502,7 +502,7 @@ static void comment_put(GString *out, const char *at, const char *end)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static const char *markup_take(struct html_reader *reader, const char *at)
+static const char *markup_parse(struct html_reader *reader, const char *at)
 {
     bool closes = at[1] == '/', comment = strncmp(at, "<!--", strlen("<!--")) == 0;
     const char *start = at + 1 + closes;
@@ -556,7 +556,7 @@ void wp_html_text(const char *html, GString *out)
         g_string_append(out, "[some text may be struck out; that is not shown]\n");
     }
     for (const char *at = html, *next; *at; at = next ? next : at + 1) {
-        next = *at == '<' ? markup_take(&reader, at) : *at == '&' ? entity_take(out, at) : NULL;
+        next = *at == '<' ? markup_parse(&reader, at) : *at == '&' ? entity_parse(out, at) : NULL;
         if (!next && g_ascii_isspace(*at) && !reader.preformatted) {
             mark_put(out, " ");
         } else if (!next) {

@@ -32,7 +32,7 @@ static bool is_blank(uint8_t byte)
 }
 
 /* Consumes a line and those that continue it. The name is empty unless it is a field. */
-static struct wp_slice field_take(struct wp_slice *rest, struct wp_slice *ret_name)
+static struct wp_slice field_next(struct wp_slice *rest, struct wp_slice *ret_name)
 {
     struct wp_slice field = wp_mail_line_take(rest);
     size_t size = 0;
@@ -95,7 +95,7 @@ size_t wp_mail_header_size(struct wp_slice mail)
 {
     size_t size = 0, certain = 0;
     for (struct wp_slice name;;) {
-        struct wp_slice field = field_take(&mail, &name);
+        struct wp_slice field = field_next(&mail, &name);
         if (name.size == 0) {
             bool blank_line = has_prefix(field, "\r") || has_prefix(field, "\n");
             return blank_line && certain > 0 ? size : certain;
@@ -135,7 +135,7 @@ static void header_copy(struct wp_slice *rest, GString *out, GString *boundaries
         g_string_append(out, "\r\n");
     }
     while (header.size > 0) {
-        struct wp_slice field = field_take(&header, &name);
+        struct wp_slice field = field_next(&header, &name);
         if (has_prefix(name, "content-type") && contains(field, "multipart")) {
             field = find(field, "boundary");
             g_string_append_len(
@@ -183,7 +183,7 @@ bool wp_mail_has_header(struct wp_slice mail)
 {
     struct wp_slice name;
     do {
-        field_take(&mail, &name);
+        field_next(&mail, &name);
     } while (name.size > 0 && !is_one_of(name, address_names) && !is_one_of(name, mail_names));
     return name.size > 0;
 }
@@ -212,7 +212,7 @@ const char *wp_mail_excess(struct wp_slice mail)
     uint64_t words = 0, word_work = 0;
     bool attached = false; /* GMime parses addresses only in attached mails. */
     for (struct wp_slice name; mail.size > 0;) {
-        struct wp_slice field = field_take(&mail, &name);
+        struct wp_slice field = field_next(&mail, &name);
         if (has_prefix(name, "content-") && field.size > CONTENT_FIELD_SIZE_MAX) {
             return "a Content header of the mail is longer than 4096 bytes";
         }

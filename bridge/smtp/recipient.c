@@ -18,7 +18,7 @@ static bool is_ours(const char *domain, size_t size, const char *domains)
 }
 
 /* Copies the local part without its quoting. Returns what follows it, or NULL. */
-static const char *local_part_take(const char *at, char *out, size_t out_size)
+static const char *local_part_parse(const char *at, char *out, size_t out_size)
 {
     bool quoted = false;
     size_t size = 0;
@@ -46,7 +46,7 @@ const char *wp_smtp_recipient_parse(
     if (*at == '@') {
         return "550 5.7.1 relaying is not allowed: the address has a source route";
     }
-    at = local_part_take(at, recipient->name, sizeof recipient->name);
+    at = local_part_parse(at, recipient->name, sizeof recipient->name);
     if (!at) {
         return BAD_SYNTAX;
     }

@@ -85,7 +85,7 @@ static void on_open(struct wp_exchange *exchange)
 }
 
 /* After STARTTLS, this is where an address or a certificate identifies the sender again. */
-static void greeting_take(struct wp_exchange *exchange)
+static void greeting_handle(struct wp_exchange *exchange)
 {
     struct smtp_state *state = wp_exchange_state(exchange);
     transaction_end(state);
@@ -98,14 +98,14 @@ static void greeting_take(struct wp_exchange *exchange)
 static void helo_run(struct wp_exchange *exchange, const char *argument)
 {
     (void)argument;
-    greeting_take(exchange);
+    greeting_handle(exchange);
     reply(exchange, "250 %s", hostname(exchange));
 }
 
 static void ehlo_run(struct wp_exchange *exchange, const char *argument)
 {
     (void)argument;
-    greeting_take(exchange);
+    greeting_handle(exchange);
     const struct wp_bridge_sender_config *sender = wp_exchange_sender(exchange);
     char size[16] = "";
     if (sender) {
@@ -337,7 +337,7 @@ static void command_run(struct wp_exchange *exchange, const char *line)
     }
 }
 
-static size_t line_take(struct wp_exchange *exchange, struct wp_slice bytes)
+static size_t line_handle(struct wp_exchange *exchange, struct wp_slice bytes)
 {
     struct smtp_state *state = wp_exchange_state(exchange);
     const uint8_t *end = memchr(bytes.data, '\n', bytes.size < LINE_SIZE_MAX ? bytes.size : LINE_SIZE_MAX);
@@ -459,7 +459,7 @@ static void data_answer(struct wp_exchange *exchange, const struct wp_bridge_out
     }
 }
 
-static size_t data_take(struct wp_exchange *exchange, struct wp_slice bytes)
+static size_t data_handle(struct wp_exchange *exchange, struct wp_slice bytes)
 {
     struct smtp_state *state = wp_exchange_state(exchange);
     WP_ASSERT(state->searched <= bytes.size);
@@ -481,7 +481,7 @@ static size_t data_take(struct wp_exchange *exchange, struct wp_slice bytes)
 static size_t on_input(struct wp_exchange *exchange, struct wp_slice bytes)
 {
     const struct smtp_state *state = wp_exchange_state(exchange);
-    return (state->expects == MAIL_DATA ? data_take : line_take)(exchange, bytes);
+    return (state->expects == MAIL_DATA ? data_handle : line_handle)(exchange, bytes);
 }
 
 static void on_answer(struct wp_exchange *exchange, struct wp_slice memo,

@@ -69,7 +69,7 @@ static bool label_is(struct wp_slice label, const char *const *words)
 static const char *const accepts[] = {"accept", "accepted", "acknowledge", "acknowledged", "ack", NULL};
 static const char *const rejects[] = {"reject", "rejected", "decline", "declined", "busy", "escalate", NULL};
 
-static void choice_take(struct choices *choices, struct wp_slice label, struct wp_slice reply)
+static void choice_add(struct choices *choices, struct wp_slice label, struct wp_slice reply)
 {
     char *kept = label_is(label, accepts)   ? choices->accept
                  : label_is(label, rejects) ? choices->reject
@@ -83,13 +83,13 @@ static void choice_take(struct choices *choices, struct wp_slice label, struct w
 static void choices_read(const struct wp_xml_element *operation, struct choices *choices)
 {
     for (const struct wp_xml_element *at = NULL; (at = wp_xml_next(operation, at, "wctp-Choice"));) {
-        choice_take(choices, at->text, at->text);
+        choice_add(choices, at->text, at->text);
     }
     for (const struct wp_xml_element *at = NULL; (at = wp_xml_next(operation, at, "wctp-ChoicePair"));) {
         const struct wp_xml_element *label = wp_xml_find(at, "wctp-SendChoice");
         const struct wp_xml_element *reply = wp_xml_find(at, "wctp-ReplyChoice");
         if (label) {
-            choice_take(choices, label->text, reply && reply->text.size > 0 ? reply->text : label->text);
+            choice_add(choices, label->text, reply && reply->text.size > 0 ? reply->text : label->text);
         }
     }
 }

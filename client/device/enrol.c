@@ -194,7 +194,7 @@ static const Wp__Chain *chain_find(
 }
 
 /* Saves the chain and starts the core, which publishes the first prekeys. */
-static void chain_take(struct wp_service *service, const Wp__Chain *chain)
+static void chain_handle(struct wp_service *service, const Wp__Chain *chain)
 {
     struct wp_enrolment *enrolment = service->enrolment;
     struct wp_buffer packed = WP_BUFFER_INIT;
@@ -217,7 +217,7 @@ static void chain_take(struct wp_service *service, const Wp__Chain *chain)
         service->core, &(struct wp_connection_event){.kind = WP_CONNECTION_UP}, wp_service_now_ms(service));
 }
 
-static void devices_take(struct wp_service *service, struct wp_slice answer)
+static void devices_handle(struct wp_service *service, struct wp_slice answer)
 {
     struct wp_arena arena;
     Wp__Devices *devices;
@@ -225,7 +225,7 @@ static void devices_take(struct wp_service *service, struct wp_slice answer)
     if (wp_schema_decode(&wp__devices__descriptor, answer, &arena, (ProtobufCMessage **)&devices) == WP_OK) {
         const Wp__Chain *chain = chain_find(service, devices, &arena);
         if (chain) {
-            chain_take(service, chain);
+            chain_handle(service, chain);
         } else {
             wp_request_refuse(&service->enrolment->running.request, WP_E_UNTRUSTED,
                 "the certificate issued for this device does not match the enrolment link; ask your "
@@ -288,7 +288,7 @@ static int refusal_explain(const struct wp_identity *identity, struct wp_request
 }
 
 /* A default name that is taken becomes "ward-2", "ward-3" and so on. */
-static void refusal_take(struct wp_service *service, int error)
+static void refusal_handle(struct wp_service *service, int error)
 {
     struct wp_enrolment *enrolment = service->enrolment;
     struct wp_identity *identity = service->identity;
@@ -314,9 +314,9 @@ static void show_event(void *context, const struct wp_connection_event *event)
     } else if (event->kind == WP_CONNECTION_UP) {
         chain_ask(service);
     } else if (event->kind == WP_CONNECTION_ANSWER && !event->error) {
-        devices_take(service, event->answer.payload);
+        devices_handle(service, event->answer.payload);
     } else if (event->kind == WP_CONNECTION_REFUSED) {
-        refusal_take(service, event->error ? event->error : WP_E_DENIED);
+        refusal_handle(service, event->error ? event->error : WP_E_DENIED);
     }
 }
 

@@ -10,7 +10,7 @@
 
 #define IDENTITY_VERSION 1u
 
-static bool bytes_take(ProtobufCBinaryData from, void *to, size_t size)
+static bool bytes_copy(ProtobufCBinaryData from, void *to, size_t size)
 {
     if (from.len == size) {
         memcpy(to, from.data, size);
@@ -18,22 +18,22 @@ static bool bytes_take(ProtobufCBinaryData from, void *to, size_t size)
     return from.len == size;
 }
 
-static bool text_take(const char *from, char *to, size_t size)
+static bool text_copy(const char *from, char *to, size_t size)
 {
     return snprintf(to, size, "%s", from) < (int)size;
 }
 
 /* A record that makes no sense leaves it off, because the PIN still opens the store. */
-static void biometric_take(const Wp__HomeBiometric *from, struct wp_biometric *to)
+static void biometric_decode(const Wp__HomeBiometric *from, struct wp_biometric *to)
 {
-    if (!from || !text_take(from->credential, to->credential, sizeof to->credential) ||
-        !bytes_take(from->public_key, to->public_key, sizeof to->public_key) ||
-        !bytes_take(from->sealed, to->sealed, sizeof to->sealed)) {
+    if (!from || !text_copy(from->credential, to->credential, sizeof to->credential) ||
+        !bytes_copy(from->public_key, to->public_key, sizeof to->public_key) ||
+        !bytes_copy(from->sealed, to->sealed, sizeof to->sealed)) {
         *to = (struct wp_biometric){0};
     }
 }
 
-static int identity_take(const Wp__HomeIdentity *from, struct wp_identity *to)
+static int identity_decode(const Wp__HomeIdentity *from, struct wp_identity *to)
 {
     const Wp__HomeLock *lock = from->lock;
     struct wp_enrol_link *link = &to->link;
@@ -44,27 +44,27 @@ static int identity_take(const Wp__HomeIdentity *from, struct wp_identity *to)
     link->gateway_count = (unsigned)from->n_gateways;
     bool good = from->version == IDENTITY_VERSION && lock && from->n_gateways <= WP_LINK_GATEWAYS_MAX &&
                 wp_address_valid(from->user) && wp_address_valid(from->device) &&
-                text_take(from->user, to->user, sizeof to->user) &&
-                text_take(from->user, link->user, sizeof link->user) &&
-                text_take(from->device, to->device, sizeof to->device) &&
-                bytes_take(from->root_key, link->root_key, sizeof link->root_key) &&
-                (!link->tls || bytes_take(from->tls_pin, link->tls_pin, sizeof link->tls_pin)) &&
-                bytes_take(from->sign_secret, to->sign.secret_key, sizeof to->sign.secret_key) &&
-                (to->enrolled || bytes_take(from->code, link->code, sizeof link->code)) &&
-                (lock->share.len == 0 || bytes_take(lock->share, to->share, sizeof to->share)) &&
-                bytes_take(lock->sealed, to->unlock.sealed, sizeof to->unlock.sealed);
+                text_copy(from->user, to->user, sizeof to->user) &&
+                text_copy(from->user, link->user, sizeof link->user) &&
+                text_copy(from->device, to->device, sizeof to->device) &&
+                bytes_copy(from->root_key, link->root_key, sizeof link->root_key) &&
+                (!link->tls || bytes_copy(from->tls_pin, link->tls_pin, sizeof link->tls_pin)) &&
+                bytes_copy(from->sign_secret, to->sign.secret_key, sizeof to->sign.secret_key) &&
+                (to->enrolled || bytes_copy(from->code, link->code, sizeof link->code)) &&
+                (lock->share.len == 0 || bytes_copy(lock->share, to->share, sizeof to->share)) &&
+                bytes_copy(lock->sealed, to->unlock.sealed, sizeof to->unlock.sealed);
     for (unsigned i = 0; good && i < link->gateway_count; i++) {
-        good = text_take(from->gateways[i], link->gateways[i], sizeof link->gateways[i]);
+        good = text_copy(from->gateways[i], link->gateways[i], sizeof link->gateways[i]);
     }
     to->unlock.pin = good && lock->salt.len > 0;
     to->unlock.proved = good && lock->proved;
     to->unlock.tidy = good && lock->tidy;
     to->unlock.proved_ms = good ? lock->proved_ms : 0;
-    biometric_take(to->unlock.pin ? lock->biometric : NULL, &to->unlock.biometric);
+    biometric_decode(to->unlock.pin ? lock->biometric : NULL, &to->unlock.biometric);
     to->share_known = good && lock->share.len > 0;
     good = good && (to->share_known || to->unlock.proved);
-    good = good && (to->unlock.pin ? bytes_take(lock->salt, to->unlock.salt, sizeof to->unlock.salt)
-                                   : bytes_take(lock->local, to->unlock.local, sizeof to->unlock.local));
+    good = good && (to->unlock.pin ? bytes_copy(lock->salt, to->unlock.salt, sizeof to->unlock.salt)
+                                   : bytes_copy(lock->local, to->unlock.local, sizeof to->unlock.local));
     if (good) {
         crypto_sign_ed25519_sk_to_pk(to->sign.public_key, to->sign.secret_key);
     }
@@ -84,7 +84,7 @@ int wp_identity_read(const struct wp_files *files, struct wp_identity *ret_ident
     wp_arena_init(&arena, 4 * sizeof bytes);
     error = wp_schema_decode(
         &wp__home_identity__descriptor, wp_slice(bytes, size), &arena, (ProtobufCMessage **)&identity);
-    error = error ? WP_E_CORRUPT : identity_take(identity, ret_identity);
+    error = error ? WP_E_CORRUPT : identity_decode(identity, ret_identity);
     if (identity) {
         sodium_memzero(identity->sign_secret.data, identity->sign_secret.len);
     }

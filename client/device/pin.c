@@ -67,7 +67,7 @@ static void work_end(struct wp_service *service, int error, const char *why)
 }
 
 /* Ends the work if the hash has failed, or if the administrator has barred the device meanwhile. */
-static bool hash_take(struct wp_service *service, const uint8_t *hash, uint8_t ret_hash[WP_PIN_HASH_SIZE])
+static bool hash_handle(struct wp_service *service, const uint8_t *hash, uint8_t ret_hash[WP_PIN_HASH_SIZE])
 {
     if (!hash || service->refused) {
         work_end(service, service->refused ? service->refused : WP_E_NOMEM, NULL);
@@ -98,7 +98,7 @@ static void change_hashed(struct wp_service *service, const uint8_t *hash)
 {
     struct wp_pin_work *work = service->pins;
     const struct wp_identity *identity = service->identity;
-    if (!hash_take(service, hash, work->new_hash)) {
+    if (!hash_handle(service, hash, work->new_hash)) {
         return;
     }
     if (!work->unlock.pin && !identity->unlock.proved) {
@@ -204,7 +204,7 @@ static void share_fetched(struct wp_service *service, int error, const char *why
 static void old_hashed(struct wp_service *service, const uint8_t *hash)
 {
     struct wp_pin_work *work = service->pins;
-    if (!hash_take(service, hash, work->old_hash)) {
+    if (!hash_handle(service, hash, work->old_hash)) {
         return;
     }
     if (service->identity->share_known) {

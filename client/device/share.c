@@ -30,7 +30,7 @@ static void share_ask(struct wp_service *service)
         wp_slice(fetch->question, fetch->question_size));
 }
 
-static void answer_take(struct wp_service *service, const struct wp_connection_event *event)
+static void answer_handle(struct wp_service *service, const struct wp_connection_event *event)
 {
     if (event->error) { /* After a temporary error the question is repeated. */
         if (event->error == WP_E_PIN || event->error == WP_E_LOCKED || event->error == WP_E_WIPED ||
@@ -59,7 +59,7 @@ static void fetch_event(void *context, const struct wp_connection_event *event)
         service->fetched_ms = service->fetched_ms ? service->fetched_ms : event->time_ms;
         share_ask(service);
     } else if (event->kind == WP_CONNECTION_ANSWER) {
-        answer_take(service, event);
+        answer_handle(service, event);
     } else if (event->kind == WP_CONNECTION_REFUSED) {
         int error = event->error ? event->error : WP_E_DENIED;
         fetch_end(service, error, wp_error_text(error), NULL);

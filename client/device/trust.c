@@ -22,7 +22,7 @@ static struct enrolment_id enrolment_of(const struct wp_enrol_link *link)
     return id;
 }
 
-static int offer_take(struct wp_trust *trust, struct wp_slice packed)
+static int offer_handle(struct wp_trust *trust, struct wp_slice packed)
 {
     struct wp_gateway_list list;
     int error = wp_gateway_list_open(packed, trust->link->root_key, trust->link->cluster_id, &list);
@@ -38,7 +38,7 @@ static int offer_take(struct wp_trust *trust, struct wp_slice packed)
     return WP_OK;
 }
 
-static void file_take(struct wp_trust *trust, struct wp_slice bytes)
+static void file_parse(struct wp_trust *trust, struct wp_slice bytes)
 {
     const struct enrolment_id id = enrolment_of(trust->link);
     struct wp_arena arena;
@@ -50,7 +50,7 @@ static void file_take(struct wp_trust *trust, struct wp_slice bytes)
         wp_slice_equal(wp_slice(file->enrolment.data, file->enrolment.len), wp_slice(&id, sizeof id))) {
         (void)wp_gateway_list_unpack(
             wp_slice(file->proven.data, file->proven.len), &cluster_id, &trust->proven);
-        (void)offer_take(trust, wp_slice(file->offered.data, file->offered.len));
+        (void)offer_handle(trust, wp_slice(file->offered.data, file->offered.len));
     }
     wp_arena_fini(&arena);
 }
@@ -63,7 +63,7 @@ void wp_trust_load(struct wp_trust *trust, const struct wp_files *files, const s
     trust->files = files;
     trust->link = link;
     if (bytes && files->read(files->context, WP_FILE_GATEWAYS, bytes, FILE_SIZE_MAX, &size) == WP_OK) {
-        file_take(trust, wp_slice(bytes, size));
+        file_parse(trust, wp_slice(bytes, size));
     }
     free(bytes);
     if (trust->proven.address_count == 0) {
@@ -137,7 +137,7 @@ bool wp_trust_reached(
 
 int wp_trust_offer(struct wp_trust *trust, struct wp_slice packed)
 {
-    int error = offer_take(trust, packed);
+    int error = offer_handle(trust, packed);
     if (!error) {
         trust_save(trust);
     }

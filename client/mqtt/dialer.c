@@ -69,7 +69,7 @@ static void reconnect_schedule(struct wp_dialer *dialer)
 }
 
 /* Returns whether the owner is to be told. */
-static bool refusal_take(struct wp_dialer *dialer, const struct wp_connection_event *event)
+static bool refusal_handle(struct wp_dialer *dialer, const struct wp_connection_event *event)
 {
     enum wp_retry_verdict verdict = wp_retry_refused(&dialer->retry, event, boot_ms(dialer));
     dialer->stopping |= verdict == WP_RETRY_NEVER;
@@ -90,7 +90,7 @@ static void events_drain(struct wp_dialer *dialer)
             dialer->timer_ms = UINT64_MAX;
             wp_retry_up(&dialer->retry, &event, boot_ms(dialer));
         } else if (event.kind == WP_CONNECTION_REFUSED) {
-            tell = refusal_take(dialer, &event);
+            tell = refusal_handle(dialer, &event);
         } else if (event.kind == WP_CONNECTION_DOWN) {
             wp_retry_down(&dialer->retry, &event);
             snprintf(dialer->why, sizeof dialer->why, "%.*s",

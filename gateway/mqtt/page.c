@@ -31,7 +31,7 @@ static bool is_text(struct wp_slice slice, const char *text)
 }
 
 /* Returns NULL, or what is wrong. */
-static const char *property_take(
+static const char *property_parse(
     const struct wp_mqtt_user_property *property, struct wp_page_request *request)
 {
     if (is_text(property->name, "wp-to")) {
@@ -67,7 +67,7 @@ int wp_page_request_read(
     struct wp_page_request request = {0};
     const char *problem = NULL;
     for (uint32_t i = 0; i < properties->user_count && !problem; i++) {
-        problem = property_take(&properties->user[i], &request);
+        problem = property_parse(&properties->user[i], &request);
     }
     if (!problem && request.repeat_content.size > 0 && request.repeat_key.size == 0) {
         problem = "wp-repeat-content needs wp-repeat-key";

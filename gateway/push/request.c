@@ -115,7 +115,7 @@ static size_t response_count(const char *data, size_t size, size_t count, void *
     return request->received <= RESPONSE_SIZE_MAX ? size * count : 0;
 }
 
-static size_t body_take(const char *data, size_t size, size_t count, void *context)
+static size_t body_receive(const char *data, size_t size, size_t count, void *context)
 {
     reason_append(context, wp_slice(data, size * count));
     return response_count(data, size, count, context);
@@ -134,7 +134,7 @@ bool wp_push_request_begin(
     curl_easy_setopt(handle, CURLOPT_OPENSOCKETDATA, request);
     curl_easy_setopt(handle, CURLOPT_HTTPHEADER, request->headers);
     curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE, (long)sizeof body);
-    curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, body_take);
+    curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, body_receive);
     curl_easy_setopt(handle, CURLOPT_WRITEDATA, request);
     curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, response_count);
     curl_easy_setopt(handle, CURLOPT_HEADERDATA, request);

@@ -280,7 +280,7 @@ static void digest_set(const struct wp_client *client, const struct wp_page_requ
     wp_uuid7_make(wp_uuid7_time_ms(page->id), hash, page->id);
 }
 
-static void cancel_take(struct page *page, const Wp__AlertAsk *last)
+static void cancel_handle(struct page *page, const Wp__AlertAsk *last)
 {
     uint8_t hash[crypto_generichash_BYTES_MIN];
     page->awaits_cancel = false;
@@ -344,7 +344,7 @@ static void resolve_answer(struct wp_client *client, struct wp_session_turn *tur
     client->intake->questions--;
 }
 
-static int resolve_take(
+static int resolve_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     struct wp_page_request request;
@@ -368,7 +368,7 @@ static int resolve_take(
     return error;
 }
 
-static int state_take(
+static int state_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     Wp__LedgerEntry question;
@@ -378,7 +378,7 @@ static int state_take(
                        turn->now_ms);
 }
 
-static int changes_take(
+static int changes_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     Wp__ChangesAsk question;
@@ -389,7 +389,7 @@ static int changes_take(
 }
 
 /* The device has itself refused pages of the system behind it. */
-static int refused_take(
+static int refused_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     uint32_t count;
@@ -411,9 +411,9 @@ static const struct rpc {
     /* For a question that goes to a shard under the same name. */
     int (*answer_write)(struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
 } rpcs[] = {
-    {"resolve", resolve_take, NULL},
-    {"state", state_take, wp_state_answer_write},
-    {"changes", changes_take, wp_changes_answer_write},
+    {"resolve", resolve_handle, NULL},
+    {"state", state_handle, wp_state_answer_write},
+    {"changes", changes_handle, wp_changes_answer_write},
 };
 
 static const struct rpc *rpc_find(struct wp_slice method)
@@ -435,7 +435,7 @@ int wp_intake_question(
         return level_check(client);
     }
     if (wp_slice_equal(effect->ask.method, wp_text_slice(WP_METHOD_REFUSED))) {
-        return refused_take(client, turn, effect);
+        return refused_handle(client, turn, effect);
     }
     int error = rpc ? level_check(client) : WP_E_NOT_FOUND;
     if (error) {
@@ -451,13 +451,13 @@ int wp_intake_question(
     return error;
 }
 
-static void target_take(struct wp_client *client, struct page *page, const Wp__Target *target)
+static void target_handle(struct wp_client *client, struct page *page, const Wp__Target *target)
 {
     wp_page_route_answer(
         &page->route, target, wp_rules_allow(client->session.rules, wp_address_parse(target->address)));
 }
 
-static void earlier_take(struct page *page, const Wp__LedgerEntry *earlier)
+static void earlier_handle(struct page *page, const Wp__LedgerEntry *earlier)
 {
     bool is_claim = page->looked_up;
     page->looked_up = true;
@@ -523,11 +523,11 @@ static void page_answered(
     } else if (error) {
         page->error = error;
     } else if (is_target) {
-        target_take(client, page, (const Wp__Target *)message);
+        target_handle(client, page, (const Wp__Target *)message);
     } else if (page->awaits_cancel) {
-        cancel_take(page, (const Wp__AlertAsk *)message);
+        cancel_handle(page, (const Wp__AlertAsk *)message);
     } else {
-        earlier_take(page, ((const Wp__Lookup *)message)->earlier);
+        earlier_handle(page, ((const Wp__Lookup *)message)->earlier);
     }
     page_advance(client, page, turn->now_ms);
 }

@@ -27,7 +27,7 @@ int wp_gateway_list_pack(const struct wp_gateway_list *list, uint64_t cluster_id
     return wp_message_append(&body.base, out);
 }
 
-static bool body_take(const Wp__GatewayList *body, struct wp_gateway_list *list)
+static bool body_decode(const Wp__GatewayList *body, struct wp_gateway_list *list)
 {
     if (body->n_addresses > WP_LINK_GATEWAYS_MAX || body->n_anchors > WP_ANCHORS_MAX) {
         return false;
@@ -58,7 +58,7 @@ int wp_gateway_list_unpack(struct wp_slice body, uint64_t *ret_cluster_id, struc
     wp_arena_init(&arena, ARENA_SIZE);
     bool good = wp_schema_decode(
                     &wp__gateway_list__descriptor, body, &arena, (ProtobufCMessage **)&message) == WP_OK &&
-                body_take(message, &list);
+                body_decode(message, &list);
     if (good) {
         *ret_cluster_id = message->cluster_id;
         *ret_list = list;

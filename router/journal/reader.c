@@ -51,7 +51,7 @@ static void lines_compact(struct wp_journal *journal)
     journal->count = kept;
 }
 
-static int line_take(struct wp_journal *journal, const char *start)
+static int line_parse(struct wp_journal *journal, const char *start)
 {
     char text[WP_JOURNAL_LINE_SIZE] = "";
     struct wp_journal_line line;
@@ -90,7 +90,7 @@ static int file_scan(struct wp_journal *journal, FILE *file)
         window[size] = '\0';
         size_t done = byte == EOF ? size : size - WP_JOURNAL_LINE_SIZE;
         for (char *at = window; !error && (at = strstr(at, WP_JOURNAL_WORD)) && at < window + done; at++) {
-            error = line_take(journal, at);
+            error = line_parse(journal, at);
         }
         size -= done;
         memmove(window, window + done, size);

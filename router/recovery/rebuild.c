@@ -121,7 +121,7 @@ static int entry_apply(void *context, const struct wp_log_entry *entry)
     return wp_meta_apply(replay->meta, entry->index, entry->term, data, &replay->arena, &applied);
 }
 
-static int replica_take(struct wp_rebuild *rebuild, struct wp_store *source, uint32_t group)
+static int replica_import(struct wp_rebuild *rebuild, struct wp_store *source, uint32_t group)
 {
     uint64_t index = 0, term = 0;
     struct wp_state_iter *view = wp_state_view_create(source, group, &index, &term);
@@ -176,7 +176,7 @@ int wp_rebuild_survivors(struct wp_rebuild *rebuild, struct wp_store *const *sto
             error = replica_consider(best, stores[i], i, group);
         }
         if (!error && best->origin == WP_REBUILD_SURVIVOR) {
-            error = replica_take(rebuild, stores[best->survivor], group);
+            error = replica_import(rebuild, stores[best->survivor], group);
         }
     }
     if (error) {

@@ -119,7 +119,7 @@ static int manifest_check(struct wp_rebuild_job *job, const struct wp_backup_man
     return WP_OK;
 }
 
-static int chunk_take(struct wp_rebuild *rebuild, struct wp_backup_chunk *chunk)
+static int chunk_import(struct wp_rebuild *rebuild, struct wp_backup_chunk *chunk)
 {
     int error = WP_OK;
     for (struct wp_slice key, value; !error && wp_backup_row_next(&chunk->rows, &key, &value);) {
@@ -139,7 +139,7 @@ int wp_job_backup_read(struct wp_rebuild_job *job)
         struct wp_backup_chunk chunk;
         more = wp_backup_reader_next(
             reader, job->router->identity->backup_key, &chunk, job->text, sizeof job->text);
-        error = more > 0 ? wp_job_store_failure(job, chunk_take(job->rebuild, &chunk)) : more;
+        error = more > 0 ? wp_job_store_failure(job, chunk_import(job->rebuild, &chunk)) : more;
     }
     wp_backup_reader_close(&reader);
     return error;

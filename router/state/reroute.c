@@ -112,7 +112,7 @@ static int row_pass_on(struct pass *pass, uint32_t lane, const struct wp_row *ro
     return error;
 }
 
-static int persons_row_take(struct pass *pass, uint32_t lane, uint32_t index)
+static int persons_row_handle(struct pass *pass, uint32_t lane, uint32_t index)
 {
     const struct wp_row *row = wp_lane_row(&pass->mailbox->lanes[lane], index);
     if (pass->prekeys && reader_best(pass->mailbox, lane, row) != READER_USABLE) {
@@ -130,7 +130,7 @@ static int persons_row_take(struct pass *pass, uint32_t lane, uint32_t index)
 }
 
 /* Also takes a row that was queued at feature level 1, which may be a person's. */
-static int other_row_take(struct pass *pass, uint32_t lane, struct wp_row *row)
+static int other_row_handle(struct pass *pass, uint32_t lane, struct wp_row *row)
 {
     enum reader reader = reader_best(pass->mailbox, lane, row);
     if (row->receipt_state || (sealed_as(row, WP__SEALING__PLAIN) && reader != READER_USABLE)) {
@@ -147,7 +147,7 @@ static int other_row_take(struct pass *pass, uint32_t lane, struct wp_row *row)
     return error ? error : row_pass_on(pass, lane, row);
 }
 
-static int lane_take(struct pass *pass, uint32_t lane)
+static int lane_scan(struct pass *pass, uint32_t lane)
 {
     const struct wp_lane *rows = &pass->mailbox->lanes[lane];
     int error = WP_OK;
@@ -155,8 +155,8 @@ static int lane_take(struct pass *pass, uint32_t lane)
         struct wp_row *row = wp_lane_row(rows, index);
         uint32_t count = rows->count;
         if (!row->acknowledged) {
-            error = sealed_as(row, WP__SEALING__DEVICE) ? persons_row_take(pass, lane, index)
-                                                        : other_row_take(pass, lane, row);
+            error = sealed_as(row, WP__SEALING__DEVICE) ? persons_row_handle(pass, lane, index)
+                                                        : other_row_handle(pass, lane, row);
         }
         index += rows->count == count;
     }
@@ -189,7 +189,7 @@ int wp_mailbox_reroute(struct wp_machine *machine, struct wp_mailbox *mailbox, b
     pass.changed = pass.unreachable != was_unreachable;
     pass.prekeys = wp_mailbox_has_prekey(mailbox);
     for (uint32_t lane = 0; lane < WP_LANE_COUNT && !error; lane++) {
-        error = lane_take(&pass, lane);
+        error = lane_scan(&pass, lane);
     }
     return error || !pass.inherited ? error
                                     : wp_machine_emit(machine, WP_EVENT_MAILBOX_CHANGED, mailbox->number, 0);

@@ -288,7 +288,7 @@ static void *record_copy(const ProtobufCMessage *record)
     return copy;
 }
 
-static int removed_take(struct wp_machine *machine, const Wp__RecordRole *role)
+static int removed_cache(struct wp_machine *machine, const Wp__RecordRole *role)
 {
     Wp__RecordRole *copy = record_copy(&role->base);
     if (!copy) {
@@ -307,7 +307,7 @@ int wp_removed_role_store(struct wp_machine *machine, const Wp__RecordRole *role
     struct wp_key key;
     wp_key_name(&key, machine->shard, WP_KEY_REMOVED, wp_text_slice(role->role));
     WP_TRY(wp_machine_put_packed(machine, &key, &role->base));
-    return removed_take(machine, role);
+    return removed_cache(machine, role);
 }
 
 static void removed_delete(struct wp_machine *machine, const char *name)
@@ -338,7 +338,7 @@ static int removed_trim(struct wp_machine *machine)
     return WP_OK;
 }
 
-static int role_take(struct wp_machine *machine, const Wp__RecordRole *role)
+static int role_cache(struct wp_machine *machine, const Wp__RecordRole *role)
 {
     struct wp_rota *rota = calloc(1, sizeof *rota);
     int error = rota && (rota->role = record_copy(&role->base)) ? timeline_build(rota) : WP_E_NOMEM;
@@ -359,7 +359,7 @@ int wp_role_store(struct wp_machine *machine, const Wp__RecordRole *role)
     wp_key_name(&key, machine->shard, WP_KEY_ROLE, wp_text_slice(role->role));
     const Wp__RecordRole *removed = wp_machine_removed_role(machine, role->role);
     WP_TRY(wp_machine_put_packed(machine, &key, &role->base));
-    WP_TRY(role_take(machine, role));
+    WP_TRY(role_cache(machine, role));
     if (removed) {
         removed_delete(machine, removed->role);
     }
@@ -419,7 +419,7 @@ int wp_roles_left_set(struct wp_machine *machine, const char *user, bool left, u
     return error;
 }
 
-static int holding_take(struct wp_machine *machine, const Wp__RecordHolding *holding)
+static int holding_cache(struct wp_machine *machine, const Wp__RecordHolding *holding)
 {
     Wp__RecordHolding *copy = record_copy(&holding->base);
     if (!copy) {
@@ -443,7 +443,7 @@ int wp_holding_store(struct wp_machine *machine, const Wp__RecordHolding *holdin
         return WP_OK;
     }
     int error = wp_machine_put_packed(machine, &key, &holding->base);
-    return error ? error : holding_take(machine, holding);
+    return error ? error : holding_cache(machine, holding);
 }
 
 static bool key_names(struct wp_slice key, const char *role)
@@ -471,7 +471,7 @@ static int load_role(struct wp_machine *machine, struct wp_slice key, const void
     if (!role_valid(key, value)) {
         return WP_E_CORRUPT;
     }
-    return role_take(machine, value);
+    return role_cache(machine, value);
 }
 
 static int load_removed(struct wp_machine *machine, struct wp_slice key, const void *value)
@@ -479,13 +479,13 @@ static int load_removed(struct wp_machine *machine, struct wp_slice key, const v
     if (!role_valid(key, value)) {
         return WP_E_CORRUPT;
     }
-    return removed_take(machine, value);
+    return removed_cache(machine, value);
 }
 
 static int load_holding(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordHolding *holding = value;
-    return key_names(key, holding->role) && holding->holder ? holding_take(machine, holding) : WP_E_CORRUPT;
+    return key_names(key, holding->role) && holding->holder ? holding_cache(machine, holding) : WP_E_CORRUPT;
 }
 
 /* A sum, because the order of the table is not replicated. */

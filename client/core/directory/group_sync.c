@@ -252,7 +252,7 @@ static void surprises_add(struct wp_core *core, const Wp__HomeGroup *old, const 
     }
 }
 
-static void changes_take(
+static void changes_handle(
     struct wp_core *core, const Wp__HomeGroup *old, const Wp__HomeGroup *group, const Wp__Team *team)
 {
     const Wp__GroupInfo *info = team->group;
@@ -326,7 +326,7 @@ void wp_groups_answer(struct wp_core *core, const char *id, const Wp__Team *team
     } else {
         wp_groups_save(core, group);
     }
-    changes_take(core, &old, group, &answer);
+    changes_handle(core, &old, group, &answer);
 }
 
 static void asker_add(struct wp_core *core, Wp__HomeGroup *group, const char *user)

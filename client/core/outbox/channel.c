@@ -96,7 +96,7 @@ unsigned wp_channel_signal(struct wp_core *core, const char *user, const char *d
     return count;
 }
 
-static void signal_take(struct wp_core *core, struct wp_slice payload)
+static void signal_handle(struct wp_core *core, struct wp_slice payload)
 {
     Wp__Signal *signal;
     Wp__DirectFrame *frame;
@@ -158,7 +158,7 @@ bool wp_channel_renew(struct wp_core *core)
     return true;
 }
 
-static void pass_take(struct wp_core *core, const struct wp_connection_event *event)
+static void pass_handle(struct wp_core *core, const struct wp_connection_event *event)
 {
     struct wp_channel *channel = &core->channel;
     Wp__DirectPass *pass;
@@ -176,11 +176,11 @@ static void pass_take(struct wp_core *core, const struct wp_connection_event *ev
 bool wp_channel_answer(struct wp_core *core, const struct wp_connection_event *event)
 {
     if (wp_slice_equal(event->answer.method, wp_slice("signal", strlen("signal")))) {
-        signal_take(core, event->answer.payload);
+        signal_handle(core, event->answer.payload);
         return true;
     }
     if (core->channel.question != 0 && event->answer.number == core->channel.question) {
-        pass_take(core, event);
+        pass_handle(core, event);
         return true;
     }
     return false;

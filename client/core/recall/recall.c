@@ -551,7 +551,7 @@ int wp_recall_previewed_request(struct wp_core *core, struct wp_request *request
 }
 
 /* Another of this user's devices has recalled the message. */
-static void own_take(
+static void own_recall_handle(
     struct wp_core *core, const Wp__Letter *letter, struct wp_row *row, Wp__HomeMessage *message)
 {
     size_t room = 0;
@@ -570,11 +570,11 @@ static void own_take(
 }
 
 /* Returns what this device reports for it. */
-static Wp__RecallOutcome stored_take(
+static Wp__RecallOutcome stored_recall_apply(
     struct wp_core *core, const Wp__Letter *letter, struct wp_row *row, Wp__HomeMessage *message)
 {
     if (!message->recall && message->mine) {
-        own_take(core, letter, row, message);
+        own_recall_handle(core, letter, row, message);
     } else if (!message->recall || message->passed_by[0]) {
         message->passed_by = wp_lend_text(""); /* No later copy replaces the marker. */
         wp_stat_recalled(core, row->key, message, core->now_ms);
@@ -608,7 +608,7 @@ static void marker_add(
     Wp__HomeState state = marker->mine ? WP__HOME_STATE__HOME_SENT : WP__HOME_STATE__HOME_SEEN;
     if (wp_message_add(core, marker, state, wp_slice("", 0), &key) == WP_OK && marker->mine &&
         wp_message_get(core, key, &row, &stored) == WP_OK) {
-        own_take(core, letter, &row, stored);
+        own_recall_handle(core, letter, &row, stored);
     }
     marker->recall = NULL;
 }
@@ -638,7 +638,7 @@ void wp_recall_take(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMess
         }
         if (!error) {
             has_copies = has_copies || wp_message_has_copies(message);
-            Wp__RecallOutcome stored = stored_take(core, letter, &row, message);
+            Wp__RecallOutcome stored = stored_recall_apply(core, letter, &row, message);
             outcome = stored > outcome ? stored : outcome;
             known = true;
         }

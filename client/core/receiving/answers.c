@@ -44,7 +44,7 @@ static int since_set(struct wp_core *core, Wp__HomeContact *contact, const Wp__H
     return WP_OK;
 }
 
-static void team_take(struct wp_core *core, const char *name, const Wp__Team *team)
+static void team_handle(struct wp_core *core, const char *name, const Wp__Team *team)
 {
     char chat[WP_NAME_SIZE_MAX + 2];
     Wp__HomeContact *old = NULL;
@@ -65,7 +65,7 @@ static void team_take(struct wp_core *core, const char *name, const Wp__Team *te
     wp_groups_answer(core, name, team);
 }
 
-static void devices_take(
+static void devices_handle(
     struct wp_core *core, const char *user, const Wp__Devices *devices, const char *renew)
 {
     if (wp_contact_listed(core, user, devices, renew) == WP_E_UNTRUSTED) {
@@ -83,14 +83,14 @@ static bool refusal_is_temporary(int error)
 }
 
 /* The cluster does not know the user or team, or does not let this device look it up. */
-static void refusal_take(struct wp_core *core, const struct wp_question *question, int error)
+static void refusal_handle(struct wp_core *core, const struct wp_question *question, int error)
 {
     wp_log(WP_LOG_WARN, "question_refused", "method=%s name=%s reason=%s", question->method, question->name,
         wp_error_slug(error));
     if (strcmp(question->method, "devices") == 0) {
         /* A team member who is not a user becomes a contact without devices. */
         Wp__Devices nobody = WP__DEVICES__INIT;
-        devices_take(core, question->name, &nobody, "");
+        devices_handle(core, question->name, &nobody, "");
         wp_outbox_unknown(core, question->name, false, error);
     } else if (strcmp(question->method, "team") == 0) {
         if (error == WP_E_UNKNOWN_RECIPIENT) {
@@ -115,7 +115,7 @@ static const void *decoded(struct wp_core *core, const struct wp_question *quest
     return answer;
 }
 
-static void payload_take(struct wp_core *core, const struct wp_question *question, struct wp_slice payload)
+static void payload_handle(struct wp_core *core, const struct wp_question *question, struct wp_slice payload)
 {
     const Wp__Devices *devices = decoded(core, question, "devices", &wp__devices__descriptor, payload);
     const Wp__Team *team = decoded(core, question, "team", &wp__team__descriptor, payload);
@@ -123,9 +123,9 @@ static void payload_take(struct wp_core *core, const struct wp_question *questio
         decoded(core, question, "prekeys", &wp__prekeys_state__descriptor, payload);
     const Wp__Directory *groups = decoded(core, question, "directory", &wp__directory__descriptor, payload);
     if (devices) {
-        devices_take(core, question->name, devices, question->start ? question->renew : NULL);
+        devices_handle(core, question->name, devices, question->start ? question->renew : NULL);
     } else if (team) {
-        team_take(core, question->name, team);
+        team_handle(core, question->name, team);
     } else if (groups) {
         wp_groups_listed(core, groups);
     } else if (prekeys) {
@@ -160,8 +160,8 @@ void wp_answer_take(struct wp_core *core, const struct wp_connection_event *even
     closed.payload = NULL;
     wp_question_close(core, question);
     if (event->error) {
-        refusal_take(core, &closed, event->error);
+        refusal_handle(core, &closed, event->error);
     } else {
-        payload_take(core, &closed, event->answer.payload);
+        payload_handle(core, &closed, event->answer.payload);
     }
 }

@@ -96,7 +96,7 @@ int wp_direct_request(struct wp_core *core, struct wp_request *request)
 }
 
 /* Returns false if the message must wait for its predecessor. */
-static bool message_take(struct wp_core *core, const Wp__DirectFrame *frame, uint64_t arrived_ms)
+static bool message_handle(struct wp_core *core, const Wp__DirectFrame *frame, uint64_t arrived_ms)
 {
     struct wp_channel *channel = &core->channel;
     if (wp_order_arrival(core, channel->peer.user, wp_binary_slice(frame->id)) == WP_ARRIVAL_AUTHENTICATED) {
@@ -119,7 +119,7 @@ static bool message_take(struct wp_core *core, const Wp__DirectFrame *frame, uin
     return true;
 }
 
-static void reply_take(struct wp_core *core, const Wp__DirectFrame *frame)
+static void reply_handle(struct wp_core *core, const Wp__DirectFrame *frame)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
@@ -148,8 +148,8 @@ static void queue_drain(struct wp_core *core, struct wp_buffer *queue)
         if (wp_schema_decode(
                 &wp__direct_frame__descriptor, packed, &core->arena, (ProtobufCMessage **)&frame) == WP_OK) {
             if (frame->kind != WP__DIRECT_FRAME__KIND__MESSAGE) {
-                reply_take(core, frame);
-            } else if (!message_take(core, frame, wp_get_u64le(record))) {
+                reply_handle(core, frame);
+            } else if (!message_handle(core, frame, wp_get_u64le(record))) {
                 break;
             }
         }

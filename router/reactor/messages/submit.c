@@ -141,7 +141,7 @@ static int level_check(const struct shard *shard, struct wp_submit_view *view, c
     return !header->to_role ? WP_OK : upgraded ? WP_E_UNAVAILABLE : WP_E_FEATURE_LEVEL;
 }
 
-static int submit_take(
+static int submit_handle(
     struct wp_reactor *reactor, struct peer *peer, struct wp_submit_view *view, uint32_t credit)
 {
     struct shard *shard = wp_reactor_shard(reactor, view->shard);
@@ -203,7 +203,7 @@ int wp_frame_submit(struct wp_reactor *reactor, struct peer *peer, struct wp_sli
         wp_link_credit_return(peer->link, credit);
         return error;
     }
-    error = submit_take(reactor, peer, &view, credit);
+    error = submit_handle(reactor, peer, &view, credit);
     if (error) {
         submit_reply(reactor, peer, view.ticket, error, credit);
     }

@@ -5,7 +5,7 @@
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
 
-static int level_take(struct wp_machine *machine, const Wp__CommandLevel *command)
+static int level_apply(struct wp_machine *machine, const Wp__CommandLevel *command)
 {
     if (command->level > WP_FEATURE_LEVEL_MAX) {
         return WP_E_VERSION; /* This build does not know the rules of the entries that follow. */
@@ -26,7 +26,7 @@ static int apply_level(struct wp_machine *machine, const void *message, struct w
         machine->traces.dropped_ms = wp_traces_dropped_ms(machine);
     }
     bool surveys = machine->level < 3 && command->level >= 3;
-    int error = level_take(machine, command);
+    int error = level_apply(machine, command);
     error = error || !surveys ? error : wp_staff_survey(machine);
     error = error || machine->journal.began_ms ? error : wp_machine_journal_begin(machine, 0, 0);
     if (!error && machine->level >= 4) {
@@ -45,7 +45,7 @@ static int load_level(struct wp_machine *machine, struct wp_slice key, const voi
 {
     const Wp__CommandLevel *record = value;
     (void)key;
-    return record->level <= WP_FEATURE_LEVEL_MIN ? WP_E_CORRUPT : level_take(machine, record);
+    return record->level <= WP_FEATURE_LEVEL_MIN ? WP_E_CORRUPT : level_apply(machine, record);
 }
 
 static void hash_level(const struct wp_machine *machine, XXH3_state_t *state)

@@ -89,7 +89,7 @@ static int drop_count(
 }
 
 /* Appends the publish in place of its earlier attempt or, if there is no room, of the oldest one. */
-static int publish_take(struct wp_machine *machine, Wp__RecordRefusals *record, Wp__RefusedPublish *publish)
+static int publish_record(struct wp_machine *machine, Wp__RecordRefusals *record, Wp__RefusedPublish *publish)
 {
     size_t index = 0;
     while (index < record->n_publishes &&
@@ -138,7 +138,7 @@ static int apply_refusals(struct wp_machine *machine, const void *message, struc
     }
     int error = WP_OK;
     for (size_t i = 0; i < command->n_publishes && !error; i++) {
-        error = publish_take(machine, &record, command->publishes[i]);
+        error = publish_record(machine, &record, command->publishes[i]);
     }
     if (!error && !WP_BUG_IS(REFUSALS_NOT_STORED)) {
         struct wp_key key;

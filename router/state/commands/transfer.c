@@ -157,7 +157,7 @@ static int item_apply(struct wp_machine *machine, struct wp_slice item)
     return WP_OK;
 }
 
-static int item_take(struct wp_machine *machine, struct wp_outbox_peer *peer, uint64_t sequence,
+static int item_receive(struct wp_machine *machine, struct wp_outbox_peer *peer, uint64_t sequence,
     struct wp_slice item, struct wp_result *result)
 {
     bool next = sequence == peer->taken + 1;
@@ -224,7 +224,7 @@ static int apply_transfer_in(struct wp_machine *machine, const void *message, st
             break;
         }
         wp_arena_reset(&machine->arena);
-        int error = item_take(machine, peer, sequence++, field.bytes, result);
+        int error = item_receive(machine, peer, sequence++, field.bytes, result);
         if (error) {
             return error;
         }

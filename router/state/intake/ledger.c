@@ -589,7 +589,7 @@ static bool is_read_elsewhere(
     return entry->delivered == 0;
 }
 
-static int event_take(struct wp_machine *machine, struct entry *entry, const struct wp_ended *ended)
+static int event_apply(struct wp_machine *machine, struct entry *entry, const struct wp_ended *ended)
 {
     if (ended->state == WP__RECEIPT_STATE__PAGE_LOST) {
         entry->lacks_text = true;
@@ -637,7 +637,7 @@ static int resends_update(struct wp_machine *machine, const struct entry *first,
         /* A notice that was queued before the repeat says nothing about it. */
         if (entry->address == first->address && entry->sender == first->sender &&
             ended->time_ms > wp_machine_id_time_ms(machine, entry->id)) {
-            WP_TRY(event_take(machine, entry, ended));
+            WP_TRY(event_apply(machine, entry, ended));
         }
     }
     return WP_OK;
@@ -651,7 +651,7 @@ int wp_ledger_take(struct wp_machine *machine, const struct wp_ended *ended)
         if (!entry) {
             return WP_OK;
         }
-        WP_TRY(event_take(machine, entry, ended));
+        WP_TRY(event_apply(machine, entry, ended));
         return resends_update(machine, entry, ended);
     }
     Wp__LedgerEntry *page;

@@ -113,7 +113,8 @@ static int due_add(struct wp_ring_dues *dues, const struct wp_ring_due *due)
     return WP_OK;
 }
 
-static int channel_take(const struct search *search, const struct wp_ring_turn *turn, Wp__RingChannel channel)
+static int channel_visit(
+    const struct search *search, const struct wp_ring_turn *turn, Wp__RingChannel channel)
 {
     const Wp__RecordRing *ring = wp_machine_ring(search->machine, turn->address, channel);
     if (!ring || !ring->target[0]) {
@@ -142,10 +143,10 @@ static int channel_take(const struct search *search, const struct wp_ring_turn *
     return due_add(search->dues, &due);
 }
 
-static int turn_take(void *context, const struct wp_ring_turn *turn)
+static int turn_visit(void *context, const struct wp_ring_turn *turn)
 {
-    WP_TRY(channel_take(context, turn, WP_RING_CALL));
-    return channel_take(context, turn, WP_RING_TEXT);
+    WP_TRY(channel_visit(context, turn, WP_RING_CALL));
+    return channel_visit(context, turn, WP_RING_TEXT);
 }
 
 int wp_ring_dues_find(
@@ -153,7 +154,7 @@ int wp_ring_dues_find(
 {
     WP_ASSERT(dues->count == 0);
     struct search search = {machine, query, dues};
-    WP_TRY(wp_ring_turns_each(machine, query->address, query->now_ms, turn_take, &search));
+    WP_TRY(wp_ring_turns_each(machine, query->address, query->now_ms, turn_visit, &search));
     if (dues->count > 1) {
         qsort(dues->items, dues->count, sizeof *dues->items, due_compare);
     }

@@ -1,10 +1,11 @@
 /* 1. Posts go one at a time while the receiver answers at its usual pace. One that takes longer is overtaken.
  * 2. First attempts go before retries. A post that is given up stays with the cluster, which offers it again.
  * 3. `added` belongs to the loop, and `active` to the thread. They exchange posts under the lock.
- * 4. A poster has either a sender and its callbacks, or single requests. Those have no subject and no retry.
+ * 4. An HTTP client has either a sender and its callbacks, or single requests. Those have no subject and no
+ * retry.
  * 5. A response with a final status is judged by what has arrived, however its transfer ends.
  */
-#include "bridge/net/poster.h"
+#include "bridge/net/http_client.h"
 
 #include <curl/curl.h>
 #include <pthread.h>
@@ -41,8 +42,8 @@ struct post {
     bool is_blocked; /* By an earlier post with its subject. */
     unsigned attempts;
     uint64_t due_ms, end_ms;
-    struct wp_poster_request *request; /* NULL for a callback. */
-    char problem[128];                 /* Of a request; empty if it succeeded. */
+    struct wp_http_client_request *request; /* NULL for a callback. */
+    char problem[128];                      /* Of a request; empty if it succeeded. */
     /* These are set during an attempt. */
     CURL *handle;
     struct curl_slist *headers;
@@ -53,7 +54,7 @@ struct post {
 
 TAILQ_HEAD(posts, post);
 
-struct wp_poster {
+struct wp_http_client {
     const struct wp_bridge_config *config;
     const struct wp_bridge_sender_config *sender;
     const struct wp_adapter *adapter;
@@ -101,7 +102,7 @@ static int headers_make(const struct wp_bridge_config *config, const struct wp_b
     return whole ? WP_OK : WP_E_NOMEM;
 }
 
-bool wp_poster_url_valid(const char *url)
+bool wp_http_client_url_valid(const char *url)
 {
     CURLU *parsed = curl_url();
     bool valid = parsed && curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK;
@@ -109,10 +110,10 @@ bool wp_poster_url_valid(const char *url)
     return valid;
 }
 
-int wp_poster_check(const struct wp_bridge_config *config, const struct wp_bridge_sender_config *sender,
+int wp_http_client_check(const struct wp_bridge_config *config, const struct wp_bridge_sender_config *sender,
     char *ret_text, size_t text_size)
 {
-    bool valid = wp_poster_url_valid(sender->callback_url);
+    bool valid = wp_http_client_url_valid(sender->callback_url);
     if (!valid || (sender->callback_ca[0] && access(sender->callback_ca, R_OK) != 0)) {
         snprintf(ret_text, text_size, "sender \"%s\": %s", sender->name,
             valid ? "the file in callback_ca cannot be read" : "callback_url is not a valid URL");
@@ -149,10 +150,10 @@ static size_t on_header(const char *line, size_t size, size_t count, void *handl
 
 /* Only a status that blames this request is final. Others may be the receiver's outage or set-up. */
 static enum wp_bridge_verdict response_judge(
-    const struct wp_poster *poster, long status, struct wp_slice body)
+    const struct wp_http_client *client, long status, struct wp_slice body)
 {
     if (status / 100 == 2) {
-        return poster->adapter->callback_judge ? poster->adapter->callback_judge(body) : WP_BRIDGE_ACCEPTED;
+        return client->adapter->callback_judge ? client->adapter->callback_judge(body) : WP_BRIDGE_ACCEPTED;
     }
     return status == 400 || status == 410 || status == 422 ? WP_BRIDGE_REFUSED : WP_BRIDGE_DEFERRED;
 }
@@ -162,10 +163,10 @@ static uint64_t now_ms(void)
     return wp_clock_mono_us() / 1000;
 }
 
-static void attempt_release(struct wp_poster *poster, struct post *post)
+static void attempt_release(struct wp_http_client *client, struct post *post)
 {
     if (post->handle) {
-        curl_multi_remove_handle(poster->multi, post->handle);
+        curl_multi_remove_handle(client->multi, post->handle);
         curl_easy_cleanup(post->handle);
     }
     curl_slist_free_all(post->headers);
@@ -174,8 +175,8 @@ static void attempt_release(struct wp_poster *poster, struct post *post)
     post->handle = NULL;
     post->headers = NULL;
     post->authority.fd = -1;
-    if (poster->latest == post) {
-        poster->latest = NULL;
+    if (client->latest == post) {
+        client->latest = NULL;
     }
 }
 
@@ -196,41 +197,41 @@ static struct post *successor_of(const struct post *post)
 }
 
 /* Confirming a later event of the page would also confirm this one, so those are given up too. */
-static void post_give_up(struct wp_poster *poster, struct post *post)
+static void post_give_up(struct wp_http_client *client, struct post *post)
 {
     while (post) {
         struct post *later = successor_of(post);
-        post_free(&poster->active, post);
+        post_free(&client->active, post);
         post = later;
     }
 }
 
 /* `problem` is empty for a post that was accepted. */
 static void attempt_end(
-    struct wp_poster *poster, struct post *post, enum wp_bridge_verdict verdict, const char *problem)
+    struct wp_http_client *client, struct post *post, enum wp_bridge_verdict verdict, const char *problem)
 {
     static const enum wp_metric counters[] = {[WP_BRIDGE_ACCEPTED] = WP_M_BRIDGE_CALLBACKS,
         [WP_BRIDGE_REFUSED] = WP_M_BRIDGE_CALLBACKS_DROPPED,
         [WP_BRIDGE_DEFERRED] = WP_M_BRIDGE_CALLBACKS_FAILED};
     wp_metric_add(counters[verdict], post->body.size > 0);
-    attempt_release(poster, post);
-    uv_mutex_lock(&poster->lock);
+    attempt_release(client, post);
+    uv_mutex_lock(&client->lock);
     if (problem[0]) {
-        (void)snprintf(poster->problem, sizeof poster->problem, "%s", problem);
+        (void)snprintf(client->problem, sizeof client->problem, "%s", problem);
     }
     if (verdict != WP_BRIDGE_DEFERRED) {
         struct post *later = successor_of(post);
         if (later) {
             later->is_blocked = false;
         }
-        TAILQ_REMOVE(&poster->active, post, next);
-        TAILQ_INSERT_TAIL(&poster->finished, post, next);
+        TAILQ_REMOVE(&client->active, post, next);
+        TAILQ_INSERT_TAIL(&client->finished, post, next);
     } else if (post->attempts < ATTEMPTS_MAX) {
         post->due_ms = now_ms() + (FIRST_PAUSE_MS << 2 * (post->attempts - 1));
     } else {
-        post_give_up(poster, post);
+        post_give_up(client, post);
     }
-    uv_mutex_unlock(&poster->lock);
+    uv_mutex_unlock(&client->lock);
 }
 
 static bool authority_set(struct post *post, const char *path)
@@ -243,34 +244,34 @@ static bool authority_set(struct post *post, const char *path)
 }
 
 /* Returns false when out of memory. The post's handle must have its URL and body. */
-static bool transfer_start(struct wp_poster *poster, struct post *post, const char *ca)
+static bool transfer_start(struct wp_http_client *client, struct post *post, const char *ca)
 {
     CURL *handle = post->handle;
     bool needs_body =
-        post->request ? post->request->expect[0] != '\0' : poster->adapter->callback_judge != NULL;
+        post->request ? post->request->expect[0] != '\0' : client->adapter->callback_judge != NULL;
     if (!needs_body) {
         curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, on_header);
         curl_easy_setopt(handle, CURLOPT_HEADERDATA, handle);
     }
     if (!authority_set(post, ca) || curl_easy_setopt(handle, CURLOPT_HTTPHEADER, post->headers) ||
         curl_easy_setopt(handle, CURLOPT_WRITEDATA, &post->response) ||
-        curl_easy_setopt(handle, CURLOPT_PRIVATE, post) || curl_multi_add_handle(poster->multi, handle)) {
+        curl_easy_setopt(handle, CURLOPT_PRIVATE, post) || curl_multi_add_handle(client->multi, handle)) {
         return false;
     }
     post->started_ms = now_ms();
-    poster->latest = post;
+    client->latest = post;
     return true;
 }
 
-static void request_end(struct wp_poster *poster, struct post *post, const char *problem)
+static void request_end(struct wp_http_client *client, struct post *post, const char *problem)
 {
     (void)snprintf(post->problem, sizeof post->problem, "%s", problem);
-    attempt_release(poster, post);
-    TAILQ_REMOVE(&poster->active, post, next);
-    uv_mutex_lock(&poster->lock);
-    TAILQ_INSERT_TAIL(&poster->finished, post, next);
-    uv_mutex_unlock(&poster->lock);
-    wp_waker_wake(&poster->waker);
+    attempt_release(client, post);
+    TAILQ_REMOVE(&client->active, post, next);
+    uv_mutex_lock(&client->lock);
+    TAILQ_INSERT_TAIL(&client->finished, post, next);
+    uv_mutex_unlock(&client->lock);
+    wp_waker_wake(&client->waker);
 }
 
 static bool request_headers_make(const char *lines, struct curl_slist **headers)
@@ -286,11 +287,11 @@ static bool request_headers_make(const char *lines, struct curl_slist **headers)
 }
 
 /* libcurl would repeat a request whose reused connection closes, so each has its own. */
-static void request_start(struct wp_poster *poster, struct post *post)
+static void request_start(struct wp_http_client *client, struct post *post)
 {
-    const struct wp_poster_request *request = post->request;
+    const struct wp_http_client_request *request = post->request;
     bool has_body = strcmp(request->method, "GET") != 0;
-    CURL *handle = post->handle = curl_easy_duphandle(poster->model);
+    CURL *handle = post->handle = curl_easy_duphandle(client->model);
     if (!handle || !request_headers_make(request->headers, &post->headers) ||
         curl_easy_setopt(handle, CURLOPT_URL, request->url) ||
         curl_easy_setopt(handle, CURLOPT_CUSTOMREQUEST, request->method) ||
@@ -298,12 +299,12 @@ static void request_start(struct wp_poster *poster, struct post *post)
         curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, TIMEOUT_MS) ||
         curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, REQUEST_TIMEOUT_MS) ||
         (has_body && curl_easy_setopt(handle, CURLOPT_POSTFIELDS, request->body)) ||
-        !transfer_start(poster, post, request->ca)) {
-        request_end(poster, post, "out of memory");
+        !transfer_start(client, post, request->ca)) {
+        request_end(client, post, "out of memory");
     }
 }
 
-static void request_judge(struct wp_poster *poster, struct post *post, CURLcode code, long status)
+static void request_judge(struct wp_http_client *client, struct post *post, CURLcode code, long status)
 {
     const char *expect = post->request->expect;
     char problem[sizeof post->problem] = "";
@@ -322,32 +323,32 @@ static void request_judge(struct wp_poster *poster, struct post *post, CURLcode 
     if (problem[0] && post->request->is_temporary(wp_slice(post->response.data, post->response.size))) {
         post->request->is_deferred = true;
     }
-    request_end(poster, post, problem);
+    request_end(client, post, problem);
 }
 
-static void attempt_start(struct wp_poster *poster, struct post *post)
+static void attempt_start(struct wp_http_client *client, struct post *post)
 {
     char problem[PROBLEM_SIZE];
     post->attempts++;
     if (post->body.size == 0) {
-        attempt_end(poster, post, WP_BRIDGE_ACCEPTED, "");
+        attempt_end(client, post, WP_BRIDGE_ACCEPTED, "");
         return;
     }
-    if (headers_make(poster->config, poster->sender, poster->adapter->callback_type, &post->headers, problem,
+    if (headers_make(client->config, client->sender, client->adapter->callback_type, &post->headers, problem,
             sizeof problem) != WP_OK) {
-        attempt_end(poster, post, WP_BRIDGE_DEFERRED, problem);
+        attempt_end(client, post, WP_BRIDGE_DEFERRED, problem);
         return;
     }
-    CURL *handle = post->handle = curl_easy_duphandle(poster->model);
-    if (!handle || curl_easy_setopt(handle, CURLOPT_URL, poster->sender->callback_url) ||
+    CURL *handle = post->handle = curl_easy_duphandle(client->model);
+    if (!handle || curl_easy_setopt(handle, CURLOPT_URL, client->sender->callback_url) ||
         curl_easy_setopt(handle, CURLOPT_POSTFIELDS, post->body.data) ||
         curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE, (long)post->body.size) ||
-        !transfer_start(poster, post, poster->sender->callback_ca)) {
-        attempt_end(poster, post, WP_BRIDGE_DEFERRED, "out of memory");
+        !transfer_start(client, post, client->sender->callback_ca)) {
+        attempt_end(client, post, WP_BRIDGE_DEFERRED, "out of memory");
     }
 }
 
-static void response_take(struct wp_poster *poster, CURL *handle, CURLcode code)
+static void response_handle(struct wp_http_client *client, CURL *handle, CURLcode code)
 {
     char *private;
     long status = 0;
@@ -358,29 +359,29 @@ static void response_take(struct wp_poster *poster, CURL *handle, CURLcode code)
         code = CURLE_OK;
     }
     if (post->request) {
-        request_judge(poster, post, code, status);
+        request_judge(client, post, code, status);
         return;
     }
     if (code) {
-        attempt_end(poster, post, WP_BRIDGE_DEFERRED, curl_easy_strerror(code));
+        attempt_end(client, post, WP_BRIDGE_DEFERRED, curl_easy_strerror(code));
         return;
     }
     char problem[64] = "";
     enum wp_bridge_verdict verdict =
-        response_judge(poster, status, wp_slice(post->response.data, post->response.size));
+        response_judge(client, status, wp_slice(post->response.data, post->response.size));
     if (verdict == WP_BRIDGE_ACCEPTED) {
-        poster->patience_ms = MIN(MAX(2 * (now_ms() - post->started_ms), PATIENCE_MIN_MS), PATIENCE_MAX_MS);
+        client->patience_ms = MIN(MAX(2 * (now_ms() - post->started_ms), PATIENCE_MIN_MS), PATIENCE_MAX_MS);
     } else {
         (void)snprintf(problem, sizeof problem, "not confirmed, with HTTP status %ld", status);
     }
-    attempt_end(poster, post, verdict, problem);
+    attempt_end(client, post, verdict, problem);
 }
 
 /* Returns the first post that can be tried now, or NULL. */
-static struct post *due_find(const struct wp_poster *poster, bool is_retry)
+static struct post *due_find(const struct wp_http_client *client, bool is_retry)
 {
     uint64_t time_ms = now_ms();
-    struct post *post = TAILQ_FIRST(&poster->active);
+    struct post *post = TAILQ_FIRST(&client->active);
     while (post &&
            (post->is_blocked || post->handle || post->due_ms > time_ms || (post->attempts > 0) != is_retry)) {
         post = TAILQ_NEXT(post, next);
@@ -389,33 +390,33 @@ static struct post *due_find(const struct wp_poster *poster, bool is_retry)
 }
 
 /* Takes the flushed posts, and asks for more once all have been tried. Returns false to end the thread. */
-static bool posts_exchange(struct wp_poster *poster)
+static bool posts_exchange(struct wp_http_client *client)
 {
-    uv_mutex_lock(&poster->lock);
-    for (struct post *post; (post = TAILQ_FIRST(&poster->flushed));) {
-        TAILQ_REMOVE(&poster->flushed, post, next);
-        for (const struct post *at = TAILQ_FIRST(&poster->active); at && !post->request;
+    uv_mutex_lock(&client->lock);
+    for (struct post *post; (post = TAILQ_FIRST(&client->flushed));) {
+        TAILQ_REMOVE(&client->flushed, post, next);
+        for (const struct post *at = TAILQ_FIRST(&client->active); at && !post->request;
             at = TAILQ_NEXT(at, next)) {
             post->is_blocked = post->is_blocked || strcmp(at->subject, post->subject) == 0;
         }
-        TAILQ_INSERT_TAIL(&poster->active, post, next);
+        TAILQ_INSERT_TAIL(&client->active, post, next);
     }
-    if (poster->owes_done && !due_find(poster, false)) {
-        poster->owes_done = false;
-        poster->is_done = true;
-        wp_waker_wake(&poster->waker);
+    if (client->owes_done && !due_find(client, false)) {
+        client->owes_done = false;
+        client->is_done = true;
+        wp_waker_wake(&client->waker);
     }
-    bool running = !poster->stopping;
-    uv_mutex_unlock(&poster->lock);
+    bool running = !client->stopping;
+    uv_mutex_unlock(&client->lock);
     return running;
 }
 
 /* Starts or gives up the next post. Returns whether there was one. */
-static bool next_start(struct wp_poster *poster)
+static bool next_start(struct wp_http_client *client)
 {
-    struct post *post = due_find(poster, false);
+    struct post *post = due_find(client, false);
     if (!post) {
-        post = due_find(poster, true);
+        post = due_find(client, true);
     }
     if (!post) {
         return false;
@@ -423,60 +424,60 @@ static bool next_start(struct wp_poster *poster)
     bool is_late = now_ms() >= post->end_ms;
     if (post->request && is_late) {
         post->request->is_deferred = true;
-        request_end(poster, post, "not sent, because earlier requests took too long");
+        request_end(client, post, "not sent, because earlier requests took too long");
     } else if (post->request) {
-        request_start(poster, post);
+        request_start(client, post);
     } else if (is_late) {
-        post_give_up(poster, post);
+        post_give_up(client, post);
     } else {
-        attempt_start(poster, post);
+        attempt_start(client, post);
     }
     return true;
 }
 
 static void *thread_run(void *context)
 {
-    struct wp_poster *poster = context;
+    struct wp_http_client *client = context;
     for (;;) {
         int count;
-        curl_multi_perform(poster->multi, &count);
-        for (const CURLMsg *message; (message = curl_multi_info_read(poster->multi, &count));) {
-            response_take(poster, message->easy_handle, message->data.result);
+        curl_multi_perform(client->multi, &count);
+        for (const CURLMsg *message; (message = curl_multi_info_read(client->multi, &count));) {
+            response_handle(client, message->easy_handle, message->data.result);
         }
-        bool has_room = !poster->latest || now_ms() >= poster->latest->started_ms + poster->patience_ms;
-        if (has_room && !posts_exchange(poster)) {
+        bool has_room = !client->latest || now_ms() >= client->latest->started_ms + client->patience_ms;
+        if (has_room && !posts_exchange(client)) {
             return NULL;
         }
-        if (!has_room || !next_start(poster)) {
-            curl_multi_poll(poster->multi, NULL, 0, TAILQ_EMPTY(&poster->active) ? IDLE_MS : TICK_MS, NULL);
+        if (!has_room || !next_start(client)) {
+            curl_multi_poll(client->multi, NULL, 0, TAILQ_EMPTY(&client->active) ? IDLE_MS : TICK_MS, NULL);
         }
     }
 }
 
 static void on_woken(void *context)
 {
-    struct wp_poster *poster = context;
+    struct wp_http_client *client = context;
     struct posts requests = TAILQ_HEAD_INITIALIZER(requests);
-    uv_mutex_lock(&poster->lock);
-    bool is_done = poster->is_done;
-    poster->is_done = false;
-    if (!poster->sender) {
-        TAILQ_CONCAT(&requests, &poster->finished, next);
+    uv_mutex_lock(&client->lock);
+    bool is_done = client->is_done;
+    client->is_done = false;
+    if (!client->sender) {
+        TAILQ_CONCAT(&requests, &client->finished, next);
     }
-    uv_mutex_unlock(&poster->lock);
+    uv_mutex_unlock(&client->lock);
     for (struct post *post = TAILQ_FIRST(&requests), *later; post; post = later) {
         later = TAILQ_NEXT(post, next);
         post->request->done(post->request, post->problem[0] ? post->problem : NULL);
         free(post);
     }
     if (is_done) {
-        poster->done(poster->context);
+        client->done(client->context);
     }
 }
 
-static bool handle_prepare(struct wp_poster *poster)
+static bool handle_prepare(struct wp_http_client *client)
 {
-    CURL *handle = poster->model = curl_easy_init();
+    CURL *handle = client->model = curl_easy_init();
     /* An empty proxy overrides the environment. Redirects are off by default. */
     return handle && !curl_easy_setopt(handle, CURLOPT_PROXY, "") &&
            !curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https") &&
@@ -488,65 +489,66 @@ static bool handle_prepare(struct wp_poster *poster)
            !curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, on_data);
 }
 
-static void poster_free(struct wp_poster *poster)
+static void client_free(struct wp_http_client *client)
 {
-    TAILQ_CONCAT(&poster->active, &poster->added, next);
-    TAILQ_CONCAT(&poster->active, &poster->flushed, next);
-    TAILQ_CONCAT(&poster->active, &poster->finished, next);
-    for (struct post *post = TAILQ_FIRST(&poster->active), *later; post; post = later) {
+    TAILQ_CONCAT(&client->active, &client->added, next);
+    TAILQ_CONCAT(&client->active, &client->flushed, next);
+    TAILQ_CONCAT(&client->active, &client->finished, next);
+    for (struct post *post = TAILQ_FIRST(&client->active), *later; post; post = later) {
         later = TAILQ_NEXT(post, next);
-        attempt_release(poster, post);
-        post_free(&poster->active, post);
+        attempt_release(client, post);
+        post_free(&client->active, post);
     }
-    curl_multi_cleanup(poster->multi);
-    curl_easy_cleanup(poster->model);
-    uv_mutex_destroy(&poster->lock);
-    free(poster);
+    curl_multi_cleanup(client->multi);
+    curl_easy_cleanup(client->model);
+    uv_mutex_destroy(&client->lock);
+    free(client);
     curl_global_cleanup();
 }
 
-static void thread_end(struct wp_poster *poster)
+static void thread_end(struct wp_http_client *client)
 {
-    uv_mutex_lock(&poster->lock);
-    poster->stopping = true;
-    uv_mutex_unlock(&poster->lock);
-    curl_multi_wakeup(poster->multi);
-    pthread_join(poster->thread, NULL);
+    uv_mutex_lock(&client->lock);
+    client->stopping = true;
+    uv_mutex_unlock(&client->lock);
+    curl_multi_wakeup(client->multi);
+    pthread_join(client->thread, NULL);
 }
 
-struct wp_poster *wp_poster_create(uv_loop_t *loop, const struct wp_bridge_config *config,
+struct wp_http_client *wp_http_client_create(uv_loop_t *loop, const struct wp_bridge_config *config,
     const struct wp_bridge_sender_config *sender, const struct wp_adapter *adapter,
     void (*done)(void *context), void *context)
 {
-    struct wp_poster *poster = malloc(sizeof *poster);
-    if (!poster || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        free(poster);
+    struct wp_http_client *client = malloc(sizeof *client);
+    if (!client || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+        free(client);
         return NULL;
     }
-    *poster = (struct wp_poster){.config = config,
+    *client = (struct wp_http_client){.config = config,
         .sender = sender,
         .adapter = adapter,
         .done = done,
         .context = context,
         .multi = curl_multi_init(),
         .patience_ms = PATIENCE_MIN_MS};
-    TAILQ_INIT(&poster->added);
-    TAILQ_INIT(&poster->flushed);
-    TAILQ_INIT(&poster->active);
-    TAILQ_INIT(&poster->finished);
-    uv_mutex_init(&poster->lock);
-    if (poster->multi && handle_prepare(poster) &&
-        pthread_create(&poster->thread, NULL, thread_run, poster) == 0) {
-        if (wp_waker_init(&poster->waker, loop, on_woken, poster) == WP_OK) {
-            return poster;
+    TAILQ_INIT(&client->added);
+    TAILQ_INIT(&client->flushed);
+    TAILQ_INIT(&client->active);
+    TAILQ_INIT(&client->finished);
+    uv_mutex_init(&client->lock);
+    if (client->multi && handle_prepare(client) &&
+        pthread_create(&client->thread, NULL, thread_run, client) == 0) {
+        if (wp_waker_init(&client->waker, loop, on_woken, client) == WP_OK) {
+            return client;
         }
-        thread_end(poster);
+        thread_end(client);
     }
-    poster_free(poster);
+    client_free(client);
     return NULL;
 }
 
-int wp_poster_add(struct wp_poster *poster, const char *subject, json_int_t sequence, struct wp_buffer *body)
+int wp_http_client_add(
+    struct wp_http_client *client, const char *subject, json_int_t sequence, struct wp_buffer *body)
 {
     struct post *post = malloc(sizeof *post);
     if (!post) {
@@ -555,68 +557,69 @@ int wp_poster_add(struct wp_poster *poster, const char *subject, json_int_t sequ
     }
     *post = (struct post){.sequence = sequence,
         .body = *body,
-        .end_ms = now_ms() + (uint64_t)WP_POSTER_BUDGET_S * 1000,
+        .end_ms = now_ms() + (uint64_t)WP_HTTP_CLIENT_BUDGET_S * 1000,
         .authority.fd = -1};
     *body = (struct wp_buffer)WP_BUFFER_INIT;
     (void)snprintf(post->subject, sizeof post->subject, "%s", subject);
-    TAILQ_INSERT_TAIL(&poster->added, post, next);
+    TAILQ_INSERT_TAIL(&client->added, post, next);
     return WP_OK;
 }
 
-void wp_poster_flush(struct wp_poster *poster)
+void wp_http_client_flush(struct wp_http_client *client)
 {
-    uv_mutex_lock(&poster->lock);
-    TAILQ_CONCAT(&poster->flushed, &poster->added, next);
-    poster->owes_done = true;
-    uv_mutex_unlock(&poster->lock);
-    curl_multi_wakeup(poster->multi);
+    uv_mutex_lock(&client->lock);
+    TAILQ_CONCAT(&client->flushed, &client->added, next);
+    client->owes_done = true;
+    uv_mutex_unlock(&client->lock);
+    curl_multi_wakeup(client->multi);
 }
 
-bool wp_poster_collect(struct wp_poster *poster, json_t *sequences, size_t max)
+bool wp_http_client_collect(struct wp_http_client *client, json_t *sequences, size_t max)
 {
-    uv_mutex_lock(&poster->lock);
-    for (struct post *post = TAILQ_FIRST(&poster->finished), *later; post && json_array_size(sequences) < max;
+    uv_mutex_lock(&client->lock);
+    for (struct post *post = TAILQ_FIRST(&client->finished), *later; post && json_array_size(sequences) < max;
         post = later) {
         later = TAILQ_NEXT(post, next);
         json_array_append_new(sequences, json_integer(post->sequence));
-        post_free(&poster->finished, post);
+        post_free(&client->finished, post);
     }
-    bool has_failed = poster->problem[0];
+    bool has_failed = client->problem[0];
     if (has_failed) {
-        wp_bridge_report(WP_REPORT_CALLBACK, poster->sender->name, NULL, poster->problem);
-        poster->problem[0] = '\0';
+        wp_bridge_report(WP_REPORT_CALLBACK, client->sender->name, NULL, client->problem);
+        client->problem[0] = '\0';
     }
-    uv_mutex_unlock(&poster->lock);
+    uv_mutex_unlock(&client->lock);
     return has_failed;
 }
 
-int wp_poster_send(struct wp_poster *poster, struct wp_poster_request *request)
+int wp_http_client_send(struct wp_http_client *client, struct wp_http_client_request *request)
 {
-    WP_ASSERT(!poster->sender);
+    WP_ASSERT(!client->sender);
     struct post *post = malloc(sizeof *post);
     if (!post) {
         return WP_E_NOMEM;
     }
-    *post = (struct post){
-        .request = request, .end_ms = now_ms() + (uint64_t)WP_POSTER_BUDGET_S * 1000, .authority.fd = -1};
-    uv_mutex_lock(&poster->lock);
-    TAILQ_INSERT_TAIL(&poster->flushed, post, next);
-    uv_mutex_unlock(&poster->lock);
-    curl_multi_wakeup(poster->multi);
+    *post = (struct post){.request = request,
+        .end_ms = now_ms() + (uint64_t)WP_HTTP_CLIENT_BUDGET_S * 1000,
+        .authority.fd = -1};
+    uv_mutex_lock(&client->lock);
+    TAILQ_INSERT_TAIL(&client->flushed, post, next);
+    uv_mutex_unlock(&client->lock);
+    curl_multi_wakeup(client->multi);
     return WP_OK;
 }
 
-void wp_poster_stop(struct wp_poster *poster)
+void wp_http_client_stop(struct wp_http_client *client)
 {
-    thread_end(poster);
-    wp_waker_close(&poster->waker);
+    thread_end(client);
+    wp_waker_close(&client->waker);
 }
 
-void wp_poster_destroy(struct wp_poster **poster)
+void wp_http_client_destroy(struct wp_http_client **client)
 {
-    if (*poster) {
-        wp_waker_fini(&(*poster)->waker);
-        poster_free(*poster);
-        *poster = NULL;
+    if (*client) {
+        wp_waker_fini(&(*client)->waker);
+        client_free(*client);
+        *client = NULL;
     }
 }

@@ -1,8 +1,8 @@
 /* Carries HL7's application acknowledgements to a sender's hl7_ack_address, and to no other address. Each
  * connection is opened for what is waiting, and closed after it. A failure is counted and logged, and not
  * retried: the sender already has its commit acknowledgement. The loop's thread only. */
-#ifndef WP_BRIDGE_NET_COURIER_H
-#define WP_BRIDGE_NET_COURIER_H
+#ifndef WP_BRIDGE_NET_ACK_SENDER_H
+#define WP_BRIDGE_NET_ACK_SENDER_H
 
 #include <sys/queue.h>
 #include <uv.h>
@@ -11,12 +11,12 @@
 #include "node/config/bridge.h"
 
 /* The connections of one listener. Zeroed, it has none. */
-LIST_HEAD(wp_couriers, wp_courier);
+LIST_HEAD(wp_ack_senders, wp_ack_sender);
 
 /* Empties `bytes`. */
-void wp_couriers_send(struct wp_couriers *couriers, uv_loop_t *loop,
+void wp_ack_senders_send(struct wp_ack_senders *ack_senders, uv_loop_t *loop,
     const struct wp_bridge_sender_config *sender, struct wp_buffer *bytes);
-/* Drops the connections. `couriers` is not used afterwards. */
-void wp_couriers_stop(struct wp_couriers *couriers);
+/* Drops the connections. `ack_senders` is not used afterwards. */
+void wp_ack_senders_stop(struct wp_ack_senders *ack_senders);
 
 #endif
