@@ -24,6 +24,29 @@ static bool is_member(struct wp_core *core, const char *chat, const char *user)
     return wp_contact_load(core, chat, &team) == WP_OK && wp_contact_has_member(team, user);
 }
 
+void wp_pagers_forget_member(struct wp_core *core, const char *chat, const char *user)
+{
+    Wp__HomeContact *team;
+    if (wp_contact_load(core, chat, &team) != WP_OK || !wp_contact_has_member(team, user)) {
+        return;
+    }
+    bool has_since = team->n_since == team->n_members;
+    size_t kept = 0;
+    for (size_t i = 0; i < team->n_members; i++) {
+        if (strcmp(team->members[i], user) == 0) {
+            continue;
+        }
+        if (has_since) {
+            team->since[kept] = team->since[i];
+        }
+        team->members[kept++] = team->members[i];
+    }
+    team->n_members = kept;
+    team->n_since = has_since ? kept : 0;
+    team->stale = true;
+    wp_contact_save(core, team);
+}
+
 static void pager_add(
     struct wp_core *core, const char *chat, const char *user, bool automated, struct wp_pagers *pagers)
 {

@@ -20,6 +20,9 @@ struct wp_pagers {
     } list[WP_PAGERS_MAX];
 };
 
+/* Call for a message to a team whose sender says that they are not a member. The cached member list can be
+ * months old, so this removes the sender from the list, which is fetched again before the next send. */
+void wp_pagers_forget_member(struct wp_core *core, const char *chat, const char *user);
 /* The pagers of a team's chat as JSON, newest first. With `only_plain`, pages and their replies do not count.
  * Resets the arena. */
 json_t *wp_pagers_json(struct wp_core *core, const char *chat, bool only_plain);

@@ -16,6 +16,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "client/core/pages/pagers.h"
 #include "client/core/status/assignment.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/copies.h"
@@ -267,6 +268,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     /* The cluster checks only the senders of what is addressed to the group itself. */
     message.non_member =
         team && (letter->non_member || (!in->team[0] && wp_groups_lacks(core, message.chat, in->sender)));
+    if (is_strong && in->team[0] && letter->non_member) {
+        wp_pagers_forget_member(core, message.chat, in->sender);
+    }
     if (in->released) {                                        /* Its predecessor was for the addressee. */
         bool unrouted = strcmp(in->address, in->sender) == 0; /* It was for a name that does not exist. */
         message.addressed = wp_text_copy(core, unrouted ? "" : in->address);

@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "client/core/outbox/outbox.h"
-#include "client/core/pages/pagers.h"
+#include "client/core/status/stat_status.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
@@ -80,6 +80,19 @@ TEST(a_message_leaves_the_team_only_on_request)
     assert_string_equal(rig_chat(noor, TEAM), "delivered bed 9|new on my way");
     assert_string_equal(rig_chat(otto, TEAM), "new bed 9|new handover|new on my way|delivered lunch?");
     assert_false(rig_missed(noor) || rig_missed(otto));
+}
+
+TEST(a_former_member_who_pages_the_team_gets_the_reply)
+{
+    rig_add(rig, "otto", "phone");
+    rig->outsider = NULL;
+    say(mira, "handover");
+    rig->outsider = "noor";
+    rig->now_ms += WP_PAGE_RECENT_MS;
+    say(noor, "bed 9");
+    json_is(row_member(mira, "pagers"), "[{\"chat\":\"@noor\"}]");
+    reply("on my way");
+    assert_string_equal(rig_chat(noor, TEAM), "new handover|delivered bed 9|new on my way");
 }
 
 TEST(own_messages_do_not_end_a_page)
