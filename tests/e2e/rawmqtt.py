@@ -275,14 +275,15 @@ class Device:
         return 0
 
     def wait(self, kind, timeout=TIMEOUT_S):
-        """Next packet, which must be of this kind. A delivery or receipt can overtake a PUBACK or a further SUBACK."""
+        """Next packet, which must be of this kind. A delivery or receipt can overtake a PUBACK or, once the session
+        has a subscription, a SUBACK."""
         if kind == PUBACK or (kind == SUBACK and self.subscribed):
             end = time.monotonic() + timeout
             while (got := self._read(max(0.01, end - time.monotonic()))).kind == PUBLISH:
                 self.early.append(got)
         else:
             got = self.receive(timeout)
-        self.subscribed |= got.kind == SUBACK
+        self.subscribed |= got.kind == SUBACK or (got.kind == CONNACK and got.session_present)
         assert got.kind == kind, f"expected packet type {kind}, got {got}"
         return got
 
