@@ -1,16 +1,12 @@
 #include "tests/unit/bridge/ring_rig.h"
 
 #include <ftw.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include <cmocka.h>
-
 #include "base/try.h"
+#include "tests/support/test.h"
 
 int ring_rig_setup(void **state)
 {

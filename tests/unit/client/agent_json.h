@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "tests/support/test.h"
 #include "tests/unit/client/agent_rig.h"
 
 /* Follows members that are separated by dots; a digit is an index. */
@@ -28,6 +29,22 @@ static inline const char *text_at(const json_t *value, const char *path)
 static inline const json_t *rig_last(struct rig_device *device)
 {
     return at(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), "chats.0.last");
+}
+
+/* The newest message of a chat, which must have one. */
+static inline json_t *rig_last_in(struct rig_device *device, const char *chat)
+{
+    json_t *answer =
+        rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", 1), NULL);
+    json_t *last = json_array_get(json_object_get(answer, "messages"), 0);
+    assert_non_null(last);
+    return last;
+}
+
+/* A member of the reply to the request `chats`. */
+static inline json_t *rig_listed(struct rig_device *device, const char *list)
+{
+    return json_object_get(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), list);
 }
 
 /* Sends a message a moment later, and runs. */

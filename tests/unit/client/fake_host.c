@@ -1,30 +1,22 @@
 #include "tests/unit/client/fake_host.h"
 
-#include <setjmp.h>
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "proto/mqtt/mqtt.h"
+#include "tests/support/test.h"
 
 #define CLUSTER 77u
 #define PATIENCE_MS 60000u
 
-static struct wp_slice text_slice(const char *text)
-{
-    return wp_slice(text, strlen(text));
-}
-
 /* `error` becomes the property wp-error. */
 static void packet_send(struct fake *fake, struct wp_mqtt_packet packet, int error)
 {
-    struct wp_mqtt_user_property slug = {text_slice("wp-error"), text_slice(wp_error_slug(error))};
+    struct wp_mqtt_user_property slug = {wp_text_slice("wp-error"), wp_text_slice(wp_error_slug(error))};
     if (error) {
         packet.properties.present |= 1u << WP_MQTT_P_USER_PROPERTY;
         packet.properties.user = &slug;
@@ -126,18 +118,18 @@ static void question_answer(struct fake *fake, const struct wp_mqtt_packet *ques
     struct wp_buffer out = WP_BUFFER_INIT;
     struct wp_mqtt_packet reply = {.type = WP_MQTT_PUBLISH};
     int error = WP_E_UNAVAILABLE;
-    reply.publish.topic = text_slice("wp/v1/reply/other");
-    if (wp_slice_equal(topic, text_slice("wp/v1/rpc/devices"))) {
-        reply.publish.topic = text_slice("wp/v1/reply/devices");
+    reply.publish.topic = wp_text_slice("wp/v1/reply/other");
+    if (wp_slice_equal(topic, wp_text_slice("wp/v1/rpc/devices"))) {
+        reply.publish.topic = wp_text_slice("wp/v1/reply/devices");
         const Wp__DevicesAsk *ask = decode(&wp__devices_ask__descriptor, question->publish.payload, arena);
         error = strcmp(ask->user, "ann") == 0 ? devices_answer(cluster, arena, &out) : WP_E_UNAVAILABLE;
-    } else if (wp_slice_equal(topic, text_slice("wp/v1/rpc/prekeys"))) {
-        reply.publish.topic = text_slice("wp/v1/reply/prekeys");
+    } else if (wp_slice_equal(topic, wp_text_slice("wp/v1/rpc/prekeys"))) {
+        reply.publish.topic = wp_text_slice("wp/v1/reply/prekeys");
         bool fails = cluster->upload_error && cluster->uploads >= cluster->uploads_max;
         cluster->uploads += !fails;
         error = fails ? cluster->upload_error : wp_pack(&cluster->policy.base, &out);
-    } else if (wp_slice_equal(topic, text_slice("wp/v1/rpc/share"))) {
-        reply.publish.topic = text_slice("wp/v1/reply/share");
+    } else if (wp_slice_equal(topic, wp_text_slice("wp/v1/rpc/share"))) {
+        reply.publish.topic = wp_text_slice("wp/v1/reply/share");
         error =
             share_answer(cluster, decode(&wp__share_ask__descriptor, question->publish.payload, arena), &out);
     }

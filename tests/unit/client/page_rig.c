@@ -1,29 +1,16 @@
 #include "tests/unit/client/page_rig.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
 #include "client/core/outbox/outbox.h"
-#include "client/mqtt/connection_internal.h"
 #include "proto/crypto/held.h"
 #include "proto/crypto/letter.h"
+#include "tests/support/test.h"
 
 struct page_cluster cluster;
-struct rig *rig;
 struct rig_device *ann, *bob, *cat;
-
-static void *unpacked(const ProtobufCMessageDescriptor *type, struct wp_slice packed)
-{
-    ProtobufCMessage *message;
-    assert_int_equal(wp_schema_decode(type, packed, &rig->arena, &message), WP_OK);
-    return message;
-}
 
 static int plan_answer(const Wp__PlanAsk *ask, struct wp_buffer *out)
 {
@@ -63,30 +50,31 @@ static int answer(struct rig *unused, const char *method, struct wp_slice questi
 {
     (void)unused;
     if (strcmp(method, "plan") == 0) {
-        return plan_answer(unpacked(&wp__plan_ask__descriptor, question), out);
+        return plan_answer(agent_unpack(&wp__plan_ask__descriptor, question), out);
     }
     if (strcmp(method, "role") == 0) {
-        return role_answer(unpacked(&wp__role_ask__descriptor, question), out);
+        return role_answer(agent_unpack(&wp__role_ask__descriptor, question), out);
     }
     if (strcmp(method, "close") == 0) {
-        const Wp__RecallAsk *ask = unpacked(&wp__recall_ask__descriptor, question);
+        const Wp__RecallAsk *ask = agent_unpack(&wp__recall_ask__descriptor, question);
         size_t used = strlen(cluster.closed);
         (void)snprintf(cluster.closed + used, sizeof cluster.closed - used, "%s ", ask->address);
         cluster.accepted_at_close = cluster.accepted;
         return cluster.close_error;
     }
     if (strcmp(method, "forward") == 0) {
-        const Wp__ForwardAsk *ask = unpacked(&wp__forward_ask__descriptor, question);
+        const Wp__ForwardAsk *ask = agent_unpack(&wp__forward_ask__descriptor, question);
         size_t used = strlen(cluster.forwarded);
         (void)snprintf(cluster.forwarded + used, sizeof cluster.forwarded - used, "%s%s ",
             ask->undone ? "-" : "", ask->person);
         return WP_OK;
     }
     if (strcmp(method, "acknowledge") == 0) {
-        cluster.opened = ((Wp__AcknowledgeAsk *)unpacked(&wp__acknowledge_ask__descriptor, question))->opened;
+        cluster.opened =
+            ((Wp__AcknowledgeAsk *)agent_unpack(&wp__acknowledge_ask__descriptor, question))->opened;
     }
     if (strcmp(method, "devices") == 0 && cluster.silent) {
-        const Wp__DevicesAsk *ask = unpacked(&wp__devices_ask__descriptor, question);
+        const Wp__DevicesAsk *ask = agent_unpack(&wp__devices_ask__descriptor, question);
         return strcmp(ask->user, cluster.silent) == 0 ? RIG_SILENT : RIG_PASS;
     }
     return RIG_PASS;
@@ -143,24 +131,6 @@ int page_teardown(void **state)
     wp__sealed__free_unpacked(cluster.sealed, NULL);
     rig_destroy(rig);
     return 0;
-}
-
-void page_publish(struct rig_device *device, const char *topic, const char *const *pairs,
-    struct wp_slice payload, const char *content_type)
-{
-    struct wp_mqtt_user_property user[12];
-    struct wp_mqtt_packet packet = {.type = WP_MQTT_PUBLISH, .properties.user = user};
-    struct wp_connection_event event = {0};
-    packet.publish.qos = 1;
-    packet.publish.topic = wp_text_slice(topic);
-    packet.publish.payload = payload;
-    packet.properties.content_type = wp_text_slice(content_type);
-    for (; *pairs; pairs += 2) {
-        user[packet.properties.user_count++] =
-            (struct wp_mqtt_user_property){wp_text_slice(pairs[0]), wp_text_slice(pairs[1])};
-    }
-    assert_true(wp_incoming_publish(&packet, &event));
-    rig_deliver(device, &event);
 }
 
 void page_tell(const char *topic, const char *name, const char *value)

@@ -6,7 +6,7 @@
 #ifndef WP_TESTS_PAGE_RIG_H
 #define WP_TESTS_PAGE_RIG_H
 
-#include "tests/unit/client/agent_json.h"
+#include "tests/unit/client/agent_fixture.h"
 
 struct page_cluster {
     const char *holder;
@@ -33,7 +33,6 @@ struct page_cluster {
 };
 
 extern struct page_cluster cluster;
-extern struct rig *rig;
 extern struct rig_device *ann, *bob, *cat;
 
 /* For cmocka. The first is at feature level 3. */
@@ -44,9 +43,6 @@ int page_teardown(void **state);
 /* The rig's hook that makes a message of Ann's her last one. */
 void page_accept(
     struct rig_device *from, const struct wp_connection_publish *publish, const Wp__Sealed *sealed);
-/* Delivers a PUBLISH of the gateway. `pairs` has names and values of user properties, then NULL. */
-void page_publish(struct rig_device *device, const char *topic, const char *const *pairs,
-    struct wp_slice payload, const char *content_type);
 /* Tells Ann something about her last message. */
 void page_tell(const char *topic, const char *name, const char *value);
 /* The notice about Ann's last message, with that message and the held part number `part` unless that is -1.

@@ -3,15 +3,11 @@
 #ifndef WP_TESTS_PAGE_STEPS_H
 #define WP_TESTS_PAGE_STEPS_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "client/core/outbox/outbox.h"
+#include "tests/support/test.h"
 #include "tests/unit/client/page_rig.h"
 
 static struct rig_device *dan;

@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_json.h"
 
 /* Bob knows Ann's keys. Her message "real" is accepted but withheld from him. */
 struct story {
@@ -14,11 +14,6 @@ struct story {
     size_t place;                         /* Of "real" in Bob's mailbox. */
     struct wp_connection_message altered; /* A copy of its delivery, for the test to change and inject. */
 };
-
-static struct wp_slice slice_of(const char *text)
-{
-    return wp_slice(text, strlen(text));
-}
 
 static void say(struct story *story, const char *text)
 {
@@ -66,7 +61,7 @@ static void inject(struct story *story)
 static void inject_plain(struct story *story, const char *text)
 {
     story->altered.sealing = WP__SEALING__PLAIN;
-    story->altered.body = slice_of(text);
+    story->altered.body = wp_text_slice(text);
     inject(story);
 }
 
@@ -117,11 +112,7 @@ static void real_arrives(struct story *story)
 
 static bool last_has(struct rig_device *device, const char *chat, const char *flag)
 {
-    json_t *answer =
-        rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", 1), NULL);
-    json_t *last = json_array_get(json_object_get(answer, "messages"), 0);
-    assert_non_null(last);
-    return json_is_true(json_object_get(last, flag));
+    return json_is_true(at(rig_last_in(device, chat), flag));
 }
 
 TEST(an_emptied_message_is_missing_until_it_arrives)
@@ -170,7 +161,7 @@ TEST(a_substituted_message_is_sent_again)
 {
     struct story *story = *state;
     Wp__Letter letter = WP__LETTER__INIT;
-    letter.text = wp_binary(slice_of("forged"));
+    letter.text = wp_binary(wp_text_slice("forged"));
     inject_anonymous(story, &letter);
     assert_true(last_has(story->bob, "@ann", "unauthenticated"));
     say(story, "next");
@@ -205,7 +196,7 @@ static void the_real_message_appears_in_its_own_chat(struct story *story)
 TEST(plain_text_does_not_move_a_message)
 {
     struct story *story = *state;
-    story->altered.team = slice_of("canteen");
+    story->altered.team = wp_text_slice("canteen");
     inject_plain(story, "real");
     the_real_message_appears_in_its_own_chat(story);
 }
@@ -213,7 +204,7 @@ TEST(plain_text_does_not_move_a_message)
 TEST(an_unreadable_body_does_not_move_a_message)
 {
     struct story *story = *state;
-    story->altered.team = slice_of("canteen");
+    story->altered.team = wp_text_slice("canteen");
     inject(story);
     assert_string_equal(rig_chat(story->bob, "#canteen"), "unreadable ");
     the_real_message_appears_in_its_own_chat(story);
@@ -223,7 +214,7 @@ TEST(an_integration_gets_no_warning)
 {
     struct story *story = *state;
     story->rig->integration = "lab";
-    story->altered.sender = slice_of("lab");
+    story->altered.sender = wp_text_slice("lab");
     inject_plain(story, "K 6.1");
     rig_ask(story->bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@lab"), NULL);
     rig_run(story->rig);
@@ -236,8 +227,8 @@ TEST(an_integration_gets_no_warning)
 TEST(text_in_the_own_name_is_never_sent_on)
 {
     struct story *story = *state;
-    story->altered.sender = slice_of("bob");
-    story->altered.team = slice_of(RIG_TEAM);
+    story->altered.sender = wp_text_slice("bob");
+    story->altered.team = wp_text_slice(RIG_TEAM);
     inject_plain(story, "forged");
     rig_receipt(story->rig, "bob", story->altered.id, "refused", "ann", "stale-devices");
     rig_run(story->rig);
@@ -254,8 +245,8 @@ TEST(a_copy_from_another_device_replaces_plain_text)
     rig_send(desk, "ann", "from the desk");
     json_t *answer = rig_ask(desk, json_pack("{s:s, s:s}", "do", "messages", "chat", "@ann"), NULL);
     json_t *id = json_object_get(json_array_get(json_object_get(answer, "messages"), 0), "id");
-    assert_int_equal(wp_uuid_parse(slice_of(json_string_value(id)), story->altered.id), WP_OK);
-    story->altered.sender = slice_of("bob");
+    assert_int_equal(wp_uuid_parse(wp_text_slice(json_string_value(id)), story->altered.id), WP_OK);
+    story->altered.sender = wp_text_slice("bob");
     inject_plain(story, "forged");
     rig_up(desk);
     rig_run(story->rig);
@@ -279,15 +270,17 @@ TEST(a_page_that_was_replaced_is_not_reported_as_read)
 {
     struct story *story = *state;
     Wp__Letter letter = WP__LETTER__INIT;
-    letter.text = wp_binary(slice_of("K 7.2"));
+    letter.text = wp_binary(wp_text_slice("K 7.2"));
     story->rig->answer = reports_count;
-    story->altered.sender = slice_of("lab");
+    story->altered.sender = wp_text_slice("lab");
     for (int is_replaced = 0; is_replaced < 2; is_replaced++) {
         story->altered.id[15]++;
         inject_anonymous(story, &letter);
         struct wp_connection_event notice = {.kind = WP_CONNECTION_RECEIPT,
-            .receipt = {
-                .has_id = true, .notice = true, .state = slice_of("replaced"), .person = slice_of("lab")}};
+            .receipt = {.has_id = true,
+                .notice = true,
+                .state = wp_text_slice("replaced"),
+                .person = wp_text_slice("lab")}};
         memcpy(notice.receipt.id, story->altered.id, WP_UUID_SIZE);
         if (is_replaced) {
             rig_deliver(story->bob, &notice);

@@ -5,10 +5,9 @@
 
 #include "base/error.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_fixture.h"
 
 /* Ann has sent "0" to Bob, and their phones have a channel. */
-static struct rig *rig;
 static struct rig_device *ann, *bob, *bob_desk;
 
 static void channel_open(struct rig_device *device, const char *user)
@@ -40,14 +39,7 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    rig_destroy(rig);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
+TEST_FIXTURE(setup, agent_teardown);
 
 /* Takes the oldest frame that the device has sent, or returns NULL. */
 static json_t *frame_take(struct rig_device *from)
@@ -235,11 +227,7 @@ TEST(test_a_long_queue_stays_within_what_ratchets_can_skip)
 /* The member `name` of the acknowledgement of the device's last message in `chat`. */
 static const char *acknowledged(struct rig_device *device, const char *chat, const char *name)
 {
-    json_t *reply =
-        rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", 1), NULL);
-    json_t *last = json_array_get(json_object_get(reply, "messages"), 0);
-    const char *value = json_string_value(json_object_get(json_object_get(last, "acknowledged"), name));
-    return value ? value : "";
+    return text_at(at(rig_last_in(device, chat), "acknowledged"), name);
 }
 
 TEST(test_an_acknowledgement_goes_directly_and_follows_its_stat_to_the_cluster)

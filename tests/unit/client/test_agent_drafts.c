@@ -6,9 +6,8 @@
 #include "base/error.h"
 #include "client/core/requests/drafts.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_fixture.h"
 
-static struct rig *rig;
 static struct rig_device *ann;
 
 static int setup(void **state)
@@ -21,14 +20,7 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    rig_destroy(rig);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
+TEST_FIXTURE(setup, agent_teardown);
 
 /* Takes `draft`. */
 static int save(const char *chat, json_t *draft, const char *photo)

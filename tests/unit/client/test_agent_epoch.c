@@ -5,9 +5,8 @@
 #include "base/error.h"
 #include "client/core/pages/stat.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_fixture.h"
 
-static struct rig *rig;
 static struct rig_device *ann;
 static struct rig_device *bob;
 
@@ -24,14 +23,7 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    rig_destroy(rig);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
+TEST_FIXTURE(setup, agent_teardown);
 
 /* Drops queues, receipts and one-time keys. */
 static void lose(struct rig_device *device)
@@ -40,13 +32,6 @@ static void lose(struct rig_device *device)
         device->box[i].done = true;
     }
     device->one_time_next = device->one_time_count;
-}
-
-static void settle(void)
-{
-    for (unsigned i = 0; i < 4; i++) {
-        rig_run(rig);
-    }
 }
 
 static void reconnect(uint64_t epoch)
@@ -58,7 +43,7 @@ static void reconnect(uint64_t epoch)
             rig_up(&rig->devices[i]);
         }
     }
-    settle();
+    agent_settle();
 }
 
 static void stat_send(const char *kind, const char *to, const char *text, int ttl_s)
@@ -67,7 +52,7 @@ static void stat_send(const char *kind, const char *to, const char *text, int tt
         json_pack(
             "{s:s, s:s, s:s, s:s, s:i}", "do", "send", kind, to, "text", text, "lane", "stat", "ttl", ttl_s),
         NULL);
-    settle();
+    agent_settle();
 }
 
 static json_t *ringing(void)
@@ -79,7 +64,7 @@ static void acknowledge(void)
 {
     json_t *key = json_object_get(json_array_get(ringing(), 0), "key");
     rig_ask(bob, json_pack("{s:s, s:O}", "do", "acknowledge", "key", key), NULL);
-    settle();
+    agent_settle();
 }
 
 TEST_WITH(lost_messages_come_before_queued_ones_wherever_the_sender_is_killed, NULL, NULL)
@@ -88,10 +73,10 @@ TEST_WITH(lost_messages_come_before_queued_ones_wherever_the_sender_is_killed, N
         setup(state);
         rig_send(ann, "bob", "one");
         rig_send(ann, "bob", "two");
-        settle();
+        agent_settle();
         rig_down(ann);
         rig_send(ann, "bob", "three");
-        settle();
+        agent_settle();
         lose(bob);
         ann->say_left = said;
         reconnect(5);
@@ -101,7 +86,7 @@ TEST_WITH(lost_messages_come_before_queued_ones_wherever_the_sender_is_killed, N
             rig_chat(ann, "@bob"), "delivered old|delivered one|delivered two|delivered three");
         assert_false(rig_missed(bob));
         assert_true(bob->one_time_count > bob->one_time_next);
-        teardown(state);
+        agent_teardown(state);
     }
 }
 
@@ -109,15 +94,15 @@ TEST(a_message_that_survived_is_shown_once_although_it_changed_its_id)
 {
     rig_down(ann);
     rig_send(ann, "bob", "one");
-    settle();
+    agent_settle();
     rig->now_ms += 3600000;
     rig_up(ann);
-    settle();
+    agent_settle();
     unsigned before = ann->publishes;
     rig->epoch = 5;
     for (unsigned i = 0; i < 2; i++) {
         rig_kill(ann);
-        settle();
+        agent_settle();
     }
     assert_int_equal(ann->publishes, before + 1);
     reconnect(5);
@@ -127,10 +112,10 @@ TEST(a_message_that_survived_is_shown_once_although_it_changed_its_id)
 TEST(a_deleted_message_stays_deleted_when_its_receipt_was_lost)
 {
     rig_send(ann, "bob", "one");
-    settle();
+    agent_settle();
     rig_down(ann);
     rig_up(bob);
-    settle();
+    agent_settle();
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "delete", "chat", "@ann"), NULL);
     lose(ann);
     reconnect(5);
@@ -141,7 +126,7 @@ TEST(a_deleted_message_stays_deleted_when_its_receipt_was_lost)
 TEST(expired_messages_end_without_being_sent)
 {
     rig_send(ann, "bob", "last week");
-    settle();
+    agent_settle();
     rig->now_ms += 8ULL * 24 * 3600 * 1000;
     stat_send("to", "bob", "over", 60);
     stat_send("to", "bob", "due", 600);
@@ -158,7 +143,7 @@ TEST(an_acknowledged_stat_is_acknowledged_again_and_stays_silent)
     stat_send("to", "bob", "bed 4", 600);
     rig_down(ann);
     rig_up(bob);
-    settle();
+    agent_settle();
     acknowledge();
     lose(ann);
     reconnect(5);
@@ -188,12 +173,12 @@ TEST(an_older_epoch_costs_neither_a_message_nor_a_newer_device)
     reconnect(5);
     struct rig_device *tablet = rig_add(rig, "bob", "tablet");
     rig_send(ann, "bob", "one");
-    settle();
+    agent_settle();
     tablet->gone = true;
     reconnect(0);
     rig_down(bob);
     rig_send(ann, "bob", "two");
-    settle();
+    agent_settle();
     lose(bob);
     tablet->gone = false;
     reconnect(5);
@@ -214,13 +199,13 @@ TEST(restoring_too_old_a_backup_can_be_corrected)
 {
     struct rig_device *tablet = rig_add(rig, "bob", "tablet");
     rig_send(ann, "bob", "one");
-    settle();
+    agent_settle();
     for (unsigned restore = 0; restore < 2; restore++) {
         tablet->gone = restore == 0;
         rig->now_ms += 60000;
         reconnect(rig->now_ms / 1000);
         rig_send(ann, "bob", restore == 0 ? "two" : "three");
-        settle();
+        agent_settle();
     }
     assert_non_null(strstr(rig_chat(tablet, "@ann"), "new three"));
 }
@@ -232,7 +217,7 @@ TEST(a_refusal_of_the_asker_costs_neither_a_message_nor_a_peer)
         rig->ask_error = errors[i];
         reconnect(i + 1);
         rig_send(ann, "bob", wp_error_slug(errors[i]));
-        settle();
+        agent_settle();
         rig->ask_error = WP_OK;
         reconnect(i + 1);
     }

@@ -9,7 +9,7 @@
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_fixture.h"
 
 #define NAME "Bed 4, Zoë Müller"
 #define STARTED "ann started the group with you and cem."
@@ -18,7 +18,6 @@
 static char users[][8] = {"ann", "bob", "cem", "dev"};
 #define USERS (sizeof users / sizeof users[0])
 
-static struct rig *rig;
 static struct rig_device *ann, *bob, *cem, *dev;
 static char chat[WP_ADDRESS_SIZE];
 
@@ -230,14 +229,7 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    rig_destroy(rig);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
+TEST_FIXTURE(setup, agent_teardown);
 
 TEST(members_get_the_name_and_one_unread_line_before_anybody_writes)
 {

@@ -4,20 +4,7 @@
 
 #include "base/error.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
-
-static json_t *last_of(struct rig_device *device, const char *chat)
-{
-    json_t *answer =
-        rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", 1), NULL);
-    return json_array_get(json_object_get(answer, "messages"), 0);
-}
-
-static const char *text_of(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-    return text ? text : "";
-}
+#include "tests/unit/client/agent_json.h"
 
 /* A receipt for the last letter in the mailbox of `device`. */
 static void tell(struct rig_device *device, const char *state, const char *error)
@@ -69,19 +56,19 @@ TEST(a_warning_lasts_while_the_devices_are_locked)
     rig_send(ann, "bob", "hello");
     rig_run(rig);
     tell(bob, "queued", "locked");
-    assert_string_equal(text_of(last_of(ann, "@bob"), "warning"), "locked");
+    assert_string_equal(text_at(rig_last_in(ann, "@bob"), "warning"), "locked");
     assert_string_equal(rig_chat(ann, "@bob"), "sent hello");
     tell(bob, "queued", "");
-    assert_string_equal(text_of(last_of(ann, "@bob"), "warning"), "");
+    assert_string_equal(text_at(rig_last_in(ann, "@bob"), "warning"), "");
     rig_send(ann, "#" RIG_TEAM, "all");
     rig_run(rig);
     tell(bob, "queued", "locked");
-    json_t *person = json_array_get(json_object_get(last_of(ann, "#" RIG_TEAM), "people"), 0);
-    assert_string_equal(text_of(person, "warning"), "locked");
+    json_t *person = json_array_get(json_object_get(rig_last_in(ann, "#" RIG_TEAM), "people"), 0);
+    assert_string_equal(text_at(person, "warning"), "locked");
     rig_up(bob);
     rig_run(rig);
-    person = json_array_get(json_object_get(last_of(ann, "#" RIG_TEAM), "people"), 0);
-    assert_string_equal(text_of(person, "warning"), "");
+    person = json_array_get(json_object_get(rig_last_in(ann, "#" RIG_TEAM), "people"), 0);
+    assert_string_equal(text_at(person, "warning"), "");
     rig_destroy(rig);
 }
 
@@ -135,7 +122,7 @@ TEST(an_offline_outbox_sends_nothing_to_the_next_holder_of_a_name)
     }
     assert_non_null(
         strstr(rig_chat(ann, "@bob"), "refused first for the leaver|refused second for the leaver"));
-    assert_string_equal(text_of(last_of(ann, "@bob"), "error"), "reassigned");
+    assert_string_equal(text_at(rig_last_in(ann, "@bob"), "error"), "reassigned");
     rig_send(ann, "bob", "welcome");
     rig_run(rig);
     assert_string_equal(rig_chat(successor, "@ann"), "new welcome");

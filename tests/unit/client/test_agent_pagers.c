@@ -7,12 +7,11 @@
 #include "client/core/outbox/outbox.h"
 #include "client/core/status/stat_status.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_fixture.h"
 
 #define TEAM "#" RIG_TEAM
 
 /* Mira is in the team, and Noor is not. */
-static struct rig *rig;
 static struct rig_device *mira;
 static struct rig_device *noor;
 
@@ -26,14 +25,7 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    rig_destroy(rig);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
+TEST_FIXTURE(setup, agent_teardown);
 
 /* `more` is JSON with further members of the request. */
 static int write_with(struct rig_device *device, const char *text, const char *more)

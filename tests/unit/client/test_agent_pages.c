@@ -20,12 +20,6 @@ static void chat_read(struct rig_device *device, const char *chat)
     ask(device, json_pack("{s:s, s:s}", "do", "read", "chat", chat));
 }
 
-static void wake(struct rig_device *device)
-{
-    rig_up(device);
-    rig_run(rig);
-}
-
 TEST_FIXTURE(setup, page_teardown);
 
 TEST(a_page_below_stat_is_taken_and_finished)
@@ -40,7 +34,7 @@ TEST(a_page_below_stat_is_taken_and_finished)
     rig_down(bob);
     act(bob, "take", "bed 2");
     SHOWS(bob, "bed 2", "Sending");
-    wake(bob);
+    agent_reconnect(bob);
     SHOWS(bob, "bed 2", "Taken by you");
     SHOWS(ann, "bed 2", "Taken by bob");
     act(bob, "finish", "bed 2");
@@ -90,7 +84,7 @@ TEST(a_follow_up_that_crosses_done_reopens_the_page)
     type(ann, "bed 5", "BP now 70");
     rig->now_ms += 5000;
     act(bob, "finish", "bed 5");
-    wake(bob);
+    agent_reconnect(bob);
     assert_string_equal(text_at(found(bob, "BP now"), "lane"), "urgent");
     LISTS(bob, "bed 5");
     assert_null(at(found(bob, "bed 5"), "done"));
@@ -358,7 +352,7 @@ TEST(an_unsent_or_recalled_order_keeps_its_page_listed)
     type(bob, "bed 5", "40 units");
     act(bob, "finish", "bed 5");
     LISTS(bob, "bed 5");
-    wake(bob);
+    agent_reconnect(bob);
     LISTS(bob, "");
     chat_read(ann, "%cardio");
     LISTS(ann, "");

@@ -39,17 +39,10 @@ static void photo_send(struct rig_device *device, const char *to, size_t size, c
     rig_ask(device, request_make(to, size, caption), NULL);
 }
 
-static json_t *last_message(struct rig_device *device, const char *chat)
-{
-    json_t *answer =
-        rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", 1), NULL);
-    return json_array_get(json_object_get(answer, "messages"), 0);
-}
-
 /* The last message of the chat has the photo that was sent last, and no file has it in the clear. */
 static void photo_expect(struct rig_device *device, const char *chat, size_t size, const char *caption)
 {
-    json_t *message = last_message(device, chat);
+    json_t *message = rig_last_in(device, chat);
     json_t *expected = json_pack(
         "{s:s, s:i, s:i, s:i}", "type", "image/jpeg", "bytes", (int)size, "width", 1024, "height", 768);
     assert_true(json_equal(json_object_get(message, "photo"), expected));
@@ -152,7 +145,7 @@ TEST(a_broken_photo_from_a_peer_becomes_a_notice)
     rig_run(rig);
     assert_string_equal(
         rig_chat(bob, "@ann"), "new (This message has a photo that cannot be displayed here.) bed 4");
-    assert_null(json_object_get(last_message(bob, "@ann"), "photo"));
+    assert_null(json_object_get(rig_last_in(bob, "@ann"), "photo"));
     assert_int_equal(photos_count(bob), 0);
     rig_destroy(rig);
 }
@@ -167,7 +160,7 @@ TEST(a_photo_never_leaves_unencrypted)
     json_object_set_new(request, "plain", json_true());
     rig_ask(ann, request, NULL);
     rig_run(rig);
-    assert_string_equal(json_string_value(json_object_get(last_message(ann, "@pager"), "error")), "not-text");
+    assert_string_equal(json_string_value(json_object_get(rig_last_in(ann, "@pager"), "error")), "not-text");
     assert_int_equal(ann->publishes, 0);
     rig_destroy(rig);
 }

@@ -6,9 +6,8 @@
 #include "base/error.h"
 #include "client/core/outbox/outbox.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_fixture.h"
 
-static struct rig *rig;
 static struct rig_device *ann;
 static struct rig_device *bob;
 static char id[WP_UUID_TEXT_SIZE]; /* Of what was sent last. */
@@ -23,14 +22,7 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    rig_destroy(rig);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
+TEST_FIXTURE(setup, agent_teardown);
 
 static void run(void)
 {
@@ -44,12 +36,6 @@ static void reconnect(struct rig_device *device)
     run();
 }
 
-static const char *text_of(const json_t *object, const char *member)
-{
-    const char *text = json_string_value(json_object_get(object, member));
-    return text ? text : "";
-}
-
 static void queue(const char *to, const char *text, const char *lane)
 {
     bool team = to[0] == '#';
@@ -57,7 +43,7 @@ static void queue(const char *to, const char *text, const char *lane)
         json_pack("{s:s, s:s, s:s, s:s}", "do", "send", team ? "team" : "to", to + team, "text", text, "lane",
             lane),
         NULL);
-    (void)snprintf(id, sizeof id, "%s", text_of(json_object_get(answer, "message"), "id"));
+    (void)snprintf(id, sizeof id, "%s", text_at(json_object_get(answer, "message"), "id"));
 }
 
 static void send_text(const char *to, const char *text)
@@ -91,10 +77,10 @@ static const char *outcomes(struct rig_device *device)
     static char text[512];
     const json_t *recalled = json_object_get(message_of(device), "recalled");
     const json_t *people = json_object_get(recalled, "people");
-    int size = snprintf(text, sizeof text, "%s", text_of(recalled, "outcome"));
+    int size = snprintf(text, sizeof text, "%s", text_at(recalled, "outcome"));
     for (size_t i = 0; i < json_array_size(people); i++) {
         size += snprintf(text + size, sizeof text - (size_t)size, "%s %s %s", i ? "," : ":",
-            text_of(json_array_get(people, i), "person"), text_of(json_array_get(people, i), "outcome"));
+            text_at(json_array_get(people, i), "person"), text_at(json_array_get(people, i), "outcome"));
     }
     return text;
 }
@@ -384,7 +370,7 @@ TEST(any_of_the_senders_devices_can_recall_and_all_learn_the_outcome)
     recall_and_run(desk);
     assert_string_equal(outcomes(desk), "removed: bob removed");
     reconnect(ann);
-    assert_string_equal(text_of(message_of(ann), "text"), "");
+    assert_string_equal(text_at(message_of(ann), "text"), "");
     assert_string_equal(outcomes(ann), "removed: bob removed");
 }
 
@@ -400,7 +386,7 @@ TEST(a_photo_goes_with_its_message)
         base64, sizeof base64, (const uint8_t *)jpeg, sizeof jpeg - 1, sodium_base64_VARIANT_ORIGINAL);
     const json_t *answer =
         rig_ask(ann, json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "photo", base64), NULL);
-    (void)snprintf(id, sizeof id, "%s", text_of(json_object_get(answer, "message"), "id"));
+    (void)snprintf(id, sizeof id, "%s", text_at(json_object_get(answer, "message"), "id"));
     run();
     for (int recalled = 0; recalled < 2; recalled++) {
         for (size_t i = 0; i < sizeof devices / sizeof devices[0]; i++) {
@@ -435,12 +421,6 @@ static void notice_give(const char *state, const char *sender, const uint8_t *ab
     rig_deliver(bob, &event);
 }
 
-static const json_t *last_message(void)
-{
-    const json_t *chats = json_object_get(rig_ask(bob, json_pack("{s:s}", "do", "chats"), NULL), "chats");
-    return json_object_get(json_array_get(chats, 0), "last");
-}
-
 TEST(a_cancelled_page_keeps_its_text_and_stops_ringing)
 {
     for (unsigned i = 0; i < 6; i++) {
@@ -454,11 +434,11 @@ TEST(a_cancelled_page_keeps_its_text_and_stops_ringing)
         wp_id_make(bob->core, page.message.id);
         notice_give("cancelled", early ? "monitor" : "lab", page.message.id);
         rig_deliver(bob, &page);
-        assert_int_equal(json_object_get(last_message(), "withdrawn") != NULL, early);
+        assert_int_equal(json_object_get(rig_last(bob), "withdrawn") != NULL, early);
         notice_give("replaced", "monitor", page.message.id);
-        assert_string_equal(text_of(json_object_get(last_message(), "withdrawn"), "reason"),
-            early ? "cancelled" : "replaced");
-        assert_string_equal(text_of(last_message(), "text"), "bed 4");
+        assert_string_equal(
+            text_at(json_object_get(rig_last(bob), "withdrawn"), "reason"), early ? "cancelled" : "replaced");
+        assert_string_equal(text_at(rig_last(bob), "text"), "bed 4");
         assert_false(has_listed(bob, "unacknowledged"));
     }
 }

@@ -11,12 +11,11 @@
 #include "client/core/outbox/outbox.h"
 #include "proto/search.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_fixture.h"
 
 #define MINUTE_MS UINT64_C(60000)
 #define HOUR_MS (60 * MINUTE_MS)
 
-static struct rig *rig;
 static struct rig_device *ann, *bob, *cat;
 
 static struct {
@@ -122,26 +121,12 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    rig_destroy(rig);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
-
-static void settle(void)
-{
-    for (unsigned i = 0; i < 4; i++) {
-        rig_run(rig);
-    }
-}
+TEST_FIXTURE(setup, agent_teardown);
 
 static void connect(struct rig_device *device)
 {
     rig_up(device);
-    settle();
+    agent_settle();
 }
 
 /* After `outage_ms`, the cluster is back without its queues and traces. Nobody has reconnected yet. */
@@ -167,7 +152,7 @@ static void restore_and_connect(uint64_t outage_ms)
             rig_up(&rig->devices[i]);
         }
     }
-    settle();
+    agent_settle();
 }
 
 static void stat_send(const char *to, int ttl_s)
@@ -177,36 +162,25 @@ static void stat_send(const char *to, int ttl_s)
         json_pack("{s:s, s:s, s:s, s:s, s:i}", "do", "send", team ? "team" : "to", to + team, "text", "bed 4",
             "lane", "stat", "ttl", ttl_s),
         NULL);
-    settle();
-}
-
-static json_t *listed(struct rig_device *device, const char *list)
-{
-    return json_object_get(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), list);
-}
-
-static json_t *last(struct rig_device *device)
-{
-    return json_object_get(json_array_get(listed(device, "chats"), 0), "last");
+    agent_settle();
 }
 
 static const char *acknowledged(struct rig_device *device, const char *member)
 {
-    const char *text =
-        json_string_value(json_object_get(json_object_get(last(device), "acknowledged"), member));
-    return text ? text : "";
+    return text_at(at(rig_last(device), "acknowledged"), member);
 }
 
 static void act(struct rig_device *device, const char *verb)
 {
-    rig_ask(device, json_pack("{s:s, s:O}", "do", verb, "key", json_object_get(last(device), "key")), NULL);
-    settle();
+    rig_ask(
+        device, json_pack("{s:s, s:O}", "do", verb, "key", json_object_get(rig_last(device), "key")), NULL);
+    agent_settle();
 }
 
 /* Whether the device has the banner that says so. */
 static bool is_warned(struct rig_device *device)
 {
-    const json_t *message = json_array_get(listed(device, "overdue"), 0);
+    const json_t *message = json_array_get(rig_listed(device, "overdue"), 0);
     return json_is_true(json_object_get(json_object_get(message, "overdue"), "restored"));
 }
 
@@ -234,15 +208,15 @@ TEST(a_delivered_stat_escalates_again_and_is_shown_once)
     }
     assert_string_equal(rig_chat(bob, "@ann"), "new bed 4");
     assert_string_equal(rig_chat(ann, "@bob"), "delivered bed 4");
-    assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
-    assert_null(listed(ann, "overdue"));
+    assert_int_equal(json_array_size(rig_listed(bob, "unacknowledged")), 1);
+    assert_null(rig_listed(ann, "overdue"));
 
     notify(ann, "overdue", "bob");
-    assert_non_null(listed(ann, "overdue"));
+    assert_non_null(rig_listed(ann, "overdue"));
     act(bob, "acknowledge");
     assert_true(cluster.acknowledged);
     assert_string_equal(acknowledged(bob, "unsent"), "");
-    assert_null(listed(ann, "overdue"));
+    assert_null(rig_listed(ann, "overdue"));
 }
 
 TEST_WITH(a_stat_is_raised_once_wherever_its_sender_is_killed, NULL, NULL)
@@ -254,9 +228,9 @@ TEST_WITH(a_stat_is_raised_once_wherever_its_sender_is_killed, NULL, NULL)
         ann->say_left = said;
         connect(ann);
         ann->say_left = -1;
-        settle();
+        agent_settle();
         assert_int_equal(cluster.stats, 1);
-        teardown(state);
+        agent_teardown(state);
     }
 }
 
@@ -275,7 +249,7 @@ TEST(a_team_stat_is_raised_as_one_page)
     assert_string_equal(rig_chat(cat, "#" RIG_TEAM), "new bed 4");
     assert_string_equal(rig_chat(tablet, "#" RIG_TEAM), "sent bed 4");
     assert_string_equal(rig_chat(ann, "#" RIG_TEAM), "delivered bed 4");
-    const json_t *dans = json_array_get(json_object_get(last(ann), "people"), 2);
+    const json_t *dans = json_array_get(json_object_get(rig_last(ann), "people"), 2);
     assert_string_equal(json_string_value(json_object_get(dans, "state")), "refused");
     act(bob, "acknowledge");
     assert_true(cluster.acknowledged);
@@ -285,7 +259,7 @@ TEST(a_stat_to_a_role_goes_to_the_role_again)
 {
     stat_send("%cardio", 3600);
     rig_receipt(rig, "ann", cluster.id, "delivered", "bob", "");
-    settle();
+    agent_settle();
     restore_and_connect(MINUTE_MS);
     assert_int_equal(cluster.stats, 1);
     assert_string_equal(cluster.to, "%cardio");
@@ -304,7 +278,7 @@ TEST(a_stat_that_has_ended_is_left_alone)
     act(ann, "recall");
     restore_and_connect(MINUTE_MS);
     assert_int_equal(cluster.stats, 0);
-    assert_null(listed(ann, "overdue"));
+    assert_null(rig_listed(ann, "overdue"));
 }
 
 TEST(a_closed_stat_is_not_sent_to_a_role_again)
@@ -313,7 +287,7 @@ TEST(a_closed_stat_is_not_sent_to_a_role_again)
     act(ann, "close");
     restore_and_connect(MINUTE_MS);
     assert_int_equal(cluster.publishes, 0);
-    assert_non_null(json_object_get(last(ann), "closed"));
+    assert_non_null(json_object_get(rig_last(ann), "closed"));
 }
 
 /* Not even its first event may show it as a new instruction. */
@@ -333,7 +307,7 @@ static void bob_gets_it_closed(bool by_sender)
         }
     }
     assert_true(shown > 0);
-    assert_null(listed(bob, "unacknowledged"));
+    assert_null(rig_listed(bob, "unacknowledged"));
 }
 
 TEST(a_closed_stat_reaches_a_person_or_member_marked_as_closed)
@@ -407,11 +381,11 @@ TEST(a_stat_that_is_hours_old_warns_its_sender_until_it_is_acknowledged)
     restore_and_connect(50 * HOUR_MS);
     assert_int_equal(cluster.stats, 0);
     rig_kill(ann);
-    settle();
+    agent_settle();
     assert_true(is_warned(ann));
     act(bob, "acknowledge");
     assert_string_equal(acknowledged(ann, "person"), "bob");
-    assert_null(listed(ann, "overdue"));
+    assert_null(rig_listed(ann, "overdue"));
 }
 
 TEST(a_stat_that_has_expired_on_its_phone_warns_even_a_sender_who_dismissed_it)
@@ -422,7 +396,7 @@ TEST(a_stat_that_has_expired_on_its_phone_warns_even_a_sender_who_dismissed_it)
     restore_and_connect(5 * MINUTE_MS);
     assert_true(is_warned(ann));
     act(ann, "dismiss");
-    assert_null(listed(ann, "overdue"));
+    assert_null(rig_listed(ann, "overdue"));
 }
 
 TEST(a_raise_that_waits_or_is_refused_is_shown)
@@ -435,7 +409,7 @@ TEST(a_raise_that_waits_or_is_refused_is_shown)
     rig->ask_error = WP_OK;
     bob->gone = true; /* He was added after the backup. */
     rig_kill(ann);
-    settle();
+    agent_settle();
     assert_int_equal(wp_outbox_stat_count(ann->core), 0);
     assert_true(is_warned(ann));
 }
@@ -449,7 +423,7 @@ TEST(the_senders_other_device_warns_until_the_writer_has_raised_it)
     assert_true(is_warned(tablet));
     assert_int_equal(cluster.stats, 0);
     connect(ann);
-    assert_null(listed(tablet, "overdue"));
+    assert_null(rig_listed(tablet, "overdue"));
     assert_string_equal(rig_chat(tablet, "@bob"), "delivered bed 4");
     notify(tablet, "acknowledged", "bob");
     assert_string_equal(acknowledged(tablet, "person"), "bob");
@@ -462,7 +436,7 @@ TEST(a_restore_by_a_clock_in_the_future_does_not_make_later_stats_lapse)
     rig->now_ms -= 23 * HOUR_MS;
     stat_send("bob", 3600);
     assert_string_equal(rig_chat(tablet, "@bob"), "delivered bed 4");
-    assert_null(listed(tablet, "overdue"));
+    assert_null(rig_listed(tablet, "overdue"));
 }
 
 /* The letter that a device sends for its user's acknowledgement, claiming to be a recipient's. */
@@ -478,7 +452,7 @@ static void letter_send(struct rig_device *from, uint8_t *id)
     letter.kind = WP__LETTER__KIND__ANSWER;
     letter.answer = &answer;
     assert_int_equal(wp_outbox_add(from->core, &outgoing, &letter), WP_OK);
-    settle();
+    agent_settle();
 }
 
 TEST(only_a_recipient_or_a_cover_acknowledges_by_letter)
@@ -492,7 +466,7 @@ TEST(only_a_recipient_or_a_cover_acknowledges_by_letter)
     assert_true(is_warned(ann));
     letter_send(cat, id);
     assert_string_equal(acknowledged(ann, "by"), "cover");
-    assert_null(listed(ann, "overdue"));
+    assert_null(rig_listed(ann, "overdue"));
 }
 
 #define RESTORED "new Automatic notice: the service was restored, and lost recent changes. "
@@ -512,7 +486,7 @@ static void role_announce(const char *kind, uint64_t time_ms)
                 .until_ms = time_ms + 8 * HOUR_MS}}};
     wp_id_make(bob->core, event.message.id);
     rig_deliver(bob, &event);
-    settle();
+    agent_settle();
 }
 
 TEST(a_role_that_a_restore_took_away_is_ended_once)
@@ -525,12 +499,12 @@ TEST(a_role_that_a_restore_took_away_is_ended_once)
     assert_string_equal(rig_chat(bob, "@wardpost"), "");
     directory.partial = false;
     rig_kill(bob);
-    settle();
+    agent_settle();
     restore_and_connect(MINUTE_MS);
     assert_string_equal(
         rig_chat(bob, "@wardpost"), RESTORED "You no longer hold the role %cardio. It passed to cat.");
     assert_string_equal(
-        json_string_value(json_object_get(json_object_get(last(bob), "service"), "kind")), "role-ended");
+        json_string_value(json_object_get(json_object_get(rig_last(bob), "service"), "kind")), "role-ended");
 }
 
 TEST(a_role_that_is_as_believed_or_over_brings_no_notice)
@@ -563,7 +537,7 @@ TEST(an_old_answer_does_not_contradict_a_newer_notice)
     role_announce("role", rig->now_ms);
     directory.partial = false;
     rig->now_ms += MINUTE_MS;
-    settle();
+    agent_settle();
     assert_string_equal(rig_chat(bob, "@wardpost"), "new role|new role");
 }
 
@@ -572,7 +546,7 @@ TEST(a_change_of_duty_is_told_in_both_directions)
     directory.bob.off_duty = true;
     directory.bob.cover = wp_lend_text("cat");
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "profile", "user", "bob"), NULL);
-    settle();
+    agent_settle();
     restore_and_connect(MINUTE_MS);
     assert_string_equal(rig_chat(bob, "@wardpost"), "");
     directory.bob.off_duty = false;

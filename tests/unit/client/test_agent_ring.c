@@ -10,10 +10,9 @@
 #include "proto/address.h"
 #include "proto/ring.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_json.h"
+#include "tests/unit/client/agent_fixture.h"
 
 /* Ann has sent Bob a STAT at `sent_ms`. Her tablet is offline. */
-static struct rig *rig;
 static struct rig_device *ann, *tablet, *bob;
 static char id[WP_UUID_TEXT_SIZE];
 static uint64_t sent_ms;
@@ -33,14 +32,7 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    rig_destroy(rig);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
+TEST_FIXTURE(setup, agent_teardown);
 
 /* The gateway's PUBLISH of a notice that arose `after_ms` after the STAT. Its slices last until the next. */
 static struct wp_connection_event notice_make(

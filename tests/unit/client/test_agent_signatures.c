@@ -11,14 +11,13 @@
 #include "base/error.h"
 #include "tests/support/secure_fixture.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_json.h"
+#include "tests/unit/client/agent_fixture.h"
 
 #define MEMBERS_MAX 5000U
 
 static unsigned member_count = 20;
 static unsigned parts_max = 2;
 
-static struct rig *rig;
 static struct rig_device *ann;
 static unsigned signatures, parts, keys, held_keys;
 
@@ -67,13 +66,6 @@ static void member_enrol(struct member *member, bool signs)
     wp_buffer_free(&bytes);
 }
 
-static void *unpacked(const ProtobufCMessageDescriptor *type, struct wp_slice packed)
-{
-    ProtobufCMessage *message;
-    assert_int_equal(wp_schema_decode(type, packed, &rig->arena, &message), WP_OK);
-    return message;
-}
-
 static int team_answer(struct wp_buffer *out)
 {
     static char *names[MEMBERS_MAX];
@@ -103,10 +95,10 @@ static int answer(struct rig *unused, const char *method, struct wp_slice questi
         return team_answer(out);
     }
     if (strcmp(method, "plan") == 0) {
-        return plan_answer(unpacked(&wp__plan_ask__descriptor, question), out);
+        return plan_answer(agent_unpack(&wp__plan_ask__descriptor, question), out);
     }
     if (strcmp(method, "devices") == 0) {
-        const Wp__DevicesAsk *ask = unpacked(&wp__devices_ask__descriptor, question);
+        const Wp__DevicesAsk *ask = agent_unpack(&wp__devices_ask__descriptor, question);
         if (ask->user[0] == 'm') {
             const struct wp_buffer *devices = &members[strtoul(ask->user + 1, NULL, 10)].devices;
             return wp_buffer_append(out, devices->data, devices->size);

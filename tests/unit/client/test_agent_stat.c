@@ -5,49 +5,27 @@
 #include "base/error.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/stat.h"
-#include "client/mqtt/connection_internal.h"
 #include "proto/search.h"
 #include "tests/support/test.h"
-#include "tests/unit/client/agent_rig.h"
+#include "tests/unit/client/agent_fixture.h"
 
 /* Ann has sent Bob a STAT. He is offline and does not have it yet. */
-static struct rig *rig;
 static struct rig_device *ann;
 static struct rig_device *bob;
 static uint8_t id[WP_UUID_SIZE];
 static char id_text[WP_UUID_TEXT_SIZE];
 
-static struct wp_slice slice_of(const char *text)
-{
-    return wp_slice(text, strlen(text));
-}
-
-static const char *text_of(const json_t *object, const char *member)
-{
-    const char *text = json_string_value(json_object_get(object, member));
-    return text ? text : "";
-}
-
-static json_t *listed(struct rig_device *device, const char *list)
-{
-    return json_object_get(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), list);
-}
-
-static json_t *last(struct rig_device *device)
-{
-    return json_object_get(json_array_get(listed(device, "chats"), 0), "last");
-}
-
 static const char *answer(struct rig_device *device, const char *member)
 {
-    return text_of(json_object_get(last(device), "acknowledged"), member);
+    return text_at(json_object_get(rig_last(device), "acknowledged"), member);
 }
 
 /* Makes a request about the device's last message. */
 static int act(struct rig_device *device, const char *verb)
 {
     int error;
-    rig_ask(device, json_pack("{s:s, s:O}", "do", verb, "key", json_object_get(last(device), "key")), &error);
+    rig_ask(
+        device, json_pack("{s:s, s:O}", "do", verb, "key", json_object_get(rig_last(device), "key")), &error);
     rig_run(rig);
     return error;
 }
@@ -55,18 +33,7 @@ static int act(struct rig_device *device, const char *verb)
 /* Delivers a PUBLISH of the gateway. `pairs` has names and values of user properties, then NULL. */
 static void publish(struct rig_device *device, const char *topic, const char *const *pairs)
 {
-    struct wp_mqtt_user_property user[10];
-    struct wp_mqtt_packet packet = {.type = WP_MQTT_PUBLISH, .properties.user = user};
-    struct wp_connection_event event = {0};
-    packet.publish.qos = 1;
-    packet.publish.topic = slice_of(topic);
-    packet.publish.payload = slice_of("body");
-    for (; *pairs; pairs += 2) {
-        user[packet.properties.user_count++] =
-            (struct wp_mqtt_user_property){slice_of(pairs[0]), slice_of(pairs[1])};
-    }
-    assert_true(wp_incoming_publish(&packet, &event));
-    rig_deliver(device, &event);
+    page_publish(device, topic, pairs, wp_text_slice("body"), "");
 }
 
 static void notify(struct rig_device *device, const char *state, const char *name, const char *by)
@@ -76,12 +43,6 @@ static void notify(struct rig_device *device, const char *state, const char *nam
     (void)snprintf(topic, sizeof topic, "wp/v1/notices/%s/%s", state, name + team);
     publish(device, topic,
         (const char *[]){"wp-id", id_text, team ? "wp-team" : "wp-person", name + team, "wp-by", by, NULL});
-}
-
-static void reconnect(struct rig_device *device)
-{
-    rig_up(device);
-    rig_run(rig);
 }
 
 static unsigned reminders_within(struct rig_device *device, unsigned seconds)
@@ -113,22 +74,15 @@ static int setup(void **state)
     rig_ask(ann,
         json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "bed 4", "lane", "stat"), NULL);
     rig_run(rig);
-    (void)snprintf(id_text, sizeof id_text, "%s", text_of(last(ann), "id"));
-    return wp_uuid_parse(slice_of(id_text), id);
+    (void)snprintf(id_text, sizeof id_text, "%s", text_at(rig_last(ann), "id"));
+    return wp_uuid_parse(wp_text_slice(id_text), id);
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    rig_destroy(rig);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
+TEST_FIXTURE(setup, agent_teardown);
 
 TEST(an_acknowledgement_survives_outage_restart_and_deletion)
 {
-    reconnect(bob);
+    agent_reconnect(bob);
     rig_down(bob);
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
@@ -136,7 +90,7 @@ TEST(an_acknowledgement_survives_outage_restart_and_deletion)
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "delete", "chat", "@ann"), NULL);
     rig->acknowledge_error = WP_E_UNAVAILABLE;
     rig_kill(bob);
-    reconnect(bob);
+    agent_reconnect(bob);
     assert_int_equal(rig->acknowledged_count, 0);
     rig->acknowledge_error = WP_OK;
     assert_int_equal(reminders_within(bob, 60), 0);
@@ -147,7 +101,7 @@ TEST(an_acknowledgement_survives_outage_restart_and_deletion)
 
 TEST(a_refused_acknowledgement_is_shown)
 {
-    reconnect(bob);
+    agent_reconnect(bob);
     rig->acknowledge_error = WP_E_FEATURE_LEVEL;
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
     assert_string_equal(answer(bob, "unsent"), "refused");
@@ -157,19 +111,19 @@ TEST(a_refused_acknowledgement_is_shown)
 
 TEST(reminders_ignore_reading_and_are_bounded_across_restarts)
 {
-    reconnect(bob);
+    agent_reconnect(bob);
     rig_ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"), NULL);
     assert_int_equal(reminders_within(bob, 25), 0);
     assert_int_equal(reminders_within(bob, 40), 2);
     rig_kill(bob);
     assert_int_equal(reminders_within(bob, 900), WP_REMINDERS_MAX - 2);
-    assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
+    assert_int_equal(json_array_size(rig_listed(bob, "unacknowledged")), 1);
     assert_int_equal(rig->acknowledged_count, 0);
 }
 
 TEST(the_recipient_can_acknowledge_after_a_cover)
 {
-    reconnect(bob);
+    agent_reconnect(bob);
     notify(bob, "acknowledged", "cem", "cover");
     assert_string_equal(answer(bob, "person"), "cem");
     assert_int_equal(reminders_within(bob, 60), 0);
@@ -185,8 +139,8 @@ TEST(the_recipient_can_acknowledge_after_a_cover)
 TEST(the_sender_sees_each_notice)
 {
     notify(ann, "notified", "bob", "");
-    assert_true(json_is_true(json_object_get(last(ann), "notified")));
-    assert_string_equal(text_of(last(ann), "state"), "sent");
+    assert_true(json_is_true(json_object_get(rig_last(ann), "notified")));
+    assert_string_equal(text_at(rig_last(ann), "state"), "sent");
     notify(ann, "overdue", "bob", "");
     notify(ann, "covered", "#icu", "");
     notify(ann, "covered", "#icu", "");
@@ -194,15 +148,15 @@ TEST(the_sender_sees_each_notice)
     notify(ann, "acknowledged", "bob", "a later version's role");
     rig_kill(ann);
     const json_t *told =
-        json_object_get(json_object_get(json_array_get(listed(ann, "overdue"), 0), "overdue"), "told");
+        json_object_get(json_object_get(json_array_get(rig_listed(ann, "overdue"), 0), "overdue"), "told");
     assert_int_equal(json_array_size(told), 1);
-    assert_string_equal(text_of(json_array_get(told, 0), "chat"), "#icu");
+    assert_string_equal(text_at(json_array_get(told, 0), "chat"), "#icu");
     assert_int_equal(act(ann, "dismiss"), WP_OK);
-    assert_null(listed(ann, "overdue"));
-    assert_non_null(json_object_get(last(ann), "overdue"));
+    assert_null(rig_listed(ann, "overdue"));
+    assert_non_null(json_object_get(rig_last(ann), "overdue"));
     notify(ann, "acknowledged", "bob", "recipient");
     notify(ann, "overdue", "bob", "");
-    assert_null(json_object_get(last(ann), "overdue"));
+    assert_null(json_object_get(rig_last(ann), "overdue"));
     assert_string_equal(answer(ann, "by"), "recipient");
 }
 
@@ -212,7 +166,7 @@ static void cover_tell(struct rig_device *device)
         (const char *[]){"wp-id", "01900000-0000-7000-8000-000000000000", "wp-from", "cluster", "wp-notice",
             "cover", "wp-notice-id", id_text, "wp-notice-sender", "ann", "wp-notice-to", "#icu", NULL});
     assert_string_equal(
-        text_of(json_object_get(json_object_get(last(device), "cover"), "to"), "chat"), "#icu");
+        text_at(json_object_get(json_object_get(rig_last(device), "cover"), "to"), "chat"), "#icu");
 }
 
 TEST(a_cover_acknowledges_the_original)
@@ -231,7 +185,7 @@ TEST(a_notice_may_come_before_its_message)
     notify(cem, "acknowledged", "bob", "delivery");
     cover_tell(cem);
     assert_string_equal(answer(cem, "person"), "bob");
-    assert_null(listed(cem, "unacknowledged"));
+    assert_null(rig_listed(cem, "unacknowledged"));
 }
 
 TEST(a_resend_names_the_first_id_and_both_are_acknowledged)
@@ -248,7 +202,7 @@ TEST(a_resend_names_the_first_id_and_both_are_acknowledged)
 
 TEST(an_acknowledgement_is_retried_during_an_upgrade)
 {
-    reconnect(bob);
+    agent_reconnect(bob);
     rig->acknowledge_error = WP_E_FEATURE_LEVEL;
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
     rig_kill(bob);
@@ -261,7 +215,7 @@ TEST(an_acknowledgement_is_retried_during_an_upgrade)
 
 TEST(the_retries_end_if_no_upgrade_comes)
 {
-    reconnect(bob);
+    agent_reconnect(bob);
     rig->acknowledge_error = WP_E_FEATURE_LEVEL;
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
     reminders_within(bob, WP_UPGRADE_RETRY_MS / 1000 + 10);
@@ -271,20 +225,20 @@ TEST(the_retries_end_if_no_upgrade_comes)
 
 static const char *decline_unsent(struct rig_device *device)
 {
-    const json_t *declined = json_object_get(last(device), "declined_here");
+    const json_t *declined = json_object_get(rig_last(device), "declined_here");
     assert_non_null(declined);
-    return text_of(declined, "unsent");
+    return text_at(declined, "unsent");
 }
 
 static bool is_marked_stat(struct rig_device *device)
 {
-    return json_is_true(json_object_get(json_array_get(listed(device, "chats"), 0), "stat"));
+    return json_is_true(json_object_get(json_array_get(rig_listed(device, "chats"), 0), "stat"));
 }
 
 TEST(a_decline_survives_a_restart_and_ends_the_ringing)
 {
-    reconnect(bob);
-    assert_true(json_is_true(json_object_get(last(bob), "declinable")));
+    agent_reconnect(bob);
+    assert_true(json_is_true(json_object_get(rig_last(bob), "declinable")));
     rig_kill(bob);
     rig_down(bob);
     assert_int_equal(act(bob, "decline"), WP_OK);
@@ -295,18 +249,18 @@ TEST(a_decline_survives_a_restart_and_ends_the_ringing)
     assert_int_equal(rig->declined_count, 1);
     assert_int_equal(rig->acknowledged_count, 0);
     assert_string_equal(decline_unsent(bob), "");
-    assert_null(listed(bob, "unacknowledged"));
+    assert_null(rig_listed(bob, "unacknowledged"));
     assert_false(is_marked_stat(bob));
     /* He may change his mind. */
     assert_int_equal(act(bob, "acknowledge"), WP_OK);
     assert_int_equal(rig->acknowledged_count, 1);
-    assert_null(json_object_get(last(bob), "declined_here"));
+    assert_null(json_object_get(rig_last(bob), "declined_here"));
 }
 
 TEST(an_old_cluster_cannot_decline_and_the_stat_keeps_ringing)
 {
     static const int errors[] = {WP_E_NOT_FOUND, WP_E_FEATURE_LEVEL};
-    reconnect(bob);
+    agent_reconnect(bob);
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         rig->decline_error = errors[i];
         assert_int_equal(act(bob, "decline"), WP_OK);
@@ -323,42 +277,42 @@ TEST(an_old_cluster_cannot_decline_and_the_stat_keeps_ringing)
 TEST(an_offline_decline_is_not_promised_at_level_2)
 {
     rig->feature_level = 2;
-    reconnect(bob);
+    agent_reconnect(bob);
     rig_down(bob);
     assert_int_equal(act(bob, "decline"), WP_OK);
     assert_string_equal(decline_unsent(bob), "unavailable");
-    assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
+    assert_int_equal(json_array_size(rig_listed(bob, "unacknowledged")), 1);
 }
 
 TEST(a_decline_is_shown_to_the_sender_and_on_other_devices)
 {
-    reconnect(bob);
+    agent_reconnect(bob);
     notify(bob, "declined", "cem", "");
-    assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
+    assert_int_equal(json_array_size(rig_listed(bob, "unacknowledged")), 1);
     notify(bob, "declined", "bob", "");
-    assert_null(listed(bob, "unacknowledged"));
+    assert_null(rig_listed(bob, "unacknowledged"));
     notify(ann, "declined", "bob", "");
     notify(ann, "declined", "bob", "");
-    const json_t *declined = json_object_get(last(ann), "declined");
+    const json_t *declined = json_object_get(rig_last(ann), "declined");
     assert_int_equal(json_array_size(declined), 1);
-    assert_string_equal(text_of(json_array_get(declined, 0), "person"), "bob");
-    assert_null(json_object_get(last(ann), "acknowledged"));
+    assert_string_equal(text_at(json_array_get(declined, 0), "person"), "bob");
+    assert_null(json_object_get(rig_last(ann), "acknowledged"));
     /* As a member of the last resort he is told again, and that rings. */
     cover_tell(bob);
-    assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
+    assert_int_equal(json_array_size(rig_listed(bob, "unacknowledged")), 1);
 }
 
 TEST(a_closed_stat_neither_rings_nor_is_overdue)
 {
     notify(ann, "overdue", "bob", "");
     notify(ann, "closed", "bob", "");
-    assert_null(listed(ann, "overdue"));
-    assert_null(json_object_get(last(ann), "acknowledged"));
-    assert_non_null(json_object_get(last(ann), "closed"));
-    reconnect(bob);
+    assert_null(rig_listed(ann, "overdue"));
+    assert_null(json_object_get(rig_last(ann), "acknowledged"));
+    assert_non_null(json_object_get(rig_last(ann), "closed"));
+    agent_reconnect(bob);
     notify(bob, "closed", "bob", "");
     assert_int_equal(reminders_within(bob, 60), 0);
-    assert_null(json_object_get(last(bob), "acknowledgeable"));
+    assert_null(json_object_get(rig_last(bob), "acknowledgeable"));
     assert_false(is_marked_stat(bob));
 }
 
@@ -369,7 +323,7 @@ TEST(a_notice_in_place_of_the_text_is_answered_as_a_recipient)
         (const char *[]){"wp-id", "01900000-0000-7000-8000-000000000000", "wp-from", "cluster", "wp-notice",
             "cover", "wp-notice-id", id_text, "wp-notice-sender", "ann", "wp-notice-to", "#icu",
             "wp-notice-reason", "joined", NULL});
-    assert_true(json_is_true(json_object_get(json_object_get(last(cem), "cover"), "followed")));
+    assert_true(json_is_true(json_object_get(json_object_get(rig_last(cem), "cover"), "followed")));
     assert_int_equal(reminders_within(cem, 40), 1);
     notify(cem, "acknowledged", "dee", "cover");
     assert_int_equal(act(cem, "acknowledge"), WP_OK);
@@ -380,7 +334,7 @@ TEST(a_notice_in_place_of_the_text_is_answered_as_a_recipient)
 TEST(the_text_follows_to_a_replacement_phone_and_to_nobody_else)
 {
     struct rig_device *cem = rig_add(rig, "cem", "phone");
-    reconnect(bob);
+    agent_reconnect(bob);
     rig_remove(bob);
     bob = rig_add(rig, "bob", "new");
     notify(ann, "resend", "cem", "");
@@ -388,7 +342,7 @@ TEST(the_text_follows_to_a_replacement_phone_and_to_nobody_else)
     assert_string_equal(rig_chat(cem, "@ann"), "");
     assert_string_equal(rig_chat(bob, "@ann"), "new bed 4");
     assert_memory_equal(rig->resends, id, sizeof id);
-    assert_int_equal(json_array_size(listed(bob, "unacknowledged")), 1);
+    assert_int_equal(json_array_size(rig_listed(bob, "unacknowledged")), 1);
     notify(ann, "acknowledged", "bob", "recipient");
     rig_remove(bob);
     bob = rig_add(rig, "bob", "third");
@@ -404,8 +358,8 @@ TEST(a_resend_notice_beside_its_receipt_fails_nothing)
     notify(ann, "resend", "bob", "");
     rig_receipt(rig, "ann", id, "refused", "bob", "stale-devices");
     rig_run(rig);
-    assert_string_equal(text_of(last(ann), "state"), "sent");
-    reconnect(bob);
+    assert_string_equal(text_at(rig_last(ann), "state"), "sent");
+    agent_reconnect(bob);
     assert_string_equal(rig_chat(bob, "@ann"), "new bed 4");
 }
 
@@ -416,13 +370,13 @@ TEST(the_text_follows_to_a_new_member)
         json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "team", RIG_TEAM, "text", "K 7.1", "lane", "stat"),
         NULL);
     rig_run(rig);
-    (void)snprintf(id_text, sizeof id_text, "%s", text_of(last(ann), "id"));
+    (void)snprintf(id_text, sizeof id_text, "%s", text_at(rig_last(ann), "id"));
     struct rig_device *cem = rig_add(rig, "cem", "phone");
     notify(ann, "resend", "cem", "");
     assert_string_equal(rig_chat(cem, "#" RIG_TEAM), "new K 7.1");
-    assert_true(json_is_true(json_object_get(last(cem), "non_member")));
-    assert_int_equal(json_array_size(listed(cem, "unacknowledged")), 1);
-    assert_string_equal(text_of(last(ann), "state"), "sent");
+    assert_true(json_is_true(json_object_get(rig_last(cem), "non_member")));
+    assert_int_equal(json_array_size(rig_listed(cem, "unacknowledged")), 1);
+    assert_string_equal(text_at(rig_last(ann), "state"), "sent");
 }
 
 TEST(a_resend_counts_as_waiting_only_if_nobody_has_the_stat)
@@ -432,7 +386,7 @@ TEST(a_resend_counts_as_waiting_only_if_nobody_has_the_stat)
         json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "team", RIG_TEAM, "text", "K 7.1", "lane", "stat"),
         NULL);
     rig_run(rig);
-    (void)snprintf(id_text, sizeof id_text, "%s", text_of(last(ann), "id"));
+    (void)snprintf(id_text, sizeof id_text, "%s", text_at(rig_last(ann), "id"));
     rig_add(rig, "cem", "phone");
     rig->ask_error = WP_E_UNAVAILABLE; /* It holds resends in the outbox. */
     notify(ann, "resend", "cem", "");
@@ -453,31 +407,31 @@ TEST(an_unreachable_recipient_is_a_warning_until_woken_or_reached)
     rig->unreachable = true;
     rig_send(ann, "bob", "one");
     rig_run(rig);
-    assert_string_equal(text_of(last(ann), "warning"), "unreachable");
-    (void)snprintf(id_text, sizeof id_text, "%s", text_of(last(ann), "id"));
+    assert_string_equal(text_at(rig_last(ann), "warning"), "unreachable");
+    (void)snprintf(id_text, sizeof id_text, "%s", text_at(rig_last(ann), "id"));
     notify(ann, "notified", "bob", "");
-    assert_string_equal(text_of(last(ann), "warning"), "");
+    assert_string_equal(text_at(rig_last(ann), "warning"), "");
     rig_send(ann, "bob", "two");
     rig_run(rig);
-    assert_string_equal(text_of(last(ann), "warning"), "unreachable");
-    reconnect(bob);
-    assert_string_equal(text_of(last(ann), "warning"), "");
+    assert_string_equal(text_at(rig_last(ann), "warning"), "unreachable");
+    agent_reconnect(bob);
+    assert_string_equal(text_at(rig_last(ann), "warning"), "");
 }
 
 static bool is_marked_urgent(struct rig_device *device)
 {
-    return json_is_true(json_object_get(json_array_get(listed(device, "chats"), 0), "urgent"));
+    return json_is_true(json_object_get(json_array_get(rig_listed(device, "chats"), 0), "urgent"));
 }
 
 TEST(an_unread_urgent_message_stays_marked)
 {
-    reconnect(bob);
+    agent_reconnect(bob);
     assert_false(is_marked_urgent(bob));
     rig_ask(ann,
         json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "hold it", "lane", "urgent"),
         NULL);
     rig_run(rig);
-    json_int_t key = json_integer_value(json_object_get(last(bob), "key"));
+    json_int_t key = json_integer_value(json_object_get(rig_last(bob), "key"));
     rig_send(ann, "bob", "thanks");
     rig_run(rig);
     assert_true(is_marked_urgent(bob));
@@ -510,14 +464,14 @@ TEST(a_profile_is_refreshed_each_time)
     directory.n_people = 1;
     rig->directory = &directory;
     rig_down(ann);
-    reconnect(ann);
+    agent_reconnect(ann);
     for (size_t i = 0; i < sizeof covers / sizeof covers[0]; i++) {
         entry.cover = wp_lend_text(covers[i][0]);
         rig_ask(ann, json_pack("{s:s, s:s}", "do", "profile", "user", "bob"), NULL);
         rig_run(rig);
-        const json_t *chat = json_array_get(listed(ann, "chats"), 0);
+        const json_t *chat = json_array_get(rig_listed(ann, "chats"), 0);
         assert_true(json_is_true(json_object_get(chat, "off_duty")));
-        assert_string_equal(text_of(chat, "cover"), covers[i][1]);
+        assert_string_equal(text_at(chat, "cover"), covers[i][1]);
         rig_run(rig);
     }
 
@@ -526,11 +480,11 @@ TEST(a_profile_is_refreshed_each_time)
     rig_ask(ann, json_pack("{s:s, s:s}", "do", "profile", "user", "bob"), NULL);
     rig_run(rig);
     rig_down(ann);
-    const json_t *until = json_object_get(json_array_get(listed(ann, "chats"), 0), "off_duty_until");
+    const json_t *until = json_object_get(json_array_get(rig_listed(ann, "chats"), 0), "off_duty_until");
     assert_int_equal(json_integer_value(until), entry.off_duty_until_ms);
     rig->now_ms += 60000;
     rig_run(rig);
-    assert_null(json_object_get(json_array_get(listed(ann, "chats"), 0), "off_duty"));
+    assert_null(json_object_get(json_array_get(rig_listed(ann, "chats"), 0), "off_duty"));
     rig->directory = NULL;
 }
 
@@ -556,14 +510,14 @@ TEST(a_contact_who_never_enrolled_is_not_offered_as_reachable)
     rig->directory = &directory;
     rig->answer = nobody_enrolled;
     rig_down(ann);
-    reconnect(ann);
+    agent_reconnect(ann);
     rig_send(ann, "dan", "hello");
     rig_ask(ann, json_pack("{s:s, s:s}", "do", "profile", "user", "dan"), NULL);
     rig_run(rig);
     rig_down(ann);
     json_t *found = rig_ask(ann, json_pack("{s:s, s:s}", "do", "directory", "text", "dan"), NULL);
     const json_t *person = json_array_get(json_object_get(found, "people"), 0);
-    assert_string_equal(text_of(person, "user"), "dan");
+    assert_string_equal(text_at(person, "user"), "dan");
     assert_true(json_is_false(json_object_get(person, "reachable")));
     rig->directory = NULL;
 }

@@ -33,7 +33,7 @@ static const char *texts(struct rig_device *device, const char *chat)
 
 static const char *listed(struct rig_device *device, const char *list)
 {
-    return joined(at(rig_ask(device, json_pack("{s:s}", "do", "chats"), NULL), list), "text");
+    return joined(rig_listed(device, list), "text");
 }
 
 /* Sends as a composer does, after the request `thread`. Returns whom it named. */

@@ -53,15 +53,6 @@ TEST(an_estimate_is_corrected_by_the_most_reliable_clock)
     }
 }
 
-static json_t *last_of(struct rig_device *device, const char *chat)
-{
-    json_t *answer =
-        rig_ask(device, json_pack("{s:s, s:s, s:i}", "do", "messages", "chat", chat, "count", 1), NULL);
-    json_t *last = json_array_get(json_object_get(answer, "messages"), 0);
-    assert_non_null(last);
-    return last;
-}
-
 static uint64_t number_of(const json_t *message, const char *member)
 {
     return (uint64_t)json_integer_value(json_object_get(message, member));
@@ -95,11 +86,11 @@ TEST(a_delay_on_either_side_marks_a_message_as_late)
         rig->now_ms += cases[i / 2].delay_ms;
         rig_up(offline);
         rig_run(rig);
-        const json_t *message = last_of(bob, "@ann");
+        const json_t *message = rig_last_in(bob, "@ann");
         assert_int_equal(number_of(message, "written"), written_ms);
         assert_int_equal(number_of(message, "received"), rig->now_ms);
         assert_int_equal(json_is_true(json_object_get(message, "late")), cases[i / 2].late);
-        assert_null(json_object_get(last_of(ann, "@bob"), "late"));
+        assert_null(json_object_get(rig_last_in(ann, "@bob"), "late"));
     }
     rig_destroy(rig);
 }
@@ -142,9 +133,9 @@ TEST(a_wrong_clock_neither_expires_nor_misdates_a_message)
     for (size_t i = 0; i < 2; i++) {
         uint64_t written_ms = rig->now_ms;
         write_with_wrong_clock(ann, errors_ms[i], 2 * MINUTE_MS, 600);
-        assert_int_equal(number_of(last_of(bob, "@ann"), "written"), written_ms);
-        assert_int_equal(number_of(last_of(ann, "@bob"), "time"), written_ms);
-        assert_int_equal(number_of(last_of(desk, "@bob"), "time"), written_ms);
+        assert_int_equal(number_of(rig_last_in(bob, "@ann"), "written"), written_ms);
+        assert_int_equal(number_of(rig_last_in(ann, "@bob"), "time"), written_ms);
+        assert_int_equal(number_of(rig_last_in(desk, "@bob"), "time"), written_ms);
         write_with_wrong_clock(ann, errors_ms[i], 11 * MINUTE_MS, 600);
     }
     assert_string_equal(rig_chat(ann, "@bob"), "delivered now|expired now|delivered now|expired now");
@@ -163,7 +154,7 @@ TEST(a_message_is_never_dated_in_the_future)
     rig->now_ms -= HOUR_MS;
     rig_up(ann);
     rig_run(rig);
-    assert_int_equal(number_of(last_of(bob, "@ann"), "written"), rig->now_ms);
+    assert_int_equal(number_of(rig_last_in(bob, "@ann"), "written"), rig->now_ms);
     rig_destroy(rig);
 }
 

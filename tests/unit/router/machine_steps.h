@@ -2,19 +2,17 @@
 #ifndef WP_TESTS_UNIT_MACHINE_STEPS_H
 #define WP_TESTS_UNIT_MACHINE_STEPS_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
 #include "base/error.h"
+#include "router/state/tables/keys.h"
 #include "router/state/users.h"
+#include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"
 
 #define DEADLINE_MS UINT64_C(120000)
+#define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* Applies an entry with one command of the fixture, and returns its error. */
 #define APPLY(step, ...) (fixture_begin(&f), fixture_##step(&f, __VA_ARGS__), fixture_apply(&f)->error)
@@ -115,6 +113,110 @@ static inline const char *receipts_take(const char *user, uint64_t *until)
         assert_in_range(used, 0, sizeof text - 1);
     }
     return text;
+}
+
+/* Adds a user whose phone is in service. Each phone needs a `key` of its own. */
+static inline void person_enrol(const char *user, uint8_t key)
+{
+    assert_int_equal(APPLY(user_add, user), WP_OK);
+    assert_int_equal(fixture_enrol_now(&f, user, "phone", key)->error, WP_OK);
+    phone_ready(user, true);
+}
+
+static inline int duty_off_until(const char *user, const char *cover, uint64_t until_ms)
+{
+    Wp__Duty duty = WP__DUTY__INIT;
+    Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
+    duty.off_duty = true;
+    duty.until_ms = until_ms;
+    duty.cover = wp_lend_text(cover);
+    command.user = wp_lend_text(user);
+    command.duty = &duty;
+    return apply(WP_COMMAND_DUTY, &command.base);
+}
+
+/* Changes the role "cardio". A `holder` other than NULL is the one entry, and lasts an hour. */
+static inline void cardio_apply(Wp__CommandRole__Action action, const char *holder)
+{
+    Wp__RoleEntry entry = WP__ROLE_ENTRY__INIT, *entries = &entry;
+    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
+    entry.address = wp_lend_text(holder);
+    entry.until_ms = f.time_ms + HOUR_MS;
+    command.action = action;
+    command.role = wp_lend_text("cardio");
+    command.entries = &entries;
+    command.n_entries = holder != NULL;
+    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
+}
+
+/* The user's phone acknowledges or declines a page. The two commands have the same fields. */
+static inline int page_answer(
+    uint8_t type, const char *user, const char *sender, const uint8_t *id, bool opened)
+{
+    Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
+    Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT;
+    ask.id = wp_lend_bytes(id, WP_UUID_SIZE);
+    ask.sender = wp_lend_text(sender);
+    ask.opened = opened;
+    command.user = wp_lend_text(user);
+    command.device = wp_lend_text("phone");
+    command.message = &ask;
+    return apply(type, &command.base);
+}
+
+static inline uint32_t overdue_count(void)
+{
+    return wp_machine_stat_totals(f.machine, f.time_ms).overdue;
+}
+
+static inline uint32_t queued(const char *user, Wp__Lane lane)
+{
+    return mailbox(user)->lanes[lane].count;
+}
+
+/* The stored envelope of a queued message, in the fixture's arena. */
+static inline Wp__Envelope *envelope_at(const char *user, Wp__Lane lane, uint32_t index)
+{
+    const struct wp_row *row = wp_lane_row(&mailbox(user)->lanes[lane], index);
+    struct wp_buffer value = WP_BUFFER_INIT;
+    struct wp_key key;
+    Wp__RecordMessage *record;
+    Wp__Envelope *envelope;
+    wp_key_position(&key, FIXTURE_SHARD, WP_KEY_MESSAGE, mailbox(user)->number, (uint8_t)lane, row->sequence);
+    if (row->body) {
+        wp_key_mailbox(&key, FIXTURE_SHARD, WP_KEY_BODY, row->body);
+    }
+    assert_int_equal(wp_state_get(f.store, wp_key_slice(&key), &value), WP_OK);
+    assert_int_equal(wp_schema_decode(&wp__record_message__descriptor, wp_slice(value.data, value.size),
+                         &f.arena, (ProtobufCMessage **)&record),
+        WP_OK);
+    assert_int_equal(
+        wp_schema_decode(&wp__envelope__descriptor, wp_slice(record->envelope.data, record->envelope.len),
+            &f.arena, (ProtobufCMessage **)&envelope),
+        WP_OK);
+    wp_buffer_free(&value);
+    return envelope;
+}
+
+static inline int machine_tear_down(void **state)
+{
+    (void)state;
+    fixture_fini(&f);
+    return 0;
+}
+
+/* Also checks that the test's final state survives a restart. */
+static inline int restart_and_tear_down(void **state)
+{
+    restart();
+    return machine_tear_down(state);
+}
+
+/* Also checks that the state survives a restart, and that no deadline stays due. */
+static inline int paging_tear_down(void **state)
+{
+    pass(0);
+    return machine_tear_down(state);
 }
 
 #endif

@@ -41,15 +41,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    restart();
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(set_up, tear_down);
+TEST_FIXTURE(set_up, restart_and_tear_down);
 
 static const struct wp_result *batch_send(uint64_t sequence, const char *const *members)
 {

@@ -103,11 +103,6 @@ static int send_from(const char *user)
     return send_as(user, WP__LANE__ROUTINE, WP__SEALING__DEVICE);
 }
 
-static uint32_t queued(const char *user, Wp__Lane lane)
-{
-    return mailbox(user)->lanes[lane].count;
-}
-
 static unsigned notices(const char *user, Wp__ReceiptState state, int error)
 {
     unsigned count = 0;
@@ -140,9 +135,7 @@ static int set_up(void **state)
     fixture_init(&f);
     paging_start(3);
     for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
-        APPLY(user_add, people[i]);
-        assert_int_equal(fixture_enrol_now(&f, people[i], "phone", i + 1)->error, WP_OK);
-        phone_ready(people[i], true);
+        person_enrol(people[i], i + 1);
     }
     fixture_user(&f, "lab", 1);
     wp__command_group__init(&policies);
@@ -152,15 +145,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    restart();
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(set_up, tear_down);
+TEST_FIXTURE(set_up, restart_and_tear_down);
 
 TEST(members_are_told_before_anybody_writes)
 {

@@ -9,9 +9,8 @@
 #include "router/state/intake/intake.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/test.h"
-#include "tests/unit/router/machine_fixture.h"
+#include "tests/unit/router/machine_steps.h"
 
-static struct fixture f;
 static struct sender bridges[2];
 static struct wp_arena arena;
 static uint64_t bob;
@@ -32,13 +31,6 @@ static int setup(void **state)
     return 0;
 }
 
-static void restart(void)
-{
-    uint64_t hash = fixture_hash(&f);
-    fixture_restart(&f);
-    assert_int_equal(fixture_hash(&f), hash);
-}
-
 static int teardown(void **state)
 {
     (void)state;
@@ -57,7 +49,7 @@ static int run(uint8_t type, const ProtobufCMessage *command)
     return fixture_apply(&f)->error;
 }
 
-static void pass(uint64_t ms)
+static void time_pass(uint64_t ms)
 {
     f.time_ms += ms;
     fixture_begin(&f);
@@ -181,7 +173,7 @@ TEST(test_a_repeat_is_known_for_a_day_from_any_device)
     uint8_t id[WP_UUID_SIZE];
     assert_false(page_send(&bridges[0], 7, first)->submit.duplicate);
     restart();
-    pass(23 * (uint64_t)HOUR_MS);
+    time_pass(23 * (uint64_t)HOUR_MS);
     const struct wp_result *result = page_send(&bridges[1], 7, id);
     assert_true(result->error == WP_OK && result->submit.duplicate);
     assert_int_equal(result->submit.first_ms, wp_uuid7_time_ms(first));
@@ -191,7 +183,7 @@ TEST(test_a_repeat_is_known_for_a_day_from_any_device)
 
     assert_false(page_send(&bridges[1], 8, id)->submit.duplicate); /* Its number followed the repeat's. */
     assert_int_equal(drops(WP_DROP_REPEAT_KEY), 1);
-    pass(25 * (uint64_t)HOUR_MS);
+    time_pass(25 * (uint64_t)HOUR_MS);
     assert_null(earlier_of("lab", 7));
     assert_false(page_send(&bridges[0], 7, id)->submit.duplicate);
     assert_int_equal(fixture_messages(&f), 3);
@@ -285,7 +277,7 @@ TEST(test_a_routine_page_has_a_state_for_a_week_that_only_its_sender_sees)
     fixture_acknowledge_one(&f, bob, 1, WP__LANE__ROUTINE, 1);
     read_mark(id);
     read_mark(id);
-    pass(6 * (uint64_t)DAY_MS);
+    time_pass(6 * (uint64_t)DAY_MS);
     restart();
     assert_int_equal(wp_ledger_state(f.machine, "lab", id, f.time_ms, &arena, &entry), WP_OK);
     assert_int_equal(entry->n_events, 3);
@@ -293,7 +285,7 @@ TEST(test_a_routine_page_has_a_state_for_a_week_that_only_its_sender_sees)
     assert_int_equal(entry->events[1]->state, WP__RECEIPT_STATE__DELIVERED);
     assert_int_equal(entry->events[2]->state, WP__RECEIPT_STATE__PAGE_READ);
     assert_int_equal(wp_ledger_state(f.machine, "xray", id, f.time_ms, &arena, &entry), WP_E_NOT_FOUND);
-    pass(DAY_MS);
+    time_pass(DAY_MS);
     assert_int_equal(wp_ledger_state(f.machine, "lab", id, f.time_ms, &arena, &entry), WP_E_NOT_FOUND);
     assert_int_equal(fixture_rows(&f, WP_KEY_LEDGER), 0);
     assert_int_equal(drops(WP_DROP_CHANGES), 1);
@@ -498,7 +490,7 @@ TEST(test_a_change_stays_until_its_sender_confirms_it)
     assert_null(changes_of("xray", 0));
     confirm("xray", accepted);
     confirm("lab", accepted + 2); /* That event has not happened. */
-    pass(30000);
+    time_pass(30000);
     assert_int_equal(changes_of("lab", 30)->n_events, 2);
     confirm("lab", accepted);
     restart();
@@ -525,16 +517,16 @@ TEST(test_new_changes_go_first_and_unconfirmed_ones_take_turns)
     page_send(&bridges[0], 7, ids[0]);
     page_send(&bridges[0], 8, ids[1]);
     assert_true(is_offered_next(ids[0]) && is_offered_next(ids[1]));
-    pass(30000);
+    time_pass(30000);
     page_send(&bridges[0], 9, ids[2]);
     assert_true(is_offered_next(ids[2]) && is_offered_next(ids[0]));
-    pass(30000);
+    time_pass(30000);
     assert_true(is_offered_next(ids[1]));
     page_send(&bridges[0], 10, ids[3]);
     for (uint8_t i = 0; i < WP_CHANGES_MAX; i++) {
         page_send(&bridges[0], 20 + i, ids[4]);
     }
-    pass(6000);
+    time_pass(6000);
     page_send(&bridges[0], 11, ids[4]);
     assert_true(is_offered_next(ids[4]) && is_offered_next(ids[3]));
 }

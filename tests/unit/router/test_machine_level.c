@@ -2,28 +2,11 @@
 #include "tests/unit/router/machine_fixture.h"
 
 #include "base/error.h"
-#include "router/state/command.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/test.h"
+#include "tests/unit/router/newer_command.h"
 
-static struct wp_command_kind newer;
-
-const struct wp_command_kind *__real_wp_command_find(uint32_t type);
-const struct wp_command_kind *__wrap_wp_command_find(uint32_t type);
-const struct wp_command_kind *__wrap_wp_command_find(uint32_t type)
-{
-    return type == WP_COMMAND_TEAM_ADD ? &newer : __real_wp_command_find(type);
-}
-
-static int group_set_up(void **state)
-{
-    (void)state;
-    newer = wp_command_team_add;
-    newer.level = 2;
-    return 0;
-}
-
-TEST_GROUP_FIXTURE(group_set_up, NULL);
+TEST_GROUP_FIXTURE(newer_command_set_up, NULL);
 
 TEST(test_the_level_applies_from_its_place_in_the_log)
 {

@@ -1,7 +1,5 @@
 /* Messages for a person whose devices are locked, wiped, removed or replaced. Every step ends with a restart,
  * so all state that decides must be stored. */
-#include "tests/unit/router/machine_fixture.h"
-
 #include <stdio.h>
 #include <string.h>
 
@@ -9,15 +7,15 @@
 #include "proto/frame.h"
 #include "router/state/listing.h"
 #include "tests/support/test.h"
+#include "tests/unit/router/machine_steps.h"
 
 #define ANN 1u /* Mailbox of the sender, a person or an integration according to the message's sealing. */
 #define BOB 2u
 
-static struct fixture f;
 static struct sender ann;
 static uint64_t receipts_seen;
 
-static struct wp_result apply(void)
+static struct wp_result entry_apply(void)
 {
     struct wp_result result = *fixture_apply(&f);
     fixture_restart(&f);
@@ -27,7 +25,7 @@ static struct wp_result apply(void)
 
 static void done(void)
 {
-    assert_int_equal(apply().error, WP_OK);
+    assert_int_equal(entry_apply().error, WP_OK);
 }
 
 /* Bob's device `number` enrols with a grant of the same number. */
@@ -38,9 +36,9 @@ static int enrol(const char *device, uint8_t number, const char *replaces)
     } else {
         fixture_grant_add(&f, "bob", number, MINUTE_MS);
     }
-    int error = apply().error;
+    int error = entry_apply().error;
     fixture_enrol(&f, "bob", device, number, number, f.time_ms);
-    int enrolled = apply().error;
+    int enrolled = entry_apply().error;
     return error ? error : enrolled;
 }
 
@@ -70,7 +68,7 @@ static struct wp_result send_to(const char *recipient, Wp__Sealing sealing)
         .parts = {{sealing ? "bob/phone" : NULL, 1}},
         .body_size = 10};
     fixture_submit(&f, &ann, &message);
-    return apply();
+    return entry_apply();
 }
 
 /* Ann's receipts since the last call. */
@@ -131,14 +129,7 @@ static int begin(void **state)
     return 0;
 }
 
-static int end(void **state)
-{
-    (void)state;
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(begin, end);
+TEST_FIXTURE(begin, machine_tear_down);
 
 TEST(test_a_locked_phone_warns_and_may_turn_up)
 {
@@ -226,13 +217,13 @@ TEST(test_a_grant_replaces_only_its_device)
     assert_int_equal(view.device, 2);
     assert_true(view.epoch > epoch);
     fixture_enrol(&f, "bob", "phone", 8, 8, f.time_ms); /* That grant was for the first phone. */
-    assert_int_equal(apply().error, WP_E_EXISTS);
+    assert_int_equal(entry_apply().error, WP_E_EXISTS);
 }
 
-TEST_WITH(test_level_1_keeps_its_rules_and_its_messages_carry_over, begin_at_level_1, end)
+TEST_WITH(test_level_1_keeps_its_rules_and_its_messages_carry_over, begin_at_level_1, machine_tear_down)
 {
     fixture_grant_replace(&f, "bob", 9, "phone");
-    assert_int_equal(apply().error, WP_E_FEATURE_LEVEL);
+    assert_int_equal(entry_apply().error, WP_E_FEATURE_LEVEL);
     fixture_wipe(&f, "bob", "phone", "root", true);
     done();
     assert_int_equal(send_to("bob", WP__SEALING__DEVICE).error, WP_OK);
@@ -280,13 +271,13 @@ static int deposit(uint8_t share, uint8_t proof)
     command.proof = (ProtobufCBinaryData){sizeof hash, memset(hash, proof, sizeof hash)};
     command.deposit = true;
     assert_int_equal(wp_schema_append(&f.entry, WP_COMMAND_SHARE_ASK, &command.base), WP_OK);
-    return apply().error;
+    return entry_apply().error;
 }
 
 static int share_ask(uint8_t proof)
 {
     fixture_share_ask(&f, "bob", "phone", 1, proof, 0, 0);
-    return apply().error;
+    return entry_apply().error;
 }
 
 static uint64_t shares_lost(void)
@@ -299,7 +290,7 @@ static uint64_t shares_lost(void)
     return totals.shares_lost;
 }
 
-TEST_WITH(test_senders_are_warned_until_a_lost_share_is_deposited, begin_with_a_share, end)
+TEST_WITH(test_senders_are_warned_until_a_lost_share_is_deposited, begin_with_a_share, machine_tear_down)
 {
     assert_false(send_to("bob", WP__SEALING__DEVICE).submit.locked);
     share_change(WP_LOSS_SHARE);
@@ -317,7 +308,7 @@ TEST_WITH(test_senders_are_warned_until_a_lost_share_is_deposited, begin_with_a_
     assert_int_equal(share_ask(9), WP_OK);
 }
 
-TEST_WITH(test_messages_leave_a_device_whose_share_is_lost, begin_with_a_share, end)
+TEST_WITH(test_messages_leave_a_device_whose_share_is_lost, begin_with_a_share, machine_tear_down)
 {
     share_change(WP_LOSS_SHARE);
     send_to("bob", WP__SEALING__DEVICE);
@@ -333,7 +324,7 @@ TEST_WITH(test_messages_leave_a_device_whose_share_is_lost, begin_with_a_share, 
 static int card_use(uint8_t number)
 {
     fixture_enrol(&f, "bob", "new", number, number, f.time_ms);
-    return apply().error;
+    return entry_apply().error;
 }
 
 static void card_print(uint8_t number)
@@ -343,7 +334,7 @@ static void card_print(uint8_t number)
     done();
 }
 
-TEST_WITH(test_a_card_does_not_replace_a_device_that_works_again, begin_with_a_share, end)
+TEST_WITH(test_a_card_does_not_replace_a_device_that_works_again, begin_with_a_share, machine_tear_down)
 {
     card_print(2);
     assert_int_equal(deposit(3, 7), WP_OK);
@@ -357,7 +348,7 @@ TEST_WITH(test_a_card_does_not_replace_a_device_that_works_again, begin_with_a_s
     assert_int_equal(card_use(4), WP_OK);
 }
 
-TEST_WITH(test_a_deposit_gives_no_more_guesses, begin_with_a_share, end)
+TEST_WITH(test_a_deposit_gives_no_more_guesses, begin_with_a_share, machine_tear_down)
 {
     for (int i = 0; i < 9; i++) {
         assert_int_equal(share_ask(8), WP_E_PIN);
@@ -367,7 +358,7 @@ TEST_WITH(test_a_deposit_gives_no_more_guesses, begin_with_a_share, end)
     assert_int_equal(share_ask(8), WP_E_LOCKED);
 }
 
-TEST_WITH(test_a_deposit_undoes_no_lock_and_no_wipe, begin_with_a_share, end)
+TEST_WITH(test_a_deposit_undoes_no_lock_and_no_wipe, begin_with_a_share, machine_tear_down)
 {
     share_change(WP_LOSS_SHARE);
     lock("phone", true);
@@ -381,7 +372,7 @@ TEST_WITH(test_a_deposit_undoes_no_lock_and_no_wipe, begin_with_a_share, end)
     assert_int_equal(share_ask(7), WP_E_WIPED);
 }
 
-TEST_WITH(test_a_vault_that_turns_up_brings_back_a_share_but_no_proof, begin_with_a_share, end)
+TEST_WITH(test_a_vault_that_turns_up_brings_back_a_share_but_no_proof, begin_with_a_share, machine_tear_down)
 {
     share_change(WP_LOSS_SHARE);
     share_change(WP_LOSS_NONE);
@@ -422,7 +413,7 @@ static int begin_with_a_delivered_urgent_message(void **state)
 }
 
 TEST_WITH(test_a_new_phone_hears_once_of_urgent_messages_on_the_lost_one,
-    begin_with_a_delivered_urgent_message, end)
+    begin_with_a_delivered_urgent_message, machine_tear_down)
 {
     assert_int_equal(enrol("new", 2, NULL), WP_OK);
     prekey("new", 2);
@@ -434,7 +425,8 @@ TEST_WITH(test_a_new_phone_hears_once_of_urgent_messages_on_the_lost_one,
     assert_string_equal(receipts(), "delivered:ok");
 }
 
-TEST_WITH(test_a_new_phone_does_not_hear_of_old_urgent_messages, begin_with_a_delivered_urgent_message, end)
+TEST_WITH(test_a_new_phone_does_not_hear_of_old_urgent_messages, begin_with_a_delivered_urgent_message,
+    machine_tear_down)
 {
     f.time_ms += UINT64_C(72) * 60 * MINUTE_MS;
     assert_int_equal(enrol("phone", 2, "phone"), WP_OK);

@@ -39,18 +39,6 @@ static void phone_replace(const char *user)
     phone_start(user, true);
 }
 
-static int duty_off_until(const char *user, const char *cover, uint64_t until_ms)
-{
-    Wp__Duty duty = WP__DUTY__INIT;
-    Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
-    duty.off_duty = true;
-    duty.until_ms = until_ms;
-    duty.cover = wp_lend_text(cover);
-    command.user = wp_lend_text(user);
-    command.duty = &duty;
-    return apply(WP_COMMAND_DUTY, &command.base);
-}
-
 static int duty_off(const char *user, const char *cover)
 {
     return duty_off_until(user, cover, 0);
@@ -119,18 +107,9 @@ static void deliver(const char *user)
     puback(user, newest_phone(user)->number, false);
 }
 
-/* The two commands have the same fields. */
 static int answer_with(uint8_t type, const char *user, bool opened)
 {
-    Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
-    Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT;
-    ask.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
-    ask.sender = wp_lend_text("ann");
-    ask.opened = opened;
-    command.user = wp_lend_text(user);
-    command.device = wp_lend_text("phone");
-    command.message = &ask;
-    return apply(type, &command.base);
+    return page_answer(type, user, "ann", page.id, opened);
 }
 
 static int answer(uint8_t type, const char *user)
@@ -165,11 +144,6 @@ static const char *after(uint64_t time_ms)
     return heard();
 }
 
-static uint32_t alarms(void)
-{
-    return wp_machine_stat_totals(f.machine, f.time_ms).overdue;
-}
-
 /* Ann writes, Desk is the last resort, and Display is an integration. */
 static int set_up(void **state)
 {
@@ -187,15 +161,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    pass(0);
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(set_up, tear_down);
+TEST_FIXTURE(set_up, paging_tear_down);
 
 TEST(the_last_resort_follows_three_covers_and_ends_the_chain)
 {
@@ -213,7 +179,7 @@ TEST(the_last_resort_follows_three_covers_and_ends_the_chain)
     assert_string_equal(after(HOUR_MS), "");
     assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "desk"), WP_OK);
     assert_string_equal(heard(), "ACKNOWLEDGED_COVER desk");
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
 }
 
 TEST(covers_who_cannot_answer_take_no_time_and_are_not_counted)
@@ -254,7 +220,7 @@ TEST(a_recipient_who_cannot_answer_is_passed_at_once)
     pass(1000);
     fixture_expire_now(&f, 10);
     assert_string_equal(after(0), "EXPIRED dev, OVERDUE dev, COVERED desk");
-    assert_int_equal(alarms(), 4);
+    assert_int_equal(overdue_count(), 4);
 }
 
 /* Ann's STAT `page` as the log gets it from an integration: without the text. */
@@ -280,11 +246,11 @@ TEST(a_refused_stat_for_a_known_user_is_escalated_once)
     assert_string_equal(after(0), "OVERDUE bob, COVERED cem");
     assert_int_equal(offer("bob"), WP_E_NO_DEVICE);
     assert_string_equal(after(0), "");
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "cem"), WP_OK);
     assert_int_equal(offer("bob"), WP_E_NO_DEVICE);
     assert_string_equal(after(DEADLINE_MS), "ACKNOWLEDGED_COVER cem");
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
 
     APPLY(deactivate, "dev");
     assert_int_equal(offer_new("dev"), WP_E_UNKNOWN_RECIPIENT);
@@ -301,7 +267,7 @@ TEST(a_refused_stat_for_a_known_user_is_escalated_once)
     assert_int_equal(waiting_for("gus"), 1);
     assert_int_equal(answer(WP_COMMAND_ACKNOWLEDGE, "gus"), WP_OK);
     assert_string_equal(after(DEADLINE_MS), "ACKNOWLEDGED gus");
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
 }
 
 TEST(other_refusals_and_those_beyond_the_rate_are_only_traced)
@@ -323,10 +289,10 @@ TEST(other_refusals_and_those_beyond_the_rate_are_only_traced)
     }
     assert_non_null(wp_trace_step(wp_trace_newest(f.machine, page.id), WP_STEP_REJECTED, NULL));
     pass(60000);
-    assert_int_equal(alarms(), 2);
+    assert_int_equal(overdue_count(), 2);
     assert_int_equal(offer("gus"), WP_E_NO_DEVICE);
     pass(0);
-    assert_int_equal(alarms(), 3);
+    assert_int_equal(overdue_count(), 3);
 }
 
 TEST(a_decline_moves_on_when_nobody_else_can_answer)
@@ -382,7 +348,7 @@ TEST(a_display_settles_nothing_for_people_or_with_a_cover)
         assert_int_equal(waiting_for("desk"), i + 1);
     }
     pass(HOUR_MS);
-    assert_int_equal(alarms(), 3);
+    assert_int_equal(overdue_count(), 3);
 }
 
 TEST(a_message_that_every_device_rejects_is_refused)
@@ -430,12 +396,12 @@ TEST(acknowledging_a_notice_ends_a_turn_and_not_the_stat)
     answer(WP_COMMAND_DECLINE, "desk");
     acknowledge_unopened("desk");
     assert_string_equal(after(HOUR_MS), "DECLINED desk, ACKNOWLEDGED_COVER desk");
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     assert_int_equal(mailbox("bob")->lanes[WP__LANE__RECEIPT].count, 0); /* His phone goes on ringing. */
     assert_int_equal(mailbox("cem")->lanes[WP__LANE__RECEIPT].count, 0);
     acknowledge_unopened("bob"); /* His phone has the text. */
     assert_string_equal(heard(), "ACKNOWLEDGED bob");
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
 }
 
 TEST(a_new_phone_with_the_old_name_has_not_had_the_text)
@@ -446,11 +412,11 @@ TEST(a_new_phone_with_the_old_name_has_not_had_the_text)
     deliver("bob");
     acknowledge_unopened("bob");
     assert_string_equal(after(0), "DELIVERED bob, ACKNOWLEDGED bob, OVERDUE bob, COVERED desk");
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     assert_int_equal(close_with("phoned"), WP_OK);
     acknowledge_unopened("desk");
     assert_string_equal(heard(), "CLOSED bob");
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
 }
 
 TEST(a_member_without_the_text_leaves_the_stat_to_the_others)
@@ -487,10 +453,10 @@ TEST(a_text_that_is_only_stored_does_not_count_as_seen)
     notice_then_text(false);
     acknowledge_unopened("bob");
     assert_string_equal(after(0), "ACKNOWLEDGED bob, OVERDUE bob, WANTED desk, COVERED desk");
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     answer(WP_COMMAND_ACKNOWLEDGE, "bob"); /* Now he has read it. */
     assert_string_equal(heard(), "ACKNOWLEDGED bob");
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
 }
 
 TEST(release_020_ends_a_resent_stat_only_under_the_id_of_its_text)
@@ -498,10 +464,10 @@ TEST(release_020_ends_a_resent_stat_only_under_the_id_of_its_text)
     const struct message resend = notice_then_text(true);
     acknowledge_unopened("bob");
     pass(0);
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     page = resend;
     acknowledge_unopened("bob");
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
 }
 
 /* Bob has the text, and then gets a notice too, as a member of the covering team. */
@@ -518,7 +484,7 @@ TEST(only_release_020_is_taken_to_have_shown_a_delivered_text)
         pass(DEADLINE_MS);
         deliver("bob");
         acknowledge_unopened("bob");
-        assert_int_equal(alarms(), !is_release_020);
+        assert_int_equal(overdue_count(), !is_release_020);
         close_with("phoned");
     }
 }
@@ -544,11 +510,11 @@ TEST(only_its_sender_closes_a_stat_and_everybody_hears_who_did)
     assert_int_equal(APPLY(level, 4), WP_OK);
     assert_string_equal(after(DEADLINE_MS), "OVERDUE bob, COVERED cem");
     close_as("bob");
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     assert_int_equal(close_as("ann"), WP_OK);
     assert_int_equal(close_as("ann"), WP_OK);
     assert_string_equal(after(HOUR_MS), "CLOSED bob");
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
     assert_int_equal(waiting_for("bob"), 1); /* The text stays. */
     assert_int_equal(waiting_for("desk"), 0);
     static const char *const told[] = {"bob", "cem"};
@@ -568,7 +534,7 @@ TEST(a_stat_that_is_closed_before_it_arrives_does_not_escalate)
     assert_int_equal(close_as("ann"), WP_OK);
     send_with("bob", &page, WP__SEALING__GATEWAY);
     assert_string_equal(after(HOUR_MS), "CLOSED bob");
-    assert_int_equal(alarms() + waiting_for("desk"), 0);
+    assert_int_equal(overdue_count() + waiting_for("desk"), 0);
 }
 
 TEST(a_sender_hears_that_a_former_member_does_not_get_it)
@@ -668,7 +634,7 @@ TEST(the_alarm_lasts_until_an_operator_closes_it)
     pass(DEADLINE_MS);
     heard();
     pass(UINT64_C(20) * DAY_MS);
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     assert_ptr_equal(TAILQ_LAST(&f.machine->traces.all, wp_trace_list), wp_trace_newest(f.machine, page.id));
     assert_int_equal(close_with(""), WP_E_INVALID);
     assert_int_equal(close_with("two\nlines"), WP_E_INVALID);
@@ -677,7 +643,7 @@ TEST(the_alarm_lasts_until_an_operator_closes_it)
     wp_machine_audit_head(f.machine, &audited);
     assert_int_equal(audited.last, before.last + 1);
     assert_string_equal(heard(), "CLOSED bob");
-    assert_int_equal(alarms() + fixture_rows(&f, WP_KEY_TRACE), 0);
+    assert_int_equal(overdue_count() + fixture_rows(&f, WP_KEY_TRACE), 0);
 }
 
 TEST(a_full_shard_tells_the_last_resort_before_it_forgets)
@@ -786,7 +752,7 @@ TEST(a_leaver_of_the_directory_is_gone_until_the_return)
     assert_int_equal(waiting_for("dev"), 1);
     send_to("cem");
     pass(0);
-    assert_int_equal(alarms(), 2);
+    assert_int_equal(overdue_count(), 2);
 
     APPLY(deactivate, "cem");
     APPLY(directory, WP__DIRECTORY_ACTION__USER_LINK, "cem", 2);
@@ -848,7 +814,7 @@ TEST(a_load_test_raises_the_alarm_and_pages_nobody)
     send_to(BENCH_USER);
     assert_string_equal(after(DEADLINE_MS), "OVERDUE " BENCH_USER);
     assert_string_equal(after(HOUR_MS), "");
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
 }
 
 TEST(the_load_tests_cover_takes_nobody_elses_last_resort)
@@ -951,8 +917,8 @@ TEST(an_upgrade_finds_the_persons_and_leavers_and_keeps_old_rules)
     leave("icu", "bob");
     assert_int_equal(wp_machine_unstaffed(f.machine).count, 1);
     pass(DEADLINE_MS);
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     pass(UINT64_C(12) * HOUR_MS);
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
     assert_int_equal(close_with("old"), WP_OK);
 }

@@ -1,13 +1,11 @@
 /* Copies and read marks are quiet messages. From feature level 3 they make no `delivered` receipt, and do not
  * return to the device that wrote them. Every step ends with a restart. */
-#include "tests/unit/router/machine_fixture.h"
-
 #include "base/error.h"
 #include "tests/support/test.h"
+#include "tests/unit/router/machine_steps.h"
 
 enum { ANN = 1, BOB }; /* Mailboxes. Ann has the devices 1 and 2, and writes on the first. Bob has one. */
 
-static struct fixture f;
 static struct sender ann;
 
 static void step(void)
@@ -30,14 +28,7 @@ static void begin_at(uint32_t level)
     step();
 }
 
-static int end(void **state)
-{
-    (void)state;
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(NULL, end);
+TEST_FIXTURE(NULL, machine_tear_down);
 
 static void submit(struct sender *sender, struct message message)
 {

@@ -123,14 +123,7 @@ static int cancel(uint32_t key, uint8_t id)
 
 static void acknowledge(const char *user, const struct page *page)
 {
-    Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
-    Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT;
-    ask.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
-    ask.sender = wp_lend_text("ann");
-    command.user = wp_lend_text(user);
-    command.device = wp_lend_text("phone");
-    command.message = &ask;
-    assert_int_equal(apply(WP_COMMAND_ACKNOWLEDGE, &command.base), WP_OK);
+    assert_int_equal(page_answer(WP_COMMAND_ACKNOWLEDGE, user, "ann", page->id, false), WP_OK);
 }
 
 /* The user's receipts and notices since the last call. */
@@ -169,11 +162,6 @@ static const char *undelivered(void)
     return text;
 }
 
-static uint32_t alarms(void)
-{
-    return wp_machine_stat_totals(f.machine, f.time_ms).overdue;
-}
-
 /* Ann writes, Bob and Dev are in the team, and Desk is the last resort. */
 static void cluster_start(uint32_t level)
 {
@@ -202,15 +190,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    pass(0);
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(set_up, tear_down);
+TEST_FIXTURE(set_up, paging_tear_down);
 
 TEST(a_recall_takes_the_place_of_its_message)
 {
@@ -278,7 +258,7 @@ TEST(a_recalled_stat_stops_and_everybody_who_was_told_hears)
     for (int repeat = 0; repeat < 2; repeat++) {
         assert_int_equal(recall_as("ann", &page), WP_OK);
     }
-    assert_int_equal(alarms() + stat_rows("cem"), 0);
+    assert_int_equal(overdue_count() + stat_rows("cem"), 0);
     pass(HOUR_MS);
     acknowledge("bob", &page);
     for (size_t i = 0; i < PEOPLE; i++) {
@@ -391,19 +371,19 @@ TEST(a_page_that_is_replaced_again_and_again_escalates_in_time)
         page = alert("bob", 1);
         pass(0);
         assert_int_equal(stat_rows("bob"), 1);
-        assert_int_equal(alarms(), age_ms >= DEADLINE_MS);
+        assert_int_equal(overdue_count(), age_ms >= DEADLINE_MS);
         assert_int_equal(stat_rows("cem"), age_ms >= DEADLINE_MS);
         assert_int_equal(stat_rows("desk"), age_ms >= 2 * DEADLINE_MS);
         pass(DEADLINE_MS / 4 - 1);
-        assert_int_equal(alarms(), age_ms >= DEADLINE_MS);
+        assert_int_equal(overdue_count(), age_ms >= DEADLINE_MS);
         f.time_ms++;
     }
     acknowledge("bob", &page);
     alert("bob", 1); /* After an answer, the next one has its own deadline. */
     pass(DEADLINE_MS - 1);
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
     pass(1);
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
 }
 
 TEST(an_older_cancel_spares_a_newer_page)
@@ -507,12 +487,12 @@ TEST(an_alarm_that_alternates_between_lanes_escalates_in_time)
     pass(DEADLINE_MS / 4);
     alert("bob", 1);
     pass(DEADLINE_MS / 4);
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     sent((struct page){"bob", .key = 1});
     pass(DEADLINE_MS);
     alert("bob", 1); /* That was long enough for a new deadline. */
     pass(DEADLINE_MS - 1);
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
 }
 
 TEST(a_recall_is_traced_in_a_lane_that_is_not)

@@ -157,15 +157,7 @@ static bool cancel(uint64_t time_s)
 
 static int answer(uint8_t type, const char *user, const struct page *page)
 {
-    Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
-    Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT;
-    ask.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
-    ask.sender = wp_lend_text("lab");
-    ask.opened = true;
-    command.user = wp_lend_text(user);
-    command.device = wp_lend_text("phone");
-    command.message = &ask;
-    return apply(type, &command.base);
+    return page_answer(type, user, "lab", page->id, true);
 }
 
 static void acknowledge(const char *user, const struct page *page)
@@ -180,11 +172,6 @@ static enum wp_page_state state_of(const struct page *page)
         trace = trace->same_id;
     }
     return trace->page.state;
-}
-
-static uint32_t alarms(void)
-{
-    return wp_machine_stat_totals(f.machine, f.time_ms).overdue;
 }
 
 static const char *heard(const char *user)
@@ -294,15 +281,7 @@ static int set_up_at_level_3(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    pass(0);
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(set_up, tear_down);
+TEST_FIXTURE(set_up, paging_tear_down);
 
 static struct page overdue_sent(void)
 {
@@ -318,7 +297,7 @@ TEST(a_stat_takes_over_with_the_alarm_on_and_in_its_place)
     pass(DEADLINE_MS / 2);
     struct page second = SENT("bob", STAT);
     assert_int_equal(state_of(&first), WP_PAGE_RECALLED);
-    assert_int_equal(alarms(), 1); /* In the same entry. */
+    assert_int_equal(overdue_count(), 1); /* In the same entry. */
     assert_string_equal(holders(&first), "");
     assert_string_equal(holders(&second), "bob cem");
     assert_string_equal(heard("cem"), "REPLACED lab");
@@ -404,16 +383,16 @@ TEST(the_alarm_stays_on_without_a_deadline)
     struct page first = SENT("bob", STAT);
     assert_int_equal(answer(WP_COMMAND_DECLINE, "bob", &first), WP_OK);
     pass(0);
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     struct page second = SENT("bob", STAT);
-    assert_true(state_of(&first) == WP_PAGE_RECALLED && alarms() == 1);
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && overdue_count() == 1);
     assert_string_equal(holders(&second), "bob cem");
 }
 
 TEST(a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers)
 {
     struct page first = overdue_sent(), second = SENT("bob", URGENT);
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     assert_string_equal(holders(&second), "bob cem");
     struct page third = SENT("bob", ROUTINE);
     pass(DEADLINE_MS);
@@ -424,7 +403,7 @@ TEST(a_lower_lane_leaves_the_stat_open_and_reaches_its_later_covers)
     assert_true(previous.open_stat);
 
     struct page fourth = SENT("bob", STAT);
-    assert_true(state_of(&first) == WP_PAGE_RECALLED && alarms() == 1);
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && overdue_count() == 1);
     assert_string_equal(holders(&fourth), "bob cem desk");
 }
 
@@ -469,10 +448,10 @@ TEST(another_address_does_not_leave_the_readers_behind)
     assert_string_equal(holders(&second), "bob cem dev desk");
     struct page third = SENT("eva", STAT, .no_parts = true);
     assert_string_equal(holders(&third), "bob(notice) cem(notice) dev(notice) eva desk(notice)");
-    assert_int_equal(alarms(), 1);
+    assert_int_equal(overdue_count(), 1);
     struct page fourth = SENT("eva", STAT);
     acknowledge("bob", &fourth);
-    assert_int_equal(alarms(), 0);
+    assert_int_equal(overdue_count(), 0);
 }
 
 TEST(whoever_acted_on_the_old_value_gets_the_correction)
@@ -490,7 +469,7 @@ TEST(whoever_acted_on_the_old_value_gets_the_correction)
     pass(DAY_MS - 1);
     struct page third = SENT("bob", STAT);
     assert_string_equal(holders(&third), "bob cem");
-    assert_int_equal(alarms(), 0); /* After an answer, it has its own deadline. */
+    assert_int_equal(overdue_count(), 0); /* After an answer, it has its own deadline. */
     acknowledge("bob", &third);
     pass(1); /* A key that is used for days does not ring for everybody who ever had it. */
     struct page fourth = SENT("bob", STAT);
@@ -510,26 +489,13 @@ TEST(a_former_member_gets_it_and_a_leaver_does_not)
     assert_string_equal(holders(&second), "bob dev");
 }
 
-static void role_apply(Wp__CommandRole__Action action, const char *holder)
-{
-    Wp__RoleEntry entry = WP__ROLE_ENTRY__INIT, *list = &entry;
-    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
-    entry.address = wp_lend_text(holder);
-    entry.until_ms = f.time_ms + HOUR_MS;
-    command.action = action;
-    command.role = wp_lend_text("cardio");
-    command.entries = &list;
-    command.n_entries = holder[0] != '\0';
-    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
-}
-
 TEST(a_former_holder_gets_it)
 {
-    role_apply(WP__COMMAND_ROLE__ACTION__ADD, "");
-    role_apply(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "dev");
+    cardio_apply(WP__COMMAND_ROLE__ACTION__ADD, NULL);
+    cardio_apply(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "dev");
     struct page first = SENT("%cardio", STAT);
     acknowledge("dev", &first);
-    role_apply(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "eva");
+    cardio_apply(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "eva");
     struct page second = SENT("%cardio", URGENT);
     assert_string_equal(holders(&second), "dev eva");
 }
@@ -540,10 +506,10 @@ TEST(a_refused_correction_reaches_the_readers)
     struct page second = SENT("nobody", URGENT, .refusal = WP_E_UNKNOWN_RECIPIENT);
     pass(0);
     assert_string_equal(holders(&second), "bob cem desk");
-    assert_true(state_of(&first) == WP_PAGE_ESCALATING && alarms() == 1);
+    assert_true(state_of(&first) == WP_PAGE_ESCALATING && overdue_count() == 1);
     struct page third = SENT("nobody", STAT, .refusal = WP_E_UNKNOWN_RECIPIENT);
     assert_string_equal(holders(&third), "bob cem desk");
-    assert_true(state_of(&first) == WP_PAGE_RECALLED && alarms() == 1);
+    assert_true(state_of(&first) == WP_PAGE_RECALLED && overdue_count() == 1);
 }
 
 TEST(a_page_without_text_takes_over_only_from_another)
@@ -557,7 +523,7 @@ TEST(a_page_without_text_takes_over_only_from_another)
     struct page fourth = SENT("bob", STAT);
     assert_true(state_of(&first) == WP_PAGE_RECALLED && state_of(&third) == WP_PAGE_RECALLED);
     SENT("bob", STAT, .refusal = WP_E_NOT_TEXT);
-    assert_true(cancel(0) && state_of(&fourth) == WP_PAGE_RECALLED && alarms() == 0);
+    assert_true(cancel(0) && state_of(&fourth) == WP_PAGE_RECALLED && overdue_count() == 0);
 }
 
 TEST(a_page_without_text_leaves_an_urgent_one_queued)
@@ -578,8 +544,8 @@ TEST(a_page_for_an_integration_takes_over_only_from_another)
     fixture_acknowledge_one(&f, mailbox("display")->number, 1, STAT, 2);
     pass(0);
     assert_int_equal(state_of(&third), WP_PAGE_SETTLED);
-    assert_true(state_of(&first) == WP_PAGE_ESCALATING && alarms() == 1);
-    assert_true(cancel(0) && alarms() == 0);
+    assert_true(state_of(&first) == WP_PAGE_ESCALATING && overdue_count() == 1);
+    assert_true(cancel(0) && overdue_count() == 0);
 }
 
 TEST(a_delivery_does_not_settle_what_its_readers_can_acknowledge)
@@ -765,7 +731,7 @@ TEST(a_missed_correction_is_not_merged_into_a_flood)
 
 TEST(a_readers_notice_does_not_stand_for_a_holders_text)
 {
-    role_apply(WP__COMMAND_ROLE__ACTION__ADD, "");
+    cardio_apply(WP__COMMAND_ROLE__ACTION__ADD, NULL);
     SENT("bob", URGENT);
     Wp__RoleEntry step = WP__ROLE_ENTRY__INIT, *steps = &step;
     Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
@@ -1269,7 +1235,7 @@ TEST(a_step_back_does_not_cover_the_stats_that_a_wrong_time_aged_out)
     wp__stat_batch__free_unpacked(batch, NULL);
 }
 
-TEST_WITH(a_correction_reaches_whoever_acknowledged_before_the_upgrade, set_up_at_level_3, tear_down)
+TEST_WITH(a_correction_reaches_whoever_acknowledged_before_the_upgrade, set_up_at_level_3, paging_tear_down)
 {
     cover_acknowledges();
     APPLY(level, 4);
@@ -1278,7 +1244,7 @@ TEST_WITH(a_correction_reaches_whoever_acknowledged_before_the_upgrade, set_up_a
     assert_string_equal(missed_by(&correction), "@cem");
 }
 
-TEST_WITH(only_a_correction_replaces_a_result_from_before_the_upgrade, set_up_at_level_3, tear_down)
+TEST_WITH(only_a_correction_replaces_a_result_from_before_the_upgrade, set_up_at_level_3, paging_tear_down)
 {
     struct page old = overdue_sent();
     APPLY(level, 4);
@@ -1290,7 +1256,7 @@ TEST_WITH(only_a_correction_replaces_a_result_from_before_the_upgrade, set_up_at
     assert_int_equal(state_of(&report), WP_PAGE_RECALLED);
 }
 
-TEST_WITH(a_correction_needs_no_date_of_the_page_that_it_replaces, set_up_at_level_3, tear_down)
+TEST_WITH(a_correction_needs_no_date_of_the_page_that_it_replaces, set_up_at_level_3, paging_tear_down)
 {
     struct page old = SENT("bob", STAT);
     APPLY(level, 4);
@@ -1337,7 +1303,7 @@ static struct wp_page_head distant_stat_covered(void)
     return head;
 }
 
-TEST_WITH(a_covers_shard_passes_on_its_readers_from_before_the_upgrade, set_up_at_level_3, tear_down)
+TEST_WITH(a_covers_shard_passes_on_its_readers_from_before_the_upgrade, set_up_at_level_3, paging_tear_down)
 {
     const struct wp_page_head head = distant_stat_covered();
     APPLY(level, 4);

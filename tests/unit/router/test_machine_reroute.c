@@ -10,7 +10,6 @@
 #include "tests/unit/router/machine_steps.h"
 
 #define URGENT_MS UINT64_C(600000)
-#define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 static struct sender lab, ann;
 static uint8_t keys;
@@ -32,9 +31,7 @@ static struct {
 
 static void person_add(const char *user)
 {
-    assert_int_equal(APPLY(user_add, user), WP_OK);
-    assert_int_equal(fixture_enrol_now(&f, user, "phone", ++keys)->error, WP_OK);
-    phone_ready(user, true);
+    person_enrol(user, ++keys);
 }
 
 static void team_add(const char *team, const char *const *members)
@@ -137,34 +134,6 @@ static int send_to(const char *address)
     return submit(address, "");
 }
 
-static Wp__Envelope *envelope_at(const char *user, Wp__Lane lane, uint32_t index)
-{
-    const struct wp_row *row = wp_lane_row(&mailbox(user)->lanes[lane], index);
-    struct wp_buffer value = WP_BUFFER_INIT;
-    struct wp_key key;
-    Wp__RecordMessage *record;
-    Wp__Envelope *envelope;
-    wp_key_position(&key, FIXTURE_SHARD, WP_KEY_MESSAGE, mailbox(user)->number, (uint8_t)lane, row->sequence);
-    if (row->body) {
-        wp_key_mailbox(&key, FIXTURE_SHARD, WP_KEY_BODY, row->body);
-    }
-    assert_int_equal(wp_state_get(f.store, wp_key_slice(&key), &value), WP_OK);
-    assert_int_equal(wp_schema_decode(&wp__record_message__descriptor, wp_slice(value.data, value.size),
-                         &f.arena, (ProtobufCMessage **)&record),
-        WP_OK);
-    assert_int_equal(
-        wp_schema_decode(&wp__envelope__descriptor, wp_slice(record->envelope.data, record->envelope.len),
-            &f.arena, (ProtobufCMessage **)&envelope),
-        WP_OK);
-    wp_buffer_free(&value);
-    return envelope;
-}
-
-static uint32_t queued(const char *user, Wp__Lane lane)
-{
-    return mailbox(user)->lanes[lane].count;
-}
-
 /* The newest thing that waits for the user in the page's lane. */
 static const char *got(const char *user)
 {
@@ -247,14 +216,7 @@ static int set_up_at_level_3(void **state)
     return set_up_at(3);
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(set_up, tear_down);
+TEST_FIXTURE(set_up, machine_tear_down);
 
 TEST(a_delivered_page_goes_nowhere_else)
 {
@@ -1022,7 +984,7 @@ TEST(a_load_test_wakes_no_real_person)
     assert_true(queued("sue", page.lane) + queued("desk", page.lane) == 0);
 }
 
-TEST_WITH(an_upgrade_finds_the_fallback, set_up_at_level_3, tear_down)
+TEST_WITH(an_upgrade_finds_the_fallback, set_up_at_level_3, machine_tear_down)
 {
     assert_int_equal(send_to("nia"), WP_E_NO_DEVICE);
     assert_string_equal(after(0), "");

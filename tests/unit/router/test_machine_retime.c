@@ -30,14 +30,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(set_up, tear_down);
+TEST_FIXTURE(set_up, machine_tear_down);
 
 static Wp__CommandTimeSet correction_by(int64_t step_ms)
 {

@@ -8,7 +8,6 @@
 #include "tests/unit/router/machine_steps.h"
 
 #define SECONDS(count) ((count) * UINT64_C(1000))
-#define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
 #define ROLE(name) WP__COMMAND_ROLE__ACTION__##name
 
 static const char *const senders[] = {"ann", "s1", "s2", "s3", "s4"};
@@ -22,9 +21,7 @@ static struct {
 
 static void person_add(const char *user)
 {
-    assert_int_equal(APPLY(user_add, user), WP_OK);
-    assert_int_equal(fixture_enrol_now(&f, user, "phone", ++now.keys)->error, WP_OK);
-    phone_ready(user, true);
+    person_enrol(user, ++now.keys);
 }
 
 static int target_set(const char *address, Wp__RingChannel channel, const char *target)
@@ -47,27 +44,9 @@ static void team_add(const char *address, const char *member)
     assert_int_equal(target_set(address, WP_RING_CALL, "4000"), WP_OK);
 }
 
-static void role_apply(Wp__CommandRole__Action action, const char *holder)
-{
-    Wp__RoleEntry entry = WP__ROLE_ENTRY__INIT, *entries = &entry;
-    Wp__CommandRole command = WP__COMMAND_ROLE__INIT;
-    entry.address = wp_lend_text(holder);
-    entry.until_ms = f.time_ms + HOUR_MS;
-    command.action = action;
-    command.role = wp_lend_text("cardio");
-    command.entries = &entries;
-    command.n_entries = holder != NULL;
-    assert_int_equal(apply(WP_COMMAND_ROLE, &command.base), WP_OK);
-}
-
 static void off_duty_set(const char *user)
 {
-    Wp__Duty duty = WP__DUTY__INIT;
-    Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
-    duty.off_duty = true;
-    command.user = wp_lend_text(user);
-    command.duty = &duty;
-    assert_int_equal(apply(WP_COMMAND_DUTY, &command.base), WP_OK);
+    assert_int_equal(duty_off_until(user, "", 0), WP_OK);
 }
 
 /* It has a key part for `reader`, unless that is NULL. From the laboratory, it has an alert key. */
@@ -116,15 +95,7 @@ static void stat_to(const char *person)
 
 static void answer(uint8_t command_type, const char *user)
 {
-    Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
-    Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT; /* A decline has the same fields. */
-    ask.id = wp_lend_bytes(now.id, WP_UUID_SIZE);
-    ask.sender = wp_lend_text("ann");
-    ask.opened = true;
-    command.user = wp_lend_text(user);
-    command.device = wp_lend_text("phone");
-    command.message = &ask;
-    assert_int_equal(apply(command_type, &command.base), WP_OK);
+    assert_int_equal(page_answer(command_type, user, "ann", now.id, true), WP_OK);
 }
 
 static bool is_unreachable(const void *context, const char *person)
@@ -259,14 +230,7 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(set_up, tear_down);
+TEST_FIXTURE(set_up, machine_tear_down);
 
 static void escalation_start(const char *last_resort)
 {
@@ -443,12 +407,12 @@ TEST(members_are_not_rung_but_their_team_is)
 
 TEST(a_role_rings_its_present_holder_even_off_duty)
 {
-    role_apply(ROLE(ADD), NULL);
-    role_apply(ROLE(OVERRIDE_ADD), "bob");
+    cardio_apply(ROLE(ADD), NULL);
+    cardio_apply(ROLE(OVERRIDE_ADD), "bob");
     off_duty_set("bob");
     assert_int_equal(stat_from("ann", "%cardio", NULL), WP_OK);
     assert_string_equal(due_after(SECONDS(30)), "bob");
-    role_apply(ROLE(OVERRIDE_ADD), "cem");
+    cardio_apply(ROLE(OVERRIDE_ADD), "cem");
     assert_string_equal(due_after(0), "");
     assert_string_equal(due_after(SECONDS(30)), "cem");
     stat_to("bob");
@@ -458,29 +422,29 @@ TEST(a_role_rings_its_present_holder_even_off_duty)
 TEST(a_covering_role_does_not_ring_its_former_holder)
 {
     escalation_start("");
-    role_apply(ROLE(ADD), NULL);
-    role_apply(ROLE(OVERRIDE_ADD), "bob");
+    cardio_apply(ROLE(ADD), NULL);
+    cardio_apply(ROLE(OVERRIDE_ADD), "bob");
     cover_set("nia", "%cardio");
     assert_int_equal(stat_from("ann", "nia", NULL), WP_E_NO_DEVICE);
     pass(0);
     assert_string_equal(due_after(SECONDS(30)), "bob nia");
-    role_apply(ROLE(OVERRIDE_ADD), "cem");
+    cardio_apply(ROLE(OVERRIDE_ADD), "cem");
     assert_string_equal(due_after(SECONDS(30)), "cem nia");
 }
 
 TEST(a_roles_telephone_rings_again_for_its_next_holder)
 {
-    role_apply(ROLE(ADD), NULL);
-    role_apply(ROLE(OVERRIDE_ADD), "bob");
+    cardio_apply(ROLE(ADD), NULL);
+    cardio_apply(ROLE(OVERRIDE_ADD), "bob");
     assert_int_equal(target_set("%cardio", WP_RING_CALL, "4200"), WP_OK);
     assert_int_equal(stat_from("ann", "%cardio", NULL), WP_OK);
     pass(SECONDS(30));
     ring("%cardio", WP_RING(RING_CONFIRMED));
     assert_string_equal(due_after(SECONDS(100)), "bob");
-    role_apply(ROLE(OVERRIDE_ADD), "cem");
+    cardio_apply(ROLE(OVERRIDE_ADD), "cem");
     assert_string_equal(due_after(SECONDS(30)), "%cardio cem");
     pass(UINT64_C(12) * HOUR_MS);
-    role_apply(ROLE(OVERRIDE_ADD), "bob");
+    cardio_apply(ROLE(OVERRIDE_ADD), "bob");
     assert_null(strstr(due_after(SECONDS(30)), "%cardio"));
 }
 
@@ -507,12 +471,12 @@ TEST(the_last_resort_and_first_calls_go_before_a_second_call)
 
 TEST(a_vacant_role_rings_its_own_number_at_once)
 {
-    role_apply(ROLE(ADD), NULL);
+    cardio_apply(ROLE(ADD), NULL);
     assert_int_equal(target_set("%cardio", WP_RING_CALL, "4200"), WP_OK);
     escalation_start("desk");
     assert_int_equal(stat_from("ann", "%cardio", NULL), WP_OK);
     assert_string_equal(due_after(0), "%cardio desk");
-    role_apply(ROLE(REMOVE), NULL);
+    cardio_apply(ROLE(REMOVE), NULL);
     assert_null(ring_of("%cardio"));
 }
 

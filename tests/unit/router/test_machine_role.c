@@ -13,7 +13,6 @@
 #include "tests/unit/router/machine_steps.h"
 
 #define ACTION(name) WP__COMMAND_ROLE__ACTION__##name
-#define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
 #define HOURS(count) (FIXTURE_START_MS + (count) * (uint64_t)HOUR_MS)
 #define EVERYBODY NAMES("bob", "cem", "dev", "eva", "fay", "desk")
 
@@ -168,31 +167,10 @@ static void send_to(const char *address, const char *const *planned)
 
 static Wp__Envelope *newest_envelope(const char *user, Wp__Lane lane)
 {
-    const struct wp_lane *rows = &mailbox(user)->lanes[lane];
-    struct wp_buffer value = WP_BUFFER_INIT;
-    struct wp_key key;
-    Wp__RecordMessage *record;
-    Wp__Envelope *envelope;
-    if (rows->count == 0) {
+    if (queued(user, lane) == 0) {
         return NULL;
     }
-    const struct wp_row *row = wp_lane_row(rows, rows->count - 1);
-    if (row->body) {
-        wp_key_mailbox(&key, FIXTURE_SHARD, WP_KEY_BODY, row->body);
-    } else {
-        wp_key_position(
-            &key, FIXTURE_SHARD, WP_KEY_MESSAGE, mailbox(user)->number, (uint8_t)lane, row->sequence);
-    }
-    assert_int_equal(wp_state_get(f.store, wp_key_slice(&key), &value), WP_OK);
-    assert_int_equal(wp_schema_decode(&wp__record_message__descriptor, wp_slice(value.data, value.size),
-                         &f.arena, (ProtobufCMessage **)&record),
-        WP_OK);
-    assert_int_equal(
-        wp_schema_decode(&wp__envelope__descriptor, wp_slice(record->envelope.data, record->envelope.len),
-            &f.arena, (ProtobufCMessage **)&envelope),
-        WP_OK);
-    wp_buffer_free(&value);
-    return envelope;
+    return envelope_at(user, lane, queued(user, lane) - 1);
 }
 
 static const char *property(const Wp__Envelope *envelope, const char *name)
@@ -239,18 +217,9 @@ static void deliver(const char *user)
         mailbox(user)->lanes[page.lane].tail);
 }
 
-/* The two commands have the same fields. */
 static int answer(uint8_t type, const char *user, bool opened)
 {
-    Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
-    Wp__CommandAcknowledge command = WP__COMMAND_ACKNOWLEDGE__INIT;
-    ask.id = wp_lend_bytes(page.id, WP_UUID_SIZE);
-    ask.sender = wp_lend_text("ann");
-    ask.opened = opened;
-    command.user = wp_lend_text(user);
-    command.device = wp_lend_text("phone");
-    command.message = &ask;
-    return apply(type, &command.base);
+    return page_answer(type, user, "ann", page.id, opened);
 }
 
 /* Lets time pass. Returns Ann's receipts and notices since the last call, with their errors. */
@@ -309,9 +278,7 @@ static int set_up(void **state)
     fixture_init(&f);
     paging_start(3);
     for (const char *const *user = NAMES("ann", "bob", "cem", "dev", "eva", "fay", "desk"); *user; user++) {
-        APPLY(user_add, *user);
-        assert_int_equal(fixture_enrol_now(&f, *user, "phone", ++keys)->error, WP_OK);
-        phone_ready(*user, true);
+        person_enrol(*user, ++keys);
     }
     ann = (struct sender){.user = "ann", .device = "phone", .epoch = 1};
     page = (struct message){.lane = WP__LANE__STAT, .body_size = 256};
@@ -738,9 +705,7 @@ TEST(large_teams_bring_few_requests)
     for (uint32_t i = 0; i < MEMBERS; i++) {
         const char *name = names[i];
         snprintf(names[i], sizeof names[i], "m%02u", i);
-        APPLY(user_add, name);
-        assert_int_equal(fixture_enrol_now(&f, name, "phone", ++keys)->error, WP_OK);
-        phone_ready(name, true);
+        person_enrol(name, ++keys);
         assert_int_equal(APPLY(members_add, "ward", &name, 1), WP_OK);
     }
     cover_set("dev", "#ward");

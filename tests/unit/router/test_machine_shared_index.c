@@ -13,15 +13,7 @@ static const char *members[MEMBERS_MAX];
 static struct sender lab;
 static struct message message;
 
-static int tear_down(void **state)
-{
-    (void)state;
-    restart();
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(NULL, tear_down);
+TEST_FIXTURE(NULL, restart_and_tear_down);
 
 /* A name with this prefix, on the fixture's shard or on another one. */
 static void name_find(const char *prefix, unsigned number, bool is_local, char name[16])

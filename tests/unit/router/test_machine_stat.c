@@ -29,15 +29,7 @@ static int set_up(void **state)
     return fixture_send(&f, &ann, &page)->error;
 }
 
-static int tear_down(void **state)
-{
-    (void)state;
-    restart();
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(set_up, tear_down);
+TEST_FIXTURE(set_up, restart_and_tear_down);
 
 static uint32_t fired_after(uint64_t wait_ms)
 {

@@ -70,14 +70,7 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
-{
-    (void)state;
-    fixture_fini(&f);
-    return 0;
-}
-
-TEST_FIXTURE(setup, teardown);
+TEST_FIXTURE(setup, machine_tear_down);
 
 TEST(test_a_void_link_enrols_nothing_and_cannot_be_added_again)
 {

@@ -6,17 +6,8 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "router/reactor/shard.h"
-#include "router/state/command.h"
 #include "tests/support/test.h"
-
-static struct wp_command_kind newer;
-
-const struct wp_command_kind *__real_wp_command_find(uint32_t type);
-const struct wp_command_kind *__wrap_wp_command_find(uint32_t type);
-const struct wp_command_kind *__wrap_wp_command_find(uint32_t type)
-{
-    return type == WP_COMMAND_TEAM_ADD ? &newer : __real_wp_command_find(type);
-}
+#include "tests/unit/router/newer_command.h"
 
 /* When a majority last confirmed this thread's leaders; NULL leaves that to Raft. */
 static _Thread_local const uint64_t *lease_ms;
@@ -64,15 +55,7 @@ static json_t *team_add(struct router *router, int status)
     return router_request(router, status, "POST", "/v1/teams", "{\"team\":\"icu\"}");
 }
 
-static int group_set_up(void **state)
-{
-    (void)state;
-    newer = wp_command_team_add;
-    newer.level = 2;
-    return 0;
-}
-
-TEST_GROUP_FIXTURE(group_set_up, NULL);
+TEST_GROUP_FIXTURE(newer_command_set_up, NULL);
 
 TEST(test_a_newer_command_is_refused_until_the_upgrade)
 {
