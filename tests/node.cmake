@@ -10,5 +10,6 @@ function(wp_page_test file program)
 endfunction()
 wp_page_test(configuration.md wp-config-doc)
 wp_page_test(metrics.md wp-metrics-doc)
+wp_page_test(policies.md wp-policies-doc)
 
 wp_fuzz(config LINK wp_node)

@@ -25,3 +25,6 @@ wp_test_library(wp_fuzz_schema SOURCES fuzz/fuzz_schema.c LINK wp_proto)
 foreach(schema IN ITEMS envelope fabric command record)
   wp_fuzz(schema_${schema} LINK wp_fuzz_schema)
 endforeach()
+
+wp_test(test_policy_table COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/unit/proto/policy_table.py
+  ${CMAKE_C_COMPILER} ${PROTOC_C})

@@ -4,6 +4,7 @@
 
 #include "ctl/goal.h"
 #include "proto/address.h"
+#include "proto/policy.h"
 #include "ctl/verbs/cover.h"
 
 static int ctl_policy_list(const struct ctl_arguments *arguments)
@@ -30,7 +31,8 @@ static int ctl_policy_set(const struct ctl_arguments *arguments)
     if (!wp_address_valid(arguments->name)) {
         return ctl_fail(CTL_NOT_FOUND, "unknown policy \"%s\"; see wardpostctl policy list", arguments->name);
     }
-    if (strcmp(arguments->name, "default_cover") == 0) {
+    const struct wp_policy_row *row = wp_policy_find(arguments->name);
+    if (row && row->type == WP_POLICY_TYPE_ADDRESS) {
         int status = ctl_cover_resolve(arguments, value, cover);
         if (status) {
             return status;

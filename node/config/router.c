@@ -7,6 +7,13 @@
 #include "node/config/helpdesk.h"
 #include "node/config/load.h"
 #include "node/config/table.h"
+#include "proto/policy.h"
+
+/* A policy's row as the row of a key. */
+#define NUMBER(initial, min, max) #initial, min, max
+#define POLICY_FIELD(symbol, name, level, values, to, help)                                                  \
+    WP_CONFIG_FIELD(SECTION(limits), U64, name, values, help)
+#define POLICY_ROW(symbol, name, level, values, to, help) ROW(limits, U64, name, values, help)
 
 #define ROUTER struct wp_router_config
 #define SECTION(name) __typeof__(((ROUTER *)0)->name)
@@ -36,6 +43,7 @@ static const cyaml_schema_field_t audit_fields[] = {
 static const cyaml_schema_field_t storage_fields[] = {
     WP_CONFIG_ROUTER_STORAGE(WP_CONFIG_FIELD, SECTION(storage)) CYAML_FIELD_END};
 static const cyaml_schema_field_t limits_fields[] = {
+    WP_POLICY_CONFIG_KEYS(POLICY_FIELD, , , )
     WP_CONFIG_ROUTER_LIMITS(WP_CONFIG_FIELD, SECTION(limits)) CYAML_FIELD_END};
 static const cyaml_schema_field_t root_fields[] = {
     WP_CONFIG_ROUTER_ROOT(WP_CONFIG_FIELD, ROUTER)
@@ -67,7 +75,8 @@ static const struct wp_config_row router_rows[] = {
     WP_CONFIG_ROUTER_FABRIC(ROW, fabric){"fabric", "allow", WP_CONFIG_LIST, "", 0, WP_CONFIG_ITEMS_MAX,
         "peers that may connect", 0, allow_rows, WP_CONFIG_COUNT(allow_rows)},
     WP_CONFIG_MANAGEMENT(ROW, management) WP_CONFIG_ROUTER_OPERATORS(ROW, management) WP_CONFIG_ROUTER_AUDIT(
-        ROW, audit) WP_CONFIG_ROUTER_STORAGE(ROW, storage) WP_CONFIG_ROUTER_LIMITS(ROW, limits)};
+        ROW, audit) WP_CONFIG_ROUTER_STORAGE(ROW, storage) WP_POLICY_CONFIG_KEYS(POLICY_ROW, , , )
+        WP_CONFIG_ROUTER_LIMITS(ROW, limits)};
 _Static_assert(WP_CONFIG_COUNT(router_rows) <= WP_CONFIG_ROWS_MAX, "the guard keeps a line per row");
 
 static int allow_check(struct wp_config_guard *guard, const ROUTER *config)

@@ -74,19 +74,8 @@
     X(T, BOOL, allow_volatile, "false", 0, 1,                                                                \
         "allow a data directory on tmpfs, which does not survive power loss")
 
-/* What replicas decide by. A new cluster takes them from the file of its first meta leader; from then on the
- * cluster has them (router/policy.h) and the files count for nothing. */
-#define WP_CONFIG_CLUSTER_LIMITS(X, T)                                                                       \
-    X(T, U64, mailbox_messages_max, "10000", 1, 10000000, "queued messages per user")                        \
-    X(T, U64, mailbox_bytes_max, "67108864", 1 << 16, 1ull << 40, "queued bytes per user")                   \
-    X(T, U64, body_bytes_max, "1048576", 1, 1572864, "message body size")                                    \
-    X(T, U64, ttl_default_s, "604800", 1, 31536000, "default time to live")                                  \
-    X(T, U64, ttl_max_s, "2592000", 1, 31536000, "maximum time to live")                                     \
-    X(T, U64, seen_ids_max, "1000000", 1000, 100000000, "message IDs kept per shard for deduplication")      \
-    X(T, U64, stat_per_minute_max, "60", 0, 1000000, "STAT messages per user per minute; 0 = no limit")
-
+/* The section begins with the policies in WP_POLICY_CONFIG_KEYS (proto/policy.h). */
 #define WP_CONFIG_ROUTER_LIMITS(X, T)                                                                        \
-    WP_CONFIG_CLUSTER_LIMITS(X, T)                                                                           \
     X(T, U64, delivery_timeout_ms, "30000", 100, 3600000,                                                    \
         "disconnect a device that leaves a delivery unacknowledged this long")                               \
     X(T, U64, body_cache_bytes, "67108864", 0, 1ull << 40, "message body cache per reactor")                 \

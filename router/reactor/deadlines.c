@@ -35,20 +35,9 @@ static int limits_propose(struct shard *shard, const struct waiter *waiter)
     if (!wp_machine_limits_due(shard->machine, command.version, limits)) {
         return WP_E_NOT_FOUND;
     }
-    command.mailbox_messages_max = limits->mailbox_messages_max;
-    command.mailbox_bytes_max = limits->mailbox_bytes_max;
-    command.body_bytes_max = limits->body_bytes_max;
-    command.ttl_default_ms = limits->ttl_default_ms;
-    command.ttl_max_ms = limits->ttl_max_ms;
-    command.seen_ids_max = limits->seen_ids_max;
-    command.stat_per_minute_max = limits->stat_per_minute_max;
-    command.stat_deadline_s = limits->stat_deadline_s;
-    command.trace_lanes = limits->trace_lanes;
-    command.trace_keep_days = limits->trace_keep_days;
-    command.urgent_deadline_s = limits->urgent_deadline_s;
-    command.stat_ring_hours = limits->stat_ring_hours;
-    command.ring_after_s = limits->ring_after_s;
-    command.default_cover = wp_lend_text(limits->default_cover);
+#define SEND(field) command.field = limits->field;
+#define SEND_TEXT(field) command.field = wp_lend_text(limits->field);
+    WP_POLICY_SHARD_FIELDS(SEND, SEND_TEXT)
     return wp_shard_command(shard, WP_COMMAND_LIMITS, &command.base, waiter);
 }
 

@@ -17,6 +17,7 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "proto/address.h"
+#include "proto/policy.h"
 #include "proto/schema.h"
 #include "proto/uuid.h"
 #include "storage/store.h"
@@ -63,29 +64,16 @@ enum wp_user_kind {
 
 struct wp_machine;
 
-/* What every replica of a shard must have the same. The first seven are state: LIMITS in the log changes
+/* What every replica of a shard must have the same. The policies are state: LIMITS in the log changes
  * them, and what is given at create only holds until the first one. The others never change in a cluster. */
 struct wp_machine_limits {
-    uint64_t mailbox_messages_max;
-    uint64_t mailbox_bytes_max;
-    uint64_t body_bytes_max;
-    uint64_t ttl_default_ms;
-    uint64_t ttl_max_ms;
-    uint64_t seen_ids_max;
-    uint64_t stat_per_minute_max; /* per sender user; 0 = no limit */
+#define WP_LIMIT(field) __typeof__(((Wp__CommandLimits *)0)->field) field;
+#define WP_LIMIT_TEXT(field) char field[WP_ADDRESS_SIZE];
+    WP_POLICY_SHARD_FIELDS(WP_LIMIT, WP_LIMIT_TEXT) /* one member for each policy in CommandLimits */
     uint64_t inactive_ms;         /* a device unseen for so long stops holding records; 7 days */
     uint64_t outbox_bytes_max;    /* team messages are refused beyond; 0 = WP_OUTBOX_BYTES_MAX */
     uint8_t hash_key[16];         /* of wp_shard_of */
     uint32_t shard_count;         /* 0 = this shard is the only one */
-    /* These are state too, from feature level 2. */
-    uint32_t stat_deadline_s;            /* 0: none */
-    uint32_t trace_lanes;                /* enum wp_trace_lanes */
-    uint32_t trace_keep_days;            /* 0: the default */
-    char default_cover[WP_ADDRESS_SIZE]; /* empty: none */
-    /* And these, from feature level 4. */
-    uint32_t urgent_deadline_s; /* 0: none */
-    uint32_t stat_ring_hours;   /* 0: no limit */
-    uint32_t ring_after_s;
 };
 
 /* Loads the shard's state into memory (reads index rows, no bodies). WP_E_CORRUPT, WP_E_IO, WP_E_NOMEM. */

@@ -104,12 +104,7 @@ static int prekeys_pack(
     const Wp__RecordRing *ring = wp_machine_ring(shard->machine, user, WP_RING_CALL);
     char *callers[WP_RING_BRIDGES_MAX];
     Wp__PrekeysState state = WP__PREKEYS_STATE__INIT;
-    state.pin_length_min =
-        WP_PIN_LENGTH_FIRST + wp_policy_get(shard->reactor->roster, WP_POLICY_PIN_LENGTH_MIN);
-    state.pin_required = wp_policy_get(shard->reactor->roster, WP_POLICY_PIN_REQUIRED) == WP_PIN_REQUIRED_ON;
-    state.online_unlock_only =
-        wp_policy_get(shard->reactor->roster, WP_POLICY_OFFLINE_UNLOCK) == WP_OFFLINE_UNLOCK_OFF;
-    state.idle_lock_s = (uint32_t)wp_policy_number(shard->reactor->roster, WP_POLICY_IDLE_LOCK_S);
+    wp_policy_for_device(shard->reactor->roster, &state);
     state.feature_level = wp_machine_level(shard->machine);
     state.has_ring_number = ring && ring->target[0];
     state.ring_callers = callers;

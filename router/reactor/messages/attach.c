@@ -396,7 +396,7 @@ static void attach_answer(struct shard *shard, const struct waiter *waiter, cons
     reply.notices_offered = wp_machine_level(shard->machine) >= 2;
     reply.stamp_ms = wait->stamp_ms;
     reply.cluster_epoch = shard->reactor->config.epoch.number;
-    reply.ttl_default_s = (uint32_t)wp_policy_number(shard->reactor->roster, WP_POLICY_ttl_default_s);
+    wp_policy_for_gateway(shard->reactor->roster, &reply);
     const char *user = wp_machine_mailbox_user(shard->machine, result->attach.mailbox);
     uint8_t key[crypto_shorthash_KEYBYTES];
     integration_tell(shard, user, key, &reply);

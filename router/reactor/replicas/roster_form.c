@@ -67,10 +67,10 @@ static void gateways_fill(const struct wp_router_config *config, struct wp_roste
 static void policies_fill(const struct wp_router_config *config, struct wp_roster *roster)
 {
     char value[WP_POLICY_VALUE_SIZE];
-#define X(T, type, name, default_text, min, max, help)                                                       \
+#define X(symbol, name, level, values, to, help)                                                             \
     snprintf(value, sizeof(value), "%llu", (unsigned long long)config->limits.name);                         \
-    wp_policy_put(roster, WP_POLICY_##name, value);
-    WP_CONFIG_CLUSTER_LIMITS(X, )
+    wp_policy_put(roster, WP_POLICY_##symbol, value);
+    WP_POLICY_CONFIG_KEYS(X, , , )
 #undef X
     wp_policy_put(
         roster, WP_POLICY_PLAIN_INTEGRATIONS, config->cluster.plain_integrations ? "allow" : "refuse");

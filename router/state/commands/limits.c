@@ -6,40 +6,27 @@
 
 #include "base/error.h"
 
-/* Far above what an operator may set, and so low that no sum or product of limits overflows. */
-#define LIMIT_MAX (UINT64_C(1) << 40)
-
 static void limits_take(struct wp_machine *machine, const Wp__CommandLimits *command)
 {
     struct wp_machine_limits *limits = &machine->limits;
     machine->limits_known = true;
     machine->limits_version = command->version;
-    limits->mailbox_messages_max = command->mailbox_messages_max;
-    limits->mailbox_bytes_max = command->mailbox_bytes_max;
-    limits->body_bytes_max = command->body_bytes_max;
-    limits->ttl_default_ms = command->ttl_default_ms;
-    limits->ttl_max_ms = command->ttl_max_ms;
-    limits->seen_ids_max = command->seen_ids_max;
-    limits->stat_per_minute_max = command->stat_per_minute_max;
-    limits->stat_deadline_s = command->stat_deadline_s;
-    limits->trace_lanes = command->trace_lanes;
-    limits->trace_keep_days = command->trace_keep_days;
-    limits->urgent_deadline_s = command->urgent_deadline_s;
-    limits->stat_ring_hours = command->stat_ring_hours;
-    limits->ring_after_s = command->ring_after_s;
-    strcpy(limits->default_cover, command->default_cover); /* a valid address */
+#define COPY(field) limits->field = command->field;
+#define COPY_TEXT(field) strcpy(limits->field, command->field); /* a valid address */
+    WP_POLICY_SHARD_FIELDS(COPY, COPY_TEXT)
 }
 
 static bool limits_valid(const Wp__CommandLimits *command)
 {
-    const uint64_t values[] = {command->mailbox_messages_max, command->mailbox_bytes_max,
-        command->body_bytes_max, command->ttl_default_ms, command->ttl_max_ms, command->stat_per_minute_max};
+#define VALUE(field) command->field,
+    const uint64_t values[] = {WP_POLICY_SHARD_FIELDS(VALUE, WP_POLICY_SKIP)};
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
-        if (values[i] > LIMIT_MAX) {
+        if (values[i] > WP_POLICY_VALUE_MAX) {
             return false;
         }
     }
-    if (command->default_cover[0] && !wp_address_well_formed(command->default_cover)) {
+#define OR_MALFORMED(field) || (command->field[0] && !wp_address_well_formed(command->field))
+    if (false WP_POLICY_SHARD_FIELDS(WP_POLICY_SKIP, OR_MALFORMED)) {
         return false;
     }
     return command->seen_ids_max >= 1 && command->seen_ids_max <= WP_SEEN_IDS_MAX;
@@ -52,7 +39,8 @@ static int apply_limits(struct wp_machine *machine, const void *message, struct 
         result->error = WP_E_UNAVAILABLE; /* of a leader that has an older roster than the one before it */
         return WP_OK;
     }
-    if (!limits_valid(command) || !wp_machine_address_known(machine, command->default_cover)) {
+#define OR_UNKNOWN(field) || !wp_machine_address_known(machine, command->field)
+    if (!limits_valid(command) WP_POLICY_SHARD_FIELDS(WP_POLICY_SKIP, OR_UNKNOWN)) {
         result->error = WP_E_INVALID;
         return WP_OK;
     }
@@ -83,24 +71,10 @@ static void hash_limits(const struct wp_machine *machine, XXH3_state_t *state)
     const struct wp_machine_limits *limits = &machine->limits;
     wp_hash_u64(state, machine->limits_known);
     wp_hash_u64(state, machine->limits_version);
-    wp_hash_u64(state, limits->mailbox_messages_max);
-    wp_hash_u64(state, limits->mailbox_bytes_max);
-    wp_hash_u64(state, limits->body_bytes_max);
-    wp_hash_u64(state, limits->ttl_default_ms);
-    wp_hash_u64(state, limits->ttl_max_ms);
-    wp_hash_u64(state, limits->seen_ids_max);
-    wp_hash_u64(state, limits->stat_per_minute_max);
-    if (machine->level >= 2) {
-        wp_hash_u64(state, limits->stat_deadline_s);
-        wp_hash_u64(state, limits->trace_lanes);
-        wp_hash_u64(state, limits->trace_keep_days);
-        wp_hash_bytes(state, wp_text_slice(limits->default_cover));
-    }
-    if (machine->level >= 4) {
-        wp_hash_u64(state, limits->urgent_deadline_s);
-        wp_hash_u64(state, limits->stat_ring_hours);
-        wp_hash_u64(state, limits->ring_after_s);
-    }
+#define IN_FORCE (machine->level >= wp_policies[policy].level)
+#define HASH(field) wp_hash_u64(state, IN_FORCE ? limits->field : 0);
+#define HASH_TEXT(field) wp_hash_bytes(state, wp_text_slice(IN_FORCE ? limits->field : ""));
+    WP_POLICY_TO_SHARDS(WP_POLICY_BLOCK, HASH, HASH, HASH_TEXT)
 }
 
 const struct wp_record_kind wp_limits_records = {
@@ -113,14 +87,7 @@ bool wp_machine_limits_due(
     if (machine->limits_known && version <= machine->limits_version) {
         return false;
     }
-    return !machine->limits_known || own->mailbox_messages_max != limits->mailbox_messages_max ||
-           own->mailbox_bytes_max != limits->mailbox_bytes_max ||
-           own->body_bytes_max != limits->body_bytes_max || own->ttl_default_ms != limits->ttl_default_ms ||
-           own->ttl_max_ms != limits->ttl_max_ms || own->seen_ids_max != limits->seen_ids_max ||
-           own->stat_per_minute_max != limits->stat_per_minute_max ||
-           own->stat_deadline_s != limits->stat_deadline_s || own->trace_lanes != limits->trace_lanes ||
-           own->trace_keep_days != limits->trace_keep_days ||
-           own->urgent_deadline_s != limits->urgent_deadline_s ||
-           own->stat_ring_hours != limits->stat_ring_hours || own->ring_after_s != limits->ring_after_s ||
-           strcmp(own->default_cover, limits->default_cover) != 0;
+#define OR_DIFFERS(field) || own->field != limits->field
+#define OR_TEXT_DIFFERS(field) || strcmp(own->field, limits->field) != 0
+    return !machine->limits_known WP_POLICY_SHARD_FIELDS(OR_DIFFERS, OR_TEXT_DIFFERS);
 }
