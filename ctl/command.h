@@ -169,6 +169,16 @@ enum option_set {
     FOR_REMOVAL = 1ull << 57, /* can show its warnings alone */
 };
 
+#define CTL_WORDINGS_MAX 5u
+
+/* What `audit show` and `audit search` call a request. The longest route that matches a record applies, and
+ * a record without one keeps its method and path. "POST /v1/provision" and "POST /v1/gateway-list" must have
+ * none, because release 0.2.0 gave them to programs under those names. */
+struct ctl_wording {
+    const char *route; /* Method and path. The names at the first two "*" are shown as the object. */
+    const char *what;  /* A final blank appends the object's fourth name, or else its first member. */
+};
+
 /* Each file with verbs exports an array of these, ended by {0} and listed in verbs.c. */
 struct ctl_verb {
     const char *words; /* one to three */
@@ -177,6 +187,8 @@ struct ctl_verb {
     const char *example;
     uint64_t options;
     int (*run)(const struct ctl_arguments *arguments); /* Prints its own output and returns an exit status. */
+    bool console; /* The console's page may run the verb. Never set this if one of its words names a file. */
+    struct ctl_wording audit[CTL_WORDINGS_MAX]; /* A route that several verbs use is in one of their rows. */
 };
 
 /* One column of a table: the key in each row's object and its heading. The last row of an array has key NULL.

@@ -451,7 +451,9 @@ static int ctl_team_list(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_list_verbs[] = {
     {"user list", "[USER]...", "list users, with their devices that are held or have lost their key share",
-        "wardpostctl user list --state held", FOR_CLUSTER | FOR_PAGE | FOR_USERS, ctl_user_list},
-    {"team list", "[TEAM]...", "list teams", "wardpostctl team list -o json", FOR_CLUSTER | FOR_PAGE, ctl_team_list},
+        "wardpostctl user list --state held", FOR_CLUSTER | FOR_PAGE | FOR_USERS, .run = ctl_user_list,
+        .console = true},
+    {"team list", "[TEAM]...", "list teams", "wardpostctl team list -o json", FOR_CLUSTER | FOR_PAGE,
+        .run = ctl_team_list, .console = true},
     {0},
 };

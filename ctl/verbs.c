@@ -17,7 +17,7 @@ extern const struct ctl_verb ctl_alias_verbs[], ctl_watch_verbs[], ctl_report_ve
 extern const struct ctl_verb ctl_links_verbs[], ctl_revoke_verbs[], ctl_ring_verbs[];
 extern const struct ctl_verb ctl_cover_verbs[], ctl_role_verbs[], ctl_schedule_verbs[], ctl_message_verbs[];
 
-static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_router_add_verbs,
+const struct ctl_verb *const ctl_verb_tables[] = {ctl_playground_verbs, ctl_router_add_verbs,
     ctl_directory_verbs, ctl_profile_verbs, ctl_import_verbs, ctl_sync_verbs, ctl_integration_verbs, ctl_bridge_verbs,
     ctl_bridge_list_verbs, ctl_lock_verbs, ctl_watch_verbs, ctl_alias_verbs,
     ctl_release_verbs, ctl_wipe_verbs, ctl_enrol_verbs, ctl_links_verbs, ctl_team_verbs, ctl_list_verbs,
@@ -26,12 +26,12 @@ static const struct ctl_verb *const verb_tables[] = {ctl_playground_verbs, ctl_r
     ctl_init_verbs, ctl_install_verbs, ctl_backup_create_verbs, ctl_backup_verify_verbs, ctl_restore_verbs,
     ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_trust_verbs, ctl_revoke_verbs,
     ctl_audit_show_verbs, ctl_audit_search_verbs, ctl_audit_verbs, ctl_keygen_verbs, ctl_traffic_verbs,
-    ctl_console_verbs};
+    ctl_console_verbs, NULL};
 
 const struct ctl_verb *ctl_verb_at(size_t index)
 {
-    for (size_t i = 0; i < sizeof verb_tables / sizeof verb_tables[0]; i++) {
-        for (const struct ctl_verb *verb = verb_tables[i]; verb->words; verb++) {
+    for (size_t i = 0; ctl_verb_tables[i]; i++) {
+        for (const struct ctl_verb *verb = ctl_verb_tables[i]; verb->words; verb++) {
             if (index-- == 0) {
                 return verb;
             }

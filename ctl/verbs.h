@@ -7,6 +7,8 @@
 
 #include "ctl/command.h"
 
+/* The last one is NULL. */
+extern const struct ctl_verb *const ctl_verb_tables[];
 /* The rows of all verb tables in order; NULL past the last one. */
 const struct ctl_verb *ctl_verb_at(size_t index);
 

@@ -207,6 +207,7 @@ static int backup_create(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_backup_create_verbs[] = {
     {"backup create", "FILE", "back up a running cluster, except its messages; a directory gets a dated file",
         "wardpostctl backup create monday.backup --encrypt-to backup.key.pub",
-        FOR_CLUSTER | FOR_PATIENCE | FOR_BACKUP, backup_create},
+        FOR_CLUSTER | FOR_PATIENCE | FOR_BACKUP, .run = backup_create,
+        .audit = {{"POST /v1/backups", "backup create"}, {"POST /v1/backups/*", "backup"}}},
     {0},
 };

@@ -35,6 +35,7 @@ static int backup_verify(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_backup_verify_verbs[] = {
     {"backup verify", "FILE", "check a backup and show what it holds; needs no cluster",
-        "wardpostctl backup verify monday.backup --secret-key backup.key", FOR_SECRET_KEY, backup_verify},
+        "wardpostctl backup verify monday.backup --secret-key backup.key", FOR_SECRET_KEY,
+        .run = backup_verify},
     {0},
 };

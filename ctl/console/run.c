@@ -1,6 +1,6 @@
-/* The console's verbs. None of them, and none of their options, takes a file name, and the page's words
- * follow
- * "--". A request therefore cannot reach the caller's files or another cluster. */
+/* The console runs only the verbs whose row sets `console`, and only with the options listed here. None of
+ * these takes a file name, and the page's words follow "--". A request therefore cannot reach the caller's
+ * files or another cluster. */
 #include "ctl/console/run.h"
 
 #include <spawn.h>
@@ -14,17 +14,12 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "ctl/access.h"
+#include "ctl/verbs.h"
 
 #define REQUEST_WORDS_MAX 1000u
 #define OWN_WORDS_MAX 16u
 #define MESSAGE_SIZE 4096u
 
-static const char *const verbs[] = {"audit search", "cluster status", "cluster traffic", "device list",
-    "device lock", "device release", "device unlock", "device wipe", "enrol", "gateway list", "message close",
-    "message list", "message trace", "role assign", "role list", "role show", "role unassign", "team add",
-    "team cover", "team list", "team member add", "team member list", "team member remove", "team name",
-    "team phone", "team remove", "team senders", "user add", "user cards", "user cover", "user deactivate",
-    "user list", "user set", "user void-links", "ring list", "ring set", "ring test", "report", NULL};
 static const char *const options[] = {"--action", "--actor", "--after", "--count", "--department", "--device",
     "--from", "--limit", "--name", "--object", "--outcome", "--phone", "--reason", "--search", "--sender",
     "--since", "--state", "--team", "--timeout", "--title", "--to", "--until", "--user", "--valid", "--call",
@@ -44,6 +39,18 @@ static bool listed(const char *const *list, const char *text, size_t size)
         list++;
     }
     return *list != NULL;
+}
+
+/* Returns NULL unless the console may run a verb of exactly these words. */
+static const struct ctl_verb *allowed_verb_find(const char *words)
+{
+    const struct ctl_verb *verb;
+    for (size_t i = 0; (verb = ctl_verb_at(i)); i++) {
+        if (verb->console && strcmp(verb->words, words) == 0) {
+            return verb;
+        }
+    }
+    return NULL;
 }
 
 /* A value must be attached, or the option would consume the "--" that follows it. */
@@ -72,18 +79,20 @@ static bool words_add(struct command_line *line, const json_t *words, bool are_o
 
 static bool line_build(const struct ctl_arguments *console, json_t *request, struct command_line *line)
 {
-    const char *verb;
+    const char *name;
     json_t *words, *chosen;
-    if (json_unpack(request, "{s:s, s:o, s:o}", "verb", &verb, "words", &words, "options", &chosen) != 0 ||
-        !listed(verbs, verb, strlen(verb)) ||
-        json_array_size(words) + json_array_size(chosen) > REQUEST_WORDS_MAX) {
+    if (json_unpack(request, "{s:s, s:o, s:o}", "verb", &name, "words", &words, "options", &chosen) != 0) {
+        return false;
+    }
+    const struct ctl_verb *verb = allowed_verb_find(name);
+    if (!verb || json_array_size(words) + json_array_size(chosen) > REQUEST_WORDS_MAX) {
         return false;
     }
     word_add(line, "wardpostctl");
     word_add(line, "--json");
     word_add(line, console->socket ? "--socket" : "--dir");
     word_add(line, console->socket ? console->socket : console->dir);
-    if (console->ca && (strcmp(verb, "enrol") == 0 || strcmp(verb, "user cards") == 0)) {
+    if (console->ca && (verb->options & FOR_CA)) {
         word_add(line, "--ca");
         word_add(line, console->ca);
     }
@@ -91,7 +100,7 @@ static bool line_build(const struct ctl_arguments *console, json_t *request, str
         return false;
     }
     word_add(line, "--");
-    snprintf(line->verb, sizeof line->verb, "%s", verb);
+    snprintf(line->verb, sizeof line->verb, "%s", verb->words);
     for (char *rest = line->verb; rest;) {
         word_add(line, strsep(&rest, " "));
     }

@@ -361,6 +361,6 @@ static int ctl_console(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_console_verbs[] = {
     {"console", NULL,
         "manage the cluster in a browser: on this machine with your own role, or as a help desk",
-        "wardpostctl console", FOR_CLUSTER | FOR_CA | FOR_CONSOLE, ctl_console},
+        "wardpostctl console", FOR_CLUSTER | FOR_CA | FOR_CONSOLE, .run = ctl_console},
     {0},
 };

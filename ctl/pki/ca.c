@@ -152,13 +152,13 @@ static int ctl_ca_gateways(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_ca_verbs[] = {
     {"ca init", NULL, "create the certificate authority (CA) that enrols people's devices",
-        "wardpostctl ca init --cluster 00c0ffee00c0ffee", FOR_CA_INIT, ctl_ca_init},
+        "wardpostctl ca init --cluster 00c0ffee00c0ffee", FOR_CA_INIT, .run = ctl_ca_init},
     {"ca gateways", "HOST:PORT...", "set the gateway addresses and the web app's URL for enrolment links",
         "wardpostctl ca gateways wardpost.example:8883 --certificate gateway-tls.pem",
-        FOR_CA | FOR_CA_GATEWAYS, ctl_ca_gateways},
+        FOR_CA | FOR_CA_GATEWAYS, .run = ctl_ca_gateways},
     {"ca rotate", NULL, "create a new issuer, signed by the root key; earlier ones stay valid",
-        "wardpostctl ca rotate --root /media/safe/root.key", FOR_CA | FOR_CA_ROTATE, ctl_ca_rotate},
+        "wardpostctl ca rotate --root /media/safe/root.key", FOR_CA | FOR_CA_ROTATE, .run = ctl_ca_rotate},
     {"ca show", NULL, "show the certificate authority, its issuer and the issuer's expiry date",
-        "wardpostctl ca show", FOR_CA, ctl_ca_show},
+        "wardpostctl ca show", FOR_CA, .run = ctl_ca_show},
     {0},
 };

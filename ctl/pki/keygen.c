@@ -182,16 +182,16 @@ static int ctl_keygen_backup(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_keygen_verbs[] = {
-    {"keygen id", NULL, "generate a value for cluster.id", "wardpostctl keygen id", 0, ctl_keygen_id},
+    {"keygen id", NULL, "generate a value for cluster.id", "wardpostctl keygen id", 0, .run = ctl_keygen_id},
     {"keygen cluster", "FILE", "generate the key that all routers of a cluster share",
-        "wardpostctl keygen cluster /etc/wardpost/cluster.key", 0, ctl_keygen_cluster},
+        "wardpostctl keygen cluster /etc/wardpost/cluster.key", 0, .run = ctl_keygen_cluster},
     {"keygen curve", "FILE", "generate the key pair of a router or gateway and print the public key",
-        "wardpostctl keygen curve /etc/wardpost/router.key", 0, ctl_keygen_curve},
+        "wardpostctl keygen curve /etc/wardpost/router.key", 0, .run = ctl_keygen_curve},
     {"keygen certificate", "FILE", "generate a node's key pair as the certificates FILE and FILE_secret",
-        "wardpostctl keygen certificate router-4.cert", 0, ctl_keygen_certificate},
+        "wardpostctl keygen certificate router-4.cert", 0, .run = ctl_keygen_certificate},
     {"keygen push", "FILE", "generate the Web Push (VAPID) key that all gateways share",
-        "wardpostctl keygen push /etc/wardpost/push.key", 0, ctl_keygen_push},
+        "wardpostctl keygen push /etc/wardpost/push.key", 0, .run = ctl_keygen_push},
     {"keygen backup", "FILE", "generate the key pair for encrypted backups as FILE and FILE.pub",
-        "wardpostctl keygen backup backup.key", 0, ctl_keygen_backup},
+        "wardpostctl keygen backup backup.key", 0, .run = ctl_keygen_backup},
     {0},
 };

@@ -101,6 +101,7 @@ static int ca_revoke(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_revoke_verbs[] = {
     {"ca revoke", NULL, "create a new issuer with the root key, and revoke all earlier ones",
-        "wardpostctl ca revoke --root /media/safe/root.key", FOR_CLUSTER | FOR_CA | FOR_CA_ROTATE, ca_revoke},
+        "wardpostctl ca revoke --root /media/safe/root.key", FOR_CLUSTER | FOR_CA | FOR_CA_ROTATE,
+        .run = ca_revoke, .audit = {{"POST /v1/issuers/revoke", "ca revoke"}}},
     {0},
 };

@@ -263,6 +263,6 @@ static int ctl_ca_publish(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_trust_verbs[] = {
     {"ca publish", NULL, "send the gateway addresses and their CA to enrolled devices, signed by the issuer",
         "wardpostctl ca publish --next new-gateway-tls.pem", FOR_CLUSTER | FOR_CA | FOR_CA_PUBLISH,
-        ctl_ca_publish},
+        .run = ctl_ca_publish},
     {0},
 };

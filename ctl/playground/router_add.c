@@ -182,6 +182,6 @@ static int ctl_playground_router_add(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_router_add_verbs[] = {
     {"playground router-add", NULL, "create and start another router, and add it to the running playground",
-        "wardpostctl playground router-add --wait", FOR_START | FOR_WAIT, ctl_playground_router_add},
+        "wardpostctl playground router-add --wait", FOR_START | FOR_WAIT, .run = ctl_playground_router_add},
     {0},
 };

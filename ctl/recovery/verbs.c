@@ -157,13 +157,13 @@ static int cluster_recover(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_recover_verbs[] = {
     {"cluster recover", NULL, "plan, or with --apply carry out, the recovery from a lost majority of routers",
         "wardpostctl cluster recover --lost router-2,router-3 --journal /root/audit.log",
-        FOR_EPOCH | FOR_RECOVER | FOR_SECRET_KEY | FOR_START, cluster_recover},
+        FOR_EPOCH | FOR_RECOVER | FOR_SECRET_KEY | FOR_START, .run = cluster_recover},
     {0},
 };
 
 const struct ctl_verb ctl_restore_verbs[] = {
     {"backup restore", "FILE", "fill a new, empty cluster from a backup; run it on one router only",
         "wardpostctl backup restore wardpost.backup --journal /root/audit.log",
-        FOR_EPOCH | FOR_IMPORT | FOR_SECRET_KEY | FOR_START, backup_restore},
+        FOR_EPOCH | FOR_IMPORT | FOR_SECRET_KEY | FOR_START, .run = backup_restore},
     {0},
 };

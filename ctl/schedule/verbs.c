@@ -498,12 +498,14 @@ static int role_stop_sync(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_schedule_verbs[] = {
     {"role schedule", "ROLE FILE", "import a role's shifts from CSV or iCalendar, and show what changes",
         "wardpostctl role schedule cardio rota.csv --zone Europe/London --dry-run",
-        FOR_CLUSTER | FOR_IMPORT | FOR_CSV | FOR_ROTA, role_schedule},
+        FOR_CLUSTER | FOR_IMPORT | FOR_CSV | FOR_ROTA, .run = role_schedule,
+        .audit = {{"POST /v1/roles/*/shifts", "role schedule"}}},
     {"role preview", "FILE", "list the shifts in a CSV or iCalendar file, without a cluster",
-        "wardpostctl role preview rota.ics --until 30d", FOR_CSV | FOR_ROTA, role_preview},
+        "wardpostctl role preview rota.ics --until 30d", FOR_CSV | FOR_ROTA, .run = role_preview},
     {"role sync", NULL, "import each role's schedule from its feed; a timer runs this",
-        "wardpostctl role sync --dry-run", FOR_CLUSTER | FOR_IMPORT | FOR_FEEDS, role_sync},
+        "wardpostctl role sync --dry-run", FOR_CLUSTER | FOR_IMPORT | FOR_FEEDS, .run = role_sync,
+        .audit = {{"POST /v1/schedules/status", "role sync status"}}},
     {"role stop-sync", NULL, "expect no more syncs of schedules, which ends the alarm schedule-sync",
-        "wardpostctl role stop-sync", FOR_CLUSTER, role_stop_sync},
+        "wardpostctl role stop-sync", FOR_CLUSTER, .run = role_stop_sync},
     {0},
 };

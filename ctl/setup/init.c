@@ -461,6 +461,6 @@ static int cluster_init(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_init_verbs[] = {
     {"cluster init", "INVENTORY",
         "create a bundle of keys and configuration for each machine, and the enrolment CA",
-        "wardpostctl cluster init inventory.yaml", FOR_INIT, cluster_init},
+        "wardpostctl cluster init inventory.yaml", FOR_INIT, .run = cluster_init},
     {0},
 };

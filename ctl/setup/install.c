@@ -377,11 +377,11 @@ static int clock_wait(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_install_verbs[] = {
     {"cluster install", "BUNDLE", "check this machine, install its bundle and start its server",
-        "wardpostctl cluster install router-1.bundle", FOR_INSTALL, cluster_install},
+        "wardpostctl cluster install router-1.bundle", FOR_INSTALL, .run = cluster_install},
     {"cluster admit", "BUNDLE", "add the router or gateway of a bundle to a running cluster",
         "wardpostctl cluster admit wardpost-cluster/router-4.bundle --wait", FOR_CLUSTER | FOR_WAIT,
-        cluster_admit},
+        .run = cluster_admit},
     {"clock wait", NULL, "wait until this machine's clock is synchronized",
-        "wardpostctl clock wait --timeout 180", FOR_PATIENCE, clock_wait},
+        "wardpostctl clock wait --timeout 180", FOR_PATIENCE, .run = clock_wait},
     {0},
 };

@@ -376,13 +376,15 @@ const struct ctl_verb ctl_alias_verbs[] = {
         "send pages for a pager number, provider ID, bed or unit to a user, #team or %role; the alias * is "
         "the "
         "fallback",
-        "wardpostctl alias add 4711 alice", FOR_CLUSTER, alias_add},
-    {"alias remove", "ALIAS", "remove an alias", "wardpostctl alias remove 4711", FOR_CLUSTER, alias_remove},
+        "wardpostctl alias add 4711 alice", FOR_CLUSTER, .run = alias_add,
+        .audit = {{"POST /v1/aliases", "alias change"}}},
+    {"alias remove", "ALIAS", "remove an alias", "wardpostctl alias remove 4711", FOR_CLUSTER,
+        .run = alias_remove},
     {"alias list", NULL, "list the aliases, and mark those whose target is gone", "wardpostctl alias list",
-        FOR_CLUSTER, alias_list},
+        FOR_CLUSTER, .run = alias_list},
     {"alias import", "FILE",
         "add and change aliases from a CSV file (alias, target), and show the difference",
         "wardpostctl alias import pagers.csv --dry-run", FOR_CLUSTER | FOR_IMPORT | FOR_CSV | FOR_ALIASES,
-        alias_import},
+        .run = alias_import},
     {0},
 };

@@ -327,12 +327,12 @@ static int ctl_audit_verify(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_audit_verbs[] = {
     {"audit export", NULL, "print all audit records as JSON, for storage outside the cluster",
-        "wardpostctl audit export > audit.json", FOR_CLUSTER, ctl_audit_export},
+        "wardpostctl audit export > audit.json", FOR_CLUSTER, .run = ctl_audit_export},
     {"audit verify", NULL, "verify that no audit record was modified or removed",
         "wardpostctl audit verify --heads /mnt/witness/audit-heads", FOR_CLUSTER | FOR_HEADS,
-        ctl_audit_verify},
+        .run = ctl_audit_verify},
     {"audit compare", "FILE",
         "verify the audit records and check that those of an earlier export are still present",
-        "wardpostctl audit compare audit.json", FOR_CLUSTER, ctl_audit_verify},
+        "wardpostctl audit compare audit.json", FOR_CLUSTER, .run = ctl_audit_verify},
     {0},
 };

@@ -329,6 +329,6 @@ static int audit_search(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_audit_search_verbs[] = {
     {"audit search", NULL, "show one page of the audit log, newest first",
         "wardpostctl audit search --object alice --since 7d", FOR_CLUSTER | FOR_AUDIT | FOR_PATIENCE,
-        audit_search},
+        .run = audit_search, .console = true},
     {0},
 };

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "ctl/goal.h"
+#include "ctl/verbs.h"
 #include "ctl/verbs/audit.h"
 #include "proto/audit.h"
 
@@ -74,76 +75,6 @@ static json_t *lines_of(const json_t *records)
     return sorted;
 }
 
-/* A request as the verb that makes it. `parts`: names in the path of the object, "alice/devices/phone/lock"
- * has four. "POST /v1/provision" and "POST /v1/gateway-list" have no row, because release 0.2.0 gave
- * them to programs under those names. */
-static const struct wording {
-    const char *action;
-    const char *second; /* of the names, or the only one; NULL: any */
-    int parts;
-    const char *what; /* with a blank at its end: and the fourth name, or else the member */
-} wordings[] = {
-    {"POST /v1/users", NULL, 0, "user add"},
-    {"POST /v1/users", "devices", 2, "device add"},
-    {"DELETE /v1/users", "devices", 3, "device remove"},
-    {"POST /v1/users", "devices", 4, "device "},
-    {"POST /v1/users", "grants", 2, "enrol"},
-    {"POST /v1/users", "profile", 2, "user set"},
-    {"POST /v1/devices", NULL, 1, "all devices"},
-    {"POST /v1/profiles", NULL, 0, "user import"},
-    {"POST /v1/users", "rules", 2, "user limit"},
-    {"POST /v1/users", "watch", 2, "user watch"},
-    {"POST /v1/aliases", NULL, 0, "alias change"},
-    {"POST /v1/rings", NULL, 0, "ring change"},
-    {"POST /v1/rings", "test", 1, "ring test"},
-    {"POST /v1/report", NULL, 0, "report"},
-    {"POST /v1/users", "deactivate", 2, "user deactivate"},
-    {"POST /v1/users", "reuse", 2, "user reuse"},
-    {"POST /v1/users", "cover", 2, "user cover"},
-    {"POST /v1/teams", "cover", 2, "team cover"},
-    {"POST /v1/messages", NULL, 0, "message search "},
-    {"POST /v1/teams", "senders", 2, "team senders"},
-    {"POST /v1/teams", "name", 2, "team name"},
-    {"POST /v1/teams", "phone", 2, "team phone"},
-    {"POST /v1/teams", NULL, 0, "team add"},
-    {"DELETE /v1/teams", NULL, 1, "team remove"},
-    {"POST /v1/teams", "members", 2, "team member "},
-    {"POST /v1/roles", NULL, 0, "role add"},
-    {"DELETE /v1/roles", NULL, 1, "role remove"},
-    {"POST /v1/roles", "profile", 2, "role set"},
-    {"POST /v1/roles", "eligible", 2, "role eligible"},
-    {"POST /v1/roles", "steps", 2, "role escalate"},
-    {"POST /v1/roles", "shifts", 2, "role schedule"},
-    {"POST /v1/roles", "overrides", 2, "role assign"},
-    {"DELETE /v1/roles", "overrides", 3, "role unassign"},
-    {"POST /v1/backups", NULL, 0, "backup create"},
-    {"POST /v1/backups", NULL, 1, "backup"},
-    {"POST /v1/policies", NULL, 1, "policy set"},
-    {"POST /v1/nodes", NULL, 0, "node add"},
-    {"POST /v1/nodes", "drain", 2, "node drain"},
-    {"POST /v1/nodes", "revive", 2, "node revive"},
-    {"POST /v1/nodes", "remove", 2, "node remove"},
-    {"POST /v1/nodes", "replace", 2, "node replace"},
-    {"POST /v1/gateways", NULL, 0, "gateway add"},
-    {"POST /v1/gateways", "revoke", 2, "gateway revoke"},
-    {"POST /v1/shards", "move", 2, "shard move"},
-    {"POST /v1/shards", "transfer", 2, "shard transfer"},
-    {"POST /v1/cluster", NULL, 1, "cluster"},
-    {"DELETE /v1/users", "grants", 2, "user void-links"},
-    {"POST /v1/users", "suspend", 2, "user suspend"},
-    {"POST /v1/users", "resume", 2, "user resume"},
-    {"POST /v1/users", "expire", 2, "user expire"},
-    {"POST /v1/users", "directory", 2, "directory link"},
-    {"POST /v1/teams", "directory", 2, "directory link team"},
-    {"POST /v1/directory", "links", 1, "directory sync"},
-    {"POST /v1/directory", "status", 1, "directory status"},
-    {"POST /v1/schedules", "status", 1, "role sync status"},
-    {"POST /v1/messages", "close", 2, "message close"},
-    {"POST /v1/messages", "close", 1, "message close"},
-    {"POST /v1/issuers", "revoke", 1, "ca revoke"},
-    {"enrol", NULL, 2, "enrol"},
-};
-
 /* "icu/members add=ann,bob" in pieces. */
 struct object {
     char text[300];
@@ -174,6 +105,49 @@ static void object_split(struct object *object, const char *text)
     }
 }
 
+struct match {
+    const struct ctl_wording *wording;
+    const char *names[4]; /* What the route's wildcards stand for. */
+};
+
+/* A record splits the route: its action is "POST /v1/teams", and its object "icu/members". */
+static bool route_match(const char *action, const struct object *object, struct match *match)
+{
+    if (strncmp(match->wording->route, action, strlen(action)) != 0) {
+        return false;
+    }
+    const char *rest = match->wording->route + strlen(action);
+    for (int i = 0, wildcards = 0; i < object->count; i++) {
+        const char *name = object->names[i];
+        if (rest[0] == '/' && rest[1] == '*') {
+            match->names[wildcards++] = name;
+            rest += 2;
+        } else if (rest[0] == '/' && strncmp(rest + 1, name, strlen(name)) == 0) {
+            rest += 1 + strlen(name);
+        } else {
+            return false;
+        }
+    }
+    return rest[0] == '\0';
+}
+
+static struct match wording_find(const char *action, const struct object *object)
+{
+    struct match best = {0};
+    for (const struct ctl_verb *const *table = ctl_verb_tables; *table; table++) {
+        for (const struct ctl_verb *verb = *table; verb->words; verb++) {
+            for (size_t i = 0; i < CTL_WORDINGS_MAX && verb->audit[i].route; i++) {
+                struct match match = {&verb->audit[i], {"", "", "", ""}};
+                if (route_match(action, object, &match) &&
+                    (!best.wording || strlen(match.wording->route) > strlen(best.wording->route))) {
+                    best = match;
+                }
+            }
+        }
+    }
+    return best;
+}
+
 void ctl_audit_words_put(json_t *row)
 {
     struct object object;
@@ -181,18 +155,13 @@ void ctl_audit_words_put(json_t *row)
     object_split(&object, json_string_value(json_object_get(row, "object")));
     json_object_set(row, "what", json_object_get(row, "action"));
     json_object_set(row, "of", json_object_get(row, "object"));
-    for (size_t i = 0; i < sizeof wordings / sizeof wordings[0]; i++) {
-        const struct wording *wording = &wordings[i];
-        bool nameless = wording->second && wording->parts == 1;
-        if (strcmp(wording->action, action) != 0 || wording->parts != object.count ||
-            (wording->second && strcmp(wording->second, object.names[nameless ? 0 : 1]) != 0)) {
-            continue;
-        }
+    struct match match = wording_find(action, &object);
+    const struct ctl_wording *wording = match.wording;
+    if (wording) {
         const char *more = wording->what[strlen(wording->what) - 1] != ' ' ? ""
                            : object.count == 4                             ? object.names[3]
                                                                            : object.member;
-        const char *of[] = {nameless ? "" : object.names[0],
-            wording->second ? object.names[2] : object.names[1], object.value};
+        const char *of[] = {match.names[0], match.names[1], object.value};
         json_object_set_new(row, "what", json_sprintf("%s%s", wording->what, more));
         if (strchr(object.value, '=')) { /* Several members are shown with their names. */
             json_object_set_new(row, "of", json_sprintf("%s %s=%s", of[0], object.member, object.value));
@@ -201,7 +170,6 @@ void ctl_audit_words_put(json_t *row)
         json_object_set_new(row, "of",
             json_sprintf("%s%s%s%s%s", of[0], of[0][0] && of[1][0] ? "/" : "", of[1],
                 of[0][0] && of[2][0] ? "/" : "", of[2]));
-        return;
     }
 }
 
@@ -233,6 +201,6 @@ static int ctl_audit_show(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_audit_show_verbs[] = {
     {"audit show", NULL, "show who changed what, oldest first", "wardpostctl audit show", FOR_CLUSTER,
-        ctl_audit_show},
+        .run = ctl_audit_show},
     {0},
 };

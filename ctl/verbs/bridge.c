@@ -163,6 +163,6 @@ static int bridge_secrets(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_bridge_verbs[] = {
     {"bridge secrets", "SENDER BRIDGE...",
         "add a sending system, and write its token and the bridges' secrets to the current directory",
-        "wardpostctl bridge secrets lab bridge-1 bridge-2", FOR_CLUSTER, bridge_secrets},
+        "wardpostctl bridge secrets lab bridge-1 bridge-2", FOR_CLUSTER, .run = bridge_secrets},
     {0},
 };

@@ -202,8 +202,8 @@ static int bridge_forget(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_bridge_list_verbs[] = {
     {"bridge list", NULL, "list the bridges, and for which senders they are connected",
-        "wardpostctl bridge list", FOR_CLUSTER, bridge_list},
+        "wardpostctl bridge list", FOR_CLUSTER, .run = bridge_list},
     {"bridge forget", "NAME", "revoke a retired bridge's credentials, which ends its alarm",
-        "wardpostctl bridge forget bridge-2", FOR_CLUSTER | FOR_FORGET, bridge_forget},
+        "wardpostctl bridge forget bridge-2", FOR_CLUSTER | FOR_FORGET, .run = bridge_forget},
     {0},
 };

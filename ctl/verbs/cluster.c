@@ -434,9 +434,10 @@ static int ctl_cluster_await_safe(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_cluster_verbs[] = {
     {"cluster status", NULL, "show routers, shards, alarms and what to do next", "wardpostctl cluster status",
-        FOR_CLUSTER, ctl_cluster_status},
+        FOR_CLUSTER, .run = ctl_cluster_status, .console = true},
     {"cluster await-safe", NULL,
         "wait until all replicas of every shard are in sync (exit status 75 on timeout)",
-        "wardpostctl cluster await-safe --timeout 120", FOR_CLUSTER | FOR_PATIENCE, ctl_cluster_await_safe},
+        "wardpostctl cluster await-safe --timeout 120", FOR_CLUSTER | FOR_PATIENCE,
+        .run = ctl_cluster_await_safe},
     {0},
 };

@@ -121,8 +121,10 @@ static int team_cover(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_cover_verbs[] = {
     {"user cover", "USER TARGET", "name the user, team or %ROLE that is told of an overdue STAT, or none",
-        "wardpostctl user cover alice bob", FOR_CLUSTER, user_cover},
+        "wardpostctl user cover alice bob", FOR_CLUSTER, .run = user_cover, .console = true,
+        .audit = {{"POST /v1/users/*/cover", "user cover"}}},
     {"team cover", "TEAM TARGET", "name who is told of a team's overdue STAT, or none",
-        "wardpostctl team cover icu switchboard", FOR_CLUSTER, team_cover},
+        "wardpostctl team cover icu switchboard", FOR_CLUSTER, .run = team_cover, .console = true,
+        .audit = {{"POST /v1/teams/*/cover", "team cover"}}},
     {0},
 };

@@ -406,15 +406,16 @@ static int ctl_user_cards(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_enrol_verbs[] = {
     {"enrol", "USER", "create a single-use link to enrol a person's device; adds the user if needed",
         "wardpostctl enrol alice --qr",
-        FOR_CLUSTER | FOR_CA | FOR_ENROL | FOR_LINKS | FOR_REUSE | FOR_SUCCESSOR, ctl_enrol},
+        FOR_CLUSTER | FOR_CA | FOR_ENROL | FOR_LINKS | FOR_REUSE | FOR_SUCCESSOR, .run = ctl_enrol,
+        .console = true, .audit = {{"POST /v1/users/*/grants", "enrol"}, {"enrol/*/*", "enrol"}}},
     {"user cards", "USER...", "write a printable page of enrolment links for these users to standard output",
         "wardpostctl user cards alice bob > cards.html", FOR_CLUSTER | FOR_CA | FOR_LINKS | FOR_SUCCESSOR,
-        ctl_user_cards},
+        .run = ctl_user_cards, .console = true},
     {"user invite", "FILE SHEET",
         "write enrolment links for everybody in a CSV file as a printable page of QR codes; with --replace "
         "and no "
         "FILE, for every device whose key share is lost",
         "wardpostctl user invite staff.csv cards.html --valid 1d",
-        FOR_INVITE | FOR_CLUSTER | FOR_CA | FOR_CSV | FOR_LINKS, ctl_user_invite},
+        FOR_INVITE | FOR_CLUSTER | FOR_CA | FOR_CSV | FOR_LINKS, .run = ctl_user_invite},
     {0},
 };

@@ -210,6 +210,7 @@ const struct ctl_verb ctl_import_verbs[] = {
     {"user import", "FILE",
         "add and update users from a CSV file (user, name, title, department, phone, teams, team phone, ring "
         "call, ring text)",
-        "wardpostctl user import staff.csv --dry-run", FOR_CLUSTER | FOR_IMPORT | FOR_CSV, user_import},
+        "wardpostctl user import staff.csv --dry-run", FOR_CLUSTER | FOR_IMPORT | FOR_CSV, .run = user_import,
+        .audit = {{"POST /v1/profiles", "user import"}}},
     {0},
 };

@@ -112,6 +112,7 @@ static int ctl_device_certificate(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_integration_verbs[] = {
     {"device certificate", "USER/DEVICE",
         "add a device that authenticates with a certificate instead of a secret",
-        "wardpostctl device certificate lab/engine", FOR_CLUSTER | FOR_CA | FOR_CSR, ctl_device_certificate},
+        "wardpostctl device certificate lab/engine", FOR_CLUSTER | FOR_CA | FOR_CSR,
+        .run = ctl_device_certificate},
     {0},
 };

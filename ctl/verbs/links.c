@@ -43,6 +43,7 @@ static int user_void_links(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_links_verbs[] = {
     {"user void-links", "USER", "void all of a user's unused enrolment links; enrolled devices keep working",
-        "wardpostctl user void-links alice", FOR_CLUSTER, user_void_links},
+        "wardpostctl user void-links alice", FOR_CLUSTER, .run = user_void_links, .console = true,
+        .audit = {{"DELETE /v1/users/*/grants", "user void-links"}}},
     {0},
 };

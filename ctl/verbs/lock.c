@@ -133,8 +133,10 @@ static int ctl_device_unlock(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_lock_verbs[] = {
     {"device lock", "USER/DEVICE", "disconnect and lock a lost device; waits until the lock is in effect",
-        "wardpostctl device lock alice/phone", FOR_CLUSTER | FOR_PATIENCE, ctl_device_lock},
+        "wardpostctl device lock alice/phone", FOR_CLUSTER | FOR_PATIENCE, .run = ctl_device_lock,
+        .console = true, .audit = {{"POST /v1/users/*/devices/*/*", "device "}}},
     {"device unlock", "USER/DEVICE", "allow a locked device to connect again",
-        "wardpostctl device unlock alice/phone", FOR_CLUSTER | FOR_PATIENCE, ctl_device_unlock},
+        "wardpostctl device unlock alice/phone", FOR_CLUSTER | FOR_PATIENCE, .run = ctl_device_unlock,
+        .console = true},
     {0},
 };

@@ -367,12 +367,16 @@ static int message_close(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_message_verbs[] = {
     {"message list", NULL, "list recent STAT and urgent messages with their state",
-        "wardpostctl message list --user alice --since 2h", FOR_CLUSTER | FOR_MESSAGES, message_list},
+        "wardpostctl message list --user alice --since 2h", FOR_CLUSTER | FOR_MESSAGES, .run = message_list,
+        .console = true, .audit = {{"POST /v1/messages", "message search "}}},
     {"message trace", "ID", "show each step of a message with its time",
-        "wardpostctl message trace 019b6200-5c1e-7a40-8f21-3c9d0e7b1a55", FOR_CLUSTER, message_trace},
+        "wardpostctl message trace 019b6200-5c1e-7a40-8f21-3c9d0e7b1a55", FOR_CLUSTER, .run = message_trace,
+        .console = true},
     {"message close", "[ID]...",
         "end open STAT messages, by ID or by filters, and their alarm; needs --reason",
         "wardpostctl message close 019b6200-5c1e-7a40-8f21-3c9d0e7b1a55 --reason phoned",
-        FOR_CLUSTER | FOR_CLOSE, message_close},
+        FOR_CLUSTER | FOR_CLOSE, .run = message_close, .console = true,
+        .audit = {{"POST /v1/messages/*/close", "message close"},
+            {"POST /v1/messages/close", "message close"}}},
     {0},
 };

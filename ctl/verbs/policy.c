@@ -46,8 +46,9 @@ static int ctl_policy_set(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_policy_verbs[] = {
     {"policy list", NULL, "list the cluster-wide policies and limits", "wardpostctl policy list", FOR_CLUSTER,
-        ctl_policy_list},
+        .run = ctl_policy_list},
     {"policy set", "POLICY VALUE", "change a cluster-wide policy or limit",
-        "wardpostctl policy set late_device oldest", FOR_CLUSTER, ctl_policy_set},
+        "wardpostctl policy set late_device oldest", FOR_CLUSTER, .run = ctl_policy_set,
+        .audit = {{"POST /v1/policies/*", "policy set"}}},
     {0},
 };

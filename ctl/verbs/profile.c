@@ -124,6 +124,7 @@ int ctl_team_phone(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_profile_verbs[] = {
     {"user set", "NAME", "change a user's display name, title, department or phone; an empty value clears it",
         "wardpostctl user set alice --name 'Alice Müller' --title Nurse --department ICU",
-        FOR_CLUSTER | FOR_PROFILE, user_set},
+        FOR_CLUSTER | FOR_PROFILE, .run = user_set, .console = true,
+        .audit = {{"POST /v1/users/*/profile", "user set"}}},
     {0},
 };

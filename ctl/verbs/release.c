@@ -37,6 +37,7 @@ static int device_release(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_release_verbs[] = {
     {"device release", "USER/DEVICE", "allow a device that is held after a restore or recovery to connect",
-        "wardpostctl device release alice/phone", FOR_CLUSTER | FOR_RELEASE, device_release},
+        "wardpostctl device release alice/phone", FOR_CLUSTER | FOR_RELEASE, .run = device_release,
+        .console = true, .audit = {{"POST /v1/devices/*", "all devices"}}},
     {0},
 };

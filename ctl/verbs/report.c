@@ -257,6 +257,7 @@ static int ctl_report(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_report_verbs[] = {
     {"report", NULL, "show how quickly STAT messages were acknowledged",
-        "wardpostctl report --since 24h --by sender", FOR_CLUSTER | FOR_REPORT, ctl_report},
+        "wardpostctl report --since 24h --by sender", FOR_CLUSTER | FOR_REPORT, .run = ctl_report,
+        .console = true, .audit = {{"POST /v1/report", "report"}}},
     {0},
 };

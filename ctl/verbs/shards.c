@@ -150,10 +150,12 @@ static int ctl_shard_move(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_shards_verbs[] = {
     {"shard list", NULL, "list shards and their replicas", "wardpostctl shard list -o json", FOR_CLUSTER,
-        ctl_shard_list},
+        .run = ctl_shard_list},
     {"shard transfer", "SHARD NODE", "transfer leadership of a shard to another router",
-        "wardpostctl shard transfer 3 router-2", FOR_CLUSTER, ctl_shard_transfer},
+        "wardpostctl shard transfer 3 router-2", FOR_CLUSTER, .run = ctl_shard_transfer,
+        .audit = {{"POST /v1/shards/*/transfer", "shard transfer"}}},
     {"shard move", "SHARD FROM TO", "move a replica of a shard to another router",
-        "wardpostctl shard move 3 router-1 router-4 --wait", FOR_CLUSTER | FOR_WAIT, ctl_shard_move},
+        "wardpostctl shard move 3 router-1 router-4 --wait", FOR_CLUSTER | FOR_WAIT, .run = ctl_shard_move,
+        .audit = {{"POST /v1/shards/*/move", "shard move"}}},
     {0},
 };

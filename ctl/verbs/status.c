@@ -174,6 +174,6 @@ static int ctl_status(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_status_verbs[] = {
     {"status", NULL, "show each router's own status and the alarms", "wardpostctl status --node router-2",
-        FOR_CLUSTER | FOR_WHICH, ctl_status},
+        FOR_CLUSTER | FOR_WHICH, .run = ctl_status},
     {0},
 };

@@ -54,6 +54,6 @@ static int ctl_cluster_traffic(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_traffic_verbs[] = {
     {"cluster traffic", NULL, "show each leading router's message counts since its start, and its backlog",
-        "wardpostctl cluster traffic", FOR_CLUSTER, ctl_cluster_traffic},
+        "wardpostctl cluster traffic", FOR_CLUSTER, .run = ctl_cluster_traffic, .console = true},
     {0},
 };

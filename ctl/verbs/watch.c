@@ -34,6 +34,7 @@ static int user_watch(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_watch_verbs[] = {
     {"user watch", "USER LIMIT", "raise an alarm when an integration is silent for so long; off ends that",
-        "wardpostctl user watch lab 10m", FOR_CLUSTER, user_watch},
+        "wardpostctl user watch lab 10m", FOR_CLUSTER, .run = user_watch,
+        .audit = {{"POST /v1/users/*/watch", "user watch"}}},
     {0},
 };

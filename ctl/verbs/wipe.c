@@ -116,6 +116,7 @@ static int ctl_device_wipe(const struct ctl_arguments *arguments)
 const struct ctl_verb ctl_wipe_verbs[] = {
     {"device wipe", "USER/DEVICE",
         "make a lost device's data permanently unreadable; a second administrator must run the same command",
-        "wardpostctl device wipe alice/phone", FOR_CLUSTER | FOR_PATIENCE | FOR_WIPE, ctl_device_wipe},
+        "wardpostctl device wipe alice/phone", FOR_CLUSTER | FOR_PATIENCE | FOR_WIPE, .run = ctl_device_wipe,
+        .console = true},
     {0},
 };
