@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/json.h"
 #include "ctl/csv/filler.h"
 #include "proto/address.h"
 #include "proto/alias.h"
@@ -88,9 +89,9 @@ static void alias_take(struct ctl_csv *csv, const char *alias, char *target, jso
     } else if (!before) {
         json_object_set_new(rows, canonical,
             json_pack("{s:s, s:s, s:I}", "alias", alias, "target", target, "line", (json_int_t)csv->line));
-    } else if (strcmp(json_string_value(json_object_get(before, "target")), target) != 0) {
+    } else if (!wp_json_is(before, "target", target)) {
         ctl_csv_problem(csv, "the alias \"%s\" is already on line %lld, with another target", alias,
-            (long long)json_integer_value(json_object_get(before, "line")));
+            (long long)wp_json_number(before, "line"));
     }
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json.h"
 #include "ctl/list.h"
 #include "proto/profile.h"
 
@@ -35,7 +36,7 @@ static void fields_print(const json_t *change)
     for (int cleared = 0; cleared <= 1; cleared++) {
         bool first = true;
         for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
-            const char *value = json_string_value(json_object_get(change, wp_profile_fields[i]));
+            const char *value = wp_json_string(change, wp_profile_fields[i]);
             if (!value || (value[0] == '\0') != cleared) {
                 continue;
             }
@@ -57,8 +58,7 @@ void ctl_import_user(struct ctl_import *import, const char *user, const json_t *
     json_t *change = json_pack("{s:s}", "user", user);
     for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
         json_t *value = json_object_get(fields, wp_profile_fields[i]);
-        const char *before = json_string_value(json_object_get(present, wp_profile_fields[i]));
-        if (value && strcmp(json_string_value(value), before ? before : "") != 0) {
+        if (value && strcmp(json_string_value(value), wp_json_text(present, wp_profile_fields[i])) != 0) {
             json_object_set(change, wp_profile_fields[i], value);
         }
     }

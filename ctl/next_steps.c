@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "base/json.h"
 #include "ctl/goal.h"
 
 #define COLUMNS 80U
@@ -29,15 +30,15 @@ struct advice {
 static unsigned condition_of(const json_t *node)
 {
     static const char *const words[] = {"up", "down", "emptied", "forming", "rebuilding"};
-    if (!node || ctl_text_is(node, "state", "removed")) {
+    if (!node || wp_json_is(node, "state", "removed")) {
         return 0;
     }
     for (unsigned i = 0; i < sizeof words / sizeof *words; i++) {
-        if (ctl_text_is(node, "condition", words[i])) {
+        if (wp_json_is(node, "condition", words[i])) {
             return 1U << i;
         }
     }
-    return json_is_true(json_object_get(node, "reachable")) ? UP : DOWN;
+    return wp_json_true(node, "reachable") ? UP : DOWN;
 }
 
 static unsigned condition_named(const json_t *view, const json_t *name)
@@ -293,12 +294,12 @@ static void joining_advise(struct advice *advice)
 static void serving_advise(struct advice *advice)
 {
     const json_t *view = advice->view;
-    json_int_t replication = json_integer_value(json_object_get(view, "replication"));
+    json_int_t replication = wp_json_number(view, "replication");
     json_int_t missing = replication - (json_int_t)count_in(view, ANY);
     start_advise(advice, "");
     if (ctl_no_gateway_connected(view)) {
         gateway_advise(advice);
-        if (json_integer_value(json_object_get(view, "epoch")) > 0) {
+        if (wp_json_number(view, "epoch") > 0) {
             gateway_restart_advise(advice);
         }
     } else if (has_alarm(view, "bridge-down")) {
@@ -330,7 +331,7 @@ static void serving_advise(struct advice *advice)
                 "for the others, on the administrator's machine:"));
         command_add(advice, "user invite --replace cards.html", "");
     }
-    if (json_is_true(json_object_get(view, "no_users"))) {
+    if (wp_json_true(view, "no_users")) {
         restore_advise(advice, "This cluster has no users yet. If it replaces one that was lost:");
     }
 }
@@ -344,7 +345,7 @@ json_t *ctl_next_steps(const json_t *view, const char *playground)
         start_advise(&advice, playground ? "" : "Ask another router too: the cluster may still be serving. ");
         restore_advise(
             &advice, "Only if every router has lost its data, start them empty and restore a backup:");
-    } else if (!is_member && json_integer_value(json_object_get(view, "roster_version")) == 0) {
+    } else if (!is_member && wp_json_number(view, "roster_version") == 0) {
         joining_advise(&advice);
     } else if (!is_member) {
         add_advise(
@@ -404,8 +405,7 @@ void ctl_next_steps_print(FILE *out, const json_t *steps)
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const json_t *step = json_array_get(steps, i);
         fputc('\n', out);
-        wrapped_print(out, json_string_value(json_object_get(step, "text")));
-        const char *command = json_string_value(json_object_get(step, "command"));
-        fprintf(out, "\n    %s\n", command ? command : "");
+        wrapped_print(out, wp_json_string(step, "text"));
+        fprintf(out, "\n    %s\n", wp_json_text(step, "command"));
     }
 }

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/error.h"
+#include "base/json.h"
 
 #define QUIET_ZONE 4 /* Modules around a QR code. */
 
@@ -74,11 +75,6 @@ static void code_write(FILE *out, const QRcode *code)
     (void)fputs("\"/></svg>\n", out);
 }
 
-static const char *text_of(const json_t *person, const char *member)
-{
-    return json_string_value(json_object_get(person, member));
-}
-
 int ctl_sheet_card(FILE *out, const json_t *person, const char *link, const char *web, uint64_t expires_ms)
 {
     QRcode *code = QRcode_encodeString8bit(web ? web : link, 0, QR_ECLEVEL_M);
@@ -89,19 +85,19 @@ int ctl_sheet_card(FILE *out, const json_t *person, const char *link, const char
     struct tm parts;
     time_t seconds = (time_t)(expires_ms / 1000);
     (void)strftime(until, sizeof until, "%Y-%m-%d %H:%M %Z", localtime_r(&seconds, &parts));
-    const char *name = text_of(person, "name");
+    const char *name = wp_json_string(person, "name");
     (void)fputs("<section>", out);
     code_write(out, code);
     QRcode_free(code);
-    text_write(out, "<div><h2><bdi>", name ? name : text_of(person, "user"), "</bdi></h2>\n<p>");
-    text_write(out, "<bdi>", text_of(person, "title"), "</bdi> · ");
-    text_write(out, "<bdi>", text_of(person, "department"), "</bdi> · ");
-    text_write(out, "username ", text_of(person, "user"), "</p>\n<p>");
+    text_write(out, "<div><h2><bdi>", name ? name : wp_json_string(person, "user"), "</bdi></h2>\n<p>");
+    text_write(out, "<bdi>", wp_json_string(person, "title"), "</bdi> · ");
+    text_write(out, "<bdi>", wp_json_string(person, "department"), "</bdi> · ");
+    text_write(out, "username ", wp_json_string(person, "user"), "</p>\n<p>");
     (void)fputs(web ? "To set up Wardpost, scan this code with your phone's camera and open the link."
                     : "To set up Wardpost, run <b>wardpost enrol</b> with the link below.",
         out);
     text_write(out, " It works once, until <b>", until, "</b>.</p>\n");
-    text_write(out, "<p>It replaces your device <b>", text_of(person, "replaces"),
+    text_write(out, "<p>It replaces your device <b>", wp_json_string(person, "replaces"),
         "</b>, which then stops working.</p>\n");
     (void)fputs(
         "<p>Keep this card to yourself. If the link has already been used, tell your help desk.</p>\n", out);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/json.h"
 #include "ctl/csv/filler.h"
 #include "ctl/names.h"
 #include "ctl/ring/target.h"
@@ -92,7 +93,7 @@ static bool user_check(struct ctl_csv *csv, char *user, const char *name)
 static void field_take(struct ctl_csv *csv, json_t *person, enum wp_profile_field field, const char *cell)
 {
     const char *member = wp_profile_fields[field];
-    const char *before = json_string_value(json_object_get(person, member));
+    const char *before = wp_json_string(person, member);
     bool phone = field == WP_PROFILE_PHONE;
     cell += phone && cell[0] == '\''; /* This keeps a spreadsheet from taking it for a number. */
     const char *problem = wp_profile_field_problem(field, cell);
@@ -107,8 +108,7 @@ static void field_take(struct ctl_csv *csv, json_t *person, enum wp_profile_fiel
         ctl_csv_problem(csv, "the %s %s", member, problem);
     } else if (differs) {
         ctl_csv_problem(csv, "user \"%s\" is already on line %lld, with another %s",
-            json_string_value(json_object_get(person, "user")),
-            (long long)json_integer_value(json_object_get(person, "line")), member);
+            wp_json_string(person, "user"), (long long)wp_json_number(person, "line"), member);
     } else if (!before) {
         json_object_set_new(person, member, json_string(cell));
         if (placeholder_of(csv, cell)) {
@@ -161,7 +161,7 @@ static void team_phone_take(struct ctl_csv *csv, json_t *person, json_t *teams, 
 static void ring_take(struct ctl_csv *csv, json_t *person, Wp__RingChannel channel, const char *cell)
 {
     const char *word = wp_ring_channel_word(channel);
-    const char *before = json_string_value(json_object_get(person, word));
+    const char *before = wp_json_string(person, word);
     char target[WP_RING_TARGET_SIZE];
     const char *problem = ctl_ring_target_read(channel, cell, target);
     if (placeholder_of(csv, cell)) {

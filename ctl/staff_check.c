@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "ctl/goal.h"
 #include "ctl/names.h"
 
@@ -13,11 +14,6 @@ struct numbers {
     json_t *users; /* The cluster's active users whose name is a number, by its value. */
     size_t width;  /* The length of the longest name that begins with a zero, also in the file. */
 };
-
-static const char *text_of(const json_t *object, const char *member)
-{
-    return json_string_value(json_object_get(object, member));
-}
 
 /* Returns whether `user` is a whole number, and writes it without leading zeros. */
 static bool value_of(const char *user, char ret_value[WP_NAME_SIZE_MAX + 1])
@@ -31,14 +27,14 @@ static bool value_of(const char *user, char ret_value[WP_NAME_SIZE_MAX + 1])
 static void number_note(struct numbers *numbers, json_t *row, bool of_cluster)
 {
     char value[WP_NAME_SIZE_MAX + 1];
-    const char *user = text_of(row, "user");
+    const char *user = wp_json_string(row, "user");
     if (!value_of(user, value)) {
         return;
     }
     if (user[0] == '0' && strlen(user) > numbers->width) {
         numbers->width = strlen(user);
     }
-    if (of_cluster && !ctl_text_is(row, "state", "deactivated")) {
+    if (of_cluster && !wp_json_is(row, "state", "deactivated")) {
         json_object_set(numbers->users, value, row);
     }
 }
@@ -46,20 +42,21 @@ static void number_note(struct numbers *numbers, json_t *row, bool of_cluster)
 static void number_check(struct ctl_csv *csv, const struct numbers *numbers, const json_t *person)
 {
     char value[WP_NAME_SIZE_MAX + 1];
-    const char *user = text_of(person, "user");
+    const char *user = wp_json_string(person, "user");
     if (!value_of(user, value)) {
         return;
     }
     const json_t *twin = json_object_get(numbers->users, value);
-    const char *name = text_of(person, "name");
-    if (twin && (!name || !text_of(twin, "name") || ctl_names_agree(name, text_of(twin, "name")))) {
+    const char *name = wp_json_string(person, "name");
+    if (twin &&
+        (!name || !wp_json_string(twin, "name") || ctl_names_agree(name, wp_json_string(twin, "name")))) {
         ctl_csv_problem(csv,
             "\"%s\" would duplicate the user \"%s\"; format the column as text to keep leading zeros, or use "
             "--literal if they are two people",
-            user, text_of(twin, "user"));
+            user, wp_json_string(twin, "user"));
     } else if (twin) {
         ctl_csv_warning(csv, "adding \"%s\" beside the user \"%s\"; check that they are two people", user,
-            text_of(twin, "user"));
+            wp_json_string(twin, "user"));
     } else if (strlen(user) < numbers->width || strchr(user, '.')) {
         ctl_csv_warning(
             csv, "the number \"%s\" may have lost leading zeros; format the column as text", user);
@@ -68,8 +65,8 @@ static void number_check(struct ctl_csv *csv, const struct numbers *numbers, con
 
 static void phone_check(struct ctl_csv *csv, json_t *person, const json_t *present)
 {
-    const char *phone = text_of(person, "phone");
-    const char *before = text_of(present, "phone");
+    const char *phone = wp_json_string(person, "phone");
+    const char *before = wp_json_string(present, "phone");
     if (phone && before && strspn(before, "+0") > 0 && strcmp(phone, before + strspn(before, "+0")) == 0) {
         ctl_csv_warning(csv, "keeping the phone %s, which has lost its first digits here", before);
         json_object_del(person, "phone");
@@ -131,12 +128,12 @@ static void team_phones_check(
     const json_t *rows = json_object_get(person, "team_phones");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
-        json_t *meant = json_object_get(resolved, text_of(row, "team"));
+        json_t *meant = json_object_get(resolved, wp_json_string(row, "team"));
         if (meant && json_object_get(json_object_get(person, "teams"), json_string_value(meant))) {
             json_object_set(row, "team", meant);
         }
-        const char *team = text_of(row, "team");
-        csv->line = (unsigned)json_integer_value(json_object_get(row, "line"));
+        const char *team = wp_json_string(row, "team");
+        csv->line = (unsigned)wp_json_number(row, "line");
         if (!csv->literal) {
             phone_check(csv, row, json_object_get(teams, team));
         }
@@ -163,7 +160,7 @@ static void teams_resolve(struct ctl_csv *csv, json_t *person, json_t *known, js
         if (json_is_string(text) && !json_object_get(resolved, team)) {
             json_object_set_new(resolved, team, team_resolve(csv, known, team, json_string_value(text)));
         }
-        json_object_set_new(teams, json_is_string(text) ? text_of(resolved, team) : team, json_true());
+        json_object_set_new(teams, json_is_string(text) ? wp_json_string(resolved, team) : team, json_true());
     }
     json_object_set_new(person, "teams", teams);
 }
@@ -194,8 +191,8 @@ void ctl_staff_check(struct ctl_csv *csv, json_t *people, json_t *users, json_t 
     }
     json_array_foreach(people, i, person)
     {
-        const json_t *present = json_object_get(users, text_of(person, "user"));
-        csv->line = (unsigned)json_integer_value(json_object_get(person, "line"));
+        const json_t *present = json_object_get(users, wp_json_string(person, "user"));
+        csv->line = (unsigned)wp_json_number(person, "line");
         if (!csv->literal && present) {
             phone_check(csv, person, present);
         } else if (!csv->literal) {

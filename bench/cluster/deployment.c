@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "ctl/pki/authority.h"
 #include "ctl/pki/way.h"
 
@@ -69,12 +70,12 @@ static int authority_read(struct wp_deployment *deployment, const char *dir)
 
 static int status_parse(struct wp_deployment *deployment, const json_t *status)
 {
-    const char *id = json_string_value(json_object_get(status, "cluster_id"));
+    const char *id = wp_json_string(status, "cluster_id");
     if (!id || strcmp(id, deployment->cluster_id) != 0) {
         return wp_deployment_fail(deployment, WP_E_CONFIG, "the CA in \"%s\" belongs to another cluster",
             deployment->site.authority_dir);
     }
-    if (json_integer_value(json_object_get(status, "feature_level")) < 2) {
+    if (wp_json_number(status, "feature_level") < 2) {
         return wp_deployment_fail(deployment, WP_E_FEATURE_LEVEL,
             "a cluster at feature level 1 cannot deactivate users; run wardpostctl cluster upgrade first");
     }
@@ -82,11 +83,11 @@ static int status_parse(struct wp_deployment *deployment, const json_t *status)
     size_t i;
     json_array_foreach(json_object_get(status, "nodes"), i, row)
     {
-        deployment->routers += json_is_true(json_object_get(row, "reachable"));
+        deployment->routers += wp_json_true(row, "reachable");
     }
     json_array_foreach(json_object_get(status, "shards"), i, row)
     {
-        deployment->shards += json_integer_value(json_object_get(row, "shard")) > 0;
+        deployment->shards += wp_json_number(row, "shard") > 0;
     }
     return WP_OK;
 }

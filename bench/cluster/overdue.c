@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "bench/enrolment.h"
 #include "proto/cover.h"
 
@@ -15,12 +16,6 @@
 #define PAUSE_MS 500u
 #define PENDING 1 /* Like an error, but another round may succeed. */
 
-static const char *member_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text ? text : "";
-}
-
 int wp_overdue_policies_check(struct wp_deployment *deployment)
 {
     json_t *answer = NULL, *row;
@@ -28,8 +23,7 @@ int wp_overdue_policies_check(struct wp_deployment *deployment)
     int error = wp_deployment_call(deployment, NULL, &answer, "GET", "/v1/policies");
     json_array_foreach(json_object_get(answer, "policies"), i, row)
     {
-        if (strcmp(member_of(row, "policy"), "trace_lanes") == 0 &&
-            strcmp(member_of(row, "value"), "off") == 0) {
+        if (wp_json_is(row, "policy", "trace_lanes") && wp_json_is(row, "value", "off")) {
             error = wp_deployment_fail(deployment, WP_E_CONFIG,
                 "this scenario sends STAT messages, which cannot be cleaned up while the policy trace_lanes "
                 "is off");
@@ -90,7 +84,7 @@ int wp_overdue_covers_set(struct wp_deployment *deployment)
 static int traces_search(struct wp_deployment *deployment, json_t *query, json_t **ret_answer)
 {
     int error = wp_deployment_call(deployment, query, ret_answer, "POST", "/v1/messages");
-    if (!error && json_array_size(json_object_get(*ret_answer, "missing_shards")) > 0) {
+    if (!error && wp_json_count(*ret_answer, "missing_shards") > 0) {
         error = wp_deployment_fail(
             deployment, PENDING, "some shards do not answer; see wardpostctl cluster status");
     }
@@ -106,7 +100,7 @@ static int user_assign(struct wp_deployment *deployment, json_t *open, const cha
     if (!json_object_get(open, user)) {
         json_t *answer = NULL;
         int error = wp_deployment_call(deployment, NULL, &answer, "GET", "/v1/users/%s/devices", user);
-        bool active = strcmp(member_of(answer, "state"), "active") == 0;
+        bool active = wp_json_is(answer, "state", "active");
         json_decref(answer);
         if (!active) {
             return error ? error : WP_E_NOT_FOUND;
@@ -121,12 +115,12 @@ static int member_assign(struct wp_deployment *deployment, json_t *open, json_t 
 {
     json_t *answer = NULL, *step;
     size_t i;
-    int error = traces_search(deployment, json_pack("{s:s}", "id", member_of(message, "id")), &answer);
+    int error = traces_search(deployment, json_pack("{s:s}", "id", wp_json_text(message, "id")), &answer);
     error = error ? error : WP_E_NOT_FOUND;
     json_array_foreach(json_object_get(answer, "steps"), i, step)
     {
-        if (error == WP_E_NOT_FOUND && strcmp(member_of(step, "step"), "accepted") == 0) {
-            error = user_assign(deployment, open, member_of(step, "name"), message);
+        if (error == WP_E_NOT_FOUND && wp_json_is(step, "step", "accepted")) {
+            error = user_assign(deployment, open, wp_json_text(step, "name"), message);
         }
     }
     json_decref(answer);
@@ -135,11 +129,11 @@ static int member_assign(struct wp_deployment *deployment, json_t *open, json_t 
 
 static int message_assign(struct wp_deployment *deployment, json_t *open, json_t *message)
 {
-    const struct wp_address to = wp_address_parse(member_of(message, "to"));
-    if (!wp_manifest_owns(&deployment->manifest, member_of(message, "sender"))) {
+    const struct wp_address to = wp_address_parse(wp_json_text(message, "to"));
+    if (!wp_manifest_owns(&deployment->manifest, wp_json_text(message, "sender"))) {
         if (wp_manifest_owns(&deployment->manifest, to.name)) {
             fprintf(stderr, "wardpost-bench: warning: tell %s that nobody reads their STAT message to %s\n",
-                member_of(message, "sender"), member_of(message, "to"));
+                wp_json_text(message, "sender"), wp_json_text(message, "to"));
         }
         return WP_OK;
     }
@@ -147,7 +141,7 @@ static int message_assign(struct wp_deployment *deployment, json_t *open, json_t
                                            : user_assign(deployment, open, to.name, message);
     if (error == WP_E_NOT_FOUND) {
         fprintf(stderr, "wardpost-bench: warning: no active recipient can acknowledge the STAT message %s\n",
-            member_of(message, "id"));
+            wp_json_text(message, "id"));
         return WP_OK;
     }
     return error;
@@ -169,8 +163,8 @@ static int open_find(struct wp_deployment *deployment, json_t *open)
         {
             error = error ? error : message_assign(deployment, open, message);
         }
-        json_int_t oldest_ms = json_integer_value(json_object_get(json_array_get(messages, 0), "time_ms"));
-        until_ms = json_is_true(json_object_get(answer, "more")) ? oldest_ms - (oldest_ms == until_ms) : 0;
+        json_int_t oldest_ms = wp_json_number(json_array_get(messages, 0), "time_ms");
+        until_ms = wp_json_true(answer, "more") ? oldest_ms - (oldest_ms == until_ms) : 0;
         json_decref(answer);
     }
     return error;
@@ -180,7 +174,7 @@ static int acknowledgement_ask(
     const void *context, const char *user, uint32_t step, struct wp_connection *connection)
 {
     const json_t *message = json_array_get(json_object_get(context, user), step);
-    const char *text = member_of(message, "id");
+    const char *text = wp_json_text(message, "id");
     uint8_t id[WP_UUID_SIZE], packed[WP_UUID_SIZE + WP_NAME_SIZE_MAX + 16];
     if (!message) {
         return WP_E_NOT_FOUND;
@@ -190,7 +184,7 @@ static int acknowledgement_ask(
     }
     Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
     ask.id = wp_lend_bytes(id, sizeof id);
-    ask.sender = wp_lend_text(member_of(message, "sender"));
+    ask.sender = wp_lend_text(wp_json_text(message, "sender"));
     ask.opened = true; /* This device is new, and its acknowledgement of a notice would end nothing. */
     return wp_connection_ask(
         connection, "acknowledge", step + 1, wp_slice(packed, wp__acknowledge_ask__pack(&ask, packed)));

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/json.h"
 
 #define KEY_SIZE ((WP_BRIDGE_KEY_TEXT_SIZE - 1) / 2)
 
@@ -194,8 +195,7 @@ struct wp_bridge_outcome wp_bridge_wire_outcome(
     if (!outcome.reply) {
         return wp_bridge_failure(WP_E_UNAVAILABLE, "the gateway's reply is unreadable");
     }
-    const char *to = json_string_value(json_object_get(outcome.reply, "to"));
-    snprintf(outcome.to, sizeof outcome.to, "%s", to ? to : "");
-    outcome.fallback = json_is_true(json_object_get(outcome.reply, "fallback"));
+    snprintf(outcome.to, sizeof outcome.to, "%s", wp_json_text(outcome.reply, "to"));
+    outcome.fallback = wp_json_true(outcome.reply, "fallback");
     return outcome;
 }

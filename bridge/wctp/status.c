@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "base/assert.h"
+#include "base/json.h"
 #include "bridge/core/page.h"
 
 #define FORMAT "{s:i, s:i, s:s, s:s, s:s, s:[s,s,s,s]}"
@@ -53,16 +54,10 @@ int wp_wctp_reference_pack(const struct wp_wctp_reference *reference, struct wp_
     return error;
 }
 
-static const char *member(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-    return text ? text : "";
-}
-
 /* Returns what owns the strings. A page that came by another protocol gets a reference without wishes. */
 static json_t *reference_unpack(const json_t *page, struct wp_wctp_reference *ret_reference)
 {
-    json_t *value = json_loads(member(page, "context"), 0, NULL);
+    json_t *value = json_loads(wp_json_text(page, "context"), 0, NULL);
     struct wp_wctp_reference read;
     bool valid = json_unpack(value, FORMAT, "wctp", &read.version, "wishes", &read.wishes, "id",
                      &read.message_id, "accept", &read.accept, "reject", &read.reject, "echo",
@@ -80,11 +75,11 @@ static const char *reply_of(const struct status_row *row, const struct wp_wctp_r
 /* NULL if the event is not to be reported. */
 static const struct status_row *row_find(const json_t *event, const struct wp_wctp_reference *reference)
 {
-    if (json_is_true(json_object_get(event, "partial"))) {
+    if (wp_json_true(event, "partial")) {
         return NULL;
     }
     for (const struct status_row *row = rows; row < rows + sizeof rows / sizeof rows[0]; row++) {
-        if (strcmp(row->state, member(event, "state")) == 0) {
+        if (strcmp(row->state, wp_json_text(event, "state")) == 0) {
             const char *reply = reply_of(row, reference);
             return (reference->wishes & row->wish) == row->wish && (!reply || reply[0]) ? row : NULL;
         }
@@ -95,7 +90,7 @@ static const struct status_row *row_find(const json_t *event, const struct wp_wc
 static void times_write(
     struct wp_wctp_writer *writer, const json_t *event, const struct wp_wctp_reference *reference)
 {
-    time_t seconds = json_integer_value(json_object_get(event, "time")) / 1000;
+    time_t seconds = wp_json_number(event, "time") / 1000;
     struct tm parts;
     char text[32];
     if (gmtime_r(&seconds, &parts) && strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &parts) > 0) {
@@ -108,14 +103,14 @@ static void times_write(
 static void header_write(struct wp_wctp_writer *writer, bool client, const json_t *page, const json_t *event,
     const struct wp_wctp_reference *reference)
 {
-    const char *recipient = reference->recipient_id[0] ? reference->recipient_id : member(page, "to");
+    const char *recipient = reference->recipient_id[0] ? reference->recipient_id : wp_json_text(page, "to");
     wp_wctp_open(writer, client ? "wctp-ClientResponseHeader" : "wctp-ResponseHeader");
     wp_wctp_attribute(writer, "responseToMessageID", client ? "" : reference->message_id);
     times_write(writer, event, reference);
     wp_wctp_attribute(writer, "onBehalfOfRecipientID", client ? "" : recipient);
     wp_wctp_open(writer, "wctp-Originator");
     wp_wctp_attribute(writer, "senderID", recipient);
-    wp_wctp_attribute(writer, "miscInfo", member(event, "name"));
+    wp_wctp_attribute(writer, "miscInfo", wp_json_text(event, "name"));
     wp_wctp_close(writer);
     if (!client) {
         wp_wctp_open(writer, "wctp-MessageControl");

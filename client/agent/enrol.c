@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "client/agent/agent.h"
 #include "client/agent/host.h"
 #include "client/device/identity.h"
@@ -69,8 +70,7 @@ static void event_hear(void *context, uint64_t program, json_t *line)
 {
     (void)context;
     (void)program;
-    const char *event = json_string_value(json_object_get(line, "event"));
-    if (event && strcmp(event, "retrying") == 0) {
+    if (wp_json_is(line, "event", "retrying")) {
         fprintf(stderr, "wardpost: cannot reach the server; retrying for up to 30 seconds\n");
     }
 }
@@ -102,9 +102,9 @@ static int enrol_ask(
     if (error) {
         return error;
     }
-    const char *user = json_string_value(json_object_get(reply, "user"));
-    const char *device = json_string_value(json_object_get(reply, "device"));
-    if (json_is_true(json_object_get(reply, "pin_required")) && !(wanted->pin && wanted->pin[0])) {
+    const char *user = wp_json_string(reply, "user");
+    const char *device = wp_json_string(reply, "device");
+    if (wp_json_true(reply, "pin_required") && !(wanted->pin && wanted->pin[0])) {
         error = WP_E_PIN_REQUIRED;
         snprintf(text, text_size, "this device is registered as %s/%s, but %s" WP_PIN_ADVICE, user, device,
             wp_error_text(error));

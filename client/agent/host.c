@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "client/agent/server.h"
 
 struct wp_hash_job { /* From sodium_malloc. */
@@ -205,8 +206,8 @@ int wp_agent_host_ask(
     }
     json_t *reply = host->reply;
     host->reply = NULL;
-    const char *slug = json_string_value(json_object_get(reply, "error"));
-    const char *message = json_string_value(json_object_get(reply, "message"));
+    const char *slug = wp_json_string(reply, "error");
+    const char *message = wp_json_string(reply, "message");
     int error = reply ? WP_OK : WP_E_CLOSED;
     if (slug) {
         error = wp_error_find(slug, strlen(slug));

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "client/cli/label.h"
 
 json_t *wp_send_request(const char *chat, json_t *text, const char *lane, const json_t *pagers)
@@ -35,8 +36,7 @@ bool wp_compose_possible(const struct wp_chat *chat)
         return strcmp(chat->place.name, "@" WP_SERVICE_NAME) != 0;
     }
     /* Keys that are typed while the page loads, or while somebody finishes it, are not lost. */
-    return !chat->page || chat->edit.size > 0 ||
-           (json_array_size(json_object_get(chat->page, "to")) > 0 && !needs_sequel(chat));
+    return !chat->page || chat->edit.size > 0 || (wp_json_count(chat->page, "to") > 0 && !needs_sequel(chat));
 }
 
 static void names_append(char text[WP_LINE_SIZE], const char *lead, const json_t *peers)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/json.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
 #include "client/cli/text.h"
@@ -16,7 +17,7 @@
 static void search_ask(struct wp_chat *chat)
 {
     for (size_t i = json_array_size(chat->requests); i > 0; i--) {
-        if (strcmp(wp_json_text(json_array_get(chat->requests, i - 1), "do"), "directory") == 0) {
+        if (wp_json_is(json_array_get(chat->requests, i - 1), "do", "directory")) {
             json_array_remove(chat->requests, i - 1); /* The text has changed since. */
         }
     }
@@ -120,7 +121,7 @@ void wp_chat_new_key(struct wp_chat *chat, uint32_t key)
 void wp_chat_new_found(struct wp_chat *chat, const json_t *request, const json_t *answer)
 {
     const char *typed = chat->edit.text;
-    if (chat->mode != WP_CHAT_NAME || strcmp(wp_json_text(request, "text"), typed) != 0) {
+    if (chat->mode != WP_CHAT_NAME || !wp_json_is(request, "text", typed)) {
         return;
     }
     json_decref(chat->matches);

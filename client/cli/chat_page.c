@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "client/cli/chat_new.h"
 
 #define PAUSE_MS 700U /* Longer than the delay before a held key repeats. */
@@ -132,8 +133,7 @@ static struct offer offer_of(const struct wp_chat *chat, enum action action)
     bool mine = wp_json_true(page, "mine"), takes = wp_show_offers(page, "take");
     bool changed = wp_json_is(work, "alert", "changed"), calls = wp_json_is(work, "alert", "call");
     bool finishes = wp_show_offers(page, "finish");
-    bool has_sequel =
-        wp_json_true(work, "finished") && json_array_size(json_object_get(chat->page, "to")) > 0;
+    bool has_sequel = wp_json_true(work, "finished") && wp_json_count(chat->page, "to") > 0;
     const struct offer offers[ACTION_COUNT] = {
         [TAKE] = {WP_KEY_TAKE, takes, "Ctrl-G take"},
         [CANT] = {WP_KEY_CANT, wp_show_offers(page, "cant"), "Ctrl-R can't"},

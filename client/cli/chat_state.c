@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
+
 #define BATCH_COUNT 60 /* Messages that are asked for at a time. */
 #define FAR_COUNT 1000 /* Likewise on the way to one that was found, or to the first new one. */
 
@@ -216,7 +218,7 @@ const json_t *wp_chat_open_row(const struct wp_chat *chat)
     size_t i;
     json_array_foreach(json_object_get(chat->overview, "chats"), i, row)
     {
-        if (strcmp(wp_json_text(row, "chat"), chat->place.name) == 0) {
+        if (wp_json_is(row, "chat", chat->place.name)) {
             return row;
         }
     }

@@ -8,27 +8,6 @@
 
 #include "client/cli/text.h"
 
-const char *wp_json_text(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-    return text ? text : "";
-}
-
-json_int_t wp_json_number(const json_t *object, const char *name)
-{
-    return json_integer_value(json_object_get(object, name));
-}
-
-bool wp_json_true(const json_t *object, const char *name)
-{
-    return json_is_true(json_object_get(object, name));
-}
-
-bool wp_json_is(const json_t *object, const char *name, const char *text)
-{
-    return strcmp(wp_json_text(object, name), text) == 0;
-}
-
 void wp_show_append(char *text, size_t text_size, const char *format, ...)
 {
     size_t used = strlen(text);

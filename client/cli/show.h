@@ -9,14 +9,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/json.h"
+
 #define WP_STATUS_SIZE 400U
 #define WP_TIME_SIZE 32U
-
-/* A member as text; "" when it is none. */
-const char *wp_json_text(const json_t *object, const char *name);
-json_int_t wp_json_number(const json_t *object, const char *name);
-bool wp_json_true(const json_t *object, const char *name);
-bool wp_json_is(const json_t *object, const char *name, const char *text);
 
 /* Adds to the string in `text`, which has room for `text_size` bytes. What does not fit is cut off. */
 __attribute__((format(printf, 3, 4))) void wp_show_append(char *text, size_t text_size, const char *format, ...);

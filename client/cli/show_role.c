@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/json.h"
 #include "client/cli/show.h"
 #include "client/cli/text.h"
 
@@ -40,7 +41,7 @@ void wp_show_obstacle(const json_t *person, char ret_text[WP_ROLE_TEXT_SIZE])
     const char *duty = wp_json_true(person, "off_duty") ? "is off duty" : "";
     const char *clause = "";
     for (size_t i = 0; i < sizeof clauses / sizeof clauses[0]; i++) {
-        if (strcmp(wp_json_text(person, "warning"), clauses[i][0]) == 0) {
+        if (wp_json_is(person, "warning", clauses[i][0])) {
             clause = clauses[i][1];
         }
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/json.h"
 #include "client/cli/home.h"
 #include "client/cli/show.h"
 
@@ -50,7 +51,7 @@ static int recent_list(const struct wp_command *command, struct wp_talk *talk)
 static bool is_unconfirmed(const json_t *message)
 {
     const json_t *recalled = json_object_get(message, "recalled");
-    return strcmp(wp_json_text(recalled, "outcome"), "unconfirmed") == 0 ||
+    return wp_json_is(recalled, "outcome", "unconfirmed") ||
            wp_json_number(json_object_get(recalled, "counts"), "unconfirmed") > 0;
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/json.h"
 #include "ctl/access.h"
 #include "ctl/backup/destination.h"
 #include "ctl/backup/predecessor.h"
@@ -64,7 +65,7 @@ static int begin(struct backup_run *run)
         return ctl_fail(ctl_exit_of(error), "%s", run->access->text);
     }
     uint8_t manifest[WP_BACKUP_MANIFEST_SIZE];
-    run->ticket = json_string_value(json_object_get(run->begun, "ticket"));
+    run->ticket = wp_json_string(run->begun, "ticket");
     if (!run->ticket || strlen(run->ticket) < 2 * sizeof manifest ||
         sodium_hex2bin(manifest, sizeof manifest, run->ticket, 2 * sizeof manifest, NULL, NULL, NULL)) {
         return ctl_fail(CTL_UNAVAILABLE, "the router's response has no valid ticket");

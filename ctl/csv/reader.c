@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "ctl/command.h"
 #include "ctl/csv/filler.h"
 #include "ctl/csv/records.h"
@@ -76,7 +77,7 @@ void ctl_csv_warning(struct ctl_csv *csv, const char *format, ...)
     va_list values;
     va_start(values, format);
     csv->kinds = csv->kinds ? csv->kinds : json_object();
-    json_int_t count = json_integer_value(json_object_get(csv->kinds, format));
+    json_int_t count = wp_json_number(csv->kinds, format);
     if (count < CTL_CSV_REMARKS_MAX) {
         json_object_set_new(csv->kinds, format, json_integer(count + 1));
         remark(&csv->warnings, csv->line, format, values);
@@ -249,7 +250,7 @@ static void header_check(struct reader *reader)
 
 static json_int_t sampled(const struct reader *reader, unsigned place, const char *value)
 {
-    return json_integer_value(json_object_get(reader->samples[place], value));
+    return wp_json_number(reader->samples[place], value);
 }
 
 static void sample_take(struct reader *reader, const char *end)

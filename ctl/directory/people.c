@@ -10,12 +10,13 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json.h"
 #include "ctl/goal.h"
 #include "ctl/names.h"
 
 static bool is_deactivated(const json_t *user)
 {
-    return ctl_text_is(user, "state", "deactivated");
+    return wp_json_is(user, "state", "deactivated");
 }
 
 static void order(
@@ -29,9 +30,9 @@ static void order(
 
 static void leaver_plan(struct ctl_plan *plan, json_t *user, uint64_t now_ms)
 {
-    const char *name = ctl_plan_text(user, "user");
-    const char *key = ctl_plan_text(user, "directory_key");
-    uint64_t left_ms = (uint64_t)json_integer_value(json_object_get(user, "left_ms"));
+    const char *name = wp_json_string(user, "user");
+    const char *key = wp_json_string(user, "directory_key");
+    uint64_t left_ms = (uint64_t)wp_json_number(user, "left_ms");
     if (!ctl_user_left(user)) {
         order(plan, plan->suspend, name, key, is_deactivated(user) ? NULL : "lock");
         json_object_set_new(user, "left_ms", json_integer((json_int_t)now_ms));
@@ -46,8 +47,8 @@ static void leaver_plan(struct ctl_plan *plan, json_t *user, uint64_t now_ms)
  * caused the lock now agrees, and that may have been any. A single server must show another cause. */
 static bool is_newer(const struct ctl_plan *plan, const json_t *user, const json_t *person)
 {
-    const char *name = ctl_plan_text(user, "user");
-    json_int_t left_s = json_integer_value(json_object_get(user, "left_ms")) / 1000;
+    const char *name = wp_json_string(user, "user");
+    json_int_t left_s = wp_json_number(user, "left_ms") / 1000;
     if (json_object_get(plan->outdated, name)) {
         return false;
     }
@@ -69,7 +70,7 @@ static bool return_check(struct ctl_plan *plan, const json_t *user, const json_t
     ctl_plan_problem(plan,
         "%s stays %s: the account is enabled, but the server may be out of date. If the person is back, sync "
         "once with --unlock",
-        ctl_plan_text(user, "user"), is_deactivated(user) ? "deactivated" : "locked");
+        wp_json_string(user, "user"), is_deactivated(user) ? "deactivated" : "locked");
     return false;
 }
 
@@ -77,14 +78,14 @@ static bool return_check(struct ctl_plan *plan, const json_t *user, const json_t
 static void person_place(struct ctl_plan *plan, const char *key, const json_t *user)
 {
     const json_t *person = json_object_get(plan->snapshot.people, key);
-    const char *name = ctl_plan_text(user, "user");
-    const char *twin = ctl_plan_text(plan->placed, key);
+    const char *name = wp_json_string(user, "user");
+    const char *twin = wp_json_string(plan->placed, key);
     WP_ASSERT(ctl_person_enabled(person));
     if (is_deactivated(user)) {
         ctl_fail(CTL_OK, "%s is enabled in the directory, but was deactivated by hand and stays so", name);
     } else if (twin) {
-        ctl_plan_problem(
-            plan, "%s and %s are both linked to %s; deactivate one", twin, name, ctl_plan_text(person, "dn"));
+        ctl_plan_problem(plan, "%s and %s are both linked to %s; deactivate one", twin, name,
+            wp_json_string(person, "dn"));
     } else {
         json_object_set_new(plan->placed, key, json_string(name));
         ctl_import_user(&plan->import, name, person, false);
@@ -94,8 +95,8 @@ static void person_place(struct ctl_plan *plan, const char *key, const json_t *u
 /* Adds the user's key to `known`, unless the user's name is free now. */
 static void linked_plan(struct ctl_plan *plan, json_t *user, uint64_t now_ms, json_t *known)
 {
-    const char *name = ctl_plan_text(user, "user");
-    const char *key = ctl_plan_text(user, "directory_key");
+    const char *name = wp_json_string(user, "user");
+    const char *key = wp_json_string(user, "directory_key");
     const json_t *person = json_object_get(plan->snapshot.people, key);
     plan->followed += !is_deactivated(user) && !ctl_user_left(user);
     if (!ctl_person_enabled(person)) {
@@ -113,8 +114,8 @@ static void linked_plan(struct ctl_plan *plan, json_t *user, uint64_t now_ms, js
         order(plan, plan->resume, name, key, "unlock");
         json_object_del(user, "left_ms");
     }
-    if (plan->import.verbose && !ctl_text_is(person, "user", name)) {
-        printf("user %s is %s in the directory\n", name, ctl_plan_text(person, "user"));
+    if (plan->import.verbose && !wp_json_is(person, "user", name)) {
+        printf("user %s is %s in the directory\n", name, wp_json_string(person, "user"));
     }
     person_place(plan, key, user);
 }
@@ -122,11 +123,11 @@ static void linked_plan(struct ctl_plan *plan, json_t *user, uint64_t now_ms, js
 /* An old account may have the name of a locum who was added by hand, so this needs --adopt. */
 static void disabled_plan(struct ctl_plan *plan, const char *key, const json_t *person, json_t *user)
 {
-    const char *name = ctl_plan_text(user, "user");
-    const char *shown = ctl_plan_text(user, "name");
-    if (!user || is_deactivated(user) || ctl_plan_text(user, "directory_key") ||
-        json_is_true(json_object_get(user, "integration")) || json_object_get(plan->links, name) ||
-        (shown && !ctl_names_agree(shown, ctl_plan_text(person, "name")))) {
+    const char *name = wp_json_string(user, "user");
+    const char *shown = wp_json_string(user, "name");
+    if (!user || is_deactivated(user) || wp_json_string(user, "directory_key") ||
+        wp_json_true(user, "integration") || json_object_get(plan->links, name) ||
+        (shown && !ctl_names_agree(shown, wp_json_string(person, "name")))) {
         return;
     }
     if (!plan->adopt) {
@@ -144,14 +145,14 @@ static void disabled_plan(struct ctl_plan *plan, const char *key, const json_t *
 /* Why the account cannot have the user of its name; NULL if it can. */
 static const char *obstacle_of(const struct ctl_plan *plan, const json_t *person, const json_t *user)
 {
-    bool agree = ctl_names_agree(ctl_plan_text(user, "name"), ctl_plan_text(person, "name"));
-    if (json_is_true(json_object_get(user, "integration"))) {
+    bool agree = ctl_names_agree(wp_json_string(user, "name"), wp_json_string(person, "name"));
+    if (wp_json_true(user, "integration")) {
         return "is an integration";
     }
     if (ctl_user_left(user)) {
         return "is a leaver; if it is another person, deactivate it to free the name";
     }
-    if (ctl_plan_text(user, "directory_key")) {
+    if (wp_json_string(user, "directory_key")) {
         return "is linked to another account";
     }
     if (is_deactivated(user)) {
@@ -162,10 +163,10 @@ static const char *obstacle_of(const struct ctl_plan *plan, const json_t *person
 
 static void newcomer_plan(struct ctl_plan *plan, const char *key, const json_t *person, json_int_t claims)
 {
-    const char *name = ctl_plan_text(person, "user");
+    const char *name = wp_json_string(person, "user");
     const json_t *user = json_object_get(plan->import.users, name);
     bool vacant = !user || (is_deactivated(user) && ctl_user_left(user));
-    if (vacant && ctl_text_is(user, "directory_key", key) && !return_check(plan, user, person)) {
+    if (vacant && wp_json_is(user, "directory_key", key) && !return_check(plan, user, person)) {
         return;
     }
     const char *obstacle = !ctl_username_valid(name) ? "is not a valid username"
@@ -175,7 +176,7 @@ static void newcomer_plan(struct ctl_plan *plan, const char *key, const json_t *
     if (obstacle) {
         ctl_plan_problem(plan,
             "skipping %s: \"%s\" %s. To choose its user, run wardpostctl directory link USER %s",
-            ctl_plan_text(person, "dn"), name, obstacle, key);
+            wp_json_string(person, "dn"), name, obstacle, key);
     } else if (vacant) {
         order(plan, plan->links, name, key, NULL);
         json_object_set_new(plan->placed, key, json_string(name));
@@ -194,21 +195,20 @@ static void unlinked_plan(struct ctl_plan *plan, const json_t *known)
     json_t *person;
     json_object_foreach(plan->snapshot.people, key, person)
     {
-        const char *name = ctl_plan_text(person, "user");
+        const char *name = wp_json_string(person, "user");
         if (ctl_person_enabled(person) && !json_object_get(known, key)) {
-            json_object_set_new(
-                claims, name, json_integer(json_integer_value(json_object_get(claims, name)) + 1));
+            json_object_set_new(claims, name, json_integer(wp_json_number(claims, name) + 1));
         }
     }
     json_object_foreach(plan->snapshot.people, key, person)
     {
-        const char *name = ctl_plan_text(person, "user");
-        json_int_t count = json_integer_value(json_object_get(claims, name));
+        const char *name = wp_json_string(person, "user");
+        json_int_t count = wp_json_number(claims, name);
         if (json_object_get(known, key)) {
             continue;
         }
         if (ctl_person_enabled(person) && !name[0]) {
-            ctl_fail(CTL_OK, "skipping %s, which has no username", ctl_plan_text(person, "dn"));
+            ctl_fail(CTL_OK, "skipping %s, which has no username", wp_json_string(person, "dn"));
         } else if (ctl_person_enabled(person)) {
             newcomer_plan(plan, key, person, count);
         } else if (count == 0) {
@@ -227,7 +227,7 @@ void ctl_people_plan(struct ctl_plan *plan, uint64_t now_ms)
     for (void *at = json_object_iter(plan->import.users); at;
         at = json_object_iter_next(plan->import.users, at)) {
         json_t *user = json_object_iter_value(at);
-        if (ctl_plan_text(user, "directory_key") && !(is_deactivated(user) && ctl_user_left(user))) {
+        if (wp_json_string(user, "directory_key") && !(is_deactivated(user) && ctl_user_left(user))) {
             linked_plan(plan, user, now_ms, known);
         }
     }

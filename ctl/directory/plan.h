@@ -3,6 +3,7 @@
 #ifndef WP_CTL_DIRECTORY_PLAN_H
 #define WP_CTL_DIRECTORY_PLAN_H
 
+#include "base/json.h"
 #include "ctl/directory/snapshot.h"
 #include "ctl/import.h"
 #include "ctl/ring/import.h"
@@ -45,19 +46,14 @@ int ctl_plan_check(const struct ctl_plan *plan, unsigned percent);
 /* Makes the changes, in an order that is safe to interrupt. */
 int ctl_plan_apply(const struct ctl_plan *plan);
 
-static inline const char *ctl_plan_text(const json_t *object, const char *member)
-{
-    return json_string_value(json_object_get(object, member));
-}
-
 static inline bool ctl_person_enabled(const json_t *person)
 {
-    return json_is_true(json_object_get(person, "enabled"));
+    return wp_json_true(person, "enabled");
 }
 
 static inline json_int_t ctl_person_changed_s(const json_t *person)
 {
-    return json_integer_value(json_object_get(person, "changed_s"));
+    return wp_json_number(person, "changed_s");
 }
 
 /* Whether the user's account was seen disabled or gone. */

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/json.h"
 #include "ctl/csv/filler.h"
 #include "ctl/goal.h"
 #include "ctl/ring/target.h"
@@ -65,7 +66,7 @@ static void channel_plan(
     }
     for (void *at = json_object_iter(plan->placed); at; at = json_object_iter_next(plan->placed, at)) {
         const char *user = json_string_value(json_object_iter_value(at));
-        if (ctl_text_is(json_object_get(plan->import.users, user), "state", "deactivated")) {
+        if (wp_json_is(json_object_get(plan->import.users, user), "state", "deactivated")) {
             json_object_del(plan->rings.present, user); /* They end with the name's former holder. */
         }
         char target[WP_RING_TARGET_SIZE];

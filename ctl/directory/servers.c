@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json.h"
 #include "ctl/command.h"
 
 #define PASSWORD_SIZE_MAX 4096U
@@ -35,7 +36,7 @@ static size_t returns_compare(struct ctl_plan *plan, const json_t *other)
     json_t *user;
     json_object_foreach(plan->import.users, name, user)
     {
-        const char *key = ctl_plan_text(user, "directory_key");
+        const char *key = wp_json_string(user, "directory_key");
         const json_t *ours = json_object_get(plan->snapshot.people, key);
         const json_t *theirs = json_object_get(other, key);
         if (!ctl_user_left(user) || !ctl_person_enabled(ours)) {

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "ctl/command.h"
 #include "ctl/directory/connection.h"
@@ -109,9 +110,8 @@ static void field_take(
     }
     ctl_entry_shown(!value && field == WP_PROFILE_NAME ? ctl_entry_first(entry, "cn") : value, text);
     const char *problem = wp_profile_field_problem(field, text);
-    if (problem && json_is_true(json_object_get(person, "enabled"))) {
-        ctl_fail(CTL_OK, "%s: ignoring %s, which %s", json_string_value(json_object_get(person, "dn")),
-            attribute, problem);
+    if (problem && wp_json_true(person, "enabled")) {
+        ctl_fail(CTL_OK, "%s: ignoring %s, which %s", wp_json_string(person, "dn"), attribute, problem);
     }
     if (field != WP_PROFILE_NAME || (text[0] && !problem)) {
         json_object_set_new(person, wp_profile_fields[field], json_string(problem ? "" : text));

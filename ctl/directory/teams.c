@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "ctl/goal.h"
 #include "ctl/names.h"
 
@@ -17,11 +18,11 @@
 static void group_place(struct ctl_plan *plan, const char *key, const json_t *group, json_t *keys)
 {
     char team[WP_NAME_SIZE_MAX + 1];
-    bool valid = ctl_team_name_make(ctl_plan_text(group, "name"), team) && ctl_username_valid(team);
+    bool valid = ctl_team_name_make(wp_json_string(group, "name"), team) && ctl_username_valid(team);
     if (!valid || json_object_get(keys, team)) {
         ctl_plan_problem(plan,
             "skipping %s: %s. To choose its team, run wardpostctl directory link '#TEAM' %s",
-            ctl_plan_text(group, "dn"),
+            wp_json_string(group, "dn"),
             valid ? "another group has the team of its name" : "its name is not valid for a team", key);
         return;
     }
@@ -41,7 +42,7 @@ static json_t *groups_place(struct ctl_plan *plan)
     json_t *row;
     json_object_foreach(plan->import.teams, name, row)
     {
-        const char *key = ctl_plan_text(row, "directory_key");
+        const char *key = wp_json_string(row, "directory_key");
         if (key && json_object_get(plan->snapshot.groups, key)) {
             json_object_set_new(keys, name, json_string(key));
             json_object_set_new(linked, key, json_true());
@@ -62,7 +63,7 @@ static json_t *wanted_of(const struct ctl_plan *plan, const char *key)
     json_t *wanted = json_object();
     json_t *people = json_object_get(json_object_get(plan->snapshot.groups, key), "members");
     for (void *at = json_object_iter(people); at; at = json_object_iter_next(people, at)) {
-        const char *user = ctl_plan_text(plan->placed, json_object_iter_key(at));
+        const char *user = wp_json_string(plan->placed, json_object_iter_key(at));
         if (user) {
             json_object_set_new(wanted, user, json_true());
         }
@@ -92,7 +93,7 @@ static void leavers_remove(struct ctl_plan *plan, const char *team, bool linked,
     {
         const json_t *user = json_object_get(plan->import.users, name);
         if (ctl_user_left(user) &&
-            (ctl_text_is(user, "state", "deactivated") || (linked && json_is_true(synced)))) {
+            (wp_json_is(user, "state", "deactivated") || (linked && json_is_true(synced)))) {
             member_remove(plan, plan->leaving_first, team, name);
             json_object_del(members, name);
         }
@@ -137,8 +138,8 @@ static void group_follow(
     json_t *synced;
     json_object_foreach(members, name, synced)
     {
-        bool follows =
-            json_is_true(synced) && ctl_plan_text(json_object_get(plan->import.users, name), "directory_key");
+        bool follows = json_is_true(synced) &&
+                       wp_json_string(json_object_get(plan->import.users, name), "directory_key");
         listed += follows;
         others += !json_object_get(wanted, name);
         if (follows && !partial && !json_object_get(wanted, name)) {
@@ -173,7 +174,7 @@ static void group_follow(
 static int team_plan(struct ctl_plan *plan, const char *team, const char *key)
 {
     json_t *members = NULL;
-    bool linked = key || ctl_plan_text(json_object_get(plan->import.teams, team), "directory_key");
+    bool linked = key || wp_json_string(json_object_get(plan->import.teams, team), "directory_key");
     int status = ctl_import_members(&plan->import, team, &members);
     if (status) {
         return status;
@@ -203,7 +204,7 @@ int ctl_teams_plan(struct ctl_plan *plan)
     json_object_update_missing(all, keys);
     int status = CTL_OK;
     for (void *at = json_object_iter(all); at && !status; at = json_object_iter_next(all, at)) {
-        status = team_plan(plan, json_object_iter_key(at), ctl_plan_text(keys, json_object_iter_key(at)));
+        status = team_plan(plan, json_object_iter_key(at), wp_json_string(keys, json_object_iter_key(at)));
     }
     json_decref(all);
     json_decref(keys);

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/json.h"
 #include "ctl/directory/people.h"
 #include "ctl/directory/ring_targets.h"
 #include "ctl/directory/servers.h"
@@ -33,7 +34,7 @@ static json_t *locked_of(const struct ctl_plan *plan)
 {
     json_t *locked = names_of(plan->adopted_leavers);
     for (void *at = json_object_iter(plan->suspend); at; at = json_object_iter_next(plan->suspend, at)) {
-        if (ctl_text_is(json_object_get(plan->import.users, json_object_iter_key(at)), "state", "active")) {
+        if (wp_json_is(json_object_get(plan->import.users, json_object_iter_key(at)), "state", "active")) {
             json_array_append_new(locked, json_string(json_object_iter_key(at)));
         }
     }
@@ -122,11 +123,10 @@ static void locks_warn(const struct ctl_plan *plan)
         const json_t *devices = json_object_get(answer, "devices");
         for (size_t i = 0; i < json_array_size(devices); i++) {
             const json_t *device = json_array_get(devices, i);
-            if (json_is_true(json_object_get(device, "locked")) &&
-                !json_is_true(json_object_get(device, "wiped"))) {
+            if (wp_json_true(device, "locked") && !wp_json_true(device, "wiped")) {
                 ctl_fail(CTL_OK,
                     "warning: %s/%s stays locked; unless it is lost, run wardpostctl device unlock", user,
-                    ctl_plan_text(device, "device"));
+                    wp_json_string(device, "device"));
             }
         }
         json_decref(answer);
@@ -198,9 +198,9 @@ static int key_check(struct ctl_access *access, enum ctl_list which, const char 
     int status = ctl_list_by_name(access, which, &rows);
     json_object_foreach(rows, other, row)
     {
-        const char *theirs = ctl_plan_text(row, "directory_key");
+        const char *theirs = wp_json_string(row, "directory_key");
         if (!status && theirs && strcasecmp(theirs, key) == 0 && strcmp(other, name) != 0 &&
-            !ctl_text_is(row, "state", "deactivated")) {
+            !wp_json_is(row, "state", "deactivated")) {
             status = ctl_fail(CTL_REFUSED, "%s is linked to this key; unlink it first", other);
         }
     }

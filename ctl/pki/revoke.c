@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "ctl/goal.h"
 #include "ctl/pki/trust.h"
 
@@ -24,10 +25,10 @@ static int conditions_check(struct ctl_access *access, const char *dir)
     if (status) {
         return status;
     }
-    if (json_integer_value(json_object_get(view, "feature_level")) < REVOKE_LEVEL) {
+    if (wp_json_number(view, "feature_level") < REVOKE_LEVEL) {
         status = ctl_fail(ctl_exit_of(WP_E_FEATURE_LEVEL), "%s", wp_error_text(WP_E_FEATURE_LEVEL));
     } else if (ctl_authority_load(dir, &old, ignored, sizeof ignored) == WP_OK) {
-        if (!ctl_text_is(view, "cluster_id", old.cluster)) {
+        if (!wp_json_is(view, "cluster_id", old.cluster)) {
             status =
                 ctl_fail(CTL_REFUSED, "the certificate authority in \"%s\" belongs to another cluster", dir);
         } else if (old.created_ms >= wp_clock_wall_ms()) {

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "ctl/access.h"
 #include "ctl/file.h"
 #include "ctl/pki/authority.h"
@@ -187,7 +188,7 @@ static int list_publish(struct ctl_access *access, const char *dir, const struct
     if (status) {
         return status;
     }
-    uint64_t last = (uint64_t)json_integer_value(json_object_get(answer, "serial"));
+    uint64_t last = (uint64_t)wp_json_number(answer, "serial");
     uint64_t now_ms = wp_clock_wall_ms();
     json_decref(answer);
     list->serial = now_ms > last ? now_ms : last + 1;

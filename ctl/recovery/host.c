@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "ctl/goal.h"
 #include "ctl/playground/lifecycle.h"
 #include "ctl/playground/settings.h"
@@ -97,7 +98,7 @@ int ctl_host_stop(struct ctl_host *host, const json_t *plan)
     }
     for (unsigned i = 0; host->work && i < host->work->playground.node_count; i++) {
         const struct wp_playground_node *node = &host->work->playground.nodes[i];
-        if (!ctl_text_is(plan, "node", node->id) && !ctl_text_is(router_row(plan, node), "found", "data")) {
+        if (!wp_json_is(plan, "node", node->id) && !wp_json_is(router_row(plan, node), "found", "data")) {
             continue;
         }
         host->stopped[i] = wp_playground_process_signal(&node->process, SIGTERM) == WP_OK;
@@ -119,7 +120,7 @@ int ctl_host_start(struct ctl_host *host, const json_t *report)
         struct wp_playground_node *node = &work->playground.nodes[i];
         if (report && node->kind == WP_PLAYGROUND_ROUTER) {
             const json_t *row = router_row(report, node);
-            node->removed = !row || ctl_text_is(row, "outcome", "removed");
+            node->removed = !row || wp_json_is(row, "outcome", "removed");
         } else if (host->stopped[i] && !wp_playground_process_alive(&node->process) &&
                    ctl_node_spawn(&work->playground, node, host->arguments, work->text, sizeof work->text)) {
             ctl_fail(CTL_UNAVAILABLE, "%s", work->text);
@@ -130,7 +131,7 @@ int ctl_host_start(struct ctl_host *host, const json_t *report)
         return status;
     }
     /* The new epoch first: the others would otherwise serve the old one for a moment. */
-    const char *first = json_string_value(json_object_get(report, "node"));
+    const char *first = wp_json_string(report, "node");
     status = ctl_work_start(work, host->arguments, wp_playground_find(&work->playground, first));
     return status ? status : ctl_work_start(work, host->arguments, NULL);
 }

@@ -3,21 +3,11 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "base/json.h"
 #include "ctl/goal.h"
 
 #define NAMES_SHOWN 10u
 #define TIME_TOLERANCE_S 10 /* Of the alarm time-off. */
-
-static long long number(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
-static const char *text(const json_t *object, const char *key)
-{
-    const char *value = json_string_value(json_object_get(object, key));
-    return value ? value : "";
-}
 
 struct stamp {
     char text[32];
@@ -27,7 +17,7 @@ static struct stamp stamp(const json_t *object, const char *key)
 {
     struct stamp result = {"?"};
     struct tm parts;
-    if (gmtime_r(&(time_t){number(object, key) / 1000}, &parts)) {
+    if (gmtime_r(&(time_t){wp_json_number(object, key) / 1000}, &parts)) {
         (void)strftime(result.text, sizeof result.text, "%Y-%m-%d %H:%M:%SZ", &parts);
     }
     return result;
@@ -38,7 +28,7 @@ static long long shards_sum(const json_t *plan, const char *key)
     const json_t *shards = json_object_get(plan, "shards");
     long long sum = 0;
     for (size_t i = 0; i < json_array_size(shards); i++) {
-        sum += number(json_array_get(shards, i), key);
+        sum += wp_json_number(json_array_get(shards, i), key);
     }
     return sum;
 }
@@ -49,7 +39,7 @@ unsigned ctl_plan_routers(const json_t *plan, const char *outcome, const char *f
     unsigned count = 0;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        count += ctl_text_is(row, "outcome", outcome) && (!found || ctl_text_is(row, "found", found));
+        count += wp_json_is(row, "outcome", outcome) && (!found || wp_json_is(row, "found", found));
     }
     return count;
 }
@@ -77,7 +67,7 @@ static void losses_print(const json_t *plan, bool restore)
         puts(
             "  - Messages and changes that only the lost routers had: those after each shard's last change.");
     }
-    if (number(plan, "backup_ms")) {
+    if (wp_json_number(plan, "backup_ms")) {
         printf("  - %s waiting messages, and changes since %s.\n",
             restore ? "All" : "On shards from the backup, all", stamp(plan, "backup_ms").text);
     }
@@ -91,31 +81,31 @@ static void journal_print(const json_t *journal)
 {
     printf("\nLocks, wipes and removals\n  - Later ones that are repeated: %lld. Afterwards, audit show "
            "lists them.\n",
-        number(journal, "replayed"));
-    if (text(journal, "problem")[0]) {
+        wp_json_number(journal, "replayed"));
+    if (wp_json_text(journal, "problem")[0]) {
         printf("  - The lock journal cannot confirm that these are all: %s.\n"
                "    Name the collected logs of all routers in --journal.\n"
                "    Otherwise, repeat the locks and removals of integrations at once: they are never held.\n",
-            text(journal, "problem"));
+            wp_json_text(journal, "problem"));
     } else {
         printf("  - The lock journal is complete up to %s. Later entries in it count too, but some may be "
                "missing.\n",
             stamp(journal, "current_ms").text);
     }
-    if (number(journal, "forged") > 0) {
+    if (wp_json_number(journal, "forged") > 0) {
         printf("  - Journal lines that are ignored because of an invalid signature: %lld.\n",
-            number(journal, "forged"));
+            wp_json_number(journal, "forged"));
     }
-    if (number(journal, "held") > 0) {
+    if (wp_json_number(journal, "held") > 0) {
         printf("  - Devices that are held, and receive nothing until you release them: %lld.\n",
-            number(journal, "held"));
+            wp_json_number(journal, "held"));
     }
 }
 
 /* A restore takes the number of copies from the configuration, which `cluster replicate` does not change. */
 static bool has_fewer_copies(const json_t *plan)
 {
-    return number(plan, "backup_replication") > number(plan, "replication");
+    return wp_json_number(plan, "backup_replication") > wp_json_number(plan, "replication");
 }
 
 static void copies_print(const json_t *plan)
@@ -126,8 +116,8 @@ static void copies_print(const json_t *plan)
                "gives %lld.\n"
                "    Routers that are not listed above are outside the restored cluster.\n"
                "    Afterwards, add routers and run: wardpostctl cluster replicate %lld\n",
-            number(plan, "backup_replication"), number(plan, "replication"),
-            number(plan, "backup_replication"));
+            wp_json_number(plan, "backup_replication"), wp_json_number(plan, "replication"),
+            wp_json_number(plan, "backup_replication"));
     }
 }
 
@@ -137,9 +127,9 @@ static long long time_ahead_s(const json_t *plan)
     const json_t *shards = json_object_get(plan, "shards");
     long long time_ms = 0;
     for (size_t i = 0; i < json_array_size(shards); i++) {
-        time_ms = MAX(time_ms, number(json_array_get(shards, i), "last_change_ms"));
+        time_ms = MAX(time_ms, wp_json_number(json_array_get(shards, i), "last_change_ms"));
     }
-    return (time_ms - number(plan, "time_ms")) / 1000;
+    return (time_ms - wp_json_number(plan, "time_ms")) / 1000;
 }
 
 static void time_print(const json_t *plan)
@@ -180,7 +170,7 @@ void ctl_plan_print(const json_t *plan, bool restore)
     names_print(
         "Devices with a PIN that must enrol again, unless they or another router still have their share",
         json_object_get(affected, "without_share"));
-    if (json_is_true(json_object_get(plan, "raises_level"))) {
+    if (wp_json_true(plan, "raises_level")) {
         puts("  - Routers and gateways of release 0.1.0. They are refused, because the feature level becomes "
              "2.");
     }
@@ -194,13 +184,14 @@ void ctl_plan_print(const json_t *plan, bool restore)
 void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_host *host)
 {
     unsigned rejoining = ctl_plan_routers(report, "rejoins", NULL);
-    long long copies = number(report, has_fewer_copies(report) ? "backup_replication" : "replication");
+    long long copies =
+        wp_json_number(report, has_fewer_copies(report) ? "backup_replication" : "replication");
     long long missing = copies - 1 - rejoining;
     printf("%s on %s (epoch %lld).\nIts previous data directory is kept as %s.\n\nNext\n",
-        restore ? "Restored" : "Recovered", text(report, "node"), number(report, "epoch"),
-        text(report, "kept"));
+        restore ? "Restored" : "Recovered", wp_json_text(report, "node"), wp_json_number(report, "epoch"),
+        wp_json_text(report, "kept"));
     if (!host->work && !host->systemd) {
-        printf("  - Start %s.\n", text(report, "node"));
+        printf("  - Start %s.\n", wp_json_text(report, "node"));
     }
     if (!host->work && rejoining > ctl_plan_routers(report, "rejoins", "empty")) {
         puts("  - Start the routers that rejoin.");
@@ -208,7 +199,7 @@ void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_
     if (time_ahead_s(report) > TIME_TOLERANCE_S) {
         puts("  - Before devices connect, correct the cluster's time: wardpostctl cluster set-time");
     }
-    if (number(json_object_get(report, "journal"), "held") > 0) {
+    if (wp_json_number(json_object_get(report, "journal"), "held") > 0) {
         puts("  - Repeat the lost locks, wipes and removals, then run: wardpostctl device release --all");
     }
     puts("  - Have hospital systems resend their pages. Each bridge has logged them as page_accepted.\n"
@@ -216,7 +207,7 @@ void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_
          "  - Warn the wards: a page from before now may still look current after it is corrected or\n"
          "    cancelled, and a cover who took it may not be told. Have senders telephone those changes.\n"
          "  - Have the staff open the app, so that their open STAT messages escalate again.");
-    if (json_array_size(json_object_get(json_object_get(report, "affected"), "without_share")) > 0) {
+    if (wp_json_count(json_object_get(report, "affected"), "without_share") > 0) {
         puts("  - Then print cards for the devices that still lack their share:\n"
              "    wardpostctl user invite --replace cards.html");
     }
@@ -227,7 +218,7 @@ void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_
     if (has_fewer_copies(report)) {
         printf(
             "  - Get back from %lld to the backup's %lld copies: wardpostctl cluster replicate %lld --wait\n",
-            number(report, "replication"), copies, copies);
+            wp_json_number(report, "replication"), copies, copies);
     }
     puts("  - Wait until every shard has all its copies: wardpostctl cluster await-safe\n"
          "  - Take a new backup: wardpostctl backup create FILE");

@@ -5,6 +5,7 @@
 #include <sysexits.h>
 
 #include "base/clock.h"
+#include "base/json.h"
 #include "ctl/program.h"
 #include "ctl/recovery/plan.h"
 
@@ -83,8 +84,7 @@ static int plan_confirm(const struct ctl_host *host, bool restore, const json_t 
     /* A playground's directories were read, except those named as lost. */
     bool unknown = ctl_plan_routers(plan, "removed", NULL) > 0 ||
                    (!host->work && ctl_plan_routers(plan, "rejoins", "no answer") > 0);
-    json_int_t journal_ms =
-        json_integer_value(json_object_get(json_object_get(plan, "journal"), "current_ms"));
+    json_int_t journal_ms = wp_json_number(json_object_get(plan, "journal"), "current_ms");
     bool stale = journal_ms > 0 && (uint64_t)journal_ms + JOURNAL_FRESH_MS < wp_clock_wall_ms();
     char warning[300];
     snprintf(warning, sizeof warning, "%s%s%s",
@@ -99,7 +99,7 @@ static int plan_confirm(const struct ctl_host *host, bool restore, const json_t 
 /* Replaces *report with the result. */
 static int plan_apply(struct ctl_host *host, bool restore, json_t **report)
 {
-    if (!json_is_true(json_object_get(*report, "applied"))) { /* Otherwise only the start was interrupted. */
+    if (!wp_json_true(*report, "applied")) { /* Otherwise only the start was interrupted. */
         int status = plan_confirm(host, restore, *report);
         if (status) {
             return status;

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 
 #define PATH_SIZE (64U + WP_ADDRESS_SIZE)
@@ -44,11 +45,10 @@ static int shard_read(struct ctl_access *access, json_int_t shard, json_t *rows,
         const json_t *found = json_object_get(page, "rings");
         for (size_t i = 0; i < json_array_size(found); i++) {
             json_t *row = json_array_get(found, i);
-            json_object_set(rows, json_string_value(json_object_get(row, "address")), row);
+            json_object_set(rows, wp_json_string(row, "address"), row);
         }
-        const char *next = json_string_value(json_object_get(page, "next"));
-        snprintf(after, sizeof after, "%s", next ? next : "");
-        *ret_shard_count = json_integer_value(json_object_get(page, "shard_count"));
+        snprintf(after, sizeof after, "%s", wp_json_text(page, "next"));
+        *ret_shard_count = wp_json_number(page, "shard_count");
         json_decref(page);
     } while (after[0]);
     return CTL_OK;
@@ -79,8 +79,7 @@ int ctl_ring_get(struct ctl_access *access, const char *address, json_t **ret_ro
 
 const char *ctl_ring_target_of(const json_t *row, Wp__RingChannel channel)
 {
-    const char *target =
-        json_string_value(json_object_get(json_object_get(row, wp_ring_channel_word(channel)), "target"));
+    const char *target = wp_json_string(json_object_get(row, wp_ring_channel_word(channel)), "target");
     return target ? target : "";
 }
 

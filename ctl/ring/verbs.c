@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "ctl/csv/reader.h"
 #include "ctl/goal.h"
@@ -64,7 +65,7 @@ static int row_find(struct ctl_access *access, char *typed, json_t **ret_row)
 static int row_refresh(struct ctl_access *access, json_t **row)
 {
     json_t *fresh = NULL;
-    WP_TRY(ctl_ring_get(access, ctl_text_of(*row, "address"), &fresh));
+    WP_TRY(ctl_ring_get(access, wp_json_text(*row, "address"), &fresh));
     json_decref(*row);
     *row = fresh;
     return WP_OK;
@@ -76,13 +77,13 @@ static void outcomes_explain(json_t *row)
 {
     for (Wp__RingChannel channel = 0; channel < WP_RING_CHANNELS; channel++) {
         json_t *target = channel_of(row, channel);
-        if (ctl_text_of(target, "obstacle")[0]) {
+        if (wp_json_text(target, "obstacle")[0]) {
             json_object_set_new(target, "obstacle_meaning",
-                json_string(ctl_ring_advice_find(ctl_text_of(target, "obstacle"), NULL)->meaning));
+                json_string(ctl_ring_advice_find(wp_json_text(target, "obstacle"), NULL)->meaning));
         }
-        if (ctl_text_of(target, "outcome")[0]) {
+        if (wp_json_text(target, "outcome")[0]) {
             const struct ctl_ring_advice *advice =
-                ctl_ring_advice_find(ctl_text_of(target, "outcome"), ctl_text_of(target, "cause"));
+                ctl_ring_advice_find(wp_json_text(target, "outcome"), wp_json_text(target, "cause"));
             json_object_set_new(target, "meaning", json_string(advice->meaning));
             if (advice->status) {
                 json_object_set_new(target, "next_step", json_string(advice->next_step));
@@ -97,7 +98,7 @@ static void obstacles_warn(const json_t *rows, json_t *warnings)
     json_t *seen = json_object();
     for (size_t i = 0; i < json_array_size(rows); i++) {
         for (Wp__RingChannel channel = 0; channel < WP_RING_CHANNELS; channel++) {
-            const char *obstacle = ctl_text_of(channel_of(json_array_get(rows, i), channel), "obstacle");
+            const char *obstacle = wp_json_text(channel_of(json_array_get(rows, i), channel), "obstacle");
             if (obstacle[0] && !json_object_get(seen, obstacle)) {
                 const struct ctl_ring_advice *advice = ctl_ring_advice_find(obstacle, NULL);
                 json_object_set_new(seen, obstacle, json_true());
@@ -189,7 +190,7 @@ static int targets_set(const struct ctl_arguments *arguments, struct ctl_access 
     }
     const char *call = ctl_ring_target_of(*row, WP_RING_CALL), *text = ctl_ring_target_of(*row, WP_RING_TEXT);
     if (!arguments->json) {
-        printf("%s: call %s, text %s\n", ctl_text_of(*row, "address"), call[0] ? call : "none",
+        printf("%s: call %s, text %s\n", wp_json_text(*row, "address"), call[0] ? call : "none",
             text[0] ? text : "none");
     }
     if (call[0] || text[0]) {
@@ -205,8 +206,8 @@ static int targets_set(const struct ctl_arguments *arguments, struct ctl_access 
 
 static bool is_pending(const json_t *row)
 {
-    return json_is_true(json_object_get(channel_of(row, WP_RING_CALL), "pending")) ||
-           json_is_true(json_object_get(channel_of(row, WP_RING_TEXT), "pending"));
+    return wp_json_true(channel_of(row, WP_RING_CALL), "pending") ||
+           wp_json_true(channel_of(row, WP_RING_TEXT), "pending");
 }
 
 /* A shard that changes its leader meanwhile keeps the test, so a failed request is repeated. */
@@ -237,19 +238,19 @@ static enum ctl_exit test_judge(json_t *target, const json_t *before)
         json_object_set_new(target, "next_step", json_string("see wardpostctl ring list, and test again"));
         return CTL_TEMPORARY;
     }
-    return ctl_ring_advice_find(ctl_text_of(target, "outcome"), ctl_text_of(target, "cause"))->status;
+    return ctl_ring_advice_find(wp_json_text(target, "outcome"), wp_json_text(target, "cause"))->status;
 }
 
 static void result_print(Wp__RingChannel channel, const json_t *target)
 {
-    printf("%s %s: %s", wp_ring_channel_word(channel), ctl_text_of(target, "target"),
-        ctl_text_of(target, "meaning"));
-    if (ctl_text_of(target, "cause")[0]) {
-        printf(" (%s)", ctl_text_of(target, "cause"));
+    printf("%s %s: %s", wp_ring_channel_word(channel), wp_json_text(target, "target"),
+        wp_json_text(target, "meaning"));
+    if (wp_json_text(target, "cause")[0]) {
+        printf(" (%s)", wp_json_text(target, "cause"));
     }
     putchar('\n');
     if (json_object_get(target, "next_step")) {
-        printf("  Next: %s\n", ctl_text_of(target, "next_step"));
+        printf("  Next: %s\n", wp_json_text(target, "next_step"));
     }
 }
 
@@ -277,7 +278,7 @@ static int test_report(const struct ctl_arguments *arguments, json_t *row, const
 static int targets_test(const struct ctl_arguments *arguments, struct ctl_access *access, json_t **row)
 {
     WP_TRY(row_find(access, arguments->all_words[0], row));
-    const char *address = ctl_text_of(*row, "address");
+    const char *address = wp_json_text(*row, "address");
     WP_TRY(ctl_call(access, "POST", "/v1/rings/test", json_pack("{s:s}", "address", address), NULL));
     if (!arguments->json) {
         printf("Testing %s.", address);
@@ -320,7 +321,7 @@ static void rows_print(const json_t *rows)
             json_t *line = json_copy(channel_of(row, channel));
             json_object_set(line, "address", json_object_get(row, "address"));
             json_object_set_new(line, "channel", json_string(wp_ring_channel_word(channel)));
-            if (!ctl_text_of(line, "cause")[0]) {
+            if (!wp_json_text(line, "cause")[0]) {
                 json_object_del(line, "cause");
             }
             json_array_append_new(lines, line);
@@ -344,7 +345,7 @@ static int targets_list(const struct ctl_arguments *arguments, struct ctl_access
     for (unsigned i = 0; i < arguments->word_count; i++) {
         json_t *row = NULL;
         WP_TRY(row_find(access, arguments->all_words[i], &row));
-        json_object_set_new(*found, ctl_text_of(row, "address"), row);
+        json_object_set_new(*found, wp_json_text(row, "address"), row);
     }
     json_t *unsorted = json_array();
     for (void *at = json_object_iter(*found); at; at = json_object_iter_next(*found, at)) {

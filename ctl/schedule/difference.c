@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json.h"
 
 /* It lasts until the next one begins. Users are borrowed strings, or NULL. */
 struct slice {
@@ -14,15 +15,9 @@ struct slice {
     json_t *before, *after, *other;
 };
 
-static json_int_t time_of(const json_t *interval, const char *member)
-{
-    return json_integer_value(json_object_get(interval, member));
-}
-
 static const char *user_of(const json_t *shift)
 {
-    const char *user = json_string_value(json_object_get(shift, "user"));
-    return user ? user : "";
+    return wp_json_text(shift, "user");
 }
 
 static int slice_compare(const void *a, const void *b)
@@ -35,8 +30,8 @@ static int slice_compare(const void *a, const void *b)
 static size_t edges_add(struct slice *slices, size_t count, const json_t *shifts)
 {
     for (size_t i = 0; i < json_array_size(shifts); i++) {
-        slices[count++].from_ms = time_of(json_array_get(shifts, i), "from_ms");
-        slices[count++].from_ms = time_of(json_array_get(shifts, i), "until_ms");
+        slices[count++].from_ms = wp_json_number(json_array_get(shifts, i), "from_ms");
+        slices[count++].from_ms = wp_json_number(json_array_get(shifts, i), "until_ms");
     }
     return count;
 }
@@ -48,8 +43,8 @@ static void shifts_paint(
         const json_t *shift = json_array_get(shifts, i);
         json_t *user = json_object_get(shift, "user");
         bool counts = !json_object_get(shift, "left") && (!only || strcmp(user_of(shift), only) == 0);
-        json_int_t until_ms = counts ? time_of(shift, "until_ms") : 0;
-        struct slice key = {.from_ms = time_of(shift, "from_ms")};
+        json_int_t until_ms = counts ? wp_json_number(shift, "until_ms") : 0;
+        struct slice key = {.from_ms = wp_json_number(shift, "from_ms")};
         for (struct slice *at = bsearch(&key, slices, count, sizeof key, slice_compare);
             at && at->from_ms < until_ms; at++) {
             if (are_new && at->after && !json_equal(at->after, user)) {
@@ -64,7 +59,7 @@ static void shifts_paint(
 static void interval_add(json_t *rows, const struct slice *slice, json_t *row)
 {
     json_t *last = json_array_get(rows, json_array_size(rows) - 1);
-    json_object_set_new(row, "from_ms", json_integer(time_of(last, "from_ms")));
+    json_object_set_new(row, "from_ms", json_integer(wp_json_number(last, "from_ms")));
     json_object_set_new(row, "until_ms", json_integer(slice->from_ms));
     if (json_equal(row, last)) {
         json_decref(row);
@@ -96,8 +91,8 @@ json_t *ctl_schedule_difference(
     const json_t *old, const json_t *request, json_int_t since_ms, const char *only)
 {
     const json_t *shifts = json_object_get(request, "shifts");
-    json_int_t from_ms = time_of(request, "from_ms");
-    json_int_t until_ms = time_of(request, "until_ms");
+    json_int_t from_ms = wp_json_number(request, "from_ms");
+    json_int_t until_ms = wp_json_number(request, "until_ms");
     struct slice *slices = calloc(2 * (json_array_size(old) + json_array_size(shifts)) + 3, sizeof *slices);
     if (!slices) {
         return NULL;
@@ -129,11 +124,11 @@ json_t *ctl_schedule_difference(
 /* The order must not depend on whose calendar is imported, or each import would change the holder. */
 static bool precedes(const json_t *a, const json_t *b)
 {
-    if (time_of(a, "from_ms") != time_of(b, "from_ms")) {
-        return time_of(a, "from_ms") < time_of(b, "from_ms");
+    if (wp_json_number(a, "from_ms") != wp_json_number(b, "from_ms")) {
+        return wp_json_number(a, "from_ms") < wp_json_number(b, "from_ms");
     }
-    if (time_of(a, "until_ms") != time_of(b, "until_ms")) {
-        return time_of(a, "until_ms") > time_of(b, "until_ms");
+    if (wp_json_number(a, "until_ms") != wp_json_number(b, "until_ms")) {
+        return wp_json_number(a, "until_ms") > wp_json_number(b, "until_ms");
     }
     return strcmp(user_of(a), user_of(b)) < 0;
 }
@@ -142,19 +137,19 @@ static bool precedes(const json_t *a, const json_t *b)
 void ctl_schedule_keep_others(const json_t *old, json_t *request, const char *owner)
 {
     json_t *shifts = json_object_get(request, "shifts");
-    json_int_t from_ms = time_of(request, "from_ms");
-    json_int_t until_ms = time_of(request, "until_ms");
+    json_int_t from_ms = wp_json_number(request, "from_ms");
+    json_int_t until_ms = wp_json_number(request, "until_ms");
     size_t at = 0;
     for (size_t i = 0; i < json_array_size(old); i++) {
         const json_t *shift = json_array_get(old, i);
-        json_int_t start_ms = time_of(shift, "from_ms");
-        json_int_t end_ms = time_of(shift, "until_ms");
+        json_int_t start_ms = wp_json_number(shift, "from_ms");
+        json_int_t end_ms = wp_json_number(shift, "until_ms");
         bool is_own = strcmp(user_of(shift), owner) == 0;
         if (end_ms <= from_ms || start_ms >= until_ms || json_object_get(shift, "left")) {
             continue;
         }
         for (const json_t *next; (next = json_array_get(shifts, at)); at++) {
-            bool is_behind = is_own && time_of(next, "from_ms") <= from_ms;
+            bool is_behind = is_own && wp_json_number(next, "from_ms") <= from_ms;
             if (!is_behind && (is_own || start_ms <= from_ms || !precedes(next, shift))) {
                 break;
             }
@@ -173,7 +168,7 @@ static const json_t *uncut_find(const json_t *uncut, const json_t *shift)
 {
     for (size_t i = json_array_size(uncut); i > 0; i--) {
         const json_t *row = json_array_get(uncut, i - 1);
-        if (time_of(row, "until_ms") == time_of(shift, "until_ms") &&
+        if (wp_json_number(row, "until_ms") == wp_json_number(shift, "until_ms") &&
             strcmp(user_of(row), user_of(shift)) == 0) {
             return row;
         }
@@ -184,9 +179,9 @@ static const json_t *uncut_find(const json_t *uncut, const json_t *shift)
 void ctl_schedule_order_begun(json_t *request, const json_t *uncut)
 {
     json_t *shifts = json_object_get(request, "shifts");
-    json_int_t from_ms = time_of(request, "from_ms");
+    json_int_t from_ms = wp_json_number(request, "from_ms");
     for (size_t i = 1;
-        i < json_array_size(shifts) && time_of(json_array_get(shifts, i), "from_ms") == from_ms; i++) {
+        i < json_array_size(shifts) && wp_json_number(json_array_get(shifts, i), "from_ms") == from_ms; i++) {
         const json_t *own = uncut_find(uncut, json_array_get(shifts, i));
         for (size_t at = i, j = i; own && j-- > 0;) {
             const json_t *other = uncut_find(uncut, json_array_get(shifts, j));

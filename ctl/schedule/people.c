@@ -7,6 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/json.h"
+
 #define TEXT_SIZE (WP_PROFILE_TEXT_MAX + 1)
 #define LABELS_BESIDE_MAX 6U /* Words on each side of a name. */
 #define NAME_WORDS_MAX 4U
@@ -26,16 +28,14 @@ struct people {
 
 static bool has_left(const json_t *user)
 {
-    const char *state = json_string_value(json_object_get(user, "state"));
-    return json_integer_value(json_object_get(user, "left_ms")) ||
-           (state && strcmp(state, "deactivated") == 0);
+    return wp_json_number(user, "left_ms") || wp_json_is(user, "state", "deactivated");
 }
 
 static void people_index(struct people *people)
 {
     for (void *at = json_object_iter(people->users); at; at = json_object_iter_next(people->users, at)) {
         char key[CTL_KEY_SIZE];
-        const char *name = json_string_value(json_object_get(json_object_iter_value(at), "name"));
+        const char *name = wp_json_string(json_object_iter_value(at), "name");
         if (name && ctl_words_key(name, titles, key)[0]) {
             if (!json_object_get(people->by_key, key)) {
                 json_object_set_new(people->by_key, key, json_array());
@@ -255,7 +255,7 @@ static bool holder_check(const struct people *people, const char *name, struct c
 {
     const json_t *user = json_object_get(people->users, name);
     const json_t *devices = json_object_get(user, "devices");
-    if (json_is_true(json_object_get(user, "integration"))) {
+    if (wp_json_true(user, "integration")) {
         ctl_csv_problem(remarks, "\"%s\" is an integration, and cannot hold a role", name);
         return false;
     }
@@ -425,8 +425,8 @@ static bool is_stored(const struct ctl_schedule *schedule, const struct ctl_shif
 {
     for (size_t i = 0; i < json_array_size(schedule->stored); i++) {
         const json_t *stored = json_array_get(schedule->stored, i);
-        const char *holder = json_string_value(json_object_get(stored, "user"));
-        if (json_integer_value(json_object_get(stored, "until_ms")) == shift->until_s * 1000 &&
+        const char *holder = wp_json_string(stored, "user");
+        if (wp_json_number(stored, "until_ms") == shift->until_s * 1000 &&
             (!user || (holder && strcmp(holder, user) == 0))) {
             return true;
         }
@@ -449,7 +449,7 @@ static bool may_mean_leaver(const struct ctl_schedule *schedule, const char *use
     bool has_own = false;
     for (size_t i = 0; i < json_array_size(schedule->stored); i++) {
         const json_t *stored = json_array_get(schedule->stored, i);
-        const char *holder = json_string_value(json_object_get(stored, "user"));
+        const char *holder = wp_json_string(stored, "user");
         if (!holder || strcmp(holder, user) != 0) {
             continue;
         }
@@ -458,8 +458,8 @@ static bool may_mean_leaver(const struct ctl_schedule *schedule, const char *use
             continue;
         }
         has_former = true;
-        int64_t from_s = json_integer_value(json_object_get(stored, "from_ms")) / 1000;
-        int64_t until_s = json_integer_value(json_object_get(stored, "until_ms")) / 1000;
+        int64_t from_s = wp_json_number(stored, "from_ms") / 1000;
+        int64_t until_s = wp_json_number(stored, "until_ms") / 1000;
         for (uint32_t k = 0; k < schedule->count; k++) {
             const struct ctl_shift *shift = &schedule->shifts[k];
             if (shift->from_s < until_s && from_s < shift->until_s && strcmp(shift->person, user) == 0) {
@@ -513,7 +513,7 @@ void ctl_schedule_resolve(struct ctl_schedule *schedule)
         if (!json_object_get(known, spelling)) {
             json_object_set_new(known, spelling, shift_resolve(&people, &any, schedule, &shift));
         }
-        const char *user = json_string_value(json_object_get(known, spelling));
+        const char *user = wp_json_string(known, spelling);
         if (user && user[0] == '?') { /* Doubt neither gives a shift nor takes one away. */
             user = is_stored(schedule, &shift, user + 1) ? user + 1 : NULL;
         }
@@ -567,7 +567,7 @@ void ctl_people_weigh(struct ctl_schedule *schedule, const char *name, char addr
     people_open(&people, schedule);
     candidates_add(&people, address, found);
     const json_t *user = json_object_get(people.users, json_object_iter_key(json_object_iter(found)));
-    const char *stored = json_string_value(json_object_get(user, "name"));
+    const char *stored = wp_json_string(user, "name");
     (void)snprintf(part, sizeof part, "%.*s", (int)strcspn(name, "("), name); /* Outlook adds the employer. */
     bool counts =
         stored && !people.domains && !strchr(part, '@') && strchr(ctl_words_key(part, titles, given), ' ');
@@ -575,8 +575,7 @@ void ctl_people_weigh(struct ctl_schedule *schedule, const char *name, char addr
         /* Tom Reed may be Tomas Reed, but a word of the address itself shows nothing. */
         ctl_words_key(own, ctl_words_key(address, "", words), own);
         schedule->has_outsider |= own[0] && !ctl_words_any(given, own);
-    } else if (counts && json_object_size(found) == 1 &&
-               json_array_size(json_object_get(people.by_key, own)) == 1) {
+    } else if (counts && json_object_size(found) == 1 && wp_json_count(people.by_key, own) == 1) {
         (void)snprintf(words, sizeof words, "%.100s%.100s", own, strchr(address, '@'));
         memcpy(address, words, sizeof words);
     }

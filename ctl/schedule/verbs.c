@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/json.h"
 #include "ctl/list.h"
 #include "ctl/schedule/difference.h"
 #include "ctl/schedule/moment.h"
@@ -118,14 +119,9 @@ static json_t *shifts_pack(const struct ctl_schedule *schedule)
     return shifts;
 }
 
-static json_int_t number_of(const json_t *object, const char *member)
-{
-    return json_integer_value(json_object_get(object, member));
-}
-
 static const char *user_of(const json_t *row, const char *member)
 {
-    const char *user = json_string_value(json_object_get(row, member));
+    const char *user = wp_json_string(row, member);
     return user ? user : "nobody";
 }
 
@@ -133,8 +129,8 @@ static void interval_print(const struct ctl_zone *zone, const char *before, cons
 {
     char from[CTL_ZONE_TEXT_SIZE];
     char until[CTL_ZONE_TEXT_SIZE];
-    printf("%s%s to %s", before, ctl_zone_format(zone, number_of(row, "from_ms") / 1000, from),
-        ctl_zone_format(zone, number_of(row, "until_ms") / 1000, until));
+    printf("%s%s to %s", before, ctl_zone_format(zone, wp_json_number(row, "from_ms") / 1000, from),
+        ctl_zone_format(zone, wp_json_number(row, "until_ms") / 1000, until));
 }
 
 static void report_print(const struct ctl_zone *zone, const json_t *report)
@@ -162,9 +158,9 @@ static void report_print(const struct ctl_zone *zone, const json_t *report)
     }
     printf("role %s, ", user_of(report, "role"));
     interval_print(zone, "", report);
-    printf(": shifts: %lld; changes: %zu; gaps: %zu; overlaps: %zu\n", (long long)number_of(report, "shifts"),
-        json_array_size(json_object_get(report, "changes")), json_array_size(json_object_get(report, "gaps")),
-        json_array_size(json_object_get(report, "overlaps")));
+    printf(": shifts: %lld; changes: %zu; gaps: %zu; overlaps: %zu\n",
+        (long long)wp_json_number(report, "shifts"), wp_json_count(report, "changes"),
+        wp_json_count(report, "gaps"), wp_json_count(report, "overlaps"));
 }
 
 /* Adds a personal feed's current shifts to those of its role, and returns them all, borrowed. */
@@ -189,7 +185,7 @@ static void earlier_shifts_check(struct ctl_schedule *schedule)
 {
     for (size_t i = 0; i < json_array_size(schedule->stored); i++) {
         const json_t *shift = json_array_get(schedule->stored, i);
-        int64_t start_s = number_of(shift, "from_ms") / 1000;
+        int64_t start_s = wp_json_number(shift, "from_ms") / 1000;
         if (start_s <= schedule->from_s || start_s >= schedule->first_s) {
             continue;
         }
@@ -213,7 +209,7 @@ static json_t *request_make(
     json_int_t until_ms = (import->arguments.until ? schedule->until_s : schedule->last_s) * 1000;
     bool is_open = import->is_feed || (schedule->owner && !import->arguments.until);
     for (size_t i = 0; is_open && i < json_array_size(old); i++) {
-        json_int_t end_ms = number_of(json_array_get(old, i), "until_ms");
+        json_int_t end_ms = wp_json_number(json_array_get(old, i), "until_ms");
         until_ms = end_ms > until_ms ? end_ms : until_ms;
     }
     if (until_ms <= from_ms) { /* An empty personal calendar. */
@@ -237,14 +233,15 @@ static json_t *report_make(const struct import *import, const struct ctl_schedul
     json_t *overrides = json_array();
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *row = json_array_get(all, i);
-        if (number_of(row, "until_ms") > schedule->from_s * 1000 &&
-            number_of(row, "from_ms") < number_of(request, "until_ms") && !json_object_get(row, "left")) {
+        if (wp_json_number(row, "until_ms") > schedule->from_s * 1000 &&
+            wp_json_number(row, "from_ms") < wp_json_number(request, "until_ms") &&
+            !json_object_get(row, "left")) {
             json_array_append(overrides, row);
         }
     }
     json_t *report = json_pack("{s:s, s:b, s:I, s:I, s:I, s:o}", "role", schedule->role, "dry_run",
-        import->arguments.dry_run, "from_ms", number_of(request, "from_ms"), "until_ms",
-        number_of(request, "until_ms"), "shifts", (json_int_t)schedule->count, "overrides", overrides);
+        import->arguments.dry_run, "from_ms", wp_json_number(request, "from_ms"), "until_ms",
+        wp_json_number(request, "until_ms"), "shifts", (json_int_t)schedule->count, "overrides", overrides);
     if (json_object_update_new(report, ctl_schedule_difference(json_object_get(role, "shifts"), request,
                                            schedule->from_s * 1000, NULL))) {
         json_decref(report);
@@ -263,7 +260,7 @@ static bool loses_most(const struct ctl_schedule *schedule, const json_t *report
     for (size_t i = 0; i < json_array_size(changes); i++) {
         const json_t *row = json_array_get(changes, i);
         if (json_is_null(json_object_get(row, "after"))) {
-            lost_ms += number_of(row, "until_ms") - number_of(row, "from_ms");
+            lost_ms += wp_json_number(row, "until_ms") - wp_json_number(row, "from_ms");
         }
     }
     for (uint32_t i = 0; i < schedule->count; i++) {
@@ -277,9 +274,9 @@ static bool has_changed(const struct ctl_schedule *schedule, const json_t *reque
 {
     json_t *own =
         ctl_schedule_difference(schedule->stored, request, schedule->from_s * 1000, schedule->owner);
-    bool changed = !own || json_array_size(json_object_get(own, "changes")) > 0;
+    bool changed = !own || wp_json_count(own, "changes") > 0;
     json_decref(own);
-    return changed || json_array_size(json_object_get(report, "changes")) > 0;
+    return changed || wp_json_count(report, "changes") > 0;
 }
 
 /* Imports one rota. Prints the report, or with --json appends it to `reports`. */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/json.h"
 #include "ctl/goal.h"
 #include "ctl/setup/paths.h"
 #include "node/config/bridge.h"
@@ -35,7 +36,7 @@ void ctl_report_add(json_t *report, const char *check, enum ctl_check_result res
 bool ctl_report_failed(const json_t *report)
 {
     for (size_t i = 0; i < json_array_size(report); i++) {
-        if (ctl_text_is(json_array_get(report, i), "result", result_names[CTL_CHECK_FAILED])) {
+        if (wp_json_is(json_array_get(report, i), "result", result_names[CTL_CHECK_FAILED])) {
             return true;
         }
     }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "ctl/command.h"
 #include "ctl/setup/paths.h"
 
@@ -98,7 +99,7 @@ static int entry_add(
             "NAME.yaml",
             path.text);
     }
-    const char *other = json_string_value(json_object_get(files, stem.text));
+    const char *other = wp_json_string(files, stem.text);
     if (other) {
         return ctl_fail(CTL_REFUSED, "%s and %s are for the same machines; merge them", other, path.text);
     }
@@ -151,8 +152,8 @@ static int file_apply(const char *path, const char *role, struct wp_config_value
 
 int ctl_site_settings_apply(const json_t *files, const struct wp_inventory_machine *machine, char **config)
 {
-    const char *of_role = json_string_value(json_object_get(files, machine->role));
-    const char *of_machine = json_string_value(json_object_get(files, machine->name));
+    const char *of_role = wp_json_string(files, machine->role);
+    const char *of_machine = wp_json_string(files, machine->name);
     if (!of_role && !of_machine) {
         return CTL_OK;
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "ctl/alias_file.h"
 #include "ctl/goal.h"
 #include "ctl/import.h"
@@ -23,11 +24,6 @@ struct targets {
     bool listed[WP_ADDRESS_NONE];  /* `rows` has all of that kind. */
     int status;                    /* Of the first request that failed, which was printed. */
 };
-
-static const char *text_of(const json_t *row, const char *member)
-{
-    return json_string_value(json_object_get(row, member));
-}
 
 /* Users are many, so for one alias they are asked about one by one. */
 static int targets_open(const struct ctl_arguments *arguments, bool list_users, struct targets *targets)
@@ -74,8 +70,8 @@ static const json_t *target_find(struct targets *targets, enum wp_address_kind k
 
 static bool has_left(const json_t *row)
 {
-    return ctl_text_is(row, "state", "deactivated") || json_is_true(json_object_get(row, "left")) ||
-           json_integer_value(json_object_get(row, "left_ms")) > 0;
+    return wp_json_is(row, "state", "deactivated") || wp_json_true(row, "left") ||
+           wp_json_number(row, "left_ms") > 0;
 }
 
 /* A name without a sigil is a user's, or else a team's, or else a role's. Returns its row, or NULL. */
@@ -98,13 +94,12 @@ static const json_t *target_resolve(
 /* Why pages for a stored alias do not reach its target; NULL if they do. It needs the list of users. */
 static const char *alias_fault(struct targets *targets, const json_t *alias)
 {
-    const struct wp_address target = wp_address_parse(text_of(alias, "target"));
+    const struct wp_address target = wp_address_parse(wp_json_string(alias, "target"));
     const json_t *row = target_find(targets, target.kind, target.name);
     if (!row || has_left(row)) {
         return row ? "left" : "removed";
     }
-    bool newer = json_integer_value(json_object_get(row, "created_ms")) >
-                 json_integer_value(json_object_get(alias, "named_ms"));
+    bool newer = wp_json_number(row, "created_ms") > wp_json_number(alias, "named_ms");
     return newer && target.kind == WP_ADDRESS_USER ? "reassigned" : NULL;
 }
 
@@ -126,13 +121,14 @@ int ctl_aliases_get(struct ctl_access *access, json_t **ret_aliases)
         for (size_t i = 0; i < json_array_size(rows); i++) {
             json_t *row = json_array_get(rows, i);
             char canonical[WP_ALIAS_SIZE];
-            if (text_of(row, "alias") && text_of(row, "target") &&
-                wp_alias_canonical(wp_text_slice(text_of(row, "alias")), canonical)) {
+            if (wp_json_string(row, "alias") && wp_json_string(row, "target") &&
+                wp_alias_canonical(wp_text_slice(wp_json_string(row, "alias")), canonical)) {
                 json_object_set(*ret_aliases, canonical, row);
             }
         }
-        (void)snprintf(after, sizeof after, "%s", text_of(page, "next") ? text_of(page, "next") : "");
-        count = json_integer_value(json_object_get(page, "shard_count"));
+        (void)snprintf(
+            after, sizeof after, "%s", wp_json_string(page, "next") ? wp_json_string(page, "next") : "");
+        count = wp_json_number(page, "shard_count");
         json_decref(page);
     }
     return status;
@@ -192,7 +188,7 @@ static int alias_add(const struct ctl_arguments *arguments)
         status = ctl_fail(CTL_NOT_FOUND, "\"%s\" is not an active user, a team or a role", typed);
     }
     status = status ? status : change_send(arguments, targets.access, alias, address);
-    if (!status && ctl_text_is(row, "senders", "members")) {
+    if (!status && wp_json_is(row, "senders", "members")) {
         ctl_fail(CTL_OK, CLOSED_TEAM, address, wp_address_parse(address).name);
     }
     targets_close(&targets);
@@ -259,16 +255,16 @@ static void row_compare(struct difference *difference, struct targets *targets, 
     const json_t *row, const json_t *stored)
 {
     char address[WP_ADDRESS_SIZE];
-    const char *typed = text_of(row, "target");
+    const char *typed = wp_json_string(row, "target");
     const json_t *target = target_resolve(targets, typed, address);
-    csv->line = (unsigned)json_integer_value(json_object_get(row, "line"));
+    csv->line = (unsigned)wp_json_number(row, "line");
     if (!target) {
         if (!targets->status) {
             ctl_csv_problem(csv, "\"%s\" is not a user, a team or a role", typed);
         }
         return;
     }
-    bool same = ctl_text_is(stored, "target", address);
+    bool same = wp_json_is(stored, "target", address);
     if (has_left(target)) {
         ctl_csv_warning(
             csv, "\"%s\" has left, so these pages go to the next candidate or the fallback", typed);
@@ -277,14 +273,14 @@ static void row_compare(struct difference *difference, struct targets *targets, 
         ctl_csv_warning(
             csv, "the name \"%s\" has passed to somebody else; if they are meant, use alias add", typed);
     }
-    if (ctl_text_is(target, "senders", "members") && !json_object_get(difference->closed, address)) {
+    if (wp_json_is(target, "senders", "members") && !json_object_get(difference->closed, address)) {
         json_object_set(difference->closed, address, json_true());
         ctl_csv_warning(csv, CLOSED_TEAM, address, wp_address_parse(address).name);
     }
     if (same) {
         difference->unchanged++;
     } else {
-        change_note(difference, text_of(row, "alias"), address, stored);
+        change_note(difference, wp_json_string(row, "alias"), address, stored);
     }
 }
 
@@ -303,7 +299,7 @@ static int difference_find(const struct ctl_arguments *arguments, struct targets
             continue;
         }
         if (arguments->prune && strcmp(canonical, WP_ALIAS_FALLBACK) != 0) {
-            change_note(difference, text_of(stored, "alias"), NULL, stored);
+            change_note(difference, wp_json_string(stored, "alias"), NULL, stored);
         } else {
             difference->kept++;
         }
@@ -323,13 +319,13 @@ static void difference_print(const struct ctl_arguments *arguments, const struct
     }
     for (size_t i = 0; i < json_array_size(difference->changes); i++) {
         const json_t *change = json_array_get(difference->changes, i);
-        const char *before = text_of(change, "before");
-        const char *target = text_of(change, "target");
+        const char *before = wp_json_string(change, "before");
+        const char *target = wp_json_string(change, "target");
         printf("%s \"%s\": %s%s%s\n",
             !before  ? "add"
             : target ? "change"
                      : "remove",
-            text_of(change, "alias"), before ? before : "", before && target ? " -> " : "",
+            wp_json_string(change, "alias"), before ? before : "", before && target ? " -> " : "",
             target ? target : "");
     }
     printf("aliases: %zu added, %zu changed, %zu removed, %zu unchanged, %zu kept that the file lacks\n%s",

@@ -8,22 +8,18 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/json.h"
 #include "ctl/goal.h"
-
-static long long number_of(const json_t *object, const char *member)
-{
-    return json_integer_value(json_object_get(object, member));
-}
 
 static void number_add(json_t *object, const char *member, long long amount)
 {
-    json_integer_set(json_object_get(object, member), number_of(object, member) + amount);
+    json_integer_set(json_object_get(object, member), wp_json_number(object, member) + amount);
 }
 
 static json_t *row_find(const json_t *rows, const char *member, long long value)
 {
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        if (number_of(json_array_get(rows, i), member) == value) {
+        if (wp_json_number(json_array_get(rows, i), member) == value) {
             return json_array_get(rows, i);
         }
     }
@@ -32,28 +28,27 @@ static json_t *row_find(const json_t *rows, const char *member, long long value)
 
 bool ctl_audit_is_restore(const json_t *record)
 {
-    return ctl_text_is(record, "action", "backup.restore") ||
-           ctl_text_is(record, "action", "cluster.recover");
+    return wp_json_is(record, "action", "backup.restore") || wp_json_is(record, "action", "cluster.recover");
 }
 
 static void restore_add(json_t *restores, const json_t *record, long long survived_ms)
 {
-    const char *object = json_string_value(json_object_get(record, "object"));
+    const char *object = wp_json_string(record, "object");
     long long epoch = strtoll(object + strcspn(object, " "), NULL, 10);
     if (!row_find(restores, "epoch", epoch)) {
         size_t place = 0;
         while (place < json_array_size(restores) &&
-               number_of(json_array_get(restores, place), "epoch") < epoch) {
+               wp_json_number(json_array_get(restores, place), "epoch") < epoch) {
             place++;
         }
         json_array_insert_new(restores, place,
             json_pack("{s:O, s:I, s:O, s:I, s:i, s:i, s:[]}", "action", json_object_get(record, "action"),
                 "epoch", epoch, "actor", json_object_get(record, "actor"), "time_ms",
-                number_of(record, "time_ms"), "lost_records", 0, "abandoned", 0, "chains"));
+                wp_json_number(record, "time_ms"), "lost_records", 0, "abandoned", 0, "chains"));
     }
     json_array_append_new(json_object_get(row_find(restores, "epoch", epoch), "chains"),
-        json_pack("{s:I, s:I, s:I, s:I, s:i}", "shard", number_of(record, "shard"), "sequence",
-            number_of(record, "sequence"), "time_ms", number_of(record, "time_ms"), "survived_ms",
+        json_pack("{s:I, s:I, s:I, s:I, s:i}", "shard", wp_json_number(record, "shard"), "sequence",
+            wp_json_number(record, "sequence"), "time_ms", wp_json_number(record, "time_ms"), "survived_ms",
             survived_ms, "lost_records", 0));
 }
 
@@ -63,21 +58,21 @@ int ctl_restores_find(const json_t *all, json_t *restores)
     for (size_t i = 0; i < json_array_size(records); i++) {
         const json_t *record = json_array_get(records, i);
         if (ctl_audit_is_restore(record)) {
-            bool follows = number_of(previous, "shard") == number_of(record, "shard");
-            restore_add(restores, record, follows ? number_of(previous, "time_ms") : 0);
+            bool follows = wp_json_number(previous, "shard") == wp_json_number(record, "shard");
+            restore_add(restores, record, follows ? wp_json_number(previous, "time_ms") : 0);
         }
         previous = record;
     }
-    long long shards = (long long)json_array_size(json_object_get(all, "heads"));
+    long long shards = (long long)wp_json_count(all, "heads");
     for (size_t i = 0; i < json_array_size(restores); i++) {
         const json_t *restore = json_array_get(restores, i);
         for (long long shard = 1; shard <= shards; shard++) {
-            bool whole = number_of(ctl_audit_record_from(all, shard, 0), "sequence") <= 1;
+            bool whole = wp_json_number(ctl_audit_record_from(all, shard, 0), "sequence") <= 1;
             if (whole && !row_find(json_object_get(restore, "chains"), "shard", shard)) {
                 return ctl_fail(CTL_REFUSED,
                     "audit chain of shard %lld does not record epoch %lld, but another chain does: one of "
                     "them was modified",
-                    shard, number_of(restore, "epoch"));
+                    shard, wp_json_number(restore, "epoch"));
             }
         }
     }
@@ -89,17 +84,18 @@ bool ctl_restores_explain(json_t *restores, json_int_t shard, json_int_t sequenc
     for (size_t i = 0; i < json_array_size(restores); i++) {
         json_t *restore = json_array_get(restores, i);
         json_t *chain = row_find(json_object_get(restore, "chains"), "shard", shard);
-        if (number_of(chain, "time_ms") <= since_ms) {
+        if (wp_json_number(chain, "time_ms") <= since_ms) {
             continue;
         }
-        if (number_of(chain, "survived_ms") && since_ms > number_of(chain, "survived_ms")) {
+        if (wp_json_number(chain, "survived_ms") && since_ms > wp_json_number(chain, "survived_ms")) {
             number_add(restore, "abandoned", 1);
             return true;
         }
-        if (sequence < number_of(chain, "sequence")) {
+        if (sequence < wp_json_number(chain, "sequence")) {
             return false;
         }
-        long long more = sequence - number_of(chain, "sequence") + 1 - number_of(chain, "lost_records");
+        long long more =
+            sequence - wp_json_number(chain, "sequence") + 1 - wp_json_number(chain, "lost_records");
         number_add(chain, "lost_records", more > 0 ? more : 0);
         number_add(restore, "lost_records", more > 0 ? more : 0);
         return true;
@@ -110,18 +106,18 @@ bool ctl_restores_explain(json_t *restores, json_int_t shard, json_int_t sequenc
 static void losses_print(const json_t *restore, const char *witnessed)
 {
     const json_t *chains = json_object_get(restore, "chains");
-    printf("  %s records lost: %lld\n", witnessed, number_of(restore, "lost_records"));
+    printf("  %s records lost: %lld\n", witnessed, wp_json_number(restore, "lost_records"));
     for (size_t i = 0; i < json_array_size(chains); i++) {
         const json_t *chain = json_array_get(chains, i);
-        long long first = number_of(chain, "sequence"), lost = number_of(chain, "lost_records");
+        long long first = wp_json_number(chain, "sequence"), lost = wp_json_number(chain, "lost_records");
         if (lost) {
-            printf(
-                "    shard %lld: records %lld to %lld\n", number_of(chain, "shard"), first, first + lost - 1);
+            printf("    shard %lld: records %lld to %lld\n", wp_json_number(chain, "shard"), first,
+                first + lost - 1);
         }
     }
-    if (number_of(restore, "abandoned")) {
+    if (wp_json_number(restore, "abandoned")) {
         printf("  %s records of an empty cluster or earlier restore that this one replaced: %lld\n",
-            witnessed, number_of(restore, "abandoned"));
+            witnessed, wp_json_number(restore, "abandoned"));
     }
 }
 
@@ -129,16 +125,16 @@ void ctl_restores_print(const json_t *restores, const char *witnessed)
 {
     for (size_t i = 0; i < json_array_size(restores); i++) {
         const json_t *restore = json_array_get(restores, i);
-        time_t seconds = (time_t)(number_of(restore, "time_ms") / 1000);
+        time_t seconds = (time_t)(wp_json_number(restore, "time_ms") / 1000);
         char when[32] = "?";
         struct tm utc;
         if (gmtime_r(&seconds, &utc)) {
             strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &utc);
         }
         printf("the cluster was %s at %s (epoch %lld)\n",
-            ctl_text_is(restore, "action", "backup.restore") ? "restored from a backup"
-                                                             : "recovered from a lost majority",
-            when, number_of(restore, "epoch"));
+            wp_json_is(restore, "action", "backup.restore") ? "restored from a backup"
+                                                            : "recovered from a lost majority",
+            when, wp_json_number(restore, "epoch"));
         if (witnessed) {
             losses_print(restore, witnessed);
         } else {

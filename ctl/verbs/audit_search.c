@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/json.h"
 #include "ctl/filter.h"
 #include "ctl/verbs/audit.h"
 #include "proto/audit.h"
@@ -44,11 +45,6 @@ struct search {
     json_int_t since_ms, until_ms;
 };
 
-static json_int_t integer_of(const json_t *object, const char *member)
-{
-    return json_integer_value(json_object_get(object, member));
-}
-
 static int records_get(struct search *search, const struct reader *reader, uint64_t after, const char *query,
     json_t **ret_answer)
 {
@@ -78,7 +74,7 @@ static const Wp__AuditRecord *record_decode(
         record->previous.len != WP_AUDIT_HASH_SIZE) {
         return NULL;
     }
-    wp_audit_hash(shard, (uint64_t)integer_of(row, "sequence"), wp_slice(bytes, size), ret_hash);
+    wp_audit_hash(shard, (uint64_t)wp_json_number(row, "sequence"), wp_slice(bytes, size), ret_hash);
     return record;
 }
 
@@ -87,7 +83,7 @@ static bool is_answered(struct reader *reader, const Wp__AuditRecord *record)
 {
     char key[4 * WP_AUDIT_TEXT_MAX];
     (void)snprintf(key, sizeof key, "%s\n%s\n%s", record->actor, record->action, record->object);
-    json_int_t count = integer_of(reader->outcomes, key);
+    json_int_t count = wp_json_number(reader->outcomes, key);
     bool asked = strcmp(record->outcome, WP_AUDIT_ASKED) == 0;
     if (asked && count <= 1) {
         json_object_del(reader->outcomes, key);
@@ -103,7 +99,7 @@ static int record_take(struct search *search, struct reader *reader, const json_
     uint8_t hash[WP_AUDIT_HASH_SIZE];
     const Wp__AuditRecord *record = record_decode(search, reader->shard, packed, hash);
     uint64_t sequence = reader->unread--;
-    bool intact = record && (uint64_t)integer_of(packed, "sequence") == sequence &&
+    bool intact = record && (uint64_t)wp_json_number(packed, "sequence") == sequence &&
                   (!reader->linked || memcmp(hash, reader->hash, sizeof hash) == 0);
     if (intact && !is_answered(reader, record) && sequence <= reader->cursor) {
         intact = !json_array_append_new(reader->rows,
@@ -128,10 +124,10 @@ static int chunk_read(struct search *search, struct reader *reader)
     uint64_t after = reader->unread > reader->chunk ? reader->unread - reader->chunk : 0;
     int status = records_get(search, reader, after, "", &answer);
     const json_t *records = json_object_get(answer, "records");
-    uint64_t lowest = (uint64_t)integer_of(json_array_get(records, 0), "sequence");
+    uint64_t lowest = (uint64_t)wp_json_number(json_array_get(records, 0), "sequence");
     /* A full chain drops its oldest records meanwhile, even between the reading of its head and of these. */
-    reader->first = (uint64_t)integer_of(answer, "first");
-    if (lowest > reader->first && (uint64_t)integer_of(answer, "last") >= WP_AUDIT_RECORDS_MAX &&
+    reader->first = (uint64_t)wp_json_number(answer, "first");
+    if (lowest > reader->first && (uint64_t)wp_json_number(answer, "last") >= WP_AUDIT_RECORDS_MAX &&
         after < reader->first) {
         reader->first = lowest;
     }
@@ -153,7 +149,7 @@ static int reader_fill(struct search *search, struct reader *reader)
            reader->unread >= reader->first && reader->cursor > 0) {
         status = chunk_read(search, reader);
     }
-    reader->cursor = (uint64_t)integer_of(json_array_get(reader->rows, reader->at), "sequence");
+    reader->cursor = (uint64_t)wp_json_number(json_array_get(reader->rows, reader->at), "sequence");
     return status;
 }
 
@@ -185,8 +181,8 @@ static int reader_open(struct search *search, struct reader *reader)
     json_t *head = NULL;
     size_t size = 0;
     int status = records_get(search, reader, BEYOND_THE_END, "", &head);
-    uint64_t last = (uint64_t)integer_of(head, "last");
-    reader->first = (uint64_t)integer_of(head, "first");
+    uint64_t last = (uint64_t)wp_json_number(head, "last");
+    reader->first = (uint64_t)wp_json_number(head, "first");
     reader->cursor = reader->cursor < last ? reader->cursor : last;
     if (!status && search->until_ms && !search->arguments->after) {
         status = until_seek(search, reader);
@@ -220,7 +216,7 @@ static int readers_open(struct search *search)
 
 static json_int_t time_of(const struct reader *reader)
 {
-    return integer_of(json_array_get(reader->rows, reader->at), "time_ms");
+    return wp_json_number(json_array_get(reader->rows, reader->at), "time_ms");
 }
 
 /* The reader whose row comes next, or NULL at the end of the log or of the period. */
@@ -240,10 +236,10 @@ static bool row_matches(const struct search *search, json_t *row)
     const struct ctl_arguments *arguments = search->arguments;
     const char *const filters[][2] = {{"actor", arguments->actor}, {"what", arguments->action},
         {"of", arguments->object}, {"outcome", arguments->outcome}};
-    bool matches = !search->until_ms || integer_of(row, "time_ms") <= search->until_ms;
+    bool matches = !search->until_ms || wp_json_number(row, "time_ms") <= search->until_ms;
     ctl_audit_words_put(row);
     for (size_t i = 0; i < sizeof filters / sizeof filters[0] && matches; i++) {
-        const char *text = json_string_value(json_object_get(row, filters[i][0]));
+        const char *text = wp_json_string(row, filters[i][0]);
         matches = !filters[i][1] || (text && strcasestr(text, filters[i][1]));
     }
     return matches;

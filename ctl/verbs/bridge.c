@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "ctl/access.h"
 #include "ctl/file.h"
 #include "ctl/goal.h"
@@ -52,7 +53,7 @@ static int device_provide(struct wp_operator *op, const char *dir, const char *s
     snprintf(route, sizeof route, "/v1/users/%s/devices", sender);
     json_t *body = json_pack("{s:s}", "device", device), *answer = NULL;
     int error = wp_operator_call(op, "POST", route, body, &answer, ret_text, text_size);
-    const char *secret = json_string_value(json_object_get(answer, "secret"));
+    const char *secret = wp_json_string(answer, "secret");
     if (!error && !secret) {
         snprintf(ret_text, text_size, "the router's response contains no secret");
         error = WP_E_UNAVAILABLE;

@@ -2,6 +2,7 @@
  * work in a half-upgraded cluster. */
 #include <stdio.h>
 
+#include "base/json.h"
 #include "ctl/goal.h"
 #include "ctl/list.h"
 #include "ctl/verbs/bridge.h"
@@ -20,10 +21,10 @@ static const char *login_state(const json_t *device)
     if (!device) {
         return "removed";
     }
-    if (json_is_true(json_object_get(device, "locked"))) {
+    if (wp_json_true(device, "locked")) {
         return "locked";
     }
-    return json_is_true(json_object_get(device, "attached")) ? "connected" : "offline";
+    return wp_json_true(device, "attached") ? "connected" : "offline";
 }
 
 /* Adds a row for each bridge with a device in the account, keeping `logins` in order of bridge. */
@@ -32,19 +33,19 @@ static void logins_add(json_t *logins, const char *sender, bool is_ringer, const
     for (size_t i = 0; i < json_array_size(devices); i++) {
         const json_t *device = json_array_get(devices, i);
         json_t *name =
-            json_stringn(ctl_text_of(device, "device"), wp_bridge_stem_size(ctl_text_of(device, "device")));
+            json_stringn(wp_json_text(device, "device"), wp_bridge_stem_size(wp_json_text(device, "device")));
         const json_t *stat = device_find(devices, name, WP_BRIDGE_STAT_SUFFIX);
         const json_t *other = device_find(devices, name, "");
-        bool listed = is_ringer || (stat && other) || json_is_true(json_object_get(device, "of_bridge"));
+        bool listed = is_ringer || (stat && other) || wp_json_true(device, "of_bridge");
         if (device != stat && (stat || !listed)) {
             json_decref(name);
             continue;
         }
-        bool stat_up = json_is_true(json_object_get(stat, "attached"));
-        bool other_up = json_is_true(json_object_get(other, "attached"));
+        bool stat_up = wp_json_true(stat, "attached");
+        bool other_up = wp_json_true(other, "attached");
         size_t at = json_array_size(logins);
         while (at > 0 &&
-               strcmp(ctl_text_of(json_array_get(logins, at - 1), "name"), json_string_value(name)) > 0) {
+               strcmp(wp_json_text(json_array_get(logins, at - 1), "name"), json_string_value(name)) > 0) {
             at--;
         }
         json_array_insert_new(logins, at,
@@ -65,7 +66,7 @@ static int logins_read(struct ctl_access *access, json_t *logins)
         status = ctl_list_by_name(access, CTL_LIST_USERS, &users);
     }
     for (void *at = json_object_iter(users); at && !status; at = json_object_iter_next(users, at)) {
-        if (!json_is_true(json_object_get(json_object_iter_value(at), "integration"))) {
+        if (!wp_json_true(json_object_iter_value(at), "integration")) {
             continue;
         }
         char path[128];
@@ -91,8 +92,8 @@ static int list_print(const struct ctl_arguments *arguments, struct ctl_access *
     for (size_t i = 0; i < json_array_size(logins); i++) {
         json_t *login = json_array_get(logins, i);
         json_t *name = json_object_get(login, "name");
-        bool up = json_is_true(json_object_get(login, "up"));
-        if (!json_is_true(json_object_get(login, "listed"))) {
+        bool up = wp_json_true(login, "up");
+        if (!wp_json_true(login, "listed")) {
             continue;
         }
         json_array_append(rows, login);
@@ -102,8 +103,8 @@ static int list_print(const struct ctl_arguments *arguments, struct ctl_access *
         }
         json_t *bridge = json_array_get(bridges, json_array_size(bridges) - 1);
         json_array_append_new(
-            json_object_get(bridge, "senders"), json_pack("{s:s, s:b}", "name", ctl_text_of(login, "sender"),
-                                                    "up", json_is_true(json_object_get(login, "serves"))));
+            json_object_get(bridge, "senders"), json_pack("{s:s, s:b}", "name", wp_json_text(login, "sender"),
+                                                    "up", wp_json_true(login, "serves")));
         if (up) {
             json_object_set_new(bridge, "up", json_true());
         }
@@ -123,10 +124,10 @@ static int list_print(const struct ctl_arguments *arguments, struct ctl_access *
 static int device_remove(struct ctl_access *access, const json_t *login, const char *suffix, json_t *removed)
 {
     char path[256];
-    const char *sender = ctl_text_of(login, "sender");
+    const char *sender = wp_json_text(login, "sender");
     (void)snprintf(
-        path, sizeof path, "/v1/users/%s/devices/%s%s", sender, ctl_text_of(login, "name"), suffix);
-    json_array_append_new(removed, json_sprintf("%s/%s%s", sender, ctl_text_of(login, "name"), suffix));
+        path, sizeof path, "/v1/users/%s/devices/%s%s", sender, wp_json_text(login, "name"), suffix);
+    json_array_append_new(removed, json_sprintf("%s/%s%s", sender, wp_json_text(login, "name"), suffix));
     return ctl_call(access, "DELETE", path, NULL, NULL);
 }
 
@@ -137,23 +138,23 @@ static int devices_remove(
     const char *name = arguments->name;
     for (size_t i = 0; i < json_array_size(logins) && !arguments->yes; i++) {
         const json_t *login = json_array_get(logins, i);
-        if (ctl_text_is(login, "name", name) && json_is_true(json_object_get(login, "up"))) {
+        if (wp_json_is(login, "name", name) && wp_json_true(login, "up")) {
             return ctl_fail(CTL_REFUSED,
                 "%s is connected and carries the pages of %s; stop it first, or cut it off with --yes", name,
-                ctl_text_of(login, "sender"));
+                wp_json_text(login, "sender"));
         }
     }
     json_t *removed = json_array();
     int status = CTL_OK;
     for (size_t i = 0; i < json_array_size(logins) && !status; i++) {
         const json_t *login = json_array_get(logins, i);
-        if (!ctl_text_is(login, "name", name)) {
+        if (!wp_json_is(login, "name", name)) {
             continue;
         }
-        if (!ctl_text_is(login, "other", "removed")) {
+        if (!wp_json_is(login, "other", "removed")) {
             status = device_remove(access, login, "", removed);
         }
-        if (!status && json_is_true(json_object_get(login, "has_stat"))) {
+        if (!status && wp_json_true(login, "has_stat")) {
             status = device_remove(access, login, WP_BRIDGE_STAT_SUFFIX, removed);
         }
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "ctl/access.h"
 #include "ctl/goal.h"
 #include "ctl/ring/rings.h"
@@ -42,12 +43,12 @@ static int look_up(struct ctl_access *access, struct wp_address cover)
     snprintf(path, sizeof path, team ? "/v1/teams/%.64s/members" : "/v1/users/%.64s/devices", cover.name);
     int error = wp_operator_call(access->op, "GET", path, NULL, &answer, access->text, sizeof access->text);
     const char *parts = team ? "members" : "devices";
-    if (!error && !team && ctl_text_is(answer, "state", "deactivated")) {
+    if (!error && !team && wp_json_is(answer, "state", "deactivated")) {
         error = WP_E_NOT_FOUND;
     } else if (!error && json_object_get(answer, "left")) {
         fprintf(stderr, "wardpostctl: warning: \"%s\" has left the staff directory, and is skipped\n",
             cover.name);
-    } else if (!error && json_array_size(json_object_get(answer, parts)) == 0) {
+    } else if (!error && wp_json_count(answer, parts) == 0) {
         vacancy_warn(access, cover, parts);
     } else if (!error && !team &&
                json_is_false(json_object_get(json_array_get(json_object_get(answer, parts), 0), "keys"))) {

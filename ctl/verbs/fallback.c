@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "proto/alias.h"
 
 #define PATH_SIZE 160
@@ -24,11 +25,6 @@ static int fetch(struct check *check, const char *path)
         access->text, sizeof access->text);
 }
 
-static json_int_t number_of(const json_t *object, const char *member)
-{
-    return json_integer_value(json_object_get(object, member));
-}
-
 /* Returns a new reference, or NULL. A page begins with the alias in `after`, if the shard has it. */
 static json_t *fallback_find(struct check *check)
 {
@@ -40,10 +36,10 @@ static json_t *fallback_find(struct check *check)
             return NULL;
         }
         json_t *first = json_array_get(json_object_get(check->answer, "aliases"), 0);
-        if (ctl_text_is(first, "alias", WP_ALIAS_FALLBACK)) {
+        if (wp_json_is(first, "alias", WP_ALIAS_FALLBACK)) {
             return json_incref(first);
         }
-        count = number_of(check->answer, "shard_count");
+        count = wp_json_number(check->answer, "shard_count");
     }
     return NULL;
 }
@@ -51,25 +47,25 @@ static json_t *fallback_find(struct check *check)
 /* The last answer must be the user's devices. */
 static const char *user_fault(struct check *check, const char *name, json_int_t named_ms)
 {
-    if (json_object_get(check->answer, "left") || ctl_text_is(check->answer, "state", "deactivated")) {
+    if (json_object_get(check->answer, "left") || wp_json_is(check->answer, "state", "deactivated")) {
         return "has left";
     }
     char path[PATH_SIZE];
     (void)snprintf(
-        path, sizeof path, "/v1/users?shard=%lld&search=%.64s", number_of(check->answer, "shard"), name);
+        path, sizeof path, "/v1/users?shard=%lld&search=%.64s", wp_json_number(check->answer, "shard"), name);
     if (fetch(check, path)) {
         return NULL;
     }
     const json_t *users = json_object_get(check->answer, "users");
     for (size_t i = 0; i < json_array_size(users); i++) {
         const json_t *user = json_array_get(users, i);
-        if (!ctl_text_is(user, "user", name)) {
+        if (!wp_json_is(user, "user", name)) {
             continue;
         }
-        if (json_object_get(user, "usable") && number_of(user, "usable") == 0) {
+        if (json_object_get(user, "usable") && wp_json_number(user, "usable") == 0) {
             return "has no usable device";
         }
-        if (number_of(user, "created_ms") > named_ms) {
+        if (wp_json_number(user, "created_ms") > named_ms) {
             return "is now somebody else's username";
         }
     }
@@ -81,7 +77,7 @@ static const char *target_fault(struct check *check, const json_t *alias)
 {
     static const char *const parts[] = {
         [WP_ADDRESS_USER] = "/devices", [WP_ADDRESS_TEAM] = "/members", [WP_ADDRESS_ROLE] = ""};
-    const struct wp_address target = wp_address_parse(ctl_text_of(alias, "target"));
+    const struct wp_address target = wp_address_parse(wp_json_text(alias, "target"));
     char path[PATH_SIZE];
     (void)snprintf(
         path, sizeof path, "/v1/%ss/%.64s%s", wp_address_noun(target.kind), target.name, parts[target.kind]);
@@ -93,19 +89,19 @@ static const char *target_fault(struct check *check, const json_t *alias)
         return NULL;
     }
     if (target.kind == WP_ADDRESS_USER) {
-        return user_fault(check, target.name, number_of(alias, "named_ms"));
+        return user_fault(check, target.name, wp_json_number(alias, "named_ms"));
     }
-    return json_array_size(json_object_get(check->answer, "members")) ? NULL : "has no members";
+    return wp_json_count(check->answer, "members") ? NULL : "has no members";
 }
 
 void ctl_fallback_check(struct ctl_access *access, json_t *view)
 {
-    if (number_of(view, "feature_level") < 3) {
+    if (wp_json_number(view, "feature_level") < 3) {
         return;
     }
     struct check check = {.access = access};
     for (unsigned i = 0; i < wp_operator_router_count(access->op); i++) {
-        if (ctl_text_is(view, "asked", wp_operator_router_name(access->op, i))) {
+        if (wp_json_is(view, "asked", wp_operator_router_name(access->op, i))) {
             check.router = i; /* It has just answered. */
         }
     }
@@ -116,7 +112,7 @@ void ctl_fallback_check(struct ctl_access *access, json_t *view)
             json_pack("{s:s, s:o}", "warning", "no-fallback", "text",
                 json_sprintf("the fallback %s %s, so it cannot read pages for unknown recipients; use "
                              "wardpostctl alias add '*' TARGET",
-                    ctl_text_of(alias, "target"), fault)));
+                    wp_json_text(alias, "target"), fault)));
     }
     json_decref(alias);
     json_decref(check.answer);

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "base/json.h"
 #include "base/try.h"
 #include "ctl/goal.h"
 #include "ctl/ring/import.h"
@@ -32,10 +33,10 @@ static int phones_check(struct ctl_access *access, json_t *people)
 /* Adds the person's line to `wanted`, by team and user. */
 static void person_plan(struct ctl_import *import, const json_t *person, json_t *wanted, json_t *skipped)
 {
-    const char *user = json_string_value(json_object_get(person, "user"));
+    const char *user = wp_json_string(person, "user");
     const json_t *present = json_object_get(import->users, user);
     json_t *line = json_object_get(person, "line");
-    if (ctl_text_is(present, "state", "deactivated")) {
+    if (wp_json_is(present, "state", "deactivated")) {
         ctl_fail(CTL_OK, "line %lld: skipping \"%s\", who is deactivated",
             (long long)json_integer_value(line), user);
         json_array_append_new(skipped, json_string(user));
@@ -57,7 +58,7 @@ static void team_phones_plan(struct ctl_import *import, const json_t *person)
 {
     const json_t *rows = json_object_get(person, "team_phones");
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        const char *team = json_string_value(json_object_get(json_array_get(rows, i), "team"));
+        const char *team = wp_json_string(json_array_get(rows, i), "team");
         if (json_object_get(import->teams, team) || json_object_get(import->new_teams, team)) {
             ctl_import_team_phone(import, team, json_object_get(json_array_get(rows, i), "phone"));
         }
@@ -113,10 +114,10 @@ static int plan_make(
 
 static void person_rings_plan(struct ctl_ring_import *rings, const json_t *person, bool literal)
 {
-    const char *user = json_string_value(json_object_get(person, "user"));
+    const char *user = wp_json_string(person, "user");
     for (Wp__RingChannel channel = 0; channel < WP_RING_CHANNELS; channel++) {
         const char *word = wp_ring_channel_word(channel);
-        const char *target = json_string_value(json_object_get(person, word));
+        const char *target = wp_json_string(person, word);
         const char *before = ctl_ring_target_of(json_object_get(rings->present, user), channel);
         if (target && !literal && ctl_ring_target_is_truncated(target, before)) {
             ctl_fail(CTL_OK,
@@ -135,9 +136,9 @@ static int rings_plan(
 {
     for (size_t i = 0; i < json_array_size(people); i++) {
         const json_t *person = json_array_get(people, i);
-        const char *user = json_string_value(json_object_get(person, "user"));
+        const char *user = wp_json_string(person, "user");
         bool has_target = json_object_get(person, "call") || json_object_get(person, "text");
-        if (!has_target || ctl_text_is(json_object_get(import->users, user), "state", "deactivated")) {
+        if (!has_target || wp_json_is(json_object_get(import->users, user), "state", "deactivated")) {
             continue;
         }
         if (!rings->present) {

@@ -1,6 +1,7 @@
 /* "user void-links": withdraws enrolment links that were lost, or given to the wrong person. */
 #include <stdio.h>
 
+#include "base/json.h"
 #include "ctl/access.h"
 
 /* The devices are listed after the links are void, so that one that was enrolled a moment ago is among them.
@@ -24,8 +25,8 @@ static int user_void_links(const struct ctl_arguments *arguments)
     status = status ? status : ctl_call(access, "DELETE", grants, NULL, NULL);
     status = status ? status : ctl_call(access, "GET", devices, NULL, &after);
     ctl_access_close(&access);
-    json_int_t count = json_integer_value(json_object_get(before, "links"));
-    size_t enrolled = json_array_size(json_object_get(after, "devices"));
+    json_int_t count = wp_json_number(before, "links");
+    size_t enrolled = wp_json_count(after, "devices");
     if (!status && arguments->json) {
         ctl_print_json_new(json_pack("{s:s, s:I}", "user", user, "voided", count));
     } else if (!status) {

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/json.h"
 #include "base/try.h"
 #include "ctl/access.h"
 #include "ctl/filter.h"
@@ -40,9 +41,9 @@ static void rows_print(
 /* Says what the answer lacks, and takes it. */
 static int answer_end(json_t *answer, const char *if_more)
 {
-    size_t missing = json_array_size(json_object_get(answer, "missing_shards"));
+    size_t missing = wp_json_count(answer, "missing_shards");
     fflush(stdout);
-    if (json_is_true(json_object_get(answer, "more"))) {
+    if (wp_json_true(answer, "more")) {
         fprintf(stderr, "wardpostctl: %s\n", if_more);
     }
     json_decref(answer);
@@ -160,7 +161,7 @@ struct selection {
 static int selection_search(struct selection *selection, json_t *query, json_t **ret_answer)
 {
     int status = ctl_call(selection->access, "POST", "/v1/messages", query, ret_answer);
-    if (!status && json_array_size(json_object_get(*ret_answer, "missing_shards"))) {
+    if (!status && wp_json_count(*ret_answer, "missing_shards")) {
         status = ctl_fail(CTL_TEMPORARY, "nothing was closed: some shards did not answer");
     }
     if (status) {
@@ -171,8 +172,8 @@ static int selection_search(struct selection *selection, json_t *query, json_t *
     for (size_t i = json_array_size(rows); i-- > 0;) {
         json_t *row = json_array_get(rows, i);
         char key[WP_UUID_TEXT_SIZE + WP_ADDRESS_SIZE];
-        snprintf(key, sizeof key, "%s%s", ctl_text_of(row, "id"), ctl_text_of(row, "to"));
-        if (json_object_get(row, "open") && ctl_text_is(row, "lane", "stat") &&
+        snprintf(key, sizeof key, "%s%s", wp_json_text(row, "id"), wp_json_text(row, "to"));
+        if (json_object_get(row, "open") && wp_json_is(row, "lane", "stat") &&
             !json_object_get(selection->keys, key)) {
             json_object_set(selection->keys, key, json_true());
             json_array_append(selection->rows, row);
@@ -217,11 +218,11 @@ static int filters_select(struct selection *selection, const struct ctl_argument
             break;
         }
         const json_t *oldest = json_array_get(json_object_get(answer, "messages"), 0);
-        json_int_t until_ms = json_integer_value(json_object_get(oldest, "time_ms"));
-        if (until_ms == json_integer_value(json_object_get(query, "until_ms"))) {
+        json_int_t until_ms = wp_json_number(oldest, "time_ms");
+        if (until_ms == wp_json_number(query, "until_ms")) {
             until_ms--; /* A whole answer is from one millisecond. The rest of it needs another run. */
         }
-        more = json_is_true(json_object_get(answer, "more")) && until_ms > 0;
+        more = wp_json_true(answer, "more") && until_ms > 0;
         json_object_set_new(query, "until_ms", json_integer(until_ms));
         json_decref(answer);
     }
@@ -236,7 +237,7 @@ static int batch_close(struct selection *selection, size_t first, const char *re
     for (size_t i = first; i < first + ROWS_MAX && i < json_array_size(selection->rows); i++) {
         const json_t *row = json_array_get(selection->rows, i);
         json_array_append_new(
-            batch, json_pack("{s:s, s:s}", "id", ctl_text_of(row, "id"), "to", ctl_text_of(row, "to")));
+            batch, json_pack("{s:s, s:s}", "id", wp_json_text(row, "id"), "to", wp_json_text(row, "to")));
     }
     json_t *answer = NULL;
     int status = ctl_call(selection->access, "POST", "/v1/messages/close",
@@ -260,8 +261,8 @@ static int selection_close(struct selection *selection, const struct ctl_argumen
     size_t ended = 0;
     for (size_t i = 0; i < count; i++) {
         const json_t *row = json_array_get(selection->rows, i);
-        closed += ctl_text_is(row, "result", "ok");
-        ended += ctl_text_is(row, "result", "exists") || ctl_text_is(row, "result", "not-found");
+        closed += wp_json_is(row, "result", "ok");
+        ended += wp_json_is(row, "result", "exists") || wp_json_is(row, "result", "not-found");
     }
     if (arguments->json) {
         ctl_print_json_new(

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/try.h"
 #include "ctl/goal.h"
 #include "ctl/list.h"
@@ -35,8 +36,7 @@ static json_t *fetch(struct ctl_access *access, const char *path)
 
 static bool are_members_lost(struct search *search, const char *team)
 {
-    size_t count =
-        (size_t)json_integer_value(json_object_get(json_object_get(search->teams, team), "members"));
+    size_t count = (size_t)wp_json_number(json_object_get(search->teams, team), "members");
     if (count == 0 || count > json_object_size(search->lost)) {
         return false;
     }
@@ -71,7 +71,7 @@ static bool is_lost(struct search *search, const char *address)
 
 static bool is_only_rung(struct search *search, const char *address)
 {
-    return is_lost(search, address) && json_is_true(json_object_get(search->lost, address));
+    return is_lost(search, address) && wp_json_true(search->lost, address);
 }
 
 /* "role cardio needs a new step in place of bob" */
@@ -91,8 +91,8 @@ static void covers_check(struct search *search, const char *kind, json_t *rows)
 {
     for (void *at = json_object_iter(rows); at; at = json_object_iter_next(rows, at)) {
         const json_t *row = json_object_iter_value(at);
-        reference_check(search, kind, json_object_iter_key(at), "cover", ctl_text_of(row, "cover"));
-        reference_check(search, kind, json_object_iter_key(at), "cover", ctl_text_of(row, "former_cover"));
+        reference_check(search, kind, json_object_iter_key(at), "cover", wp_json_text(row, "cover"));
+        reference_check(search, kind, json_object_iter_key(at), "cover", wp_json_text(row, "former_cover"));
     }
 }
 
@@ -100,16 +100,17 @@ static void roles_check(struct search *search, bool with_steps)
 {
     json_t *answer = fetch(search->access, "/v1/roles");
     const json_t *roles = json_object_get(answer, "roles");
-    search->incomplete |= !answer || json_array_size(json_object_get(answer, "missing_shards")) > 0;
+    search->incomplete |= !answer || wp_json_count(answer, "missing_shards") > 0;
     for (size_t i = 0; i < json_array_size(roles); i++) {
         const json_t *role = json_array_get(roles, i);
         const json_t *steps = json_object_get(role, "steps");
         if (!with_steps) {
-            reference_check(search, "role", ctl_text_of(role, "role"), "holder", ctl_text_of(role, "holder"));
+            reference_check(
+                search, "role", wp_json_text(role, "role"), "holder", wp_json_text(role, "holder"));
         }
         for (size_t k = 0; with_steps && k < json_array_size(steps); k++) {
-            reference_check(search, "role", ctl_text_of(role, "role"), "step",
-                ctl_text_of(json_array_get(steps, k), "to"));
+            reference_check(search, "role", wp_json_text(role, "role"), "step",
+                wp_json_text(json_array_get(steps, k), "to"));
         }
     }
     json_decref(answer);
@@ -122,8 +123,8 @@ static void aliases_check(struct search *search)
     for (void *at = json_object_iter(aliases); at; at = json_object_iter_next(aliases, at)) {
         const json_t *row = json_object_iter_value(at);
         bool is_fallback = strcmp(json_object_iter_key(at), WP_ALIAS_FALLBACK) == 0;
-        reference_check(search, is_fallback ? "the fallback alias" : "alias", ctl_text_of(row, "alias"),
-            "target", ctl_text_of(row, "target"));
+        reference_check(search, is_fallback ? "the fallback alias" : "alias", wp_json_text(row, "alias"),
+            "target", wp_json_text(row, "target"));
     }
     json_decref(aliases);
 }
@@ -221,10 +222,9 @@ bool ctl_has_usable_device(const json_t *answer, bool awake)
     bool usable = false;
     for (size_t i = 0; i < json_array_size(devices) && !usable; i++) {
         const json_t *device = json_array_get(devices, i);
-        usable =
-            !awake || json_is_true(json_object_get(device, "attached")) || ctl_text_is(device, "push", "on");
+        usable = !awake || wp_json_true(device, "attached") || wp_json_is(device, "push", "on");
         for (size_t k = 0; k < sizeof obstacles / sizeof obstacles[0]; k++) {
-            usable = usable && !json_is_true(json_object_get(device, obstacles[k]));
+            usable = usable && !wp_json_true(device, obstacles[k]);
         }
     }
     return usable;
@@ -243,9 +243,9 @@ static bool is_vacant(enum wp_address_kind kind, const json_t *answer)
         return !ctl_has_usable_device(answer, false);
     }
     if (kind == WP_ADDRESS_TEAM) {
-        return json_array_size(json_object_get(answer, "members")) == 0;
+        return wp_json_count(answer, "members") == 0;
     }
-    return !ctl_text_of(answer, "holder")[0];
+    return !wp_json_text(answer, "holder")[0];
 }
 
 void ctl_references_check_vacant(struct ctl_access *access, const char *address, json_t *warnings)

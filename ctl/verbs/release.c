@@ -1,6 +1,7 @@
 /* "device release": ends the hold that a restore or recovery without a complete journal puts on devices. */
 #include <stdio.h>
 
+#include "base/json.h"
 #include "ctl/access.h"
 
 static int device_release(const struct ctl_arguments *arguments)
@@ -21,7 +22,7 @@ static int device_release(const struct ctl_arguments *arguments)
     if (status) {
         return status;
     }
-    long long count = json_integer_value(json_object_get(answer, "released"));
+    long long count = wp_json_number(answer, "released");
     if (arguments->json) {
         ctl_print_json(answer);
     } else if (arguments->all) {

@@ -4,16 +4,18 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
+
 static int device_choose(const char *user, const json_t *devices, char ret_device[WP_NAME_SIZE_MAX + 1])
 {
     char names[1200] = "";
     for (size_t i = 0; i < json_array_size(devices); i++) {
         const json_t *device = json_array_get(devices, i);
-        const char *name = json_string_value(json_object_get(device, "device"));
+        const char *name = wp_json_string(device, "device");
         size_t size = strlen(names);
         snprintf(ret_device, WP_NAME_SIZE_MAX + 1, "%s", name ? name : "");
         snprintf(names + size, sizeof names - size, "%s%s%s", i > 0 ? ", " : "", ret_device,
-            json_is_true(json_object_get(device, "locked")) ? " (locked)" : "");
+            wp_json_true(device, "locked") ? " (locked)" : "");
     }
     if (json_array_size(devices) == 0) {
         return ctl_fail(CTL_REFUSED, "%s has no device to replace; omit --replace", user);
@@ -56,13 +58,13 @@ json_t *ctl_replaced_list(const struct ctl_arguments *arguments, const json_t *a
     json_t *names = json_array();
     for (size_t i = 0; i < json_array_size(devices); i++) {
         const json_t *device = json_array_get(devices, i);
-        if (json_is_true(json_object_get(device, "share_lost")) ||
-            (json_array_size(devices) == 1 && json_is_true(json_object_get(device, "locked")))) {
+        if (wp_json_true(device, "share_lost") ||
+            (json_array_size(devices) == 1 && wp_json_true(device, "locked"))) {
             json_array_append(names, json_object_get(device, "device"));
         }
     }
     if (json_array_size(names) == 0) {
-        const char *user = json_string_value(json_object_get(answer, "user"));
+        const char *user = wp_json_string(answer, "user");
         ctl_fail(CTL_OK, "skipping \"%s\", who has %s; use wardpostctl enrol %s --replace --device NAME",
             user, json_array_size(devices) == 1 ? "a device that may still work" : "several devices", user);
     }

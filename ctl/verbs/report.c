@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "ctl/access.h"
 #include "ctl/filter.h"
@@ -19,11 +20,6 @@ static const struct ctl_column columns[] = {{"group", "GROUP"}, {"stats", "STATS
     {"withdrawn", "WITHDRAWN"}, {"waiting", "WAITING"}, {"escalated", "ESCALATED"}, {"rung", "RUNG"},
     {"closed", "CLOSED"}, {NULL, NULL}};
 #define FIRST_SHARE (&columns[4])
-
-static long long number_of(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
 
 /* A date alone stands for the start of that day on the local clock, `days_later` days on. */
 static int time_read(const char *option, const char *text, int days_later, json_int_t *ret_ms)
@@ -74,7 +70,7 @@ static int query_read(const struct ctl_arguments *arguments, json_t **ret_query)
 /* In percent. Rounding never turns some into none, or most into all. */
 static double share_of(const json_t *row, const char *key)
 {
-    long long part = number_of(row, key), whole = number_of(row, "stats");
+    long long part = wp_json_number(row, key), whole = wp_json_number(row, "stats");
     double share = 100.0 * (double)part / (double)MAX(whole, 1);
     if (part == 0 || part == whole) {
         return share;
@@ -84,9 +80,9 @@ static double share_of(const json_t *row, const char *key)
 
 static json_t *wait_cell(const json_t *row, const char *key)
 {
-    long long seconds = (number_of(row, key) + 999) / 1000;
+    long long seconds = (wp_json_number(row, key) + 999) / 1000;
     if (json_is_null(json_object_get(row, key))) {
-        return json_string(number_of(row, "never_answered") ? "never" : "-");
+        return json_string(wp_json_number(row, "never_answered") ? "never" : "-");
     }
     if (seconds < 60) {
         return json_sprintf("%llds", seconds);
@@ -98,10 +94,10 @@ static json_t *wait_cell(const json_t *row, const char *key)
  * number or a date, and it needs neither quotes nor an encoding beyond ASCII. */
 static json_t *cells_pack(const json_t *row)
 {
-    const char *name = ctl_text_of(row, "name");
-    json_t *cells = json_pack("{s:s++, s:I, s:o, s:o}", "group", ctl_text_of(row, "kind"), name[0] ? " " : "",
-        name, "stats", number_of(row, "stats"), "median", wait_cell(row, "median_ms"), "p90",
-        wait_cell(row, "p90_ms"));
+    const char *name = wp_json_text(row, "name");
+    json_t *cells = json_pack("{s:s++, s:I, s:o, s:o}", "group", wp_json_text(row, "kind"),
+        name[0] ? " " : "", name, "stats", wp_json_number(row, "stats"), "median",
+        wait_cell(row, "median_ms"), "p90", wait_cell(row, "p90_ms"));
     for (const struct ctl_column *column = FIRST_SHARE; column->key; column++) {
         json_object_set_new(cells, column->key, json_sprintf("%.1f%%", share_of(row, column->key)));
     }
@@ -111,9 +107,9 @@ static json_t *cells_pack(const json_t *row)
 static void csv_wait_write(FILE *out, const json_t *row, const char *key)
 {
     if (json_is_null(json_object_get(row, key))) {
-        fputs(number_of(row, "never_answered") ? ",never" : ",", out);
+        fputs(wp_json_number(row, "never_answered") ? ",never" : ",", out);
     } else {
-        fprintf(out, ",%.3f", (double)number_of(row, key) / 1000);
+        fprintf(out, ",%.3f", (double)wp_json_number(row, key) / 1000);
     }
 }
 
@@ -142,20 +138,20 @@ static bool formats_add(json_t *report)
     }
     fputs(",since,until,traces_since\r\n", out);
     const json_t *rows = json_object_get(report, "rows");
-    const char *data = json_is_true(json_object_get(report, "complete")) ? "complete" : "INCOMPLETE";
+    const char *data = wp_json_true(report, "complete") ? "complete" : "INCOMPLETE";
     json_t *table = json_array();
     for (size_t i = 0; i <= json_array_size(rows); i++) {
         const json_t *row = i == 0 ? json_object_get(report, "total") : json_array_get(rows, i - 1);
         json_t *cells = cells_pack(row);
-        fprintf(out, "%s,%s,%lld", ctl_text_of(cells, "group"), data, number_of(row, "stats"));
+        fprintf(out, "%s,%s,%lld", wp_json_text(cells, "group"), data, wp_json_number(row, "stats"));
         csv_wait_write(out, row, "median_ms");
         csv_wait_write(out, row, "p90_ms");
         for (const struct ctl_column *column = FIRST_SHARE; column->key; column++) {
-            fprintf(out, ",%lld,%.1f", number_of(row, column->key), share_of(row, column->key));
+            fprintf(out, ",%lld,%.1f", wp_json_number(row, column->key), share_of(row, column->key));
         }
-        csv_time_write(out, number_of(report, "since_ms"));
-        csv_time_write(out, number_of(report, "until_ms"));
-        csv_time_write(out, number_of(report, "covered_from_ms"));
+        csv_time_write(out, wp_json_number(report, "since_ms"));
+        csv_time_write(out, wp_json_number(report, "until_ms"));
+        csv_time_write(out, wp_json_number(report, "covered_from_ms"));
         fputs("\r\n", out);
         json_array_append_new(table, cells);
     }
@@ -167,7 +163,7 @@ static bool formats_add(json_t *report)
 
 static json_t *notes_pack(const json_t *report)
 {
-    const char *limit = ctl_text_of(report, "covered_limit");
+    const char *limit = wp_json_text(report, "covered_limit");
     const char *why = "Older traces are deleted under the policy trace_keep_days.";
     if (strcmp(limit, "dropped") == 0) {
         why = "Older traces were dropped early: a shard was full, or trace_keep_days was lower.";
@@ -176,8 +172,8 @@ static json_t *notes_pack(const json_t *report)
     }
     json_t *notes = json_pack("[s]", why);
     const json_t *excluded = json_object_get(report, "excluded");
-    long long refused = number_of(excluded, "refused"), settled = number_of(excluded, "settled"),
-              tests = number_of(excluded, "load_test");
+    long long refused = wp_json_number(excluded, "refused"), settled = wp_json_number(excluded, "settled"),
+              tests = wp_json_number(excluded, "load_test");
     if (refused || settled || tests) {
         json_array_append_new(
             notes, json_sprintf("Not counted: %lld refused, %lld settled by delivery, %lld of load tests.",
@@ -189,12 +185,12 @@ static json_t *notes_pack(const json_t *report)
 static void table_print(const json_t *report)
 {
     char since[CTL_LOCAL_TIME_SIZE], until[CTL_LOCAL_TIME_SIZE];
-    printf("STATs from %s to %s%s\n\n", ctl_local_time_format(number_of(report, "since_ms"), since),
-        ctl_local_time_format(number_of(report, "until_ms"), until),
-        json_is_true(json_object_get(report, "complete")) ? "" : " (INCOMPLETE)");
+    printf("STATs from %s to %s%s\n\n", ctl_local_time_format(wp_json_number(report, "since_ms"), since),
+        ctl_local_time_format(wp_json_number(report, "until_ms"), until),
+        wp_json_true(report, "complete") ? "" : " (INCOMPLETE)");
     ctl_print_table(json_object_get(report, "table"), columns);
     printf("\nThe kept traces cover the time since %s.\n",
-        ctl_local_time_format(number_of(report, "covered_from_ms"), since));
+        ctl_local_time_format(wp_json_number(report, "covered_from_ms"), since));
     const json_t *notes = json_object_get(report, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
         puts(json_string_value(json_array_get(notes, i)));
@@ -203,8 +199,8 @@ static void table_print(const json_t *report)
 
 static int report_print(const struct ctl_arguments *arguments, json_t *report)
 {
-    size_t missing = json_array_size(json_object_get(report, "missing_shards"));
-    bool is_covered = number_of(report, "since_ms") >= number_of(report, "covered_from_ms");
+    size_t missing = wp_json_count(report, "missing_shards");
+    bool is_covered = wp_json_number(report, "since_ms") >= wp_json_number(report, "covered_from_ms");
     json_object_set_new(report, "complete", json_boolean(is_covered && !missing));
     json_object_set_new(report, "notes", notes_pack(report));
     if (!formats_add(report)) {
@@ -213,7 +209,7 @@ static int report_print(const struct ctl_arguments *arguments, json_t *report)
     if (arguments->json) {
         ctl_print_json(report);
     } else if (arguments->csv) {
-        fputs(ctl_text_of(report, "csv"), stdout);
+        fputs(wp_json_text(report, "csv"), stdout);
     } else {
         table_print(report);
     }

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "ctl/access.h"
 #include "ctl/filter.h"
@@ -156,9 +157,8 @@ static int holder_check(
     WP_TRY(ctl_access_open(arguments, &access));
     snprintf(path, sizeof path, "/v1/users/%.64s/devices", user);
     int status = ctl_call(access, "GET", path, NULL, &answer);
-    const char *state = json_string_value(json_object_get(answer, "state"));
     const json_t *first = json_array_get(json_object_get(answer, "devices"), 0);
-    if (!status && ((state && strcmp(state, "deactivated") == 0) || json_object_get(answer, "left"))) {
+    if (!status && (wp_json_is(answer, "state", "deactivated") || json_object_get(answer, "left"))) {
         status = ctl_fail(CTL_REFUSED, "\"%s\" has left, and cannot hold a role", user);
     } else if (!status && json_is_false(json_object_get(first, "keys"))) {
         status = ctl_fail(CTL_REFUSED, "\"%s\" is an integration, and cannot hold a role", user);
@@ -305,7 +305,7 @@ static void holder_review(const struct ctl_arguments *arguments, json_t *warning
     json_t *devices = NULL;
     snprintf(text, sizeof text, "/v1/roles/%.64s", role_of(arguments));
     (void)ctl_call(access, "GET", text, NULL, &role);
-    const char *holder = json_string_value(json_object_get(role, "holder"));
+    const char *holder = wp_json_string(role, "holder");
     if (holder) {
         snprintf(text, sizeof text, "/v1/users/%.64s/devices", holder);
         if (ctl_call(access, "GET", text, NULL, &devices) == CTL_OK) {
@@ -348,14 +348,13 @@ static json_t *entries_describe(const json_t *entries, const char *member)
     json_t *text = NULL;
     for (size_t i = 0; i < json_array_size(entries); i++) {
         const json_t *entry = json_array_get(entries, i);
-        json_int_t delay_s = json_integer_value(json_object_get(entry, "delay_s"));
+        json_int_t delay_s = wp_json_number(entry, "delay_s");
         char delay[32] = "";
         if (delay_s) {
             snprintf(delay, sizeof delay, ":%" JSON_INTEGER_FORMAT "s", delay_s);
         }
         json_t *longer = json_sprintf("%s%s%s%s%s", text ? json_string_value(text) : "", text ? " " : "",
-            json_string_value(json_object_get(entry, member)), delay,
-            json_object_get(entry, "left") ? "(left)" : "");
+            wp_json_string(entry, member), delay, json_object_get(entry, "left") ? "(left)" : "");
         json_decref(text);
         text = longer;
     }
@@ -403,7 +402,7 @@ static int role_list(const struct ctl_arguments *arguments)
     } else {
         roles_print(json_object_get(answer, "roles"));
     }
-    size_t missing = json_array_size(json_object_get(answer, "missing_shards"));
+    size_t missing = wp_json_count(answer, "missing_shards");
     json_decref(answer);
     return missing
                ? ctl_fail(CTL_TEMPORARY, "the list is incomplete: %zu of the shards did not answer", missing)
@@ -419,8 +418,7 @@ static void coming_print(
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *row = json_array_get(all, i);
-        bool coming = json_integer_value(json_object_get(row, "until_ms")) >
-                      json_integer_value(json_object_get(role, "now_ms"));
+        bool coming = wp_json_number(row, "until_ms") > wp_json_number(role, "now_ms");
         if (coming && count++ < SPANS_SHOWN_MAX) {
             json_array_append(rows, row);
         }

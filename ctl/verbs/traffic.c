@@ -1,13 +1,14 @@
 /* `cluster traffic`: the message counters of every router that leads a shard. */
 #include <stdio.h>
 
+#include "base/json.h"
 #include "ctl/goal.h"
 #include "ctl/verbs/cluster.h"
 
 /* Appends the counters of the shard's leader, unless `routers` has them. */
 static int leader_add(struct ctl_access *access, const json_t *shard, json_t *routers)
 {
-    long long number = json_integer_value(json_object_get(shard, "shard"));
+    long long number = wp_json_number(shard, "shard");
     const json_t *leader = json_object_get(shard, "leader");
     if (number == 0 || ctl_row_of(routers, "node", leader)) {
         return CTL_OK;

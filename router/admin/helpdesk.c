@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "base/json.h"
 
 struct admin_answer admin_helpdesk_refusal(const char *action, const char *power)
 {
@@ -26,10 +27,8 @@ static bool route_matches(const struct admin_request *request, const char *patte
  * up as one, and stays one when its devices are gone. A leader of 0.3.0 does not report `had_secret`. */
 static bool is_integration(const json_t *user)
 {
-    const char *kind = json_string_value(json_object_get(user, "kind"));
-    return kind && strcmp(kind, "integration") == 0 &&
-           (json_is_true(json_object_get(user, "had_secret")) ||
-               json_array_size(json_object_get(user, "devices")) > 0 ||
+    return wp_json_is(user, "kind", "integration") &&
+           (wp_json_true(user, "had_secret") || wp_json_count(user, "devices") > 0 ||
                json_object_get(user, "silence_max_s") || json_is_object(json_object_get(user, "rules")));
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "cluster/raft/group.h"
 #include "proto/audit.h"
@@ -105,8 +106,7 @@ static json_t *by_time(json_t *rows, size_t limit)
     json_t *sorted = places ? json_array() : NULL;
     if (sorted) {
         for (size_t i = 0; i < count; i++) {
-            places[i] =
-                (struct place){json_integer_value(json_object_get(json_array_get(rows, i), "time_ms")), i};
+            places[i] = (struct place){wp_json_number(json_array_get(rows, i), "time_ms"), i};
         }
         qsort(places, count, sizeof *places, place_compare);
         for (size_t i = count > limit ? count - limit : 0; i < count; i++) {
@@ -138,8 +138,7 @@ static struct admin_answer search_everywhere(struct wp_admin *admin, const json_
         }
         json_array_extend(messages, json_object_get(found, "messages"));
         json_array_extend(steps, json_object_get(found, "steps"));
-        more =
-            more || json_is_true(json_object_get(found, "more")) || json_array_size(messages) > query.limit;
+        more = more || wp_json_true(found, "more") || json_array_size(messages) > query.limit;
         messages = by_time(messages, query.limit);
         json_decref(found);
     }
@@ -154,7 +153,7 @@ static struct admin_answer message_search(struct wp_admin *admin, const struct a
 
 static const char *reason_of(const struct admin_request *request)
 {
-    return json_string_value(json_object_get(request->body, "reason"));
+    return wp_json_string(request->body, "reason");
 }
 
 static const char *reason_problem(const struct admin_request *request)
@@ -228,8 +227,8 @@ static void closing_run(struct admin_task *task, struct wp_reactor *reactor, uin
 
 static bool item_read(const struct wp_admin *admin, const json_t *row, struct closing_item *ret_item)
 {
-    const char *id = json_string_value(json_object_get(row, "id"));
-    const char *to = json_string_value(json_object_get(row, "to"));
+    const char *id = wp_json_string(row, "id");
+    const char *to = wp_json_string(row, "to");
     if (!id || !to || !wp_address_well_formed(to) || wp_uuid_parse(wp_text_slice(id), ret_item->id)) {
         return false;
     }
@@ -292,7 +291,7 @@ static int found_close(struct wp_admin *admin, const struct admin_request *reque
             result = errors[i];
         }
     }
-    if (result && json_array_size(json_object_get(found, "missing_shards"))) {
+    if (result && wp_json_count(found, "missing_shards")) {
         return WP_E_UNAVAILABLE;
     }
     return result;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
 #include "router/state/listing.h"
@@ -68,7 +69,7 @@ static bool any_usable(const json_t *devices)
     for (size_t i = 0; !usable && i < json_array_size(devices); i++) {
         usable = true;
         for (size_t k = 0; k < sizeof bars / sizeof bars[0]; k++) {
-            usable = usable && !json_is_true(json_object_get(json_array_get(devices, i), bars[k]));
+            usable = usable && !wp_json_true(json_array_get(devices, i), bars[k]);
         }
     }
     return usable;
@@ -91,8 +92,8 @@ static bool lookup_elsewhere(struct wp_admin *admin, uint32_t shard, struct look
     for (size_t i = 0; i < json_array_size(members); i++) {
         person_add(lookup, json_string_value(json_array_get(members, i)));
     }
-    person_add(lookup, json_string_value(json_object_get(answer.body, "holder")));
-    const char *state = json_string_value(json_object_get(answer.body, "state"));
+    person_add(lookup, wp_json_string(answer.body, "holder"));
+    const char *state = wp_json_string(answer.body, "state");
     lookup->usable = (!state || strcmp(state, "active") == 0) && !json_object_get(answer.body, "left") &&
                      any_usable(json_object_get(answer.body, "devices"));
     json_decref(answer.body);
@@ -147,7 +148,7 @@ enum admin_reach admin_ring_reach_find(struct wp_admin *admin, const char *addre
         struct admin_answer answer = {0};
         snprintf(path, sizeof path, "/v1/rings?{\"search\":\"%s\"}", address);
         error = admin_leader_ask(admin, shard, path, &answer);
-        lookup.has_ring = json_array_size(json_object_get(answer.body, "rings")) > 0;
+        lookup.has_ring = wp_json_count(answer.body, "rings") > 0;
         json_decref(answer.body);
     }
     if (error && error != WP_E_NOT_FOUND) {

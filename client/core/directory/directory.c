@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "client/core/history/messages.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/people/names.h"
@@ -235,14 +236,13 @@ static void known_offer(const struct wp_core *core, const struct wp_search_query
     struct wp_address address = wp_address_parse(entry.id);
     bool team = address.kind == WP_ADDRESS_TEAM;
     const json_t *profile = wp_name_peek(core, entry.id);
-    if (json_is_true(json_object_get(profile, "deactivated"))) {
+    if (wp_json_true(profile, "deactivated")) {
         return;
     }
     char **const fields[WP_PROFILE_FIELDS] = {&entry.name, &entry.title, &entry.department, &entry.phone};
     char folded[WP_PROFILE_FIELDS][WP_SEARCH_FOLDED_SIZE];
     for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
-        const char *text = json_string_value(json_object_get(profile, wp_profile_fields[i]));
-        *fields[i] = wp_lend_text(text ? text : "");
+        *fields[i] = wp_lend_text(wp_json_text(profile, wp_profile_fields[i]));
         wp_search_fold(*fields[i], folded[i]);
     }
     uint8_t order[WP_SEARCH_ORDER_SIZE];
@@ -376,7 +376,7 @@ static int search_finish(
 int wp_directory_request(struct wp_core *core, struct wp_request *request)
 {
     const json_t *text = json_object_get(request->in, "text");
-    json_int_t count = json_integer_value(json_object_get(request->in, "count"));
+    json_int_t count = wp_json_number(request->in, "count");
     if (text && (!json_is_string(text) || json_string_length(text) > WP_PROFILE_TEXT_MAX)) {
         return WP_REFUSE(
             request, WP_E_INVALID, "the search text must be at most %u bytes", WP_PROFILE_TEXT_MAX);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
@@ -757,8 +758,7 @@ static int requested_get(
     const json_t *text = json_object_get(request->in, "id");
     uint8_t id[WP_UUID_SIZE];
     if (!text) {
-        return wp_message_get(
-            core, json_integer_value(json_object_get(request->in, "key")), row, ret_message);
+        return wp_message_get(core, wp_json_number(request->in, "key"), row, ret_message);
     }
     if (wp_uuid_parse(wp_slice(json_string_value(text), json_string_length(text)), id) != WP_OK) {
         return WP_E_INVALID;
@@ -1066,7 +1066,7 @@ static void reminder_send(struct wp_core *core)
     if (message && entry.state < WP_REMINDERS_MAX &&
         wp_time_distance_ms(entry.time_ms, core->now_ms) >= WP_REMIND_MS) {
         Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
-        reference.message = json_integer_value(json_object_get(message, "key"));
+        reference.message = wp_json_number(message, "key");
         entry.state++;
         entry.time_ms = core->now_ms;
         wp_row_save(core, WP_TABLE_STATS, &entry, &reference.base, wp_slice(NULL, 0));

@@ -7,16 +7,12 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "proto/profile.h"
 
 #define NAMES_MAX 10000U
 #define WANTED_MAX 5000U
 #define FRESH_MS (10ULL * 60 * 1000)
-
-static json_int_t number_of(const json_t *entry, const char *member)
-{
-    return json_integer_value(json_object_get(entry, member));
-}
 
 static json_t *entry_create(const Wp__DirectoryEntry *entry, int64_t key, uint64_t checked_ms)
 {
@@ -71,7 +67,8 @@ void wp_name_refresh(struct wp_core *core, const char *user)
 static const json_t *name_use(struct wp_core *core, const char *user)
 {
     const json_t *entry = wp_name_peek(core, user);
-    bool fresh = number_of(entry, "key") && core->now_ms - (uint64_t)number_of(entry, "checked") < FRESH_MS;
+    bool fresh =
+        wp_json_number(entry, "key") && core->now_ms - (uint64_t)wp_json_number(entry, "checked") < FRESH_MS;
     if (!fresh) {
         wp_name_refresh(core, user);
     }
@@ -101,9 +98,8 @@ void wp_name_add_profile(struct wp_core *core, json_t *object, const char *user)
     for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
         text_add(object, wp_profile_fields[i], json_object_get(entry, wp_profile_fields[i]));
     }
-    json_int_t until_ms = number_of(entry, "off_duty_until");
-    if (json_is_true(json_object_get(entry, "off_duty")) &&
-        (!until_ms || (uint64_t)until_ms > core->now_ms)) {
+    json_int_t until_ms = wp_json_number(entry, "off_duty_until");
+    if (wp_json_true(entry, "off_duty") && (!until_ms || (uint64_t)until_ms > core->now_ms)) {
         json_t *cover = json_object_get(entry, "cover");
         json_object_set_new(object, "off_duty_until", until_ms ? json_integer(until_ms) : NULL);
         json_object_set_new(object, "off_duty", json_true());
@@ -115,7 +111,7 @@ void wp_name_add_profile(struct wp_core *core, json_t *object, const char *user)
 static void oldest_drop(struct wp_core *core)
 {
     void *oldest = json_object_iter(core->directory.names);
-    int64_t key = number_of(json_object_iter_value(oldest), "key");
+    int64_t key = wp_json_number(json_object_iter_value(oldest), "key");
     if (key) {
         wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_NAMES, key));
     }
@@ -127,22 +123,20 @@ static bool differs(const json_t *old, const Wp__DirectoryEntry *entry)
     const char *const fields[WP_PROFILE_FIELDS] = {
         entry->name, entry->title, entry->department, entry->phone};
     for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
-        const char *before = json_string_value(json_object_get(old, wp_profile_fields[i]));
-        if (strcmp(before ? before : "", fields[i]) != 0) {
+        if (!wp_json_is(old, wp_profile_fields[i], fields[i])) {
             return true;
         }
     }
-    const char *cover = json_string_value(json_object_get(old, "cover"));
-    return strcmp(cover ? cover : "", entry->cover) != 0 ||
-           (uint64_t)number_of(old, "off_duty_until") != entry->off_duty_until_ms ||
-           json_is_true(json_object_get(old, "off_duty")) != (bool)entry->off_duty ||
-           json_is_true(json_object_get(old, "deactivated")) != (bool)entry->deactivated;
+    return !wp_json_is(old, "cover", entry->cover) ||
+           (uint64_t)wp_json_number(old, "off_duty_until") != entry->off_duty_until_ms ||
+           wp_json_true(old, "off_duty") != (bool)entry->off_duty ||
+           wp_json_true(old, "deactivated") != (bool)entry->deactivated;
 }
 
 bool wp_name_learn(struct wp_core *core, const Wp__DirectoryEntry *entry)
 {
     const json_t *old = wp_name_peek(core, entry->id);
-    struct wp_row row = {.key = number_of(old, "key")};
+    struct wp_row row = {.key = wp_json_number(old, "key")};
     bool shown = row.key || json_object_get(core->directory.wanted, entry->id);
     bool changed = differs(old, entry);
     if (!old && json_object_size(core->directory.names) >= NAMES_MAX) {
@@ -159,6 +153,6 @@ bool wp_name_learn(struct wp_core *core, const Wp__DirectoryEntry *entry)
 const char *wp_display_name(struct wp_core *core, const char *address)
 {
     wp_name_add(core, NULL, "name", address);
-    const char *name = json_string_value(json_object_get(wp_name_peek(core, address), "name"));
+    const char *name = wp_json_string(wp_name_peek(core, address), "name");
     return name && name[0] ? name : address;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "client/core/state/effects.h"
 #include "proto/ring.h"
 
@@ -63,10 +64,10 @@ void wp_ring_callers_update(struct wp_core *core, const Wp__PrekeysState *state)
 int wp_ring_callers_request(struct wp_core *core, struct wp_request *request)
 {
     json_t *callers = numbers_load(core, callers_value);
-    if (json_is_true(json_object_get(request->in, "dismiss"))) {
+    if (wp_json_true(request->in, "dismiss")) {
         numbers_save(core, dismissed_value, callers);
     }
-    if (json_is_true(json_object_get(request->in, "refresh"))) {
+    if (wp_json_true(request->in, "refresh")) {
         core->prekeys_due_ms = 0;
     }
     json_t *dismissed = numbers_load(core, dismissed_value), *numbers = json_array();

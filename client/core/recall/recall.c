@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/order.h"
@@ -473,7 +474,7 @@ static int requested_get(
     uint8_t id[WP_UUID_SIZE];
     char alias[WP_NAME_SIZE_MAX + 1];
     if (!text) {
-        return wp_message_get(core, json_integer_value(json_object_get(request, "key")), row, ret_message);
+        return wp_message_get(core, wp_json_number(request, "key"), row, ret_message);
     }
     if (wp_uuid_parse(wp_slice(json_string_value(text), json_string_length(text)), id) != WP_OK) {
         return WP_E_INVALID;
@@ -495,7 +496,7 @@ static int own_get(
     if (error) {
         return WP_REFUSE(request, error,
             "this device has no such message of yours; only its sender can %s a message",
-            json_string_value(json_object_get(request->in, "do")));
+            wp_json_string(request->in, "do"));
     }
     return WP_OK;
 }
@@ -542,7 +543,7 @@ int wp_recall_previewed_request(struct wp_core *core, struct wp_request *request
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    int error = wp_message_get(core, json_integer_value(json_object_get(request->in, "key")), &row, &message);
+    int error = wp_message_get(core, wp_json_number(request->in, "key"), &row, &message);
     if (error || row.state != WP__HOME_STATE__HOME_NEW || message->offered) {
         return error;
     }

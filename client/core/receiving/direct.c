@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/order.h"
 #include "client/core/outbox/channel.h"
@@ -71,10 +72,10 @@ static int frame_hold(struct wp_core *core, const char *text, size_t length)
 
 int wp_direct_request(struct wp_core *core, struct wp_request *request)
 {
-    const char *user = json_string_value(json_object_get(request->in, "user"));
-    const char *device = json_string_value(json_object_get(request->in, "device"));
-    const char *signal = json_string_value(json_object_get(request->in, "signal"));
-    const char *frame = json_string_value(json_object_get(request->in, "frame"));
+    const char *user = wp_json_string(request->in, "user");
+    const char *device = wp_json_string(request->in, "device");
+    const char *signal = wp_json_string(request->in, "signal");
+    const char *frame = wp_json_string(request->in, "frame");
     const json_t *open = json_object_get(request->in, "open");
     if (frame) {
         return frame_hold(core, frame, strlen(frame));

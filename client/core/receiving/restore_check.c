@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/people/names.h"
@@ -79,8 +80,8 @@ static void duty_describe(struct wp_core *core, char ret_text[TEXT_SIZE])
 {
     json_t *profile = json_object();
     wp_name_add_profile(core, profile, core->identity.user);
-    const char *cover = json_string_value(json_object_get(profile, "cover"));
-    const time_t until_s = (time_t)(json_integer_value(json_object_get(profile, "off_duty_until")) / 1000);
+    const char *cover = wp_json_string(profile, "cover");
+    const time_t until_s = (time_t)(wp_json_number(profile, "off_duty_until") / 1000);
     char until[40] = "";
     struct tm end;
     if (until_s > 0 && gmtime_r(&until_s, &end)) {
@@ -166,7 +167,7 @@ static void duty_check(struct wp_core *core, const json_t *state, const Wp__Dire
         wp_effect_tell(core, 0, json_pack("{s:s}", "event", "names"));
     }
     duty_describe(core, duty);
-    if (strcmp(duty, json_string_value(json_object_get(state, "duty"))) != 0) {
+    if (strcmp(duty, wp_json_string(state, "duty")) != 0) {
         Wp__HomeService service = WP__HOME_SERVICE__INIT;
         service.kind = WP__HOME_SERVICE__KIND__DUTY;
         notice_add(core, &service, duty);
@@ -185,7 +186,7 @@ static void role_check(struct wp_core *core, json_t *held, char *role, const Wp_
     if (strcmp(holder, core->identity.user) == 0) {
         return;
     }
-    if ((uint64_t)json_integer_value(json_object_get(held, role)) > core->now_ms) {
+    if ((uint64_t)wp_json_number(held, role) > core->now_ms) {
         char change[TEXT_SIZE];
         Wp__HomeService service = WP__HOME_SERVICE__INIT;
         service.kind = WP__HOME_SERVICE__KIND__ROLE_ENDED;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/pages/stat.h"
@@ -27,7 +28,7 @@ static int page_get(struct wp_core *core, struct wp_request *request, struct pag
 
 static bool asks(const struct wp_request *request, const char *verb)
 {
-    return strcmp(json_string_value(json_object_get(request->in, "do")), verb) == 0;
+    return wp_json_is(request->in, "do", verb);
 }
 
 /* An answer to a text that is not verified says nothing about the real one, which may have the same id. So

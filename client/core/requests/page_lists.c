@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
@@ -53,7 +54,7 @@ static unsigned unread_count(const struct wp_row *row, const Wp__HomeMessage *me
     if (!wp_row_is_unread(row)) {
         return 0;
     }
-    json_int_t count = json_integer_value(json_object_get(by_chat, message->chat));
+    json_int_t count = wp_json_number(by_chat, message->chat);
     json_object_set_new(by_chat, message->chat, json_integer(count + 1));
     return 1;
 }
@@ -88,20 +89,19 @@ static bool work_has(const json_t *page, const char *member)
 
 static bool is_sending(const json_t *message)
 {
-    const char *code = json_string_value(json_object_get(json_object_get(message, "status"), "code"));
-    return code && strcmp(code, "sending") == 0;
+    return wp_json_is(json_object_get(message, "status"), "code", "sending");
 }
 
 static bool is_active(struct wp_core *core, int64_t key, const json_t *page)
 {
     return is_sending(page) || is_sending(json_object_get(page, "last_reply")) || work_has(page, "open") ||
-           json_integer_value(json_object_get(page, "unread")) > 0 || (page && wp_page_has_draft(core, key));
+           wp_json_number(page, "unread") > 0 || (page && wp_page_has_draft(core, key));
 }
 
 /* Reading a page does not move its row. */
 static unsigned rank_of(const json_t *page)
 {
-    const char *lane = json_string_value(json_object_get(page, "lane"));
+    const char *lane = wp_json_string(page, "lane");
     if (!work_has(page, "open")) {
         return 0;
     }
@@ -168,8 +168,8 @@ int64_t wp_chat_last_plain(struct wp_core *core, struct wp_row *row, Wp__HomeCha
 
 int wp_pages_request(struct wp_core *core, struct wp_request *request)
 {
-    json_int_t before = json_integer_value(json_object_get(request->in, "before"));
-    json_int_t count = json_integer_value(json_object_get(request->in, "count"));
+    json_int_t before = wp_json_number(request->in, "before");
+    json_int_t count = wp_json_number(request->in, "count");
     struct wp_scan scan = wp_list_scan(WP_LIST_PAGES);
     json_t *pages = json_array();
     size_t size = 0;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "client/core/directory/directory.h"
 #include "proto/push.h"
 
@@ -11,8 +12,7 @@
 
 static char *text_of(const json_t *object, const char *name)
 {
-    const char *text = json_string_value(json_object_get(object, name));
-    return wp_lend_text(text ? text : "");
+    return wp_lend_text(wp_json_text(object, name));
 }
 
 /* Empty if `text` is not base64url or does not fit. */
@@ -50,14 +50,14 @@ int wp_push_request(struct wp_core *core, struct wp_request *request)
     subscription.app = text_of(request->in, "app");
     Wp__PushChoice choice = WP__PUSH_CHOICE__INIT;
     choice.subscription = given && !json_is_null(given) ? &subscription : NULL;
-    choice.denied = json_is_true(json_object_get(request->in, "denied"));
+    choice.denied = wp_json_true(request->in, "denied");
     if (choice.subscription && !wp_push_subscription_valid(&subscription)) {
         return WP_REFUSE(request, WP_E_INVALID,
             "a subscription needs a valid \"endpoint\", \"keys.p256dh\", \"keys.auth\" and \"app\"");
     }
     Wp__PushAsk ask = WP__PUSH_ASK__INIT;
     ask.set = given ? &choice : NULL;
-    ask.test = json_is_true(json_object_get(request->in, "test"));
+    ask.test = wp_json_true(request->in, "test");
     struct wp_slice payload;
     int error = wp_directory_call(core, request, WP_PUSH_METHOD, &ask.base, &payload);
     if (error == WP_E_NOT_FOUND || error == WP_E_FEATURE_LEVEL) {

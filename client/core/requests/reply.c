@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/pages/outcome.h"
@@ -78,8 +79,7 @@ static int subject_get(
     if (!is_answerable(message)) {
         return WP_REFUSE(request, WP_E_INVALID, "a notice from the service cannot be answered or forwarded");
     }
-    const char *verb = json_string_value(json_object_get(request->in, "do"));
-    if (json_object_get(request->in, "forward_to") || (verb && strcmp(verb, "forward") == 0)) {
+    if (json_object_get(request->in, "forward_to") || wp_json_is(request->in, "do", "forward")) {
         message->is_page = message->page_key == 0; /* A chat message becomes a page, whatever it quotes. */
     }
     ret_subject->key = row.key;
@@ -172,7 +172,7 @@ int wp_thread_request(struct wp_core *core, struct wp_request *request)
 {
     struct subject subject;
     struct wp_row row;
-    const char *chat = json_string_value(json_object_get(request->in, "chat"));
+    const char *chat = wp_json_string(request->in, "chat");
     if (!chat) {
         WP_TRY(subject_get(core, request, NULL, &subject));
     } else if (wp_open_pages_count(core, chat, &subject.key) == 1 &&
@@ -248,7 +248,7 @@ static int list_prepare(
             request, WP_E_FULL, "too many messages are queued; try again after this device reconnects");
     }
     const struct wp_people known = people_of(core, subject);
-    const char *chosen = json_string_value(json_object_get(request->in, "forward_to"));
+    const char *chosen = wp_json_string(request->in, "forward_to");
     for (size_t i = 0; i < people.count; i++) {
         if (!wp_names_have(known.names, known.count, people.names[i]) ||
             (chosen && strcmp(chosen, people.names[i]) == 0)) {
@@ -299,14 +299,14 @@ static int page_attach(struct wp_core *core, const json_t *send, int64_t key, Wp
     Wp__HomeMessage *page;
     struct wp_work work;
     Wp__Thread *thread = message->thread;
-    const char *answer = json_string_value(json_object_get(send, "answer"));
+    const char *answer = wp_json_string(send, "answer");
     WP_TRY(wp_message_get(core, key, &row, &page));
     wp_work_get(core, &row, page, &work);
     message->page_key = key;
     message->floor_us = wp_event_clock_next(page);
     thread->is_chosen = true;
     thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;
-    if (page->mine && json_is_true(json_object_get(send, "instead"))) {
+    if (page->mine && wp_json_true(send, "instead")) {
         thread->effect = WP__THREAD__EFFECT__REASSIGNS;
     } else if (page->mine && message->lane == WP__LANE__URGENT) {
         thread->effect = work.is_finished ? WP__THREAD__EFFECT__REOPENS : WP__THREAD__EFFECT__FOLLOWS_UP;
@@ -324,7 +324,7 @@ int wp_reply_prepare(
     static const Wp__Thread empty = WP__THREAD__INIT;
     const json_t *reply_to = json_object_get(request->in, "reply_to");
     bool has_list = json_object_get(request->in, "people") != NULL;
-    bool is_personal = json_is_true(json_object_get(request->in, "personal"));
+    bool is_personal = wp_json_true(request->in, "personal");
     struct subject subject;
     *ret_page = 0;
     if (!reply_to && has_list) {
@@ -390,8 +390,8 @@ int wp_reply_send(struct wp_core *core, int64_t key)
 int wp_forward_request_read(struct wp_core *core, struct wp_request *request, json_t **ret_send)
 {
     struct subject subject;
-    const char *to = json_string_value(json_object_get(request->in, "to"));
-    const char *note = json_string_value(json_object_get(request->in, "text"));
+    const char *to = wp_json_string(request->in, "to");
+    const char *note = wp_json_string(request->in, "text");
     if (!to || !wp_address_valid(to) || strcmp(to, core->identity.user) == 0) {
         return WP_REFUSE(request, WP_E_INVALID, "\"to\" must name another user; for a role, name its holder");
     }
@@ -469,8 +469,7 @@ static json_t *route_json(struct wp_core *core, int64_t key, Wp__HomeMessage *pa
     for (size_t i = 0; i < json_array_size(pagers); i++) {
         const json_t *pager = json_array_get(pagers, i);
         if (!json_object_get(pager, "automated")) {
-            json_array_append_new(
-                names, json_string(wp_address_of_chat(json_string_value(json_object_get(pager, "chat")))));
+            json_array_append_new(names, json_string(wp_address_of_chat(wp_json_string(pager, "chat"))));
         }
     }
     json_decref(pagers);
@@ -513,7 +512,7 @@ int wp_page_reply_read(struct wp_core *core, struct wp_request *request, json_t 
     struct wp_row row, quoted;
     Wp__HomeMessage *page, *other;
     const json_t *reply_to = json_object_get(request->in, "reply_to");
-    const char *lane = json_string_value(json_object_get(request->in, "lane"));
+    const char *lane = wp_json_string(request->in, "lane");
     for (size_t i = 0; i < sizeof excluded / sizeof excluded[0]; i++) {
         if (json_object_get(request->in, excluded[i])) {
             return WP_REFUSE(request, WP_E_INVALID, "\"page\" cannot be combined with \"%s\"", excluded[i]);
@@ -527,7 +526,7 @@ int wp_page_reply_read(struct wp_core *core, struct wp_request *request, json_t 
         (wp_named_page_get(core, request, reply_to, &quoted, &other) != WP_OK || quoted.key != row.key)) {
         return WP_REFUSE(request, WP_E_INVALID, "the quoted message does not belong to this page");
     }
-    bool rings = page->mine && !json_is_true(json_object_get(request->in, "quiet"));
+    bool rings = page->mine && !wp_json_true(request->in, "quiet");
     json_t *send = json_pack("{s:I, s:b, s:s}", "reply_to", (json_int_t)row.key, "quote", reply_to != NULL,
         "lane", rings ? "urgent" : "routine");
     if (json_object_update_new(send, route_json(core, row.key, page)) ||

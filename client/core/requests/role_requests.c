@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "client/core/directory/directory.h"
 #include "client/core/sending/held_parts.h"
@@ -42,7 +43,7 @@ static int call(struct wp_core *core, struct wp_request *request, const char *me
 
 static int role_ask_read(const struct wp_core *core, struct wp_request *request, Wp__RoleAsk *ask)
 {
-    const char *role = json_string_value(json_object_get(request->in, "role"));
+    const char *role = wp_json_string(request->in, "role");
     const json_t *holder = json_object_get(request->in, "holder");
     const json_t *take = json_object_get(request->in, "take");
     const json_t *until = json_object_get(request->in, "until");
@@ -229,8 +230,8 @@ int wp_steps_request(struct wp_core *core, struct wp_request *request)
 
 int wp_plan_request(struct wp_core *core, struct wp_request *request)
 {
-    const char *chat = json_string_value(json_object_get(request->in, "chat"));
-    struct wp_address peer = wp_address_parse_chat(chat ? chat : "");
+    const char *chat = wp_json_text(request->in, "chat");
+    struct wp_address peer = wp_address_parse_chat(chat);
     if (peer.kind == WP_ADDRESS_NONE || !wp_address_valid(peer.name)) {
         return WP_REFUSE(request, WP_E_INVALID, "\"chat\" must be @USER, #TEAM or %%ROLE");
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "client/core/people/names.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/stat_status.h"
@@ -226,7 +227,7 @@ static enum code answer_progress(
 {
     static const char *const answers[] = {"acknowledged", "declined_here", "closing"};
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
-        const char *unsent = json_string_value(json_object_get(json_object_get(shown, answers[i]), "unsent"));
+        const char *unsent = wp_json_string(json_object_get(shown, answers[i]), "unsent");
         if (unsent) {
             return strcmp(unsent, "queued") == 0 ? SENDING : UNDELIVERED;
         }
@@ -466,7 +467,7 @@ static json_t *caution_json(
     bool is_doubtful = message->is_ambiguous || wp_reply_is_orphan(message, shown) ||
                        (message->service && message->service->sender[0]) ||
                        (message->passed_by[0] && message->sealing != WP__SEALING__DEVICE) ||
-                       strcmp(json_string_value(json_object_get(shown, "state")), "unreadable") == 0;
+                       wp_json_is(shown, "state", "unreadable");
     for (size_t i = 0; i < sizeof doubts / sizeof doubts[0]; i++) {
         is_doubtful = is_doubtful || json_object_get(shown, doubts[i]);
     }
@@ -504,7 +505,7 @@ static json_t *keeper_note(
 
 static bool may_have_been_seen(const json_t *recalled)
 {
-    const char *outcome = json_string_value(json_object_get(recalled, "outcome"));
+    const char *outcome = wp_json_string(recalled, "outcome");
     return outcome && (strcmp(outcome, "read") == 0 || strcmp(outcome, "unconfirmed") == 0 ||
                           json_object_get(recalled, "copies"));
 }
