@@ -71,7 +71,7 @@ static bool alias_check(struct ctl_csv *csv, const char *alias)
     return false;
 }
 
-static void alias_take(struct ctl_csv *csv, const char *alias, char *target, json_t *rows)
+static void alias_add(struct ctl_csv *csv, const char *alias, char *target, json_t *rows)
 {
     char canonical[WP_ALIAS_SIZE];
     if (!alias_check(csv, alias) || !wp_alias_canonical(wp_text_slice(alias), canonical)) {
@@ -109,7 +109,7 @@ static bool is_list(const char *cell)
     return !*at && at > cell + size;
 }
 
-static void cell_take(struct ctl_csv *csv, char *cell, char *target, json_t *rows)
+static void cell_parse(struct ctl_csv *csv, char *cell, char *target, json_t *rows)
 {
     char *alias = csv->literal ? cell : guard_remove(cell);
     if (csv->literal || !is_list(alias)) {
@@ -117,33 +117,33 @@ static void cell_take(struct ctl_csv *csv, char *cell, char *target, json_t *row
             ctl_csv_warning(
                 csv, "\"%s\" is one alias; if it is several, give each a row", ctl_csv_shown(alias));
         }
-        alias_take(csv, alias, target, rows);
+        alias_add(csv, alias, target, rows);
         return;
     }
     ctl_csv_warning(
         csv, "reading \"%s\" as several aliases; --literal keeps it as one", ctl_csv_shown(alias));
     char *rest = NULL;
     for (char *at = strtok_r(alias, SEPARATORS, &rest); at; at = strtok_r(NULL, SEPARATORS, &rest)) {
-        alias_take(csv, at, target, rows);
+        alias_add(csv, at, target, rows);
     }
 }
 
 /* A file without a column "alias" may have both "pager" and "bleep". A column read twice has one cell. */
-static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
+static void row_parse(struct ctl_csv *csv, char *const *cells, void *context)
 {
     bool has_second = cells[COLUMN_ALIAS] != cells[COLUMN_NAMED] &&
                       cells[COLUMN_ALIAS] != cells[COLUMN_BLEEP] && !is_missing(csv, cells[COLUMN_BLEEP]);
     if (!has_second || !is_missing(csv, cells[COLUMN_ALIAS])) {
-        cell_take(csv, cells[COLUMN_ALIAS], cells[COLUMN_TARGET], context);
+        cell_parse(csv, cells[COLUMN_ALIAS], cells[COLUMN_TARGET], context);
     }
     if (has_second) {
-        cell_take(csv, cells[COLUMN_BLEEP], cells[COLUMN_TARGET], context);
+        cell_parse(csv, cells[COLUMN_BLEEP], cells[COLUMN_TARGET], context);
     }
 }
 
 json_t *ctl_alias_file_parse(struct ctl_csv *csv, const char *text, size_t size)
 {
-    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_take, NULL};
+    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_parse, NULL};
     json_t *rows = json_object();
     ctl_csv_parse(csv, &format, text, size, rows);
     if (!csv->problems && json_object_size(rows) == 0) {

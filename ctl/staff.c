@@ -90,7 +90,7 @@ static bool user_check(struct ctl_csv *csv, char *user, const char *name)
     return ctl_username_valid(user);
 }
 
-static void field_take(struct ctl_csv *csv, json_t *person, enum wp_profile_field field, const char *cell)
+static void field_parse(struct ctl_csv *csv, json_t *person, enum wp_profile_field field, const char *cell)
 {
     const char *member = wp_profile_fields[field];
     const char *before = wp_json_string(person, member);
@@ -118,7 +118,7 @@ static void field_take(struct ctl_csv *csv, json_t *person, enum wp_profile_fiel
 }
 
 /* A leading "#" says that the word is a team. */
-static void team_take(struct ctl_csv *csv, json_t *teams, const char *typed)
+static void team_parse(struct ctl_csv *csv, json_t *teams, const char *typed)
 {
     const char *text = wp_address_skip_sigil(typed, WP_ADDRESS_TEAM);
     char team[WP_NAME_SIZE_MAX + 1];
@@ -139,7 +139,7 @@ static void team_take(struct ctl_csv *csv, json_t *teams, const char *typed)
 }
 
 /* `teams` are those of the row. Like a person's number, this one never stops an import. */
-static void team_phone_take(struct ctl_csv *csv, json_t *person, json_t *teams, const char *cell)
+static void team_phone_parse(struct ctl_csv *csv, json_t *person, json_t *teams, const char *cell)
 {
     cell += cell[0] == '\'';
     const char *problem = wp_profile_field_problem(WP_PROFILE_PHONE, cell);
@@ -158,7 +158,7 @@ static void team_phone_take(struct ctl_csv *csv, json_t *person, json_t *teams, 
     }
 }
 
-static void ring_take(struct ctl_csv *csv, json_t *person, Wp__RingChannel channel, const char *cell)
+static void ring_parse(struct ctl_csv *csv, json_t *person, Wp__RingChannel channel, const char *cell)
 {
     const char *word = wp_ring_channel_word(channel);
     const char *before = wp_json_string(person, word);
@@ -175,7 +175,7 @@ static void ring_take(struct ctl_csv *csv, json_t *person, Wp__RingChannel chann
     }
 }
 
-static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
+static void row_parse(struct ctl_csv *csv, char *const *cells, void *context)
 {
     struct staff *staff = context;
     char *user = cells[COLUMN_USER];
@@ -193,13 +193,13 @@ static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
     bool bare = !cells[COLUMN_TEAMS][0];
     for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
         if (cells[COLUMN_PROFILE + i][0]) {
-            field_take(csv, person, (enum wp_profile_field)i, cells[COLUMN_PROFILE + i]);
+            field_parse(csv, person, (enum wp_profile_field)i, cells[COLUMN_PROFILE + i]);
             bare = false;
         }
     }
     for (Wp__RingChannel channel = 0; channel < WP_RING_CHANNELS; channel++) {
         if (cells[COLUMN_RING + channel][0]) {
-            ring_take(csv, person, channel, cells[COLUMN_RING + channel]);
+            ring_parse(csv, person, channel, cells[COLUMN_RING + channel]);
             bare = false;
         }
     }
@@ -211,17 +211,17 @@ static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
     char *list = cells[COLUMN_TEAMS];
     for (char *typed; (typed = strsep(&list, ",;|\n"));) {
         wp_profile_text_tidy(typed);
-        team_take(csv, teams, typed);
+        team_parse(csv, teams, typed);
     }
     if (cells[COLUMN_TEAM_PHONE][0]) {
-        team_phone_take(csv, person, teams, cells[COLUMN_TEAM_PHONE]);
+        team_phone_parse(csv, person, teams, cells[COLUMN_TEAM_PHONE]);
     }
     json_object_update_new(json_object_get(person, "teams"), teams);
 }
 
 json_t *ctl_staff_parse(struct ctl_csv *csv, const char *text, size_t size)
 {
-    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_take, NULL};
+    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_parse, NULL};
     struct staff staff = {.people = json_object()};
     json_t *people = json_array();
     ctl_csv_parse(csv, &format, text, size, &staff);

@@ -253,7 +253,7 @@ static json_int_t sampled(const struct reader *reader, unsigned place, const cha
     return wp_json_number(reader->samples[place], value);
 }
 
-static void sample_take(struct reader *reader, const char *end)
+static void sample_read(struct reader *reader, const char *end)
 {
     const struct header *header = &reader->header;
     struct ctl_records records;
@@ -382,7 +382,7 @@ static bool filler_skip(struct reader *reader, const struct ctl_record *record)
     return header_repeated(reader, record);
 }
 
-static void row_take(struct reader *reader, const struct ctl_record *record)
+static void row_handle(struct reader *reader, const struct ctl_record *record)
 {
     char none[1] = "";
     char *cells[CTL_CSV_COLUMNS_MAX];
@@ -397,7 +397,7 @@ static void row_take(struct reader *reader, const struct ctl_record *record)
     reader->csv->cells = NULL;
 }
 
-static void rows_take(struct reader *reader, const char *end)
+static void rows_read(struct reader *reader, const char *end)
 {
     struct ctl_csv *csv = reader->csv;
     struct ctl_records records;
@@ -413,7 +413,7 @@ static void rows_take(struct reader *reader, const char *end)
             break;
         }
         if ((csv->literal || !filler_skip(reader, record)) && shift_check(reader, record)) {
-            row_take(reader, record);
+            row_handle(reader, record);
         }
     }
     if (records.broken) {
@@ -451,8 +451,8 @@ void ctl_csv_parse(
     }
     header_check(&reader);
     if (!csv->problems) {
-        sample_take(&reader, text + size);
-        rows_take(&reader, text + size);
+        sample_read(&reader, text + size);
+        rows_read(&reader, text + size);
     }
     for (unsigned i = 0; i < CTL_RECORD_CELLS_MAX; i++) {
         json_decref(reader.samples[i]);

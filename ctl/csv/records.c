@@ -26,7 +26,7 @@ void ctl_records_close(struct ctl_records *records)
     wp_buffer_free(&records->text);
 }
 
-static void cell_take(void *data, size_t size, void *context)
+static void cell_append(void *data, size_t size, void *context)
 {
     struct ctl_records *records = context;
     struct ctl_record *record = &records->record;
@@ -77,11 +77,11 @@ static void record_read(struct ctl_records *records)
         const char *stop = memchr(records->at, '\n', (size_t)(records->end - records->at));
         size_t size = (size_t)((stop ? stop + 1 : records->end) - records->at);
         records->broken |=
-            csv_parse(&records->parser, records->at, size, cell_take, record_end, records) != size;
+            csv_parse(&records->parser, records->at, size, cell_append, record_end, records) != size;
         records->at += size;
         records->line++;
     }
-    if (!records->ended && !records->broken && csv_fini(&records->parser, cell_take, record_end, records)) {
+    if (!records->ended && !records->broken && csv_fini(&records->parser, cell_append, record_end, records)) {
         records->broken = true;
     }
     record->spaced = spaced_find(start, records->at, (char)csv_get_delim(&records->parser), record->filled);

@@ -317,7 +317,7 @@ static int references_check(const struct ctl_ldap *ldap, LDAPMessage *result)
 }
 
 /* A server that does not page omits the control from its only answer. */
-static int cookie_take(const struct ctl_ldap *ldap, struct search *search, LDAPMessage *result)
+static int cookie_parse(const struct ctl_ldap *ldap, struct search *search, LDAPMessage *result)
 {
     LDAPControl **controls = NULL;
     ber_int_t estimate;
@@ -343,7 +343,7 @@ static int page_read(struct ctl_ldap *ldap, struct search *search)
                 : request(ldap, search->base, LDAP_SCOPE_SUBTREE, search->filter, search->attributes, paging,
                       LDAP_NO_LIMIT, &result);
     ldap_control_free(paging);
-    code = code ? code : cookie_take(ldap, search, result);
+    code = code ? code : cookie_parse(ldap, search, result);
     int status = code ? fail(ldap, code, "search", search->base) : references_check(ldap, result);
     LDAPMessage *at = status ? NULL : ldap_first_entry(ldap->handle, result);
     for (; at && !status; at = ldap_next_entry(ldap->handle, at)) {

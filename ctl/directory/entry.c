@@ -85,7 +85,7 @@ static int64_t number_of(const json_t *entry, const char *attribute, int64_t abs
 }
 
 /* Reads `count` digits, or nothing if they are not there. */
-static int digits_take(const char **at, size_t count)
+static int digits_parse(const char **at, size_t count)
 {
     int value = 0;
     for (size_t i = 0; i < count && strspn(*at, "0123456789") >= count - i; i++) {
@@ -101,17 +101,17 @@ static int64_t time_of(const json_t *entry, const char *attribute, int64_t absen
     if (!at || strspn(at, "0123456789") < 10) {
         return absent;
     }
-    struct tm when = {.tm_year = digits_take(&at, 4) - 1900};
-    when.tm_mon = digits_take(&at, 2) - 1;
-    when.tm_mday = digits_take(&at, 2);
-    when.tm_hour = digits_take(&at, 2);
-    when.tm_min = digits_take(&at, 2);
-    when.tm_sec = digits_take(&at, 2);
+    struct tm when = {.tm_year = digits_parse(&at, 4) - 1900};
+    when.tm_mon = digits_parse(&at, 2) - 1;
+    when.tm_mday = digits_parse(&at, 2);
+    when.tm_hour = digits_parse(&at, 2);
+    when.tm_min = digits_parse(&at, 2);
+    when.tm_sec = digits_parse(&at, 2);
     at += strspn(at, ".,0123456789");
     int sign = (*at == '+') - (*at == '-');
     at += sign != 0;
-    when.tm_hour -= sign * digits_take(&at, 2);
-    when.tm_min -= sign * digits_take(&at, 2);
+    when.tm_hour -= sign * digits_parse(&at, 2);
+    when.tm_min -= sign * digits_parse(&at, 2);
     return timegm(&when);
 }
 

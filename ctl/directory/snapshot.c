@@ -99,7 +99,7 @@ static int unreadable(const json_t *entry, const char *attribute)
 
 /* A name is never cleared. A value that cannot be stored clears the field, because the old one is outdated.
  */
-static void field_take(
+static void field_parse(
     const struct reader *reader, const json_t *entry, enum wp_profile_field field, json_t *person)
 {
     const char *attribute = reader->dialect.fields[field];
@@ -118,7 +118,7 @@ static void field_take(
     }
 }
 
-static void ring_take(
+static void ring_parse(
     const struct reader *reader, const json_t *entry, Wp__RingChannel channel, json_t *person)
 {
     const json_t *values = ctl_entry_values(entry, reader->ring_attributes[channel]);
@@ -134,7 +134,7 @@ static void ring_take(
     json_object_set_new(person, wp_ring_channel_word(channel), shown);
 }
 
-static int person_take(json_t *entry, void *context)
+static int person_add(json_t *entry, void *context)
 {
     struct reader *reader = context;
     char key[WP_UUID_TEXT_SIZE];
@@ -154,10 +154,10 @@ static int person_take(json_t *entry, void *context)
             user, "changed_s", (json_int_t)ctl_entry_changed_s(entry), "enabled",
             !ctl_entry_disabled(entry, (int64_t)(wp_clock_wall_ms() / 1000)));
     for (int i = 0; i < WP_PROFILE_FIELDS; i++) {
-        field_take(reader, entry, (enum wp_profile_field)i, person);
+        field_parse(reader, entry, (enum wp_profile_field)i, person);
     }
-    ring_take(reader, entry, WP_RING_CALL, person);
-    ring_take(reader, entry, WP_RING_TEXT, person);
+    ring_parse(reader, entry, WP_RING_CALL, person);
+    ring_parse(reader, entry, WP_RING_TEXT, person);
     if (json_object_set_new(reader->snapshot->people, key, person)) {
         return ctl_fail(CTL_TEMPORARY, "out of memory");
     }
@@ -169,7 +169,7 @@ static int person_take(json_t *entry, void *context)
     return dn_note(reader, ctl_entry_first(entry, "dn"), json_string(key));
 }
 
-static int group_take(json_t *entry, void *context)
+static int group_add(json_t *entry, void *context)
 {
     struct reader *reader = context;
     char key[WP_UUID_TEXT_SIZE];
@@ -362,7 +362,7 @@ static int groups_read(struct reader *reader, bool ranges)
     (void)snprintf(filter, sizeof filter, "(&%s%s)", reader->dialect.groups, config->teams_filter);
     reader->group_attributes = attributes;
     int status = ctl_ldap_search(reader->ldap, config->teams_base[0] ? config->teams_base : config->base,
-        filter, attributes, group_take, reader);
+        filter, attributes, group_add, reader);
     const char *key;
     json_t *root;
     json_object_foreach(reader->roots, key, root)
@@ -461,7 +461,7 @@ static int people_read(struct reader *reader)
     int status = filter_write(reader, out);
     (void)fclose(out);
     if (!status) {
-        status = ctl_ldap_search(reader->ldap, reader->config->base, filter, attributes, person_take, reader);
+        status = ctl_ldap_search(reader->ldap, reader->config->base, filter, attributes, person_add, reader);
     }
     free(filter);
     return status;

@@ -53,7 +53,7 @@ static void recorded_load(const char *dir, const struct wp_enrol_link *way, stru
 }
 
 /* Reads a chain that is valid now, and prints what else is wrong with it. NULL with a sentence. */
-static STACK_OF(X509) * chain_take(const char *path, const struct wp_enrol_link *way,
+static STACK_OF(X509) * chain_load(const char *path, const struct wp_enrol_link *way,
                             struct wp_anchors *ret_anchors, char *ret_text, size_t text_size)
 {
     STACK_OF(X509) *chain = wp_x509_read(path, ret_text, text_size);
@@ -141,7 +141,7 @@ int ctl_trust_record(const char *dir, const struct wp_enrol_link *way, const cha
     char *ret_text, size_t text_size)
 {
     struct wp_anchors anchors;
-    STACK_OF(X509) *chain = chain_take(certificate, way, &anchors, ret_text, text_size);
+    STACK_OF(X509) *chain = chain_load(certificate, way, &anchors, ret_text, text_size);
     if (!chain) {
         return WP_E_INVALID;
     }
@@ -168,7 +168,7 @@ static int list_make(
         return WP_E_NOT_FOUND;
     }
     if (next) {
-        STACK_OF(X509) *chain = chain_take(next, &way, &anchors, ret_text, text_size);
+        STACK_OF(X509) *chain = chain_load(next, &way, &anchors, ret_text, text_size);
         if (!chain) {
             return WP_E_INVALID;
         }

@@ -11,7 +11,7 @@
 
 #define JOURNAL_FRESH_MS (UINT64_C(30) * 60 * 1000) /* Two checkpoint intervals. */
 
-static int report_take(int status, const struct wp_buffer *output, json_t **ret_report)
+static int report_parse(int status, const struct wp_buffer *output, json_t **ret_report)
 {
     const char *text = (const char *)output->data;
     *ret_report = status == 0 ? json_loadb(text, output->size, 0, NULL) : NULL;
@@ -52,7 +52,7 @@ static int rebuild_run(const struct ctl_host *host, bool restore, const json_t *
         }
     }
     struct wp_buffer output = WP_BUFFER_INIT;
-    status = status ? status : report_take(ctl_program_run(words, &output), &output, ret_report);
+    status = status ? status : report_parse(ctl_program_run(words, &output), &output, ret_report);
     wp_buffer_free(&output);
     for (size_t i = 0; i < COUNT; i++) {
         free(made[i]);

@@ -152,7 +152,7 @@ static bool is_listed(const char *line, const char *const *names)
     return *names && (!colon || colon[1]);
 }
 
-static void event_line_take(struct calendar *calendar, const char *line)
+static void event_line_parse(struct calendar *calendar, const char *line)
 {
     if (is_named(line, "EXRULE") || (is_named(line, "RECURRENCE-ID") && strcasestr(line, ";RANGE="))) {
         line_keep(calendar, "X-LIC-ERROR:EXRULE and RANGE are not supported\\; export single events");
@@ -176,7 +176,7 @@ static void event_line_take(struct calendar *calendar, const char *line)
     }
 }
 
-static void calendar_line_take(struct calendar *calendar, const char *line)
+static void calendar_line_parse(struct calendar *calendar, const char *line)
 {
     struct ctl_zone *zone = &calendar->expansion.schedule->zone;
     if (strcasecmp(line, "METHOD:CANCEL") == 0) {
@@ -187,7 +187,7 @@ static void calendar_line_take(struct calendar *calendar, const char *line)
     }
 }
 
-static void line_take(struct calendar *calendar, const char *line)
+static void line_parse(struct calendar *calendar, const char *line)
 {
     bool begins = is_named(line, "BEGIN");
     bool ends = is_named(line, "END");
@@ -211,14 +211,14 @@ static void line_take(struct calendar *calendar, const char *line)
             line_keep(calendar, line);
         }
     } else if (calendar->kind && calendar->depth == 2) {
-        event_line_take(calendar, line);
+        event_line_parse(calendar, line);
     } else if (calendar->depth == 1) {
-        calendar_line_take(calendar, line);
+        calendar_line_parse(calendar, line);
     }
     calendar->depth -= ends;
 }
 
-static void lines_take(struct calendar *calendar, const char *text, size_t size)
+static void lines_parse(struct calendar *calendar, const char *text, size_t size)
 {
     char *copy = memchr(text, '\0', size) ? NULL : strndup(text, size);
     if (!copy) {
@@ -227,7 +227,7 @@ static void lines_take(struct calendar *calendar, const char *text, size_t size)
     unsigned number = 0;
     for (char *rest = copy; rest && !calendar->remarks->problems;) {
         calendar->remarks->line = ++number;
-        line_take(calendar, strsep(&rest, "\n"));
+        line_parse(calendar, strsep(&rest, "\n"));
     }
     if (calendar->depth > 0 && !calendar->remarks->problems) {
         ctl_csv_problem(calendar->remarks, "the calendar is cut short: END:VCALENDAR is missing");
@@ -301,7 +301,7 @@ void ctl_calendar_parse(struct ctl_schedule *schedule, const char *text, size_t 
     }
     schedule->is_calendar = true;
     icalerror_set_errors_are_fatal(0);
-    lines_take(&calendar, text, size);
+    lines_parse(&calendar, text, size);
     events_link(&calendar);
     clock_t began = clock();
     for (uint32_t i = 0; i < calendar.count && !schedule->remarks.problems; i++) {

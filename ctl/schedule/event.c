@@ -216,7 +216,7 @@ static bool occurrence_add(struct series *series, int64_t local_s, struct length
     return !series->remarks->problems;
 }
 
-static bool occurrence_take(int64_t local_s, void *context)
+static bool occurrence_handle(int64_t local_s, void *context)
 {
     struct series *series = context;
     return occurrence_add(series, local_s, series->length);
@@ -317,7 +317,7 @@ static bool rule_add(struct series *series, icalproperty *property)
         ctl_csv_problem(series->remarks, "there are too many rules, or they began too long ago");
         return false;
     }
-    if (ctl_rule_expand(&rule, series->start.local_s, last_s, occurrence_take, series) &&
+    if (ctl_rule_expand(&rule, series->start.local_s, last_s, occurrence_handle, series) &&
         last_s == horizon_s) {
         ctl_schedule_cover(expansion->schedule, horizon_s, horizon_s);
     }
@@ -500,7 +500,7 @@ static void series_expand(struct series *series, const struct ctl_event *event)
     series->remarks->line = event->line;
     struct ctl_schedule *schedule = series->expansion->schedule;
     uint32_t first = schedule->count;
-    (void)(valid && occurrence_take(series->start.local_s, series) && recurs &&
+    (void)(valid && occurrence_handle(series->start.local_s, series) && recurs &&
            properties_apply(series, ICAL_RDATE_PROPERTY, date_add) &&
            properties_apply(series, ICAL_RRULE_PROPERTY, rule_add));
     for (uint32_t i = first; i < schedule->count; i++) {

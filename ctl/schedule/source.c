@@ -24,7 +24,7 @@ bool ctl_source_is_url(const char *location)
 }
 
 /* Returns less than it was given if the rota is too large. */
-static size_t bytes_take(char *data, size_t size, size_t count, void *context)
+static size_t bytes_append(char *data, size_t size, size_t count, void *context)
 {
     struct wp_buffer *bytes = context;
     bool fits = size * count <= ((size_t)SIZE_MAX_MIB << 20) - bytes->size;
@@ -43,7 +43,7 @@ static int file_read(const struct ctl_source *source, struct wp_buffer *bytes)
     int status = CTL_OK;
     while (file && !status && !feof(file) && !ferror(file)) {
         size_t size = fread(block, 1, sizeof block, file);
-        status = size == 0 || bytes_take(block, 1, size, bytes) == size ? CTL_OK : too_large(source);
+        status = size == 0 || bytes_append(block, 1, size, bytes) == size ? CTL_OK : too_large(source);
     }
     if (!file || ferror(file)) {
         status = ctl_fail(CTL_IO, "cannot read %s: %s", source->name, strerror(errno));
@@ -116,7 +116,7 @@ static int transfer_run(const struct ctl_source *source, CURL *curl, struct wp_b
     curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "");
     curl_easy_setopt(
         curl, CURLOPT_USERAGENT, source->user_agent ? source->user_agent : "wardpostctl/" WP_VERSION);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, bytes_take);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, bytes_append);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, bytes);
     if (source->ca_file) {
         curl_easy_setopt(curl, CURLOPT_CAINFO, source->ca_file);

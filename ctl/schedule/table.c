@@ -152,7 +152,7 @@ static bool is_other_role(const struct table *table, const char *cell)
            !is_named(cell, schedule->role_name);
 }
 
-static void header_take(char *const *headings, unsigned count, const unsigned *places, void *context)
+static void header_parse(char *const *headings, unsigned count, const unsigned *places, void *context)
 {
     struct table *table = context;
     bool known[CTL_RECORD_CELLS_MAX] = {0};
@@ -224,7 +224,7 @@ static bool row_matters(const struct ctl_schedule *schedule, const struct row *r
     return matters;
 }
 
-static void holder_take(struct table *table, struct row row, char *const *cells)
+static void holder_parse(struct table *table, struct row row, char *const *cells)
 {
     struct ctl_csv *csv = &table->schedule->remarks;
     const char *cell = cells[row.place];
@@ -251,7 +251,7 @@ static void holder_take(struct table *table, struct row row, char *const *cells)
     row_free(&row);
 }
 
-static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
+static void row_parse(struct ctl_csv *csv, char *const *cells, void *context)
 {
     struct table *table = context;
     const struct ctl_layout *layout = &table->layout;
@@ -272,7 +272,7 @@ static void row_take(struct ctl_csv *csv, char *const *cells, void *context)
     bool may_skip = was_valid && !has_times;
     for (row.place = 0; row.place < layout->count; row.place++) {
         if (layout->uses[row.place] == CTL_COLUMN_HOLDER && has_times) {
-            holder_take(table, row, csv->cells);
+            holder_parse(table, row, csv->cells);
         } else if (layout->uses[row.place] == CTL_COLUMN_HOLDER) {
             may_skip = may_skip && ctl_people_skip_row(table->schedule, csv->cells[row.place]);
         }
@@ -513,7 +513,7 @@ static void rows_add(const struct table *table)
 
 void ctl_rota_table_parse(struct ctl_schedule *schedule, const char *text, size_t size)
 {
-    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_take, header_take};
+    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_parse, header_parse};
     struct table table = {.schedule = schedule, .layout.schedule = schedule, .orders = schedule->date_orders};
     ctl_csv_parse(&schedule->remarks, &format, text, size, &table);
     if (schedule->remarks.problems && !table.has_header) {

@@ -135,7 +135,7 @@ int ctl_aliases_get(struct ctl_access *access, json_t **ret_aliases)
 }
 
 /* Copies the alias of the command line without its stray blanks. */
-static int alias_take(const char *typed, char ret_alias[WP_ALIAS_SIZE])
+static int alias_parse(const char *typed, char ret_alias[WP_ALIAS_SIZE])
 {
     const char *problem = wp_alias_problem(typed);
     if (problem) {
@@ -172,7 +172,7 @@ static int alias_add(const struct ctl_arguments *arguments)
     char address[WP_ADDRESS_SIZE];
     (void)snprintf(typed, sizeof typed, "%s", arguments->words[1]);
     wp_address_lower(typed);
-    int status = alias_take(arguments->name, alias);
+    int status = alias_parse(arguments->name, alias);
     if (!status && !wp_address_valid(wp_address_parse_chat(typed).name)) {
         status = ctl_fail(CTL_USAGE, "\"%s\" is not a valid target: give a username, #team or %%role",
             ctl_csv_shown(arguments->words[1]));
@@ -199,7 +199,7 @@ static int alias_remove(const struct ctl_arguments *arguments)
 {
     char alias[WP_ALIAS_SIZE];
     struct targets targets = {0};
-    int status = alias_take(arguments->name, alias);
+    int status = alias_parse(arguments->name, alias);
     status = status ? status : ctl_access_open(arguments, &targets.access);
     status = status ? status : change_send(arguments, targets.access, alias, NULL);
     targets_close(&targets);

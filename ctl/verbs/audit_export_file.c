@@ -36,7 +36,7 @@ static void advance(struct ctl_export_file *reader)
 }
 
 /* Skips white space, and then `wanted` if that is next. */
-static bool take(struct ctl_export_file *reader, int wanted)
+static bool consume(struct ctl_export_file *reader, int wanted)
 {
     while (reader->ahead > 0 && strchr(" \t\r\n", reader->ahead)) {
         advance(reader);
@@ -50,7 +50,7 @@ static bool take(struct ctl_export_file *reader, int wanted)
 
 static bool expect(struct ctl_export_file *reader, int wanted)
 {
-    return take(reader, wanted) ||
+    return consume(reader, wanted) ||
            fail(reader, reader->ahead == EOF ? "it ends too early" : "it is not the expected JSON");
 }
 
@@ -106,7 +106,7 @@ bool ctl_export_file_begin(struct ctl_export_file *reader, FILE *file)
     bool found = false;
     for (bool more = expect(reader, '{'); more;) {
         found = member_read(reader);
-        more = !found && !reader->problem[0] && take(reader, ',');
+        more = !found && !reader->problem[0] && consume(reader, ',');
     }
     return (found || fail(reader, "it has no \"records\"")) && expect(reader, '[') && !reader->problem[0];
 }
@@ -114,7 +114,7 @@ bool ctl_export_file_begin(struct ctl_export_file *reader, FILE *file)
 /* Reads what follows the records, so that a truncated file or two concatenated ones are noticed. */
 static void rest_read(struct ctl_export_file *reader)
 {
-    while (!reader->problem[0] && take(reader, ',')) {
+    while (!reader->problem[0] && consume(reader, ',')) {
         if (member_read(reader)) {
             fail(reader, "it has \"records\" twice");
         }
@@ -130,7 +130,7 @@ json_t *ctl_export_file_next(struct ctl_export_file *reader)
         return NULL;
     }
     reader->budget = BUDGET;
-    if (take(reader, ']')) {
+    if (consume(reader, ']')) {
         reader->ended = true;
         rest_read(reader);
         return NULL;

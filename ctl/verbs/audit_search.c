@@ -93,8 +93,8 @@ static bool is_answered(struct reader *reader, const Wp__AuditRecord *record)
     return asked && count > 0;
 }
 
-/* Takes the record `unread`. */
-static int record_take(struct search *search, struct reader *reader, const json_t *packed)
+/* Handles the record `unread`. */
+static int record_handle(struct search *search, struct reader *reader, const json_t *packed)
 {
     uint8_t hash[WP_AUDIT_HASH_SIZE];
     const Wp__AuditRecord *record = record_decode(search, reader->shard, packed, hash);
@@ -135,7 +135,7 @@ static int chunk_read(struct search *search, struct reader *reader)
     reader->at = 0;
     json_array_clear(reader->rows);
     while (!status && reader->unread > after && reader->unread >= reader->first) {
-        status = record_take(search, reader, json_array_get(records, reader->unread - lowest));
+        status = record_handle(search, reader, json_array_get(records, reader->unread - lowest));
     }
     json_decref(answer);
     return status;
