@@ -99,6 +99,10 @@ def test_a_request_cannot_name_a_file_or_another_cluster(console, tmp_path):
     console.sign_in()
     assert console.run("audit export", str(tmp_path / "export")) == 400
     assert console.run("user", "list") == 400
+    overview = run("wardpostctl", "--help", check=0).stdout
+    with_files = re.findall(r"^  ([a-z][a-z -]+) (?:[A-Z]+ )*(?:FILE|BUNDLE|INVENTORY)\b", overview, re.M)
+    assert {"backup create", "role schedule", "cluster install"} <= set(with_files)
+    assert [verb for verb in with_files if console.run(verb) != 400] == []
     for option in f"--dir={tmp_path}", f"--d={tmp_path}", "--name", "--yes", "--listen=x", "--replace=x", 1:
         assert console.run("user list", options=[option]) == 400
     assert console.run("user list", f"--dir={tmp_path}")["status"] == 64
