@@ -14,11 +14,10 @@
 #include "base/error.h"
 #include "base/input_json.h"
 #include "ctl/file.h"
-#include "proto/cover.h"
+#include "proto/load_test.h"
 
 #define FILE_NAME "manifest.json"
 #define FILE_SIZE_MAX (4u << 20)
-#define RANDOM_DIGITS WP_LOAD_TEST_DIGITS
 #define GROUP_USERS_MAX 99999
 
 bool wp_manifest_owns(const struct wp_manifest *manifest, const char *name)
@@ -42,7 +41,7 @@ static bool root_take(struct wp_manifest *manifest, json_t *root)
         return false;
     }
     const char *random = strrchr(manifest->run, '-'), *group;
-    bool valid = random && strspn(random + 1, "0123456789abcdef") == RANDOM_DIGITS &&
+    bool valid = random && wp_load_test_starts_with_id(random + 1) &&
                  json_is_object(manifest->groups) && json_is_array(manifest->teams);
     json_t *value;
     size_t i;
@@ -87,10 +86,10 @@ static int directory_lock(struct wp_manifest *manifest, const char *dir, char *t
 int wp_manifest_create(struct wp_manifest *manifest, const char *prefix, const char *cluster_id, bool stat,
     char *text, size_t text_size)
 {
-    uint8_t random[RANDOM_DIGITS / 2];
-    char digits[RANDOM_DIGITS + 1], run[WP_NAME_SIZE_MAX + 1];
-    randombytes_buf(random, sizeof random);
-    snprintf(run, sizeof run, "%s-%s", prefix, sodium_bin2hex(digits, sizeof digits, random, sizeof random));
+    uint64_t random;
+    char run[WP_NAME_SIZE_MAX + 1];
+    randombytes_buf(&random, sizeof random);
+    wp_load_test_run_name(prefix, random, run, sizeof run);
     if (!root_take(manifest, json_pack("{s:s,s:s,s:b,s:{},s:[]}", "run", run, "cluster_id", cluster_id,
                                  "stat", stat, "groups", "teams"))) {
         return WP_E_NOMEM;

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "bench/enrolment.h"
-#include "proto/cover.h"
+#include "proto/load_test.h"
 
 #define COVER_STEPS 3u /* At feature level 2, an escalation ends after this many covers. */
 #define PAGE_MESSAGES 1000

@@ -320,8 +320,8 @@ static json_t *ring_pack(const struct wp_step *step)
     const struct wp_ring_outcome *outcome = wp_ring_outcome_find(step->ring.outcome);
     json_t *row = json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
         outcome->word, "text", outcome->text, "name", step->name);
-    if (step->device[0]) {
-        json_object_set_new(row, "cause", json_string(step->device));
+    if (step->ring_cause[0]) {
+json_object_set_new(row, "cause", json_string(step->ring_cause));
     }
     return row;
 }
@@ -340,7 +340,7 @@ static json_t *step_pack(const struct wp_page *page, const struct wp_step *step)
     json_t *row = json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
         steps_shown[step->kind].name, "text", step_text(step), "name", name);
     if (step->kind == WP_STEP_FORWARDED) {
-        json_object_set_new(row, "forwarder", json_string(step->device));
+        json_object_set_new(row, "forwarder", json_string(step->forwarder));
     } else if (step->device[0]) {
         json_object_set_new(row, "device", json_string(step->device));
     }

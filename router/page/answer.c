@@ -155,8 +155,8 @@ int wp_page_on_answer(struct wp_page_run *run, const struct wp_page_event *event
     if (!run->world->has_original) {
         return answer_handle(run, &answer);
     }
-    const struct wp_page_effect forward = {WP_DO_FORWARD, .event = {WP_ON_RESEND_ANSWERED, .answer = answer}};
-    WP_TRY(wp_page_emit(run, forward));
+    const struct wp_page_effect original = {WP_DO_RAISE_ORIGINAL, .event = {WP_ON_RESEND_ANSWERED, .answer = answer}};
+    WP_TRY(wp_page_emit(run, original));
     if (answer.kind == WP_ANSWER_ACKNOWLEDGE && page->rank == WP_BY_NOBODY) {
         return wp_page_record(run, answer_step(run, WP_STEP_ACKNOWLEDGED, &answer));
     }

@@ -34,7 +34,7 @@ static int call_note(struct wp_page_run *run, struct wp_page_call call)
 {
     if (run->page->head.rules->detects_vacancy && !wp_page_call_find(run->page, call.address)) {
         const struct wp_step called = {WP_STEP_CALLED, .name = call.address, .round = call.round,
-            .call.as_notice = call.as_notice && wp_page_is_stat(run->page)};
+            .call.unreached = call.unreached};
         WP_TRY(wp_page_record(run, called));
     }
     return wp_page_review_later(run, NULL);

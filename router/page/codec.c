@@ -213,7 +213,7 @@ static int32_t value_encode(const struct wp_step *step)
     }
 }
 
-/* Returns false if the value is out of range. */
+/* Sets the members that depend on the kind. Returns false if the value is out of range. */
 static bool value_decode(const Wp__Step *stored, struct wp_step *step)
 {
     int32_t value = stored->value;
@@ -223,9 +223,13 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
         return true;
     case FORWARD:
         step->forward.undone = value != 0;
+step->forwarder = stored->device;
+step->device = "";
         return value == 0 || value == 1;
     case RING:
         step->ring.outcome = value;
+step->ring_cause = stored->device;
+step->device = "";
         return wp_ring_outcome_find(value) != NULL;
     case JOIN:
         step->join.shard = (uint32_t)value;
@@ -251,6 +255,8 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
         return true;
     case INHERIT:
         step->inherit.waited_ms = (uint32_t)value;
+step->inherits_alarm = stored->round > 0;
+step->round = 0;
         return true;
     case OWNER:
         step->owner.kind = (enum wp_owner_kind)value;
@@ -277,10 +283,16 @@ Wp__Step wp_step_encode(const struct wp_step *step)
     stored.value = value_encode(step);
     stored.round = step->round;
     stored.unread = step->kind == WP_STEP_NOTICE_ACKNOWLEDGED;
-    stored.as_notice = step->kind == WP_STEP_CALLED && step->call.as_notice;
+    stored.as_notice = step->kind == WP_STEP_CALLED && step->call.unreached;
     if (step->kind == WP_STEP_REPORT) {
         stored.shard = step->report.shard;
-    }
+} else if (step->kind == WP_STEP_FORWARDED) {
+stored.device = wp_lend_text(step->forwarder);
+} else if (step->kind == WP_STEP_RING) {
+stored.device = wp_lend_text(step->ring_cause);
+} else if (step->kind == WP_STEP_INHERITED) {
+stored.round = step->inherits_alarm;
+}
     return stored;
 }
 
@@ -339,7 +351,7 @@ bool wp_step_decode(const Wp__Step *stored, struct wp_step *ret_step)
         return false;
     }
     if (step.kind == WP_STEP_CALLED) {
-        step.call.as_notice = stored->as_notice;
+        step.call.unreached = stored->as_notice;
     }
     *ret_step = step;
     return true;
@@ -356,9 +368,11 @@ int wp_step_error(const struct wp_step *step)
 uint64_t wp_page_stored_kinds(const struct wp_page *page)
 {
     uint64_t bits = 0;
-    for (uint64_t rest = page->kinds; rest; rest &= rest - 1) {
-        bits |= UINT64_C(1) << kinds[__builtin_ctzll(rest)].stored;
-    }
+    for (unsigned word = 0; word < WP_PAGE_KIND_WORDS; word++) {
+for (uint32_t rest = page->kinds[word]; rest; rest &= rest - 1) {
+bits |= UINT64_C(1) << kinds[word * 32 + (unsigned)__builtin_ctz(rest)].stored % 64;
+}
+}
     return bits;
 }
 
@@ -369,7 +383,7 @@ static Wp__Step call_encode(Wp__Step__Kind kind, const struct wp_page_call *call
     stored.time_ms = call->named_ms;
     stored.name = wp_lend_text(call->address);
     stored.round = call->round;
-    stored.as_notice = call->as_notice;
+    stored.as_notice = call->as_notice || call->unreached;
     stored.device = wp_lend_text(call->missed);
     return stored;
 }
@@ -412,11 +426,10 @@ void wp_page_signal_encode(
     }
 }
 
-static bool event_decode(const Wp__TraceSignal *signal, struct wp_page_event *event)
+static bool event_decode(const Wp__TraceSignal *signal, Wp__Lane lane, struct wp_page_event *event)
 {
     const Wp__Step *stored = signal->step;
-    const struct wp_page_call call = {
-        stored->name, stored->time_ms, (uint8_t)stored->round, stored->as_notice, stored->device};
+    const struct wp_page_call call = {.address = stored->name, .named_ms = stored->time_ms, .round = (uint8_t)stored->round, .as_notice = stored->as_notice && lane != WP__LANE__STAT, .unreached = stored->as_notice && lane == WP__LANE__STAT, .missed = stored->device};
     if (stored->kind == STORED(HELD)) {
         event->kind = WP_ON_TEXT;
         return true;
@@ -450,7 +463,7 @@ bool wp_page_signal_decode(
     memset(&event, 0, sizeof event);
     event.from_peer = true;
     event.text = signal->held;
-    if (!fields_valid(signal->step) || !event_decode(signal, &event) ||
+    if (!fields_valid(signal->step) || !signal->head || !event_decode(signal, signal->head->lane, &event) ||
         !wp_page_head_decode(signal->head, ret_head)) {
         return false;
     }

@@ -15,7 +15,7 @@ Wp__Step wp_step_encode(const struct wp_step *step);
 bool wp_step_decode(const Wp__Step *stored, struct wp_step *ret_step);
 /* The step's refusal, or WP_OK if its kind has none. */
 int wp_step_error(const struct wp_step *step);
-/* The page's kinds of step, with a bit for each stored number. Replicas of all releases compare it. */
+/* Returns a digest of the page's kinds of step for the state hash, which must agree between releases. Each kind sets the bit of its stored number, modulo 64. */
 uint64_t wp_page_stored_kinds(const struct wp_page *page);
 
 /* A signal with the parts that it points to. It must not be moved. */

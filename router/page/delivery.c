@@ -12,9 +12,9 @@
 
 #define REJECTIONS_MAX 8U /* A sender who retries must not fill the shard. */
 
-static int forward(struct wp_page_run *run, struct wp_page_event event)
+static int original_raise(struct wp_page_run *run, struct wp_page_event event)
 {
-    return wp_page_emit(run, (struct wp_page_effect){WP_DO_FORWARD, .event = event});
+    return wp_page_emit(run, (struct wp_page_effect){WP_DO_RAISE_ORIGINAL, .event = event});
 }
 
 int wp_page_on_rejected(struct wp_page_run *run, const struct wp_page_event *event)
@@ -55,7 +55,7 @@ int wp_page_on_accepted(struct wp_page_run *run, const struct wp_page_event *eve
         return choices_report(run, event);
     }
     if (run->world->has_original) {
-        WP_TRY(forward(run, (struct wp_page_event){WP_ON_RESEND_ACCEPTED, .party.person = person}));
+        WP_TRY(original_raise(run, (struct wp_page_event){WP_ON_RESEND_ACCEPTED, .party.person = person}));
         return recipient_add(run, person, accepted_ms);
     }
     bool is_first = !wp_page_has(run->page, WP_STEP_ACCEPTED);
@@ -147,7 +147,7 @@ int wp_page_on_delivered(struct wp_page_run *run, const struct wp_page_event *ev
     }
     WP_TRY(wp_page_record(run, delivery_step(WP_STEP_DELIVERED, event)));
     if (run->world->has_original) {
-        return forward(run, (struct wp_page_event){WP_ON_RESEND_DELIVERED, .delivered = event->delivered});
+        return original_raise(run, (struct wp_page_event){WP_ON_RESEND_DELIVERED, .delivered = event->delivered});
     }
     WP_TRY(wp_page_owner_review(run, event->delivered.person));
     return delivery_count(run, event, page->is_home);

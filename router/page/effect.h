@@ -15,7 +15,7 @@ enum wp_page_effect_kind {
     WP_DO_REVIEW, /* review: raise WP_ON_REVIEW at the end of the entry, after WP_ON_REVIEW_PARTY if named. */
 
     WP_DO_RAISE,       /* event: for this page. */
-    WP_DO_FORWARD,     /* event: for the original of this resend. */
+    WP_DO_RAISE_ORIGINAL,     /* event: for the original of this resend. */
     WP_DO_SEND,        /* send: a signal for another shard. */
     WP_DO_SEND_PEOPLE, /* send: a signal for each shard of its people, with those people. This shard's is
                           raised. */

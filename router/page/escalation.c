@@ -49,22 +49,18 @@ static const char *missed_list(const struct wp_page_run *run)
     return wp_page_intern(run->world->names, list + 1);
 }
 
-/* The `as_notice` of the next round's call. */
-static bool is_passed_as_unreached(const struct wp_page *page)
+/* Whether the page is a STAT that no device has stored, and that no cover so far could answer. */
+static bool is_unreached_stat(const struct wp_page *page)
 {
-    if (!wp_page_is_stat(page)) {
-        return !wp_page_not_yet_queued(page);
-    }
-    return wp_page_can_reroute(page) && page->chain.is_vacant && !page->first_reached &&
+return wp_page_is_stat(page) && wp_page_can_reroute(page) && page->chain.is_vacant && !page->first_reached &&
            page->chain.skipped == page->chain.cover_count;
 }
 
 static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
-    bool as_notice = is_passed_as_unreached(page);
-    const char *missed = missed_list(run);
-    if (!missed) {
+    struct wp_page_call call = {.address = next.target.address, .named_ms = next.target.named_ms, .as_notice = !wp_page_is_stat(page) && !wp_page_not_yet_queued(page), .unreached = is_unreached_stat(page), .missed = missed_list(run)};
+if (!call.missed) {
         return WP_E_NOMEM;
     }
     struct wp_step cover = {WP_STEP_COVER, .name = next.target.address};
@@ -73,15 +69,11 @@ static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
     }
     WP_ASSERT(page->chain.cover_count < UINT8_MAX);
     WP_TRY(wp_page_record(run, cover));
-    struct wp_page_event call = {WP_ON_CALL_COVER, .cover = {.call = {.address = next.target.address,
-                                                                 .named_ms = next.target.named_ms,
-                                                                 .as_notice = as_notice,
-                                                                 .missed = missed},
-                                                       .number = (int32_t)page->chain.cover_count}};
     if (page->head.rules->detects_vacancy) {
-        call.cover.call.round = (uint8_t)page->chain.cover_count;
-    }
-    return wp_page_send(run, next.target.address, call, true);
+call.round = (uint8_t)page->chain.cover_count;
+}
+const struct wp_page_event event = {WP_ON_CALL_COVER, .cover = {.call = call, .number = (int32_t)page->chain.cover_count}};
+return wp_page_send(run, call.address, event, true);
 }
 
 static int chain_end(struct wp_page_run *run)

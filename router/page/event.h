@@ -121,7 +121,7 @@ struct wp_page_event {
             bool for_people, capable; /* Of an earlier STAT. */
         } inherit;
         struct {
-            bool lacks_text; /* Nobody can read the later page. */
+            bool later_lacks_text; /* Nobody can read the later page. */
             bool stays;      /* It ends only with another attempt of the same page. */
         } superseded;
         struct {

@@ -41,7 +41,7 @@ int wp_page_on_forward(struct wp_page_run *run, const struct wp_page_event *even
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
-    const struct wp_step step = {WP_STEP_FORWARDED, .name = event->forward.to, .device = event->forward.by,
+    const struct wp_step step = {WP_STEP_FORWARDED, .name = event->forward.to, .forwarder = event->forward.by,
         .forward.undone = event->forward.undone};
     return wp_page_send(run, step.name, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
 }
@@ -59,7 +59,7 @@ int wp_page_forward_handle(struct wp_page_run *run, const struct wp_page_event *
 {
     const struct wp_page *page = run->page;
     const struct wp_step *step = &event->step;
-    bool stands = wp_party_forward_find(&page->parties, step->name, step->device) != NULL;
+    bool stands = wp_party_forward_find(&page->parties, step->name, step->forwarder) != NULL;
     if (stands && step->forward.undone) {
         return wp_page_record(run, *step);
     }

@@ -367,5 +367,5 @@ int wp_page_on_inherit(struct wp_page_run *run, const struct wp_page_event *even
     }
     uint32_t waited_ms = (uint32_t)MIN(now_ms - MIN(event->inherit.since_ms, known_ms), INT32_MAX);
     return wp_page_record(
-        run, (struct wp_step){WP_STEP_INHERITED, .round = raises_alarm, .inherit.waited_ms = waited_ms});
+        run, (struct wp_step){WP_STEP_INHERITED, .inherits_alarm = raises_alarm, .inherit.waited_ms = waited_ms});
 }

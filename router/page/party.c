@@ -91,12 +91,12 @@ static int forward_replay(struct wp_parties *parties, struct wp_party *party, co
 {
     if (!step->forward.undone) {
         WP_TRY(contact_add(parties, party, WP_CONTACT_FORWARD, step));
-        contact_at(parties, party->last_contact)->by = step->device;
+        contact_at(parties, party->last_contact)->by = step->forwarder;
         return WP_OK;
     }
     for (struct wp_party_contact *contact = contact_at(parties, party->last_contact); contact;
         contact = contact_at(parties, contact->previous)) {
-        if (contact->kind == WP_CONTACT_FORWARD && contact->by == step->device) {
+        if (contact->kind == WP_CONTACT_FORWARD && contact->by == step->forwarder) {
             contact->standing = WP_STANDING_OUT;
         }
     }

@@ -49,7 +49,7 @@ int wp_page_on_superseded(struct wp_page_run *run, const struct wp_page_event *e
     if (wp_page_is_open_stat(page)) {
         return hand_over(run);
     }
-    if (event->superseded.lacks_text && wp_page_open(page->state)) {
+    if (event->superseded.later_lacks_text && wp_page_open(page->state)) {
         return WP_OK;
     }
     return replaced_announce(run);

@@ -14,7 +14,7 @@ static bool may_raise(const struct wp_page_effect *effect)
     case WP_DO_STORE:
     case WP_DO_CONFIRM:
     case WP_DO_REVIEW:
-    case WP_DO_FORWARD:
+    case WP_DO_RAISE_ORIGINAL:
     case WP_DO_SEND:
     case WP_DO_KEEP_TEXT:
     case WP_DO_COUNT:

@@ -21,7 +21,7 @@
 #define READERS_WAIT_MS 60000U /* The shards of an earlier page have passed on its readers by then. */
 #define COVER_REPLY_MS 2000U
 
-_Static_assert(WP_STEP_KINDS <= 64, "wp_page.kinds has a bit for each.");
+
 
 void wp_page_init(struct wp_page *page, const struct wp_page_head *head, bool is_home)
 {
@@ -127,7 +127,7 @@ static void timer_replay(struct wp_page *page, const struct wp_step *step)
         break;
     case WP_STEP_INHERITED:
         timer->since_ms = step->time_ms - step->inherit.waited_ms;
-        if (step->round > 0 && page->state == WP_PAGE_WAITING) {
+        if (step->inherits_alarm && page->state == WP_PAGE_WAITING) {
             timer->escalate_ms = timer->started_ms;
         }
         break;
@@ -181,7 +181,7 @@ static int call_add(struct wp_page *page, const struct wp_step *step)
     page->calls[page->call_count++] = (struct wp_page_call){.address = step->name,
         .named_ms = step->time_ms,
         .round = step->round,
-        .as_notice = step->call.as_notice};
+        .unreached = step->call.unreached};
     page->called_round = MAX(page->called_round, step->round);
     return WP_OK;
 }
@@ -222,16 +222,27 @@ static int facts_replay(struct wp_page *page, uint32_t shard, const struct wp_st
     return WP_OK;
 }
 
+static int name_intern(struct wp_intern *names, const char **name)
+{
+*name = wp_page_intern(names, *name);
+if (!*name) {
+return WP_E_NOMEM;
+}
+return WP_OK;
+}
+
 int wp_page_replay(struct wp_page *page, uint32_t shard, struct wp_intern *names, struct wp_step *step)
 {
-    WP_ASSERT(step->kind < WP_STEP_KINDS);
-    step->name = wp_page_intern(names, step->name);
-    step->device = wp_page_intern(names, step->device);
-    if (!step->name || !step->device) {
-        return WP_E_NOMEM;
-    }
-    page->step_count++;
-    page->kinds |= UINT64_C(1) << step->kind;
+WP_ASSERT(step->kind < WP_STEP_KINDS);
+WP_TRY(name_intern(names, &step->name));
+WP_TRY(name_intern(names, &step->device));
+if (step->kind == WP_STEP_FORWARDED) {
+WP_TRY(name_intern(names, &step->forwarder));
+} else if (step->kind == WP_STEP_RING) {
+WP_TRY(name_intern(names, &step->ring_cause));
+}
+page->step_count++;
+page->kinds[step->kind / 32] |= 1U << step->kind % 32;
     lifecycle_replay(page, step);
     WP_TRY(facts_replay(page, shard, step));
     WP_TRY(wp_parties_replay(&page->parties, step));

@@ -10,6 +10,8 @@
 #ifndef WP_ROUTER_PAGE_STATE_H
 #define WP_ROUTER_PAGE_STATE_H
 
+#include <string.h>
+
 #include "proto/uuid.h"
 #include "router/page/addressing.h"
 #include "router/page/chain.h"
@@ -18,6 +20,7 @@
 #include "router/page/rules.h"
 
 #define WP_NOTICE_LIFE_MS UINT64_C(43200000)
+#define WP_PAGE_KIND_WORDS ((WP_STEP_KINDS + 31) / 32)
 
 /* What is fixed when a shard first hears of the message. */
 struct wp_page_head {
@@ -64,7 +67,7 @@ struct wp_page {
     enum wp_page_state state;
     enum wp_answer_rank rank; /* Of its last acknowledgement. */
     uint32_t step_count;
-    uint64_t kinds;         /* A bit for each kind of step that it has. */
+    uint32_t kinds[WP_PAGE_KIND_WORDS];         /* A bit for each kind of step that it has. */
     struct wp_step outcome; /* With `has_outcome`: how it ended or, while it is open, that it is overdue. */
     struct wp_page_timer timer;
     struct wp_parties parties;
@@ -94,7 +97,7 @@ const char *wp_page_intern(struct wp_intern *names, const char *name);
 
 static inline bool wp_page_has(const struct wp_page *page, enum wp_page_step_kind kind)
 {
-    return page->kinds >> kind & 1;
+    return page->kinds[kind / 32] >> kind % 32 & 1;
 }
 
 static inline bool wp_page_is_stat(const struct wp_page *page)
@@ -162,7 +165,8 @@ static inline bool wp_page_is_answered(const struct wp_page *page)
 /* Whether every submit of it was refused. */
 static inline bool wp_page_is_rejected(const struct wp_page *page)
 {
-    return page->kinds == UINT64_C(1) << WP_STEP_REJECTED;
+    static const uint32_t rejected[WP_PAGE_KIND_WORDS] = {1U << WP_STEP_REJECTED};
+return memcmp(page->kinds, rejected, sizeof rejected) == 0;
 }
 
 /* At the home: whether it was refused, and no recipient has had a copy since. */

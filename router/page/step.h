@@ -34,11 +34,10 @@ enum wp_page_step_kind {
     WP_STEP_COVER_REFUSED,       /* With `refusal`: a person in `round`, or a whole team or role. */
     WP_STEP_CALLED,              /* This shard takes part in `round`, a `call` to the address `name`. */
     WP_STEP_READER,              /* They have had the text of an earlier page since `time_ms`. */
-    WP_STEP_FORWARDED,           /* The reader in `device` has made or undone a `forward` to them. */
+    WP_STEP_FORWARDED,           /* The `forwarder` has made or undone a `forward` to the party. */
     WP_STEP_WANTED, /* Their notice of `round` lacks the text; with `device`, they have acknowledged it there.
                        The home records this too, if it asks the readers. */
-    WP_STEP_RING,   /* A call or text to the address `name` has begun or ended as `ring`, with the cause in
-                       `device`. No decision of the page reads it. */
+    WP_STEP_RING,   /* A call or text to the address `name` has begun or ended as `ring`, because of `ring_cause`. No decision of the page reads this step. */
 
     /* What the home learns. */
     WP_STEP_JOINED,         /* The shard `join` has recipients. */
@@ -65,8 +64,7 @@ enum wp_page_step_kind {
     WP_STEP_MERGED,     /* It reached nobody, and is counted in a notice instead of being passed on. */
     WP_STEP_ENDED,      /* No cover is left. */
     WP_STEP_ALERT,      /* It has an alert key, which the sender's shard has been sent. */
-    WP_STEP_INHERITED,  /* The pages that it replaces have gone unanswered for `inherit`; in `round` 1, one is
-                           overdue. */
+    WP_STEP_INHERITED,  /* The replaced pages have gone unanswered for `inherit`; see also `inherits_alarm`. */
     WP_STEP_DEADLINE,   /* It has had none, and takes on the deadline `start` of an urgent page. */
     WP_STEP_OWNER,      /* `name` has been an `owner` since `time_ms`. Other shards record an awaited one. */
     WP_STEP_SUPERSEDED, /* A later page has its alert key. The other shards record this too. */
@@ -81,6 +79,9 @@ enum wp_page_step_kind {
 
     WP_STEP_KINDS
 };
+
+#define WP_STEP_KIND_BITS 8
+_Static_assert(WP_STEP_KINDS < 1 << WP_STEP_KIND_BITS, "wp_step.kind must hold every kind.");
 
 /* The numbers of the next five enums are stored. */
 
@@ -111,11 +112,9 @@ enum wp_owner_kind {
 };
 
 struct wp_step {
-    enum wp_page_step_kind kind;
+    enum wp_page_step_kind kind : WP_STEP_KIND_BITS;
     uint8_t round;    /* 0 is the addressee's turn, and n is the nth cover's. */
-    uint64_t time_ms; /* Leader time. Until the step is recorded, 0 stands for that moment. */
-    const char *name; /* This and `device` may be NULL until the step is recorded. Then they are interned. */
-    const char *device;
+bool inherits_alarm; /* A page that this page replaces is overdue. */
     union {
         struct {
             int error;
@@ -130,14 +129,14 @@ struct wp_step {
             uint32_t shard;
         } join;
         struct {
-            bool as_notice; /* That of its wp_page_call. It is kept only for a STAT. */
+            bool unreached; /* As in wp_page_call. */
         } call;
         struct {
             int32_t shards;
         } expected;
         struct {
             uint16_t shard;
-            enum wp_ability ability;
+            enum wp_ability ability : 8;
         } report;
         struct {
             int32_t number;
@@ -163,8 +162,16 @@ struct wp_step {
         struct {
             enum wp_recall_reason reason;
         } recall;
-    };
 };
+uint64_t time_ms; /* When the fact came about, in leader time. Recording replaces 0 with the present. */
+/* Recording interns the strings that the kind uses. Until then, NULL stands for an empty string. */
+const char *name, *device;
+union {
+const char *forwarder;
+const char *ring_cause;
+};
+};
+_Static_assert(sizeof(struct wp_step) <= 40, "A shard keeps every step of every trace in memory.");
 
 static inline bool wp_step_is_outcome(const struct wp_step *step)
 {

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/bug.h"
-#include "proto/cover.h"
+#include "proto/load_test.h"
 
 #define NAMED_ROUNDS_MAX 15U /* Skipped covers included. */
 
@@ -99,35 +99,17 @@ static struct wp_page_successor last_resort_choose(const struct wp_page_run *run
     return first_untried(run->page, &last_resort, 1, WP_COVER_LAST_RESORT);
 }
 
-/* The mark that the names of one load test share, or NULL. */
-static const char *mark_find(const char *name)
-{
-    for (const char *dash = strchr(name, '-'); dash; dash = strchr(dash + 1, '-')) {
-        size_t digits = strspn(dash + 1, "0123456789abcdef");
-        if (digits == WP_LOAD_TEST_DIGITS && dash[1 + digits] == '-') {
-            return dash + 1;
-        }
-    }
-    return NULL;
-}
-
-bool wp_page_within_load_test(const struct wp_page_head *head)
-{
-    const char *mark = mark_find(head->address), *senders_mark = mark_find(head->sender);
-    return mark && senders_mark && memcmp(mark, senders_mark, WP_LOAD_TEST_DIGITS) == 0;
-}
-
 bool wp_page_is_load_test(const struct wp_page_run *run)
 {
     const struct wp_page_head *head = &run->page->head;
-    if (!mark_find(head->address) || !head->rules->ends_with_last_resort) {
+    if (!wp_load_test_id_find(head->address) || !head->rules->ends_with_last_resort) {
         return false;
     }
     const char *cover = named_choose(run).target.address;
     if (cover) {
         return strcmp(cover, WP_COVER_LOAD_TEST) == 0;
     }
-    return head->rules->reroutes && wp_page_within_load_test(head);
+    return head->rules->reroutes && wp_load_test_same_run(head->sender, head->address);
 }
 
 struct wp_page_successor wp_page_successor_choose(const struct wp_page_run *run, enum wp_page_trigger trigger)

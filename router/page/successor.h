@@ -15,7 +15,5 @@ struct wp_page_successor wp_page_successor_choose(
 /* Whether the page belongs to a load test, and goes no further: its next cover is the reserved one, or it has
  * none and its sender is of the same test. */
 bool wp_page_is_load_test(const struct wp_page_run *run);
-/* Whether its sender and its address belong to one load test. */
-bool wp_page_within_load_test(const struct wp_page_head *head);
 
 #endif

@@ -44,10 +44,9 @@ struct wp_page_call {
     const char *address;
     uint64_t named_ms; /* Whoever took over a name later is not meant. */
     uint8_t round;
-    /* Below STAT: they get a notice that has the text, and not the message. Its sender has a final receipt or
-     * will get one from somebody else, and must not get a second. For a STAT: the notice says that it has
-     * reached nobody. */
-    bool as_notice;
+    /* Below STAT, the people get a notice with the text instead of the message. The sender's final receipt comes from another round, and there must be no second one. */
+bool as_notice;
+bool unreached; /* The notice of a STAT says that the STAT has reached nobody. */
     /* The owners whom it has not reached, separated by commas; or NULL or "". If it has reached nobody, the
      * first name is empty, and stands for the addressee. */
     const char *missed;

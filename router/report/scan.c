@@ -7,7 +7,7 @@
 #include "proto/frame.h"
 #include "proto/report.pb-c.h"
 #include "proto/ring.h"
-#include "router/page/successor.h"
+#include "proto/load_test.h"
 #include "router/state/epoch.h"
 #include "router/state/paging/paging.h"
 
@@ -35,7 +35,7 @@ static Wp__StatSummary__Kind kind_of(const struct wp_page *page)
     if (!page->is_home) {
         return WP__STAT_SUMMARY__KIND__RING;
     }
-    if (wp_page_within_load_test(&page->head)) {
+    if (wp_load_test_same_run(page->head.sender, page->head.address)) {
         return WP__STAT_SUMMARY__KIND__LOAD_TEST;
     }
     if (wp_page_has(page, WP_STEP_REJECTED) &&

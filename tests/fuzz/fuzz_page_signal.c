@@ -52,7 +52,7 @@ static void replay_check(const Wp__TraceSignal *message)
     wp_intern_init(&names);
     wp_page_init(&page, &head, true);
     WP_ASSERT(wp_page_replay(&page, 1, &names, &step) == WP_OK);
-    WP_ASSERT(wp_page_stored_kinds(&page) == UINT64_C(1) << message->step->kind);
+    WP_ASSERT(wp_page_stored_kinds(&page) == UINT64_C(1) << message->step->kind % 64);
     wp_page_due_ms(&page);
     wp_page_fini(&page);
     wp_intern_fini(&names);

@@ -409,7 +409,7 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
         sent->reached |= user_bit(holder->address);
     } else if (step->kind == WP_STEP_INHERITED) {
         sent->since_ms = sim_elapsed_ms(machine, machine->time_ms) - step->inherit.waited_ms;
-        sent->vacant = sent->vacant || step->round > 0; /* It inherits the alarm, which I14 checks. */
+        sent->vacant = sent->vacant || step->inherits_alarm; /* I14 checks the alarm. */
     } else if (step->kind == WP_STEP_RECALLED) {
         sent->routed = true;
     } else if (step->kind == WP_STEP_ROUTED || step->kind == WP_STEP_RETURNED) {

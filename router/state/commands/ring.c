@@ -100,7 +100,7 @@ static int step_add(struct wp_machine *machine, struct wp_trace *trace, const ch
         [WP_ADDRESS_ROLE] = WP__RECEIPT_STATE__RING_ROLE};
     const struct wp_page_head *head = &trace->page.head;
     WP_TRY(wp_trace_note(machine, trace,
-        (struct wp_step){WP_STEP_RING, .name = address, .device = cause, .ring.outcome = (int)outcome}));
+        (struct wp_step){WP_STEP_RING, .name = address, .ring_cause = cause, .ring.outcome = (int)outcome}));
     if (!wp_page_open(trace->page.state)) {
         return WP_OK;
     }

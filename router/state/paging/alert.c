@@ -23,98 +23,50 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/alert_order.h"
-#include "router/page/codec.h"
 #include "router/state/intake/intake.h"
 #include "router/state/outbox.h"
-#include "router/state/paging/alert_key.h"
+#include "router/state/paging/alert_signal.h"
 #include "router/state/paging/apply.h"
 #include "router/state/retime.h"
 #include "router/state/users.h"
 
 #define SIGNAL(kind) WP__ALERT_SIGNAL__KIND__##kind
-#define FOUND_AT (WP_UUID_SIZE - 1) /* In an older cancel's id, this byte is replaced by its answer. */
 
-/* What an AlertSignal says. */
-struct signal {
-    Wp__AlertSignal__Kind kind;
-    const char *sender;
-    const uint8_t *key;
-    struct wp_alert_page page, later;
-    uint64_t order, since_ms, time_s, seen_s, condition;
-    uint32_t rank;
-    bool overdue, lacks_text, for_people, capable, urgent, owners;
-    bool stays; /* With REPLACE, in the field `owners`: the page only passes on its readers and owners. */
-    char **readers;
-    size_t reader_count;
-};
+typedef int signal_fn(struct wp_machine *machine, const struct wp_alert_signal *signal);
 
-static int signal_send(struct wp_machine *machine, uint32_t shard, const struct signal *signal)
-{
-    const struct wp_page_head head = wp_alert_page_head(&signal->page, signal->sender);
-    Wp__TraceHead page = wp_page_head_encode(&head);
-    Wp__AlertSignal alert = WP__ALERT_SIGNAL__INIT;
-    alert.kind = signal->kind;
-    alert.key = wp_lend_bytes(signal->key, WP_ALERT_SIZE);
-    alert.order = signal->order;
-    alert.since_ms = signal->since_ms;
-    alert.time_s = signal->time_s;
-    alert.seen_s = signal->seen_s;
-    alert.condition = signal->condition;
-    alert.rank = signal->rank;
-    alert.overdue = signal->overdue;
-    alert.lacks_text = signal->lacks_text;
-    alert.for_people = signal->for_people;
-    alert.capable = signal->capable;
-    alert.urgent = signal->urgent;
-    alert.owners = signal->owners || signal->stays;
-    const struct wp_page_head later_head = wp_alert_page_head(&signal->later, signal->sender);
-    Wp__TraceHead later = wp_page_head_encode(&later_head);
-    if (signal->later.address[0]) {
-        alert.later = &later;
-    }
-    Wp__TraceSignal outer = WP__TRACE_SIGNAL__INIT;
-    outer.members = signal->readers;
-    outer.n_members = signal->reader_count;
-    outer.head = &page;
-    outer.alert = &alert;
-    return wp_machine_outbox_signal(machine, shard, wp_machine_signal_field(machine), &outer.base);
-}
-
-typedef int signal_fn(struct wp_machine *machine, const struct signal *signal);
-
-static uint32_t home_of(const struct wp_machine *machine, const struct signal *signal)
+static uint32_t home_of(const struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     return wp_machine_home_of(machine, wp_address_parse(signal->page.address));
 }
 
 /* Calls `handle` at once if the signal is for this shard. */
 static int to_shard(
-    struct wp_machine *machine, uint32_t shard, const struct signal *signal, signal_fn *handle)
+    struct wp_machine *machine, uint32_t shard, const struct wp_alert_signal *signal, signal_fn *handle)
 {
     if (shard == machine->shard) {
         return handle(machine, signal);
     }
-    return signal_send(machine, shard, signal);
+    return wp_alert_signal_send(machine, shard, signal);
 }
 
-static int to_home(struct wp_machine *machine, const struct signal *signal, signal_fn *handle)
+static int to_home(struct wp_machine *machine, const struct wp_alert_signal *signal, signal_fn *handle)
 {
     return to_shard(machine, home_of(machine, signal), signal, handle);
 }
 
-static int to_sender(struct wp_machine *machine, const struct signal *signal, signal_fn *handle)
+static int to_sender(struct wp_machine *machine, const struct wp_alert_signal *signal, signal_fn *handle)
 {
     return to_shard(machine, wp_machine_shard_of(machine, wp_text_slice(signal->sender)), signal, handle);
 }
 
-static int to_later(struct wp_machine *machine, const struct signal *signal, signal_fn *handle)
+static int to_later(struct wp_machine *machine, const struct wp_alert_signal *signal, signal_fn *handle)
 {
     return to_shard(
         machine, wp_machine_home_of(machine, wp_address_parse(signal->later.address)), signal, handle);
 }
 
 static struct wp_trace *trace_of(
-    const struct wp_machine *machine, const struct signal *signal, const struct wp_alert_page *page)
+    const struct wp_machine *machine, const struct wp_alert_signal *signal, const struct wp_alert_page *page)
 {
     const struct wp_page_head head = wp_alert_page_head(page, signal->sender);
     return wp_trace_find(machine, &head);
@@ -197,7 +149,7 @@ static int end_apply(struct wp_machine *machine, struct wp_trace *trace, const s
 }
 
 /* At the home of the newest page. */
-static int inherit_handle(struct wp_machine *machine, const struct signal *signal)
+static int inherit_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
@@ -208,14 +160,14 @@ static int inherit_handle(struct wp_machine *machine, const struct signal *signa
 }
 
 /* At the sender's shard. */
-static int unanswered_handle(struct wp_machine *machine, const struct signal *signal)
+static int unanswered_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || wp_alert_precedes(signal->order, alert->cancel_order) ||
         (signal->urgent && alert->page.lane == WP__LANE__STAT) || WP_BUG_IS(REPLACEMENT_RESTARTS_WAIT)) {
         return WP_OK;
     }
-    struct signal relayed = *signal;
+    struct wp_alert_signal relayed = *signal;
     relayed.kind = SIGNAL(INHERIT);
     relayed.page = alert->page;
     return to_home(machine, &relayed, inherit_handle);
@@ -223,11 +175,11 @@ static int unanswered_handle(struct wp_machine *machine, const struct signal *si
 
 /* Passes on the readers and owners of a page from before feature level 4. Such a page does not know its key,
  * so the home repeats the REPLACE to its other shards. */
-static int old_readers_pass(struct wp_machine *machine, struct wp_trace *trace, const struct signal *signal)
+static int old_readers_pass(struct wp_machine *machine, struct wp_trace *trace, const struct wp_alert_signal *signal)
 {
     const struct wp_page *page = &trace->page;
     for (uint32_t i = 0; i < page->peer_count; i++) {
-        WP_TRY(signal_send(machine, page->peers[i].shard, signal));
+        WP_TRY(wp_alert_signal_send(machine, page->peers[i].shard, signal));
     }
     if (page->parties.count == 0) {
         return WP_OK;
@@ -240,7 +192,7 @@ static int old_readers_pass(struct wp_machine *machine, struct wp_trace *trace, 
 }
 
 /* At the home of a page that is cancelled or replaced, or after old_readers_pass at another of its shards. */
-static int end_handle(struct wp_machine *machine, const struct signal *signal)
+static int end_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
@@ -260,16 +212,16 @@ static int end_handle(struct wp_machine *machine, const struct signal *signal)
     if (signal->stays || attempt_highest(machine, trace) != trace) {
         return attempt_supersede(machine, trace); /* A higher one is reported, and gets its own answer. */
     }
-    struct signal report = *signal;
+    struct wp_alert_signal report = *signal;
     report.kind = SIGNAL(UNANSWERED);
     bool unanswered =
         wp_page_unanswered_since(page, machine->time_ms, machine->limits.stat_deadline_s, &report.since_ms);
     struct wp_page_event event = {WP_ON_RECALL, .recall.reason = WP_RECALL_REPLACED};
     if (page->head.alert_order) {
-        event = (struct wp_page_event){WP_ON_SUPERSEDED, .superseded.lacks_text = signal->lacks_text};
+        event = (struct wp_page_event){WP_ON_SUPERSEDED, .superseded.later_lacks_text = signal->later_lacks_text};
         unanswered = unanswered && !wp_page_is_stat(page); /* A STAT is handed over. */
         report.urgent = true;
-    } else if (signal->lacks_text && wp_page_open(page->state)) {
+    } else if (signal->later_lacks_text && wp_page_open(page->state)) {
         return WP_OK;
     }
     WP_TRY(end_apply(machine, trace, &event));
@@ -283,9 +235,9 @@ static int end_handle(struct wp_machine *machine, const struct signal *signal)
 static int end_send(struct wp_machine *machine, Wp__AlertSignal__Kind kind, const struct wp_alert_key *alert,
     const struct wp_alert_page *page, uint64_t order)
 {
-    const struct signal end = {.kind = kind,
-        .sender = alert->name + WP_ALERT_SIZE,
-        .key = (const uint8_t *)alert->name,
+    const struct wp_alert_signal end = {.kind = kind,
+        .sender = alert->sender,
+        .key = alert->key,
         .page = *page,
         .order = order};
     if (!page->address[0]) {
@@ -295,7 +247,7 @@ static int end_send(struct wp_machine *machine, Wp__AlertSignal__Kind kind, cons
 }
 
 /* At the home of a superseded STAT. */
-static int taken_over_handle(struct wp_machine *machine, const struct signal *signal)
+static int taken_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
@@ -308,7 +260,7 @@ static int taken_over_handle(struct wp_machine *machine, const struct signal *si
 static signal_fn hand_over_handle, readers_handle;
 
 /* At the home of the later STAT. */
-static int take_over_handle(struct wp_machine *machine, const struct signal *signal)
+static int take_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
     const struct wp_page_event event = {
@@ -317,7 +269,7 @@ static int take_over_handle(struct wp_machine *machine, const struct signal *sig
     if (trace && (signal->lacks_text || !lacks_text(trace))) {
         WP_TRY(wp_paging_ask(machine, trace, &event, &confirmed));
     }
-    struct signal reply = *signal;
+    struct wp_alert_signal reply = *signal;
     if (!confirmed) {
         reply.kind = SIGNAL(HAND_OVER);
         return to_sender(machine, &reply, hand_over_handle);
@@ -327,7 +279,7 @@ static int take_over_handle(struct wp_machine *machine, const struct signal *sig
 }
 
 /* The STAT that is to take over from the signal's page, or NULL. Neither is asked twice. */
-static const struct wp_alert_page *later_stat(const struct wp_alert_key *alert, const struct signal *signal)
+static const struct wp_alert_page *later_stat(const struct wp_alert_key *alert, const struct wp_alert_signal *signal)
 {
     if (alert->open_stat.address[0] && is_same(&alert->open_stat, &signal->later)) {
         return NULL;
@@ -342,7 +294,7 @@ static const struct wp_alert_page *later_stat(const struct wp_alert_key *alert, 
 }
 
 /* At the sender's shard. */
-static int hand_over_handle(struct wp_machine *machine, const struct signal *signal)
+static int hand_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || is_same(&alert->page, &signal->page) || is_same(&alert->open_stat, &signal->page)) {
@@ -354,7 +306,7 @@ static int hand_over_handle(struct wp_machine *machine, const struct signal *sig
     }
     const struct wp_alert_page *later = later_stat(alert, signal);
     if (later) {
-        struct signal relayed = *signal;
+        struct wp_alert_signal relayed = *signal;
         relayed.kind = SIGNAL(TAKE_OVER);
         relayed.later = *later;
         if (WP_BUG_IS(REPLACEMENT_RESTARTS_WAIT)) {
@@ -378,7 +330,7 @@ static int hand_over_handle(struct wp_machine *machine, const struct signal *sig
 }
 
 /* At the home of the later page. */
-static int add_readers_handle(struct wp_machine *machine, const struct signal *signal)
+static int add_readers_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
     struct wp_page_event event = {
@@ -394,26 +346,26 @@ static int add_readers_handle(struct wp_machine *machine, const struct signal *s
     if (confirmed) {
         return WP_OK;
     }
-    struct signal back = *signal;
+    struct wp_alert_signal back = *signal;
     back.kind = SIGNAL(READERS);
     return to_sender(machine, &back, readers_handle);
 }
 
 /* At the sender's shard. */
-static int readers_handle(struct wp_machine *machine, const struct signal *signal)
+static int readers_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || is_same(&alert->page, &signal->later) ||
         wp_alert_precedes(signal->order, alert->cancel_order) || signal->order < alert->began_order) {
         return WP_OK;
     }
-    struct signal relayed = *signal;
+    struct wp_alert_signal relayed = *signal;
     relayed.kind = SIGNAL(ADD_READERS);
     relayed.later = alert->page;
     return to_later(machine, &relayed, add_readers_handle);
 }
 
-static int readers_flush(struct wp_machine *machine, struct signal *signal)
+static int readers_flush(struct wp_machine *machine, struct wp_alert_signal *signal)
 {
     if (signal->reader_count > 0) {
         WP_TRY(to_sender(machine, signal, readers_handle));
@@ -423,7 +375,7 @@ static int readers_flush(struct wp_machine *machine, struct signal *signal)
 }
 
 /* Sends one signal for each run of readers with the same time. `signal` has room for all. */
-static int readers_send(struct wp_machine *machine, const struct wp_hand_over *item, struct signal *signal)
+static int readers_send(struct wp_machine *machine, const struct wp_hand_over *item, struct wp_alert_signal *signal)
 {
     const struct wp_page *page = &item->trace->page;
     for (uint32_t i = item->effect.readers.first; i < item->effect.readers.end; i++) {
@@ -456,7 +408,7 @@ static int readers_send(struct wp_machine *machine, const struct wp_hand_over *i
 static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over *item)
 {
     const struct wp_page *page = &item->trace->page;
-    struct signal signal = {.kind = SIGNAL(HAND_OVER),
+    struct wp_alert_signal signal = {.kind = SIGNAL(HAND_OVER),
         .sender = page->head.sender,
         .key = page->head.alert,
         .page = wp_alert_page_of(&page->head),
@@ -509,21 +461,21 @@ static void orders_void(const struct wp_machine *machine, struct wp_alert_key *a
     }
 }
 
-static bool is_other_condition(const struct wp_alert_key *alert, const struct signal *signal)
+static bool is_other_condition(const struct wp_alert_key *alert, const struct wp_alert_signal *signal)
 {
     return alert->page.address[0] && alert->condition && signal->condition &&
            alert->condition != signal->condition;
 }
 
 /* A sender who names no condition may date each update as a beginning. */
-static bool begins_again(const struct wp_alert_key *alert, const struct signal *signal)
+static bool begins_again(const struct wp_alert_key *alert, const struct wp_alert_signal *signal)
 {
     return signal->condition && alert->page_time_s && signal->time_s > alert->page_time_s;
 }
 
 /* Whether a follow-up may be older than the key's page, which has neither a time nor a condition, as before
  * feature level 4. One that states a severity is taken for a change of that page. */
-static bool may_be_late(const struct wp_alert_key *alert, const struct signal *signal)
+static bool may_be_late(const struct wp_alert_key *alert, const struct wp_alert_signal *signal)
 {
     return alert->page.address[0] && !alert->condition && !alert->page_time_s && !alert->began_s &&
            signal->condition && signal->seen_s && signal->rank % wp_alert_rank(1, 0) == 0;
@@ -531,7 +483,7 @@ static bool may_be_late(const struct wp_alert_key *alert, const struct signal *s
 
 /* Makes the signal's page the newest of an unsaved key. */
 static void page_set(
-    const struct wp_machine *machine, struct wp_alert_key *alert, const struct signal *signal)
+    const struct wp_machine *machine, struct wp_alert_key *alert, const struct wp_alert_signal *signal)
 {
     bool is_other = is_other_condition(alert, signal);
     wp_alert_key_note(machine, alert, signal->order, signal->time_s, signal->seen_s);
@@ -560,7 +512,7 @@ static void page_set(
 }
 
 /* A STAT that is dated before the key's page, and has the same condition, ends with that page. */
-static int late_page_keep(struct wp_machine *machine, struct wp_alert_key *alert, const struct signal *signal)
+static int late_page_keep(struct wp_machine *machine, struct wp_alert_key *alert, const struct wp_alert_signal *signal)
 {
     if (signal->page.lane != WP__LANE__STAT || !signal->condition || signal->condition != alert->condition ||
         !alert->page.address[0] || alert->open_stat.address[0]) {
@@ -573,7 +525,7 @@ static int late_page_keep(struct wp_machine *machine, struct wp_alert_key *alert
 }
 
 /* At the sender's shard. */
-static int page_register(struct wp_machine *machine, const struct signal *signal)
+static int page_register(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, true);
     if (!alert) {
@@ -589,7 +541,7 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
         if (is_other) {
             return WP_OK;
         }
-        struct signal end = *signal;
+        struct wp_alert_signal end = *signal;
         end.kind = SIGNAL(CANCEL);
         end.lacks_text = false;
         if (has_page) {
@@ -624,16 +576,18 @@ static int page_register(struct wp_machine *machine, const struct signal *signal
     if (!has_page) {
         return WP_OK;
     }
-    struct signal end = *signal;
+    struct wp_alert_signal end = *signal;
     end.kind = SIGNAL(REPLACE);
     end.page = was.page;
     end.order = was.page_order;
     end.stays = stays;
+end.later_lacks_text = signal->lacks_text;
+end.lacks_text = false;
     return to_home(machine, &end, end_handle);
 }
 
 /* At the page's home, from every shard that has accepted a copy. */
-static int page_handle(struct wp_machine *machine, const struct signal *signal)
+static int page_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
@@ -641,7 +595,7 @@ static int page_handle(struct wp_machine *machine, const struct signal *signal)
     }
     const struct wp_trace *earlier = attempt_highest(machine, trace);
     WP_TRY(wp_trace_note(machine, trace, (struct wp_step){.kind = WP_STEP_ALERT}));
-    struct signal report = *signal;
+    struct wp_alert_signal report = *signal;
     report.lacks_text = lacks_text(trace);
     if (earlier == trace) {
         return to_sender(machine, &report, page_register);
@@ -682,7 +636,7 @@ int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header)
     if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
         return WP_OK;
     }
-    struct signal signal = {.kind = SIGNAL(PAGE),
+    struct wp_alert_signal signal = {.kind = SIGNAL(PAGE),
         .sender = trace->page.head.sender,
         .key = header->alert.data,
         .page = wp_alert_page_of(&trace->page.head),
@@ -699,7 +653,7 @@ int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header)
     return to_home(machine, &signal, page_handle);
 }
 
-int wp_alert_signal_handle(struct wp_machine *machine, const Wp__TraceSignal *signal)
+int wp_alert_signal_handle(struct wp_machine *machine, const Wp__TraceSignal *message)
 {
     static signal_fn *const handlers[] = {[SIGNAL(PAGE)] = page_handle,
         [SIGNAL(CANCEL)] = end_handle,
@@ -711,40 +665,16 @@ int wp_alert_signal_handle(struct wp_machine *machine, const Wp__TraceSignal *si
         [SIGNAL(TAKEN_OVER)] = taken_over_handle,
         [SIGNAL(READERS)] = readers_handle,
         [SIGNAL(ADD_READERS)] = add_readers_handle};
-    const Wp__AlertSignal *alert = signal->alert;
-    struct wp_page_head head;
-    if (machine->level < 3 || !wp_page_head_decode(signal->head, &head) || alert->key.len != WP_ALERT_SIZE ||
-        (size_t)alert->kind >= sizeof handlers / sizeof handlers[0]) {
+    struct wp_alert_signal signal;
+if (machine->level < 3 || !wp_alert_signal_decode(message, &signal) || (size_t)signal.kind >= sizeof handlers / sizeof handlers[0]) {
         return WP_OK;
     }
-    struct signal taken = {.kind = alert->kind,
-        .sender = head.sender,
-        .key = alert->key.data,
-        .page = wp_alert_page_of(&head),
-        .order = alert->order,
-        .since_ms = alert->since_ms,
-        .time_s = alert->time_s,
-        .seen_s = alert->seen_s,
-        .condition = alert->condition,
-        .rank = alert->rank,
-        .overdue = alert->overdue,
-        .lacks_text = alert->lacks_text,
-        .for_people = alert->for_people,
-        .capable = alert->capable,
-        .urgent = alert->urgent,
-        .owners = alert->owners,
-        .stays = alert->kind == SIGNAL(REPLACE) && alert->owners,
-        .readers = signal->members,
-        .reader_count = signal->n_members};
-    if (wp_page_head_decode(alert->later, &head)) {
-        taken.later = wp_alert_page_of(&head);
-    }
-    if (taken.kind == SIGNAL(PAGE) && home_of(machine, &taken) != machine->shard) {
+    if (signal.kind == SIGNAL(PAGE) && home_of(machine, &signal) != machine->shard) {
         /* A home that made two corrections in one step cannot move a stamp from between them. */
-        taken.order = MIN(taken.order, wp_retime_order(machine, taken.order));
-        return page_register(machine, &taken); /* It comes from the home. */
+        signal.order = MIN(signal.order, wp_retime_order(machine, signal.order));
+        return page_register(machine, &signal); /* It comes from the home. */
     }
-    return handlers[taken.kind](machine, &taken);
+    return handlers[signal.kind](machine, &signal);
 }
 
 /* A gateway announces each page while it submits it, so that a cancel right behind it is not called unknown.
@@ -766,15 +696,6 @@ static int announcement_handle(
         alert->announced_order = ask->order;
     }
     return wp_alert_key_save(machine, alert);
-}
-
-static void cancel_remember(struct wp_alert_key *alert, const Wp__AlertAsk *cancel, bool found)
-{
-    alert->cancels[0][FOUND_AT] = alert->cancel_found;
-    memmove(alert->cancels + 1, alert->cancels, sizeof alert->cancels - WP_UUID_SIZE);
-    memcpy(alert->cancels, cancel->cancel.data, WP_UUID_SIZE);
-    alert->cancel_count += alert->cancel_count < WP_ALERT_CANCELS_MAX;
-    alert->cancel_found = found;
 }
 
 static int cancel_handle(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *cancel)
@@ -807,7 +728,7 @@ static int cancel_handle(struct wp_machine *machine, struct wp_alert_key *alert,
             alert->page_time_s = cancel->time_s;
         }
     }
-    cancel_remember(alert, cancel, ends || awaited || ends_stat);
+    wp_alert_key_cancel_add(alert, cancel->cancel.data, ends || awaited || ends_stat);
     /* A late cancel is taken for the end of the earlier condition. One with `seen_s` can come again. */
     alert->overlaps = alert->overlaps && late && cancel->seen_s;
     if (ends || awaited) {
@@ -829,16 +750,7 @@ const uint8_t *wp_alert_last_cancel(struct wp_machine *machine, const char *send
     if (!alert || alert->cancel_count == 0) {
         return NULL;
     }
-    return alert->cancels[0];
-}
-
-/* Whether the key's cancel with this index, from the newest, found a page. */
-static bool cancel_found(const struct wp_alert_key *alert, uint32_t index)
-{
-    if (index == 0) {
-        return alert->cancel_found;
-    }
-    return alert->cancels[index][FOUND_AT] != 0;
+    return alert->cancels[0].id;
 }
 
 /* Refuses a cancel that finds no page with WP_E_UNKNOWN_RECIPIENT. */
@@ -860,15 +772,12 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
     if (ask->cancel.len == 0) {
         return announcement_handle(machine, alert, &retimed);
     }
-    uint32_t index = 0;
-    while (index < alert->cancel_count && memcmp(alert->cancels[index], ask->cancel.data, FOUND_AT) != 0) {
-        index++;
-    }
-    if (index == alert->cancel_count) { /* It is no repeat. */
-        WP_TRY(cancel_handle(machine, alert, &retimed));
-        index = 0;
-    }
-    if (!cancel_found(alert, index)) {
+    const struct wp_alert_cancel *cancel = wp_alert_key_cancel_find(alert, ask->cancel.data);
+if (!cancel) { /* A repeated cancel only gets the first answer again. */
+WP_TRY(cancel_handle(machine, alert, &retimed));
+cancel = &alert->cancels[0];
+}
+if (!cancel->found) {
         result->error = WP_E_UNKNOWN_RECIPIENT;
     }
     return WP_OK;

@@ -22,11 +22,15 @@
 #include "router/state/paging/alert.h"
 
 #define RECENT_CHANGES (WP_ALERTS_MAX / 4)
+#define FOUND_AT (WP_UUID_SIZE - 1) /* The record keeps an older cancel's `found` in this byte of the id. */
+#define KEY_AT offsetof(struct wp_alert_key, key)
+
+_Static_assert(offsetof(struct wp_alert_key, sender) == KEY_AT + WP_ALERT_SIZE, "The index spans both.");
 
 static struct wp_slice alert_name(const void *object)
 {
     const struct wp_alert_key *alert = object;
-    return wp_slice(alert->name, WP_ALERT_SIZE + strlen(alert->name + WP_ALERT_SIZE));
+    return wp_slice((const char *)object + KEY_AT, WP_ALERT_SIZE + strlen(alert->sender));
 }
 
 void wp_alerts_init(struct wp_alerts *alerts)
@@ -71,8 +75,8 @@ struct wp_alert_key *wp_alert_key_get(
     struct wp_alerts *alerts, const char *sender, const uint8_t *key, bool add)
 {
     struct wp_alert_key wanted = {0};
-    memcpy(wanted.name, key, WP_ALERT_SIZE);
-    snprintf(wanted.name + WP_ALERT_SIZE, WP_NAME_SIZE_MAX + 1, "%s", sender);
+    memcpy(wanted.key, key, WP_ALERT_SIZE);
+    snprintf(wanted.sender, sizeof wanted.sender, "%s", sender);
     uint64_t hash = wp_names_hash(alert_name(&wanted));
     struct wp_alert_key *alert = wp_names_find(&alerts->by_key, alert_name(&wanted), hash);
     if (alert || !add) {
@@ -128,6 +132,16 @@ static Wp__TraceHead *page_encode(const struct wp_alert_page *page, const char *
     return stored;
 }
 
+static void cancels_encode(const struct wp_alert_key *alert, uint8_t ret_stored[][WP_UUID_SIZE])
+{
+for (size_t i = 0; i < WP_ALERT_CANCELS_MAX; i++) {
+memcpy(ret_stored[i], alert->cancels[i].id, WP_UUID_SIZE);
+if (i > 0) {
+ret_stored[i][FOUND_AT] = alert->cancels[i].found;
+}
+}
+}
+
 int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert)
 {
     WP_ASSERT(alert->number == 0);
@@ -135,8 +149,8 @@ int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert)
     alert->number = ++machine->alerts.last_number;
     TAILQ_INSERT_TAIL(list_of(&machine->alerts, alert), alert, list);
     Wp__RecordAlert record = WP__RECORD_ALERT__INIT;
-    record.sender = alert->name + WP_ALERT_SIZE;
-    record.key = wp_lend_bytes(alert->name, WP_ALERT_SIZE);
+    record.sender = alert->sender;
+    record.key = wp_lend_bytes(alert->key, WP_ALERT_SIZE);
     Wp__TraceHead page, before, open_stat = WP__TRACE_HEAD__INIT;
     if (!WP_BUG_IS(ALERT_PAGE_NOT_STORED)) {
         record.page = page_encode(&alert->page, record.sender, &page);
@@ -144,8 +158,10 @@ int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert)
     record.page_order = alert->page_order;
     record.announced_order = alert->announced_order;
     record.cancel_order = alert->cancel_order;
-    record.cancel = wp_lend_bytes(alert->cancels, (size_t)alert->cancel_count * WP_UUID_SIZE);
-    record.cancel_found = alert->cancel_found;
+    uint8_t cancels[WP_ALERT_CANCELS_MAX][WP_UUID_SIZE];
+cancels_encode(alert, cancels);
+record.cancel = wp_lend_bytes(cancels, (size_t)alert->cancel_count * WP_UUID_SIZE);
+    record.cancel_found = alert->cancels[0].found;
     record.began_s = alert->began_s;
     record.seen_s = alert->seen_s;
     record.overlaps = alert->overlaps;
@@ -162,6 +178,24 @@ int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert)
     struct wp_key key;
     wp_key_mailbox(&key, machine->shard, WP_KEY_ALERT, alert->number);
     return wp_machine_put_packed(machine, &key, &record.base);
+}
+
+void wp_alert_key_cancel_add(struct wp_alert_key *alert, const uint8_t *id, bool found)
+{
+memmove(alert->cancels + 1, alert->cancels, sizeof alert->cancels - sizeof alert->cancels[0]);
+memcpy(alert->cancels[0].id, id, WP_UUID_SIZE);
+alert->cancels[0].found = found;
+alert->cancel_count += alert->cancel_count < WP_ALERT_CANCELS_MAX;
+}
+
+const struct wp_alert_cancel *wp_alert_key_cancel_find(const struct wp_alert_key *alert, const uint8_t *id)
+{
+for (size_t i = 0; i < alert->cancel_count; i++) {
+if (memcmp(alert->cancels[i].id, id, FOUND_AT) == 0) {
+return &alert->cancels[i];
+}
+}
+return NULL;
 }
 
 bool wp_alert_key_supersedes(const struct wp_alert_key *alert, uint64_t order)
@@ -301,10 +335,11 @@ static int load_alert(struct wp_machine *machine, struct wp_slice key, const voi
     alert->announced_order = record->announced_order;
     alert->cancel_order = record->cancel_order;
     alert->cancel_count = (uint8_t)(record->cancel.len / WP_UUID_SIZE);
-    if (alert->cancel_count > 0) {
-        memcpy(alert->cancels, record->cancel.data, record->cancel.len);
-    }
-    alert->cancel_found = record->cancel_found;
+    for (size_t i = 0; i < alert->cancel_count; i++) {
+memcpy(alert->cancels[i].id, record->cancel.data + i * WP_UUID_SIZE, WP_UUID_SIZE);
+alert->cancels[i].found = alert->cancels[i].id[FOUND_AT] != 0;
+}
+    alert->cancels[0].found = record->cancel_found;
     alert->began_s = record->began_s;
     alert->seen_s = record->seen_s;
     alert->overlaps = record->overlaps;
@@ -326,10 +361,12 @@ static void hash_alerts(const struct wp_machine *machine, XXH3_state_t *state)
         for (const struct wp_alert_key *alert = TAILQ_FIRST(lists[i]); alert;
             alert = TAILQ_NEXT(alert, list)) {
             const uint64_t row[] = {i, alert->number, alert->page_order, alert->announced_order,
-                alert->cancel_order, alert->cancel_found, alert->began_s};
+                alert->cancel_order, alert->cancels[0].found, alert->began_s};
             wp_hash_bytes(state, wp_slice(row, sizeof row));
             wp_hash_bytes(state, wp_slice(alert->page.id, WP_UUID_SIZE));
-            wp_hash_bytes(state, wp_slice(alert->cancels, sizeof alert->cancels));
+            uint8_t cancels[WP_ALERT_CANCELS_MAX][WP_UUID_SIZE];
+cancels_encode(alert, cancels);
+wp_hash_bytes(state, wp_slice(cancels, sizeof cancels));
             const uint64_t more[] = {alert->seen_s, alert->overlaps, alert->page_time_s, alert->heard_ms,
                 alert->stat_order, alert->condition, alert->rank, alert->replaced_ms, alert->open_stat_order,
                 alert->began_order};

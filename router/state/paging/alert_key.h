@@ -17,6 +17,11 @@ struct wp_alert_page {
     char address[WP_ADDRESS_SIZE]; /* Empty: there is none. */
 };
 
+struct wp_alert_cancel {
+uint8_t id[WP_UUID_SIZE]; /* Only the newest cancel keeps the last byte across a restart. */
+bool found; /* The cancel found a page to end. */
+};
+
 /* RecordAlert in memory, which describes the members. */
 struct wp_alert_key {
     TAILQ_ENTRY(wp_alert_key) list;
@@ -28,11 +33,11 @@ struct wp_alert_key {
     uint64_t heard_ms, replaced_ms;
     uint64_t condition;
     uint32_t rank;
-    uint8_t cancels[WP_ALERT_CANCELS_MAX][WP_UUID_SIZE]; /* Their ids, newest first. */
-    uint8_t cancel_count;
-    bool cancel_found; /* By the newest. */
-    bool overlaps;
-    char name[WP_ALERT_SIZE + WP_NAME_SIZE_MAX + 1]; /* The key, then the sender. */
+    struct wp_alert_cancel cancels[WP_ALERT_CANCELS_MAX]; /* The newest comes first. */
+uint8_t cancel_count;
+bool overlaps;
+uint8_t key[WP_ALERT_SIZE];
+char sender[WP_NAME_SIZE_MAX + 1];
 };
 
 struct wp_alert_page wp_alert_page_of(const struct wp_page_head *head);
@@ -45,6 +50,11 @@ struct wp_alert_key *wp_alert_key_get(
 /* Takes a key out of the store and its list, to be changed and then saved. */
 void wp_alert_key_unsave(struct wp_machine *machine, struct wp_alert_key *alert);
 int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert);
+
+/* Remembers a cancel as the newest. The key must be unsaved. */
+void wp_alert_key_cancel_add(struct wp_alert_key *alert, const uint8_t *id, bool found);
+/* Returns the remembered cancel with this id, or NULL. */
+const struct wp_alert_cancel *wp_alert_key_cancel_find(const struct wp_alert_key *alert, const uint8_t *id);
 
 /* Whether a page with this order is known to precede the key's newest page or its last cancel. */
 bool wp_alert_key_supersedes(const struct wp_alert_key *alert, uint64_t order);

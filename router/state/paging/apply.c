@@ -157,7 +157,7 @@ static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_t
         return wp_trace_review(machine, trace, effect->review.person);
     case WP_DO_RAISE:
         return event_apply(apply, trace, &effect->event);
-    case WP_DO_FORWARD:
+    case WP_DO_RAISE_ORIGINAL:
         WP_ASSERT(original != trace);
         return event_apply(apply, original, &effect->event);
     case WP_DO_SEND:

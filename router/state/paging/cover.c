@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/cover.h"
+#include "proto/load_test.h"
 #include "router/state/machine_inner.h"
 #include "router/state/roles.h"
 #include "router/state/teams.h"

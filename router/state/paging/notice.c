@@ -131,7 +131,7 @@ static void notice_describe(
     } else if (wp_page_is_stat(page)) {
         const char *fate = "has not been acknowledged";
         if (reason == WP_NOTICE_OVERDUE && page->call_count > 0 &&
-            page->calls[page->call_count - 1].as_notice) {
+            page->calls[page->call_count - 1].unreached) {
             property_add(message, "wp-notice-unreached", "1");
             fate = "has reached nobody";
         }

@@ -27,12 +27,11 @@ static void page_add(struct wp_previous *previous, const struct wp_alert_page *p
 static void key_describe(
     const struct wp_alert_key *alert, const Wp__AlertAsk *ask, uint64_t now_ms, struct wp_previous *previous)
 {
-    const char *sender = alert->name + WP_ALERT_SIZE;
     Wp__Previous *answer = &previous->answer;
-    page_add(previous, &alert->page, sender);
-    page_add(previous, &alert->open_stat, sender);
+    page_add(previous, &alert->page, alert->sender);
+    page_add(previous, &alert->open_stat, alert->sender);
     if (now_ms < alert->replaced_ms + WP_ALERT_IN_FLIGHT_MS) {
-        page_add(previous, &alert->before, sender);
+        page_add(previous, &alert->before, alert->sender);
     }
     /* A condition that has begun again does not continue the page of the earlier time. */
     if (!alert->page_time_s || ask->time_s <= alert->page_time_s) {

@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/codec.h"
-#include "router/page/successor.h"
+#include "proto/load_test.h"
 #include "router/state/machine_inner.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/held.h"
@@ -277,7 +277,7 @@ static void indexes_update(struct wp_traces *traces, struct wp_trace *trace, str
 static int response_note(struct wp_traces *traces, const struct wp_page *page)
 {
     if (!page->is_home || page->head.is_resend || page->head.merged ||
-        wp_page_within_load_test(&page->head)) {
+        wp_load_test_same_run(page->head.sender, page->head.address)) {
         return WP_OK;
     }
     uint64_t since_ms = wp_page_accepted_ms(page) - wp_page_prior_wait_ms(page);

@@ -38,7 +38,7 @@ struct wp_ring_history wp_ring_history_read(
         if (step->time_ms >= since_ms) {
             history.attempts += outcome->is_attempt;
             history.has_succeeded = history.has_succeeded ||
-                                    (outcome->is_success && strcmp(step->device, WP_RING_INCOMPLETE) != 0);
+                                    (outcome->is_success && strcmp(step->ring_cause, WP_RING_INCOMPLETE) != 0);
         }
     }
     return history;

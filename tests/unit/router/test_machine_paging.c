@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
-#include "proto/cover.h"
+#include "proto/load_test.h"
 #include "router/state/push.h"
 #include "router/state/tables/keys.h"
 #include "router/state/users.h"

@@ -1,7 +1,7 @@
 /* Pages that reach nobody, on one shard and in fake time. The simulator covers several shards. */
 #include <stdlib.h>
 
-#include "proto/cover.h"
+#include "proto/load_test.h"
 #include "router/admin/trace_query.h"
 #include "router/state/epoch.h"
 #include "router/state/intake/intake.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "proto/cover.h"
+#include "proto/load_test.h"
 #include "router/page/codec.h"
 #include "router/page/page.h"
 #include "tests/support/test.h"
