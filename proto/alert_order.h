@@ -1,9 +1,12 @@
-/* The order of publishes with one alert key (Header.alert_order). Pure.
+/* Publishes with one alert key can travel through different shards and overtake each other. For example, a
+ * monitor pages Omar and cancels at once, and the cancel reaches the monitor's shard before the report of the
+ * page. The gateway therefore stamps each publish with an order (Header.alert_order):
  *
  *     order := time_ms:42 counter:6 connection:16
  *
- * Orders grow strictly within a connection. Gateways know the cluster's time only roughly, so between
- * connections an order is certain only if they are far apart. */
+ * 1. Orders grow strictly within a connection.
+ * 2. Gateways know the cluster's time only roughly, so the sequence of two connections' stamps is certain
+ *    only if the stamps are more than WP_ALERT_CLOCKS_APART_MS apart. */
 #ifndef WP_PROTO_ALERT_ORDER_H
 #define WP_PROTO_ALERT_ORDER_H
 
@@ -11,7 +14,7 @@
 #include <stdint.h>
 
 #define WP_ALERT_CLOCKS_APART_MS 2000U
-#define WP_PREVIOUS_READERS_MAX 128U /* Of a replaced page, who get held key parts of the later one. */
+#define WP_PREVIOUS_READERS_MAX 128U /* So many earlier readers get held key parts of a replacement. */
 
 /* The order after `last`. A connection begins with a random number below 65,536. */
 static inline uint64_t wp_alert_order_next(uint64_t last, uint64_t cluster_ms)
@@ -20,13 +23,13 @@ static inline uint64_t wp_alert_order_next(uint64_t last, uint64_t cluster_ms)
     return timed > counted ? timed : counted;
 }
 
-/* The cluster's time, at the earliest, when the publish reached its gateway. */
+/* Returns the earliest cluster time at which the publish can have reached the gateway. */
 static inline uint64_t wp_alert_order_ms(uint64_t order)
 {
     return order >> 22;
 }
 
-/* How bad a condition is: the lane that its sender asked for counts first, then Header.alert_severity. */
+/* Ranks how serious a condition is: first by the requested lane, then by Header.alert_severity. */
 static inline uint32_t wp_alert_rank(uint32_t lane, uint32_t severity)
 {
     return lane * 10 + severity;

@@ -18,30 +18,30 @@
 
 static inline void wp_load_test_run_name(const char *prefix, uint64_t random, char *ret_name, size_t size)
 {
-uint64_t id = random >> (64 - 4 * WP_LOAD_TEST_ID_DIGITS);
-(void)snprintf(ret_name, size, "%s-%0*" PRIx64, prefix, WP_LOAD_TEST_ID_DIGITS, id);
+    uint64_t id = random >> (64 - 4 * WP_LOAD_TEST_ID_DIGITS);
+    (void)snprintf(ret_name, size, "%s-%0*" PRIx64, prefix, WP_LOAD_TEST_ID_DIGITS, id);
 }
 
 static inline bool wp_load_test_starts_with_id(const char *text)
 {
-return strspn(text, "0123456789abcdef") == WP_LOAD_TEST_ID_DIGITS;
+    return strspn(text, "0123456789abcdef") == WP_LOAD_TEST_ID_DIGITS;
 }
 
 /* Returns the first id within the name, or NULL if the name does not belong to a load test. */
 static inline const char *wp_load_test_id_find(const char *name)
 {
-for (const char *dash = strchr(name, '-'); dash; dash = strchr(dash + 1, '-')) {
-if (wp_load_test_starts_with_id(dash + 1) && dash[1 + WP_LOAD_TEST_ID_DIGITS] == '-') {
-return dash + 1;
-}
-}
-return NULL;
+    for (const char *dash = strchr(name, '-'); dash; dash = strchr(dash + 1, '-')) {
+        if (wp_load_test_starts_with_id(dash + 1) && dash[1 + WP_LOAD_TEST_ID_DIGITS] == '-') {
+            return dash + 1;
+        }
+    }
+    return NULL;
 }
 
 static inline bool wp_load_test_same_run(const char *name, const char *other)
 {
-const char *id = wp_load_test_id_find(name), *other_id = wp_load_test_id_find(other);
-return id && other_id && memcmp(id, other_id, WP_LOAD_TEST_ID_DIGITS) == 0;
+    const char *id = wp_load_test_id_find(name), *other_id = wp_load_test_id_find(other);
+    return id && other_id && memcmp(id, other_id, WP_LOAD_TEST_ID_DIGITS) == 0;
 }
 
 #endif

@@ -41,8 +41,8 @@ static bool root_take(struct wp_manifest *manifest, json_t *root)
         return false;
     }
     const char *random = strrchr(manifest->run, '-'), *group;
-    bool valid = random && wp_load_test_starts_with_id(random + 1) &&
-                 json_is_object(manifest->groups) && json_is_array(manifest->teams);
+    bool valid = random && wp_load_test_starts_with_id(random + 1) && json_is_object(manifest->groups) &&
+                 json_is_array(manifest->teams);
     json_t *value;
     size_t i;
     json_object_foreach(manifest->groups, group, value)

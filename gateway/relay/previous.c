@@ -1,11 +1,14 @@
-/* What the shards say of the previous page decides three things about a new one: that it is a STAT if that is
- * an open one, that its readers get held key parts, and that a condition which only continues is a repeat.
+/* Only the gateway sees an integration's text in the clear, so the gateway must know a correction's readers
+ * before encrypting. For example, a potassium STAT has escalated from Omar to Dee when the laboratory sends
+ * an urgent correction to Omar. The gateway holds the publish and asks the shards about the previous page.
+ * The correction then leaves as a STAT, with a held key part for Dee.
  *
- * 1. The wait is bounded, and no answer is needed: without one the page leaves as it came, and the shards
- * keep an open STAT open.
- * 2. A page whose lane or fate depends on the answer asks only after its announcement is committed, so the
- *    answer knows every earlier announcement and cancel of its connection.
- * 3. A connection's publishes in one lane, or with one key, leave in their order. */
+ * 1. The replacement of an open STAT is raised to STAT, and earlier readers get held key parts. A condition
+ *    that only continues is answered as a repeat, and not submitted.
+ * 2. The wait is bounded. Without an answer the page leaves unchanged, and the shards keep an open STAT open.
+ * 3. If a page could be raised or be a repeat, the question waits until the page's announcement is committed.
+ *    The answer then reflects every earlier announcement and cancel of the connection.
+ * 4. A connection's publishes in one lane, or with one key, leave in their order. */
 #include "gateway/relay/previous.h"
 
 #include <sodium.h>
@@ -29,21 +32,21 @@ struct publish {
     TAILQ_ENTRY(publish) next;
     uint64_t number;
     uint64_t due_ms;
-    uint32_t questions; /* Without an answer. */
+    uint32_t questions; /* So many questions have no answer yet. */
     Wp__Envelope *envelope;
-    struct wp_page_request request; /* With `is_page`. Its slices are in `bytes`. */
+    struct wp_page_request request; /* With `is_page`. The slices point into `bytes`. */
     bool is_page, awaits_announcement;
 
     /* From the answers. */
-    uint8_t id[WP_UUID_SIZE];      /* Of the key's newest page, */
-    char address[WP_ADDRESS_SIZE]; /* if this is not empty. */
+    uint8_t id[WP_UUID_SIZE];      /* The id of the key's newest page. */
+    char address[WP_ADDRESS_SIZE]; /* The address of that page; empty: no page is known. */
     bool replaces_nothing, is_same, has_changed, stands, open_stat;
     uint32_t reader_count;
     char *readers[WP_PREVIOUS_READERS_MAX];
     uint8_t bytes[];
 };
 
-/* The waiting publishes of one connection. It is listed only while it has some. */
+/* The waiting publishes of one connection. An empty queue is freed. */
 struct wp_previous_queue {
     LIST_ENTRY(wp_previous_queue) link;
     struct wp_client *client;
@@ -82,7 +85,7 @@ void wp_previous_forget(struct wp_client *client)
     free(queue);
 }
 
-/* Empty if it has none. */
+/* Returns an empty slice if the header has no key. */
 static struct wp_slice key_of(const Wp__Header *header)
 {
     if (header->alert.len > 0) {
@@ -100,7 +103,7 @@ static bool shares_key(const Wp__Header *header, const Wp__Header *other)
 static bool must_follow(
     const struct wp_previous_queue *queue, const struct publish *end, const Wp__Header *header)
 {
-    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): a publish is unlinked before it is freed. */
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): a publish is unlinked before being freed. */
     for (const struct publish *at = TAILQ_FIRST(&queue->publishes); at != end; at = TAILQ_NEXT(at, next)) {
         if (at->envelope->header->lane == header->lane || shares_key(header, at->envelope->header)) {
             return true;
@@ -180,7 +183,7 @@ static struct publish *publish_copy(const struct wp_session_effect *effect)
     return publish;
 }
 
-/* Takes `publish`, and frees it when out of memory. */
+/* Takes ownership of `publish`. Returns false when out of memory. */
 static bool queue_append(struct wp_client *client, struct publish *publish)
 {
     struct wp_previous_queue *queue = queue_find(client);
@@ -207,8 +210,7 @@ bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *
 {
     Wp__Header *header = effect->submit.envelope->header;
     bool asks = key_of(header).size > 0;
-    if (wp_routing_level(client->gateway->routing) <
-        4) { /* An older router refuses fields that it does not know. */
+    if (wp_routing_level(client->gateway->routing) < 4) { /* An older router refuses unknown fields. */
         header->alert_seen_s = header->alert_condition = header->alert_severity = 0;
         header->continues.len = 0;
         asks = false;
@@ -249,14 +251,14 @@ static void readers_add(struct publish *publish, const Wp__Previous *previous)
     }
 }
 
-/* Takes the answer of the sender's shard, and asks the homes. */
+/* Handles the answer of the sender's shard, and asks the homes. */
 static void key_handle(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
 {
     const Wp__Header *header = publish->envelope->header;
     publish->replaces_nothing = previous->late;
     if (previous->condition && header->alert_condition) {
         uint32_t rank = wp_alert_rank(header->lane, header->alert_severity);
-        /* The key knows only the rank of its page, so without a page for an improvement, the next
+        /* The key knows only the rank of the newest page, so without a page for an improvement, the next
          * deterioration would be a repeat. */
         bool is_better = rank < previous->rank && header->alert_severity > 0 && !previous->late;
         publish->is_same =

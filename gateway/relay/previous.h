@@ -10,14 +10,14 @@ typedef void wp_previous_submit(
 
 /* The next two queue questions, which the caller is to pump. */
 
-/* Returns true if a session's publish waits, as a copy, and has been announced. Otherwise, also without
- * memory, it is to be announced and submitted now. Below feature level 4, its header loses the members that
- * need it. */
+/* Returns true if the publish has been announced and a copy waits. Otherwise, also when out of memory, the
+ * caller must announce and submit the publish now. Below feature level 4, the header's members of that level
+ * are cleared. */
 bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *effect, uint64_t now_ms);
 /* Returns false if the answer is for somebody else. */
 bool wp_previous_answer(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_answer *answer);
-/* Answers or submits what has finished waiting. Call it after answers, and every few milliseconds. */
+/* Answers or submits the publishes that have finished waiting. Call after answers, and every few ms. */
 void wp_previous_release(struct wp_client *client, struct wp_session_turn *turn, wp_previous_submit *submit);
 /* Walks the connections that have waiting publishes. `after` is one of them, or NULL for the first. */
 struct wp_client *wp_previous_next_client(const struct wp_gateway *gateway, const struct wp_client *after);

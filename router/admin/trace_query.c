@@ -321,7 +321,7 @@ static json_t *ring_pack(const struct wp_step *step)
     json_t *row = json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
         outcome->word, "text", outcome->text, "name", step->name);
     if (step->ring_cause[0]) {
-json_object_set_new(row, "cause", json_string(step->ring_cause));
+        json_object_set_new(row, "cause", json_string(step->ring_cause));
     }
     return row;
 }

@@ -1,4 +1,9 @@
-/* The table of by_kind, with one row for each kind of address. */
+/* Users, teams and roles are paged by the same rules, but lead to people in different ways. This table holds
+ * the differences. For example, a STAT that escalates to #icu calls every member, and a STAT that escalates
+ * to %cardio calls only today's holder.
+ *
+ * 1. A team or role is resolved when called, so a cover means the people of that moment.
+ * 2. A group is private to the group's members, and resolves to nobody. */
 #include "router/page/addressing.h"
 
 #include "base/assert.h"
@@ -13,7 +18,7 @@ static int user_resolve(const struct wp_page_world *world, const char *name, uin
     return WP_OK;
 }
 
-/* A group belongs to its members, and is never a cover. */
+/* A group is never a cover. */
 static int team_resolve(const struct wp_page_world *world, const char *name, uint64_t named_ms,
     struct wp_page_resolved *ret_resolved)
 {

@@ -12,19 +12,19 @@ struct wp_page_resolved {
 };
 
 struct wp_page_addressing {
-    /* Who is called when the address is a cover that was named at `named_ms`. It runs on the shard of `name`.
-     * WP_OK or WP_E_NOMEM. */
+    /* Finds the people to call for a cover that was named at `named_ms`. The function runs on the shard of
+     * `name`, and returns WP_OK or WP_E_NOMEM. */
     int (*resolve)(const struct wp_page_world *world, const char *name, uint64_t named_ms,
         struct wp_page_resolved *ret_resolved);
-    /* The refusal of a cover that resolves to nobody who could help. WP_OK: the address is its one person. */
+    /* The refusal for a cover that resolves to nobody who could help. A user's address has WP_OK. */
     int vacancy;
     /* The receipts that name the address. Where there is a holder, `covered` names that person instead. */
     Wp__ReceiptState overdue, closed, covered;
     /* Each member gets a copy, on their own shard, and the home expects those shards to join. */
     bool has_members;
-    /* The home keeps the text and passes it to one holder at a time. Its chain is the role's steps. */
+    /* The home passes the held text to one holder at a time, and the chain follows the role's steps. */
     bool has_holder;
-    /* A delivery that counts settles it at once, because no other copy can be on its way. */
+    /* A delivery that counts settles the page at once, because no other copy can be in flight. */
     bool settles_at_once;
     /* How long copies may take to arrive. Until then, the addressee is not taken to be vacant. */
     uint32_t gather_ms;

@@ -1,9 +1,13 @@
-/* Acknowledgements, declines, and the two other ways in which somebody ends a page.
+/* An acknowledgement stops a STAT from escalating, so only somebody who has seen the text may end the STAT
+ * that way. For example, Omar's new phone shows only a notice that Ann has sent a STAT. Omar acknowledges the
+ * notice, but does not know which patient needs him, so the STAT goes on to his cover. This file handles
+ * acknowledgements, declines, closes and recalls.
  *
- * 1. Whoever was given a STAT may answer it, also after their turn is over.
- * 2. Acknowledging a notice in place of the text ends only that person's turn, as a decline does. The sender
- *    is notified, but may be a machine, run an older release or have lost the phone.
- * 3. Only a device knows what it has shown. Deliveries decide only for one that cannot say. */
+ * 1. Whoever was given a STAT may answer, even after their turn is over.
+ * 2. Acknowledging a notice ends only that person's turn, as a decline does. Notifying the sender is not
+ *    enough: the sender may be a machine, run an older release or have lost the phone.
+ * 3. Only a device knows what was shown. Deliveries decide only for a device that cannot say, and for a page
+ *    of feature level 3. */
 #include "router/page/answer.h"
 
 #include "base/assert.h"
@@ -86,8 +90,8 @@ static int answer_handle(struct wp_page_run *run, const struct wp_page_answer *a
     }
 }
 
-/* As what the person may answer. WP_BY_NOBODY: they were never given the page, or the name is another's now.
- */
+/* Returns the rank of the person's answer. WP_BY_NOBODY means that the person was never given the page, or
+ * that the username has passed to somebody else. */
 static enum wp_answer_rank rank_of(const struct wp_page_run *run, const char *person)
 {
     static const struct {
@@ -155,7 +159,8 @@ int wp_page_on_answer(struct wp_page_run *run, const struct wp_page_event *event
     if (!run->world->has_original) {
         return answer_handle(run, &answer);
     }
-    const struct wp_page_effect original = {WP_DO_RAISE_ORIGINAL, .event = {WP_ON_RESEND_ANSWERED, .answer = answer}};
+    const struct wp_page_effect original = {
+        WP_DO_RAISE_ORIGINAL, .event = {WP_ON_RESEND_ANSWERED, .answer = answer}};
     WP_TRY(wp_page_emit(run, original));
     if (answer.kind == WP_ANSWER_ACKNOWLEDGE && page->rank == WP_BY_NOBODY) {
         return wp_page_record(run, answer_step(run, WP_STEP_ACKNOWLEDGED, &answer));

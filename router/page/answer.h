@@ -1,4 +1,4 @@
-/* What people do with a page: they acknowledge, decline, close or recall it. */
+/* The handlers for acknowledging, declining, closing and recalling a page. */
 #ifndef WP_ROUTER_PAGE_ANSWER_H
 #define WP_ROUTER_PAGE_ANSWER_H
 

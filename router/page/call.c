@@ -1,9 +1,11 @@
-/* A round, from the shard of the cover's address to the mailboxes of its people.
+/* The home chooses a cover's address, but only the shard of that address knows the people behind the address,
+ * and those people may live on further shards. For example, a STAT to Omar escalates to #icu. Omar's shard
+ * calls the team's shard, which calls the shards of Cal and Dee, which queue the notices.
  *
- * 1. The cover's shard passes the call on to the shards of its people. It replies to the home with that
- *    cover's own cover, and with the number of shards that will report.
- * 2. The held text travels with each call, and a shard releases only the key parts of those whom it notifies.
- * 3. Neither the sender nor the addressee is ever a cover. */
+ * 1. The cover's shard replies to the home with the cover's own cover, and with the number of shards that
+ *    will report.
+ * 2. The held text travels with each call. A shard releases key parts only for the people being notified.
+ * 3. The sender is never a cover. Nor is the addressee, unless the page has skipped the addressee. */
 #include "router/page/call.h"
 
 #include <string.h>
@@ -33,8 +35,8 @@ static bool any_can_cover(const struct wp_page *page, struct wp_page_people peop
 static int call_note(struct wp_page_run *run, struct wp_page_call call)
 {
     if (run->page->head.rules->detects_vacancy && !wp_page_call_find(run->page, call.address)) {
-        const struct wp_step called = {WP_STEP_CALLED, .name = call.address, .round = call.round,
-            .call.unreached = call.unreached};
+        const struct wp_step called = {
+            WP_STEP_CALLED, .name = call.address, .round = call.round, .call.unreached = call.unreached};
         WP_TRY(wp_page_record(run, called));
     }
     return wp_page_review_later(run, NULL);
@@ -101,7 +103,7 @@ int wp_page_on_call_people(struct wp_page_run *run, const struct wp_page_event *
 {
     WP_TRY(call_note(run, event->people.call));
     if (!wp_page_is_stat(run->page) && !event->people.call.as_notice) {
-        /* They get the message in the holder's place. */
+        /* The people get the message in the holder's place. */
         return turns_raise(run, event, WP_ON_MESSAGE_TURN);
     }
     const struct wp_page_effect open = {WP_DO_NOTICE_OPEN, .notice = {.reason = WP_NOTICE_OVERDUE,
@@ -113,8 +115,8 @@ int wp_page_on_call_people(struct wp_page_run *run, const struct wp_page_event *
     return wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_NOTICE_CLOSE});
 }
 
-/* A covering role's former holder stays a party, so a second turn in one round means that it is theirs again.
- */
+/* A covering role's former holder stays a party, so a second turn in one round means that the person holds
+ * the role again. */
 static bool has_role_back(const struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -142,7 +144,7 @@ int wp_page_on_cover_turn(struct wp_page_run *run, const struct wp_page_event *e
     if (!can_cover(page, person) || wp_party_has_passed(&party)) {
         return WP_OK;
     }
-    /* Below STAT, a reader's notice asks nothing of them, and its delivery has not counted. */
+    /* Below STAT, a notice that the person got only as a reader has not counted as a delivery. */
     bool has_notice =
         !has_role_back(run, event) &&
         wp_party_contact_find(&page->parties, person, WP_CONTACT_COVER_NOTICE) &&
@@ -157,7 +159,7 @@ int wp_page_on_cover_turn(struct wp_page_run *run, const struct wp_page_event *e
         if (refusal) {
             return WP_OK;
         }
-        /* The notice of an earlier round serves, if the review finds that they still have it. */
+        /* The notice of an earlier round serves, if the review finds that the person still has one. */
         return wp_page_review_later(run, person);
     }
     return wp_page_emit(

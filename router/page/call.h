@@ -1,4 +1,4 @@
-/* How a round reaches a cover and its people. */
+/* The handlers that bring a round to a cover's shard and to the cover's people. */
 #ifndef WP_ROUTER_PAGE_CALL_H
 #define WP_ROUTER_PAGE_CALL_H
 

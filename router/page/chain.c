@@ -1,4 +1,10 @@
-/* The chain of a page. The home records a report only for the current round. */
+/* A page should skip a round in which nobody can answer, but no single shard sees all the people of a round.
+ * The chain therefore collects the shards' reports. For example, #icu has members on two shards. When Cal's
+ * shard reports that Cal has declined, the home must still wait for the report of Dee's shard.
+ *
+ * 1. A new round discards the reports, and cannot be vacant until the cover's shard says how many to expect.
+ * 2. A shard's later report replaces that shard's earlier report.
+ * 3. A vacant cover who could never answer does not count towards WP_COVER_STEPS_MAX. */
 #include "router/page/chain.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
-/* The chain of a page at its home: the rounds so far, who follows, and what the shards have reported.
+/* The chain holds what a page's home knows of the rounds so far, of who follows, and of the shards' reports.
  *
- * A round is the turn of one address: 0 is the addressee's, and n is the nth cover's. The chain changes only
- * by wp_page_chain_replay, so it is the same after the steps are loaded again. */
+ * A round is the turn of one address: 0 is the addressee's, and n is the nth cover's. Only
+ * wp_page_chain_replay changes the chain, so loading the steps again gives the same chain. */
 #ifndef WP_ROUTER_PAGE_CHAIN_H
 #define WP_ROUTER_PAGE_CHAIN_H
 
@@ -10,10 +10,10 @@
 
 #define WP_COVER_STEPS_MAX 3U /* Covers who could answer, before the last resort. */
 
-/* One of a role's steps, as it was when the page was accepted. */
+/* One of a role's steps, copied when the page started. */
 struct wp_page_planned {
     struct wp_page_target cover;
-    uint32_t delay_s; /* How long the round before it lasts. */
+    uint32_t delay_s; /* The preceding round lasts this long. */
 };
 
 struct wp_page_report {
@@ -23,10 +23,10 @@ struct wp_page_report {
 
 struct wp_page_chain {
     struct wp_page_planned *plan;
-    struct wp_page_target *choices; /* The sender's further ones. */
+    struct wp_page_target *choices; /* The sender's further choices. */
     const char **covers;            /* The address of each round from 1. Interned. */
-    struct wp_page_report *reports; /* Each shard's last one in the current round. */
-    struct wp_page_target next; /* The last cover's own cover. Its address is NULL until one has replied. */
+    struct wp_page_report *reports; /* Each shard's last report in the current round. */
+    struct wp_page_target next; /* The last cover's own cover. The address is NULL before the first reply. */
     uint32_t plan_count, plan_capacity;
     uint32_t choice_count, choice_capacity;
     uint32_t cover_count, cover_capacity; /* The count is the number of the current round. */
@@ -35,18 +35,18 @@ struct wp_page_chain {
     int32_t shards_missing; /* Shards of the team's members, or of the role's holders, yet to answer. */
     uint8_t best;           /* The highest ability that was ever reported in this round. */
     uint8_t skipped;        /* Covers who could never answer. */
-    uint8_t stage;          /* The highest enum wp_cover_kind of its rounds. */
+    uint8_t stage;          /* The highest enum wp_cover_kind of any round. */
     bool is_vacant;         /* The current round was found vacant. */
-    bool was_queued;        /* In some round, somebody could at least receive it. */
+    bool was_queued;        /* In some round, somebody could at least receive the page. */
 };
 
-/* Takes a recorded step. WP_OK or WP_E_NOMEM. */
+/* Applies a recorded step. Returns WP_OK or WP_E_NOMEM. */
 int wp_page_chain_replay(struct wp_page_chain *chain, const struct wp_step *step, bool has_holder);
 void wp_page_chain_fini(struct wp_page_chain *chain);
 
 /* The role's step that follows this round, or NULL. */
 const struct wp_page_planned *wp_page_chain_planned(const struct wp_page_chain *chain, uint32_t round);
-/* The address of the current round. NULL: it is the addressee's. */
+/* Returns the address of the current round, or NULL in the addressee's round. */
 const char *wp_page_chain_cover(const struct wp_page_chain *chain);
 bool wp_page_chain_has_tried(const struct wp_page_chain *chain, const char *address);
 /* Whether every known shard of the current round has reported, and none has a party with this ability or

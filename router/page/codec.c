@@ -1,7 +1,12 @@
-/* The codec. Released routers read what it writes, so its bytes never change within a feature level.
+/* Released routers must read what this router stores and sends, so the bytes of a page are fixed, even where
+ * one field serves several purposes. The codec hides that reuse from the rules. For example, when Omar
+ * forwards a result to Dee, the rules see `forwarder`, but the stored Step has "omar" in `device`.
  *
- * 1. A stored Step has one number, `value`, whose meaning depends on its kind. The table says which.
- * 2. A signal is a stored Step too. Five kinds of it mean another thing there than in a trace. */
+ * 1. The meaning of `value` depends on the kind of step, as the table `kinds` says.
+ * 2. `device` also carries a forwarder, a ring's cause, and a call's `missed`.
+ * 3. `round` also carries `inherits_alarm`. For a STAT, `as_notice` carries `unreached`.
+ * 4. A signal is a stored Step too. In a signal, COVER and the kinds of `people_signals` stand for calls, and
+ *    HELD only brings the text. */
 #include "router/page/codec.h"
 
 #include <string.h>
@@ -223,13 +228,13 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
         return true;
     case FORWARD:
         step->forward.undone = value != 0;
-step->forwarder = stored->device;
-step->device = "";
+        step->forwarder = stored->device;
+        step->device = "";
         return value == 0 || value == 1;
     case RING:
         step->ring.outcome = value;
-step->ring_cause = stored->device;
-step->device = "";
+        step->ring_cause = stored->device;
+        step->device = "";
         return wp_ring_outcome_find(value) != NULL;
     case JOIN:
         step->join.shard = (uint32_t)value;
@@ -255,8 +260,8 @@ step->device = "";
         return true;
     case INHERIT:
         step->inherit.waited_ms = (uint32_t)value;
-step->inherits_alarm = stored->round > 0;
-step->round = 0;
+        step->inherits_alarm = stored->round > 0;
+        step->round = 0;
         return true;
     case OWNER:
         step->owner.kind = (enum wp_owner_kind)value;
@@ -286,13 +291,13 @@ Wp__Step wp_step_encode(const struct wp_step *step)
     stored.as_notice = step->kind == WP_STEP_CALLED && step->call.unreached;
     if (step->kind == WP_STEP_REPORT) {
         stored.shard = step->report.shard;
-} else if (step->kind == WP_STEP_FORWARDED) {
-stored.device = wp_lend_text(step->forwarder);
-} else if (step->kind == WP_STEP_RING) {
-stored.device = wp_lend_text(step->ring_cause);
-} else if (step->kind == WP_STEP_INHERITED) {
-stored.round = step->inherits_alarm;
-}
+    } else if (step->kind == WP_STEP_FORWARDED) {
+        stored.device = wp_lend_text(step->forwarder);
+    } else if (step->kind == WP_STEP_RING) {
+        stored.device = wp_lend_text(step->ring_cause);
+    } else if (step->kind == WP_STEP_INHERITED) {
+        stored.round = step->inherits_alarm;
+    }
     return stored;
 }
 
@@ -369,10 +374,10 @@ uint64_t wp_page_stored_kinds(const struct wp_page *page)
 {
     uint64_t bits = 0;
     for (unsigned word = 0; word < WP_PAGE_KIND_WORDS; word++) {
-for (uint32_t rest = page->kinds[word]; rest; rest &= rest - 1) {
-bits |= UINT64_C(1) << kinds[word * 32 + (unsigned)__builtin_ctz(rest)].stored % 64;
-}
-}
+        for (uint32_t rest = page->kinds[word]; rest; rest &= rest - 1) {
+            bits |= UINT64_C(1) << kinds[word * 32 + (unsigned)__builtin_ctz(rest)].stored % 64;
+        }
+    }
     return bits;
 }
 
@@ -429,7 +434,12 @@ void wp_page_signal_encode(
 static bool event_decode(const Wp__TraceSignal *signal, Wp__Lane lane, struct wp_page_event *event)
 {
     const Wp__Step *stored = signal->step;
-    const struct wp_page_call call = {.address = stored->name, .named_ms = stored->time_ms, .round = (uint8_t)stored->round, .as_notice = stored->as_notice && lane != WP__LANE__STAT, .unreached = stored->as_notice && lane == WP__LANE__STAT, .missed = stored->device};
+    const struct wp_page_call call = {.address = stored->name,
+        .named_ms = stored->time_ms,
+        .round = (uint8_t)stored->round,
+        .as_notice = stored->as_notice && lane != WP__LANE__STAT,
+        .unreached = stored->as_notice && lane == WP__LANE__STAT,
+        .missed = stored->device};
     if (stored->kind == STORED(HELD)) {
         event->kind = WP_ON_TEXT;
         return true;

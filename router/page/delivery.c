@@ -1,8 +1,12 @@
-/* A recipient's copy, from its acceptance to a device.
+/* A queued copy has not yet reached anybody, and may still expire or become unreadable. This file follows
+ * each copy from acceptance to a device, and reports the deliveries that count to the home. For example, Omar
+ * replaces his phone while Ann's STAT is queued, and Ann's phone resends the text. The delivery of that
+ * resend must count for the first STAT, whose deadline is running.
  *
- * 1. A resend is a message of its own, with its own trace. What happens to it also counts for its original,
- *    which has the deadline.
- * 2. A device that has got only a notice has not got the page. */
+ * 1. A resend is a separate message with a separate trace. The resend's acceptance and delivery also count
+ *    for the original.
+ * 2. A recipient whose device has only a notice does not have the page.
+ * 3. Below STAT, a notice does count for a person to whom the page was passed on. */
 #include "router/page/delivery.h"
 
 #include "base/error.h"
@@ -98,7 +102,7 @@ static int delivery_count(struct wp_page_run *run, const struct wp_page_event *e
     return WP_OK;
 }
 
-/* A role's message is one row for all of a person's devices, and shows its text only with a key part. */
+/* A role's message is one row for all of a person's devices. Only a device with a key part has the text. */
 static bool is_only_notice(const struct wp_page *page, const struct wp_page_event *event)
 {
     if (event->delivered.is_notice) {
@@ -109,7 +113,7 @@ static bool is_only_notice(const struct wp_page *page, const struct wp_page_even
                 ->released_ms;
 }
 
-/* Below STAT, nobody answers, so a page ends when a person to whom it was passed on has the notice. */
+/* Below STAT nobody answers, so a page ends when a person of a later round has the notice. */
 static int notice_delivery_handle(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -147,7 +151,8 @@ int wp_page_on_delivered(struct wp_page_run *run, const struct wp_page_event *ev
     }
     WP_TRY(wp_page_record(run, delivery_step(WP_STEP_DELIVERED, event)));
     if (run->world->has_original) {
-        return original_raise(run, (struct wp_page_event){WP_ON_RESEND_DELIVERED, .delivered = event->delivered});
+        return original_raise(
+            run, (struct wp_page_event){WP_ON_RESEND_DELIVERED, .delivered = event->delivered});
     }
     WP_TRY(wp_page_owner_review(run, event->delivered.person));
     return delivery_count(run, event, page->is_home);
@@ -171,7 +176,7 @@ int wp_page_on_lost(struct wp_page_run *run, const struct wp_page_event *event)
     }
     const struct wp_party_contact *copy =
         wp_party_contact_find(&run->page->parties, event->lost.person, WP_CONTACT_RECIPIENT);
-    if (copy && wp_page_awaits_delivery(run->page)) { /* A role's step has its copy in a later round. */
+    if (copy && wp_page_awaits_delivery(run->page)) { /* A role's step has a later round. */
         step.round = copy->round;
     }
     WP_TRY(wp_page_record(run, step));

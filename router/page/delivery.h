@@ -1,4 +1,4 @@
-/* What becomes of the recipients' copies. */
+/* The handlers for a recipient's copy that is refused, accepted, delivered or lost. */
 #ifndef WP_ROUTER_PAGE_DELIVERY_H
 #define WP_ROUTER_PAGE_DELIVERY_H
 

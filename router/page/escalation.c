@@ -1,9 +1,12 @@
-/* Deadlines, and the beginning of each round.
+/* A page must not wait indefinitely for somebody who does not respond. For example, Ann sends Omar a STAT
+ * while he is operating. At the deadline, Ann reads that the STAT is overdue, the alarm is raised, and a
+ * round begins for Omar's cover. If Omar has no usable phone, the same happens without the wait.
  *
- * 1. The home chooses each round's address (successor.c).
- * 2. A deadline moves the page on even if a cover's shard has not replied. A page without one waits.
- * 3. A STAT is never merged into a flood's count, since somebody has to answer each. Nor is a correction
- *    that an owner lacks. */
+ * 1. Only the home begins a round, and successor.c chooses the address.
+ * 2. A deadline moves the page on even if a cover's shard has not replied. Only a role's message below STAT
+ *    that is not yet queued keeps waiting, because two rounds could each give the sender a final receipt.
+ * 3. When one sender floods the fallback or last resort, further pages are merged into a count. A flood never
+ *    merges a STAT, which somebody has to answer, or a correction that an owner lacks. */
 #include "router/page/escalation.h"
 
 #include <string.h>
@@ -16,7 +19,7 @@
 #include "router/page/review.h"
 #include "router/page/successor.h"
 
-/* If owners are all that a page below STAT still waits for, the first of them. Otherwise NULL. */
+/* Returns the first awaited owner if a page below STAT waits only for owners, and otherwise NULL. */
 static const char *owner_missed(const struct wp_page *page)
 {
     if (wp_page_is_stat(page) || !page->first_person_reached) {
@@ -25,7 +28,8 @@ static const char *owner_missed(const struct wp_page *page)
     return wp_party_owner_awaited(&page->parties);
 }
 
-/* The `missed` of the next round's call. Returns NULL when out of memory. */
+/* Lists the people who acted on the earlier text and lack this correction, so that the next cover can call
+ * them (wp_page_call.missed). Returns NULL when out of memory. */
 static const char *missed_list(const struct wp_page_run *run)
 {
     static const char rest[] = ",others";
@@ -52,15 +56,19 @@ static const char *missed_list(const struct wp_page_run *run)
 /* Whether the page is a STAT that no device has stored, and that no cover so far could answer. */
 static bool is_unreached_stat(const struct wp_page *page)
 {
-return wp_page_is_stat(page) && wp_page_can_reroute(page) && page->chain.is_vacant && !page->first_reached &&
-           page->chain.skipped == page->chain.cover_count;
+    return wp_page_is_stat(page) && wp_page_can_reroute(page) && page->chain.is_vacant &&
+           !page->first_reached && page->chain.skipped == page->chain.cover_count;
 }
 
 static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
-    struct wp_page_call call = {.address = next.target.address, .named_ms = next.target.named_ms, .as_notice = !wp_page_is_stat(page) && !wp_page_not_yet_queued(page), .unreached = is_unreached_stat(page), .missed = missed_list(run)};
-if (!call.missed) {
+    struct wp_page_call call = {.address = next.target.address,
+        .named_ms = next.target.named_ms,
+        .as_notice = !wp_page_is_stat(page) && !wp_page_not_yet_queued(page),
+        .unreached = is_unreached_stat(page),
+        .missed = missed_list(run)};
+    if (!call.missed) {
         return WP_E_NOMEM;
     }
     struct wp_step cover = {WP_STEP_COVER, .name = next.target.address};
@@ -70,10 +78,11 @@ if (!call.missed) {
     WP_ASSERT(page->chain.cover_count < UINT8_MAX);
     WP_TRY(wp_page_record(run, cover));
     if (page->head.rules->detects_vacancy) {
-call.round = (uint8_t)page->chain.cover_count;
-}
-const struct wp_page_event event = {WP_ON_CALL_COVER, .cover = {.call = call, .number = (int32_t)page->chain.cover_count}};
-return wp_page_send(run, call.address, event, true);
+        call.round = (uint8_t)page->chain.cover_count;
+    }
+    const struct wp_page_event event = {
+        WP_ON_CALL_COVER, .cover = {.call = call, .number = (int32_t)page->chain.cover_count}};
+    return wp_page_send(run, call.address, event, true);
 }
 
 static int chain_end(struct wp_page_run *run)
@@ -100,7 +109,7 @@ static int stat_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
     return chain_end(run);
 }
 
-/* Tells the sender of an urgent message that no device has taken it, if that is still to be done. */
+/* Notifies the sender, at most once, that no device has stored an urgent message. */
 static int delay_report(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
@@ -115,17 +124,16 @@ static int delay_report(struct wp_page_run *run)
     return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__DELAYED, name, WP_OK);
 }
 
-/* Gives up a page below STAT that has reached nobody. Its deadline ends with it. */
+/* Gives up a page below STAT that has reached nobody. A delay is reported now, because the deadline ends. */
 static int message_return(struct wp_page_run *run)
 {
-    if (!wp_page_not_yet_queued(run->page)) { /* Otherwise its sender gets a refusal. */
+    if (!wp_page_not_yet_queued(run->page)) { /* Otherwise the sender gets a refusal. */
         WP_TRY(delay_report(run));
     }
     return wp_page_announce(run, (struct wp_step){WP_STEP_RETURNED, .refusal.error = WP_E_VACANT});
 }
 
-/* Ends a page below STAT that is to go nowhere else. Its copies still wait, and end with their own receipts.
- */
+/* Ends a page below STAT that goes nowhere else. Queued copies remain, and end with their own receipts. */
 static int message_leave(struct wp_page_run *run)
 {
     return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
@@ -161,8 +169,8 @@ static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next)
     return round_begin(run, next);
 }
 
-/* Without a last resort, a role's message ends with its steps. Its sender is told that it is refused, whoever
- * gets a notice of it afterwards. */
+/* Without a last resort, a role's message ends with the role's steps. The sender gets a refusal, even if
+ * somebody gets a notice afterwards. */
 static int role_refuse(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page_head *head = &run->page->head;
@@ -181,7 +189,7 @@ static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger
     }
     if (trigger == WP_WHEN_DEADLINE && wp_page_not_yet_queued(page)) {
         WP_ASSERT(wp_page_has(page, WP_STEP_DELAYED));
-        return WP_OK; /* If it moved on now, its sender could get a final receipt from two rounds. */
+        return WP_OK; /* A further round could give the sender a second final receipt. */
     }
     bool is_test = wp_page_is_load_test(run);
     if (!wp_page_not_yet_queued(page) && (!page->head.from_system || !is_for_people(page) || is_test)) {
@@ -213,7 +221,7 @@ static int message_evict(struct wp_page_run *run)
     return message_leave(run);
 }
 
-/* Carries out the transition for a trigger that moves the page on, if its state has one. */
+/* Moves the page on, if the page's state has a transition for the trigger. */
 static int escalate(struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     const struct wp_page *page = run->page;
@@ -255,7 +263,8 @@ int wp_page_on_time(struct wp_page_run *run, const struct wp_page_event *event)
     return escalate(run, trigger);
 }
 
-/* In doubt, a round that had begun by then is over. A delivery that counts still settles the page. */
+/* When the elapsed time is unknown, a running round is over. A delivery that counts still settles the
+ * page. */
 int wp_page_on_time_lost(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;

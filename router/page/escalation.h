@@ -1,4 +1,4 @@
-/* How the home moves a page down its chain. */
+/* The handlers for timers, lost time and eviction, which move a page down the chain. */
 #ifndef WP_ROUTER_PAGE_ESCALATION_H
 #define WP_ROUTER_PAGE_ESCALATION_H
 

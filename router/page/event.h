@@ -1,5 +1,9 @@
-/* What can happen to a page. The comment of a kind begins with the member of the union that it uses. An event
- * borrows its names until all its effects are carried out. */
+/* Commands, mailboxes, timers and other shards all affect a page. Each such input is an event, so that
+ * replicas and tests drive the page in the same way. For example, Omar's phone stores a STAT
+ * (WP_ON_DELIVERED), and Omar acknowledges (WP_ON_ANSWER) before the deadline (WP_ON_TIME).
+ *
+ * 1. The comment of each kind begins with the union member that the kind uses.
+ * 2. An event's names are borrowed until all effects of the event are carried out. */
 #ifndef WP_ROUTER_PAGE_EVENT_H
 #define WP_ROUTER_PAGE_EVENT_H
 
@@ -8,49 +12,49 @@
 
 enum wp_page_event_kind {
     /* From this shard's commands and mailboxes. */
-    WP_ON_REJECTED,        /* rejected: a submit of it was refused. */
+    WP_ON_REJECTED,        /* rejected: a submit of the message was refused. */
     WP_ON_ACCEPTED,        /* accepted */
-    WP_ON_TEXT_HELD,       /* Its text is kept, if there is any, so it can go to a role's holder. */
+    WP_ON_TEXT_HELD,       /* Any text is now held, so the page can go to a role's holder. */
     WP_ON_DELIVERED,       /* delivered */
-    WP_ON_LOST,            /* lost: a copy expired, or was refused after it had been accepted. */
+    WP_ON_LOST,            /* lost: an accepted copy expired or was refused. */
     WP_ON_ANSWER,          /* answer: a person acknowledges or declines. */
     WP_ON_FORWARD,         /* forward */
     WP_ON_CLOSE,           /* close */
     WP_ON_RECALL,          /* recall: at the home. */
-    WP_ON_INHERIT,         /* inherit: at the home; it replaces a page that was unanswered. */
-    WP_ON_SUPERSEDED,      /* superseded: at the home; a later page has its alert key. */
-    WP_ON_TAKE_OVER,       /* inherit: at the home; an earlier STAT is handed over to it. */
+    WP_ON_INHERIT,         /* inherit: at the home; the page replaces an unanswered page. */
+    WP_ON_SUPERSEDED,      /* superseded: at the home; a later page has the same alert key. */
+    WP_ON_TAKE_OVER,       /* inherit: at the home; an earlier STAT is handed over to this page. */
     WP_ON_TAKEN_OVER,      /* inherit: at the home; a later STAT has confirmed this hand-over. */
     WP_ON_READERS,         /* people: at the home; they have had an earlier text since the call's time. */
     WP_ON_OWNERS,          /* people: at the home; they have acknowledged an earlier page. */
     WP_ON_TIME,            /* The time has reached wp_page_due_ms. */
     WP_ON_TIME_LOST,       /* time_lost: nobody knows how much time has passed since then. */
-    WP_ON_EVICT,           /* It is about to be dropped, for room or for age. */
+    WP_ON_EVICT,           /* The page is about to be dropped, for room or for age. */
     WP_ON_DEVICES_CHANGED, /* party */
     WP_ON_TEAM_CHANGED,    /* team */
     WP_ON_HOLDER_CHANGED,  /* hand_over */
     WP_ON_NOTE,            /* step: a fact to record, which calls for no decision. */
 
-    /* At the end of the entry in which WP_DO_REVIEW asked for them. */
+    /* These events come at the end of an entry with a WP_DO_REVIEW. */
     WP_ON_REVIEW_PARTY, /* party */
     WP_ON_REVIEW,
 
     /* Signals, from the page of the same message on this or another shard. */
-    WP_ON_STEP,          /* step: a report to the home, an outcome from it, or a forward. */
-    WP_ON_TEXT,          /* It only brings `text` to the home. */
+    WP_ON_STEP,          /* step: a report to the home, an outcome from the home, or a forward. */
+    WP_ON_TEXT,          /* The signal only brings `text` to the home. */
     WP_ON_CALL_COVER,    /* cover: at the shard of the cover's address. */
     WP_ON_CALL_PEOPLE,   /* people: they are covers. */
     WP_ON_ADD_PEOPLE,    /* people: they have joined the addressed team, or hold the addressed role. */
     WP_ON_REMOVE_PEOPLE, /* people: they have left the team or role of the call. */
     WP_ON_ADD_READERS,   /* people: as WP_ON_READERS, at their shard. */
 
-    /* From a resend to its original. */
+    /* A resend raises these events for the original page. */
     WP_ON_RESEND_ACCEPTED,  /* party */
     WP_ON_RESEND_DELIVERED, /* delivered */
-    WP_ON_RESEND_ANSWERED,  /* answer, with its rank */
+    WP_ON_RESEND_ANSWERED,  /* answer, with `rank` set */
 
     /* From the page to itself, for what must wait until earlier effects are carried out. */
-    WP_ON_COVER_CALLED,    /* cover: all its people have been called. */
+    WP_ON_COVER_CALLED,    /* cover: all the cover's people have been called. */
     WP_ON_COVER_TURN,      /* turn: the person is to get the open notice. */
     WP_ON_COVER_OFFERED,   /* turn */
     WP_ON_HOLDER_TURN,     /* turn: the person holds the role, and the home awaits this shard. */
@@ -70,21 +74,21 @@ enum wp_page_answer_kind {
     WP_ANSWER_ACKNOWLEDGE,
     WP_ANSWER_ACKNOWLEDGE_NOTICE, /* The page itself concludes this from a plain acknowledgement. */
     WP_ANSWER_DECLINE,
-    WP_ANSWER_UNOPENED, /* From the device alone: its key part does not open. The turn goes on. */
+    WP_ANSWER_UNOPENED, /* The device reports a key part that does not open. The turn goes on. */
 };
 
 struct wp_page_answer {
     enum wp_page_answer_kind kind;
     const char *person, *device;
-    uint64_t device_created_ms; /* 0: it is gone. */
-    bool opened;                /* The device says that it has shown the text. */
-    bool cannot_say;            /* It is of release 0.2.0, which never sets `opened`. */
+    uint64_t device_created_ms; /* 0: the device is gone. */
+    bool opened;                /* The device reports having shown the text. */
+    bool cannot_say;            /* The device runs release 0.2.0, which never sets `opened`. */
     enum wp_answer_rank rank;
 };
 
 struct wp_page_event {
     enum wp_page_event_kind kind;
-    bool from_peer;             /* It is a signal from another shard. */
+    bool from_peer;             /* The event is a signal from another shard. */
     const Wp__RecordHeld *text; /* What such a signal brings, or NULL. */
     union {
         struct {
@@ -93,7 +97,7 @@ struct wp_page_event {
         struct {
             const char *person; /* A recipient on this shard. NULL: they follow, or live elsewhere. */
             uint64_t time_ms;
-            Wp__Choice *const *choices; /* The sender's further ones. */
+            Wp__Choice *const *choices; /* The sender's further choices. */
             size_t choice_count;
         } accepted;
         struct {
@@ -102,7 +106,7 @@ struct wp_page_event {
         } delivered;
         struct {
             const char *person;
-            int error; /* WP_OK: it expired. */
+            int error; /* WP_OK: the copy expired. */
         } lost;
         struct wp_page_answer answer;
         struct {
@@ -110,7 +114,7 @@ struct wp_page_event {
             bool undone;
         } forward;
         struct {
-            const char *sender, *device; /* NULL: an operator closes it. */
+            const char *sender, *device; /* NULL: an operator closes the page. */
         } close;
         struct {
             enum wp_recall_reason reason;
@@ -118,11 +122,11 @@ struct wp_page_event {
         struct {
             uint64_t since_ms;
             bool overdue;
-            bool for_people, capable; /* Of an earlier STAT. */
+            bool for_people, capable; /* These flags describe the earlier STAT. */
         } inherit;
         struct {
             bool later_lacks_text; /* Nobody can read the later page. */
-            bool stays;      /* It ends only with another attempt of the same page. */
+            bool stays;            /* The page passes on readers and owners, but does not end yet. */
         } superseded;
         struct {
             uint64_t before_ms;
@@ -145,9 +149,9 @@ struct wp_page_event {
         struct wp_step step;
         struct {
             struct wp_page_call call;
-            int32_t number; /* Its place in the chain. */
-            int32_t shards; /* Once it is called: how many will report. */
-            bool notified;  /* Once it is called: its people are taken to have the notice. */
+            int32_t number; /* The cover's place in the chain. */
+            int32_t shards; /* After the call: so many shards will report. */
+            bool notified;  /* After the call: the cover's people are assumed to have the notice. */
         } cover;
         struct {
             struct wp_page_call call;
@@ -156,8 +160,8 @@ struct wp_page_event {
         struct {
             struct wp_page_call call;
             const char *person;
-            int refusal;   /* Once it is offered: why they cannot get the notice. */
-            bool has_text; /* Once it is offered: the notice has the text for some device. */
+            int refusal;   /* After the offer: why the person cannot get the notice. */
+            bool has_text; /* After the offer: the notice has the text for some device. */
         } turn;
     };
 };

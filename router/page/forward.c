@@ -1,9 +1,10 @@
-/* A forward goes from device to device, but the page's cancel or correction must not depend on the phone of
- * somebody who has gone home. So that phone names the new reader to the page.
+/* A forward goes from device to device, but a later cancel or correction must not depend on the forwarder's
+ * phone. For example, Omar forwards a potassium result to Dee and goes home, and then the laboratory corrects
+ * the value. Omar's phone has registered Dee as a reader, so the cluster sends Dee the correction.
  *
- * 1. Only somebody who was given the page can name a reader, and only they can take that back.
- * 2. The new reader hears that it is cancelled or replaced, and gets its replacement (replacement.c).
- * 3. They have no turn and cannot answer it, so the escalation does not change. */
+ * 1. Only somebody who was given the page can register a reader, and only that person can undo the forward.
+ * 2. The new reader hears of a cancel or replacement, and gets the later page (replacement.c).
+ * 3. The new reader has no turn and cannot answer the page, so the escalation does not change. */
 #include "router/page/forward.h"
 
 #include "base/bug.h"

@@ -1,4 +1,4 @@
-/* People to whom a reader has forwarded an integration's page. */
+/* Registers the people to whom a reader has forwarded a page with an alert key. */
 #ifndef WP_ROUTER_PAGE_FORWARD_H
 #define WP_ROUTER_PAGE_FORWARD_H
 
@@ -6,7 +6,7 @@
 
 wp_page_handler wp_page_on_forward;
 
-/* Takes a WP_STEP_FORWARDED at the shard of the person whom it names. */
+/* Handles a WP_STEP_FORWARDED at the new reader's shard. Returns WP_OK or WP_E_NOMEM. */
 int wp_page_forward_handle(struct wp_page_run *run, const struct wp_page_event *event);
 
 #endif

@@ -1,8 +1,11 @@
-/* A message to a role, from its home to the mailbox of the holder, or below STAT of a cover.
+/* A role has no mailbox, and the holder can change while a STAT is open. The home therefore holds the text
+ * and passes the page to one person at a time. For example, a STAT to %cardio reaches Ann at 06:59. Bob's
+ * shift begins at 07:00, and his shard gets the same STAT. Below STAT, a vacant role's message goes to the
+ * role's steps in the same way.
  *
- * 1. The home waits for the holder's shard to confirm, so it cannot take the role for vacant between the
- *    reports of the former holder's shard and the new one's.
- * 2. A person without a held key part gets a notice, and the sender is asked for the text. */
+ * 1. The home waits for the holder's shard to confirm. Otherwise the role could seem vacant after Ann's shard
+ *    has reported and before Bob's shard has.
+ * 2. A person without a held key part gets a notice, and a sender who can resend is asked for the text. */
 #include "router/page/holder.h"
 
 #include "base/error.h"

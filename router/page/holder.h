@@ -1,4 +1,4 @@
-/* How a message to a role reaches a person. An int result is WP_OK or WP_E_NOMEM. */
+/* Brings a role's message to a person. An int result is WP_OK or WP_E_NOMEM. */
 #ifndef WP_ROUTER_PAGE_HOLDER_H
 #define WP_ROUTER_PAGE_HOLDER_H
 

@@ -1,9 +1,11 @@
-/* The start of a page, and the reports that its home takes.
+/* The people of a page can live on several shards, which must agree on one deadline and one outcome. The
+ * shard of the page's address, called the home, decides both. For example, Cal and Dee of #icu acknowledge a
+ * STAT at the same moment on two shards. Both shards report to the home, and everybody reads the name in the
+ * report that arrived first.
  *
- * 1. The home coordinates the page. Other shards with recipients or covers register with it, report to it,
- * and receive its outcomes.
+ * 1. A shard with recipients or covers joins the home, sends reports, and receives the outcomes.
  * 2. Only the home decides which acknowledgement counts.
- * 3. Abilities and a cover's replies count only for the current round. Answers count whenever they come. */
+ * 3. Abilities and a cover's replies count only for the current round. Answers count in any round. */
 #include "router/page/home.h"
 
 #include <string.h>
@@ -188,7 +190,7 @@ int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64
     return WP_OK;
 }
 
-/* Whether a key part was released to the device, and not only to a lost one whose name it has taken. */
+/* Whether a key part was released to this device, and not only to a lost device of the same name. */
 static bool has_key_part(const struct wp_page_run *run, const struct wp_party_device *device)
 {
     const struct wp_page_user user = wp_page_user_find(run, device->person);
@@ -281,7 +283,7 @@ static int members_expect(struct wp_page_run *run, const char *name)
     const struct wp_page_head *head = &run->page->head;
     struct wp_page_team team;
     WP_TRY(world->view->team(world->context, name, &team));
-    if (!team.exists && head->rules->reroutes) { /* It was just removed, and may have had people. */
+    if (!team.exists && head->rules->reroutes) { /* A removed team may have had people. */
         return wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_FOR_PEOPLE});
     }
     if (!team.exists) {
@@ -366,6 +368,6 @@ int wp_page_on_inherit(struct wp_page_run *run, const struct wp_page_event *even
         return WP_OK;
     }
     uint32_t waited_ms = (uint32_t)MIN(now_ms - MIN(event->inherit.since_ms, known_ms), INT32_MAX);
-    return wp_page_record(
-        run, (struct wp_step){WP_STEP_INHERITED, .inherits_alarm = raises_alarm, .inherit.waited_ms = waited_ms});
+    return wp_page_record(run,
+        (struct wp_step){WP_STEP_INHERITED, .inherits_alarm = raises_alarm, .inherit.waited_ms = waited_ms});
 }

@@ -1,4 +1,4 @@
-/* How the shards of a page work with its home. An int result is WP_OK or WP_E_NOMEM. */
+/* Starts a page, and reports steps to the page's home. An int result is WP_OK or WP_E_NOMEM. */
 #ifndef WP_ROUTER_PAGE_HOME_H
 #define WP_ROUTER_PAGE_HOME_H
 
@@ -10,19 +10,19 @@ int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms);
 bool wp_page_is_first_report(const struct wp_step *report);
 /* Gives a step to the home, which may be this shard. */
 int wp_page_report(struct wp_page_run *run, struct wp_step step);
-/* The same for a step that this shard also records. */
+/* Gives a step to the home, and also records the step on this shard. */
 int wp_page_share(struct wp_page_run *run, struct wp_step step);
-/* The same, unless this shard has a step of that kind. */
+/* Shares a step, unless this shard has a step of that kind. */
 int wp_page_share_once(struct wp_page_run *run, struct wp_step step);
 /* Shares what keeps a delivery from settling the page, now that `person` is a recipient. With `accepted_ms`,
- * that can start the page at its home. */
+ * the report can start the page at the home. */
 int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64_t accepted_ms);
-/* Takes a step WP_STEP_OWNER that has a time. If the owner is awaited, the page and its other shards wait for
- * them, and one that has been routed opens again. */
+/* Handles a WP_STEP_OWNER that has a time. Every shard of the page waits for an awaited owner, and a page
+ * that has been routed opens again. */
 int wp_page_owner_add(struct wp_page_run *run, struct wp_step owner);
 /* Whether one of the person's devices has stored their copy, or a notice with a key part for that device. */
 bool wp_page_has_text(const struct wp_page_run *run, const char *person);
-/* Shares that the person has its text, if they are an awaited owner. */
+/* Reports to the home if the person is an awaited owner who now has the text. */
 int wp_page_owner_review(struct wp_page_run *run, const char *person);
 /* Registers this shard with the home, as one that has recipients. `accepted_ms` is as above. */
 int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms);

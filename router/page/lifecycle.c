@@ -1,4 +1,9 @@
-/* The table of transitions. No two rows have the same trigger for the same state. */
+/* Answers, deadlines and recalls can arrive in any order, and this table says which of them still change a
+ * page. For example, Omar's cover acknowledges an overdue STAT, which becomes COVERED. Omar's own answer then
+ * makes the STAT ACKNOWLEDGED, but a second cover's answer changes nothing.
+ *
+ * 1. A state has at most one row for each trigger. A trigger without a row leaves the state as before.
+ * 2. RECALLED is final. The only ended page that opens again is a ROUTED page that has to reach an owner. */
 #include "router/page/lifecycle.h"
 
 #include <stddef.h>

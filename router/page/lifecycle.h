@@ -1,7 +1,5 @@
-/* The states of a page and the transitions between them.
- *
- * The table in docs/operator/paging.md is the same one, and a test compares them. A state is never stored: it
- * is what the page's steps lead to. */
+/* The states of a page and the transitions between them. A state is never stored, but follows from the page's
+ * steps. A test compares the transitions with the table in docs/operator/paging.md. */
 #ifndef WP_ROUTER_PAGE_LIFECYCLE_H
 #define WP_ROUTER_PAGE_LIFECYCLE_H
 
@@ -44,16 +42,16 @@ enum wp_page_trigger {
     WP_WHEN_RECIPIENT_ANSWER,
     WP_WHEN_CLOSE,
     WP_WHEN_RECALL, /* By a person, or with an alert key. */
-    WP_WHEN_QUEUED, /* A page below STAT has got as far as the cluster follows it. */
-    WP_WHEN_OWNER,  /* It must also reach somebody who has acknowledged the page that it replaces. */
+    WP_WHEN_QUEUED, /* A page below STAT needs no further tracking. */
+    WP_WHEN_OWNER,  /* The page must also reach somebody who acknowledged a replaced page. */
     WP_WHEN_NOTHING
 };
 
 enum wp_page_action {
-    WP_ACTION_ALARM = 1,       /* Notify the sender that it is overdue, and raise the alarm. */
+    WP_ACTION_ALARM = 1,       /* Notify the sender that the page is overdue, and raise the alarm. */
     WP_ACTION_NEXT_COVER = 2,  /* Begin the next round. */
-    WP_ACTION_LAST_RESORT = 4, /* The same, but skip to the last resort. */
-    WP_ACTION_ANNOUNCE = 8,    /* Notify the sender and everybody whom it has reached. */
+    WP_ACTION_LAST_RESORT = 4, /* Begin the round of the last resort. */
+    WP_ACTION_ANNOUNCE = 8,    /* Notify the sender and everybody whom the page has reached. */
 };
 
 struct wp_page_transition {
@@ -63,7 +61,7 @@ struct wp_page_transition {
     unsigned actions;
 };
 
-/* Its last row has no `from`. */
+/* The last row has no `from`. */
 extern const struct wp_page_transition wp_page_transitions[];
 
 /* Returns NULL if the trigger changes nothing in this state. */

@@ -1,8 +1,10 @@
-/* Changes of a team's members and of a role's holder, while a STAT is open.
+/* A STAT to a team or role is meant for whoever does that job now, and staff change while the STAT is open.
+ * For example, Dee joins #icu a minute after a STAT was sent there, and Cal leaves. Dee's phone rings, and
+ * the STAT no longer waits for Cal.
  *
  * 1. The shard of the team or role signals each change to the shards of the people concerned.
- * 2. A new team or role with the name of a removed one does not get the old one's pages.
- * 3. An old, overdue STAT stays with those who have it, and rings for nobody new. */
+ * 2. A new team or role does not get the pages of a removed team or role with the same name.
+ * 3. An overdue STAT that is older than wp_page_world.ring_ms rings for nobody new. */
 #include "router/page/membership.h"
 
 #include <string.h>
@@ -13,8 +15,8 @@
 #include "router/page/holder.h"
 #include "router/page/review.h"
 
-/* Whether the page is a STAT that has reached this team or role. If so, *ret_call is the call of it as a
- * cover, or NULL if it is the addressee. */
+/* Whether the page is a STAT that has reached this team or role. If so, *ret_call is the call that made the
+ * address a cover, or NULL for the addressee. */
 static bool has_reached(const struct wp_page *page, const char *address, uint64_t created_ms,
     const struct wp_page_call **ret_call)
 {

@@ -1,4 +1,4 @@
-/* How an open STAT follows the members of a team and the holder of a role. */
+/* The handlers with which an open STAT follows the members of a team and the holder of a role. */
 #ifndef WP_ROUTER_PAGE_MEMBERSHIP_H
 #define WP_ROUTER_PAGE_MEMBERSHIP_H
 

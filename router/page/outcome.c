@@ -1,9 +1,11 @@
-/* The announcement of outcomes.
+/* When a page ends, every phone that rings for the page must stop, and the sender must learn what happened.
+ * For example, Omar acknowledges Ann's STAT after the escalation to #icu. Ann and the members of #icu each
+ * get a receipt that names Omar, so that nobody else runs to the bed.
  *
- * 1. Only the home decides on an outcome. The other shards repeat it for their own parties.
- * 2. The sender hears of every outcome, and covers of every end. Recipients hear of every end but a delivery
- *    that counts. Somebody who was forwarded the page hears only that its sender has taken it back.
- * 3. A shard or recipient that comes after the outcome is notified then. */
+ * 1. Only the home decides on an outcome. The other shards repeat the outcome for their own parties.
+ * 2. A STAT's sender hears of every outcome, and covers of every end. Recipients hear of every end except a
+ *    delivery that counts. Somebody who was forwarded the page hears only of a recall, cancel or replacement.
+ * 3. A shard or recipient that joins after the outcome is notified on joining. */
 #include "router/page/outcome.h"
 
 #include "base/assert.h"
@@ -44,7 +46,7 @@ static int outcome_notify(struct wp_page_run *run, const char *user)
         return wp_page_receipt(run, user, WP__RECEIPT_STATE__REFUSED, addressee, outcome->refusal.error);
     default:
         WP_ASSERT(outcome->kind == WP_STEP_ROUTED);
-        return WP_OK; /* The recipients' shards have notified the sender of who got it. */
+        return WP_OK; /* The recipients' shards send the receipts for their copies. */
     }
 }
 
@@ -53,7 +55,7 @@ static bool recipients_hear(const struct wp_page *page)
     return !wp_page_open(page->state) && page->state != WP_PAGE_SETTLED;
 }
 
-/* Whether the contact's party hears how the page ended. A recipient does not also hear it as a cover. */
+/* Whether the contact's party hears how the page ended. A recipient is not notified again as a cover. */
 static bool hears_end(const struct wp_page *page, const struct wp_party_contact *contact)
 {
     if (contact->kind == WP_CONTACT_RECIPIENT) {
@@ -145,7 +147,7 @@ int wp_page_settle(struct wp_page_run *run)
 int wp_page_notify_latecomer(struct wp_page_run *run, const char *person)
 {
     if (!run->page->has_outcome) {
-        return WP_OK; /* It is open, or the chain of a load test has ended without one. */
+        return WP_OK; /* The page is open, or a load test's chain has ended without an outcome. */
     }
     if (!recipients_hear(run->page) || wp_page_user_find(run, person).kind == WP_PAGE_USER_UNKNOWN) {
         return WP_OK;
@@ -157,7 +159,7 @@ int wp_page_notify_covered(struct wp_page_run *run, const char *cover)
 {
     const struct wp_page_addressing *addressing = wp_page_addressing_of(cover);
     if (run->page->head.merged) {
-        return WP_OK; /* It is no message of the sender's. */
+        return WP_OK; /* The page is a flood's count, which the sender never sent. */
     }
     if (addressing->has_holder) {
         return WP_OK; /* The holder's shard names the person. */

@@ -1,12 +1,11 @@
-/* Who hears that a page is overdue or has ended, and with which receipt. An int result is WP_OK or
- * WP_E_NOMEM. */
+/* Sends the receipts for a page that is overdue or has ended. An int result is WP_OK or WP_E_NOMEM. */
 #ifndef WP_ROUTER_PAGE_OUTCOME_H
 #define WP_ROUTER_PAGE_OUTCOME_H
 
 #include "router/page/run.h"
 
-/* Records an outcome, unless the page's state rules it out, and notifies those concerned on this shard. The
- * home also notifies the sender and the other shards. */
+/* Records an outcome that the page's state allows, and notifies the parties on this shard. The home also
+ * notifies the sender and the other shards. */
 int wp_page_announce(struct wp_page_run *run, struct wp_step outcome);
 /* Lets the delivery count as the acknowledgement. wp_page_settled_by must name somebody. */
 int wp_page_settle(struct wp_page_run *run);

@@ -1,4 +1,10 @@
-/* The table of events, and those that belong to no other file. */
+/* Every event enters here and goes to one handler. Some rules hold for many kinds of event, and stand here so
+ * that no handler can forget them. For example, a call makes Dee a cover for a potassium result just after
+ * the laboratory has sent a correction. Whichever handler adds Dee, she must get the correction too.
+ *
+ * 1. A superseded page passes on each new reader and owner to the later page.
+ * 2. An ended page ignores another shard's calls and changes of membership, unless the page is only ROUTED.
+ * 3. A shard that is called for covers joins the home first, and so learns the outcome. */
 #include "router/page/page.h"
 
 #include "base/assert.h"
@@ -123,7 +129,7 @@ int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, cons
     WP_ASSERT(event->kind < WP_PAGE_EVENT_KINDS && handlers[event->kind]);
     struct wp_page_run run = {.page = page, .world = world, .effects = effects};
     if (event->from_peer && names_people(event)) {
-        /* The first member of a team who has a message ends its routing, and the others must still get it. */
+        /* A delivery to one member ends a team's routing, but the other members still need the message. */
         if (!wp_page_open(page->state) && page->state != WP_PAGE_ROUTED) {
             return WP_OK;
         }

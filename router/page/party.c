@@ -1,5 +1,10 @@
-/* The tables of parties, contacts and devices. The names of a recorded step are interned, so changes compare
- * pointers. Queries take any string. */
+/* A page can come to one person several times and for different reasons, so one state for each person is not
+ * enough. For example, Bob gets a STAT as a member of #icu, leaves the team, and is then called as the team's
+ * cover. Bob is one party with several contacts: his first turn is over, and his second is not.
+ *
+ * 1. Leaving, expiry and refusal affect the turns of one round. Declining or acknowledging a notice ends all
+ *    the person's turns, including later turns.
+ * 2. The names of a recorded step are interned, so changes compare pointers. Queries accept any string. */
 #include "router/page/party.h"
 
 #include <stdlib.h>
@@ -345,7 +350,7 @@ bool wp_party_awaits_resend(const struct wp_parties *parties, const char *person
 bool wp_party_contact_awaits_answer(const struct wp_parties *parties, const struct wp_party_contact *contact)
 {
     if (contact->kind == WP_CONTACT_ADDED || contact->kind == WP_CONTACT_READER) {
-        return false; /* A notice follows, which is a contact of its own. */
+        return false; /* A notice follows as a separate contact. */
     }
     if (contact->kind == WP_CONTACT_FORWARD) {
         return false;

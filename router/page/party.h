@@ -1,6 +1,6 @@
-/* The parties of a page on one shard: its recipients, the members who joined later, and its covers.
+/* The parties of a page on one shard are the recipients, later members, covers and readers.
  *
- * 1. The tables change only by taking steps, so they are the same after the steps are loaded again.
+ * 1. Only replaying steps changes the tables, so loading the steps again gives the same tables.
  * 2. Contacts are in the order in which they were made, which is the order of the parties' receipts. */
 #ifndef WP_ROUTER_PAGE_PARTY_H
 #define WP_ROUTER_PAGE_PARTY_H
@@ -10,48 +10,48 @@
 #include "router/page/step.h"
 
 enum wp_party_contact_kind {
-    WP_CONTACT_RECIPIENT,    /* Their turn began with a copy of their own. */
-    WP_CONTACT_ADDED,        /* Their turn began as a cover or a new member. */
-    WP_CONTACT_COVER_NOTICE, /* They were queued a cover's notice. */
-    WP_CONTACT_NOTICE,       /* They were queued a notice in place of their copy. */
-    WP_CONTACT_RESEND,       /* The sender was asked to resend it to them. */
-    WP_CONTACT_READER,       /* They have had the text of an earlier page. A cover's notice follows. */
-    WP_CONTACT_FORWARD,      /* A reader has given it to them. Its standing is OUT once that is undone. */
+    WP_CONTACT_RECIPIENT,    /* The party's turn began with a copy of the message. */
+    WP_CONTACT_ADDED,        /* The party's turn began as a cover or a new member. */
+    WP_CONTACT_COVER_NOTICE, /* A cover's notice was queued for the party. */
+    WP_CONTACT_NOTICE,       /* A notice was queued in place of the party's copy. */
+    WP_CONTACT_RESEND,       /* The sender was asked to resend the text to the party. */
+    WP_CONTACT_READER,       /* The party had the text of an earlier page. A cover's notice follows. */
+    WP_CONTACT_FORWARD,      /* A reader forwarded the page. An undone forward has the standing OUT. */
 };
 
-/* Of a turn. */
+/* The standing says whether a turn or a forward still counts. */
 enum wp_standing {
     WP_STANDING_IN,
     WP_STANDING_REFUSED, /* Nothing could be queued for them, so far. */
-    WP_STANDING_OUT,     /* They have declined or left, or their copy has expired. This is final. */
+    WP_STANDING_OUT,     /* The party has declined or left, or the copy has expired. This is final. */
 };
 
 /* One occasion on which the page turned to a party. */
 struct wp_party_contact {
     uint64_t time_ms;
-    const char *by;    /* Of a forward: who made it. Interned. */
-    uint32_t party;    /* Its index. */
-    uint32_t previous; /* The number, from 1, of the same party's contact before it; 0: none. */
+    const char *by;    /* The forwarder, if the contact is a forward. Interned. */
+    uint32_t party;    /* An index into wp_parties.items. */
+    uint32_t previous; /* The number, from 1, of the party's previous contact; 0: none. */
     uint8_t kind;      /* An enum wp_party_contact_kind. */
-    uint8_t standing;  /* An enum wp_standing, if it is a turn or a forward. */
+    uint8_t standing;  /* An enum wp_standing, for a turn or a forward. */
     uint8_t round;
 };
 
 struct wp_party {
     const char *name;      /* Interned. */
-    uint64_t refused_ms;   /* When their copy was last refused, */
-    int refusal;           /* and why; WP_OK: never. */
-    uint32_t last_contact; /* Its number, from 1; 0: none. */
-    bool removed, expired; /* At some time. */
+    uint64_t refused_ms;   /* When the party's copy was last refused. */
+    int refusal;           /* The reason for the last refusal; WP_OK: none. */
+    uint32_t last_contact; /* The contact's number, from 1; 0: none. */
+    bool removed, expired; /* These flags stay set in later turns. */
     bool declined, acknowledged_notice;
-    bool acknowledged; /* This page, with its text. */
-    bool is_awaited;   /* They are an owner, and the page is open until they have it. */
+    bool acknowledged; /* The party has seen the text and acknowledged this page. */
+    bool is_awaited;   /* The page stays open until this owner has the text. */
     uint8_t wanted_round;
     uint64_t wanted_ms; /* When the text was last requested for them, in `wanted_round`; 0: never. */
     uint64_t owner_ms;  /* Since when they have been an owner; 0: they are none. */
 };
 
-/* Whether they have ended their own turn, and every later one. */
+/* Whether the party has given up the present turn and every later turn. */
 static inline bool wp_party_has_passed(const struct wp_party *party)
 {
     return party->declined || party->acknowledged_notice;
@@ -86,9 +86,9 @@ static inline bool wp_party_contact_is_turn(const struct wp_party_contact *conta
     return contact->kind == WP_CONTACT_RECIPIENT || contact->kind == WP_CONTACT_ADDED;
 }
 
-/* Takes a recorded step into the parties and their contacts. WP_OK or WP_E_NOMEM. */
+/* Applies a recorded step to the parties and their contacts. Returns WP_OK or WP_E_NOMEM. */
 int wp_parties_replay(struct wp_parties *parties, const struct wp_step *step);
-/* The same for the devices, which only pages that follow people need. */
+/* Applies a recorded step to the devices, which only pages that follow people need. */
 int wp_party_devices_replay(struct wp_parties *parties, const struct wp_step *step);
 void wp_parties_fini(struct wp_parties *parties);
 
@@ -113,9 +113,9 @@ const struct wp_party_contact *wp_party_forward_find(
 bool wp_party_had_turn(const struct wp_parties *parties, const char *person);
 /* The person's last turn that is not over, or NULL. */
 const struct wp_party_contact *wp_party_turn_find(const struct wp_parties *parties, const char *person);
-/* Whether the sender was asked to resend it to the person, and the wait for that has not ended. */
+/* Whether the page still waits for the sender to resend the text to the person. */
 bool wp_party_awaits_resend(const struct wp_parties *parties, const char *person);
-/* Whether the contact queued something that its party has yet to answer. */
+/* Whether the contact queued something that the party has yet to answer. */
 bool wp_party_contact_awaits_answer(const struct wp_parties *parties, const struct wp_party_contact *contact);
 
 #endif

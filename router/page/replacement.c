@@ -1,14 +1,17 @@
-/* How a replacement continues a page (router/state/paging/README.md). The two pages know nothing of each
- * other: what one hands on goes through the sender's shard, which knows the newest page of their key.
+/* A correction must reach everybody who may act on the wrong text, and must not restart the escalation. For
+ * example, a STAT reports a potassium of 6.8 to Omar and escalates to Dee, and then the laboratory corrects
+ * the value to 7.4. The new STAT is overdue at once, and goes to Dee as well as Omar.
  *
- * 1. An open STAT ends as replaced only after a later STAT has taken it over. If it is overdue, so is that
- * one by then, unless it has ended. Any other page ends at once, unless it is open and the later has no text.
- * 2. Every shard of a superseded page passes on its readers, also those whom it gets later (page.c).
- * 3. A reader gets the later page as a cover does, and may answer it, but has no turn: nobody waits for them.
- * 4. A delivery settles the later STAT only if it would have settled the earlier.
- * 5. Every page passes on its owners, whatever became of it. One with an urgent deadline is open until they
- * have its text, or it has been passed on to a person. If it has ended when it learns of them, it opens
- * again. */
+ * A reader is somebody who was given an earlier text, and an owner has acknowledged an earlier STAT. The two
+ * pages communicate only through the sender's shard (router/state/paging/alert.c).
+ *
+ * 1. An open STAT ends as replaced only after a later STAT has taken over, along with any alarm. Any other
+ *    page ends at once, except that an open page outlasts a replacement without text.
+ * 2. Every shard of a superseded page passes on the readers, including readers who come later (page.c).
+ * 3. A reader gets the later page as a cover does, and may answer, but the page does not wait for a reader.
+ * 4. A delivery settles the later STAT only if such a delivery would have settled the earlier STAT.
+ * 5. Owners are passed on whatever the outcome. A page with an urgent deadline stays open, or opens again,
+ *    until every owner has the text or a person of a later round has the page. */
 #include "router/page/replacement.h"
 
 #include "base/assert.h"
@@ -28,7 +31,7 @@ static int hand_over(struct wp_page_run *run)
     return wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_HAND_OVER});
 }
 
-/* Whether the page has itself given way to a later one, which must then take what was meant for it. */
+/* Whether the page has given way to a still later page, which must get the hand-overs instead. */
 static bool is_replaced(const struct wp_page *page)
 {
     return page->state == WP_PAGE_RECALLED && page->outcome.recall.reason == WP_RECALL_REPLACED;
@@ -78,7 +81,7 @@ int wp_page_on_take_over(struct wp_page_run *run, const struct wp_page_event *ev
         return WP_OK;
     }
     uint32_t step_count = page->step_count;
-    if (event->inherit.capable) { /* The earlier recipients get it as readers. */
+    if (event->inherit.capable) { /* The earlier recipients get this page as readers. */
         WP_TRY(wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_CAPABLE}));
     } else if (event->inherit.for_people) {
         WP_TRY(wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_FOR_PEOPLE}));
@@ -97,7 +100,7 @@ int wp_page_on_take_over(struct wp_page_run *run, const struct wp_page_event *ev
 int wp_page_on_taken_over(struct wp_page_run *run, const struct wp_page_event *event)
 {
     if (wp_page_overdue(run->page->state) && !event->inherit.overdue) {
-        return hand_over(run); /* It has become overdue since it was handed over. */
+        return hand_over(run); /* The page has become overdue since the last hand-over. */
     }
     return replaced_announce(run);
 }

@@ -1,4 +1,4 @@
-/* A page that a later one with its alert key supersedes, and that later page. */
+/* The handlers for both sides of a replacement: the superseded page, and the later page of the alert key. */
 #ifndef WP_ROUTER_PAGE_REPLACEMENT_H
 #define WP_ROUTER_PAGE_REPLACEMENT_H
 

@@ -1,10 +1,13 @@
-/* The review of a shard's parties.
+/* Phones are lost, locked and replaced while a STAT is open, and a copy for the old phone is useless on the
+ * new one. A review repairs that, and reports who can still answer. For example, Omar enrols a new phone
+ * while Ann's STAT waits. Ann's phone is asked to resend the text, and after 3 s without a resend Omar gets a
+ * notice.
  *
- * 1. A person who has a usable device has the STAT or a notice on the newest one, or will get it. If their
- *    mailbox has no room for the notice, they cannot answer until a later review has queued it.
- * 2. A shard reports to the home what the parties of its newest round can do, and again when that changes.
- * 3. Both are reviewed at the end of an entry, so they never depend on a change that is half done. Only a
- *    new holder's shard also reports at once (holder.c). */
+ * 1. A person with a usable device has or will get the STAT or a notice on the newest device. A person whose
+ *    mailbox is full cannot answer until a later review has queued the notice.
+ * 2. A shard reports to the home what the parties of the newest round can do, and reports each change.
+ * 3. Reviews run at the end of an entry, and so never see a change that is half done. Only a new holder's
+ *    shard also reports at once (holder.c). */
 #include "router/page/review.h"
 
 #include <sys/param.h>
@@ -84,8 +87,8 @@ static bool has_returned(const struct wp_page *page, const struct wp_party_conta
            turn->round == 0 && (!notice || notice < turn);
 }
 
-/* The person's turn, if they could answer the STAT but their newest device has nothing of it, or nothing
- * since their return; or NULL. */
+/* Returns the turn of a person who could answer the STAT, but whose newest device has neither text nor
+ * notice, or none since a return to the team or role. Otherwise returns NULL. */
 static const struct wp_party_contact *turn_unserved(const struct wp_page_run *run, const char *person)
 {
     const struct wp_page *page = run->page;
@@ -162,7 +165,7 @@ static int resend_ask(struct wp_page_run *run, const char *person)
         return WP_OK;
     }
     if (!wp_page_user_find(run, person).has_prekey) {
-        return WP_OK; /* Their first prekey brings another review. */
+        return WP_OK; /* The person's first prekey brings another review. */
     }
     const struct wp_party *party = wp_party_find(&page->parties, person);
     bool just_returned = party->refusal == WP_E_STALE_DEVICES && party->refused_ms == run->world->now_ms;
@@ -173,7 +176,7 @@ static int resend_ask(struct wp_page_run *run, const char *person)
     return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__RESEND, person, WP_OK);
 }
 
-/* Restores invariant 1 for one party. The sender first gets a chance to resend the text. */
+/* Restores rule 1 for one party. The sender first gets a chance to resend the text. */
 int wp_page_on_review_party(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const char *person = event->party.person;

@@ -1,5 +1,4 @@
-/* Whether a shard's parties have a page, and whether they can answer it. An int result is WP_OK or
- * WP_E_NOMEM. */
+/* Checks that a shard's parties have a page and can answer. An int result is WP_OK or WP_E_NOMEM. */
 #ifndef WP_ROUTER_PAGE_REVIEW_H
 #define WP_ROUTER_PAGE_REVIEW_H
 

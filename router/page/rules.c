@@ -1,4 +1,9 @@
-/* The rule set of each feature level. Level 1 has no pages. */
+/* Releases improve the rules of a page, but replicas of two releases must get the same result from one log.
+ * Each difference is therefore a member of a rule set. For example, a STAT to Omar that began at feature
+ * level 3 never goes to the fallback, even if the cluster reaches level 4 before the deadline.
+ *
+ * 1. A page keeps one rule set from beginning to end. Level 1 has no pages.
+ * 2. A released rule set never changes. */
 #include "router/page/rules.h"
 
 const struct wp_page_rules wp_page_rules_level_2 = {

@@ -1,5 +1,4 @@
-/* The rule sets. A page keeps the one with which it began, so that an upgrade of the cluster changes nothing
- * for pages that are open. A released rule set never changes: replicas of two releases must agree. */
+/* The rule set of each feature level. Handlers test these members, and never the level. */
 #ifndef WP_ROUTER_PAGE_RULES_H
 #define WP_ROUTER_PAGE_RULES_H
 
@@ -8,44 +7,44 @@
 
 struct wp_page_rules {
     /* Shards report what the parties of each round can do, and the page moves on when nobody can answer.
-     * Otherwise, it skips only a cover whose shard replies that it could not be notified. */
+     * Otherwise, the page skips only a cover who could not be notified. */
     bool detects_vacancy;
-    /* The chain ends as soon as the last resort is called. Otherwise, it ends when no untried cover is left,
-     * and stands still after its third. */
+    /* The chain ends as soon as the last resort is called. Otherwise, the chain ends when no untried cover is
+     * left, and stands still after the third cover. */
     bool ends_with_last_resort;
-    /* It follows its parties to their newest devices, a team to its new members, and a role to its holder. */
+    /* The page follows parties to their newest devices, a team to new members, and a role to the holder. */
     bool follows_people;
-    /* Neither a delivery to an integration, if it is meant for people, nor an acknowledged notice ends it. */
+    /* An acknowledged notice ends no page, and a delivery to an integration ends no page for people. */
     bool needs_reader;
-    /* Its text is held for those who may yet get it. */
+    /* The text is held for people who may get the page later. */
     bool holds_text;
-    /* Below STAT, it goes down its chain until it is queued for somebody. */
+    /* A page below STAT goes down the chain until a copy is queued for somebody. */
     bool routes_below_stat;
-    /* While it is overdue it never ages out, and before it is dropped the last resort is called. */
+    /* An overdue page never ages out, and the last resort is called before the page is dropped. */
     bool kept_until_answered;
-    /* A replacement continues it, and goes to everybody who was given its text. */
+    /* A replacement continues the escalation, and goes to everybody who was given the earlier text. */
     bool continues_replaced;
     /* A text that is stored on a device, but was never shown, does not count as seen. */
     bool needs_shown_text;
-    /* If it reaches nobody, it goes to the sender's next choice, the fallback and the last resort. */
+    /* A page that reaches nobody goes to the sender's next choice, the fallback and the last resort. */
     bool reroutes;
-    /* Its text is held while it is open, whatever its time to live. */
+    /* The text is held while the page is open, whatever the time to live. */
     bool holds_text_until_end;
     /* A team's new member gets the held text, because they may have a key part as a cover. */
     bool releases_to_new_members;
-    /* Those who have the text of a STAT are asked to pass it on to somebody who gets only a notice. */
+    /* A STAT's readers are asked to pass the text on to somebody who gets only a notice. */
     bool asks_readers;
-    /* After the policy's time, it no longer follows a team to new members or a role to new holders. */
+    /* After the policy's time, an overdue STAT no longer goes to new members or holders. */
     bool ages;
-    /* It starts no later than the home hears of it, even if the accepting shard's time is ahead. */
+    /* The page never starts in the home's future, even if the accepting shard's time is ahead. */
     bool starts_by_own_time;
-    /* A STAT rings again for somebody who gets its role back or rejoins its team. */
+    /* A STAT rings again for somebody who gets the role back or rejoins the team. */
     bool rings_on_return;
-    /* How long after its start it counts for the alarm. */
+    /* An overdue page counts for the alarm until this long after the start. */
     uint64_t alarm_ms;
 };
 
-/* Release 0.2.0. From level 3 it remains the rule set of messages that are only traced. */
+/* Release 0.2.0. From level 3, messages that are only traced still have this rule set. */
 extern const struct wp_page_rules wp_page_rules_level_2;
 /* Release 0.3.0. */
 extern const struct wp_page_rules wp_page_rules_level_3;

@@ -1,4 +1,10 @@
-/* Effects and reads of the world. Every change of a page passes through wp_page_record. */
+/* A handler changes the page at once, but the effects are carried out later, and some effects record further
+ * steps. The stored order must still match the order in memory, or a restart would load another page. For
+ * example, queuing Dee's notice records the release of her key part, so the step that says that Dee was
+ * notified is recorded before the notice is queued.
+ *
+ * 1. Every change that a handler makes passes through wp_page_record.
+ * 2. After an effect that may raise an event, wp_page_record fails an assertion. */
 #include "router/page/run.h"
 
 #include <string.h>

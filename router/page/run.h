@@ -1,8 +1,7 @@
-/* The handling of one event, and the tools that all handlers share. An int result is WP_OK or WP_E_NOMEM.
+/* The context of one event, and the tools that all handlers share. An int result is WP_OK or WP_E_NOMEM.
  *
- * Some effects raise events, which record steps of their own. A handler that has emitted such an effect must
- * record nothing more, or the page's steps would not be in the order of their effects. It raises an event for
- * the rest of its work instead. wp_page_record asserts this. */
+ * A handler that has emitted an effect which may raise an event must record nothing more. The handler raises
+ * an event for the remaining work instead. */
 #ifndef WP_ROUTER_PAGE_RUN_H
 #define WP_ROUTER_PAGE_RUN_H
 
@@ -19,13 +18,13 @@ struct wp_page_run {
 typedef int wp_page_handler(struct wp_page_run *run, const struct wp_page_event *event);
 
 int wp_page_emit(struct wp_page_run *run, struct wp_page_effect effect);
-/* Changes the page by the step, and has it stored. */
+/* Applies the step to the page, and emits WP_DO_STORE. */
 int wp_page_record(struct wp_page_run *run, struct wp_step step);
-/* The same, after the effects so far have been carried out. */
+/* Records the step after the effects so far have been carried out. */
 int wp_page_record_later(struct wp_page_run *run, struct wp_step step);
 /* Has the page take this event after the effects so far have been carried out. */
 int wp_page_raise(struct wp_page_run *run, struct wp_page_event event);
-/* Sends a signal to the shard of `address`, or raises it if that is this one. */
+/* Sends a signal to the shard of `address`. A signal for this shard is raised instead. */
 int wp_page_send(struct wp_page_run *run, const char *address, struct wp_page_event event, bool with_text);
 /* Sends one of the signals that name people, to each of their shards. */
 int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind, struct wp_page_call call,
@@ -33,17 +32,17 @@ int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind, s
 /* Queues a receipt for `user` that is about the user, team or role `name`. */
 int wp_page_receipt(
     struct wp_page_run *run, const char *user, Wp__ReceiptState state, const char *name, int error);
-/* Asks for a review at the end of the entry, if the page is active. `person` is a party who may lack it, or
- * NULL. */
+/* Asks for a review at the end of the entry, if the page is active. `person` is a party who may lack the
+ * page, or NULL. */
 int wp_page_review_later(struct wp_page_run *run, const char *person);
-/* Opens a notice for one person, offers it with an event of the kind `reply`, and closes it. */
+/* Opens, offers and closes a notice for one person. The offer raises an event of the kind `reply`. */
 int wp_page_notice_offer(struct wp_page_run *run, enum wp_notice_reason reason, enum wp_page_event_kind reply,
     struct wp_page_call call, const char *person);
 /* Queues the open notice. */
 int wp_page_notice_queue(struct wp_page_run *run, const char *person, bool as_message);
 
 struct wp_page_user wp_page_user_find(const struct wp_page_run *run, const char *name);
-/* Whether what was meant for this name at `named_ms` can go to the user who has it now: WP_OK,
+/* Checks that the user is active, and is the one who had the username at `named_ms`. Returns WP_OK,
  * WP_E_UNKNOWN_RECIPIENT or WP_E_REASSIGNED. */
 int wp_page_user_check(const struct wp_page_user *user, uint64_t named_ms);
 bool wp_page_is_sender(const struct wp_page *page, const char *name);

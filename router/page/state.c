@@ -1,4 +1,10 @@
-/* How each step changes a page, and when time next concerns it. Nothing here decides or has an effect. */
+/* A page must survive a restart without repeating or forgetting a decision, so the whole state, including the
+ * timers, is derived from the stored steps. For example, a STAT to Omar starts at 03:00 with a deadline of
+ * two minutes, and the router restarts at 03:01. Replaying WP_STEP_STARTED sets the timer to 03:02 again, and
+ * sends Omar nothing.
+ *
+ * 1. Recording and loading a step both use wp_page_replay.
+ * 2. Nothing here reads the world or has an effect. */
 #include "router/page/state.h"
 
 #include <stdlib.h>
@@ -16,12 +22,10 @@
 /* Below STAT, a shard whose members are all integrations does not join. */
 #define JOIN_WAIT_MS 10000U
 #define RESEND_WAIT_MS 3000U /* A sender who is awake has resent the text by then. */
-/* A key may be used for days without a cancel, and must not ring for everybody whom it ever reached. */
+/* A key may be used for days without a cancel, and must not keep ringing for every past reader. */
 #define READER_MS UINT64_C(86400000)
-#define READERS_WAIT_MS 60000U /* The shards of an earlier page have passed on its readers by then. */
+#define READERS_WAIT_MS 60000U /* An earlier page's shards have passed on the readers by then. */
 #define COVER_REPLY_MS 2000U
-
-
 
 void wp_page_init(struct wp_page *page, const struct wp_page_head *head, bool is_home)
 {
@@ -78,7 +82,7 @@ bool wp_page_round_began_by(const struct wp_page *page, uint64_t time_ms)
 static void round_time(struct wp_page *page, uint64_t time_ms)
 {
     uint64_t wait_ms = wp_page_wait_ms(page, page->chain.cover_count);
-    /* Nothing else would tell the page that its notices have expired. */
+    /* Only a timer lets the page learn that the round's notices have expired. */
     if (page->chain.cover_count > 0 && wp_page_awaits_delivery(page) && !wp_page_not_yet_queued(page) &&
         (wait_ms == 0 || wait_ms > WP_NOTICE_LIFE_MS)) {
         wait_ms = WP_NOTICE_LIFE_MS;
@@ -140,7 +144,7 @@ static void timer_replay(struct wp_page *page, const struct wp_step *step)
     default:
         break;
     }
-    /* A page that replaces unanswered ones is as far along its chain as they would be by now. */
+    /* A replacement is as far along the chain as the unanswered pages would be by now. */
     if (timer->since_ms && timer->escalate_ms && (wp_page_is_stat(page) || wp_page_awaits_delivery(page))) {
         uint64_t due_ms = timer->since_ms + timer->planned_ms;
         if (page->head.rules->continues_replaced && page->chain.awaited == UINT32_MAX) {
@@ -224,25 +228,25 @@ static int facts_replay(struct wp_page *page, uint32_t shard, const struct wp_st
 
 static int name_intern(struct wp_intern *names, const char **name)
 {
-*name = wp_page_intern(names, *name);
-if (!*name) {
-return WP_E_NOMEM;
-}
-return WP_OK;
+    *name = wp_page_intern(names, *name);
+    if (!*name) {
+        return WP_E_NOMEM;
+    }
+    return WP_OK;
 }
 
 int wp_page_replay(struct wp_page *page, uint32_t shard, struct wp_intern *names, struct wp_step *step)
 {
-WP_ASSERT(step->kind < WP_STEP_KINDS);
-WP_TRY(name_intern(names, &step->name));
-WP_TRY(name_intern(names, &step->device));
-if (step->kind == WP_STEP_FORWARDED) {
-WP_TRY(name_intern(names, &step->forwarder));
-} else if (step->kind == WP_STEP_RING) {
-WP_TRY(name_intern(names, &step->ring_cause));
-}
-page->step_count++;
-page->kinds[step->kind / 32] |= 1U << step->kind % 32;
+    WP_ASSERT(step->kind < WP_STEP_KINDS);
+    WP_TRY(name_intern(names, &step->name));
+    WP_TRY(name_intern(names, &step->device));
+    if (step->kind == WP_STEP_FORWARDED) {
+        WP_TRY(name_intern(names, &step->forwarder));
+    } else if (step->kind == WP_STEP_RING) {
+        WP_TRY(name_intern(names, &step->ring_cause));
+    }
+    page->step_count++;
+    page->kinds[step->kind / 32] |= 1U << step->kind % 32;
     lifecycle_replay(page, step);
     WP_TRY(facts_replay(page, shard, step));
     WP_TRY(wp_parties_replay(&page->parties, step));
@@ -288,7 +292,7 @@ const char *wp_page_settled_by(const struct wp_page *page)
         return NULL;
     }
     if (wp_page_has(page, WP_STEP_CAPABLE) || page->chain.shards_missing > 0) {
-        return NULL; /* Somebody can acknowledge it, or may turn out to. */
+        return NULL; /* Somebody can acknowledge the STAT, or a missing shard may have such a person. */
     }
     if (wp_page_has(page, WP_STEP_FOR_PEOPLE) && !WP_BUG_IS(DISPLAY_SETTLES_STAT)) {
         return page->first_person_reached;
@@ -296,7 +300,7 @@ const char *wp_page_settled_by(const struct wp_page *page)
     return page->first_reached;
 }
 
-/* Before feature level 4, a page below STAT passes on what it inherited for one deadline, so an alarm that
+/* Before feature level 4, a page below STAT passes on an inherited wait for one deadline, so an alarm that
  * alternates between two lanes still escalates. */
 static bool is_unanswered(const struct wp_page *page, uint64_t now_ms, uint32_t deadline_s)
 {
@@ -379,7 +383,7 @@ static bool can_be_vacant(const struct wp_page *page)
     if (page->state == WP_PAGE_UNANSWERED) {
         return page->head.rules->reroutes && !page->chain.is_vacant;
     }
-    /* A person's message to a role stays with the first who is queued it. */
+    /* A person's message to a role stays with the first person for whom a copy is queued. */
     return wp_page_is_stat(page) || page->head.from_system || wp_page_not_yet_queued(page);
 }
 
@@ -408,8 +412,7 @@ static enum wp_page_trigger trigger_next(const struct wp_page *page, uint64_t *r
 {
     const struct wp_page_timer *timer = &page->timer;
     uint64_t deadline_ms = UINT64_MAX;
-    /* Below STAT, a role's message is reported as delayed, and then waits for the shard that may yet queue
-     * it. */
+    /* Below STAT, a role's delayed message waits for the shard that may yet queue a copy. */
     bool awaits_shard = wp_page_has(page, WP_STEP_DELAYED) && wp_page_not_yet_queued(page);
     if (timer->escalate_ms && !awaits_shard) {
         deadline_ms = timer->escalate_ms;

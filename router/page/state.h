@@ -1,11 +1,10 @@
-/* A page as one shard knows it, and what can be read from that.
+/* One shard's state of a page, and the queries on that state.
  *
  * A page is a STAT, a message to a role, an urgent message to people, or an integration's message to people.
  * Other traced messages use the same structure, and never start.
  *
- * 1. Only the head and the steps are stored. The rest follows from them by wp_page_replay, both when a step
- * is recorded and when it is loaded. No decision reads the steps again.
- * 2. The shard of a page's address is its home. Only the home has the chain and the deadline.
+ * 1. Only the head and the steps are stored. wp_page_replay derives the rest, and no decision rereads steps.
+ * 2. The shard of a page's address is the home. Only the home has the chain and the deadline.
  * 3. Outside this folder, a page is only read. Times are leader times. */
 #ifndef WP_ROUTER_PAGE_STATE_H
 #define WP_ROUTER_PAGE_STATE_H
@@ -26,22 +25,22 @@
 struct wp_page_head {
     uint8_t id[WP_UUID_SIZE];
     uint8_t resends[WP_UUID_SIZE]; /* With `is_resend`: the id of the page whose deadline applies. */
-    const char *sender, *address;  /* They must outlive the page. */
+    const char *sender, *address;  /* Both strings must outlive the page. */
     const struct wp_page_rules *rules;
     uint64_t time_ms;
-    uint8_t alert[WP_ALERT_SIZE]; /* Its alert key, with `alert_order`. */
-    uint64_t alert_order;         /* 0: it has no key, or began before feature level 4. */
+    uint8_t alert[WP_ALERT_SIZE]; /* The alert key, if `alert_order` is set. */
+    uint64_t alert_order;         /* 0: the page has no key, or began before feature level 4. */
     Wp__Lane lane;
     bool is_resend;
-    bool resendable; /* A device encrypted it, and can do so again. */
+    bool resendable; /* A device encrypted the text, and can do so again. */
     /* These need a rule set that reroutes. */
-    bool from_system;    /* An integration sent it. */
-    bool skips_fallback; /* The operator's. */
-    bool is_unrouted;    /* It never goes to its address, nor to the covers of that. */
-    uint32_t merged;     /* It is no message, but stands for so many that reached nobody. */
+    bool from_system;    /* An integration sent the page. */
+    bool skips_fallback; /* The page does not go to the operator's fallback. */
+    bool is_unrouted;    /* The page skips the addressee and the addressee's covers. */
+    uint32_t merged;     /* If not 0, the page is only a count of so many messages that reached nobody. */
     /* These are only reported. */
-    const char *meant_for;  /* The address that the gateway skipped, or NULL. It must outlive the page. */
-    uint64_t first_sent_ms; /* 0, unless it was first sent before the last restore or recovery. */
+    const char *meant_for;  /* The address that the gateway skipped, or NULL. Borrowed like `address`. */
+    uint64_t first_sent_ms; /* 0, unless the page was first sent before the last restore or recovery. */
 };
 
 /* Another shard that the home keeps informed. */
@@ -54,39 +53,39 @@ struct wp_page_timer {
     uint64_t started_ms;  /* 0: this shard awaits no answer. */
     uint64_t escalate_ms; /* When the next round is due; 0: never. */
     uint64_t resend_ms;   /* When the wait for resends ends; 0: there is none. */
-    uint64_t planned_ms;  /* The sum of the waits of its rounds so far. */
-    uint64_t since_ms;    /* If it replaces unanswered pages, those waits count from here; otherwise 0. */
+    uint64_t planned_ms;  /* The sum of the waits of all rounds so far. */
+    uint64_t since_ms;    /* The start of a wait that is inherited from unanswered pages; 0: none. */
     uint32_t deadline_ms;
 };
 
 struct wp_page {
     struct wp_page_head head;
-    const struct wp_page_addressing *addressing; /* Of its address. */
+    const struct wp_page_addressing *addressing; /* The row for the kind of `head.address`. */
     bool is_home, has_outcome;
-    bool was_passed_on; /* Below STAT: a person of a later round has it. */
+    bool was_passed_on; /* Below STAT: a person of a later round has the page. */
     enum wp_page_state state;
-    enum wp_answer_rank rank; /* Of its last acknowledgement. */
+    enum wp_answer_rank rank; /* The rank of the last acknowledgement. */
     uint32_t step_count;
-    uint32_t kinds[WP_PAGE_KIND_WORDS];         /* A bit for each kind of step that it has. */
-    struct wp_step outcome; /* With `has_outcome`: how it ended or, while it is open, that it is overdue. */
+    uint32_t kinds[WP_PAGE_KIND_WORDS]; /* Each kind of recorded step has a bit; see wp_page_has. */
+    struct wp_step outcome; /* With `has_outcome`: the step that ended the page, or WP_STEP_OVERDUE. */
     struct wp_page_timer timer;
     struct wp_parties parties;
 
-    /* At the home. */
+    /* The home decides by these members. */
     struct wp_page_chain chain;
     struct wp_page_peer *peers;
     uint32_t peer_count, peer_capacity;
-    const char *first_reached, *first_person_reached; /* Who had it first; NULL: nobody. */
+    const char *first_reached, *first_person_reached; /* Who had the page first; NULL: nobody. */
 
-    /* The covers that this shard was called for. The time of each is that of its first call. */
+    /* This shard's first call for each cover. */
     struct wp_page_call *calls;
     uint32_t call_count, call_capacity;
     uint8_t called_round;             /* The newest of their rounds. */
-    uint8_t reported_round, reported; /* This shard's last report, if it has made one. */
+    uint8_t reported_round, reported; /* With `has_reported`: this shard's last report. */
     bool has_reported;
 };
 
-/* It copies the head, but not its names. */
+/* Copies the head, but borrows the head's names. */
 void wp_page_init(struct wp_page *page, const struct wp_page_head *head, bool is_home);
 void wp_page_fini(struct wp_page *page);
 /* Changes the page by one step, which has a time, and interns the step's names in place. `shard` is the one
@@ -105,7 +104,7 @@ static inline bool wp_page_is_stat(const struct wp_page *page)
     return page->head.lane == WP__LANE__STAT;
 }
 
-/* A team's home can hear of a message later than a member's shard accepted it. */
+/* A member's shard can accept a team's message before the home hears of the message. */
 static inline uint64_t wp_page_accepted_ms(const struct wp_page *page)
 {
     if (page->timer.started_ms && page->timer.started_ms < page->head.time_ms) {
@@ -114,7 +113,7 @@ static inline uint64_t wp_page_accepted_ms(const struct wp_page *page)
     return page->head.time_ms;
 }
 
-/* How long it had waited when a restored or recovered cluster accepted it. */
+/* Returns how long the page had waited before being accepted by a restored or recovered cluster. */
 static inline uint64_t wp_page_prior_wait_ms(const struct wp_page *page)
 {
     if (!page->head.first_sent_ms || page->head.first_sent_ms > wp_page_accepted_ms(page)) {
@@ -123,26 +122,26 @@ static inline uint64_t wp_page_prior_wait_ms(const struct wp_page *page)
     return wp_page_accepted_ms(page) - page->head.first_sent_ms;
 }
 
-/* Whether it goes to the sender's further choices and the fallback, if it reaches nobody. */
+/* Whether the page, on reaching nobody, goes to the sender's further choices and the fallback. */
 static inline bool wp_page_can_reroute(const struct wp_page *page)
 {
     return page->head.rules->reroutes && (wp_page_is_stat(page) || page->head.from_system);
 }
 
-/* Whether anybody follows if it reaches nobody. A person's urgent message is only reported to that person. */
+/* Whether any round can follow the first. A person's urgent message is only reported to the sender. */
 static inline bool wp_page_has_chain(const struct wp_page *page)
 {
     return wp_page_is_stat(page) || page->addressing->has_holder || page->head.from_system;
 }
 
-/* Whether a page below STAT is open until a device has it. Otherwise, it ends as soon as it is queued. */
+/* Whether a page below STAT stays open until a device stores a copy, and not only until a copy is queued. */
 static inline bool wp_page_awaits_delivery(const struct wp_page *page)
 {
     return page->head.rules->reroutes && !wp_page_is_stat(page) &&
            (page->head.from_system || page->head.lane == WP__LANE__URGENT);
 }
 
-/* Whether it is a role's message that nobody has been queued, so that its sender is yet to get a receipt. */
+/* Whether the page is a role's message that is neither queued for anybody nor refused. */
 static inline bool wp_page_not_yet_queued(const struct wp_page *page)
 {
     return page->addressing->has_holder && !page->head.is_unrouted &&
@@ -150,40 +149,40 @@ static inline bool wp_page_not_yet_queued(const struct wp_page *page)
            !wp_party_find(&page->parties, page->head.address)->refusal;
 }
 
-/* At the home. */
+/* Only the home starts a page, so the result is false on other shards. */
 static inline bool wp_page_is_open_stat(const struct wp_page *page)
 {
     return wp_page_is_stat(page) && page->timer.started_ms && wp_page_open(page->state);
 }
 
-/* Whether it has ever been acknowledged, settled or closed. */
+/* Whether the page has ever been acknowledged, settled or closed. */
 static inline bool wp_page_is_answered(const struct wp_page *page)
 {
     return wp_page_has(page, WP_STEP_ACKNOWLEDGED) || wp_page_has(page, WP_STEP_CLOSED);
 }
 
-/* Whether every submit of it was refused. */
+/* Whether every submit of the message was refused. */
 static inline bool wp_page_is_rejected(const struct wp_page *page)
 {
     static const uint32_t rejected[WP_PAGE_KIND_WORDS] = {1U << WP_STEP_REJECTED};
-return memcmp(page->kinds, rejected, sizeof rejected) == 0;
+    return memcmp(page->kinds, rejected, sizeof rejected) == 0;
 }
 
-/* At the home: whether it was refused, and no recipient has had a copy since. */
+/* At the home: whether a submit was refused, and no recipient has had a copy. */
 static inline bool wp_page_has_no_copy(const struct wp_page *page)
 {
     return wp_page_has(page, WP_STEP_REJECTED) && !wp_page_has(page, WP_STEP_ACCEPTED) &&
            !wp_page_has(page, WP_STEP_JOINED);
 }
 
-/* At the home: whether it is known to go to people. A refused page is passed on to them. */
+/* At the home: whether the page is known to go to people, as a refused page does when rerouted. */
 static inline bool wp_page_goes_to_people(const struct wp_page *page)
 {
     return wp_page_has(page, WP_STEP_CAPABLE) || wp_page_has(page, WP_STEP_FOR_PEOPLE) ||
            wp_page_has_no_copy(page);
 }
 
-/* Whether it must be kept whatever its age. Below STAT, its time to live and its path bound how long. */
+/* Whether the page must be kept at any age. Below STAT, the time to live and the chain limit that age. */
 static inline bool wp_page_is_pinned(const struct wp_page *page)
 {
     if (page->state == WP_PAGE_ROUTING) {
@@ -192,37 +191,36 @@ static inline bool wp_page_is_pinned(const struct wp_page *page)
     return page->head.rules->kept_until_answered && wp_page_overdue(page->state);
 }
 
-/* Whether it is open, and would matter if somebody had it: a page, but not a resend. */
+/* Whether the message is an open page, as opposed to a resend or a message that is only traced. */
 bool wp_page_needs_taker(const struct wp_page *page);
-/* Whether it is open, and this shard coordinates it or has a party of it. */
+/* Whether the page is open, and this shard has started the page or has a party. */
 bool wp_page_is_active(const struct wp_page *page);
-/* How long a round lasts if nobody answers, at the home; 0: it has no deadline. */
+/* Returns how long a round lasts if nobody answers, or 0 without a deadline. Only the home knows. */
 uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round);
-/* Whether it is open, and its present round has a deadline and had begun by `time_ms`. */
+/* Whether the page is open, and the present round has a deadline and had begun by `time_ms`. */
 bool wp_page_round_began_by(const struct wp_page *page, uint64_t time_ms);
 /* This shard's first call for the address, or NULL. */
 const struct wp_page_call *wp_page_call_find(const struct wp_page *page, const char *address);
 /* The user whose delivery counts as the answer to an open STAT, or NULL. */
 const char *wp_page_settled_by(const struct wp_page *page);
-/* Whether a page that replaces this one inherits a wait. If so, *ret_since_ms is when a page would have had
- * to begin, to be this far along its chain by its deadlines alone. `deadline_s` is the policy. */
+/* Whether a replacement of this page inherits a wait. If so, *ret_since_ms is when a page would have had to
+ * begin, to be this far along the chain by deadlines alone. `deadline_s` is the policy. */
 bool wp_page_unanswered_since(
     const struct wp_page *page, uint64_t now_ms, uint32_t deadline_s, uint64_t *ret_since_ms);
-/* If the contact's party is to get the page that replaces this one: since when they have had a text of its
- * alert key without a turn, which for a turn is `now_ms`. Otherwise 0. */
+/* Returns since when the contact's party counts as a reader of the alert key, or 0 if this contact does not
+ * earn the party the replacement. A turn or a forward counts from `now_ms`. */
 uint64_t wp_page_reader_since(
     const struct wp_page *page, const struct wp_party_contact *contact, uint64_t now_ms);
-/* If the party is an owner of the page that replaces this one: since when, counted as for a reader. Otherwise
- * 0. */
+/* Returns since when the party counts as an owner for this page's replacement, or 0 for any other party. */
 uint64_t wp_page_owner_since(const struct wp_page *page, const struct wp_party *party, uint64_t now_ms);
-/* Until when its held text may be needed; UINT64_MAX: it is open. */
+/* Returns until when the held text may be needed, or UINT64_MAX while the page is open. */
 uint64_t wp_page_text_needed_ms(const struct wp_page *page);
 /* What time has brought about by `now_ms`, or WP_WHEN_NOTHING. */
 enum wp_page_trigger wp_page_trigger_due(const struct wp_page *page, uint64_t now_ms);
-/* When it next needs WP_ON_TIME; UINT64_MAX: never. */
+/* Returns when the page next needs WP_ON_TIME; UINT64_MAX: never. */
 uint64_t wp_page_due_ms(const struct wp_page *page);
-/* When the sender of an urgent message is to hear that no device has taken it, whichever round it is in.
- * UINT64_MAX: never, or the sender has been told that or of its loss. */
+/* Returns when the sender is to hear that no device has stored an urgent message, in whichever round.
+ * UINT64_MAX means never, or that the sender already knows of the delay or of a loss. */
 uint64_t wp_page_delay_due_ms(const struct wp_page *page);
 
 #endif

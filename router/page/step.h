@@ -1,7 +1,9 @@
-/* A step is one fact in the life of a page. Steps are all that is stored of it, and operators see most of
- * them in its trace. codec.h converts them to and from their stored form.
+/* A restarted router and an operator both need to know what has happened to a page. A step records one such
+ * fact. For example, the steps ACCEPTED, DELIVERED, OVERDUE and COVER show that Omar's phone stored a STAT,
+ * that Omar did not answer, and who was called next.
  *
- * The comment of a kind names the members of the step that it uses. All others are zero. */
+ * 1. Only the head and the steps of a page are stored, in the form that codec.h gives them.
+ * 2. The comment of each kind names the members that the kind uses. All other members are zero. */
 #ifndef WP_ROUTER_PAGE_STEP_H
 #define WP_ROUTER_PAGE_STEP_H
 
@@ -10,34 +12,35 @@
 
 enum wp_page_step_kind {
     /* The copy for the recipient `name`. */
-    WP_STEP_REJECTED,    /* The submit was refused with `refusal`. It has no name. */
-    WP_STEP_ACCEPTED,    /* They are a recipient in `round`. */
-    WP_STEP_REFUSED,     /* With `refusal`. Only a role's message has it in another `round` than 0. */
-    WP_STEP_EXPIRED,     /* Before any device had it; `round` likewise. */
+    WP_STEP_REJECTED,    /* The submit was refused with `refusal`. The step has no name. */
+    WP_STEP_ACCEPTED,    /* The person is a recipient in `round`. */
+    WP_STEP_REFUSED,     /* The copy met a `refusal`. Only a role's message has a `round` above 0. */
+    WP_STEP_EXPIRED,     /* The copy of `round` expired before any delivery. */
     WP_STEP_PUSHED,      /* A wake-up was sent to `device`. */
     WP_STEP_RELEASED,    /* The held key part for `device` is queued. */
-    WP_STEP_DELIVERED,   /* To `device`. */
-    WP_STEP_UNDELIVERED, /* It was recalled before it was sent to any device. */
-    WP_STEP_DEVICE_LOST, /* They have lost a device that had it. No decision of the page reads this. */
+    WP_STEP_DELIVERED,   /* The delivery was to `device`. */
+    WP_STEP_UNDELIVERED, /* The copy was recalled before being sent to any device. */
+    WP_STEP_DEVICE_LOST, /* A device with the copy was lost. No decision of the page reads this step. */
 
     /* The party `name`, on this shard. */
-    WP_STEP_ADDED,               /* They are a cover in `round`, or have joined the team of that round. */
-    WP_STEP_REMOVED,             /* They have left the team or role of `round`. */
-    WP_STEP_DECLINED,            /* On `device`. */
-    WP_STEP_NOTICE_ACKNOWLEDGED, /* On `device`, which had not shown the text. */
-    WP_STEP_RESEND_ASKED,        /* Their newest device lacks it, and the sender was asked to resend it. */
-    WP_STEP_RESEND_DUE,          /* The wait for all resends is over. It has no name. */
+    WP_STEP_ADDED,               /* The party is a cover in `round`, or has joined that round's team. */
+    WP_STEP_REMOVED,             /* The party has left the team or role of `round`. */
+    WP_STEP_DECLINED,            /* The party declined on `device`. */
+    WP_STEP_NOTICE_ACKNOWLEDGED, /* The party acknowledged on `device`, which had not shown the text. */
+    WP_STEP_RESEND_ASKED,        /* The sender was asked to resend the text for the newest device. */
+    WP_STEP_RESEND_DUE,          /* The wait for all resends is over. The step has no name. */
     WP_STEP_NOTICE_QUEUED,       /* For a recipient of `round`, in place of the text. */
-    WP_STEP_NOTICE_DELIVERED,    /* To `device`. */
+    WP_STEP_NOTICE_DELIVERED,    /* The delivery was to `device`. */
     WP_STEP_COVER_NOTIFIED,      /* The notice for a cover of `round` is queued. */
-    WP_STEP_COVER_DELIVERED,     /* To `device`. */
+    WP_STEP_COVER_DELIVERED,     /* The delivery was to `device`. */
     WP_STEP_COVER_REFUSED,       /* With `refusal`: a person in `round`, or a whole team or role. */
     WP_STEP_CALLED,              /* This shard takes part in `round`, a `call` to the address `name`. */
-    WP_STEP_READER,              /* They have had the text of an earlier page since `time_ms`. */
+    WP_STEP_READER,              /* The party has had the text of an earlier page since `time_ms`. */
     WP_STEP_FORWARDED,           /* The `forwarder` has made or undone a `forward` to the party. */
-    WP_STEP_WANTED, /* Their notice of `round` lacks the text; with `device`, they have acknowledged it there.
-                       The home records this too, if it asks the readers. */
-    WP_STEP_RING,   /* A call or text to the address `name` has begun or ended as `ring`, because of `ring_cause`. No decision of the page reads this step. */
+    WP_STEP_WANTED, /* The notice of `round` lacks the text, and was acknowledged on `device` if that is set.
+                       The home also records this step when asking the readers. */
+    WP_STEP_RING,   /* A call or text to the address `name` has begun or ended as `ring`, because of
+                       `ring_cause`. No decision of the page reads this step. */
 
     /* What the home learns. */
     WP_STEP_JOINED,         /* The shard `join` has recipients. */
@@ -45,37 +48,37 @@ enum wp_page_step_kind {
     WP_STEP_EXPECTED,       /* `expected` shards will join in round 0, or report in a later `round`. */
     WP_STEP_REPORT,         /* `report` says what a shard's parties of `round` can do. */
     WP_STEP_CAPABLE,        /* A recipient has a device that can acknowledge. */
-    WP_STEP_FOR_PEOPLE,     /* It is meant for people, so a delivery to an integration does not settle it. */
-    WP_STEP_REACHED,        /* It, or a resend, was delivered to `device` of `name`. */
-    WP_STEP_REACHED_PERSON, /* The same, and `name` is a person. With a `round`, it was passed on to them. */
-    WP_STEP_OWNER_REACHED,  /* It was delivered to the owner `name`. */
-    WP_STEP_HOLDER_REACHED, /* The shard of the holder `name` has taken it. */
+    WP_STEP_FOR_PEOPLE,     /* The page is for people, so a delivery to an integration does not count. */
+    WP_STEP_REACHED,        /* The page or a resend was delivered to `device` of `name`. */
+    WP_STEP_REACHED_PERSON, /* The person `name` has the page on `device`, as a cover if `round` is set. */
+    WP_STEP_OWNER_REACHED,  /* The text was delivered to the owner `name`. */
+    WP_STEP_HOLDER_REACHED, /* The shard of the holder `name` has handled the page. */
     WP_STEP_NEXT,           /* The cover number `next` has been covered by `name` since `time_ms`. */
-    WP_STEP_NEXT_NOW,       /* The same, and that cover could not be notified. */
+    WP_STEP_NEXT_NOW,       /* As WP_STEP_NEXT, but that cover could not be notified. */
 
     /* What the home decides. */
-    WP_STEP_PLANNED,    /* The role's next step is `name`, named at `time_ms`, and follows after `plan`. */
-    WP_STEP_STARTED,    /* The deadline `start` runs. */
-    WP_STEP_HOLDER,     /* `name` holds the addressed role; empty: nobody. */
-    WP_STEP_VACANT,     /* Nobody at the cover `name` can answer; empty: at the addressee. */
-    WP_STEP_CHOICE,     /* The sender's next further choice is `name`, named at `time_ms`. */
-    WP_STEP_COVER,      /* The next round goes to the address `name`, as `cover`. */
-    WP_STEP_DELAYED,    /* No device has taken an urgent message in time. */
-    WP_STEP_MERGED,     /* It reached nobody, and is counted in a notice instead of being passed on. */
-    WP_STEP_ENDED,      /* No cover is left. */
-    WP_STEP_ALERT,      /* It has an alert key, which the sender's shard has been sent. */
-    WP_STEP_INHERITED,  /* The replaced pages have gone unanswered for `inherit`; see also `inherits_alarm`. */
-    WP_STEP_DEADLINE,   /* It has had none, and takes on the deadline `start` of an urgent page. */
-    WP_STEP_OWNER,      /* `name` has been an `owner` since `time_ms`. Other shards record an awaited one. */
-    WP_STEP_SUPERSEDED, /* A later page has its alert key. The other shards record this too. */
+    WP_STEP_PLANNED,   /* The role's next step is `name`, named at `time_ms`, and follows after `plan`. */
+    WP_STEP_STARTED,   /* The deadline `start` runs. */
+    WP_STEP_HOLDER,    /* `name` holds the addressed role; empty: nobody. */
+    WP_STEP_VACANT,    /* Nobody at the cover `name` can answer; empty: at the addressee. */
+    WP_STEP_CHOICE,    /* The sender's next further choice is `name`, named at `time_ms`. */
+    WP_STEP_COVER,     /* The next round goes to the address `name`, as `cover`. */
+    WP_STEP_DELAYED,   /* No device has taken an urgent message in time. */
+    WP_STEP_MERGED,    /* The page reached nobody, and is counted in a notice instead of being rerouted. */
+    WP_STEP_ENDED,     /* No cover is left. */
+    WP_STEP_ALERT,     /* The page's alert key has been reported towards the sender's shard. */
+    WP_STEP_INHERITED, /* The replaced pages have gone unanswered for `inherit`; see also `inherits_alarm`. */
+    WP_STEP_DEADLINE,  /* A page without a deadline takes on the deadline `start` of an urgent page. */
+    WP_STEP_OWNER,     /* `name` has been an `owner` since `time_ms`. Other shards record an awaited one. */
+    WP_STEP_SUPERSEDED, /* A later page has the same alert key. The other shards record this too. */
 
     /* The outcomes, which the home announces to the other shards. They come last. */
     WP_STEP_OVERDUE,
     WP_STEP_ACKNOWLEDGED, /* By `name` on `device`, as `ack`. A delivery has no device. */
-    WP_STEP_CLOSED,       /* By its sender `name` on `device`; empty: by an operator. */
-    WP_STEP_RECALLED,     /* For `recall`. */
+    WP_STEP_CLOSED,       /* The sender `name` closed the page on `device`; empty: an operator did. */
+    WP_STEP_RECALLED,     /* The sender took the page back, for the reason in `recall`. */
     WP_STEP_ROUTED,       /* A page below STAT needs no further attention. */
-    WP_STEP_RETURNED,     /* It has reached nobody, because of `refusal`. */
+    WP_STEP_RETURNED,     /* The page has reached nobody, because of `refusal`. */
 
     WP_STEP_KINDS
 };
@@ -85,7 +88,7 @@ _Static_assert(WP_STEP_KINDS < 1 << WP_STEP_KIND_BITS, "wp_step.kind must hold e
 
 /* The numbers of the next five enums are stored. */
 
-/* An acknowledgement is passed on only if it outranks those before it. */
+/* An acknowledgement is announced only if all earlier acknowledgements have a lower rank. */
 enum wp_answer_rank { WP_BY_NOBODY, WP_BY_DELIVERY, WP_BY_COVER, WP_BY_RECIPIENT };
 
 /* How a sender took a message back: a person did, or an integration with an alert key. */
@@ -103,18 +106,18 @@ enum wp_cover_kind {
     WP_COVER_KINDS
 };
 
-/* An owner has acknowledged a STAT, and so acts on its text. Its replacements must reach them. */
+/* An owner has acknowledged a STAT and acts on the text, so every replacement must reach the owner. */
 enum wp_owner_kind {
-    WP_OWNER_EARLIER, /* Of an earlier page. This one only passes them on. */
-    WP_OWNER_AWAITED, /* Of an earlier page. This one is open until they have its text. */
-    WP_OWNER_LATE,    /* Of this page, which had already ended. */
+    WP_OWNER_EARLIER, /* The owner of an earlier page is only passed on to later pages. */
+    WP_OWNER_AWAITED, /* This page stays open until the owner of an earlier page has the text. */
+    WP_OWNER_LATE,    /* The owner acknowledged this page too late to change the outcome. */
     WP_OWNER_KINDS
 };
 
 struct wp_step {
     enum wp_page_step_kind kind : WP_STEP_KIND_BITS;
-    uint8_t round;    /* 0 is the addressee's turn, and n is the nth cover's. */
-bool inherits_alarm; /* A page that this page replaces is overdue. */
+    uint8_t round;       /* 0 is the addressee's turn, and n is the nth cover's. */
+    bool inherits_alarm; /* A page that this page replaces is overdue. */
     union {
         struct {
             int error;
@@ -162,14 +165,14 @@ bool inherits_alarm; /* A page that this page replaces is overdue. */
         struct {
             enum wp_recall_reason reason;
         } recall;
-};
-uint64_t time_ms; /* When the fact came about, in leader time. Recording replaces 0 with the present. */
-/* Recording interns the strings that the kind uses. Until then, NULL stands for an empty string. */
-const char *name, *device;
-union {
-const char *forwarder;
-const char *ring_cause;
-};
+    };
+    uint64_t time_ms; /* When the fact came about, in leader time. Recording replaces 0 with the present. */
+    /* Recording interns the strings that the kind uses. Until then, NULL stands for an empty string. */
+    const char *name, *device;
+    union {
+        const char *forwarder;
+        const char *ring_cause;
+    };
 };
 _Static_assert(sizeof(struct wp_step) <= 40, "A shard keeps every step of every trace in memory.");
 
@@ -178,7 +181,7 @@ static inline bool wp_step_is_outcome(const struct wp_step *step)
     return step->kind >= WP_STEP_OVERDUE;
 }
 
-/* Whether a timer of the page counts from its time. */
+/* Whether a timer of the page counts from the step's time. */
 static inline bool wp_step_sets_timer(const struct wp_step *step)
 {
     return step->kind == WP_STEP_STARTED || step->kind == WP_STEP_COVER || step->kind == WP_STEP_INHERITED ||

@@ -1,11 +1,13 @@
-/* The path of a page: its covers or its role's steps, the sender's further choices, the fallback, and the
- * last resort.
+/* When a round fails, the page needs a next address, although covers can be missing or name each other. For
+ * example, Omar and Dee cover each other, and neither answers a STAT to Omar. After Dee, the STAT goes to the
+ * switchboard as the last resort, and not back to Omar. The full path is: the covers or the role's steps, the
+ * sender's further choices, the fallback, and the last resort.
  *
- * 1. No address is chosen twice. The page goes back along the path only if nobody can answer at its end.
- * 2. A STAT that reached somebody, or whose deadline passed, skips the choices and the fallback, because they
- *    would only delay the last resort.
+ * 1. A role's steps are followed as planned. Any other address is skipped if already tried.
+ * 2. A STAT that reached somebody, or whose deadline passed, skips the choices and the fallback, which would
+ *    only delay the last resort.
  * 3. The fallback stands in for a last resort that is missing, or where nobody can answer.
- * 4. A load test wakes no real person. */
+ * 4. A load test (proto/load_test.h) wakes no real person. */
 #include "router/page/successor.h"
 
 #include <string.h>

@@ -5,15 +5,15 @@
 #include "router/page/run.h"
 
 struct wp_page_successor {
-    struct wp_page_target target; /* Its address is NULL if there is nobody. */
+    struct wp_page_target target; /* The address is NULL if nobody is left. */
     enum wp_cover_kind kind;
 };
 
 /* The address of the next round, at the home. `trigger` is what ends the present one. */
 struct wp_page_successor wp_page_successor_choose(
     const struct wp_page_run *run, enum wp_page_trigger trigger);
-/* Whether the page belongs to a load test, and goes no further: its next cover is the reserved one, or it has
- * none and its sender is of the same test. */
+/* Whether the page is addressed to a load test and goes no further: either the next cover is the reserved
+ * cover, or no cover is left and the sender belongs to the same test. */
 bool wp_page_is_load_test(const struct wp_page_run *run);
 
 #endif

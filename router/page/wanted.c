@@ -1,10 +1,12 @@
-/* Somebody has only a notice of an open STAT, so those who have its text are asked to pass it on.
+/* The cluster cannot decrypt a STAT, so a person for whom nobody encrypted the text gets only a notice.
+ * Devices that have the text are then asked for a copy. For example, Dee joins #icu after the laboratory has
+ * sent a STAT there. Cal's phone has the text, gets a request, and encrypts the text for Dee.
  *
- * 1. The request goes from that person's shard to the home, which asks the sender, and from there to every
- *    shard of the page, which asks a few of its readers. No text travels with it.
- * 2. The text is requested once for each device, and for only a few people of each round. Beyond those, it is
- *    requested for anybody who acknowledges the notice, because they are at their phone.
- * 3. A group's text stays with those who were its members. */
+ * 1. The request goes from Dee's shard to the home, which asks a human sender, and from there to every shard
+ *    of the page, which asks a few readers. The request carries no text.
+ * 2. The text is requested once for each device, and for only a few people of each round. Anybody who
+ *    acknowledges the notice is at their phone, and is exempt from the round's limit.
+ * 3. The text of a group's STAT is never requested. */
 #include "router/page/wanted.h"
 
 #include <string.h>
@@ -61,7 +63,7 @@ static bool has_only_notice(
     const struct wp_party_device *device =
         wp_party_device_find(&run->page->parties, party->name, user->device);
     uint64_t created_ms = user->device_created_ms;
-    /* Only the device knows whether a part opens. One of release 0.3.0 shows that only by its answer. */
+    /* Only the device knows whether a part opens. Release 0.3.0 reveals a failure only when answering. */
     bool has_part = device->released_ms >= created_ms && !party->acknowledged_notice &&
                     world->view->has_key_part(world->context, party->name);
     if (device->text_ms > created_ms || has_copy(run->page, party, created_ms) || has_part) {
@@ -95,12 +97,11 @@ static int text_request(
     }
     const struct wp_party *party = wp_party_find(parties, person);
     const struct wp_party_contact *notice = notice_find(parties, person);
-    if (!notice && is_unopened &&
-        page->addressing->has_holder) { /* With a part, it counted as the message. */
+    if (!notice && is_unopened && page->addressing->has_holder) { /* The notice counted as the message. */
         notice = wp_party_contact_find(parties, person, WP_CONTACT_RECIPIENT);
     }
     const struct wp_page_user user = wp_page_user_find(run, person);
-    /* Without a prekey nobody can write to the device. Its first one brings another review. */
+    /* Without a prekey nobody can write to the device. The first prekey brings another review. */
     if (!notice || !is_person(&user) || !user.device_has_prekey ||
         wp_page_user_check(&user, notice->time_ms)) {
         return WP_OK;
@@ -143,7 +144,7 @@ static enum text_evidence evidence_of(const struct wp_page_run *run, const struc
     if (wp_page_has_text(run, party->name)) {
         return TEXT_STORED;
     }
-    /* The cluster cannot see a text that was passed on, so an earlier request stands for it. */
+    /* The cluster cannot see a text that was passed on, so an earlier request counts as evidence. */
     bool was_requested = party->wanted_ms && party->wanted_ms < run->world->now_ms;
     if (was_requested || has_copy(page, party, 0) || wp_party_has_release(&page->parties, party->name)) {
         return TEXT_SENT;

@@ -9,9 +9,9 @@ wp_page_handler wp_page_on_notice_queued;
 /* Requests the text for a party of this shard, if their newest device has only a notice. `answered_on` is the
  * device on which they have just acknowledged that notice, or NULL. */
 int wp_page_text_request(struct wp_page_run *run, const char *person, const char *answered_on);
-/* Requests it although a key part was released, because the person's device cannot open that. */
+/* Requests the text for a person whose device cannot open the released key part. */
 int wp_page_unopened_handle(struct wp_page_run *run, const char *person);
-/* Takes a WP_STEP_WANTED: at the home from the party's shard, and elsewhere from the home. */
+/* Handles a WP_STEP_WANTED: at the home from the party's shard, and elsewhere from the home. */
 int wp_page_request_handle(struct wp_page_run *run, struct wp_step request);
 
 #endif

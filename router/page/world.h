@@ -1,7 +1,9 @@
-/* All that a page may know besides itself and its event: the time, the policies, and a view of its shard's
- * users, teams, roles and covers.
+/* A page's decisions depend on the time, the policies and the staff, but the rules must also run without a
+ * router. The world is the page's only access to those facts. For example, when a STAT to Omar is overdue,
+ * the page asks the view for Omar's cover. A router answers from the shard, and a test from a small model.
  *
- * The view only reads. Names that it returns are borrowed until all effects of the event are carried out. */
+ * 1. The view only reads, and knows the users, teams, roles and covers of one shard.
+ * 2. Names from the view are borrowed until all effects of the event are carried out. */
 #ifndef WP_ROUTER_PAGE_WORLD_H
 #define WP_ROUTER_PAGE_WORLD_H
 
@@ -39,22 +41,23 @@ struct wp_page_target {
     uint64_t named_ms;
 };
 
-/* One round's claim on an address and its people. */
+/* A call asks the people of an address to take part in one round. */
 struct wp_page_call {
     const char *address;
     uint64_t named_ms; /* Whoever took over a name later is not meant. */
     uint8_t round;
-    /* Below STAT, the people get a notice with the text instead of the message. The sender's final receipt comes from another round, and there must be no second one. */
-bool as_notice;
-bool unreached; /* The notice of a STAT says that the STAT has reached nobody. */
-    /* The owners whom it has not reached, separated by commas; or NULL or "". If it has reached nobody, the
-     * first name is empty, and stands for the addressee. */
+    /* Below STAT, the people get a notice with the text instead of the message. The sender's final receipt
+     * comes from another round, and there must be no second one. */
+    bool as_notice;
+    bool unreached; /* The notice of a STAT says that the STAT has reached nobody. */
+    /* Lists the owners whom the page has not reached, separated by commas; or is NULL or "". If the page has
+     * reached nobody, the first name is empty, and stands for the addressee. */
     const char *missed;
 };
 
 enum wp_page_user_kind {
     WP_PAGE_USER_UNKNOWN,
-    WP_PAGE_USER_UNDECIDED, /* They have never had a device. */
+    WP_PAGE_USER_UNDECIDED, /* The user has never had a device. */
     WP_PAGE_USER_INTEGRATION,
     WP_PAGE_USER_PERSON,
 };
@@ -65,7 +68,7 @@ struct wp_page_user {
     bool can_acknowledge;   /* On some usable device. */
     bool has_prekey;        /* A sender can start a session with some usable device. */
     bool device_has_prekey; /* With `device` itself. */
-    uint64_t reused_ms;     /* When the name passed to this user; 0: nobody had it before. */
+    uint64_t reused_ms;     /* When the name passed to this user; 0: the name was never reused. */
     const char *device;     /* The newest usable one, since an older one may lie in a drawer; or NULL. */
     uint64_t device_created_ms;
 };
@@ -82,7 +85,7 @@ struct wp_page_covers {
 };
 
 struct wp_page_view {
-    /* The shard of a user, team or role, by its name without a sigil. */
+    /* Returns the shard of a user, team or role. The name has no sigil. */
     uint32_t (*shard_of)(void *context, const char *name);
     struct wp_page_user (*user)(void *context, const char *name);
     /* The members are borrowed only until the next call. WP_OK or WP_E_NOMEM. */
@@ -90,8 +93,8 @@ struct wp_page_view {
     /* Returns NULL if there is none. */
     const Wp__RecordRole *(*role)(void *context, const char *name);
     struct wp_page_covers (*covers)(void *context, const char *address);
-    /* These two ask about this page and the newest usable device of a person who has one: whether a key part
-     * is held for it, and whether the page, a resend or a notice is queued for it. */
+    /* The person must have a usable device. These two say whether this page holds a key part for the newest
+     * such device, and whether the page, a resend or a notice is queued for that device. */
     bool (*has_key_part)(void *context, const char *person);
     bool (*is_queued)(void *context, const char *person);
     /* Whether this shard has lately passed on so many of the sender's pages that further ones are counted. */
@@ -105,9 +108,9 @@ struct wp_page_world {
     const char *last_resort; /* Empty: none. */
     struct wp_page_target fallback;
     uint32_t urgent_deadline_s; /* For new pages; 0: none. */
-    uint64_t ring_ms;           /* How long an overdue STAT follows its team or role; 0: without end. */
-    bool has_original;          /* The page is a resend, and the page that it repeats is on this shard. */
-    struct wp_intern *names;    /* The pool of the names that pages keep. It must outlive them. */
+    uint64_t ring_ms;           /* How long an overdue STAT follows a team or role; 0: without end. */
+    bool has_original;          /* The page is a resend whose original is on this shard. */
+    struct wp_intern *names;    /* This pool holds the names that pages keep, and must outlive the pages. */
     const struct wp_page_view *view;
     void *context;
 };

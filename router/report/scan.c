@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "proto/frame.h"
+#include "proto/load_test.h"
 #include "proto/report.pb-c.h"
 #include "proto/ring.h"
-#include "proto/load_test.h"
 #include "router/state/epoch.h"
 #include "router/state/paging/paging.h"
 

@@ -111,11 +111,11 @@ static uint64_t chain_hash(const struct wp_page_chain *chain)
 uint64_t page_hash(const struct wp_page *page)
 {
     const struct wp_page_timer *timer = &page->timer;
-    uint64_t hash = HASH(5, page->state, page->rank, XXH3_64bits(page->kinds, sizeof page->kinds), page->has_outcome, page->was_passed_on,
-        page->outcome.kind, NAME(page->outcome.name), timer->started_ms, timer->escalate_ms, timer->resend_ms,
-        timer->planned_ms, timer->since_ms, NAME(page->first_reached), NAME(page->first_person_reached),
-        page->called_round, page->has_reported, page->reported_round, page->reported,
-        parties_hash(&page->parties), chain_hash(&page->chain));
+    uint64_t hash = HASH(5, page->state, page->rank, XXH3_64bits(page->kinds, sizeof page->kinds),
+        page->has_outcome, page->was_passed_on, page->outcome.kind, NAME(page->outcome.name),
+        timer->started_ms, timer->escalate_ms, timer->resend_ms, timer->planned_ms, timer->since_ms,
+        NAME(page->first_reached), NAME(page->first_person_reached), page->called_round, page->has_reported,
+        page->reported_round, page->reported, parties_hash(&page->parties), chain_hash(&page->chain));
     for (uint32_t i = 0; i < page->peer_count; i++) {
         hash = HASH(hash, page->peers[i].shard, page->peers[i].for_covers);
     }

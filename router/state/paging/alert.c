@@ -1,18 +1,26 @@
-/* The command ALERT, and the signals between an integration's shard and its pages (README.md).
+/* An integration cancels or corrects a page by alert key, but the pages of one key can have different homes
+ * that know nothing of each other. The integration's shard connects those homes. For example, the laboratory
+ * sends Omar a potassium STAT, and then sends a corrected STAT to #icu:
  *
- * 1. The integration's shard keeps the newest page of each key, wherever that went. A page's home reports it
- *    once, and only after it was accepted, so a refused page or a repeat replaces nothing.
- * 2. A report can arrive after a later page or a cancel. Its own page is then the one that ends.
- * 3. What a superseded page hands on goes through the integration's shard: its readers to the newest page,
- * and an open STAT to the newest STAT. If that is the page itself, the key keeps it as `open_stat`, for a
- * later STAT or a cancel to end.
- * 4. A page that began before feature level 4 ends at once, and the newest page inherits its wait and
- * readers. So does a page below STAT that has a deadline, and that no device has taken.
- * 5. A page that nobody can read ends no open page that somebody can.
- * 6. A page about another condition replaces nothing. One whose condition began again has no earlier readers.
- * 7. A team's copies of two attempts of a page can differ in their lane, because a gateway raises it. Each
- * lane has a trace, and the highest stands for the page. They share an id, so they end together.
- */
+ *     PAGE        #icu to laboratory   The correction is accepted, and becomes the key's newest page.
+ *     REPLACE     laboratory to Omar   The first STAT is superseded, but stays open.
+ *     HAND_OVER   Omar to laboratory   The wait and alarm go on to #icu as TAKE_OVER.
+ *     READERS     Omar to laboratory   Omar's name goes on to #icu as ADD_READERS.
+ *     TAKEN_OVER  #icu to Omar         The first STAT ends as replaced.
+ *
+ * This file routes those signals between the shards, and applies the command ALERT (README.md).
+ *
+ * 1. A home reports a page once, after acceptance. A repeat replaces nothing, nor does a refused page that is
+ *    not rerouted.
+ * 2. A report can arrive after a later page or a cancel. The reported page is then the one that ends.
+ * 3. Readers go to the newest page, and an open STAT to the newest STAT. If no STAT takes over, the key keeps
+ *    the open STAT as `open_stat`, for a later STAT or a cancel to end.
+ * 4. A page from before feature level 4 ends at once, and the newest page inherits the wait and the readers.
+ *    The same holds for an undelivered page with an urgent deadline, but no STAT inherits that wait.
+ * 5. A page that nobody can read ends no open page that somebody can read.
+ * 6. A page about another condition replaces nothing. A condition that began again has no earlier readers.
+ * 7. A gateway may raise the lane of only one attempt of a team's page. Each lane then has a trace, and the
+ *    highest stands for the page. The attempts share an id, and so end together. */
 #include "router/state/paging/alert.h"
 
 #include <stdlib.h>
@@ -78,7 +86,7 @@ static bool is_same(const struct wp_alert_page *page, const struct wp_alert_page
            strcmp(page->address, other->address) == 0;
 }
 
-/* At its home: whether people can get only a notice of it. A role's holder, too, reads the held text. */
+/* At the home: whether people can get only a notice of the page. A role's holder also needs the held text. */
 static bool lacks_text(const struct wp_trace *trace)
 {
     const struct wp_page *page = &trace->page;
@@ -86,7 +94,7 @@ static bool lacks_text(const struct wp_trace *trace)
            (wp_page_has_no_copy(page) || page->addressing->has_holder);
 }
 
-/* At its home: the attempt of the trace's page in this lane, if that has been accepted; or NULL. */
+/* At the home: returns the page's accepted attempt in this lane, or NULL. */
 static struct wp_trace *attempt_find(
     const struct wp_machine *machine, const struct wp_trace *trace, uint32_t lane)
 {
@@ -97,7 +105,7 @@ static struct wp_trace *attempt_find(
         return NULL;
     }
     if (attempt != trace && !head.alert_order && !attempt->page.head.alert_order) {
-        return NULL; /* Below feature level 4, each lane is a page of its own. */
+        return NULL; /* Below feature level 4, each lane is a separate page. */
     }
     return attempt;
 }
@@ -114,7 +122,7 @@ static struct wp_trace *attempt_highest(const struct wp_machine *machine, struct
     return trace;
 }
 
-/* Has an attempt pass on its readers, and stay as it is. */
+/* Makes an attempt pass on the readers without ending. */
 static int attempt_supersede(struct wp_machine *machine, struct wp_trace *attempt)
 {
     return wp_paging_apply(
@@ -148,7 +156,7 @@ static int end_apply(struct wp_machine *machine, struct wp_trace *trace, const s
     return attempts_follow(machine, trace);
 }
 
-/* At the home of the newest page. */
+/* At the home of the newest page, adds the wait of a replaced page. */
 static int inherit_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
@@ -159,7 +167,7 @@ static int inherit_handle(struct wp_machine *machine, const struct wp_alert_sign
         machine, trace, &(struct wp_page_event){WP_ON_INHERIT, .inherit.since_ms = signal->since_ms});
 }
 
-/* At the sender's shard. */
+/* At the sender's shard, relays a replaced page's wait to the newest page. */
 static int unanswered_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
@@ -173,9 +181,10 @@ static int unanswered_handle(struct wp_machine *machine, const struct wp_alert_s
     return to_home(machine, &relayed, inherit_handle);
 }
 
-/* Passes on the readers and owners of a page from before feature level 4. Such a page does not know its key,
- * so the home repeats the REPLACE to its other shards. */
-static int old_readers_pass(struct wp_machine *machine, struct wp_trace *trace, const struct wp_alert_signal *signal)
+/* Passes on the readers and owners of a page from before feature level 4. Such a page does not store the
+ * alert key, so the home repeats the REPLACE to the page's other shards. */
+static int old_readers_pass(
+    struct wp_machine *machine, struct wp_trace *trace, const struct wp_alert_signal *signal)
 {
     const struct wp_page *page = &trace->page;
     for (uint32_t i = 0; i < page->peer_count; i++) {
@@ -191,7 +200,7 @@ static int old_readers_pass(struct wp_machine *machine, struct wp_trace *trace, 
     return wp_buffer_append(&machine->traces.hand_overs, &item, sizeof item);
 }
 
-/* At the home of a page that is cancelled or replaced, or after old_readers_pass at another of its shards. */
+/* Cancels or replaces a page at the home. After old_readers_pass, the other shards run this too. */
 static int end_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
@@ -210,7 +219,7 @@ static int end_handle(struct wp_machine *machine, const struct wp_alert_signal *
         }
     }
     if (signal->stays || attempt_highest(machine, trace) != trace) {
-        return attempt_supersede(machine, trace); /* A higher one is reported, and gets its own answer. */
+        return attempt_supersede(machine, trace); /* A higher attempt is reported and ended separately. */
     }
     struct wp_alert_signal report = *signal;
     report.kind = SIGNAL(UNANSWERED);
@@ -218,7 +227,8 @@ static int end_handle(struct wp_machine *machine, const struct wp_alert_signal *
         wp_page_unanswered_since(page, machine->time_ms, machine->limits.stat_deadline_s, &report.since_ms);
     struct wp_page_event event = {WP_ON_RECALL, .recall.reason = WP_RECALL_REPLACED};
     if (page->head.alert_order) {
-        event = (struct wp_page_event){WP_ON_SUPERSEDED, .superseded.later_lacks_text = signal->later_lacks_text};
+        event =
+            (struct wp_page_event){WP_ON_SUPERSEDED, .superseded.later_lacks_text = signal->later_lacks_text};
         unanswered = unanswered && !wp_page_is_stat(page); /* A STAT is handed over. */
         report.urgent = true;
     } else if (signal->later_lacks_text && wp_page_open(page->state)) {
@@ -231,22 +241,19 @@ static int end_handle(struct wp_machine *machine, const struct wp_alert_signal *
     return to_sender(machine, &report, unanswered_handle);
 }
 
-/* Tells the home of one of a key's pages, if there is such a page, that it is cancelled or replaced. */
+/* Sends CANCEL or REPLACE to the home of `page`, unless `page` is empty. */
 static int end_send(struct wp_machine *machine, Wp__AlertSignal__Kind kind, const struct wp_alert_key *alert,
     const struct wp_alert_page *page, uint64_t order)
 {
-    const struct wp_alert_signal end = {.kind = kind,
-        .sender = alert->sender,
-        .key = alert->key,
-        .page = *page,
-        .order = order};
+    const struct wp_alert_signal end = {
+        .kind = kind, .sender = alert->sender, .key = alert->key, .page = *page, .order = order};
     if (!page->address[0]) {
         return WP_OK;
     }
     return to_home(machine, &end, end_handle);
 }
 
-/* At the home of a superseded STAT. */
+/* At the home of a superseded STAT, handles the later STAT's confirmation. */
 static int taken_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
@@ -259,7 +266,7 @@ static int taken_over_handle(struct wp_machine *machine, const struct wp_alert_s
 
 static signal_fn hand_over_handle, readers_handle;
 
-/* At the home of the later STAT. */
+/* At the home of the later STAT, confirms the hand-over or returns the signal to the sender's shard. */
 static int take_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
@@ -279,7 +286,8 @@ static int take_over_handle(struct wp_machine *machine, const struct wp_alert_si
 }
 
 /* The STAT that is to take over from the signal's page, or NULL. Neither is asked twice. */
-static const struct wp_alert_page *later_stat(const struct wp_alert_key *alert, const struct wp_alert_signal *signal)
+static const struct wp_alert_page *later_stat(
+    const struct wp_alert_key *alert, const struct wp_alert_signal *signal)
 {
     if (alert->open_stat.address[0] && is_same(&alert->open_stat, &signal->later)) {
         return NULL;
@@ -293,7 +301,7 @@ static const struct wp_alert_page *later_stat(const struct wp_alert_key *alert, 
     return NULL;
 }
 
-/* At the sender's shard. */
+/* At the sender's shard, finds a STAT to take over, or keeps the superseded STAT as `open_stat`. */
 static int hand_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
@@ -314,7 +322,7 @@ static int hand_over_handle(struct wp_machine *machine, const struct wp_alert_si
         }
         return to_later(machine, &relayed, take_over_handle);
     }
-    /* Of two with one order, neither would give way. */
+    /* Of two STATs with the same order, neither would give way. */
     if (alert->open_stat_order == signal->order) {
         return WP_OK;
     }
@@ -324,12 +332,12 @@ static int hand_over_handle(struct wp_machine *machine, const struct wp_alert_si
     alert->open_stat_order = signal->order;
     WP_TRY(wp_alert_key_save(machine, alert));
     if (was.open_stat_order > signal->order) {
-        return WP_OK; /* It has ended. */
+        return WP_OK; /* The STAT that was kept before is the later one, and has declined to take over. */
     }
     return end_send(machine, SIGNAL(REPLACE), alert, &was.open_stat, was.open_stat_order);
 }
 
-/* At the home of the later page. */
+/* At the home of the later page, adds readers or owners. A page that is replaced too sends them back. */
 static int add_readers_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
@@ -351,7 +359,7 @@ static int add_readers_handle(struct wp_machine *machine, const struct wp_alert_
     return to_sender(machine, &back, readers_handle);
 }
 
-/* At the sender's shard. */
+/* At the sender's shard, relays readers or owners to the newest page. */
 static int readers_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
@@ -375,7 +383,8 @@ static int readers_flush(struct wp_machine *machine, struct wp_alert_signal *sig
 }
 
 /* Sends one signal for each run of readers with the same time. `signal` has room for all. */
-static int readers_send(struct wp_machine *machine, const struct wp_hand_over *item, struct wp_alert_signal *signal)
+static int readers_send(
+    struct wp_machine *machine, const struct wp_hand_over *item, struct wp_alert_signal *signal)
 {
     const struct wp_page *page = &item->trace->page;
     for (uint32_t i = item->effect.readers.first; i < item->effect.readers.end; i++) {
@@ -419,7 +428,7 @@ static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over
     }
     if (item->effect.kind == WP_DO_HAND_OVER) {
         if (!wp_page_unanswered_since(page, machine->time_ms, 0, &signal.since_ms)) {
-            /* It was answered later in the entry, and so needs nobody to take over. */
+            /* The STAT was answered later in the entry, so no page needs to take over. */
             return end_apply(machine, item->trace, &(struct wp_page_event){.kind = WP_ON_SUPERSEDED});
         }
         signal.overdue = wp_page_overdue(page->state);
@@ -504,7 +513,7 @@ static void page_set(
         alert->open_stat = (struct wp_alert_page){0};
         alert->open_stat_order = 0;
     }
-    /* It also stands for the page that it replaces, so a cancel must be later than both. */
+    /* The new page also stands for the replaced page, so a cancel must be later than both. */
     if (!alert->page.address[0] || signal->order > alert->page_order) {
         alert->page_order = signal->order;
     }
@@ -512,7 +521,8 @@ static void page_set(
 }
 
 /* A STAT that is dated before the key's page, and has the same condition, ends with that page. */
-static int late_page_keep(struct wp_machine *machine, struct wp_alert_key *alert, const struct wp_alert_signal *signal)
+static int late_page_keep(
+    struct wp_machine *machine, struct wp_alert_key *alert, const struct wp_alert_signal *signal)
 {
     if (signal->page.lane != WP__LANE__STAT || !signal->condition || signal->condition != alert->condition ||
         !alert->page.address[0] || alert->open_stat.address[0]) {
@@ -524,7 +534,7 @@ static int late_page_keep(struct wp_machine *machine, struct wp_alert_key *alert
     return wp_alert_key_save(machine, alert);
 }
 
-/* At the sender's shard. */
+/* At the sender's shard, decides whether a reported page is the key's newest, and which page ends. */
 static int page_register(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, true);
@@ -550,7 +560,7 @@ static int page_register(struct wp_machine *machine, const struct wp_alert_signa
         return to_home(machine, &end, end_handle);
     }
     bool is_older = has_page && stated_s && stated_s < was.page_time_s;
-    /* If a later page is announced, the time may be that one's, and it replaces this page anyway. */
+    /* The key's time may come from a later, announced page, which will replace this page anyway. */
     if (wp_alert_key_is_late(&was, stated_s) && (is_older || signal->order >= was.announced_order)) {
         WP_ASSERT(was.number);
         return late_page_keep(machine, alert, signal);
@@ -581,12 +591,12 @@ static int page_register(struct wp_machine *machine, const struct wp_alert_signa
     end.page = was.page;
     end.order = was.page_order;
     end.stays = stays;
-end.later_lacks_text = signal->lacks_text;
-end.lacks_text = false;
+    end.later_lacks_text = signal->lacks_text;
+    end.lacks_text = false;
     return to_home(machine, &end, end_handle);
 }
 
-/* At the page's home, from every shard that has accepted a copy. */
+/* At the home, reports the page to the sender's shard once, however many shards have accepted a copy. */
 static int page_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
@@ -604,7 +614,7 @@ static int page_handle(struct wp_machine *machine, const struct wp_alert_signal 
         return attempts_follow(machine, earlier);
     }
     if (earlier->page.head.alert_order) {
-        report.order = earlier->page.head.alert_order; /* A repeat is no later than its first attempt. */
+        report.order = earlier->page.head.alert_order; /* A repeat keeps the first attempt's order. */
     }
     return to_sender(machine, &report, page_register);
 }
@@ -666,19 +676,19 @@ int wp_alert_signal_handle(struct wp_machine *machine, const Wp__TraceSignal *me
         [SIGNAL(READERS)] = readers_handle,
         [SIGNAL(ADD_READERS)] = add_readers_handle};
     struct wp_alert_signal signal;
-if (machine->level < 3 || !wp_alert_signal_decode(message, &signal) || (size_t)signal.kind >= sizeof handlers / sizeof handlers[0]) {
+    if (machine->level < 3 || !wp_alert_signal_decode(message, &signal) ||
+        (size_t)signal.kind >= sizeof handlers / sizeof handlers[0]) {
         return WP_OK;
     }
     if (signal.kind == SIGNAL(PAGE) && home_of(machine, &signal) != machine->shard) {
         /* A home that made two corrections in one step cannot move a stamp from between them. */
         signal.order = MIN(signal.order, wp_retime_order(machine, signal.order));
-        return page_register(machine, &signal); /* It comes from the home. */
+        return page_register(machine, &signal); /* The signal comes from the home. */
     }
     return handlers[signal.kind](machine, &signal);
 }
 
-/* A gateway announces each page while it submits it, so that a cancel right behind it is not called unknown.
- */
+/* A gateway announces each page while submitting, so that a cancel right behind the page finds the key. */
 static int announcement_handle(
     struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *ask)
 {
@@ -706,7 +716,7 @@ static int cancel_handle(struct wp_machine *machine, struct wp_alert_key *alert,
         !late && was.page.address[0] && wp_alert_key_cancel_follows(machine, alert, cancel, was.page_order);
     bool awaited = !late && was.announced_order && !wp_alert_key_supersedes(alert, was.announced_order) &&
                    wp_alert_key_cancel_follows(machine, alert, cancel, was.announced_order);
-    /* A page that was published after the cancel may have overtaken it. */
+    /* A page that was published after the cancel may have arrived first. */
     bool ends_stat =
         was.open_stat.address[0] &&
         (ends || (!late && !cancel->resent && wp_alert_precedes(was.open_stat_order, cancel->order)));
@@ -773,11 +783,11 @@ static int apply_alert(struct wp_machine *machine, const void *message, struct w
         return announcement_handle(machine, alert, &retimed);
     }
     const struct wp_alert_cancel *cancel = wp_alert_key_cancel_find(alert, ask->cancel.data);
-if (!cancel) { /* A repeated cancel only gets the first answer again. */
-WP_TRY(cancel_handle(machine, alert, &retimed));
-cancel = &alert->cancels[0];
-}
-if (!cancel->found) {
+    if (!cancel) { /* A repeated cancel only gets the first answer again. */
+        WP_TRY(cancel_handle(machine, alert, &retimed));
+        cancel = &alert->cancels[0];
+    }
+    if (!cancel->found) {
         result->error = WP_E_UNKNOWN_RECIPIENT;
     }
     return WP_OK;

@@ -1,11 +1,14 @@
-/* The table of alert keys and its record.
+/* A cancel can be delayed or repeated, and must not end a newer page of the same key. For example, the alarm
+ * of bed 4 ends at 03:00 and begins again at 03:01, and then the monitor reconnects and repeats the cancel of
+ * 03:00. The second page must keep ringing. This file stores what is known of each key, and decides what came
+ * first (alert_key.md).
  *
- * 1. A cancel ends only a page that it provably follows: by the times that the sender states, by the order of
- *    one connection, or because this shard knew of the page before the cancel reached a gateway. An earlier
+ * 1. A cancel ends a page only if the cancel is provably later: by the times that the sender states, by the
+ *    gateways' stamps, or because this shard knew of the page before the cancel reached a gateway. An earlier
  *    stated time overrules the other two.
- * 2. A full table drops the key that changed least recently, and its page goes on. Keys without a page go
- *    first, except recent ones, which are needed to recognise a late page or a repeated cancel.
- * 3. Below feature level 4, the members that need it stay zero. */
+ * 2. A full table drops the key that changed least recently, whose page stays open. Keys without a page go
+ *    first, except recent keys, which are needed to recognise a late page or a repeated cancel.
+ * 3. The members that feature level 4 added stay zero below that level. */
 #include "router/state/paging/alert_key.h"
 
 #include <stdio.h>
@@ -134,12 +137,12 @@ static Wp__TraceHead *page_encode(const struct wp_alert_page *page, const char *
 
 static void cancels_encode(const struct wp_alert_key *alert, uint8_t ret_stored[][WP_UUID_SIZE])
 {
-for (size_t i = 0; i < WP_ALERT_CANCELS_MAX; i++) {
-memcpy(ret_stored[i], alert->cancels[i].id, WP_UUID_SIZE);
-if (i > 0) {
-ret_stored[i][FOUND_AT] = alert->cancels[i].found;
-}
-}
+    for (size_t i = 0; i < WP_ALERT_CANCELS_MAX; i++) {
+        memcpy(ret_stored[i], alert->cancels[i].id, WP_UUID_SIZE);
+        if (i > 0) {
+            ret_stored[i][FOUND_AT] = alert->cancels[i].found;
+        }
+    }
 }
 
 int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert)
@@ -159,8 +162,8 @@ int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert)
     record.announced_order = alert->announced_order;
     record.cancel_order = alert->cancel_order;
     uint8_t cancels[WP_ALERT_CANCELS_MAX][WP_UUID_SIZE];
-cancels_encode(alert, cancels);
-record.cancel = wp_lend_bytes(cancels, (size_t)alert->cancel_count * WP_UUID_SIZE);
+    cancels_encode(alert, cancels);
+    record.cancel = wp_lend_bytes(cancels, (size_t)alert->cancel_count * WP_UUID_SIZE);
     record.cancel_found = alert->cancels[0].found;
     record.began_s = alert->began_s;
     record.seen_s = alert->seen_s;
@@ -182,20 +185,20 @@ record.cancel = wp_lend_bytes(cancels, (size_t)alert->cancel_count * WP_UUID_SIZ
 
 void wp_alert_key_cancel_add(struct wp_alert_key *alert, const uint8_t *id, bool found)
 {
-memmove(alert->cancels + 1, alert->cancels, sizeof alert->cancels - sizeof alert->cancels[0]);
-memcpy(alert->cancels[0].id, id, WP_UUID_SIZE);
-alert->cancels[0].found = found;
-alert->cancel_count += alert->cancel_count < WP_ALERT_CANCELS_MAX;
+    memmove(alert->cancels + 1, alert->cancels, sizeof alert->cancels - sizeof alert->cancels[0]);
+    memcpy(alert->cancels[0].id, id, WP_UUID_SIZE);
+    alert->cancels[0].found = found;
+    alert->cancel_count += alert->cancel_count < WP_ALERT_CANCELS_MAX;
 }
 
 const struct wp_alert_cancel *wp_alert_key_cancel_find(const struct wp_alert_key *alert, const uint8_t *id)
 {
-for (size_t i = 0; i < alert->cancel_count; i++) {
-if (memcmp(alert->cancels[i].id, id, FOUND_AT) == 0) {
-return &alert->cancels[i];
-}
-}
-return NULL;
+    for (size_t i = 0; i < alert->cancel_count; i++) {
+        if (memcmp(alert->cancels[i].id, id, FOUND_AT) == 0) {
+            return &alert->cancels[i];
+        }
+    }
+    return NULL;
 }
 
 bool wp_alert_key_supersedes(const struct wp_alert_key *alert, uint64_t order)
@@ -215,7 +218,7 @@ static uint64_t latest_s(const struct wp_alert_key *alert)
     return MAX(alert->began_s, alert->seen_s);
 }
 
-/* Some devices date everything about an alarm with the time of its start. */
+/* Some devices date every message about an alarm with the alarm's start. */
 bool wp_alert_key_is_late(const struct wp_alert_key *alert, uint64_t time_s)
 {
     return time_s && time_s != alert->began_s && time_s < latest_s(alert) &&
@@ -283,7 +286,7 @@ void wp_alert_key_note(const struct wp_machine *machine, struct wp_alert_key *al
     if (!stated_s || stated_s == alert->began_s || wp_alert_key_is_late(alert, stated_s)) {
         return;
     }
-    if (time_s || stated_s < latest_s(alert)) { /* It is a new condition, or the clock was reset. */
+    if (time_s || stated_s < latest_s(alert)) { /* The condition is new, or the clock was reset. */
         alert->began_s = time_s;
     }
     alert->seen_s = seen_s;
@@ -336,9 +339,9 @@ static int load_alert(struct wp_machine *machine, struct wp_slice key, const voi
     alert->cancel_order = record->cancel_order;
     alert->cancel_count = (uint8_t)(record->cancel.len / WP_UUID_SIZE);
     for (size_t i = 0; i < alert->cancel_count; i++) {
-memcpy(alert->cancels[i].id, record->cancel.data + i * WP_UUID_SIZE, WP_UUID_SIZE);
-alert->cancels[i].found = alert->cancels[i].id[FOUND_AT] != 0;
-}
+        memcpy(alert->cancels[i].id, record->cancel.data + i * WP_UUID_SIZE, WP_UUID_SIZE);
+        alert->cancels[i].found = alert->cancels[i].id[FOUND_AT] != 0;
+    }
     alert->cancels[0].found = record->cancel_found;
     alert->began_s = record->began_s;
     alert->seen_s = record->seen_s;
@@ -365,8 +368,8 @@ static void hash_alerts(const struct wp_machine *machine, XXH3_state_t *state)
             wp_hash_bytes(state, wp_slice(row, sizeof row));
             wp_hash_bytes(state, wp_slice(alert->page.id, WP_UUID_SIZE));
             uint8_t cancels[WP_ALERT_CANCELS_MAX][WP_UUID_SIZE];
-cancels_encode(alert, cancels);
-wp_hash_bytes(state, wp_slice(cancels, sizeof cancels));
+            cancels_encode(alert, cancels);
+            wp_hash_bytes(state, wp_slice(cancels, sizeof cancels));
             const uint64_t more[] = {alert->seen_s, alert->overlaps, alert->page_time_s, alert->heard_ms,
                 alert->stat_order, alert->condition, alert->rank, alert->replaced_ms, alert->open_stat_order,
                 alert->began_order};

@@ -3,7 +3,7 @@
  * has acknowledged a potassium result, but in a REPLACE signal that the result's page stays open.
  *
  * 1. In REPLACE, the field `owners` carries `stays`.
- * 2. In REPLACE, the field `lacks_text` carries `later_lacks_text`. UNANSWERED and INHERIT copy that field. */
+ * 2. In REPLACE, the field `lacks_text` carries `later_lacks_text`. UNANSWERED and INHERIT copy the field. */
 #include "router/state/paging/alert_signal.h"
 
 #include "router/page/codec.h"
@@ -43,13 +43,14 @@ int wp_alert_signal_send(struct wp_machine *machine, uint32_t shard, const struc
 
 bool wp_alert_signal_decode(const Wp__TraceSignal *message, struct wp_alert_signal *ret_signal)
 {
-const Wp__AlertSignal *alert = message->alert;
-struct wp_page_head head;
-if (!wp_page_head_decode(message->head, &head) || alert->key.len != WP_ALERT_SIZE) {
-return false;
-}
-bool is_replace = alert->kind == WP__ALERT_SIGNAL__KIND__REPLACE;
-bool is_about_later = is_replace || alert->kind == WP__ALERT_SIGNAL__KIND__UNANSWERED || alert->kind == WP__ALERT_SIGNAL__KIND__INHERIT;
+    const Wp__AlertSignal *alert = message->alert;
+    struct wp_page_head head;
+    if (!wp_page_head_decode(message->head, &head) || alert->key.len != WP_ALERT_SIZE) {
+        return false;
+    }
+    bool is_replace = alert->kind == WP__ALERT_SIGNAL__KIND__REPLACE;
+    bool is_about_later = is_replace || alert->kind == WP__ALERT_SIGNAL__KIND__UNANSWERED ||
+                          alert->kind == WP__ALERT_SIGNAL__KIND__INHERIT;
     *ret_signal = (struct wp_alert_signal){.kind = alert->kind,
         .sender = head.sender,
         .key = alert->key.data,
@@ -61,7 +62,8 @@ bool is_about_later = is_replace || alert->kind == WP__ALERT_SIGNAL__KIND__UNANS
         .condition = alert->condition,
         .rank = alert->rank,
         .overdue = alert->overdue,
-        .lacks_text = alert->lacks_text && !is_about_later, .later_lacks_text = alert->lacks_text && is_about_later,
+        .lacks_text = alert->lacks_text && !is_about_later,
+        .later_lacks_text = alert->lacks_text && is_about_later,
         .for_people = alert->for_people,
         .capable = alert->capable,
         .urgent = alert->urgent,
@@ -72,5 +74,5 @@ bool is_about_later = is_replace || alert->kind == WP__ALERT_SIGNAL__KIND__UNANS
     if (wp_page_head_decode(alert->later, &head)) {
         ret_signal->later = wp_alert_page_of(&head);
     }
-return true;
+    return true;
 }

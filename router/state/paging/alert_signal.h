@@ -7,19 +7,19 @@
 
 /* All pointers are borrowed. A member without a comment is as in AlertSignal. */
 struct wp_alert_signal {
-Wp__AlertSignal__Kind kind;
-const char *sender;
-const uint8_t *key;
-struct wp_alert_page page, later;
-uint64_t order, since_ms, time_s, seen_s, condition;
-uint32_t rank;
-bool overdue, for_people, capable, urgent;
-bool lacks_text; /* Nobody can read `page`. */
-bool later_lacks_text; /* Nobody can read the page that replaces `page`. */
-bool stays; /* The replaced page passes on readers and owners, but does not end. */
-bool owners; /* The `readers` are owners: they have acknowledged a page of the key. */
-char **readers;
-size_t reader_count;
+    Wp__AlertSignal__Kind kind;
+    const char *sender;
+    const uint8_t *key;
+    struct wp_alert_page page, later;
+    uint64_t order, since_ms, time_s, seen_s, condition;
+    uint32_t rank;
+    bool overdue, for_people, capable, urgent;
+    bool lacks_text;       /* Nobody can read `page`. */
+    bool later_lacks_text; /* Nobody can read the page that replaces `page`. */
+    bool stays;            /* The replaced page passes on readers and owners, but does not end. */
+    bool owners;           /* The `readers` are owners: they have acknowledged a page of the key. */
+    char **readers;
+    size_t reader_count;
 };
 
 /* Queues the signal in the outbox for another shard. Returns WP_OK or WP_E_NOMEM. */

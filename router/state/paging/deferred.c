@@ -1,10 +1,13 @@
-/* Deferred pages (deferred.h).
+/* A trace would double the cost of accepting an integration's routine page, and most such pages never need
+ * one. The copy is therefore only marked in the mailbox row, and the page starts when anything but a delivery
+ * happens. For example, a normal sodium result waits for Omar. If his phone fetches the result, no page ever
+ * starts. If the copy expires, the page starts as of the acceptance, and goes to the fallback.
  *
- * 1. A deferred copy is unacknowledged, and its recipient's devices have not changed since it was queued.
- * 2. What a user's page needs beyond its row is in a RecordDeferred, which exists only on disk. Reading it is
- *    the only disk access of apply. The record goes when the page starts or the copy is delivered.
- * 3. A team's page always starts. A shard follows its first members, and defers only the copies of the rest.
- *    Those start once none of the followed members can take the page any more.
+ * 1. A deferred copy is unacknowledged, and the recipient's devices have not changed since the acceptance.
+ * 2. A RecordDeferred, which exists only on disk, holds what a user's page needs beyond the row. The record
+ *    goes when the page starts or the copy is delivered.
+ * 3. A team's page always starts. A shard follows the first members, and defers only the copies of the rest.
+ *    Those copies start once none of the followed members can take the page any more.
  * 4. A person's routine pages start in the order of their acceptance. */
 #include "router/state/paging/deferred.h"
 
@@ -238,8 +241,7 @@ int wp_deferred_start_queued(struct wp_machine *machine)
     return WP_OK;
 }
 
-/* Queues the start of the mailbox's copies of the team's page with this id or, with NULL, of its own pages.
- */
+/* Queues the start of the mailbox's copies of the team page `id` or, with NULL, of the user's own pages. */
 static int rows_start_later(struct wp_machine *machine, const struct wp_mailbox *mailbox, const uint8_t *id)
 {
     const struct wp_lane *rows = &mailbox->lanes[WP__LANE__ROUTINE];
@@ -266,8 +268,8 @@ int wp_deferred_start_earlier(struct wp_machine *machine, const char *person)
     return wp_deferred_start_queued(machine);
 }
 
-/* Whether the page may have deferred copies, and no member whom it follows can take it. If a copy has
- * expired, the others are about to. */
+/* Whether the page may have deferred copies, and no followed member can take the page. If one copy has
+ * expired, the other copies are about to expire too. */
 static bool needs_other_members(const struct wp_machine *machine, const struct wp_page *page)
 {
     const struct wp_parties *parties = &page->parties;

@@ -1,6 +1,11 @@
-/* A shard's answer to the RPC "previous": what a gateway needs to know of the page that a new one will
- * replace. A missing or outdated answer costs a reader the text, or makes an alarm page again. It never ends
- * a page. */
+/* Before encrypting a correction, a gateway needs to know the state and the readers of the previous page,
+ * which are spread over several shards. Each shard answers the RPC "previous" with one part. For example, the
+ * laboratory's shard names a potassium STAT to Omar. Omar's shard says that the STAT is open and names the
+ * shard of his cover Dee, and that shard names Dee as a reader.
+ *
+ * 1. Answering changes no state, and a sender can ask only about that sender's own pages.
+ * 2. A missing or outdated answer can cost a reader the text or make an alarm page again, but ends no
+ *    page. */
 #include <sys/param.h>
 
 #include "base/error.h"

@@ -37,8 +37,9 @@ struct wp_ring_history wp_ring_history_read(
         history.last = (Wp__RingOutcome)step->ring.outcome;
         if (step->time_ms >= since_ms) {
             history.attempts += outcome->is_attempt;
-            history.has_succeeded = history.has_succeeded ||
-                                    (outcome->is_success && strcmp(step->ring_cause, WP_RING_INCOMPLETE) != 0);
+            history.has_succeeded =
+                history.has_succeeded ||
+                (outcome->is_success && strcmp(step->ring_cause, WP_RING_INCOMPLETE) != 0);
         }
     }
     return history;
