@@ -141,3 +141,19 @@ TEST(a_malformed_signal_puts_only_a_username_into_a_receipt)
     assert_int_equal(effects.items[effects.count - 1].kind, WP_DO_RECEIPT);
     assert_string_equal(effects.items[effects.count - 1].receipt.name, "bob");
 }
+
+/* A kind without a row in the codec would be stored as WP_STEP_REJECTED. */
+TEST(every_kind_of_step_is_loaded_as_itself_and_has_its_own_bit)
+{
+    page_begin("bob", WP__LANE__STAT);
+    for (enum wp_page_step_kind kind = 0; kind < WP_STEP_KINDS; kind++) {
+        /* The value 1 is valid for every member of the union. */
+        struct wp_step step = {kind, .time_ms = 1, .name = "bob", .refusal.error = 1}, loaded;
+        assert_false(wp_page_has(&page, kind));
+        assert_int_equal(wp_page_replay(&page, 1, &names, &step), WP_OK);
+        assert_true(wp_page_has(&page, kind));
+        const Wp__Step stored = wp_step_encode(&step);
+        assert_true(wp_step_decode(&stored, &loaded));
+        assert_int_equal(loaded.kind, kind);
+    }
+}
