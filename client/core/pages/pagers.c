@@ -9,6 +9,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/outcome.h"
+#include "client/core/people/names.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -206,7 +207,7 @@ static json_t *list_json(struct wp_core *core, const struct wp_pagers *pagers)
 {
     json_t *list = json_array();
     for (unsigned i = 0; i < pagers->count; i++) {
-        json_t *pager = wp_stat_peer_json(core, pagers->list[i].user);
+        json_t *pager = wp_peer_json(core, pagers->list[i].user);
         if (pagers->list[i].automated) {
             json_object_set_new(pager, "automated", json_true());
         }

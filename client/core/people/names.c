@@ -156,3 +156,14 @@ const char *wp_display_name(struct wp_core *core, const char *address)
     const char *name = wp_json_string(wp_name_peek(core, address), "name");
     return name && name[0] ? name : address;
 }
+
+json_t *wp_peer_json(struct wp_core *core, const char *address)
+{
+    struct wp_address peer = wp_address_parse(address);
+    char chat[WP_ADDRESS_SIZE];
+    wp_address_format_chat(peer.kind, peer.name, chat);
+    json_t *out = json_pack("{s:s}", "chat", chat);
+    wp_name_add(core, out, "name", address);
+    wp_name_add_phone(core, out, address);
+    return out;
+}

@@ -16,6 +16,8 @@ void wp_name_add(struct wp_core *core, json_t *object, const char *member, const
 void wp_name_add_phone(struct wp_core *core, json_t *object, const char *address);
 /* Likewise sets every field of the profile. */
 void wp_name_add_profile(struct wp_core *core, json_t *object, const char *user);
+/* Likewise returns a new {"chat", "name", "phone"}. */
+json_t *wp_peer_json(struct wp_core *core, const char *address);
 /* Likewise returns the display name, borrowed, or else the address. */
 const char *wp_display_name(struct wp_core *core, const char *address);
 /* Returns the cached {"name", "title", "department", "deactivated"}, borrowed, or NULL. Does not make the

@@ -482,7 +482,7 @@ static json_t *recipient_json(struct wp_core *core, const char *address)
         return json_pack("{s:s, s:o*}", "chat", address, "group",
             wp_groups_json(core, wp_address_parse(address).name, false));
     }
-    json_t *out = wp_stat_peer_json(core, address);
+    json_t *out = wp_peer_json(core, address);
     wp_name_add_profile(core, out, address);
     return out;
 }

@@ -8,9 +8,9 @@
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/directory/directory.h"
+#include "client/core/people/names.h"
 #include "client/core/sending/held_parts.h"
 #include "client/core/status/role_status.h"
-#include "client/core/status/stat_status.h"
 #include "proto/search.h"
 
 static const char *refusal_text(int error)
@@ -222,7 +222,7 @@ int wp_steps_request(struct wp_core *core, struct wp_request *request)
         repeated = repeated || strcmp(step, plan->last_resort) == 0;
         if (wp_address_well_formed(step) && strcmp(step, core->identity.user) != 0 &&
             strcmp(step, address) != 0) {
-            json_array_append_new(steps, wp_stat_peer_json(core, step));
+            json_array_append_new(steps, wp_peer_json(core, step));
         }
     }
     return json_object_set_new(request->out, "steps", steps) ? WP_E_NOMEM : WP_OK;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "client/core/people/names.h"
 #include "client/core/status/stat_status.h"
 #include "proto/address.h"
 #include "proto/ring.h"
@@ -164,7 +165,7 @@ void wp_ring_json_add(struct wp_core *core, const Wp__HomeMessage *message, json
         if (has_declined(stat, ring->address)) {
             continue;
         }
-        json_t *entry = wp_stat_peer_json(core, ring->address);
+        json_t *entry = wp_peer_json(core, ring->address);
         if (is_calling(ring) && !is_expired(ring, core->now_ms)) {
             outcome_add(entry, WP_RING(RING_STARTED));
         } else if (ring->call) {

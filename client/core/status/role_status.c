@@ -1,7 +1,6 @@
 #include "client/core/status/role_status.h"
 
 #include "client/core/people/names.h"
-#include "client/core/status/stat_status.h"
 
 json_t *wp_person_json(struct wp_core *core, const char *user)
 {
@@ -12,7 +11,7 @@ json_t *wp_person_json(struct wp_core *core, const char *user)
 
 static json_t *peer_json(struct wp_core *core, const char *address)
 {
-    return address[0] ? wp_stat_peer_json(core, address) : NULL;
+    return address[0] ? wp_peer_json(core, address) : NULL;
 }
 
 static json_t *time_json(uint64_t time_ms)
@@ -38,10 +37,10 @@ json_t *wp_service_json(struct wp_core *core, const Wp__HomeService *service)
 void wp_role_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)
 {
     if (message->addressed[0]) {
-        json_object_set_new(out, "addressed", wp_stat_peer_json(core, message->addressed));
+        json_object_set_new(out, "addressed", wp_peer_json(core, message->addressed));
     }
     if (message->reply) {
-        json_object_set_new(out, "as_role", wp_stat_peer_json(core, message->reply->role));
+        json_object_set_new(out, "as_role", wp_peer_json(core, message->reply->role));
     }
     if (message->reply ? message->reply->as_cover : message->stat && message->stat->covering) {
         json_object_set_new(out, "as_cover", json_true());

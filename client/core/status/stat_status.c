@@ -200,22 +200,11 @@ static json_t *answer_json(struct wp_core *core, const Wp__HomeStat *stat)
     return out;
 }
 
-json_t *wp_stat_peer_json(struct wp_core *core, const char *address)
-{
-    struct wp_address peer = wp_address_parse(address);
-    char chat[WP_ADDRESS_SIZE];
-    wp_address_format_chat(peer.kind, peer.name, chat);
-    json_t *out = json_pack("{s:s}", "chat", chat);
-    wp_name_add(core, out, "name", address);
-    wp_name_add_phone(core, out, address);
-    return out;
-}
-
 static json_t *told_json(struct wp_core *core, const Wp__HomeStat *stat)
 {
     json_t *told = json_array();
     for (size_t i = 0; i < stat->n_covers; i++) {
-        json_array_append_new(told, wp_stat_peer_json(core, stat->covers[i]));
+        json_array_append_new(told, wp_peer_json(core, stat->covers[i]));
     }
     return told;
 }
@@ -291,8 +280,8 @@ void wp_stat_json_add(
     }
     if (stat->cover_sender[0]) {
         json_object_set_new(out, "cover",
-            json_pack("{s:o, s:o, s:I, s:o*}", "sender", wp_stat_peer_json(core, stat->cover_sender), "to",
-                wp_stat_peer_json(core, stat->cover_to), "time", (json_int_t)stat->cover_time_ms, "followed",
+            json_pack("{s:o, s:o, s:I, s:o*}", "sender", wp_peer_json(core, stat->cover_sender), "to",
+                wp_peer_json(core, stat->cover_to), "time", (json_int_t)stat->cover_time_ms, "followed",
                 stat->followed ? json_true() : NULL));
     }
 }

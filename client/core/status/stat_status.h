@@ -46,8 +46,6 @@ bool wp_stat_awaits_reader(const Wp__HomeMessage *message, uint64_t now_ms);
 bool wp_stat_reached_somebody(const struct wp_row *row, const Wp__HomeMessage *message);
 /* Whether this user's urgent message has failed or was reported as delayed, and has reached nobody since. */
 bool wp_stat_is_delayed(const struct wp_row *row, const Wp__HomeMessage *message);
-/* {"chat", "name"} for a user's or a team's address. */
-json_t *wp_stat_peer_json(struct wp_core *core, const char *address);
 /* Adds the members about acknowledgement to a message's JSON. */
 void wp_stat_json_add(
     struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, json_t *out);

@@ -392,14 +392,14 @@ static json_t *callee_json(struct wp_core *core, const Wp__HomeMessage *page, co
     const Wp__HomeStat *stat = stat_of(page);
     if (!page->mine) {
         const char *sender = page->service ? page->service->sender : stat->cover_sender;
-        return wp_stat_peer_json(core, sender[0] ? sender : page->from);
+        return wp_peer_json(core, sender[0] ? sender : page->from);
     }
-    json_t *callee = wp_stat_peer_json(core, responsible ? responsible : wp_address_of_chat(page->chat));
+    json_t *callee = wp_peer_json(core, responsible ? responsible : wp_address_of_chat(page->chat));
     if (!responsible && page->error == WP_E_UNKNOWN_RECIPIENT) {
         json_object_del(callee, "phone");
     }
     for (size_t i = stat->n_covers; !responsible && !json_object_get(callee, "phone") && i-- > 0;) {
-        json_t *cover = wp_stat_peer_json(core, stat->covers[i]);
+        json_t *cover = wp_peer_json(core, stat->covers[i]);
         if (json_object_get(cover, "phone")) {
             json_object_clear(callee);
             json_object_update(callee, cover);
