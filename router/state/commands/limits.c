@@ -16,20 +16,18 @@ static void limits_take(struct wp_machine *machine, const Wp__CommandLimits *com
     WP_POLICY_SHARD_FIELDS(COPY, COPY_TEXT)
 }
 
+static bool number_valid(uint64_t value)
+{
+    return value <= WP_POLICY_VALUE_MAX;
+}
+
 static bool limits_valid(const Wp__CommandLimits *command)
 {
-#define VALUE(field) command->field,
-    const uint64_t values[] = {WP_POLICY_SHARD_FIELDS(VALUE, WP_POLICY_SKIP)};
-    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
-        if (values[i] > WP_POLICY_VALUE_MAX) {
-            return false;
-        }
-    }
-#define OR_MALFORMED(field) || (command->field[0] && !wp_address_well_formed(command->field))
-    if (false WP_POLICY_SHARD_FIELDS(WP_POLICY_SKIP, OR_MALFORMED)) {
-        return false;
-    }
-    return command->seen_ids_max >= 1 && command->seen_ids_max <= WP_SEEN_IDS_MAX;
+    bool valid = true;
+#define CHECK(field) valid &= number_valid(command->field);
+#define CHECK_TEXT(field) valid &= !command->field[0] || wp_address_well_formed(command->field);
+    WP_POLICY_SHARD_FIELDS(CHECK, CHECK_TEXT)
+    return valid && command->seen_ids_max >= 1 && command->seen_ids_max <= WP_SEEN_IDS_MAX;
 }
 
 static int apply_limits(struct wp_machine *machine, const void *message, struct wp_result *result)
@@ -39,8 +37,10 @@ static int apply_limits(struct wp_machine *machine, const void *message, struct 
         result->error = WP_E_UNAVAILABLE; /* of a leader that has an older roster than the one before it */
         return WP_OK;
     }
-#define OR_UNKNOWN(field) || !wp_machine_address_known(machine, command->field)
-    if (!limits_valid(command) WP_POLICY_SHARD_FIELDS(WP_POLICY_SKIP, OR_UNKNOWN)) {
+    bool valid = limits_valid(command);
+#define CHECK_KNOWN(field) valid = valid && wp_machine_address_known(machine, command->field);
+    WP_POLICY_SHARD_FIELDS(WP_POLICY_SKIP, CHECK_KNOWN)
+    if (!valid) {
         result->error = WP_E_INVALID;
         return WP_OK;
     }
@@ -87,7 +87,9 @@ bool wp_machine_limits_due(
     if (machine->limits_known && version <= machine->limits_version) {
         return false;
     }
-#define OR_DIFFERS(field) || own->field != limits->field
-#define OR_TEXT_DIFFERS(field) || strcmp(own->field, limits->field) != 0
-    return !machine->limits_known WP_POLICY_SHARD_FIELDS(OR_DIFFERS, OR_TEXT_DIFFERS);
+    bool differs = !machine->limits_known;
+#define COMPARE(field) differs |= own->field != limits->field;
+#define COMPARE_TEXT(field) differs |= strcmp(own->field, limits->field) != 0;
+    WP_POLICY_SHARD_FIELDS(COMPARE, COMPARE_TEXT)
+    return differs;
 }
