@@ -7,8 +7,12 @@
  *
  * tests/sim/released_digests compiles this file against the release, so it may use only interfaces that the
  * release has. It digests members one by one, so that a new member changes nothing. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
 #include <stdint.h>
 
+#include <cmocka.h>
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
@@ -21,7 +25,6 @@
 #include "router/reactor/policy.h"
 #include "router/state/machine.h"
 #include "tests/support/sim_store/sim.h"
-#include "tests/support/test.h"
 
 #define ARENA_BYTES_MAX (1U << 20)
 #define ENTRY_BYTES_MAX (2U << 20)
@@ -270,8 +273,9 @@ static bool log_matches(const char *path)
     return matches;
 }
 
-TEST(test_each_entry_applies_as_in_the_release)
+static void test_each_entry_applies_as_in_the_release(void **state)
 {
+    (void)state;
     glob_t logs;
     bool matches = true;
     assert_int_equal(glob("replay/*.log", 0, NULL, &logs), 0);
@@ -299,5 +303,8 @@ int main(int argc, char **argv)
     if (argc == 2) {
         return digests_print(argv[1]);
     }
-    return tests_run();
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_each_entry_applies_as_in_the_release),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }
