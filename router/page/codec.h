@@ -15,8 +15,8 @@ Wp__Step wp_step_encode(const struct wp_step *step);
 bool wp_step_decode(const Wp__Step *stored, struct wp_step *ret_step);
 /* Returns the step's refusal, or WP_OK for a kind without a refusal. */
 int wp_step_error(const struct wp_step *step);
-/* Returns a digest of the page's kinds of step for the state hash, which must agree between releases. Each
- * kind sets one bit: the stored number modulo 64. */
+/* Returns a digest of the page's kinds of step for the state hash. Each kind sets one bit:
+ * the stored number modulo 64. */
 uint64_t wp_page_stored_kinds(const struct wp_page *page);
 
 /* The message points to the other members, so the structure must not be moved. */

@@ -1,6 +1,6 @@
 /* Answers, deadlines and recalls can arrive in any order, and this table says which of them still change a
  * page. For example, Omar's cover acknowledges an overdue STAT, which becomes COVERED. Omar's own answer then
- * makes the STAT ACKNOWLEDGED, but a second cover's answer changes nothing.
+ * makes the STAT ACKNOWLEDGED, but a second cover's answer leaves the state as before.
  *
  * 1. A state has at most one row for each trigger. A trigger without a row leaves the state as before.
  * 2. RECALLED is final. The only ended page that opens again is a ROUTED page that has to reach an owner. */

@@ -6,7 +6,7 @@
  * pages communicate only through the sender's shard (router/state/paging/alert.c).
  *
  * 1. An open STAT ends as replaced only after a later STAT has taken over, along with any alarm. Any other
- *    page ends at once, except that an open page outlasts a replacement without text.
+ *    page ends at once, unless the event says `stays`, or the page is open and the replacement has no text.
  * 2. Every shard of a superseded page passes on the readers, including readers who come later (page.c).
  * 3. A reader gets the later page as a cover does, and may answer, but the page does not wait for a reader.
  * 4. A delivery settles the later STAT only if such a delivery would have settled the earlier STAT.

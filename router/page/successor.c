@@ -4,8 +4,8 @@
  * sender's further choices, the fallback, and the last resort.
  *
  * 1. A role's steps are followed as planned. Any other address is skipped if already tried.
- * 2. A STAT that reached somebody, or whose deadline passed, skips the choices and the fallback, which would
- *    only delay the last resort.
+ * 2. A STAT tries the choices and the fallback only if nobody has been reached, and nobody in the last round
+ *    could answer. Otherwise they would only delay the last resort.
  * 3. The fallback stands in for a last resort that is missing, or where nobody can answer.
  * 4. A load test (proto/load_test.h) wakes no real person. */
 #include "router/page/successor.h"
