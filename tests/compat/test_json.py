@@ -679,7 +679,7 @@ def test_wardpost_and_its_agent_answer_with_every_released_member(release, make_
     # `chat` draws a screen, and `agent` prints only the line "ready", which Home.start expects.
     covered = {label.removesuffix(" --as") for label in old_commands.labels()} | {"chat", "agent"}
     assert set(released_help.verbs(release, "wardpost")) - covered == set()
-    tables = release.source("agent/requests.c", "agent/service.c", "client/core/requests.c",
+    tables = release.source("agent/requests.c", "agent/service.c", "client/core/**/requests.c",
                             "client/device/service.c")
     offered = set(re.findall(r'\{"([a-z]+)", (?:do|wp)_\w+[,}]', tables))
     # An agent starts only in an enrolled home, so it always refuses `enrol`.
