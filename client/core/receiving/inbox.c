@@ -268,7 +268,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     /* The cluster checks only the senders of what is addressed to the group itself. */
     message.non_member =
         team && (letter->non_member || (!in->team[0] && wp_groups_lacks(core, message.chat, in->sender)));
-    if (is_strong && in->team[0] && letter->non_member) {
+    if (team && letter->non_member) {
         wp_pagers_forget_member(core, message.chat, in->sender);
     }
     if (in->released) {                                        /* Its predecessor was for the addressee. */

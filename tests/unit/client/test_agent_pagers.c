@@ -74,15 +74,35 @@ TEST(a_message_leaves_the_team_only_on_request)
     assert_false(rig_missed(noor) || rig_missed(otto));
 }
 
-TEST(a_former_member_who_pages_the_team_gets_the_reply)
+/* Mira's device still lists Noor afterwards. */
+static void noor_leaves(void)
 {
     rig_add(rig, "otto", "phone");
     rig->outsider = NULL;
     say(mira, "handover");
     rig->outsider = "noor";
     rig->now_ms += WP_PAGE_RECENT_MS;
+}
+
+TEST(a_former_member_who_pages_the_team_gets_the_reply)
+{
+    noor_leaves();
     say(noor, "bed 9");
     json_is(row_member(mira, "pagers"), "[{\"chat\":\"@noor\"}]");
+    reply("on my way");
+    assert_string_equal(rig_chat(noor, TEAM), "new handover|delivered bed 9|new on my way");
+}
+
+TEST(a_former_member_whose_page_was_resent_gets_the_reply)
+{
+    noor_leaves();
+    rig_down(mira);
+    size_t copy = mira->box_size, page = rig->accepted_count;
+    say(noor, "bed 9");
+    mira->box[copy].done = true;
+    rig_up(mira);
+    rig_receipt(rig, "noor", rig->accepted[page].id, "refused", "mira", "stale-devices");
+    rig_run(rig);
     reply("on my way");
     assert_string_equal(rig_chat(noor, TEAM), "new handover|delivered bed 9|new on my way");
 }
