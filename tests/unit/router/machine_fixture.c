@@ -422,13 +422,9 @@ void fixture_limits(struct fixture *f, uint64_t version, const struct wp_machine
 {
     Wp__CommandLimits command = WP__COMMAND_LIMITS__INIT;
     command.version = version;
-    command.mailbox_messages_max = limits->mailbox_messages_max;
-    command.mailbox_bytes_max = limits->mailbox_bytes_max;
-    command.body_bytes_max = limits->body_bytes_max;
-    command.ttl_default_ms = limits->ttl_default_ms;
-    command.ttl_max_ms = limits->ttl_max_ms;
-    command.seen_ids_max = limits->seen_ids_max;
-    command.stat_per_minute_max = limits->stat_per_minute_max;
+#define COPY(field) command.field = limits->field;
+#define COPY_TEXT(field) command.field = wp_lend_text(limits->field);
+    WP_POLICY_SHARD_FIELDS(COPY, COPY_TEXT)
     append(f, WP_COMMAND_LIMITS, &command.base);
 }
 
