@@ -134,7 +134,7 @@ def breaches(root):
                 place = f"{relative}:{number}"
                 if ".." in name.split("/"):
                     yield f"{place}: include \"{name}\" from the repository root, not through .."
-                if match.group(1) == '"' and room_of(name) not in allowed:
+                if (match.group(1) == '"' or room_of(name)) and room_of(name) not in allowed:
                     yield f"{place}: {room}/ may not include \"{name}\" (allowed: {', '.join(sorted(allowed))})"
                 for folder, header in SINGLE_HEADERS.items():
                     if name.startswith(folder) and name != header and not relative.startswith(folder):
