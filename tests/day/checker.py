@@ -99,7 +99,7 @@ def text_faults(case: Case, roster: Roster) -> Iterator[str]:
 
 
 def delay_faults(case: Case, roster: Roster) -> Iterator[str]:
-    """An urgent message that no phone took in time was reported to its sender, and a system's was rerouted."""
+    """An urgent message that no phone took in time was reported to its sender, and a system's rerouted."""
     message = case.message
     off = roster.certainly("switched off", message.written, message.answered + URGENT_DEADLINE_S + SLACK_S)
     if message.lane != "urgent" or not message.accepted or message.taken_back or message.to not in off:
