@@ -49,6 +49,7 @@ def test_two_patients_in_both_directions(release, make_cluster, make_home):
     noor.send("old", "pulse 38", lane="stat")
     act(old, "acknowledge", "pulse 38")
     guess(old, "noor", "coming")
+    find(noor, "coming")  # A reply that crosses the second page would be ambiguous.
     noor.send("old", "pulse 150", lane="stat")
     act(old, "acknowledge", "pulse 150")
     guess(old, "noor", "give atropine")
