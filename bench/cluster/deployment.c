@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/try.h"
 #include "ctl/pki/authority.h"
 #include "ctl/pki/way.h"
 
@@ -99,9 +100,11 @@ int wp_deployment_open(struct wp_deployment *deployment, const char *socket, con
         .authority_dir = authority_dir,
         .keys_dir = deployment->manifest.dir,
         .gateways = &deployment->gateways};
-    int error = authority_read(deployment, authority_dir);
-    error = error ? error : wp_deployment_call(deployment, NULL, &status, "GET", "/v1/cluster");
-    error = error ? error : status_parse(deployment, status);
+    WP_TRY(authority_read(deployment, authority_dir));
+    int error = wp_deployment_call(deployment, NULL, &status, "GET", "/v1/cluster");
+    if (!error) {
+        error = status_parse(deployment, status);
+    }
     json_decref(status);
     return error;
 }

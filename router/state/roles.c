@@ -442,8 +442,8 @@ int wp_holding_store(struct wp_machine *machine, const Wp__RecordHolding *holdin
         holding_forget(machine, holding->role);
         return WP_OK;
     }
-    int error = wp_machine_put_packed(machine, &key, &holding->base);
-    return error ? error : holding_cache(machine, holding);
+    WP_TRY(wp_machine_put_packed(machine, &key, &holding->base));
+    return holding_cache(machine, holding);
 }
 
 static bool key_names(struct wp_slice key, const char *role)
