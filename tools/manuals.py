@@ -23,7 +23,8 @@ COMMON = {"--home", "--output", "--help", "--version", "--dir", "--json"}
 
 
 def help_of(program, *words):
-    done = subprocess.run([program, *words, "--help"], capture_output=True, text=True, check=True, timeout=60)
+    # There is no time limit, because a build at idle priority (tools/test) can wait minutes for a CPU.
+    done = subprocess.run([program, *words, "--help"], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True)
     return done.stdout.splitlines()
 
 
