@@ -57,7 +57,10 @@
     X(GROUP_IDLE_DAYS, group_idle_days, 3, NUMBER(30, 1, 3650), ROUTERS,                                     \
         "days without a message or change after which a group is removed")                                   \
     X(URGENT_DEADLINE_S, urgent_deadline_s, 4, NUMBER(600, 0, 86400), SHARDS(urgent_deadline_s),             \
-        "seconds after which an urgent message that no device has taken is reported; 0: never")              \
+        "seconds after which an urgent page that nobody has opened is reported; 0: never")              \
+    X(REROUTE_UNOPENED, reroute_unopened, 5, CHOICE("corrections all"), SHARDS(reroute_unopened),            \
+        "which of a system's urgent pages go to the fallback when a device has them but nobody has opened "  \
+        "them in time")                                                                                      \
     X(STAT_RING_HOURS, stat_ring_hours, 4, NUMBER(12, 1, 2160), SHARDS(stat_ring_hours),                     \
         "hours after which an unanswered STAT no longer rings telephones, or for new members and holders")   \
     X(RING_AFTER_S, ring_after_s, 4, NUMBER(30, 0, 3600), SHARDS(ring_after_s),                              \

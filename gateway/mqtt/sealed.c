@@ -47,6 +47,7 @@ int wp_sealed_take(struct wp_slice payload, uint32_t body_bytes_max, struct wp_a
     envelope->header->after = sealed->after;
     envelope->header->until = sealed->until;
     envelope->header->quiet = sealed->quiet;
+    envelope->header->purpose = sealed->purpose;
     if (wp_address_valid(sealed->about_role)) {
         envelope->header->about_role = sealed->about_role;
     }

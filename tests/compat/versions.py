@@ -45,7 +45,7 @@ V0_3 = Version("0.3.0", ROOT / "build/released-0.3.0", 3)
 V0_4 = Version("0.4.0", ROOT / "build/released-0.4.0", 4)
 RELEASES = [V0_1, V0_2, V0_3, V0_4]
 LATEST = RELEASES[-1]
-CURRENT = Version("current", BUILD, 4)
+CURRENT = Version("current", BUILD, 5)
 SERVERS = {"router": V0_1, "gateway": V0_1, "bridge": V0_3}  # with the first release that has each
 
 
