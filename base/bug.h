@@ -130,6 +130,11 @@
     X(OFF_DUTY_WOKEN, 248, "off duty, every routine message wakes the phone")                                \
     X(STORED_COUNTS_AS_SHOWN, 200, "a text that is stored on a device counts as shown")                      \
     X(RAISED_STAT_UNTIMED, 215, "a resend waits for the deadline of a STAT that a recovery has lost")        \
+    /* A page's people and messages. */                                                                      \
+    X(STORING_ENDS_PAGE, 256, "an urgent page ends when a device has stored it")                             \
+    X(FORWARD_NEVER_RETURNS, 257, "nobody is told of a forward that is not taken")                           \
+    X(LINK_MISSES_LATECOMER, 258, "somebody who gets a page later does not get its messages")                \
+    X(LINK_LEAVES_LIST, 259, "a page's messages go to somebody who is no longer on its list")                \
     /* Time. */                                                                                              \
     X(DEADLINE_FOLLOWS_WALL_CLOCK, 210, "leader time stands still until the wall clock has caught up")       \
     X(CORRECTION_DELAYS_DEADLINE, 211, "setting the time back restarts the round of an open page")           \

@@ -147,7 +147,8 @@ enum wp_frame_type {
     X(RING_TEST, 66, command_ring_test) \
     X(RING_CLAIM, 67, command_ring_claim) \
     X(RING_RESULT, 68, command_ring_result) \
-    X(UNOPENED, 69, command_unopened)
+    X(UNOPENED, 69, command_unopened) \
+    X(LINK, 70, command_link)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

@@ -113,7 +113,7 @@ static uint64_t hash_of(enum wp_plan_query query, const char *subject)
 static struct node *node_find(const struct wp_plans *plans, enum wp_plan_query query, const char *subject)
 {
     for (struct wp_map_node *at = wp_map_find(&plans->map, hash_of(query, subject)); at;
-        at = wp_map_find_next(at)) {
+         at = wp_map_find_next(at)) {
         struct node *node = WP_MAP_OBJECT(at, struct node, link);
         if (node->query == query && strcmp(node->subject, subject) == 0) {
             return node;
@@ -314,6 +314,19 @@ static void addressee_add(struct wp_plans *plans, struct wp_plan_walk *walk)
     }
 }
 
+/* They come last, because they get the message only if the role passes to them. */
+static void eligible_add(struct wp_plans *plans, struct wp_plan_walk *walk)
+{
+    if (!is_role(walk->address)) {
+        return;
+    }
+    const struct node *root = node_find(plans, WP_PLAN_ADDRESSEE, walk->address);
+    if (root && root->plan) {
+        const Wp__Plan eligible = {.n_people = root->plan->n_eligible, .people = root->plan->eligible};
+        people_add(plans, walk, &eligible, cover_keys_age);
+    }
+}
+
 /* Adds the sender's further choices, the fallback and the last resort. Their covers do not count. */
 static void reroute_add(struct wp_plans *plans, struct wp_plan_walk *walk)
 {
@@ -348,6 +361,7 @@ bool wp_plans_walk(struct wp_plans *plans, struct wp_plan_walk *walk)
     }
     const Wp__Plan readers = {.n_people = walk->reader_count, .people = walk->readers};
     people_add(plans, walk, &readers, recipient_keys_age);
+    eligible_add(plans, walk);
     uint32_t span_ms = WP_PLAN_ROUNDS * wait_of(walk);
     if (walk->due_ms == 0 || walk->now_ms - walk->began_ms >= span_ms) {
         return true;

@@ -130,3 +130,8 @@ foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED RECALL_STAYS_AT_HO
     STORED_COUNTS_AS_SHOWN REPLACEMENT_SKIPS_READERS OWNER_NOT_AWAITED FALLBACK_SKIPPED)
   wp_bug_test(test_page_explore_bug_${bug} ${bug} COMMAND wardpost-explore_bugs 2)
 endforeach()
+
+wp_with_bugs(test_machine_people wp_machine)
+foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST)
+  wp_bug_test(test_machine_people_bug_${bug} ${bug} COMMAND test_machine_people_bugs)
+endforeach()

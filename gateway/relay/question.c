@@ -47,6 +47,34 @@ static const char *recall_subject(const ProtobufCMessage *question)
     return wp_address_parse(((const Wp__RecallAsk *)question)->address).name;
 }
 
+/* Without the page's address, the asker's own shard is asked. */
+static const char *home_subject(const char *address)
+{
+    if (!address[0]) {
+        return NULL;
+    }
+    return wp_address_parse(address).name;
+}
+
+static const char *forward_subject(const ProtobufCMessage *question)
+{
+    return home_subject(((const Wp__ForwardAsk *)question)->address);
+}
+
+static const char *page_subject(const ProtobufCMessage *question)
+{
+    return home_subject(((const Wp__PageAsk *)question)->address);
+}
+
+static const char *link_subject(const ProtobufCMessage *question)
+{
+    const Wp__PageAsk *page = ((const Wp__LinkAsk *)question)->page;
+    if (!page) {
+        return NULL;
+    }
+    return home_subject(page->address);
+}
+
 static const char *role_subject(const ProtobufCMessage *question)
 {
     return ((const Wp__RoleAsk *)question)->role;
@@ -100,7 +128,9 @@ static const struct method {
     {"acknowledge", &wp__acknowledge_ask__descriptor, NULL},
     {"decline", &wp__acknowledge_ask__descriptor, NULL},
     {"unopened", &wp__acknowledge_ask__descriptor, NULL},
-    {"forward", &wp__forward_ask__descriptor, NULL},
+    {"forward", &wp__forward_ask__descriptor, forward_subject},
+    {"page", &wp__page_ask__descriptor, page_subject},
+    {"link", &wp__link_ask__descriptor, link_subject},
     {"recall", &wp__recall_ask__descriptor, recall_subject},
     {"close", &wp__recall_ask__descriptor, recall_subject},
     {"duty", &wp__duty_ask__descriptor, NULL},
@@ -161,6 +191,11 @@ static int question_take(
     if (refusal) {
         return refusal;
     }
+    bool is_for_people = method->subject == forward_subject || method->subject == page_subject ||
+                         method->subject == link_subject;
+    if (is_for_people && !client->session.person) {
+        return WP_E_DENIED;
+    }
     const char *subject = method->subject ? method->subject(question) : NULL;
     subject = subject ? subject : client->session.user;
     if (!wp_address_valid(subject)) {
@@ -177,6 +212,7 @@ static int question_take(
         .device = client->session.device,
         .method = method->name,
         .question = effect->ask.question,
+        .is_large = method->subject == link_subject,
         .correlation = effect->ask.correlation};
     int error = wp_asks_add(gateway->asks, &asked, turn->now_ms);
     client->ask_count += error == WP_OK;

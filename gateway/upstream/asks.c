@@ -23,10 +23,13 @@ struct ask {
     uint8_t data[];
 };
 
+#define LARGE_BYTES_MAX (32u << 20) /* A large question waits while the open ones have this size. */
+
 struct wp_asks {
     TAILQ_HEAD(, ask) all;
     TAILQ_HEAD(, ask) unsent;
     struct ask *answered;
+    size_t bytes;
     uint32_t count;
     uint32_t sendings;
     uint32_t slot_hint; /* where to look for a free one */
@@ -60,6 +63,7 @@ static void ask_remove(struct wp_asks *asks, struct ask *ask)
     asks->slots[ask->slot] = NULL;
     asks->slot_hint = ask->slot;
     asks->count--;
+    asks->bytes -= ask->question.question.size;
     answered_free(asks);
     asks->answered = ask;
 }
@@ -90,8 +94,12 @@ static uint32_t slot_take(struct wp_asks *asks)
 int wp_asks_add(struct wp_asks *asks, const struct wp_question *question, uint64_t now_ms)
 {
     struct wp_slice asked = question->question, correlation = question->correlation;
-    if (asked.size > WP_ASK_QUESTION_MAX || correlation.size > WP_ASK_CORRELATION_MAX) {
+    if (asked.size > (question->is_large ? WP_ASK_LINK_MAX : WP_ASK_QUESTION_MAX) ||
+        correlation.size > WP_ASK_CORRELATION_MAX) {
         return WP_E_TOO_LARGE;
+    }
+    if (asked.size > WP_ASK_QUESTION_MAX && asks->bytes + asked.size > LARGE_BYTES_MAX) {
+        return WP_E_UNAVAILABLE;
     }
     if (asks->count == WP_ASKS_MAX) {
         return WP_E_FULL;
@@ -113,6 +121,7 @@ int wp_asks_add(struct wp_asks *asks, const struct wp_question *question, uint64
     TAILQ_INSERT_TAIL(&asks->all, ask, next);
     TAILQ_INSERT_TAIL(&asks->unsent, ask, unsent_next);
     asks->count++;
+    asks->bytes += asked.size;
     return WP_OK;
 }
 

@@ -31,6 +31,7 @@ struct wp_question {
     const char *method; /* static text */
     struct wp_slice question;
     struct wp_slice correlation;
+    bool is_large; /* It may have up to WP_ASK_LINK_MAX bytes. */
 };
 
 /* What to tell the device. `correlation` is borrowed until the next call on `asks`, `payload` from the reply.

@@ -73,6 +73,13 @@ static const struct {
     [WP_STEP_INHERITED] = {"inherited", "continues an unanswered page's escalation for", false},
     [WP_STEP_READER] = {"had-earlier-text", "the page that it replaces was given to", false},
     [WP_STEP_FORWARDED] = {"forwarded", "forwarded by a reader to", false},
+    [WP_STEP_OPENED] = {"opened", "opened by", true},
+    [WP_STEP_UNOPENED] = {"unopened", "sender warned that it is not opened by", true},
+    [WP_STEP_OWNER_MISSED] = {"correction-unopened", "others told that this correction is not opened by",
+        true},
+    [WP_STEP_FORWARD_ENDED] = {"forward-returned", "forward returned, not taken by", true},
+    [WP_STEP_LINKED] = {"linked", "a further message linked to it by", true},
+    [WP_STEP_FOLLOW_UP_DUE] = {"follow-up-unopened", "sender warned that a follow-up is not opened by", true},
     [WP_STEP_OWNER] = {"also-acknowledged", "it, or a page that it replaces, was also acknowledged by", true},
 };
 
@@ -280,7 +287,14 @@ static bool is_step_shown(const struct wp_page *page, const struct wp_step *step
     case WP_STEP_ENDED:
         return page->head.rules->ends_with_last_resort;
     case WP_STEP_HOLDER:
+    case WP_STEP_FOLLOW_UP_DUE:
         return step->name[0];
+    case WP_STEP_OPENED:
+        return !step->opening.by_delivery;
+    case WP_STEP_OWNER:
+        return step->owner.kind != WP_OWNER_OPENER;
+    case WP_STEP_FORWARD_ENDED:
+        return step->forward_end.reason == WP_FORWARD_LATE || step->forward_end.reason == WP_FORWARD_DECLINED;
     default:
         return true;
     }
@@ -339,7 +353,7 @@ static json_t *step_pack(const struct wp_page *page, const struct wp_step *step)
     }
     json_t *row = json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
         steps_shown[step->kind].name, "text", step_text(step), "name", name);
-    if (step->kind == WP_STEP_FORWARDED) {
+    if (wp_step_has_forwarder(step)) {
         json_object_set_new(row, "forwarder", json_string(step->forwarder));
     } else if (step->device[0]) {
         json_object_set_new(row, "device", json_string(step->device));
@@ -415,7 +429,7 @@ static int candidates_find(
     const char *user = query->user[0] ? query->user : NULL;
     uint32_t in_order = 0;
     for (const struct wp_trace *trace = trace_next(machine, query, NULL); trace && in_order <= query->limit;
-        trace = trace_next(machine, query, trace)) {
+         trace = trace_next(machine, query, trace)) {
         if (is_visible(machine, &trace->page) && matches(&trace->page.head, query)) {
             WP_TRY(wp_buffer_append(found, (const void *)&trace, sizeof(void *)));
             in_order += trace->page.head.lane != WP__LANE__ROUTINE && is_listed(trace, user, query->state);

@@ -7,14 +7,17 @@
  * 2. Acknowledging a notice ends only that person's turn, as a decline does. Notifying the sender is not
  *    enough: the sender may be a machine, run an older release or have lost the phone.
  * 3. Only a device knows what was shown. Deliveries decide only for a device that cannot say, and for a page
- *    of feature level 3. */
+ *    of feature level 3.
+ * 4. If the page has a list, a forward's reader may take it, and so may anybody who has a page below STAT. */
 #include "router/page/answer.h"
 
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/forward.h"
 #include "router/page/home.h"
+#include "router/page/opening.h"
 #include "router/page/outcome.h"
 #include "router/page/wanted.h"
 
@@ -39,7 +42,12 @@ static int turn_end(struct wp_page_run *run, enum wp_page_step_kind kind, const 
 static int acknowledgement_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     const struct wp_step step = answer_step(run, WP_STEP_ACKNOWLEDGED, answer);
-    if (!run->page->head.alert_order &&
+    if (wp_page_has_list(run->page) && !wp_page_user_find(run, answer->person).reports_pages) {
+        WP_TRY(wp_page_report(run, step));
+        return wp_page_opening_assume(run, answer->person); /* No follow-up is awaited from them. */
+    }
+    WP_TRY(wp_page_opening_report(run, answer->person));
+    if (!run->page->head.alert_order && !wp_page_has_list(run->page) &&
         !wp_page_transition_find(run->page->state, wp_page_trigger_of(&step))) {
         return WP_OK;
     }
@@ -86,7 +94,8 @@ static int answer_handle(struct wp_page_run *run, const struct wp_page_answer *a
     case WP_ANSWER_UNOPENED:
         return wp_page_unopened_handle(run, answer->person);
     default:
-        return decline_handle(run, answer);
+        WP_TRY(decline_handle(run, answer));
+        return wp_page_forwards_decline(run, answer->person);
     }
 }
 
@@ -144,13 +153,36 @@ static bool has_only_notice(const struct wp_page *page, const struct wp_page_ans
     return has_notice && device->text_ms <= answer->device_created_ms;
 }
 
+/* Handles the answer of somebody who has no turn in a STAT's escalation. */
+static int reader_answer_handle(struct wp_page_run *run, struct wp_page_answer answer)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_party_contact *copy = wp_page_copy_find(run, answer.person);
+    if (!wp_page_has_list(page) || !copy ||
+        (copy->kind == WP_CONTACT_FORWARD && !wp_party_forward_find(&page->parties, answer.person, NULL))) {
+        return WP_OK;
+    }
+    if (wp_page_is_stat(page) && copy->kind != WP_CONTACT_FORWARD) {
+        return WP_OK; /* They answer under the ID of the resend. */
+    }
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    if (answer.kind == WP_ANSWER_DECLINE) {
+        return wp_page_forwards_decline(run, answer.person);
+    }
+    if (answer.kind != WP_ANSWER_ACKNOWLEDGE || !answer.opened) {
+        return WP_OK;
+    }
+    answer.rank = WP_BY_COVER;
+    return acknowledgement_handle(run, &answer);
+}
+
 int wp_page_on_answer(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     struct wp_page_answer answer = event->answer;
     answer.rank = rank_of(run, answer.person);
     if (!wp_page_is_stat(page) || answer.rank == WP_BY_NOBODY) {
-        return WP_OK;
+        return reader_answer_handle(run, answer);
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
     if (answer.kind == WP_ANSWER_ACKNOWLEDGE && has_only_notice(page, &answer)) {
@@ -176,6 +208,9 @@ int wp_page_on_resend_answered(struct wp_page_run *run, const struct wp_page_eve
 int wp_page_on_close(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
+    if (event->close.sender && page->is_home && page->head.awaits_opening && !wp_page_not_yet_queued(page)) {
+        return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
+    }
     /* The sender's closing can reach the home before the first report of a team's shards. */
     bool is_early = event->close.sender && page->is_home && wp_page_needs_taker(page);
     if (!wp_page_is_stat(page) || !(wp_page_is_active(page) || is_early)) {

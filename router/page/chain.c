@@ -89,6 +89,9 @@ int wp_page_chain_replay(struct wp_page_chain *chain, const struct wp_step *step
         }
         break;
     case WP_STEP_HOLDER:
+        if (step->name[0]) {
+            chain->holder = step->name;
+        }
         if (step->name[0] && !WP_BUG_IS(VACANT_DURING_HAND_OVER)) {
             chain->shards_missing++;
         }

@@ -27,6 +27,7 @@ struct wp_page_chain {
     const char **covers;            /* The address of each round from 1. Interned. */
     struct wp_page_report *reports; /* Each shard's last report in the current round. */
     struct wp_page_target next; /* The last cover's own cover. The address is NULL before the first reply. */
+    const char *holder;         /* Whom the page last went to as the role's holder; NULL: nobody. Interned. */
     uint32_t plan_count, plan_capacity;
     uint32_t choice_count, choice_capacity;
     uint32_t cover_count, cover_capacity; /* The count is the number of the current round. */

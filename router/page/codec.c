@@ -34,7 +34,11 @@ enum value {
     INHERIT,
     OWNER,
     ACK,
-    RECALL
+    RECALL,
+    OPENING,
+    LISTED,
+    FORWARD_END,
+    LINK
 };
 
 static const struct {
@@ -92,6 +96,21 @@ static const struct {
     [WP_STEP_RING] = {STORED(RING), RING},
     [WP_STEP_OWNER] = {STORED(OWNER), OWNER},
     [WP_STEP_OWNER_REACHED] = {STORED(OWNER_REACHED), NONE},
+    [WP_STEP_OPENED] = {STORED(OPENED), OPENING},
+    [WP_STEP_LISTED] = {STORED(LISTED), LISTED},
+    [WP_STEP_FORWARD_OWED] = {STORED(FORWARD_OWED), START},
+    [WP_STEP_FORWARD_ENDED] = {STORED(FORWARD_ENDED), FORWARD_END},
+    [WP_STEP_FORWARD_RETURNED] = {STORED(FORWARD_RETURNED), NONE},
+    [WP_STEP_LINKED] = {STORED(LINKED), LINK},
+    [WP_STEP_FOLLOW_UP] = {STORED(FOLLOW_UP), START},
+    [WP_STEP_FOLLOW_UP_DUE] = {STORED(FOLLOW_UP_DUE), LINK},
+    [WP_STEP_LINK_OPENED] = {STORED(LINK_OPENED), LINK},
+    [WP_STEP_LINK_RECALLED] = {STORED(LINK_RECALLED), LINK},
+    [WP_STEP_LINK_WANTED] = {STORED(LINK_WANTED), NONE},
+    [WP_STEP_STORED] = {STORED(STORED), NONE},
+    [WP_STEP_UNOPENED] = {STORED(UNOPENED), NONE},
+    [WP_STEP_OWNER_MISSED] = {STORED(OWNER_MISSED), NONE},
+    [WP_STEP_TEXT_KEPT] = {STORED(TEXT_KEPT), NONE},
     [WP_STEP_OVERDUE] = {STORED(OVERDUE), NONE},
     [WP_STEP_ACKNOWLEDGED] = {STORED(ACKNOWLEDGED), ACK},
     [WP_STEP_CLOSED] = {STORED(CLOSED), NONE},
@@ -109,6 +128,9 @@ static const struct {
     {WP_ON_ADD_PEOPLE, STORED(ADDED)},
     {WP_ON_REMOVE_PEOPLE, STORED(REMOVED)},
     {WP_ON_ADD_READERS, STORED(READER)},
+    {WP_ON_LINK_COPY, STORED(LINK_COPY)},
+    {WP_ON_LATER_READERS, STORED(LATER_READERS)},
+    {WP_ON_INFORM, STORED(INFORM)},
 };
 
 #define PEOPLE_SIGNALS (sizeof people_signals / sizeof people_signals[0])
@@ -122,7 +144,14 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.lane = head->lane;
     stored.time_ms = head->time_ms;
     stored.level_3_rules = head->rules == &wp_page_rules_level_3;
-    stored.level_4_rules = head->rules == &wp_page_rules_level_4;
+    stored.level_5_rules = head->rules == &wp_page_rules_level_5;
+    stored.level_4_rules = head->rules == &wp_page_rules_level_4 || stored.level_5_rules;
+    stored.awaits_opening = head->awaits_opening;
+    stored.warns_sender = head->warns_sender;
+    stored.is_update = head->is_update;
+    if (head->has_link_key) {
+        stored.link_key = wp_lend_bytes(head->link_key, WP_ALERT_SIZE);
+    }
     stored.resendable = head->resendable;
     stored.from_system = head->from_system;
     stored.skips_fallback = head->skips_fallback;
@@ -169,6 +198,16 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
             ret_head->meant_for = stored->meant_for;
         }
     }
+    if (stored->level_4_rules && stored->level_5_rules) {
+        ret_head->rules = &wp_page_rules_level_5;
+        ret_head->awaits_opening = stored->awaits_opening && stored->lane != WP__LANE__STAT;
+        ret_head->warns_sender = stored->warns_sender && ret_head->awaits_opening;
+        ret_head->is_update = stored->is_update;
+        ret_head->has_link_key = stored->link_key.len == WP_ALERT_SIZE;
+    }
+    if (ret_head->has_link_key) {
+        memcpy(ret_head->link_key, stored->link_key.data, WP_ALERT_SIZE);
+    }
     memcpy(ret_head->id, stored->id.data, WP_UUID_SIZE);
     if (stored->alert.len == WP_ALERT_SIZE) {
         memcpy(ret_head->alert, stored->alert.data, WP_ALERT_SIZE);
@@ -213,6 +252,14 @@ static int32_t value_encode(const struct wp_step *step)
         return (int32_t)step->ack.rank;
     case RECALL:
         return (int32_t)step->recall.reason;
+    case OPENING:
+        return step->opening.by_delivery | step->opening.in_turn << 1;
+    case LISTED:
+        return (int32_t)step->listed.reason;
+    case FORWARD_END:
+        return (int32_t)step->forward_end.reason;
+    case LINK:
+        return (int32_t)step->link.tag;
     default:
         return 0;
     }
@@ -228,8 +275,6 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
         return true;
     case FORWARD:
         step->forward.undone = value != 0;
-        step->forwarder = stored->device;
-        step->device = "";
         return value == 0 || value == 1;
     case RING:
         step->ring.outcome = value;
@@ -272,6 +317,19 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
     case RECALL:
         step->recall.reason = (enum wp_recall_reason)value;
         return value >= WP_RECALL_PERSON && value < WP_RECALL_REASONS;
+    case OPENING:
+        step->opening.by_delivery = value & 1;
+        step->opening.in_turn = value & 2;
+        return value >= 0 && value <= 3;
+    case LISTED:
+        step->listed.reason = (enum wp_listed_reason)value;
+        return value >= WP_LISTED_GIVEN && value < WP_LISTED_REASONS;
+    case FORWARD_END:
+        step->forward_end.reason = (enum wp_forward_end)value;
+        return value >= WP_FORWARD_TAKEN && value < WP_FORWARD_ENDS;
+    case LINK:
+        step->link.tag = (uint32_t)value;
+        return true;
     default:
         return true;
     }
@@ -291,7 +349,7 @@ Wp__Step wp_step_encode(const struct wp_step *step)
     stored.as_notice = step->kind == WP_STEP_CALLED && step->call.unreached;
     if (step->kind == WP_STEP_REPORT) {
         stored.shard = step->report.shard;
-    } else if (step->kind == WP_STEP_FORWARDED) {
+    } else if (wp_step_has_forwarder(step)) {
         stored.device = wp_lend_text(step->forwarder);
     } else if (step->kind == WP_STEP_RING) {
         stored.device = wp_lend_text(step->ring_cause);
@@ -341,7 +399,7 @@ static bool device_valid(const Wp__Step *stored)
 static bool fields_valid(const Wp__Step *stored)
 {
     return stored && stored->round <= UINT8_MAX && stored->shard <= UINT16_MAX &&
-           (!stored->name[0] || wp_address_well_formed(stored->name)) &&
+           stored->reason < WP_CALL_REASONS && (!stored->name[0] || wp_address_well_formed(stored->name)) &&
            (!stored->device[0] || device_valid(stored));
 }
 
@@ -354,6 +412,10 @@ bool wp_step_decode(const Wp__Step *stored, struct wp_step *ret_step)
         .name = stored->name, .device = stored->device};
     if (step.kind == WP_STEP_KINDS || !value_decode(stored, &step)) {
         return false;
+    }
+    if (wp_step_has_forwarder(&step)) {
+        step.forwarder = stored->device;
+        step.device = "";
     }
     if (step.kind == WP_STEP_CALLED) {
         step.call.unreached = stored->as_notice;
@@ -390,6 +452,9 @@ static Wp__Step call_encode(Wp__Step__Kind kind, const struct wp_page_call *call
     stored.round = call->round;
     stored.as_notice = call->as_notice || call->unreached;
     stored.device = wp_lend_text(call->missed);
+    stored.reason = call->reason;
+    stored.wakes = call->wakes;
+    stored.keeps_text = call->keeps_text;
     return stored;
 }
 
@@ -403,6 +468,7 @@ static void people_encode(const struct wp_page_event *event, struct wp_page_sign
     signal->step = call_encode(people_signals[row].stored, &event->people.call);
     signal->message.members = (char **)(uintptr_t)wp_page_people_names(&event->people.list);
     signal->message.n_members = event->people.list.count;
+    signal->message.link = (Wp__RecordLink *)(uintptr_t)event->message;
 }
 
 void wp_page_signal_encode(
@@ -439,7 +505,10 @@ static bool event_decode(const Wp__TraceSignal *signal, Wp__Lane lane, struct wp
         .round = (uint8_t)stored->round,
         .as_notice = stored->as_notice && lane != WP__LANE__STAT,
         .unreached = stored->as_notice && lane == WP__LANE__STAT,
-        .missed = stored->device};
+        .missed = stored->device,
+        .reason = (uint8_t)stored->reason,
+        .wakes = stored->wakes,
+        .keeps_text = stored->keeps_text};
     if (stored->kind == STORED(HELD)) {
         event->kind = WP_ON_TEXT;
         return true;
@@ -462,8 +531,11 @@ static bool event_decode(const Wp__TraceSignal *signal, Wp__Lane lane, struct wp
     bool needs_name = stored->kind == STORED(ACKNOWLEDGED) || stored->kind == STORED(REACHED) ||
                       stored->kind == STORED(REACHED_PERSON) || stored->kind == STORED(CHOICE) ||
                       stored->kind == STORED(OWNER) || stored->kind == STORED(WANTED) ||
-                      stored->kind == STORED(FORWARDED);
-    return (!needs_name || stored->name[0]) && wp_step_decode(stored, &event->step);
+                      stored->kind == STORED(FORWARDED) || stored->kind >= STORED(LISTED);
+    if ((needs_name && !stored->name[0]) || !wp_step_decode(stored, &event->step)) {
+        return false;
+    }
+    return stored->kind < STORED(LISTED) || !wp_step_has_forwarder(&event->step) || event->step.forwarder[0];
 }
 
 bool wp_page_signal_decode(
@@ -473,6 +545,11 @@ bool wp_page_signal_decode(
     memset(&event, 0, sizeof event);
     event.from_peer = true;
     event.text = signal->held;
+    const Wp__RecordLink *link = signal->link;
+    if (link && link->id.len == WP_UUID_SIZE && wp_address_valid(link->writer) &&
+        (uint32_t)link->lane < WP__LANE__STAT) {
+        event.message = link;
+    }
     if (!fields_valid(signal->step) || !signal->head || !event_decode(signal, signal->head->lane, &event) ||
         !wp_page_head_decode(signal->head, ret_head)) {
         return false;

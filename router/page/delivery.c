@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/home.h"
+#include "router/page/opening.h"
 #include "router/page/outcome.h"
 
 #define REJECTIONS_MAX 8U /* A sender who retries must not fill the shard. */
@@ -83,6 +84,26 @@ static struct wp_step delivery_step(enum wp_page_step_kind kind, const struct wp
     return (struct wp_step){kind, .name = event->delivered.person, .device = event->delivered.device};
 }
 
+/* An older client does not report that a page was opened. */
+static int older_client_count(struct wp_page_run *run, const char *person)
+{
+    if (!wp_page_tracks_opening(run->page)) {
+        return WP_OK;
+    }
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    if (user.kind != WP_PAGE_USER_PERSON || user.reports_pages || !wp_page_has_text(run, person)) {
+        return WP_OK;
+    }
+    return wp_page_opening_assume(run, person);
+}
+
+/* Whether an unopened page has followed its role or team away from the person. */
+static bool has_moved_on(const struct wp_page *page, const char *person)
+{
+    return page->head.awaits_opening && wp_party_find(&page->parties, person)->removed &&
+           !wp_party_turn_find(&page->parties, person);
+}
+
 /* Lets the home know that the text is on a device. `is_known`: the home has seen the delivery itself. */
 static int delivery_count(struct wp_page_run *run, const struct wp_page_event *event, bool is_known)
 {
@@ -92,8 +113,9 @@ static int delivery_count(struct wp_page_run *run, const struct wp_page_event *e
     if (!is_known || (wp_page_awaits_delivery(page) && !wp_page_has(page, WP_STEP_FOR_PEOPLE))) {
         WP_TRY(wp_page_share_once(run, delivery_step(WP_STEP_REACHED, event)));
     }
+    WP_TRY(older_client_count(run, person));
     if (page->head.rules->needs_reader && !wp_page_has(page, WP_STEP_CAPABLE) &&
-        wp_page_user_find(run, person).kind == WP_PAGE_USER_PERSON) {
+        !has_moved_on(page, person) && wp_page_user_find(run, person).kind == WP_PAGE_USER_PERSON) {
         WP_TRY(wp_page_share_once(run, delivery_step(WP_STEP_REACHED_PERSON, event)));
     }
     if (page->addressing->settles_at_once && wp_page_settled_by(page)) {
@@ -119,10 +141,15 @@ static int notice_delivery_handle(struct wp_page_run *run, const struct wp_page_
     const struct wp_page *page = run->page;
     const char *person = event->delivered.person;
     if (!wp_party_contact_find(&page->parties, person, WP_CONTACT_COVER_NOTICE)) {
-        return wp_page_record(run, delivery_step(WP_STEP_NOTICE_DELIVERED, event));
+        WP_TRY(wp_page_record(run, delivery_step(WP_STEP_NOTICE_DELIVERED, event)));
+        if (page->head.awaits_opening && wp_page_has_text(run, person)) { /* The page has followed them. */
+            return delivery_count(run, event, false);
+        }
+        return WP_OK;
     }
     WP_TRY(wp_page_record(run, delivery_step(WP_STEP_COVER_DELIVERED, event)));
     WP_TRY(wp_page_owner_review(run, person));
+    WP_TRY(older_client_count(run, person));
     if (!wp_page_awaits_delivery(page) || wp_page_user_find(run, person).kind != WP_PAGE_USER_PERSON ||
         !wp_party_had_turn(&page->parties, person)) {
         return WP_OK;
@@ -135,6 +162,9 @@ static int notice_delivery_handle(struct wp_page_run *run, const struct wp_page_
     if (wp_party_contact_find(&page->parties, person, WP_CONTACT_NOTICE) && !wp_page_has_text(run, person) &&
         run->world->view->is_queued(run->world->context, person)) {
         return WP_OK; /* This may be the notice of an earlier turn, which did not count. */
+    }
+    if (turn && turn->round > 0 && wp_page_tracks_opening(page) && !wp_page_has_text(run, person)) {
+        WP_TRY(wp_page_opening_assume(run, person)); /* Devices report no opening of a mere notice. */
     }
     if (turn && turn->round > 0 && !page->was_passed_on) {
         reached.round = turn->round;

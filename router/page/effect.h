@@ -31,6 +31,13 @@ enum wp_page_effect_kind {
     WP_DO_PASS_READERS, /* readers: give that page WP_ON_READERS for the people of wp_page_reader_since, and
                            WP_ON_OWNERS for those of wp_page_owner_since. */
 
+    WP_DO_LINK_KEEP,  /* link: keep the event's message under this number. */
+    WP_DO_LINK_SEND,  /* link: give the event, with the message of this number, to its person's shard. For a
+                         later report, give the event to that report's home. */
+    WP_DO_LINK_QUEUE, /* link: queue the event's message for its person or, if recalled, withdraw it. */
+    WP_DO_LINK_WARN,  /* link: tell the sender that the event's `party` has not opened this message. */
+    WP_DO_INFORM,     /* inform */
+
     WP_DO_NOTICE_OPEN,  /* notice */
     WP_DO_NOTICE_OFFER, /* event: raise with `has_text`, and with the mailbox's `refusal` if none is set. */
     WP_DO_NOTICE_QUEUE, /* queue. Each released key part raises WP_ON_NOTE. */
@@ -43,7 +50,8 @@ enum wp_notice_reason {
     WP_NOTICE_DEVICE,
     WP_NOTICE_JOINED,
     WP_NOTICE_ROLE,
-    WP_NOTICE_REPLACED
+    WP_NOTICE_REPLACED,
+    WP_NOTICE_LATER
 };
 
 struct wp_page_effect {
@@ -87,6 +95,14 @@ struct wp_page_effect {
             const char *person;
             bool as_message; /* The notice counts as the message, so the sender gets receipts. */
         } queue;
+        struct {
+            struct wp_page_event event;
+            uint32_t number; /* The link's place in the list. */
+        } link;
+        struct {
+            const char *person;
+            struct wp_page_call call;
+        } inform;
     };
 };
 

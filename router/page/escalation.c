@@ -15,6 +15,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/arrival.h"
 #include "router/page/outcome.h"
 #include "router/page/review.h"
 #include "router/page/successor.h"
@@ -41,6 +42,9 @@ static const char *missed_list(const struct wp_page_run *run)
         end = stpcpy(end, ",");
     }
     for (const struct wp_party *party = parties->items; party < parties->items + parties->count; party++) {
+        if (wp_page_is_stat(run->page)) {
+            break; /* The owners of a STAT are reported after its end (inform.c). */
+        }
         if (!party->is_awaited || (!has_arrived && strcmp(party->name, run->page->head.address) == 0)) {
             continue;
         }
@@ -192,7 +196,10 @@ static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger
         return WP_OK; /* A further round could give the sender a second final receipt. */
     }
     bool is_test = wp_page_is_load_test(run);
-    if (!wp_page_not_yet_queued(page) && (!page->head.from_system || !is_for_people(page) || is_test)) {
+    if (!wp_page_not_yet_queued(page) && !page->head.from_system && !is_test) {
+        return wp_page_routing_end(run);
+    }
+    if (!wp_page_not_yet_queued(page) && (!is_for_people(page) || is_test)) {
         return message_leave(run);
     }
     if (is_test && !page->head.rules->reroutes) {
@@ -253,6 +260,9 @@ int wp_page_on_time(struct wp_page_run *run, const struct wp_page_event *event)
         WP_TRY(wp_page_resends_expire(run));
         return wp_page_raise(run, *event);
     }
+    if (run->page->state == WP_PAGE_UNOPENED) {
+        return wp_page_unopened_review(run);
+    }
     if (wp_page_delay_due_ms(run->page) <= now_ms) {
         WP_TRY(delay_report(run));
     }
@@ -283,6 +293,9 @@ int wp_page_on_evict(struct wp_page_run *run, const struct wp_page_event *event)
     (void)event;
     if (!run->page->head.rules->kept_until_answered || !run->page->timer.started_ms) {
         return WP_OK;
+    }
+    if (run->page->state == WP_PAGE_UNOPENED) {
+        return message_leave(run);
     }
     return escalate(run, WP_WHEN_EVICTION);
 }

@@ -18,6 +18,9 @@ enum wp_page_event_kind {
     WP_ON_DELIVERED,       /* delivered */
     WP_ON_LOST,            /* lost: an accepted copy expired or was refused. */
     WP_ON_ANSWER,          /* answer: a person acknowledges or declines. */
+    WP_ON_OPENED,          /* opened */
+    WP_ON_LINK,            /* link: at the home, with `message`. */
+    WP_ON_LINK_RECALLED,   /* link: at the home. */
     WP_ON_FORWARD,         /* forward */
     WP_ON_CLOSE,           /* close */
     WP_ON_RECALL,          /* recall: at the home. */
@@ -47,6 +50,9 @@ enum wp_page_event_kind {
     WP_ON_ADD_PEOPLE,    /* people: they have joined the addressed team, or hold the addressed role. */
     WP_ON_REMOVE_PEOPLE, /* people: they have left the team or role of the call. */
     WP_ON_ADD_READERS,   /* people: as WP_ON_READERS, at their shard. */
+    WP_ON_LINK_COPY,     /* people: one person, who is to get `message`. */
+    WP_ON_LATER_READERS, /* people: at the home, from an earlier report's; they have that report. */
+    WP_ON_INFORM, /* people: none at the shard of the call's address, and then that address's people. */
 
     /* A resend raises these events for the original page. */
     WP_ON_RESEND_ACCEPTED,  /* party */
@@ -65,6 +71,8 @@ enum wp_page_event_kind {
     WP_ON_NOTICE_OFFERED,  /* turn */
     WP_ON_READER_TURN,     /* turn: the person has had an earlier text. */
     WP_ON_READER_OFFERED,  /* turn */
+    WP_ON_FORWARD_TURN,    /* step: a WP_STEP_FORWARD_OWED whose reader lives on the home's shard. */
+    WP_ON_HOLDER_REVIEW,   /* A role's message has been queued, and the holder may have changed meanwhile. */
     WP_ON_NOTICE_QUEUED,   /* party */
 
     WP_PAGE_EVENT_KINDS
@@ -90,6 +98,7 @@ struct wp_page_event {
     enum wp_page_event_kind kind;
     bool from_peer;             /* The event is a signal from another shard. */
     const Wp__RecordHeld *text; /* What such a signal brings, or NULL. */
+    const Wp__RecordLink *message;
     union {
         struct {
             int error;
@@ -112,7 +121,20 @@ struct wp_page_event {
         struct {
             const char *by, *to;
             bool undone;
+            uint64_t brought; /* A bit for each link that the forwarder has passed on. */
         } forward;
+        struct {
+            const char *person;
+            bool is_link; /* The person has opened the link with this tag, and not the page. */
+            uint32_t tag;
+        } opened;
+        struct {
+            const char *writer;
+            struct wp_page_people sent_to; /* Addresses that the writer has served. */
+            uint32_t tag;
+            uint32_t version; /* Of the list for which the key parts were made. */
+            bool is_follow_up;
+        } link;
         struct {
             const char *sender, *device; /* NULL: an operator closes the page. */
         } close;
@@ -156,6 +178,7 @@ struct wp_page_event {
         struct {
             struct wp_page_call call;
             struct wp_page_people list;
+            bool only_opened; /* These owners have not taken the earlier page. */
         } people;
         struct {
             struct wp_page_call call;

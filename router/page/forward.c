@@ -1,50 +1,113 @@
-/* A forward goes from device to device, but a later cancel or correction must not depend on the forwarder's
- * phone. For example, Omar forwards a potassium result to Dee and goes home, and then the laboratory corrects
- * the value. Omar's phone has registered Dee as a reader, so the cluster sends Dee the correction.
+/* A forward goes from device to device, but what follows must not depend on the forwarder's phone. For
+ * example, Omar forwards a potassium result to Dee and goes home. The cluster wakes Dee, accepts her Take,
+ * and sends her the laboratory's correction. If Dee does not answer, Omar and the sender are told.
  *
- * 1. Only somebody who was given the page can register a reader, and only that person can undo the forward.
- * 2. The new reader hears of a cancel or replacement, and gets the later page (replacement.c).
- * 3. The new reader has no turn and cannot answer the page, so the escalation does not change. */
+ * 1. Only somebody who has the page can forward it, and only that person can undo the forward.
+ * 2. The reader hears of a cancel or replacement, and gets the later page (replacement.c). For a page without
+ *    a list, that is all, and the page needs an alert key.
+ * 3. The reader has no turn, so a forward never postpones an escalation.
+ * 4. A forward is owed until the reader takes or declines it, or the STAT that was open ends. At the deadline
+ *    it returns to the forwarder. If the forwarder has no device, the page's address is told. */
 #include "router/page/forward.h"
 
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/home.h"
+#include "router/page/inform.h"
+#include "router/page/link.h"
 #include "router/page/outcome.h"
+#include "router/page/people.h"
 
 #define FORWARDS_MAX 32U /* On each shard. Any further reader hears only from the forwarder's device. */
 
-/* The person's last contact that gave them the page, unless the name is another's now; or NULL. */
-static const struct wp_party_contact *copy_find(const struct wp_page_run *run, const char *person)
+static int step_send(struct wp_page_run *run, const char *address, struct wp_step step)
 {
-    static const enum wp_party_contact_kind kinds[] = {
-        WP_CONTACT_RECIPIENT, WP_CONTACT_NOTICE, WP_CONTACT_COVER_NOTICE, WP_CONTACT_FORWARD};
-    const struct wp_page_user user = wp_page_user_find(run, person);
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        const struct wp_party_contact *contact = wp_party_contact_find(&run->page->parties, person, kinds[i]);
-        if (contact && !wp_page_user_check(&user, contact->time_ms)) {
-            return contact;
-        }
+    return wp_page_send(run, address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
+}
+
+static int reader_register(struct wp_page_run *run, const char *reader, const char *forwarder, bool undone)
+{
+    return step_send(run, reader,
+        (struct wp_step){
+            WP_STEP_FORWARDED, .name = reader, .forwarder = forwarder, .forward.undone = undone});
+}
+
+static struct wp_step end_step(const char *reader, const char *forwarder, enum wp_forward_end reason)
+{
+    return (struct wp_step){
+        WP_STEP_FORWARD_ENDED, .name = reader, .forwarder = forwarder, .forward_end.reason = reason};
+}
+
+static bool is_here(const struct wp_page_run *run, const char *person)
+{
+    return run->world->view->shard_of(run->world->context, person) == run->world->shard;
+}
+
+static uint32_t deadline_s(const struct wp_page_run *run)
+{
+    uint32_t seconds = wp_page_is_stat(run->page) ? run->world->deadline_s : run->world->urgent_deadline_s;
+    if (seconds == 0) {
+        return WP_PAGE_FOLLOW_MS / 1000;
     }
-    return NULL;
+    return seconds;
+}
+
+/* `brought` has a bit for each link that the forwarder has passed on. */
+static int forward_begin(struct wp_page_run *run, const char *reader, const char *forwarder, uint64_t brought)
+{
+    const struct wp_page *page = run->page;
+    if (wp_page_list_forward_owed(&page->list, reader, forwarder) ||
+        page->list.forward_count >= FORWARDS_MAX) {
+        return WP_OK;
+    }
+    bool was_listed = wp_page_is_listed(page, run->world, wp_page_list_find(&page->list, reader));
+    const struct wp_step owed = {
+        WP_STEP_FORWARD_OWED, .name = reader, .forwarder = forwarder, .start.deadline_s = deadline_s(run)};
+    WP_TRY(wp_page_record(run, owed));
+    WP_TRY(reader_register(run, reader, forwarder, false));
+    if (is_here(run, reader)) {
+        WP_TRY(wp_page_raise(run, (struct wp_page_event){WP_ON_FORWARD_TURN, .step = owed}));
+    } else {
+        WP_TRY(step_send(run, reader, owed));
+    }
+    if (was_listed) {
+        return WP_OK;
+    }
+    return wp_page_links_send(run, reader, brought);
+}
+
+static bool may_forward(const struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_party_contact *copy = wp_page_copy_find(run, event->forward.by);
+    if (!copy) {
+        return wp_page_admits(page, run->world, event->forward.by);
+    }
+    return copy->kind != WP_CONTACT_FORWARD || event->forward.undone ||
+           wp_party_forward_find(&page->parties, event->forward.by, NULL);
 }
 
 int wp_page_on_forward(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
-    const struct wp_party_contact *copy = copy_find(run, event->forward.by);
-    if (!page->head.alert_order || !copy || !wp_page_can_be_party(page, event->forward.to)) {
-        return WP_OK;
-    }
-    if (copy->kind == WP_CONTACT_FORWARD && !event->forward.undone &&
-        !wp_party_forward_find(&page->parties, event->forward.by, NULL)) {
+    const char *reader = event->forward.to, *forwarder = event->forward.by;
+    if (!(page->head.alert_order || wp_page_has_list(page)) || !may_forward(run, event) ||
+        !wp_page_can_be_party(page, reader)) {
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
-    const struct wp_step step = {WP_STEP_FORWARDED, .name = event->forward.to, .forwarder = event->forward.by,
-        .forward.undone = event->forward.undone};
-    return wp_page_send(run, step.name, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
+    if (!wp_page_has_list(page)) {
+        return reader_register(run, reader, forwarder, event->forward.undone);
+    }
+    if (event->forward.undone) {
+        return step_send(run, page->head.address, end_step(reader, forwarder, WP_FORWARD_UNDONE));
+    }
+    if (page->is_home) {
+        return forward_begin(run, reader, forwarder, event->forward.brought);
+    }
+    return step_send(run, page->head.address,
+        (struct wp_step){WP_STEP_FORWARD_OWED, .name = reader, .forwarder = forwarder});
 }
 
 static uint32_t forwards_count(const struct wp_parties *parties)
@@ -56,7 +119,7 @@ static uint32_t forwards_count(const struct wp_parties *parties)
     return count;
 }
 
-int wp_page_forward_handle(struct wp_page_run *run, const struct wp_page_event *event)
+int wp_page_on_forwarded(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     const struct wp_step *step = &event->step;
@@ -77,4 +140,137 @@ int wp_page_forward_handle(struct wp_page_run *run, const struct wp_page_event *
         return WP_OK;
     }
     return wp_page_notify_latecomer(run, step->name);
+}
+
+/* An older client does not tell the cluster of a Take, so its user would be rung in vain. */
+int wp_page_on_forward_turn(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_step *owed = &event->step;
+    const struct wp_page_user user = wp_page_user_find(run, owed->name);
+    if (!user.device || user.reports_pages) {
+        return WP_OK;
+    }
+    return step_send(
+        run, run->page->head.address, end_step(owed->name, owed->forwarder, WP_FORWARD_UNTRACKED));
+}
+
+/* The step comes to the home from the forwarder's shard, and to the reader's shard from the home. */
+int wp_page_on_forward_owed(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (run->page->is_home) {
+        return forward_begin(run, event->step.name, event->step.forwarder, 0);
+    }
+    WP_TRY(wp_page_record(run, event->step));
+    return wp_page_on_forward_turn(run, event);
+}
+
+/* A reader's Can't reaches the forwarder and the sender as a reply, so only the deadline needs notices. */
+static int forward_return(struct wp_page_run *run, struct wp_step end)
+{
+    const struct wp_page *page = run->page;
+    bool is_late = end.forward_end.reason == WP_FORWARD_LATE;
+    if (is_late) {
+        WP_TRY(wp_page_receipt(run, end.forwarder, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK));
+    }
+    if (wp_page_is_sender(page, end.forwarder)) {
+        return WP_OK;
+    }
+    if (is_late && !page->head.from_system) {
+        WP_TRY(wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK));
+    }
+    if (wp_page_is_open_stat(page)) {
+        return WP_OK; /* The escalation finds somebody. */
+    }
+    return step_send(run, end.forwarder,
+        (struct wp_step){WP_STEP_FORWARD_RETURNED, .name = end.name, .forwarder = end.forwarder});
+}
+
+static int forward_end(struct wp_page_run *run, struct wp_step end)
+{
+    WP_TRY(wp_page_record(run, end));
+    if (!is_here(run, end.name)) {
+        WP_TRY(step_send(run, end.name, end));
+    }
+    switch (end.forward_end.reason) {
+    case WP_FORWARD_UNDONE:
+        return reader_register(run, end.name, end.forwarder, true);
+    case WP_FORWARD_DECLINED:
+    case WP_FORWARD_LATE:
+        return forward_return(run, end);
+    case WP_FORWARD_OVERTAKEN:
+        if (run->page->state == WP_PAGE_RECALLED) {
+            return WP_OK; /* The reader's shard has said so. */
+        }
+        return wp_page_outcome_notify(run, end.name);
+    default:
+        return WP_OK;
+    }
+}
+
+int wp_page_on_forward_ended(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page_list *list = &run->page->list;
+    const struct wp_step *end = &event->step;
+    if (!run->page->is_home) {
+        return wp_page_record(run, *end);
+    }
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        const struct wp_forward *forward = &list->forwards[i];
+        bool can_end =
+            forward->is_owed || (end->forward_end.reason == WP_FORWARD_UNDONE && !forward->is_undone);
+        if (can_end && strcmp(forward->reader, end->name) == 0 &&
+            strcmp(forward->forwarder, end->forwarder) == 0) {
+            return forward_end(run, *end);
+        }
+    }
+    return WP_OK;
+}
+
+int wp_page_on_forward_returned(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const char *forwarder = event->step.forwarder, *address = run->page->head.address;
+    const struct wp_page_user user = wp_page_user_find(run, forwarder);
+    if (user.device && !user.deactivated) {
+        return WP_OK;
+    }
+    if (strcmp(address, forwarder) == 0 || run->page->head.is_unrouted) {
+        address = "";
+    }
+    return wp_page_inform(run, address, WP_CALL_FORWARD_STRANDED, event->step.name);
+}
+
+int wp_page_forwards_decline(struct wp_page_run *run, const char *reader)
+{
+    const struct wp_page_list *list = &run->page->list;
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        const struct wp_forward *forward = &list->forwards[i];
+        if (forward->is_owed && strcmp(forward->reader, reader) == 0) {
+            WP_TRY(step_send(
+                run, run->page->head.address, end_step(reader, forward->forwarder, WP_FORWARD_DECLINED)));
+        }
+    }
+    return WP_OK;
+}
+
+int wp_page_forwards_review(struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    for (uint32_t i = 0; i < page->list.forward_count; i++) {
+        const struct wp_forward *forward = &page->list.forwards[i];
+        if (wp_page_forward_due_ms(page, forward) > run->world->now_ms) {
+            continue;
+        }
+        enum wp_forward_end reason = WP_FORWARD_LATE;
+        if (forward->is_taken || WP_BUG_IS(FORWARD_NEVER_RETURNS)) {
+            reason = WP_FORWARD_TAKEN;
+        } else if (wp_page_has_overtaken(page, forward)) {
+            reason = WP_FORWARD_OVERTAKEN;
+        }
+        if (forward->is_taken && forward->was_escalating && !wp_page_open(page->state)) {
+            reason = WP_FORWARD_OVERTAKEN; /* The reader's other devices have to stop ringing. */
+        }
+        WP_TRY(forward_end(run, end_step(forward->reader, forward->forwarder, reason)));
+        return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}); /* Others may be due too. */
+    }
+    return WP_OK;
 }

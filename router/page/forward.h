@@ -1,12 +1,18 @@
-/* Registers the people to whom a reader has forwarded a page with an alert key. */
+/* Registers the people to whom a page is forwarded, and follows each forward until it is taken. An int result
+ * is WP_OK or WP_E_NOMEM. */
 #ifndef WP_ROUTER_PAGE_FORWARD_H
 #define WP_ROUTER_PAGE_FORWARD_H
 
 #include "router/page/run.h"
 
-wp_page_handler wp_page_on_forward;
+wp_page_handler wp_page_on_forward, wp_page_on_forward_turn;
+/* The following handle a step of their name. */
+wp_page_handler wp_page_on_forwarded, wp_page_on_forward_owed, wp_page_on_forward_ended,
+    wp_page_on_forward_returned;
 
-/* Handles a WP_STEP_FORWARDED at the new reader's shard. Returns WP_OK or WP_E_NOMEM. */
-int wp_page_forward_handle(struct wp_page_run *run, const struct wp_page_event *event);
+/* The reader, who is on this shard, cannot take the forwards that are owed. */
+int wp_page_forwards_decline(struct wp_page_run *run, const char *reader);
+/* At the home, ends one forward that is due. */
+int wp_page_forwards_review(struct wp_page_run *run);
 
 #endif

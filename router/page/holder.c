@@ -11,15 +11,17 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/home.h"
+#include "router/page/opening.h"
 #include "router/page/review.h"
 
-int wp_page_holder_send(struct wp_page_run *run, const Wp__RoleEntry *holder)
+int wp_page_holder_send(struct wp_page_run *run, const Wp__RoleEntry *holder, bool as_notice)
 {
     if (!holder || wp_page_is_sender(run->page, holder->address)) { /* A sender does not mean themselves. */
         return wp_page_record(run, (struct wp_step){.kind = WP_STEP_HOLDER});
     }
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_HOLDER, .name = holder->address}));
-    const struct wp_page_call call = {.address = run->page->head.address, .named_ms = holder->named_ms};
+    const struct wp_page_call call = {
+        .address = run->page->head.address, .named_ms = holder->named_ms, .as_notice = as_notice};
     return wp_page_send_people(run, WP_ON_ADD_PEOPLE, call, wp_page_people_one(holder->address));
 }
 
@@ -36,7 +38,7 @@ int wp_page_on_text_held(struct wp_page_run *run, const struct wp_page_event *ev
     if (!role) {
         return WP_OK;
     }
-    return wp_page_holder_send(run, role->holder);
+    return wp_page_holder_send(run, role->holder, false);
 }
 
 int wp_page_on_holder_turn(struct wp_page_run *run, const struct wp_page_event *event)
@@ -70,6 +72,13 @@ int wp_page_on_message_turn(struct wp_page_run *run, const struct wp_page_event 
     int refusal = wp_page_user_check(&user, event->turn.call.named_ms);
     if (refusal) {
         return refusal_record(run, event, refusal);
+    }
+    if (event->turn.call.as_notice) {
+        WP_TRY(wp_page_party_add(run, person));
+        if (wp_party_find(&page->parties, person)->has_opened) { /* They had it before their turn. */
+            return wp_page_opening_report(run, person);
+        }
+        return WP_OK;
     }
     if (wp_page_is_stat(page)) {
         if (wp_party_contact_find(&page->parties, person, WP_CONTACT_RECIPIENT)) {

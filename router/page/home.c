@@ -14,7 +14,9 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/arrival.h"
 #include "router/page/outcome.h"
+#include "router/page/people.h"
 
 #define CHOICES_MAX 8U
 
@@ -63,7 +65,7 @@ static int ability_handle(struct wp_page_run *run, struct wp_step step)
     }
     if (page->state == WP_PAGE_ROUTING && wp_page_not_yet_queued(page)) {
         if (step.report.ability == WP_CAN_ANSWER && !wp_page_awaits_delivery(page)) {
-            return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
+            return wp_page_routing_end(run);
         }
         return wp_page_record(run, step);
     }
@@ -101,24 +103,25 @@ static int delivery_handle(struct wp_page_run *run, struct wp_step step)
     bool is_new = !wp_page_has(page, step.kind) || step.kind == WP_STEP_OWNER_REACHED ||
                   (step.round > 0 && !page->was_passed_on);
     WP_TRY(record_if(run, is_new, step));
-    bool counts =
-        page->first_person_reached || (page->first_reached && !wp_page_has(page, WP_STEP_FOR_PEOPLE));
-    if (!wp_page_awaits_delivery(page) || !counts ||
-        (!page->was_passed_on && wp_party_owner_awaited(&page->parties))) {
-        return WP_OK;
-    }
-    return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
+    return wp_page_arrival_review(run);
 }
 
-/* Somebody who acknowledges too late to change the outcome acts on the text all the same. */
+/* Somebody who takes a page below STAT, or a STAT that has ended, acts on the text all the same. */
 static int acknowledgement_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
-    if (!page->head.alert_order || wp_page_transition_find(page->state, wp_page_trigger_of(&step))) {
+    bool has_list = wp_page_has_list(page);
+    if (!(page->head.alert_order || has_list) ||
+        wp_page_transition_find(page->state, wp_page_trigger_of(&step))) {
         return wp_page_announce(run, step);
     }
-    const struct wp_step owner = {WP_STEP_OWNER, .name = step.name, .owner.kind = WP_OWNER_LATE};
-    return record_if(run, !wp_party_find(&page->parties, step.name)->acknowledged, owner);
+    bool is_new = !wp_party_find(&page->parties, step.name)->acknowledged;
+    if (has_list) { /* A page can come back to somebody who had taken it before. */
+        const struct wp_forward *forward = wp_page_list_forward(&page->list, step.name);
+        is_new = is_new || (forward && !forward->is_taken);
+    }
+    return record_if(
+        run, is_new, (struct wp_step){WP_STEP_OWNER, .name = step.name, .owner.kind = WP_OWNER_LATE});
 }
 
 int wp_page_report(struct wp_page_run *run, struct wp_step step)
@@ -151,6 +154,9 @@ int wp_page_report(struct wp_page_run *run, struct wp_step step)
     case WP_STEP_REACHED_PERSON:
     case WP_STEP_OWNER_REACHED:
         return delivery_handle(run, step);
+    case WP_STEP_OPENED:
+        WP_TRY(wp_page_record(run, step));
+        return wp_page_arrival_review(run);
     case WP_STEP_CAPABLE:
     case WP_STEP_FOR_PEOPLE:
         return record_if(run, !wp_page_has(page, step.kind), step);
@@ -206,8 +212,9 @@ bool wp_page_has_text(const struct wp_page_run *run, const char *person)
     const struct wp_parties *parties = &run->page->parties;
     for (uint32_t i = 0; i < parties->device_count; i++) {
         const struct wp_party_device *device = &parties->devices[i];
+        bool has_notice = device->cover_notice_ms || (device->notice_ms && run->page->head.awaits_opening);
         if (strcmp(device->person, person) == 0 &&
-            (device->text_ms || (device->cover_notice_ms && has_key_part(run, device)))) {
+            (device->text_ms || (has_notice && has_key_part(run, device)))) {
             return true;
         }
     }
@@ -217,8 +224,8 @@ bool wp_page_has_text(const struct wp_page_run *run, const char *person)
 int wp_page_owner_review(struct wp_page_run *run, const char *person)
 {
     const struct wp_page *page = run->page;
-    if (page->state != WP_PAGE_ROUTING || !wp_party_find(&page->parties, person)->is_awaited ||
-        !wp_page_has_text(run, person)) {
+    if (page->state != WP_PAGE_ROUTING || page->head.rules->lists_people ||
+        !wp_party_find(&page->parties, person)->is_awaited || !wp_page_has_text(run, person)) {
         return WP_OK;
     }
     return wp_page_share(run, (struct wp_step){WP_STEP_OWNER_REACHED, .name = person});
@@ -227,15 +234,19 @@ int wp_page_owner_review(struct wp_page_run *run, const char *person)
 int wp_page_owner_add(struct wp_page_run *run, struct wp_step owner)
 {
     const struct wp_page *page = run->page;
-    if (!wp_page_can_be_party(page, owner.name) ||
-        (page->is_home && wp_party_find(&page->parties, owner.name)->owner_ms)) {
+    const struct wp_party *party = wp_party_find(&page->parties, owner.name);
+    bool has_taken_since = party->is_opener && owner.owner.kind != WP_OWNER_OPENER;
+    if (!wp_page_can_be_party(page, owner.name) || (page->is_home && party->owner_ms && !has_taken_since)) {
         return WP_OK;
     }
-    if (page->state != WP_PAGE_ROUTING && page->state != WP_PAGE_ROUTED) {
+    bool can_wait = wp_page_is_stat(page) || page->state == WP_PAGE_ROUTING ||
+                    wp_page_transition_find(page->state, WP_WHEN_OWNER);
+    bool has_seen = page->is_home && (party->has_opened || party->is_assumed_open);
+    if (owner.owner.kind == WP_OWNER_AWAITED && (!can_wait || has_seen)) {
         owner.owner.kind = WP_OWNER_EARLIER;
     }
     WP_TRY(wp_page_record(run, owner));
-    if (owner.owner.kind != WP_OWNER_AWAITED) {
+    if (owner.owner.kind != WP_OWNER_AWAITED || wp_page_is_stat(page)) {
         return WP_OK;
     }
     WP_TRY(wp_page_peers_notify(run, owner));
@@ -277,6 +288,21 @@ static int role_plan(struct wp_page_run *run, const char *name)
     return WP_OK;
 }
 
+static int members_list(struct wp_page_run *run, struct wp_page_people members)
+{
+    const struct wp_page *page = run->page;
+    if (!wp_page_has_list(page) || !(wp_page_is_stat(page) || page->head.awaits_opening) ||
+        members.count > WP_PAGE_MEMBERS_LISTED_MAX) {
+        return WP_OK;
+    }
+    for (size_t i = 0; i < members.count; i++) {
+        const struct wp_step listed = {
+            WP_STEP_LISTED, .name = wp_page_people_names(&members)[i], .listed.reason = WP_LISTED_MEMBER};
+        WP_TRY(record_if(run, wp_page_can_be_party(page, listed.name), listed));
+    }
+    return WP_OK;
+}
+
 static int members_expect(struct wp_page_run *run, const char *name)
 {
     const struct wp_page_world *world = run->world;
@@ -291,6 +317,7 @@ static int members_expect(struct wp_page_run *run, const char *name)
     }
     int32_t shards = wp_page_other_shards(run, team.members, head->sender);
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_EXPECTED, .expected.shards = shards}));
+    WP_TRY(members_list(run, team.members));
     bool has_cover = world->view->covers(world->context, head->address).standing.address[0];
     if (head->rules->needs_reader && (team.had_person || has_cover)) {
         return wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_FOR_PEOPLE});

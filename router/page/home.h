@@ -22,7 +22,8 @@ int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64
 int wp_page_owner_add(struct wp_page_run *run, struct wp_step owner);
 /* Whether one of the person's devices has stored their copy, or a notice with a key part for that device. */
 bool wp_page_has_text(const struct wp_page_run *run, const char *person);
-/* Reports to the home if the person is an awaited owner who now has the text. */
+/* Reports to the home if the person is an awaited owner who now has the text. That is only for a page from
+ * below feature level 5. Later pages wait for the opening. */
 int wp_page_owner_review(struct wp_page_run *run, const char *person);
 /* Registers this shard with the home, as one that has recipients. `accepted_ms` is as above. */
 int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms);

@@ -11,7 +11,8 @@
 enum wp_page_state {
     WP_PAGE_WAITING,
     WP_PAGE_ESCALATING,
-    WP_PAGE_ROUTING, /* A page below STAT begins here, and ends as routed or returned. */
+    WP_PAGE_ROUTING,  /* A page below STAT begins here, and ends as routed or returned. */
+    WP_PAGE_UNOPENED, /* It goes to no further round, but nobody has opened it. */
     WP_PAGE_UNANSWERED,
     WP_PAGE_ROUTED,
     WP_PAGE_RETURNED,
@@ -43,6 +44,7 @@ enum wp_page_trigger {
     WP_WHEN_CLOSE,
     WP_WHEN_RECALL, /* By a person, or with an alert key. */
     WP_WHEN_QUEUED, /* A page below STAT needs no further tracking. */
+    WP_WHEN_STORED, /* A page below STAT waits only to be opened. */
     WP_WHEN_OWNER,  /* The page must also reach somebody who acknowledged a replaced page. */
     WP_WHEN_NOTHING
 };

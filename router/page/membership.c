@@ -4,7 +4,9 @@
  *
  * 1. The shard of the team or role signals each change to the shards of the people concerned.
  * 2. A new team or role does not get the pages of a removed team or role with the same name.
- * 3. An overdue STAT that is older than wp_page_world.ring_ms rings for nobody new. */
+ * 3. An overdue STAT that is older than wp_page_world.ring_ms rings for nobody new.
+ * 4. A page below STAT follows its own address while nobody has opened it, for WP_PAGE_FOLLOW_MS. The new
+ *    people get it as a notice with the text, because the sender must get no second final receipt. */
 #include "router/page/membership.h"
 
 #include <string.h>
@@ -15,15 +17,26 @@
 #include "router/page/holder.h"
 #include "router/page/review.h"
 
-/* Whether the page is a STAT that has reached this team or role. If so, *ret_call is the call that made the
+static bool follows_unopened(const struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    return wp_page_follows_unopened(page) && page->is_home && wp_page_open(page->state) &&
+           !page->list.is_opened && !wp_page_not_yet_queued(page) &&
+           run->world->now_ms < page->timer.started_ms + WP_PAGE_FOLLOW_MS;
+}
+
+/* Whether the page follows this team or role. If so, *ret_call is the call that made the
  * address a cover, or NULL for the addressee. */
-static bool has_reached(const struct wp_page *page, const char *address, uint64_t created_ms,
+static bool has_reached(const struct wp_page_run *run, const char *address, uint64_t created_ms,
     const struct wp_page_call **ret_call)
 {
-    if (!page->head.rules->follows_people || !wp_page_is_stat(page)) {
+    const struct wp_page *page = run->page;
+    *ret_call = NULL;
+    if (page->head.rules->follows_people && wp_page_is_stat(page)) {
+        *ret_call = wp_page_call_find(page, address);
+    } else if (!follows_unopened(run)) {
         return false;
     }
-    *ret_call = wp_page_call_find(page, address);
     if (*ret_call) {
         return (*ret_call)->named_ms >= created_ms;
     }
@@ -42,7 +55,7 @@ static bool has_aged(const struct wp_page_run *run)
 int wp_page_on_team_changed(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page_call *as_cover;
-    if (!has_reached(run->page, event->team.address, event->team.created_ms, &as_cover) ||
+    if (!has_reached(run, event->team.address, event->team.created_ms, &as_cover) ||
         (event->team.joined && has_aged(run))) {
         return WP_OK;
     }
@@ -69,12 +82,41 @@ static int former_remove(struct wp_page_run *run, const struct wp_page_event *ev
     return wp_page_send_people(run, WP_ON_REMOVE_PEOPLE, call, wp_page_people_one(event->hand_over.former));
 }
 
+/* While the role is vacant, the page stays with whoever has it. */
+static int unopened_hand_over(struct wp_page_run *run, const Wp__RoleEntry *holder)
+{
+    const struct wp_page *page = run->page;
+    const char *former = page->chain.holder;
+    if (!holder || wp_page_is_sender(page, holder->address) ||
+        (former && strcmp(former, holder->address) == 0)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_holder_send(run, holder, true));
+    if (!former) {
+        return WP_OK;
+    }
+    const struct wp_page_call call = {.address = page->head.address, .named_ms = run->world->now_ms};
+    return wp_page_send_people(run, WP_ON_REMOVE_PEOPLE, call, wp_page_people_one(former));
+}
+
+int wp_page_on_holder_review(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    (void)event;
+    const char *address = run->page->head.address;
+    const Wp__RecordRole *role = run->world->view->role(run->world->context, wp_address_parse(address).name);
+    const struct wp_page_call *as_cover;
+    if (!role || !has_reached(run, address, role->created_ms, &as_cover)) {
+        return WP_OK;
+    }
+    return unopened_hand_over(run, role->holder);
+}
+
 int wp_page_on_holder_changed(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     const Wp__RoleEntry *holder = event->hand_over.holder;
     const struct wp_page_call *as_cover;
-    if (!has_reached(page, event->hand_over.address, event->hand_over.created_ms, &as_cover) ||
+    if (!has_reached(run, event->hand_over.address, event->hand_over.created_ms, &as_cover) ||
         has_aged(run)) {
         return WP_OK;
     }
@@ -83,8 +125,11 @@ int wp_page_on_holder_changed(struct wp_page_run *run, const struct wp_page_even
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    if (!wp_page_is_stat(page)) {
+        return unopened_hand_over(run, holder);
+    }
     if (!as_cover) {
-        WP_TRY(wp_page_holder_send(run, holder));
+        WP_TRY(wp_page_holder_send(run, holder, false));
         return former_remove(run, event, 0);
     }
     if (!holder) {

@@ -4,7 +4,7 @@
  *
  * 1. Only the home decides on an outcome. The other shards repeat the outcome for their own parties.
  * 2. A STAT's sender hears of every outcome, and covers of every end. Recipients hear of every end except a
- *    delivery that counts. Somebody who was forwarded the page hears only of a recall, cancel or replacement.
+ *    delivery that counts. A forward's reader hears here of a recall, cancel or replacement (see forward.c).
  * 3. A shard or recipient that joins after the outcome is notified on joining. */
 #include "router/page/outcome.h"
 
@@ -13,7 +13,7 @@
 #include "base/error.h"
 #include "base/try.h"
 
-static int outcome_notify(struct wp_page_run *run, const char *user)
+int wp_page_outcome_notify(struct wp_page_run *run, const char *user)
 {
     static const Wp__ReceiptState recalls[WP_RECALL_REASONS] = {
         [WP_RECALL_PERSON] = WP__RECEIPT_STATE__RECALLED,
@@ -77,7 +77,7 @@ static int parties_notify(struct wp_page_run *run)
     const struct wp_parties *parties = &run->page->parties;
     for (uint32_t i = 0; i < parties->contact_count; i++) {
         if (hears_end(run->page, &parties->contacts[i])) {
-            WP_TRY(outcome_notify(run, wp_party_of(parties, &parties->contacts[i])->name));
+            WP_TRY(wp_page_outcome_notify(run, wp_party_of(parties, &parties->contacts[i])->name));
         }
     }
     return WP_OK;
@@ -127,7 +127,7 @@ int wp_page_announce(struct wp_page_run *run, struct wp_step outcome)
         WP_TRY(parties_withdraw(run, outcome.recall.reason));
     }
     if (page->is_home) {
-        WP_TRY(outcome_notify(run, page->head.sender));
+        WP_TRY(wp_page_outcome_notify(run, page->head.sender));
         WP_TRY(wp_page_peers_notify(run, outcome));
     }
     if (transition && transition->actions & WP_ACTION_ANNOUNCE) {
@@ -152,7 +152,7 @@ int wp_page_notify_latecomer(struct wp_page_run *run, const char *person)
     if (!recipients_hear(run->page) || wp_page_user_find(run, person).kind == WP_PAGE_USER_UNKNOWN) {
         return WP_OK;
     }
-    return outcome_notify(run, person);
+    return wp_page_outcome_notify(run, person);
 }
 
 int wp_page_notify_covered(struct wp_page_run *run, const char *cover)

@@ -9,6 +9,8 @@
 int wp_page_announce(struct wp_page_run *run, struct wp_step outcome);
 /* Lets the delivery count as the acknowledgement. wp_page_settled_by must name somebody. */
 int wp_page_settle(struct wp_page_run *run);
+/* Gives the user the receipt for the page's outcome, which it must have. */
+int wp_page_outcome_notify(struct wp_page_run *run, const char *user);
 /* Notifies a recipient whose copy came after the page had ended. */
 int wp_page_notify_latecomer(struct wp_page_run *run, const char *person);
 /* Notifies the sender that the cover with this address has been notified. */

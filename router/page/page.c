@@ -4,7 +4,8 @@
  *
  * 1. A superseded page passes on each new reader and owner to the later page.
  * 2. An ended page ignores another shard's calls and changes of membership, unless the page is only ROUTED.
- * 3. A shard that is called for covers joins the home first, and so learns the outcome. */
+ * 3. A shard that is called for covers joins the home first, and so learns the outcome.
+ * 4. Whoever is given the page is reported to the home's list. */
 #include "router/page/page.h"
 
 #include "base/assert.h"
@@ -18,7 +19,10 @@
 #include "router/page/forward.h"
 #include "router/page/holder.h"
 #include "router/page/home.h"
+#include "router/page/inform.h"
+#include "router/page/link.h"
 #include "router/page/membership.h"
+#include "router/page/opening.h"
 #include "router/page/replacement.h"
 #include "router/page/review.h"
 #include "router/page/wanted.h"
@@ -36,15 +40,49 @@ static int on_text(struct wp_page_run *run, const struct wp_page_event *event)
     return wp_page_emit(run, (struct wp_page_effect){WP_DO_KEEP_TEXT, .text = event->text});
 }
 
+static int on_wanted(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    return wp_page_request_handle(run, event->step);
+}
+
 static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
 {
-    if (event->step.kind == WP_STEP_WANTED) {
-        return wp_page_request_handle(run, event->step);
+    static const struct {
+        wp_page_handler *handle;
+        bool needs_list, needs_home;
+    } steps[WP_STEP_KINDS] = {
+        [WP_STEP_WANTED] = {on_wanted, false, false},
+        [WP_STEP_FORWARDED] = {wp_page_on_forwarded, false, false},
+        [WP_STEP_FORWARD_OWED] = {wp_page_on_forward_owed, true, false},
+        [WP_STEP_FORWARD_ENDED] = {wp_page_on_forward_ended, true, false},
+        [WP_STEP_FORWARD_RETURNED] = {wp_page_on_forward_returned, true, false},
+        [WP_STEP_LISTED] = {wp_page_on_listed, true, true},
+        [WP_STEP_LINK_OPENED] = {wp_page_on_link_opened, true, true},
+        [WP_STEP_LINK_WANTED] = {wp_page_on_link_wanted, true, true},
+    };
+    enum wp_page_step_kind kind = event->step.kind;
+    if (!steps[kind].handle) {
+        return wp_page_on_step(run, event);
     }
-    if (event->step.kind == WP_STEP_FORWARDED) {
-        return wp_page_forward_handle(run, event);
+    if ((steps[kind].needs_list && !wp_page_has_list(run->page)) ||
+        (steps[kind].needs_home && !run->page->is_home)) {
+        return WP_OK;
     }
-    return wp_page_on_step(run, event);
+    return steps[kind].handle(run, event);
+}
+
+/* A review that has acted raises this event again. */
+static int on_time(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    WP_TRY(wp_page_follow_ups_review(run));
+    WP_TRY(wp_page_forwards_review(run));
+    if (!run->has_raised) {
+        WP_TRY(wp_page_owners_review(run));
+    }
+    if (run->has_raised || (wp_page_has_list(run->page) && !wp_page_open(run->page->state))) {
+        return WP_OK;
+    }
+    return wp_page_on_time(run, event);
 }
 
 static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
@@ -61,6 +99,13 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
     [WP_ON_ANSWER] = wp_page_on_answer,
     [WP_ON_RESEND_ANSWERED] = wp_page_on_resend_answered,
     [WP_ON_FORWARD] = wp_page_on_forward,
+    [WP_ON_FORWARD_TURN] = wp_page_on_forward_turn,
+    [WP_ON_OPENED] = wp_page_on_opened,
+    [WP_ON_LINK] = wp_page_on_link,
+    [WP_ON_LINK_RECALLED] = wp_page_on_link_recalled,
+    [WP_ON_LINK_COPY] = wp_page_on_link_copy,
+    [WP_ON_LATER_READERS] = wp_page_on_later_readers,
+    [WP_ON_INFORM] = wp_page_on_inform,
     [WP_ON_CLOSE] = wp_page_on_close,
     [WP_ON_RECALL] = wp_page_on_recall,
 
@@ -76,7 +121,7 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
     [WP_ON_READER_TURN] = wp_page_on_reader_turn,
     [WP_ON_READER_OFFERED] = wp_page_on_reader_offered,
 
-    [WP_ON_TIME] = wp_page_on_time,
+    [WP_ON_TIME] = on_time,
     [WP_ON_TIME_LOST] = wp_page_on_time_lost,
     [WP_ON_EVICT] = wp_page_on_evict,
 
@@ -88,6 +133,7 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
 
     [WP_ON_TEAM_CHANGED] = wp_page_on_team_changed,
     [WP_ON_HOLDER_CHANGED] = wp_page_on_holder_changed,
+    [WP_ON_HOLDER_REVIEW] = wp_page_on_holder_review,
     [WP_ON_ADD_PEOPLE] = wp_page_on_add_people,
     [WP_ON_REMOVE_PEOPLE] = wp_page_on_remove_people,
 
@@ -120,7 +166,21 @@ bool wp_page_begins_with(const struct wp_page_event *signal)
     if (signal->kind == WP_ON_STEP) {
         return wp_page_is_first_report(&signal->step) || signal->step.kind == WP_STEP_FORWARDED;
     }
-    return calls_covers(signal) || signal->kind == WP_ON_ADD_PEOPLE || signal->kind == WP_ON_ADD_READERS;
+    return calls_covers(signal) || signal->kind == WP_ON_ADD_PEOPLE || signal->kind == WP_ON_ADD_READERS ||
+           signal->kind == WP_ON_LINK_COPY || signal->kind == WP_ON_INFORM;
+}
+
+static int handle_with_list(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    uint32_t contact_count = page->parties.contact_count;
+    bool was_unqueued = page->is_home && wp_page_follows_unopened(page) && wp_page_not_yet_queued(page);
+    WP_TRY(handlers[event->kind](run, event));
+    WP_TRY(wp_page_contacts_list(run, contact_count));
+    if (was_unqueued && !wp_page_not_yet_queued(page)) {
+        return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_HOLDER_REVIEW});
+    }
+    return WP_OK;
 }
 
 int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, const struct wp_page_event *event,
@@ -145,7 +205,11 @@ int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, cons
         passed = page->parties.contact_count;
         passed_owners = page->parties.owner_count;
     }
-    WP_TRY(handlers[event->kind](&run, event));
+    if (wp_page_has_list(page)) {
+        WP_TRY(handle_with_list(&run, event));
+    } else {
+        WP_TRY(handlers[event->kind](&run, event));
+    }
     if (!wp_page_has(page, WP_STEP_SUPERSEDED) || WP_BUG_IS(REPLACEMENT_SKIPS_READERS)) {
         return WP_OK;
     }

@@ -64,7 +64,7 @@ static void standing_set(
     struct wp_parties *parties, const struct wp_party *party, int round, enum wp_standing standing)
 {
     for (struct wp_party_contact *contact = contact_at(parties, party->last_contact); contact;
-        contact = contact_at(parties, contact->previous)) {
+         contact = contact_at(parties, contact->previous)) {
         bool in_round = round == EVERY_ROUND || contact->round == round;
         if (wp_party_contact_is_turn(contact) && in_round && contact->standing != WP_STANDING_OUT) {
             contact->standing = (uint8_t)standing;
@@ -87,9 +87,22 @@ static void owner_replay(
     struct wp_parties *parties, struct wp_party *party, enum wp_owner_kind kind, uint64_t time_ms)
 {
     parties->owner_count += party->owner_ms == 0;
+    party->is_opener = kind == WP_OWNER_OPENER;
     party->owner_ms = MAX(party->owner_ms, time_ms);
     party->is_awaited = party->is_awaited || kind == WP_OWNER_AWAITED;
     party->acknowledged = party->acknowledged || kind == WP_OWNER_LATE;
+}
+
+static void opening_replay(struct wp_parties *parties, struct wp_party *party, const struct wp_step *step)
+{
+    if (step->opening.by_delivery) {
+        party->is_assumed_open = true;
+    } else {
+        parties->owner_count += !party->has_opened;
+        party->has_opened = true;
+    }
+    party->has_opened_in_turn = party->has_opened_in_turn || step->opening.in_turn;
+    party->is_awaited = false;
 }
 
 static int forward_replay(struct wp_parties *parties, struct wp_party *party, const struct wp_step *step)
@@ -100,7 +113,7 @@ static int forward_replay(struct wp_parties *parties, struct wp_party *party, co
         return WP_OK;
     }
     for (struct wp_party_contact *contact = contact_at(parties, party->last_contact); contact;
-        contact = contact_at(parties, contact->previous)) {
+         contact = contact_at(parties, contact->previous)) {
         if (contact->kind == WP_CONTACT_FORWARD && contact->by == step->forwarder) {
             contact->standing = WP_STANDING_OUT;
         }
@@ -165,7 +178,11 @@ static int party_replay(struct wp_parties *parties, const struct wp_step *step)
         owner_replay(parties, party, step->owner.kind, step->time_ms);
         break;
     case WP_STEP_OWNER_REACHED:
+    case WP_STEP_OWNER_MISSED:
         party->is_awaited = false;
+        break;
+    case WP_STEP_OPENED:
+        opening_replay(parties, party, step);
         break;
     case WP_STEP_WANTED:
         party->wanted_ms = step->time_ms;
@@ -190,6 +207,8 @@ int wp_parties_replay(struct wp_parties *parties, const struct wp_step *step)
         return party_replay(parties, step);
     case WP_STEP_OWNER:
     case WP_STEP_OWNER_REACHED:
+    case WP_STEP_OWNER_MISSED:
+    case WP_STEP_OPENED:
     case WP_STEP_WANTED:
     case WP_STEP_ACCEPTED:
     case WP_STEP_ADDED:

@@ -44,8 +44,11 @@ struct wp_party {
     uint32_t last_contact; /* The contact's number, from 1; 0: none. */
     bool removed, expired; /* These flags stay set in later turns. */
     bool declined, acknowledged_notice;
-    bool acknowledged; /* The party has seen the text and acknowledged this page. */
-    bool is_awaited;   /* The page stays open until this owner has the text. */
+    bool acknowledged;                /* The party has seen the text and acknowledged this page. */
+    bool is_awaited;                  /* The page stays open until this owner has the text. */
+    bool is_opener;                   /* As an owner, the party has only opened an earlier page. */
+    bool has_opened, is_assumed_open; /* A device has reported the opening, or a delivery counts as one. */
+    bool has_opened_in_turn;
     uint8_t wanted_round;
     uint64_t wanted_ms; /* When the text was last requested for them, in `wanted_round`; 0: never. */
     uint64_t owner_ms;  /* Since when they have been an owner; 0: they are none. */
@@ -71,7 +74,7 @@ struct wp_parties {
     uint32_t count, capacity;
     uint32_t contact_count, contact_capacity;
     uint32_t device_count, device_capacity;
-    uint32_t owner_count;
+    uint32_t owner_count;  /* Grows whenever somebody becomes an owner or opens the page. */
     uint32_t resends_from; /* The contacts from this index on are newer than the last end of a wait. */
 };
 

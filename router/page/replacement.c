@@ -11,7 +11,8 @@
  * 3. A reader gets the later page as a cover does, and may answer, but the page does not wait for a reader.
  * 4. A delivery settles the later STAT only if such a delivery would have settled the earlier STAT.
  * 5. Owners are passed on whatever the outcome. A page with an urgent deadline stays open, or opens again,
- *    until every owner has the text or a person of a later round has the page. */
+ *    until every owner or a person of a later round has opened it. Whoever has opened the earlier text counts
+ *    as an owner, unless the page is only an update. A STAT reports its owners after its end (inform.c). */
 #include "router/page/replacement.h"
 
 #include "base/assert.h"
@@ -119,6 +120,18 @@ int wp_page_on_readers(struct wp_page_run *run, const struct wp_page_event *even
     return wp_page_send_people(run, WP_ON_ADD_READERS, call, event->people.list);
 }
 
+static bool awaits_owners(const struct wp_page *page, bool only_opened)
+{
+    if (!page->timer.deadline_ms) {
+        return false;
+    }
+    if (wp_page_is_stat(page)) {
+        return page->head.rules->lists_people && !page->head.is_update && !only_opened;
+    }
+    return wp_page_awaits_delivery(page) && !wp_page_has_stand_in(page) &&
+           !(only_opened && page->head.is_update);
+}
+
 int wp_page_on_owners(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -126,10 +139,14 @@ int wp_page_on_owners(struct wp_page_run *run, const struct wp_page_event *event
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    if (event->people.only_opened && !page->head.rules->lists_people) {
+        return WP_OK;
+    }
     struct wp_step owner = {WP_STEP_OWNER, .time_ms = event->people.call.named_ms};
-    if (wp_page_awaits_delivery(page) && page->timer.deadline_ms && !page->was_passed_on &&
-        !WP_BUG_IS(OWNER_NOT_AWAITED)) {
+    if (awaits_owners(page, event->people.only_opened) && !WP_BUG_IS(OWNER_NOT_AWAITED)) {
         owner.owner.kind = WP_OWNER_AWAITED;
+    } else if (event->people.only_opened) {
+        owner.owner.kind = WP_OWNER_OPENER;
     }
     for (size_t i = 0; i < event->people.list.count; i++) {
         owner.name = wp_page_people_names(&event->people.list)[i];
@@ -172,7 +189,11 @@ int wp_page_on_reader_turn(struct wp_page_run *run, const struct wp_page_event *
     if (page->state == WP_PAGE_RECALLED) {
         return WP_OK;
     }
-    return wp_page_notice_offer(run, WP_NOTICE_REPLACED, WP_ON_READER_OFFERED, event->turn.call, person);
+    enum wp_notice_reason reason = WP_NOTICE_REPLACED;
+    if (event->turn.call.reason == WP_CALL_LATER_REPORT) {
+        reason = WP_NOTICE_LATER;
+    }
+    return wp_page_notice_offer(run, reason, WP_ON_READER_OFFERED, event->turn.call, person);
 }
 
 int wp_page_on_reader_offered(struct wp_page_run *run, const struct wp_page_event *event)

@@ -83,17 +83,25 @@ static bool has_returned(const struct wp_page *page, const struct wp_party_conta
     const struct wp_party *party = wp_party_of(&page->parties, turn);
     const struct wp_party_contact *notice =
         wp_party_contact_find(&page->parties, party->name, WP_CONTACT_NOTICE);
-    return page->head.rules->rings_on_return && party->removed && turn->kind == WP_CONTACT_ADDED &&
-           turn->round == 0 && (!notice || notice < turn);
+    return page->head.rules->rings_on_return && wp_page_is_stat(page) && party->removed &&
+           turn->kind == WP_CONTACT_ADDED && turn->round == 0 && (!notice || notice < turn);
 }
 
-/* Returns the turn of a person who could answer the STAT, but whose newest device has neither text nor
+/* Below STAT, only a new holder or member is served, and only once. */
+static bool is_newcomer(const struct wp_page *page, const struct wp_party_contact *turn)
+{
+    const char *person = wp_party_of(&page->parties, turn)->name;
+    return page->head.awaits_opening && turn->kind == WP_CONTACT_ADDED && turn->round == 0 &&
+           !wp_party_contact_find(&page->parties, person, WP_CONTACT_NOTICE);
+}
+
+/* Returns the turn of a person who could answer the page, but whose newest device has neither text nor
  * notice, or none since a return to the team or role. Otherwise returns NULL. */
 static const struct wp_party_contact *turn_unserved(const struct wp_page_run *run, const char *person)
 {
     const struct wp_page *page = run->page;
     const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, person);
-    if (!turn || !wp_page_is_stat(page) || !wp_page_open(page->state)) {
+    if (!turn || !(wp_page_is_stat(page) || is_newcomer(page, turn)) || !wp_page_open(page->state)) {
         return NULL;
     }
     const struct wp_page_user user = wp_page_user_find(run, person);
@@ -172,6 +180,9 @@ static int resend_ask(struct wp_page_run *run, const char *person)
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_RESEND_ASKED, .name = person}));
     if (just_returned) {
         return WP_OK; /* The sender was asked with that receipt. */
+    }
+    if (page->addressing->has_holder && !wp_page_is_stat(page)) { /* The sender has yet to hear of them. */
+        WP_TRY(wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__ROUTED, person, WP_OK));
     }
     return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__RESEND, person, WP_OK);
 }

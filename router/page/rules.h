@@ -40,6 +40,8 @@ struct wp_page_rules {
     bool starts_by_own_time;
     /* A STAT rings again for somebody who gets the role back or rejoins the team. */
     bool rings_on_return;
+    /* The home lists the page's people and gives them its messages. Openings count, and forwards are owed. */
+    bool lists_people;
     /* An overdue page counts for the alarm until this long after the start. */
     uint64_t alarm_ms;
 };
@@ -50,6 +52,7 @@ extern const struct wp_page_rules wp_page_rules_level_2;
 extern const struct wp_page_rules wp_page_rules_level_3;
 /* Release 0.4.0. */
 extern const struct wp_page_rules wp_page_rules_level_4;
+extern const struct wp_page_rules wp_page_rules_level_5;
 
 /* The rule set of a message that begins at this feature level. `is_page`: see state.h. */
 const struct wp_page_rules *wp_page_rules_choose(uint32_t level, bool is_page);

@@ -26,6 +26,8 @@ static bool may_raise(const struct wp_page_effect *effect)
     case WP_DO_COUNT:
     case WP_DO_HAND_OVER:
     case WP_DO_PASS_READERS:
+    case WP_DO_LINK_KEEP:
+    case WP_DO_LINK_WARN:
         return false;
     case WP_DO_RECEIPT:
         return effect->receipt.state == WP__RECEIPT_STATE__REFUSED;
@@ -93,7 +95,7 @@ int wp_page_receipt(
 int wp_page_review_later(struct wp_page_run *run, const char *person)
 {
     if (!run->page->head.rules->follows_people || !wp_page_is_active(run->page) ||
-        !wp_page_has_chain(run->page)) {
+        !(wp_page_has_chain(run->page) || wp_page_follows_unopened(run->page))) {
         return WP_OK;
     }
     struct wp_page_effect review = {.kind = WP_DO_REVIEW};
@@ -138,6 +140,21 @@ int wp_page_user_check(const struct wp_page_user *user, uint64_t named_ms)
         return WP_E_REASSIGNED;
     }
     return WP_OK;
+}
+
+const struct wp_party_contact *wp_page_copy_find(const struct wp_page_run *run, const char *person)
+{
+    static const enum wp_party_contact_kind kinds[] = {WP_CONTACT_RECIPIENT, WP_CONTACT_NOTICE,
+        WP_CONTACT_COVER_NOTICE, WP_CONTACT_RESEND, WP_CONTACT_FORWARD};
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        const struct wp_party_contact *contact = wp_party_contact_find(&run->page->parties, person, kinds[i]);
+        bool counts = kinds[i] != WP_CONTACT_RESEND || run->page->head.rules->lists_people;
+        if (contact && counts && !wp_page_user_check(&user, contact->time_ms)) {
+            return contact;
+        }
+    }
+    return NULL;
 }
 
 bool wp_page_is_sender(const struct wp_page *page, const char *name)

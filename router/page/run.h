@@ -45,6 +45,8 @@ struct wp_page_user wp_page_user_find(const struct wp_page_run *run, const char 
 /* Checks that the user is active, and is the one who had the username at `named_ms`. Returns WP_OK,
  * WP_E_UNKNOWN_RECIPIENT or WP_E_REASSIGNED. */
 int wp_page_user_check(const struct wp_page_user *user, uint64_t named_ms);
+/* The contact that gave the person the page on this shard, unless the name is another's now; or NULL. */
+const struct wp_party_contact *wp_page_copy_find(const struct wp_page_run *run, const char *person);
 bool wp_page_is_sender(const struct wp_page *page, const char *name);
 /* Whether a name in a signal is a username, and not the sender's. */
 bool wp_page_can_be_party(const struct wp_page *page, const char *name);

@@ -42,6 +42,7 @@ void wp_page_fini(struct wp_page *page)
 {
     wp_parties_fini(&page->parties);
     wp_page_chain_fini(&page->chain);
+    wp_page_list_fini(&page->list);
     free(page->peers);
     free(page->calls);
 }
@@ -74,6 +75,9 @@ uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round)
 bool wp_page_round_began_by(const struct wp_page *page, uint64_t time_ms)
 {
     const struct wp_page_timer *timer = &page->timer;
+    if (!wp_page_transition_find(page->state, WP_WHEN_DEADLINE) && page->head.rules->lists_people) {
+        return false;
+    }
     return timer->escalate_ms && wp_page_due_ms(page) <= timer->escalate_ms &&
            timer->escalate_ms <= time_ms + wp_page_wait_ms(page, page->chain.cover_count);
 }
@@ -214,6 +218,7 @@ static int facts_replay(struct wp_page *page, uint32_t shard, const struct wp_st
     case WP_STEP_REACHED_PERSON:
         if (!page->first_person_reached) {
             page->first_person_reached = step->name;
+            page->timer.reached_ms = step->time_ms;
         }
         page->was_passed_on = page->was_passed_on || step->round > 0;
         break;
@@ -235,18 +240,31 @@ static int name_intern(struct wp_intern *names, const char **name)
     return WP_OK;
 }
 
+/* A user who is the addressee is listed without a step. */
+static int list_replay(struct wp_page *page, const struct wp_step *step)
+{
+    if (step->kind == WP_STEP_ACCEPTED && page->addressing->settles_at_once && wp_page_has_list(page)) {
+        const struct wp_step listed = {WP_STEP_LISTED, .time_ms = step->time_ms, .name = step->name};
+        return wp_page_list_replay(&page->list, &listed, false);
+    }
+    return wp_page_list_replay(&page->list, step, wp_page_is_stat(page) && wp_page_open(page->state));
+}
+
 int wp_page_replay(struct wp_page *page, uint32_t shard, struct wp_intern *names, struct wp_step *step)
 {
     WP_ASSERT(step->kind < WP_STEP_KINDS);
     WP_TRY(name_intern(names, &step->name));
     WP_TRY(name_intern(names, &step->device));
-    if (step->kind == WP_STEP_FORWARDED) {
+    if (wp_step_has_forwarder(step)) {
         WP_TRY(name_intern(names, &step->forwarder));
     } else if (step->kind == WP_STEP_RING) {
         WP_TRY(name_intern(names, &step->ring_cause));
     }
     page->step_count++;
     page->kinds[step->kind / 32] |= 1U << step->kind % 32;
+    if (page->head.rules->lists_people) {
+        WP_TRY(list_replay(page, step));
+    }
     lifecycle_replay(page, step);
     WP_TRY(facts_replay(page, shard, step));
     WP_TRY(wp_parties_replay(&page->parties, step));
@@ -274,6 +292,54 @@ bool wp_page_is_active(const struct wp_page *page)
     bool has_party = wp_page_has(page, WP_STEP_ACCEPTED) || wp_page_has(page, WP_STEP_COVER_NOTIFIED) ||
                      wp_page_has(page, WP_STEP_ADDED) || wp_page_has(page, WP_STEP_CALLED);
     return has_party && wp_page_needs_taker(page);
+}
+
+uint64_t wp_page_forward_due_ms(const struct wp_page *page, const struct wp_forward *forward)
+{
+    if (!forward->is_owed || !page->is_home) {
+        return UINT64_MAX;
+    }
+    if (forward->is_taken || wp_page_has_overtaken(page, forward)) {
+        return forward->time_ms;
+    }
+    return forward->due_ms;
+}
+
+uint64_t wp_page_owners_due_ms(const struct wp_page *page)
+{
+    if (!wp_page_is_stat(page) || !page->is_home || wp_page_open(page->state) ||
+        page->state == WP_PAGE_RECALLED || !wp_party_owner_awaited(&page->parties)) {
+        return UINT64_MAX;
+    }
+    return page->timer.started_ms + page->timer.deadline_ms;
+}
+
+/* When the next forward, follow-up or correction is due. These do not end with the page. */
+static uint64_t owed_due_ms(const struct wp_page *page)
+{
+    if (!page->head.rules->lists_people) {
+        return UINT64_MAX;
+    }
+    uint64_t due_ms = wp_page_owners_due_ms(page);
+    for (uint32_t i = 0; i < page->list.forward_count; i++) {
+        due_ms = MIN(due_ms, wp_page_forward_due_ms(page, &page->list.forwards[i]));
+    }
+    for (uint32_t i = 0; i < page->list.link_count; i++) {
+        if (page->list.links[i].due_ms) {
+            due_ms = MIN(due_ms, page->list.links[i].due_ms);
+        }
+    }
+    return due_ms;
+}
+
+bool wp_page_is_live(const struct wp_page *page)
+{
+    for (uint32_t i = 0; i < page->list.forward_count; i++) {
+        if (page->list.forwards[i].is_owed) {
+            return true;
+        }
+    }
+    return wp_page_is_active(page) || owed_due_ms(page) != UINT64_MAX;
 }
 
 const struct wp_page_call *wp_page_call_find(const struct wp_page *page, const char *address)
@@ -354,7 +420,7 @@ uint64_t wp_page_owner_since(const struct wp_page *page, const struct wp_party *
     if (!page->is_home) {
         return 0;
     }
-    if (party->acknowledged) {
+    if (party->acknowledged || party->has_opened) {
         return now_ms;
     }
     if (party->owner_ms + READER_MS <= now_ms) {
@@ -363,12 +429,20 @@ uint64_t wp_page_owner_since(const struct wp_page *page, const struct wp_party *
     return party->owner_ms;
 }
 
+bool wp_page_owner_only_opened(const struct wp_party *party)
+{
+    return !party->acknowledged && (party->is_opener || !party->owner_ms);
+}
+
 uint64_t wp_page_text_needed_ms(const struct wp_page *page)
 {
     if (wp_page_open(page->state)) {
         return UINT64_MAX;
     }
-    if (page->head.alert_order && page->state != WP_PAGE_RECALLED) {
+    if (wp_page_has(page, WP_STEP_TEXT_KEPT) && page->state != WP_PAGE_RECALLED) {
+        return page->head.time_ms + WP_PAGE_FOLLOW_MS;
+    }
+    if ((page->head.alert_order || page->head.has_link_key) && page->state != WP_PAGE_RECALLED) {
         return page->head.time_ms + READERS_WAIT_MS;
     }
     return 0;
@@ -439,7 +513,7 @@ static enum wp_page_trigger trigger_next(const struct wp_page *page, uint64_t *r
 
 enum wp_page_trigger wp_page_trigger_due(const struct wp_page *page, uint64_t now_ms)
 {
-    if (!wp_page_open(page->state)) {
+    if (!wp_page_open(page->state) || page->state == WP_PAGE_UNOPENED) {
         return WP_WHEN_NOTHING;
     }
     uint64_t due_ms;
@@ -467,14 +541,43 @@ uint64_t wp_page_delay_due_ms(const struct wp_page *page)
     return timer->started_ms + timer->deadline_ms;
 }
 
+uint64_t wp_page_warning_due_ms(const struct wp_page *page)
+{
+    const struct wp_page_timer *timer = &page->timer;
+    if (page->state != WP_PAGE_UNOPENED || !page->head.warns_sender || !timer->deadline_ms ||
+        !timer->reached_ms || wp_page_has(page, WP_STEP_UNOPENED)) {
+        return UINT64_MAX;
+    }
+    if (wp_page_has(page, WP_STEP_DELAYED)) { /* That warning has ended with the delivery. */
+        return timer->reached_ms + timer->deadline_ms;
+    }
+    return timer->started_ms + timer->deadline_ms;
+}
+
+uint64_t wp_page_unopened_end_ms(const struct wp_page *page)
+{
+    if (page->state != WP_PAGE_UNOPENED) {
+        return UINT64_MAX;
+    }
+    uint64_t end_ms = page->timer.started_ms + WP_PAGE_FOLLOW_MS, warning_ms = wp_page_warning_due_ms(page);
+    if (warning_ms == UINT64_MAX) {
+        return end_ms;
+    }
+    return MAX(end_ms, warning_ms);
+}
+
 uint64_t wp_page_due_ms(const struct wp_page *page)
 {
     if (!wp_page_open(page->state)) {
-        return UINT64_MAX;
+        return owed_due_ms(page);
     }
     uint64_t due_ms;
-    trigger_next(page, &due_ms);
-    due_ms = MIN(due_ms, wp_page_delay_due_ms(page));
+    if (page->state == WP_PAGE_UNOPENED) {
+        due_ms = MIN(wp_page_warning_due_ms(page), wp_page_unopened_end_ms(page));
+    } else {
+        trigger_next(page, &due_ms);
+    }
+    due_ms = MIN(due_ms, MIN(wp_page_delay_due_ms(page), owed_due_ms(page)));
     if (page->timer.resend_ms) {
         return MIN(due_ms, page->timer.resend_ms);
     }

@@ -11,14 +11,17 @@
 
 #include <string.h>
 
+#include "proto/group_id.h"
 #include "proto/uuid.h"
 #include "router/page/addressing.h"
 #include "router/page/chain.h"
 #include "router/page/lifecycle.h"
+#include "router/page/list.h"
 #include "router/page/party.h"
 #include "router/page/rules.h"
 
 #define WP_NOTICE_LIFE_MS UINT64_C(43200000)
+#define WP_PAGE_FOLLOW_MS UINT64_C(43200000) /* An unopened page follows its role or team for one shift. */
 #define WP_PAGE_KIND_WORDS ((WP_STEP_KINDS + 31) / 32)
 
 /* What is fixed when a shard first hears of the message. */
@@ -38,6 +41,12 @@ struct wp_page_head {
     bool skips_fallback; /* The page does not go to the operator's fallback. */
     bool is_unrouted;    /* The page skips the addressee and the addressee's covers. */
     uint32_t merged;     /* If not 0, the page is only a count of so many messages that reached nobody. */
+    /* These need a rule set that lists people. */
+    bool awaits_opening; /* Storing does not end the page, which is below STAT. */
+    bool warns_sender;   /* The sender is told if nobody opens the page in time. */
+    bool is_update;      /* The page corrects nothing in the page that it replaces. */
+    bool has_link_key;
+    uint8_t link_key[WP_ALERT_SIZE]; /* All reports of one order have the same. */
     /* These are only reported. */
     const char *meant_for;  /* The address that the gateway skipped, or NULL. Borrowed like `address`. */
     uint64_t first_sent_ms; /* 0, unless the page was first sent before the last restore or recovery. */
@@ -55,6 +64,7 @@ struct wp_page_timer {
     uint64_t resend_ms;   /* When the wait for resends ends; 0: there is none. */
     uint64_t planned_ms;  /* The sum of the waits of all rounds so far. */
     uint64_t since_ms;    /* The start of a wait that is inherited from unanswered pages; 0: none. */
+    uint64_t reached_ms;  /* When a person's device first had the page; 0: none has. */
     uint32_t deadline_ms;
 };
 
@@ -73,6 +83,7 @@ struct wp_page {
 
     /* The home decides by these members. */
     struct wp_page_chain chain;
+    struct wp_page_list list;
     struct wp_page_peer *peers;
     uint32_t peer_count, peer_capacity;
     const char *first_reached, *first_person_reached; /* Who had the page first; NULL: nobody. */
@@ -141,10 +152,49 @@ static inline bool wp_page_awaits_delivery(const struct wp_page *page)
            (page->head.from_system || page->head.lane == WP__LANE__URGENT);
 }
 
+static inline bool wp_page_is_to_group(const struct wp_page *page)
+{
+    return page->addressing->has_members && wp_group_id_valid(wp_address_parse(page->head.address).name);
+}
+
+/* Whether the page keeps a list. What is written in a group stays among the group's members. */
+static inline bool wp_page_has_list(const struct wp_page *page)
+{
+    return page->head.rules->lists_people && !page->head.is_resend && !wp_page_is_to_group(page);
+}
+
+/* Whether openings are recorded: the page waits for one, or a correction may have to reach the opener. */
+static inline bool wp_page_tracks_opening(const struct wp_page *page)
+{
+    return page->head.awaits_opening || (page->head.rules->lists_people && page->head.alert_order);
+}
+
+/* Whether the page goes to new holders or members for as long as nobody has opened it. */
+static inline bool wp_page_follows_unopened(const struct wp_page *page)
+{
+    return page->head.awaits_opening && !page->head.is_unrouted && wp_page_has_list(page) &&
+           (page->addressing->has_holder || page->addressing->has_members);
+}
+
+/* Whether somebody of a later round has the page, and can tell the owners whom it has not reached. */
+static inline bool wp_page_has_stand_in(const struct wp_page *page)
+{
+    if (page->head.rules->lists_people) {
+        return page->list.is_opened_later;
+    }
+    return page->was_passed_on;
+}
+
+/* Whether the forward has lost its purpose, because the page was answered or taken back. */
+static inline bool wp_page_has_overtaken(const struct wp_page *page, const struct wp_forward *forward)
+{
+    return page->state == WP_PAGE_RECALLED || (forward->was_escalating && !wp_page_open(page->state));
+}
+
 /* Whether the page is a role's message that is neither queued for anybody nor refused. */
 static inline bool wp_page_not_yet_queued(const struct wp_page *page)
 {
-    return page->addressing->has_holder && !page->head.is_unrouted &&
+    return page->addressing->has_holder && !page->head.is_unrouted && !wp_page_has(page, WP_STEP_STORED) &&
            !(wp_page_awaits_delivery(page) && page->chain.was_queued) &&
            !wp_party_find(&page->parties, page->head.address)->refusal;
 }
@@ -195,6 +245,8 @@ static inline bool wp_page_is_pinned(const struct wp_page *page)
 bool wp_page_needs_taker(const struct wp_page *page);
 /* Whether the page is open, and this shard has started the page or has a party. */
 bool wp_page_is_active(const struct wp_page *page);
+/* Whether the page is active, or something is owed after its end. Only such a page needs events of time. */
+bool wp_page_is_live(const struct wp_page *page);
 /* Returns how long a round lasts if nobody answers, or 0 without a deadline. Only the home knows. */
 uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round);
 /* Whether the page is open, and the present round has a deadline and had begun by `time_ms`. */
@@ -213,6 +265,8 @@ uint64_t wp_page_reader_since(
     const struct wp_page *page, const struct wp_party_contact *contact, uint64_t now_ms);
 /* Returns since when the party counts as an owner for this page's replacement, or 0 for any other party. */
 uint64_t wp_page_owner_since(const struct wp_page *page, const struct wp_party *party, uint64_t now_ms);
+/* Whether that owner has only opened a page, and taken none. */
+bool wp_page_owner_only_opened(const struct wp_party *party);
 /* Returns until when the held text may be needed, or UINT64_MAX while the page is open. */
 uint64_t wp_page_text_needed_ms(const struct wp_page *page);
 /* What time has brought about by `now_ms`, or WP_WHEN_NOTHING. */
@@ -222,5 +276,15 @@ uint64_t wp_page_due_ms(const struct wp_page *page);
 /* Returns when the sender is to hear that no device has stored an urgent message, in whichever round.
  * UINT64_MAX means never, or that the sender already knows of the delay or of a loss. */
 uint64_t wp_page_delay_due_ms(const struct wp_page *page);
+
+/* The following return a time, or UINT64_MAX for never. */
+
+/* When the sender of an UNOPENED page is to be warned, and when that page ends. */
+uint64_t wp_page_warning_due_ms(const struct wp_page *page);
+uint64_t wp_page_unopened_end_ms(const struct wp_page *page);
+/* When the home is to end the forward. */
+uint64_t wp_page_forward_due_ms(const struct wp_page *page, const struct wp_forward *forward);
+/* When the home of an ended STAT is to report the owners who have not opened it. */
+uint64_t wp_page_owners_due_ms(const struct wp_page *page);
 
 #endif

@@ -41,6 +41,21 @@ enum wp_page_step_kind {
                        The home also records this step when asking the readers. */
     WP_STEP_RING,   /* A call or text to the address `name` has begun or ended as `ring`, because of
                        `ring_cause`. No decision of the page reads this step. */
+    WP_STEP_OPENED, /* The party has seen the text, as `opening` says, in `round`. The home records this too.
+                     */
+
+    /* The list (list.h), at the home. The shard of a forward's reader also records that forward. */
+    WP_STEP_LISTED,           /* `name` has the page, for the reason in `listed`. */
+    WP_STEP_FORWARD_OWED,     /* `name` has until the deadline `start` to take the `forwarder`'s forward. */
+    WP_STEP_FORWARD_ENDED,    /* That forward is no longer owed, for the reason in `forward_end`. */
+    WP_STEP_FORWARD_RETURNED, /* Only a signal to the `forwarder`'s shard: `name` has not taken the page. */
+    WP_STEP_LINKED,           /* `name` has written the message `link`. */
+    WP_STEP_FOLLOW_UP,        /* The last link must be opened by the deadline `start`. */
+    WP_STEP_FOLLOW_UP_DUE, /* The deadline of `link` has passed. `name` has not opened it; empty: all is well.
+                            */
+    WP_STEP_LINK_OPENED,   /* `name` has opened `link`. */
+    WP_STEP_LINK_RECALLED, /* The writer `name` has taken `link` back. */
+    WP_STEP_LINK_WANTED,   /* Only a signal: `name` has no key part for a message that `forwarder` wrote. */
 
     /* What the home learns. */
     WP_STEP_JOINED,         /* The shard `join` has recipients. */
@@ -70,7 +85,11 @@ enum wp_page_step_kind {
     WP_STEP_INHERITED, /* The replaced pages have gone unanswered for `inherit`; see also `inherits_alarm`. */
     WP_STEP_DEADLINE,  /* A page without a deadline takes on the deadline `start` of an urgent page. */
     WP_STEP_OWNER,     /* `name` has been an `owner` since `time_ms`. Other shards record an awaited one. */
-    WP_STEP_SUPERSEDED, /* A later page has the same alert key. The other shards record this too. */
+    WP_STEP_SUPERSEDED,   /* A later page has the same alert key. The other shards record this too. */
+    WP_STEP_STORED,       /* A page below STAT goes to no further round, but has yet to be opened. */
+    WP_STEP_UNOPENED,     /* The sender was told that nobody has opened the page in time. */
+    WP_STEP_OWNER_MISSED, /* Others were told that the owner `name` has not opened this STAT in time. */
+    WP_STEP_TEXT_KEPT,    /* An earlier report is open, and whoever gets that report needs this text. */
 
     /* The outcomes, which the home announces to the other shards. They come last. */
     WP_STEP_OVERDUE,
@@ -86,7 +105,7 @@ enum wp_page_step_kind {
 #define WP_STEP_KIND_BITS 8
 _Static_assert(WP_STEP_KINDS < 1 << WP_STEP_KIND_BITS, "wp_step.kind must hold every kind.");
 
-/* The numbers of the next five enums are stored. */
+/* The numbers of the next seven enums are stored. */
 
 /* An acknowledgement is announced only if all earlier acknowledgements have a lower rank. */
 enum wp_answer_rank { WP_BY_NOBODY, WP_BY_DELIVERY, WP_BY_COVER, WP_BY_RECIPIENT };
@@ -111,7 +130,25 @@ enum wp_owner_kind {
     WP_OWNER_EARLIER, /* The owner of an earlier page is only passed on to later pages. */
     WP_OWNER_AWAITED, /* This page stays open until the owner of an earlier page has the text. */
     WP_OWNER_LATE,    /* The owner acknowledged this page too late to change the outcome. */
+    WP_OWNER_OPENER,  /* As WP_OWNER_EARLIER, for somebody who has only opened the earlier page. */
     WP_OWNER_KINDS
+};
+
+enum wp_listed_reason {
+    WP_LISTED_GIVEN,
+    WP_LISTED_MEMBER, /* As a member of the addressed team. */
+    WP_LISTED_HOLDER, /* The role had passed to this person when the sender followed up. */
+    WP_LISTED_REASONS
+};
+
+enum wp_forward_end {
+    WP_FORWARD_TAKEN,
+    WP_FORWARD_DECLINED,
+    WP_FORWARD_LATE,
+    WP_FORWARD_UNDONE,
+    WP_FORWARD_OVERTAKEN, /* The STAT that was open has ended, or the page was taken back. */
+    WP_FORWARD_UNTRACKED, /* The reader has only clients that do not report a Take. */
+    WP_FORWARD_ENDS
 };
 
 struct wp_step {
@@ -165,6 +202,19 @@ struct wp_step {
         struct {
             enum wp_recall_reason reason;
         } recall;
+        struct {
+            bool by_delivery; /* No device will report, so the delivery counts. */
+            bool in_turn;
+        } opening;
+        struct {
+            enum wp_listed_reason reason;
+        } listed;
+        struct {
+            enum wp_forward_end reason;
+        } forward_end;
+        struct {
+            uint32_t tag;
+        } link;
     };
     uint64_t time_ms; /* When the fact came about, in leader time. Recording replaces 0 with the present. */
     /* Recording interns the strings that the kind uses. Until then, NULL stands for an empty string. */
@@ -185,7 +235,15 @@ static inline bool wp_step_is_outcome(const struct wp_step *step)
 static inline bool wp_step_sets_timer(const struct wp_step *step)
 {
     return step->kind == WP_STEP_STARTED || step->kind == WP_STEP_COVER || step->kind == WP_STEP_INHERITED ||
-           step->kind == WP_STEP_DEADLINE || step->kind == WP_STEP_RESEND_ASKED;
+           step->kind == WP_STEP_DEADLINE || step->kind == WP_STEP_RESEND_ASKED ||
+           step->kind == WP_STEP_FORWARD_OWED || step->kind == WP_STEP_FOLLOW_UP;
+}
+
+static inline bool wp_step_has_forwarder(const struct wp_step *step)
+{
+    return step->kind == WP_STEP_FORWARDED || step->kind == WP_STEP_FORWARD_OWED ||
+           step->kind == WP_STEP_FORWARD_ENDED || step->kind == WP_STEP_FORWARD_RETURNED ||
+           step->kind == WP_STEP_LINK_WANTED;
 }
 
 #endif

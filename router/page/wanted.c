@@ -1,4 +1,4 @@
-/* The cluster cannot decrypt a STAT, so a person for whom nobody encrypted the text gets only a notice.
+/* The cluster cannot decrypt a page, so a person for whom nobody encrypted the text gets only a notice.
  * Devices that have the text are then asked for a copy. For example, Dee joins #icu after the laboratory has
  * sent a STAT there. Cal's phone has the text, gets a request, and encrypts the text for Dee.
  *
@@ -6,7 +6,7 @@
  *    of the page, which asks a few readers. The request carries no text.
  * 2. The text is requested once for each device, and for only a few people of each round. Anybody who
  *    acknowledges the notice is at their phone, and is exempt from the round's limit.
- * 3. The text of a group's STAT is never requested. */
+ * 3. The text of a group's page is never requested. */
 #include "router/page/wanted.h"
 
 #include <string.h>
@@ -14,7 +14,6 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
-#include "proto/group_id.h"
 #include "router/page/home.h"
 
 #define READERS_ASKED_MAX 3U /* By each shard, for one request. */
@@ -24,10 +23,8 @@ enum text_evidence { TEXT_NONE, TEXT_SENT, TEXT_STORED };
 
 static bool takes_requests(const struct wp_page *page)
 {
-    bool is_to_group =
-        page->addressing->has_members && wp_group_id_valid(wp_address_parse(page->head.address).name);
-    return page->head.rules->asks_readers && wp_page_is_stat(page) && wp_page_open(page->state) &&
-           !is_to_group;
+    return page->head.rules->asks_readers && (wp_page_is_stat(page) || page->head.awaits_opening) &&
+           wp_page_open(page->state) && !wp_page_is_to_group(page);
 }
 
 static bool is_person(const struct wp_page_user *user)

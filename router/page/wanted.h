@@ -1,4 +1,4 @@
-/* Requests to pass on the text of an open STAT. */
+/* Requests to pass on the text of an open page. */
 #ifndef WP_ROUTER_PAGE_WANTED_H
 #define WP_ROUTER_PAGE_WANTED_H
 

@@ -41,11 +41,24 @@ struct wp_page_target {
     uint64_t named_ms;
 };
 
+/* The numbers are sent between shards. */
+enum wp_call_reason {
+    WP_CALL_TURN,             /* Or, for readers, a replacement. */
+    WP_CALL_LATER_REPORT,     /* They have an earlier report of the same order. */
+    WP_CALL_OWNER_MISSED,     /* The owner in `missed` has not opened a correction. */
+    WP_CALL_FORWARD_STRANDED, /* The reader in `missed` has not taken a forward, whose writer has no device.
+                               */
+    WP_CALL_REASONS
+};
+
 /* A call asks the people of an address to take part in one round. */
 struct wp_page_call {
     const char *address;
     uint64_t named_ms; /* Whoever took over a name later is not meant. */
     uint8_t round;
+    uint8_t reason;  /* An enum wp_call_reason. */
+    bool wakes;      /* For a link: the people's phones are woken. */
+    bool keeps_text; /* For a later report: the earlier page is open, and may bring further readers. */
     /* Below STAT, the people get a notice with the text instead of the message. The sender's final receipt
      * comes from another round, and there must be no second one. */
     bool as_notice;
@@ -66,6 +79,7 @@ struct wp_page_user {
     enum wp_page_user_kind kind;
     bool deactivated;
     bool can_acknowledge;   /* On some usable device. */
+    bool reports_pages;     /* Some usable device reports which pages are opened and taken. */
     bool has_prekey;        /* A sender can start a session with some usable device. */
     bool device_has_prekey; /* With `device` itself. */
     uint64_t reused_ms;     /* When the name passed to this user; 0: the name was never reused. */
@@ -90,6 +104,7 @@ struct wp_page_view {
     struct wp_page_user (*user)(void *context, const char *name);
     /* The members are borrowed only until the next call. WP_OK or WP_E_NOMEM. */
     int (*team)(void *context, const char *name, struct wp_page_team *ret_team);
+    bool (*is_member)(void *context, const char *team, const char *person);
     /* Returns NULL if there is none. */
     const Wp__RecordRole *(*role)(void *context, const char *name);
     struct wp_page_covers (*covers)(void *context, const char *address);
@@ -97,6 +112,8 @@ struct wp_page_view {
      * such device, and whether the page, a resend or a notice is queued for that device. */
     bool (*has_key_part)(void *context, const char *person);
     bool (*is_queued)(void *context, const char *person);
+    /* Whether the linked message has a key part for the newest usable device, which the person must have. */
+    bool (*opens)(void *context, const Wp__RecordLink *message, const char *person);
     /* Whether this shard has lately passed on so many of the sender's pages that further ones are counted. */
     bool (*is_flooded)(void *context, const char *sender);
 };
@@ -109,6 +126,7 @@ struct wp_page_world {
     struct wp_page_target fallback;
     uint32_t urgent_deadline_s; /* For new pages; 0: none. */
     uint64_t ring_ms;           /* How long an overdue STAT follows a team or role; 0: without end. */
+    bool reroutes_unopened;     /* Every urgent page of a system goes onward until it is opened. */
     bool has_original;          /* The page is a resend whose original is on this shard. */
     struct wp_intern *names;    /* This pool holds the names that pages keep, and must outlive the pages. */
     const struct wp_page_view *view;

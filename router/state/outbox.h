@@ -18,7 +18,13 @@ int wp_machine_outbox_add(
 /* Fields of OutboxItem that hold receipts, and the field of OutboxReceipt that lists further persons. */
 enum { WP_ITEM_RECEIPTS = 2, WP_ITEM_RECEIPTS_4 = 7, WP_RECEIPT_OTHERS = 4 };
 /* Fields of OutboxItem that hold a signal. */
-enum wp_item_field { WP_ITEM_SIGNAL = 3, WP_ITEM_SIGNAL_3 = 4, WP_ITEM_STAFF = 5, WP_ITEM_SIGNAL_4 = 6 };
+enum wp_item_field {
+    WP_ITEM_SIGNAL = 3,
+    WP_ITEM_SIGNAL_3 = 4,
+    WP_ITEM_STAFF = 5,
+    WP_ITEM_SIGNAL_4 = 6,
+    WP_ITEM_SIGNAL_5 = 8
+};
 /* The field for a TraceSignal, which makes the destination wait until it has this shard's feature level. */
 enum wp_item_field wp_machine_signal_field(const struct wp_machine *machine);
 /* Adds an item with one such field, unless the outbox is far over its bound. WP_OK or WP_E_NOMEM. */

@@ -68,6 +68,7 @@ static const struct {
     {"signal", &wp__trace_signal__descriptor},
     {"signal_3", &wp__trace_signal__descriptor},
     {"signal_4", &wp__trace_signal__descriptor},
+    {"signal_5", &wp__trace_signal__descriptor},
     {"staff", &wp__staff_signal__descriptor},
 };
 
@@ -297,7 +298,8 @@ static bool drives_timer(const struct retiming *retiming, const struct wp_trace 
     if (!wp_step_sets_timer(step) || WP_BUG_IS(CORRECTION_DELAYS_DEADLINE)) {
         return false;
     }
-    if (step->kind == WP_STEP_RESEND_ASKED) {
+    if (step->kind == WP_STEP_RESEND_ASKED || step->kind == WP_STEP_FORWARD_OWED ||
+        step->kind == WP_STEP_FOLLOW_UP) {
         return page->timer.resend_ms != 0;
     }
     if (step->kind == WP_STEP_INHERITED || (step->kind == WP_STEP_STARTED && retiming->step_ms > 0)) {
@@ -339,7 +341,7 @@ static enum meaning trace_meaning(
         (int64_t)interval_map(retiming, trace->page.head.time_ms) + RECENT_MS > retiming->now_ms) {
         return INTERVAL;
     }
-    if (!wp_page_is_active(&trace->page)) {
+    if (!wp_page_is_live(&trace->page)) {
         return HISTORY;
     }
     if (record > 0 && drives_timer(retiming, trace, record - 1)) {
@@ -374,7 +376,7 @@ static int traces_retime(const struct retiming *retiming)
     }
     int error = WP_OK;
     for (struct wp_trace *trace = TAILQ_FIRST(&retiming->machine->traces.all); trace && !error;
-        trace = TAILQ_NEXT(trace, all)) {
+         trace = TAILQ_NEXT(trace, all)) {
         error = trace_retime(*retiming, trace, iter);
         if (interval_map(retiming, wp_page_text_needed_ms(&trace->page)) <= (uint64_t)retiming->now_ms) {
             wp_held_drop(retiming->machine, trace); /* Its time has run out since the last entry. */

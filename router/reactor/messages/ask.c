@@ -16,6 +16,7 @@
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/messages/direct.h"
 #include "router/reactor/messages/directory.h"
+#include "router/reactor/messages/page.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 #include "router/state/groups.h"
@@ -234,7 +235,7 @@ static int ask_forward(struct shard *shard, const struct asker *asker, const Pro
 {
     (void)out;
     Wp__ForwardAsk ask = *(const Wp__ForwardAsk *)question;
-    if (!asker->own || !asker->view.sign_key) {
+    if (asker->own ? !asker->view.sign_key : !ask.address[0]) {
         return WP_E_DENIED;
     }
     Wp__CommandForward command = WP__COMMAND_FORWARD__INIT;
@@ -384,6 +385,8 @@ static const struct ask_method methods[] = {
     {"decline", &wp__acknowledge_ask__descriptor, ask_decline},
     {"unopened", &wp__acknowledge_ask__descriptor, ask_unopened},
     {"forward", &wp__forward_ask__descriptor, ask_forward},
+    {"page", &wp__page_ask__descriptor, wp_page_asked},
+    {"link", &wp__link_ask__descriptor, wp_link_asked},
     {"recall", &wp__recall_ask__descriptor, ask_recall},
     {"close", &wp__recall_ask__descriptor, ask_close},
     {"alert", &wp__alert_ask__descriptor, ask_alert},

@@ -43,6 +43,14 @@ static void share_put(struct wp_share *share, Wp__RecordEnrolled *record)
     record->deposited_ms = share->deposited_ms;
 }
 
+static bool reports_pages(const ProtobufCBinaryData *signed_prekey)
+{
+    enum { REPORTS_PAGES = 6 }; /* The field's number. */
+    struct wp_wire_field body, fields[REPORTS_PAGES];
+    return wp_wire_fields(wp_slice(signed_prekey->data, signed_prekey->len), &body, 1) == WP_OK &&
+           wp_wire_fields(body.bytes, fields, REPORTS_PAGES) == WP_OK && fields[REPORTS_PAGES - 1].value != 0;
+}
+
 static int share_load(struct wp_share *share, const Wp__RecordEnrolled *record)
 {
     share->named = record->share.len > 0;
@@ -81,6 +89,7 @@ int wp_enrolled_load(struct wp_device *device, const Wp__RecordEnrolled *record)
     memcpy(enrolled->sign_key, record->sign_key.data, sizeof enrolled->sign_key);
     enrolled->key_id = record->key_id;
     enrolled->one_time_last = record->one_time_last;
+    enrolled->reports_pages = reports_pages(&record->prekey);
     enrolled->chain = wp_bytes_copy(record->chain.data, record->chain.len);
     enrolled->prekey = record->prekey.len ? wp_bytes_copy(record->prekey.data, record->prekey.len) : NULL;
     return enrolled->chain && !enrolled->prekey == !record->prekey.len ? share_load(&enrolled->share, record)
@@ -191,6 +200,7 @@ static int prekey_replace(struct wp_enrolled *enrolled, const ProtobufCBinaryDat
     if (prekey->len == 0) {
         return WP_OK;
     }
+    enrolled->reports_pages = reports_pages(prekey);
     wp_bytes_release(&enrolled->prekey);
     enrolled->prekey = wp_bytes_copy(prekey->data, prekey->len);
     return enrolled->prekey ? WP_OK : WP_E_NOMEM;

@@ -86,6 +86,14 @@ static bool asks_sender(
     return !trace || strcmp(trace->page.head.sender, mailbox->user) == 0;
 }
 
+/* Whether the notice warns a sender or forwarder. An older client cannot show the last two kinds. */
+static bool is_warning(const struct wp_device *device, const struct wp_row *row)
+{
+    bool is_new = row->receipt_state == WP__RECEIPT_STATE__UNOPENED ||
+                  row->receipt_state == WP__RECEIPT_STATE__RETURNED;
+    return row->receipt_state == WP__RECEIPT_STATE__DELAYED || (is_new && device->enrolled->reports_pages);
+}
+
 struct party_search {
     uint64_t mailbox;
     bool found;
@@ -123,9 +131,8 @@ static struct wp_row *ringing_next(const struct wp_machine *machine, const struc
         }
         bool rings = row->receipt_state == WP__RECEIPT_STATE__OVERDUE ||
                      row->receipt_state == WP__RECEIPT_STATE__OVERDUE_TEAM ||
-                     row->receipt_state == WP__RECEIPT_STATE__OVERDUE_ROLE ||
-                     row->receipt_state == WP__RECEIPT_STATE__DELAYED || asks_sender(machine, mailbox, row) ||
-                     ends_stat(machine, mailbox, row);
+                     row->receipt_state == WP__RECEIPT_STATE__OVERDUE_ROLE || is_warning(device, row) ||
+                     asks_sender(machine, mailbox, row) || ends_stat(machine, mailbox, row);
         if (lane != WP__LANE__RECEIPT) {
             rings =
                 !row->quiet && !(row->sender && wp_slice_equal(wp_intern_name(&machine->intern, row->sender),
@@ -156,11 +163,10 @@ bool wp_machine_push_backlog(const struct wp_machine *machine, uint64_t mailbox,
     const struct wp_row *notice =
         ringing_next(machine, box, found, WP__LANE__RECEIPT, woken[WP__LANE__RECEIPT], now_ms);
     bool resend = false, delayed = false;
-    while (
-        notice && (asks_sender(machine, box, notice) || notice->receipt_state == WP__RECEIPT_STATE__DELAYED ||
-                      ends_stat(machine, box, notice))) {
+    while (notice && (asks_sender(machine, box, notice) || is_warning(found, notice) ||
+                         ends_stat(machine, box, notice))) {
         resend = resend || asks_sender(machine, box, notice);
-        delayed = delayed || notice->receipt_state == WP__RECEIPT_STATE__DELAYED;
+        delayed = delayed || is_warning(found, notice);
         notice = ringing_next(machine, box, found, WP__LANE__RECEIPT, notice->sequence, now_ms);
     }
     ret_backlog->resend = resend && !notice;

@@ -143,7 +143,7 @@ static int item_apply(struct wp_machine *machine, struct wp_slice item)
             continue;
         }
         bool signal = field.number == WP_ITEM_SIGNAL || field.number == WP_ITEM_SIGNAL_3 ||
-                      field.number == WP_ITEM_SIGNAL_4;
+                      field.number == WP_ITEM_SIGNAL_4 || field.number == WP_ITEM_SIGNAL_5;
         bool receipts = field.number == WP_ITEM_RECEIPTS || field.number == WP_ITEM_RECEIPTS_4;
         int error = field.number == 1               ? team_item_apply(machine, field.bytes)
                     : receipts                      ? receipts_item_apply(machine, field.bytes)
@@ -185,6 +185,8 @@ static uint32_t item_level(struct wp_slice item)
     case WP_ITEM_SIGNAL_4:
     case WP_ITEM_RECEIPTS_4:
         return 4;
+    case WP_ITEM_SIGNAL_5:
+        return 5;
     default:
         return 1;
     }

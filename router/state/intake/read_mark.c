@@ -1,11 +1,27 @@
-/* The command READ: a person has read pages, which their sender's ledger is to show.
+/* The command READ: a person has read pages, which their sender's ledger is to show. From feature level 5,
+ * the pages hear of it too.
  *
  * The shard may have forgotten the messages by now, so it checks nothing. Only a recipient knows a page's id,
  * and a ledger ignores ids that it does not have. */
 #include "base/error.h"
+#include "base/try.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
+#include "router/state/paging/paging.h"
 #include "router/state/users.h"
+
+static int pages_notify(struct wp_machine *machine, const Wp__CommandRead *command)
+{
+    const Wp__ReadAsk *ask = command->pages;
+    for (size_t i = 0; i < ask->n_ids; i++) {
+        if (ask->page.len == WP_UUID_SIZE) {
+            WP_TRY(wp_stat_opened(machine, command->user, ask->sender, ask->page.data, ask->ids[i].data));
+        } else {
+            WP_TRY(wp_stat_opened(machine, command->user, ask->sender, ask->ids[i].data, NULL));
+        }
+    }
+    return WP_OK;
+}
 
 static int apply_read(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
@@ -19,6 +35,12 @@ static int apply_read(struct wp_machine *machine, const void *message, struct wp
     if (!valid) {
         result->error = WP_E_INVALID;
         return WP_OK;
+    }
+    if (machine->level >= 5) {
+        WP_TRY(pages_notify(machine, command));
+        if (pages->from_person) {
+            return WP_OK;
+        }
     }
     /* The name must outlive this command. */
     struct wp_slice sender = wp_text_slice(pages->sender);

@@ -52,7 +52,7 @@ static int apply_stat_due(struct wp_machine *machine, const void *message, struc
     uint64_t records_max = traces->records + ENTRY_RECORDS_MAX;
     WP_TRY(wp_covers_expire(machine)); /* First, so that no STAT goes to a cover whose time is over. */
     for (struct wp_trace *trace = TAILQ_FIRST(&traces->active), *next; trace && traces->records < records_max;
-        trace = next) {
+         trace = next) {
         next = TAILQ_NEXT(trace, active);
         if (wp_page_due_ms(&trace->page) > machine->time_ms) {
             continue;
@@ -91,7 +91,10 @@ static int change_apply(struct wp_machine *machine, const struct wp_page_event *
 {
     size_t records = 0;
     for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.active, wp_trace_list);
-        trace && records < ENTRY_RECORDS_MAX; trace = TAILQ_PREV(trace, wp_trace_list, active)) {
+         trace && records < ENTRY_RECORDS_MAX; trace = TAILQ_PREV(trace, wp_trace_list, active)) {
+        if (!wp_page_is_active(&trace->page)) {
+            continue;
+        }
         bool concerned;
         WP_TRY(wp_paging_ask(machine, trace, event, &concerned));
         if (concerned) {
@@ -124,10 +127,10 @@ struct wp_stat_totals wp_machine_stat_totals(const struct wp_machine *machine, u
 {
     struct wp_stat_totals totals = {0};
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
-        trace = TAILQ_NEXT(trace, active)) {
+         trace = TAILQ_NEXT(trace, active)) {
         const struct wp_page *page = &trace->page;
         uint64_t age_ms = now_ms - MIN(now_ms, page->timer.started_ms);
-        if (page->timer.started_ms && wp_page_is_stat(page) && age_ms < page->head.rules->alarm_ms) {
+        if (wp_page_is_open_stat(page) && age_ms < page->head.rules->alarm_ms) {
             totals.overdue += wp_page_overdue(page->state);
             totals.oldest_ms = MAX(totals.oldest_ms, age_ms);
         }
@@ -135,13 +138,29 @@ struct wp_stat_totals wp_machine_stat_totals(const struct wp_machine *machine, u
     return totals;
 }
 
+static void forwards_each(const struct wp_machine *machine, const struct wp_page_list *list,
+    uint64_t since_ms, void (*each)(void *context, uint64_t mailbox, uint64_t queued_ms), void *context)
+{
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        const struct wp_forward *forward = &list->forwards[i];
+        const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(forward->reader));
+        if (mailbox && forward->is_owed && !forward->is_taken && forward->time_ms >= since_ms) {
+            each(context, mailbox->number, 0);
+        }
+    }
+}
+
 void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t since_ms,
     void (*each)(void *context, uint64_t mailbox, uint64_t queued_ms), void *context)
 {
     for (const struct wp_trace *trace = TAILQ_LAST(&machine->traces.active, wp_trace_list); trace;
-        trace = TAILQ_PREV(trace, wp_trace_list, active)) {
+         trace = TAILQ_PREV(trace, wp_trace_list, active)) {
         const struct wp_parties *parties = &trace->page.parties;
-        for (uint32_t i = 0; wp_page_is_stat(&trace->page) && i < parties->contact_count; i++) {
+        if (!wp_page_is_stat(&trace->page)) {
+            continue;
+        }
+        forwards_each(machine, &trace->page.list, since_ms, each, context);
+        for (uint32_t i = 0; wp_page_is_active(&trace->page) && i < parties->contact_count; i++) {
             const struct wp_party_contact *contact = &parties->contacts[i];
             if (contact->time_ms < since_ms || !wp_party_contact_awaits_answer(parties, contact)) {
                 continue;

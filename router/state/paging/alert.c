@@ -343,7 +343,8 @@ static int add_readers_handle(struct wp_machine *machine, const struct wp_alert_
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
     struct wp_page_event event = {
         WP_ON_READERS, .people = {.call.named_ms = signal->since_ms,
-                           .list = {.count = signal->reader_count, .many = signal->readers}}};
+                           .list = {.count = signal->reader_count, .many = signal->readers},
+                           .only_opened = signal->openers}};
     if (signal->owners) {
         event.kind = WP_ON_OWNERS;
     }
@@ -406,6 +407,7 @@ static int readers_send(
     for (uint32_t i = 0; i < page->parties.count; i++) {
         const struct wp_party *party = &page->parties.items[i];
         signal->since_ms = wp_page_owner_since(page, party, machine->time_ms);
+        signal->openers = signal->since_ms && wp_page_owner_only_opened(party);
         if (signal->since_ms) {
             signal->readers[signal->reader_count++] = wp_lend_text(party->name);
             WP_TRY(readers_flush(machine, signal));
@@ -627,7 +629,7 @@ static struct wp_trace *submitted_find(const struct wp_machine *machine, const W
         name = header->team;
     }
     for (struct wp_trace *trace = wp_trace_newest(machine, header->message_id.data); trace;
-        trace = trace->same_id) {
+         trace = trace->same_id) {
         const struct wp_page_head *head = &trace->page.head;
         if (head->lane == header->lane && strcmp(head->sender, header->sender) == 0 &&
             strcmp(wp_address_parse(head->address).name, name) == 0) {

@@ -28,6 +28,7 @@ int wp_alert_signal_send(struct wp_machine *machine, uint32_t shard, const struc
     alert.capable = signal->capable;
     alert.urgent = signal->urgent;
     alert.owners = signal->owners || signal->stays;
+    alert.openers = signal->openers;
     const struct wp_page_head later_head = wp_alert_page_head(&signal->later, signal->sender);
     Wp__TraceHead later = wp_page_head_encode(&later_head);
     if (signal->later.address[0]) {
@@ -68,6 +69,7 @@ bool wp_alert_signal_decode(const Wp__TraceSignal *message, struct wp_alert_sign
         .capable = alert->capable,
         .urgent = alert->urgent,
         .owners = alert->owners && !is_replace,
+        .openers = alert->openers,
         .stays = alert->owners && is_replace,
         .readers = message->members,
         .reader_count = message->n_members};

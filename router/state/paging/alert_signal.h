@@ -18,6 +18,7 @@ struct wp_alert_signal {
     bool later_lacks_text; /* Nobody can read the page that replaces `page`. */
     bool stays;            /* The replaced page passes on readers and owners, but does not end. */
     bool owners;           /* The `readers` are owners: they have acknowledged a page of the key. */
+    bool openers;          /* These owners have only opened one. */
     char **readers;
     size_t reader_count;
 };

@@ -11,6 +11,7 @@
 #include "router/state/outbox.h"
 #include "router/state/paging/flood.h"
 #include "router/state/paging/held.h"
+#include "router/state/paging/link_store.h"
 #include "router/state/paging/notice.h"
 #include "router/state/paging/view.h"
 #include "router/state/recall.h"
@@ -26,17 +27,21 @@ struct apply {
 
 static int event_apply(struct apply *apply, struct wp_trace *trace, const struct wp_page_event *event);
 
+/* A text must not fill the room that the outbox keeps for signals. */
+static bool text_has_room(const struct wp_machine *machine)
+{
+    uint64_t bound = wp_machine_outbox_bytes_max(machine);
+    return machine->outbox.bytes < WP_OUTBOX_KEPT_FACTOR * bound + bound / 2;
+}
+
 int wp_paging_send(struct wp_machine *machine, const struct wp_trace *trace, uint32_t shard,
     const struct wp_page_event *event, bool with_text)
 {
     WP_ASSERT(shard != machine->shard);
     struct wp_page_signal signal;
     wp_page_signal_encode(&trace->page.head, event, &signal);
-    /* The text must not fill the room that the outbox keeps for signals. */
-    uint64_t bound = wp_machine_outbox_bytes_max(machine);
-    bool has_room = machine->outbox.bytes < WP_OUTBOX_KEPT_FACTOR * bound + bound / 2;
     Wp__RecordHeld text = WP__RECORD_HELD__INIT;
-    if (with_text && trace->held && has_room) {
+    if (with_text && trace->held && text_has_room(machine)) {
         text.expires_ms = trace->held->expires_ms;
         text.envelope = wp_lend_bytes(trace->held->envelope, trace->held->size);
         signal.message.held = &text;
@@ -71,16 +76,65 @@ static int people_send(struct apply *apply, struct wp_trace *trace, const struct
 }
 
 /* A receipt borrows its names until the entry ends. */
-static int receipt_give(
-    struct wp_machine *machine, const struct wp_trace *trace, const struct wp_page_effect *effect)
+static int receipt_give(struct wp_machine *machine, const uint8_t *id, const char *user, const char *name,
+    Wp__ReceiptState state, int error)
 {
-    const char *user = wp_page_intern(&machine->intern, effect->receipt.user);
-    const char *name = wp_page_intern(&machine->intern, effect->receipt.name);
+    user = wp_page_intern(&machine->intern, user);
+    name = wp_page_intern(&machine->intern, name);
     if (!user || !name) {
         return WP_E_NOMEM;
     }
-    return wp_machine_ended(machine, wp_text_slice(user), trace->page.head.id, wp_text_slice(name),
-        effect->receipt.state, effect->receipt.error);
+    return wp_machine_ended(machine, wp_text_slice(user), id, wp_text_slice(name), state, error);
+}
+
+static int report_send(
+    struct wp_machine *machine, const Wp__TraceHead *report, const struct wp_page_event *event)
+{
+    struct wp_page_head head;
+    if (!wp_page_head_decode(report, &head)) {
+        return WP_OK;
+    }
+    uint32_t home = wp_machine_home_of(machine, wp_address_parse(head.address));
+    if (home != machine->shard) {
+        struct wp_page_signal signal;
+        wp_page_signal_encode(&head, event, &signal);
+        return wp_machine_outbox_signal(
+            machine, home, wp_machine_signal_field(machine), &signal.message.base);
+    }
+    struct wp_trace *later = wp_trace_find(machine, &head);
+    if (!later) {
+        return WP_OK;
+    }
+    return wp_paging_apply(machine, later, event);
+}
+
+static int link_send(struct apply *apply, struct wp_trace *trace, const struct wp_page_effect *effect)
+{
+    struct wp_machine *machine = apply->machine;
+    uint32_t number = effect->link.number;
+    WP_ASSERT(number < trace->link_count);
+    Wp__RecordLink message = *trace->links[number];
+    struct wp_page_event event = effect->link.event;
+    if (event.kind == WP_ON_LATER_READERS) {
+        return report_send(machine, message.report, &event);
+    }
+    if (message.recalled && !message.was_released) {
+        return WP_OK;
+    }
+    if (!message.was_released) {
+        message.was_released = true;
+        WP_TRY(wp_link_store(machine, trace, number, &message));
+        message = *trace->links[number];
+    }
+    event.message = &message;
+    uint32_t shard = wp_machine_shard_of(machine, wp_text_slice(event.people.list.one));
+    if (shard == machine->shard) {
+        return event_apply(apply, trace, &event);
+    }
+    if (!text_has_room(machine)) {
+        message.envelope = wp_lend_bytes(NULL, 0);
+    }
+    return wp_paging_send(machine, trace, shard, &event, false);
 }
 
 static int withdraw(
@@ -101,6 +155,22 @@ static struct wp_mailbox *mailbox_of(const struct wp_machine *machine, const cha
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(person));
     WP_ASSERT(mailbox);
     return mailbox;
+}
+
+static int link_queue(
+    struct wp_machine *machine, const struct wp_trace *trace, const struct wp_page_event *event)
+{
+    const Wp__RecordLink *message = event->message;
+    struct wp_mailbox *mailbox = mailbox_of(machine, wp_page_people_names(&event->people.list)[0]);
+    if (!message->recalled) {
+        return wp_notice_link(machine, &trace->page.head, message, event->people.call.wakes, mailbox);
+    }
+    WP_TRY(
+        wp_recall_rows_remove(machine, mailbox, message->writer, message->id.data, WP__LANE__ROUTINE, true));
+    WP_TRY(
+        wp_recall_rows_remove(machine, mailbox, message->writer, message->id.data, WP__LANE__URGENT, true));
+    return receipt_give(
+        machine, message->id.data, mailbox->user, message->writer, WP__RECEIPT_STATE__RECALLED, WP_OK);
 }
 
 static int notice_open(struct apply *apply, struct wp_trace *trace, const struct wp_page_effect *effect)
@@ -152,7 +222,8 @@ static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_t
         apply->confirmed = true;
         break;
     case WP_DO_RECEIPT:
-        return receipt_give(machine, trace, effect);
+        return receipt_give(machine, trace->page.head.id, effect->receipt.user, effect->receipt.name,
+            effect->receipt.state, effect->receipt.error);
     case WP_DO_REVIEW:
         return wp_trace_review(machine, trace, effect->review.person);
     case WP_DO_RAISE:
@@ -178,6 +249,18 @@ static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_t
     case WP_DO_PASS_READERS:
         return wp_buffer_append(&machine->traces.hand_overs,
             &(struct wp_hand_over){.trace = trace, .effect = *effect}, sizeof(struct wp_hand_over));
+    case WP_DO_LINK_KEEP:
+        return wp_link_store(machine, trace, effect->link.number, effect->link.event.message);
+    case WP_DO_LINK_SEND:
+        return link_send(apply, trace, effect);
+    case WP_DO_LINK_QUEUE:
+        return link_queue(machine, trace, &effect->link.event);
+    case WP_DO_LINK_WARN:
+        return receipt_give(machine, trace->links[effect->link.number]->id.data, trace->page.head.sender,
+            effect->link.event.party.person, WP__RECEIPT_STATE__UNOPENED, WP_OK);
+    case WP_DO_INFORM:
+        return wp_notice_inform(
+            machine, &trace->page.head, &effect->inform.call, mailbox_of(machine, effect->inform.person));
     case WP_DO_NOTICE_OPEN:
         return notice_open(apply, trace, effect);
     case WP_DO_NOTICE_OFFER:
@@ -218,7 +301,7 @@ int wp_paging_ask(struct wp_machine *machine, struct wp_trace *trace, const stru
     WP_TRY(error);
     WP_ASSERT(!apply.notice_is_open);
     *ret_confirmed = apply.confirmed;
-    return WP_OK;
+    return wp_link_texts_review(machine, wp_trace_original(machine, trace));
 }
 
 int wp_paging_apply(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event)

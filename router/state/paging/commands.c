@@ -13,6 +13,7 @@
 #include "proto/profile.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/apply.h"
+#include "router/state/paging/link.h"
 #include "router/state/users.h"
 
 /* Gives the event to the page, and lets the command succeed if it concerned that page. */
@@ -104,7 +105,8 @@ static int apply_unopened(struct wp_machine *machine, const void *message, struc
 const struct wp_command_kind wp_command_unopened = {
     &wp__command_unopened__descriptor, apply_unopened, 4, WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
-/* Refuses with WP_E_NOT_FOUND if the user was not given the page, or it has no alert key. */
+/* Refuses with WP_E_NOT_FOUND if the user was not given the page, or it has neither a list nor an alert key.
+ */
 static int apply_forward(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandForward *command = message;
@@ -114,9 +116,10 @@ static int apply_forward(struct wp_machine *machine, const void *message, struct
         return WP_OK;
     }
     result->error = WP_E_NOT_FOUND;
-    const struct wp_page_event event = {WP_ON_FORWARD, .forward = {command->user, ask->person, ask->undone}};
+    struct wp_page_event event = {WP_ON_FORWARD, .forward = {command->user, ask->person, ask->undone, 0}};
     for (struct wp_trace *trace = wp_trace_newest(machine, ask->id.data); trace; trace = trace->same_id) {
         if (strcmp(trace->page.head.sender, ask->sender) == 0) {
+            event.forward.brought = wp_link_bits(trace, ask->brought, ask->n_brought);
             WP_TRY(page_ask(machine, trace, &event, result));
         }
     }
@@ -192,7 +195,7 @@ static int apply_sender_close(struct wp_machine *machine, const void *message, s
     }
     const struct wp_page_event event = {WP_ON_CLOSE, .close = {command->user, command->device}};
     for (struct wp_trace *trace = wp_trace_newest(machine, command->message->id.data); trace;
-        trace = trace->same_id) {
+         trace = trace->same_id) {
         if (strcmp(trace->page.head.sender, command->user) == 0) {
             WP_TRY(wp_paging_apply(machine, wp_trace_original(machine, trace), &event));
         }

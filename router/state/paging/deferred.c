@@ -56,8 +56,8 @@ bool wp_page_can_defer(const struct wp_machine *machine, const Wp__Header *heade
 {
     if (machine->level < 4 || header->lane != WP__LANE__ROUTINE || header->sealing != WP__SEALING__GATEWAY ||
         header->from_person || header->passed_on || header->quiet || header->alert.len > 0 ||
-        header->resends.len > 0 || wp_header_recalls(machine->level, header) ||
-        wp_trace_lane_shown(machine, WP__LANE__ROUTINE)) {
+        (machine->level >= 5 && header->link_key.len > 0) || header->resends.len > 0 ||
+        wp_header_recalls(machine->level, header) || wp_trace_lane_shown(machine, WP__LANE__ROUTINE)) {
         return false;
     }
     if (mailbox->kind != WP_USER_PERSON || wp_mailbox_unreachable(mailbox) ||

@@ -55,10 +55,11 @@ int wp_held_make(struct wp_machine *machine, const Wp__Header *header, struct wp
 
 static uint64_t held_until_ms(const struct wp_held_text *held)
 {
-    if (held->trace->page.head.alert_order && !WP_BUG_IS(PARTS_OUTLIVE_PAGE)) {
+    const struct wp_page_head *head = &held->trace->page.head;
+    if ((head->alert_order || head->has_link_key) && !WP_BUG_IS(PARTS_OUTLIVE_PAGE)) {
         return wp_page_text_needed_ms(&held->trace->page);
     }
-    if (held->trace->page.head.rules->holds_text_until_end) {
+    if (head->rules->holds_text_until_end) {
         return UINT64_MAX;
     }
     return held->expires_ms;
@@ -161,10 +162,11 @@ static void lower_lanes_drop(struct wp_machine *machine, uint64_t bound, bool sp
 {
     struct wp_traces *traces = &machine->traces;
     for (struct wp_trace *trace = TAILQ_FIRST(&traces->all); trace && traces->held_bytes > bound - bound / 8;
-        trace = TAILQ_NEXT(trace, all)) {
+         trace = TAILQ_NEXT(trace, all)) {
         const struct wp_page *page = &trace->page;
         bool is_spared = spares_urgent && page->head.lane == WP__LANE__URGENT;
-        if ((wp_page_awaits_delivery(page) && !is_spared) || !wp_page_open(page->state)) {
+        if (((wp_page_awaits_delivery(page) || page->head.awaits_opening) && !is_spared) ||
+            !wp_page_open(page->state)) {
             wp_held_drop(machine, trace);
         }
     }

@@ -65,9 +65,12 @@ static bool needs_report(const struct wp_machine *machine, const struct wp_trace
 }
 
 /* Somebody else may have carried out or stopped an order to a team, or to a role that has been handed on. */
-static bool is_still_theirs(
-    const struct wp_machine *machine, const struct wp_page_head *head, const char *user)
+static bool is_still_theirs(const struct wp_machine *machine, const struct wp_page *page, const char *user)
 {
+    const struct wp_page_head *head = &page->head;
+    if (page->head.awaits_opening && wp_page_open(page->state) && wp_party_turn_find(&page->parties, user)) {
+        return true; /* Nobody has opened it. */
+    }
     const struct wp_address to = wp_address_parse(head->address);
     if (to.kind != WP_ADDRESS_ROLE) {
         return strcmp(head->address, user) == 0;
@@ -109,7 +112,7 @@ int wp_lost_device_review(struct wp_machine *machine, struct wp_mailbox *mailbox
     struct wp_trace *traces[PAGES_MAX]; /* Newest first. */
     uint32_t count = 0;
     for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.all, wp_trace_list); trace && count < PAGES_MAX;
-        trace = TAILQ_PREV(trace, wp_trace_list, all)) {
+         trace = TAILQ_PREV(trace, wp_trace_list, all)) {
         if (needs_report(machine, trace, mailbox, successor)) {
             traces[count++] = trace;
         }
@@ -118,7 +121,7 @@ int wp_lost_device_review(struct wp_machine *machine, struct wp_mailbox *mailbox
         const struct wp_page_head *head = &traces[i]->page.head;
         const struct wp_step step = {WP_STEP_DEVICE_LOST, .name = mailbox->user};
         WP_TRY(wp_trace_note(machine, traces[i], step));
-        if (head->resendable && is_still_theirs(machine, head, mailbox->user)) {
+        if (head->resendable && is_still_theirs(machine, &traces[i]->page, mailbox->user)) {
             WP_TRY(wp_machine_ended(machine, wp_text_slice(head->sender), head->id, wp_mailbox_key(mailbox),
                 WP__RECEIPT_STATE__RESEND, WP_E_NO_DEVICE));
         }

@@ -19,6 +19,7 @@
 #include "router/state/paging/deferred.h"
 #include "router/state/paging/fallback.h"
 #include "router/state/paging/held.h"
+#include "router/state/paging/link.h"
 #include "router/state/recall.h"
 #include "router/state/retime.h"
 #include "router/state/teams.h"
@@ -47,7 +48,7 @@ static bool is_from_system(const Wp__Header *header)
 static bool is_traced_anyway(const struct wp_machine *machine, const Wp__Header *header)
 {
     return header->lane == WP__LANE__STAT || (header->alert.len && machine->level >= 3) ||
-           wp_trace_lane_shown(machine, header->lane);
+           (header->link_key.len && machine->level >= 5) || wp_trace_lane_shown(machine, header->lane);
 }
 
 /* Whether the cluster follows a message below STAT until a device has it. All shards of a team must agree on
@@ -149,6 +150,19 @@ static uint64_t first_sent_ms(const struct wp_machine *machine, const Wp__Header
     return made_ms;
 }
 
+/* A device of release 0.4.0 does not say whether its message is a page, and cannot show a warning. */
+static void opening_expect(const Wp__Header *header, struct wp_page_head *head)
+{
+    bool is_page = header->lane == WP__LANE__URGENT || header->to_role;
+    if (head->from_system) {
+        head->awaits_opening = is_page && header->lane != WP__LANE__STAT;
+    } else if (is_page && header->lane != WP__LANE__STAT && header->sealing == WP__SEALING__DEVICE) {
+        head->warns_sender = header->purpose == WP__PURPOSE__PURPOSE_PAGE;
+        head->awaits_opening =
+            head->warns_sender || (header->purpose == WP__PURPOSE__PURPOSE_UNSTATED && header->to_role);
+    }
+}
+
 /* The head borrows from `header` and `address`. `refusal` is the submit's, or WP_OK. Returns false if the
  * header is malformed. */
 static bool head_of(const struct wp_machine *machine, const Wp__Header *header, int refusal,
@@ -176,6 +190,14 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
         if (wp_address_well_formed(header->meant_for) && strcmp(header->meant_for, address) != 0) {
             ret_head->meant_for = header->meant_for;
         }
+    }
+    if (rules->lists_people) {
+        opening_expect(header, ret_head);
+        ret_head->is_update = header->is_update || header->alert_condition != 0;
+        ret_head->has_link_key = ret_head->from_system && header->link_key.len == WP_ALERT_SIZE;
+    }
+    if (ret_head->has_link_key) {
+        memcpy(ret_head->link_key, header->link_key.data, WP_ALERT_SIZE);
     }
     memcpy(ret_head->id, header->message_id.data, WP_UUID_SIZE);
     if (machine->level >= 4 && header->alert.len == WP_ALERT_SIZE) {
@@ -309,7 +331,7 @@ bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header)
     char address[WP_ADDRESS_SIZE];
     address_of(header, address);
     for (const struct wp_trace *trace = wp_trace_newest(machine, header->message_id.data); trace;
-        trace = trace->same_id) {
+         trace = trace->same_id) {
         if (trace->page.timer.started_ms && strcmp(trace->page.head.sender, header->sender) == 0 &&
             strcmp(trace->address, address) == 0) {
             return true;
@@ -481,7 +503,11 @@ int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed)
     if (signal->flood) {
         return wp_flood_add(machine, signal->flood->sender, signal->flood->merged);
     }
-    struct wp_page_head head;
+    struct wp_page_head head, later;
+    if (machine->level >= 5 && wp_page_head_decode(signal->report, &later) &&
+        wp_page_head_decode(signal->head, &head)) {
+        return wp_link_report(machine, &head, &later);
+    }
     struct wp_page_event event;
     if (!wp_page_signal_decode(signal, &head, &event)) {
         return WP_OK;

@@ -20,6 +20,7 @@
 
 #define SENDER "wardpost"
 #define PROPERTIES_MAX 8U
+#define CLOCK_SIZE 32U
 #define ENVELOPE_RELEASED 14U /* The field's number. */
 /* The id of a notice about a role ends with this many bytes of the role's hash. */
 #define ROLE_TAG_SIZE 6U
@@ -35,6 +36,7 @@ static const struct {
     [WP_NOTICE_JOINED] = {"joined", "It was sent before you joined the team."},
     [WP_NOTICE_ROLE] = {"role", "You are on call, and its text cannot be shown on this device."},
     [WP_NOTICE_REPLACED] = {"replaced", NULL},
+    [WP_NOTICE_LATER] = {"later", NULL},
 };
 
 struct own_message {
@@ -109,21 +111,31 @@ static const char *addressee_describe(const struct wp_page_head *head)
     return head->address;
 }
 
+static void clock_format(uint64_t time_ms, char ret_clock[CLOCK_SIZE])
+{
+    const struct tm parts = utc_of(time_ms);
+    strftime(ret_clock, CLOCK_SIZE, "%H:%M UTC", &parts);
+}
+
 static void notice_describe(
     const struct wp_page *page, enum wp_notice_reason reason, struct own_message *message)
 {
     const struct wp_page_head *head = &page->head;
-    const struct tm sent = utc_of(head->time_ms);
-    char clock[32];
-    strftime(clock, sizeof clock, "%H:%M UTC", &sent);
+    char clock[CLOCK_SIZE];
+    clock_format(head->time_ms, clock);
     if (wp_page_is_stat(page)) {
         /* Devices of release 0.2.0 can acknowledge only a notice of the kind "cover", to a user or team. */
         property_add(message, "wp-notice", "cover");
     }
-    if (reason == WP_NOTICE_REPLACED) {
-        if (!wp_page_is_stat(page)) {
-            property_add(message, "wp-notice", "replacement");
-        }
+    if ((reason == WP_NOTICE_REPLACED || reason == WP_NOTICE_LATER) && !wp_page_is_stat(page)) {
+        property_add(message, "wp-notice", "replacement");
+    }
+    if (reason == WP_NOTICE_LATER) {
+        snprintf(message->text, sizeof message->text,
+            "Automatic notice: at %s, %s sent a later report of an order that you were paged about. It went "
+            "to %s, and cannot be shown on this device. Call them, or those who run %s.",
+            clock, head->sender, addressee_describe(head), head->sender);
+    } else if (reason == WP_NOTICE_REPLACED) {
         snprintf(message->text, sizeof message->text,
             "Automatic notice: at %s, %s replaced a message that you were given. Do not rely on the earlier "
             "text. The new one went to %s, and cannot be shown on this device.",
@@ -168,6 +180,15 @@ static void notice_describe(
 /* Describes the first owner of a list of missed ones. */
 static void missed_describe(const struct wp_page_head *head, const char *missed, struct own_message *message)
 {
+    if (head->rules->lists_people) {
+        char clock[CLOCK_SIZE];
+        clock_format(head->time_ms, clock);
+        snprintf(message->text, sizeof message->text,
+            "Automatic notice: at %s, %s corrected a page that %.*s has seen, and they have not opened the "
+            "correction. Tell them not to rely on the earlier text.",
+            clock, head->sender, (int)strcspn(missed, ","), missed);
+        return;
+    }
     snprintf(message->text, sizeof message->text,
         "Automatic notice: %s has corrected a STAT that %.*s acknowledged, and the correction has not "
         "reached them. Tell them not to rely on the earlier text.",
@@ -217,13 +238,13 @@ struct release {
     size_t size; /* Of what release_append writes, at most. */
 };
 
-static void release_choose(const struct wp_machine *machine, const struct wp_trace *trace,
-    char *const *people, size_t count, struct release *release)
+/* The caller has read `release->held`, unless `has_text` is false. */
+static void release_choose(const struct wp_machine *machine, bool has_text, char *const *people, size_t count,
+    struct release *release)
 {
     release->count = 0;
     release->size = 0;
-    if (!wp_held_read(machine, trace, &release->held) ||
-        machine->traces.released_bytes + trace->held->size > ENTRY_RELEASED_MAX) {
+    if (!has_text || machine->traces.released_bytes + release->held.envelope.size > ENTRY_RELEASED_MAX) {
         return;
     }
     for (size_t i = 0; i < count; i++) {
@@ -236,7 +257,7 @@ static void release_choose(const struct wp_machine *machine, const struct wp_tra
         }
     }
     for (uint32_t i = 0; WP_BUG_IS(LATER_PARTS_RELEASED) && release->count > 0 && i < release->held.count;
-        i++) {
+         i++) {
         release->parts[i] = &release->held.items[i];
         release->count = i + 1;
     }
@@ -266,13 +287,13 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
 {
     struct release release;
     size_t size;
-    release_choose(machine, trace, people, count, &release);
+    release_choose(machine, wp_held_read(machine, trace, &release.held), people, count, &release);
     uint8_t *packed = notice_pack(machine, trace, reason, to, missed, release.size, &size);
     if (!packed) {
         return WP_E_NOMEM;
     }
     const struct wp_page_head *head = &trace->page.head;
-    if (head->from_system && release.count == 0 && reason != WP_NOTICE_OVERDUE) {
+    if (head->from_system && release.count == 0 && reason != WP_NOTICE_OVERDUE && reason != WP_NOTICE_LATER) {
         /* A recipient is told to ask for the text, so the sender's repeat must get through. */
         const struct wp_slice sender = wp_text_slice(head->sender);
         WP_TRY(wp_machine_ended(machine, sender, head->id, sender, WP__RECEIPT_STATE__PAGE_LOST, WP_OK));
@@ -392,6 +413,74 @@ int wp_notice_queue(struct wp_machine *machine, const struct wp_notice *notice, 
 void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice)
 {
     wp_machine_body_release(machine, notice->row.body);
+}
+
+int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, const Wp__RecordLink *link,
+    bool wakes, struct wp_mailbox *mailbox)
+{
+    char page_id[WP_UUID_TEXT_SIZE], id[WP_UUID_TEXT_SIZE], time_ms[24], clock[CLOCK_SIZE];
+    wp_uuid_format(page->id, page_id);
+    wp_uuid_format(link->id.data, id);
+    snprintf(time_ms, sizeof time_ms, "%" PRIu64, link->time_ms);
+    clock_format(link->time_ms, clock);
+    struct own_message message = {.to = mailbox->user, .lane = wakes ? link->lane : WP__LANE__ROUTINE};
+    snprintf(message.text, sizeof message.text,
+        "Automatic notice: at %s, %s added a message to a page from %s. It cannot be shown on this device. "
+        "If "
+        "it does not follow, call %s.",
+        clock, link->writer, page->sender, link->writer);
+    property_add(&message, "wp-notice", "link");
+    property_add(&message, "wp-notice-id", page_id);
+    property_add(&message, "wp-notice-sender", page->sender);
+    property_add(&message, "wp-notice-to", wp_address_parse(page->address).name);
+    property_add(&message, "wp-notice-time", time_ms);
+    property_add(&message, "wp-notice-link", id);
+    property_add(&message, "wp-notice-writer", link->writer);
+    wp_notice_id_make(machine, wp_text_slice(id), mailbox->lanes[message.lane].tail, message.id);
+
+    struct release release;
+    char *person = mailbox->user;
+    const struct wp_slice envelope = wp_slice(link->envelope.data, link->envelope.len);
+    release_choose(machine, wp_key_parts_read(&release.held, envelope) == WP_OK, &person, 1, &release);
+    size_t size = 0;
+    uint8_t *packed = message_pack(machine, &message, release.size, &size);
+    struct wp_row row = {.expires_ms = machine->time_ms + machine->limits.ttl_default_ms,
+        .sender = wp_intern_get(&machine->intern, wp_text_slice(link->writer)),
+        .receipt_state = WP_ROW_NOTICE,
+        .quiet = !wakes};
+    if (!packed || !row.sender) {
+        return WP_E_NOMEM;
+    }
+    if (release.count > 0 && !wp_mailbox_room(machine, mailbox, message.lane, size + release.size)) {
+        size = (size_t)(release_append(&release, packed + size) - packed);
+        machine->traces.released_bytes += release.size;
+    }
+    if (wp_mailbox_room(machine, mailbox, message.lane, size)) {
+        return WP_OK;
+    }
+    row.size = (uint32_t)size;
+    memcpy(row.id, link->id.data, WP_UUID_SIZE);
+    WP_TRY(wp_mailbox_queue(
+        machine, mailbox, message.lane, &row, machine->time_ms, wp_slice(packed, size), WP__SEALING__PLAIN));
+    return wp_mailbox_trim(machine, mailbox);
+}
+
+int wp_notice_inform(struct wp_machine *machine, const struct wp_page_head *page,
+    const struct wp_page_call *call, struct wp_mailbox *mailbox)
+{
+    struct own_message message = {.to = mailbox->user, .lane = WP__LANE__URGENT};
+    if (call->reason == WP_CALL_OWNER_MISSED) {
+        missed_describe(page, call->missed, &message);
+    } else {
+        char clock[CLOCK_SIZE];
+        clock_format(page->time_ms, clock);
+        snprintf(message.text, sizeof message.text,
+            "Automatic notice: a page from %s to %s, sent at %s, was forwarded to %s, who has not taken it. "
+            "Whoever forwarded it has no device now. Call %s or %s.",
+            page->sender, addressee_describe(page), clock, call->missed, call->missed, page->sender);
+    }
+    wp_notice_id_make(machine, wp_text_slice(message.text), mailbox->lanes[message.lane].tail, message.id);
+    return message_queue(machine, mailbox, &message, machine->time_ms + WP_NOTICE_LIFE_MS, false);
 }
 
 int wp_notice_lost_device(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *senders)

@@ -27,6 +27,14 @@ int wp_notice_refusal(struct wp_machine *machine, const struct wp_notice *notice
 int wp_notice_queue(struct wp_machine *machine, const struct wp_notice *notice, struct wp_mailbox *mailbox);
 void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice);
 
+/* Queues a message that is linked to the page, with its text if the person has a key part. A full mailbox
+ * gets nothing. */
+int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, const Wp__RecordLink *link,
+    bool wakes, struct wp_mailbox *mailbox);
+/* Carries out WP_DO_INFORM. */
+int wp_notice_inform(struct wp_machine *machine, const struct wp_page_head *page,
+    const struct wp_page_call *call, struct wp_mailbox *mailbox);
+
 /* Notifies a person of this shard that a role is now theirs, or no longer, unless `expires_ms` has passed.
  * From feature level 4, it replaces the notice about that role that still waits for them. */
 int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holding, uint64_t expires_ms);

@@ -29,8 +29,10 @@ struct wp_trace {
     struct wp_trace *same_id; /* The next older trace with the same id. */
     struct wp_step *steps;
     struct wp_held_text *held; /* The message and its held key parts (held.h); NULL: none. */
+    Wp__RecordLink **links;    /* The messages of the page's links (link_store.h). */
     uint64_t number;
     uint32_t step_count, step_capacity;
+    uint32_t link_count;
     bool in_review; /* Only during an entry. */
     uint8_t noted;  /* A bit for each kind of incident that it has had. Not replicated. */
     struct wp_page page;
@@ -42,7 +44,7 @@ TAILQ_HEAD(wp_trace_list, wp_trace);
 struct wp_traces {
     struct wp_names by_id;       /* The newest trace with each id. */
     struct wp_trace_list all;    /* Oldest first, but a deferred page joins it only when it starts. */
-    struct wp_trace_list active; /* The active pages, in the same order. */
+    struct wp_trace_list active; /* The pages of wp_page_is_live, in the same order. */
     struct wp_trace *pinned;     /* Neither it nor an older one can age out; NULL: unknown. Not replicated. */
     struct wp_buffer reviews;    /* struct wp_review, of the entry being applied. */
     struct wp_buffer hand_overs; /* struct wp_hand_over, likewise. */
@@ -56,10 +58,11 @@ struct wp_traces {
     uint64_t dropped_ms; /* See wp_traces_dropped_ms; 0 below feature level 4. */
     LIST_HEAD(, wp_held_text) held;
     LIST_HEAD(, wp_held_text) held_ended; /* Those of them whose pages have ended during this entry. */
-    uint64_t held_bytes;
-    uint64_t held_due_ms;    /* A lower bound of their expiry; not replicated. */
-    uint64_t released_bytes; /* By the entry being applied. */
-    uint64_t due_ms;         /* A lower bound of every wp_page_due_ms; not replicated. */
+    uint64_t held_bytes, link_bytes;
+    struct wp_trace *loading; /* Only while links are loaded: the trace of the last one. */
+    uint64_t held_due_ms;     /* A lower bound of their expiry; not replicated. */
+    uint64_t released_bytes;  /* By the entry being applied. */
+    uint64_t due_ms;          /* A lower bound of every wp_page_due_ms; not replicated. */
     uint32_t in_lane[WP_LANE_COUNT];
     struct wp_incidents incidents[WP_INCIDENT_KINDS];
 };
@@ -133,7 +136,8 @@ struct wp_unstaffed {
 };
 struct wp_unstaffed wp_machine_unstaffed(const struct wp_machine *machine);
 
-/* Calls `each` for the open STAT messages and their notices that were queued since `since_ms`. */
+/* Calls `each` for the open STAT messages and their notices that were queued since `since_ms`. For a
+ * forwarded STAT that is owed, `queued_ms` is 0, because no row has woken its reader as for a STAT. */
 void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t since_ms,
     void (*each)(void *context, uint64_t mailbox, uint64_t queued_ms), void *context);
 
@@ -150,11 +154,14 @@ const struct wp_covers *wp_machine_covers(const struct wp_machine *machine, cons
 /* What the user and colleagues see. */
 Wp__Duty wp_machine_duty(const struct wp_machine *machine, const char *user);
 
+#define WP_PLAN_ELIGIBLE_MAX 16U
+
 /* It must not be moved. */
 struct wp_plan_part {
     Wp__Plan plan;
     char *people[WP_PLAN_PEOPLE_MAX];
     char *next[WP_ROLE_STEPS_MAX];
+    char *eligible[WP_PLAN_ELIGIBLE_MAX];
 };
 /* Answers the RPC "plan". WP_OK, WP_E_FEATURE_LEVEL, WP_E_INVALID or WP_E_UNKNOWN_RECIPIENT. */
 int wp_machine_plan(
@@ -171,6 +178,18 @@ struct wp_previous {
  * WP_E_FEATURE_LEVEL or WP_E_INVALID. */
 int wp_machine_previous(struct wp_machine *machine, const char *sender, const Wp__PreviousAsk *ask,
     uint64_t now_ms, struct wp_previous *ret_previous);
+
+#define WP_PAGE_PEOPLE_SHOWN_MAX 1024U
+
+/* It must not be moved. */
+struct wp_page_state_reply {
+    Wp__PageState state;
+    Wp__PagePerson people[WP_PAGE_PEOPLE_SHOWN_MAX], *list[WP_PAGE_PEOPLE_SHOWN_MAX];
+};
+/* Answers the RPC "page" of `user`, and changes nothing. WP_OK, WP_E_FEATURE_LEVEL, WP_E_INVALID or
+ * WP_E_NOT_FOUND. */
+int wp_machine_page(struct wp_machine *machine, const char *user, const Wp__PageAsk *ask,
+    struct wp_page_state_reply *ret_state);
 
 /* The following are for the life of the machine. */
 
@@ -244,6 +263,9 @@ bool wp_stat_lacks_text(const struct wp_machine *machine, const struct wp_mailbo
 /* The device confirmed that it has the row, which is a message in `lane`. */
 int wp_stat_delivered(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, uint32_t lane, const struct wp_row *row);
+/* The person has opened the sender's page or, unless `link` is NULL, the follow-up with that ID. */
+int wp_stat_opened(struct wp_machine *machine, const char *person, const char *sender, const uint8_t *page,
+    const uint8_t *link);
 /* A push service took a wake-up for the row. Also notifies the sender. */
 int wp_machine_notified(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, struct wp_row *row);

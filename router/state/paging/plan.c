@@ -8,6 +8,7 @@
 #define HOUR_MS UINT64_C(3600000)
 /* The next holder is left out if their shift begins later than this. */
 #define NEXT_SHIFT_MS (24 * HOUR_MS)
+#define NEAR_SPANS_MAX 64U
 
 static void name_add(char **names, size_t *count, size_t limit, const char *name)
 {
@@ -45,6 +46,38 @@ static void holders_add(
         if (span->holder) {
             name_add(plan->people, &plan->n_people, WP_PLAN_PEOPLE_MAX, span->holder->address);
         }
+    }
+}
+
+static void eligible_add(const Wp__RecordRole *role, const Wp__RoleEntry *person, Wp__Plan *plan)
+{
+    for (size_t i = 0; person && i < plan->n_people; i++) {
+        if (strcmp(plan->people[i], person->address) == 0) {
+            return;
+        }
+    }
+    for (size_t i = 0; person && i < role->n_eligible; i++) {
+        if (!role->eligible[i]->left && strcmp(role->eligible[i]->address, person->address) == 0) {
+            name_add(plan->eligible, &plan->n_eligible, WP_PLAN_ELIGIBLE_MAX, person->address);
+        }
+    }
+}
+
+/* An eligible person can take the role at any moment. Those whose shifts are nearest are the likeliest to. */
+static void eligible_plan(const struct wp_rota *rota, uint64_t now_ms, Wp__Plan *plan)
+{
+    const Wp__RecordRole *role = rota->role;
+    const struct wp_span *past = wp_rota_span(rota, now_ms), *future = past + 1;
+    const struct wp_span *end = rota->spans + rota->span_count;
+    for (uint32_t i = 0; i < NEAR_SPANS_MAX && (past > rota->spans || future < end); i++) {
+        if (future < end && (past == rota->spans || future->from_ms - now_ms <= now_ms - past->from_ms)) {
+            eligible_add(role, (future++)->holder, plan);
+        } else {
+            eligible_add(role, (--past)->holder, plan);
+        }
+    }
+    for (size_t i = 0; i < role->n_eligible && plan->n_eligible < WP_PLAN_ELIGIBLE_MAX; i++) {
+        eligible_add(role, role->eligible[i], plan);
     }
 }
 
@@ -109,6 +142,7 @@ int wp_machine_plan(
     wp__plan__init(plan);
     plan->people = ret_plan->people;
     plan->next = ret_plan->next;
+    plan->eligible = ret_plan->eligible;
     if (rota) {
         holders_add(machine, rota, now_ms, plan);
     }
@@ -116,6 +150,9 @@ int wp_machine_plan(
         step_plan(machine, ask, plan);
     } else {
         chain_plan(machine, ask, rota, plan);
+    }
+    if (rota && !ask->step && machine->level >= 5) {
+        eligible_plan(rota, now_ms, plan);
     }
     return WP_OK;
 }

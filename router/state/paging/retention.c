@@ -36,6 +36,9 @@ enum loss {
 
 static enum loss loss_of(const struct wp_machine *machine, const struct wp_page *page)
 {
+    if (page->state == WP_PAGE_UNOPENED || (wp_page_is_live(page) && !wp_page_is_active(page))) {
+        return LOSS_ROUTINE_DELIVERY;
+    }
     if (wp_page_awaits_delivery(page) && wp_page_needs_taker(page)) {
         return page->head.lane == WP__LANE__ROUTINE ? LOSS_ROUTINE_DELIVERY : LOSS_DELIVERY;
     }
@@ -112,7 +115,7 @@ static bool pages_due(struct wp_traces *traces, uint64_t now_ms)
     }
     traces->due_ms = UINT64_MAX;
     for (const struct wp_trace *trace = TAILQ_FIRST(&traces->active); trace;
-        trace = TAILQ_NEXT(trace, active)) {
+         trace = TAILQ_NEXT(trace, active)) {
         uint64_t due_ms = wp_page_due_ms(&trace->page);
         traces->due_ms = MIN(traces->due_ms, due_ms);
     }
@@ -166,7 +169,7 @@ struct wp_trace_usage wp_machine_trace_usage(const struct wp_machine *machine)
 {
     struct wp_trace_usage usage = {.records = machine->traces.records, .limit = records_max(machine)};
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
-        trace = TAILQ_NEXT(trace, active)) {
+         trace = TAILQ_NEXT(trace, active)) {
         usage.open += trace->step_count + 1;
     }
     return usage;
@@ -190,7 +193,7 @@ static int room_make(struct wp_machine *machine)
     bound -= bound / 100; /* Freeing some spare room spreads the cost of the scan over many entries. */
     for (enum loss loss = LOSS_REFUSAL; loss <= LOSS_DEADLINE; loss++) {
         for (struct wp_trace *trace = TAILQ_FIRST(&traces->all), *next; trace && traces->records > bound;
-            trace = next) {
+             trace = next) {
             next = TAILQ_NEXT(trace, all);
             if (loss_of(machine, &trace->page) == loss) {
                 WP_TRY(trace_evict(machine, trace, loss > LOSS_DELIVERY));
@@ -200,26 +203,33 @@ static int room_make(struct wp_machine *machine)
     return WP_OK;
 }
 
-/* All parties get what they lack before any shard reports what they can do. */
+static struct wp_review review_at(const struct wp_machine *machine, size_t index)
+{
+    return ((const struct wp_review *)(const void *)machine->traces.reviews.data)[index];
+}
+
+/* All parties get what they lack before any shard reports what they can do. A report can make a page follow
+ * its role, which asks for further reviews. */
 static int reviews_apply(struct wp_machine *machine)
 {
-    const struct wp_buffer *queue = &machine->traces.reviews;
-    const struct wp_review *reviews = (const void *)queue->data;
-    size_t count = queue->size / sizeof *reviews;
-    for (size_t i = 0; i < count; i++) {
-        const struct wp_page_event event = {WP_ON_REVIEW_PARTY, .party.person = reviews[i].person};
-        if (reviews[i].person) {
-            WP_TRY(wp_paging_apply(machine, reviews[i].trace, &event));
+    for (size_t first = 0, end; first < machine->traces.reviews.size / sizeof(struct wp_review);
+         first = end) {
+        end = machine->traces.reviews.size / sizeof(struct wp_review);
+        for (size_t i = first; i < end; i++) {
+            const struct wp_review review = review_at(machine, i);
+            const struct wp_page_event event = {WP_ON_REVIEW_PARTY, .party.person = review.person};
+            if (review.person) {
+                WP_TRY(wp_paging_apply(machine, review.trace, &event));
+            }
+        }
+        for (size_t i = first; i < end; i++) {
+            struct wp_trace *trace = review_at(machine, i).trace;
+            if (trace->in_review) {
+                trace->in_review = false;
+                WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_REVIEW}));
+            }
         }
     }
-    for (size_t i = 0; i < count; i++) {
-        struct wp_trace *trace = reviews[i].trace;
-        if (trace->in_review) {
-            WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_REVIEW}));
-            trace->in_review = false;
-        }
-    }
-    WP_ASSERT(queue->size == count * sizeof *reviews); /* A review asks for no other. */
     return WP_OK;
 }
 

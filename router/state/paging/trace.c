@@ -14,6 +14,7 @@
 #include "router/state/machine_inner.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/held.h"
+#include "router/state/paging/link_store.h"
 
 static struct wp_slice trace_key(const void *trace)
 {
@@ -30,6 +31,7 @@ void wp_traces_init(struct wp_traces *traces)
 static void trace_free(struct wp_trace *trace)
 {
     wp_page_fini(&trace->page);
+    wp_links_free(trace);
     free(trace->held);
     free(trace->steps);
     free(trace);
@@ -216,8 +218,9 @@ void wp_trace_remove(struct wp_machine *machine, struct wp_trace *trace)
 {
     struct wp_traces *traces = &machine->traces;
     wp_held_drop(machine, trace);
+    wp_link_records_delete(machine, trace);
     id_unlink(machine, trace);
-    if (wp_page_is_active(&trace->page)) {
+    if (wp_page_is_live(&trace->page)) {
         TAILQ_REMOVE(&traces->active, trace, active);
     }
     pin_release(traces, trace);
@@ -251,7 +254,7 @@ struct indexed {
 
 static struct indexed indexed_of(const struct wp_trace *trace)
 {
-    return (struct indexed){wp_page_is_active(&trace->page), wp_page_is_pinned(&trace->page)};
+    return (struct indexed){wp_page_is_live(&trace->page), wp_page_is_pinned(&trace->page)};
 }
 
 static void indexes_update(struct wp_traces *traces, struct wp_trace *trace, struct indexed before)
@@ -364,7 +367,7 @@ int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox 
 {
     const struct wp_page_event event = {WP_ON_DEVICES_CHANGED, .party.person = mailbox->user};
     for (struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
-        trace = TAILQ_NEXT(trace, active)) {
+         trace = TAILQ_NEXT(trace, active)) {
         WP_TRY(local_apply(machine, trace, &event));
     }
     return WP_OK;
@@ -438,7 +441,7 @@ static int load_trace(struct wp_machine *machine, struct wp_slice key, const voi
 static void hash_traces(const struct wp_machine *machine, XXH3_state_t *state)
 {
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.all); trace;
-        trace = TAILQ_NEXT(trace, all)) {
+         trace = TAILQ_NEXT(trace, all)) {
         const struct wp_page *page = &trace->page;
         const uint64_t row[] = {
             trace->number, trace->step_count, wp_page_stored_kinds(page), page->rank, wp_page_due_ms(page)};

@@ -39,6 +39,17 @@ static bool can_acknowledge(const struct wp_mailbox *mailbox)
     return false;
 }
 
+static bool reports_pages(const struct wp_mailbox *mailbox)
+{
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        const struct wp_device *device = mailbox->devices[i];
+        if (device->enrolled && device->enrolled->reports_pages && wp_device_usable(device)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum wp_page_user_kind kind_of(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     if (mailbox->kind == WP_USER_PERSON) {
@@ -60,6 +71,7 @@ static struct wp_page_user user_find(void *context, const char *name)
     struct wp_page_user user = {.kind = kind_of(view->machine, mailbox),
         .deactivated = mailbox->deactivated_ms != 0,
         .can_acknowledge = can_acknowledge(mailbox),
+        .reports_pages = reports_pages(mailbox),
         .has_prekey = wp_mailbox_has_prekey(mailbox),
         .reused_ms = mailbox->reused_ms};
     const struct wp_device *device = newest_device(mailbox);
@@ -89,6 +101,13 @@ static int team_find(void *context, const char *name, struct wp_page_team *ret_t
         .had_person = team->had_person,
         .members = {.count = team->member_count, .many = view->members}};
     return WP_OK;
+}
+
+static bool is_member(void *context, const char *name, const char *person)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_team *team = wp_machine_team(view->machine, wp_text_slice(name));
+    return team && wp_team_has(view->machine, team, wp_text_slice(person));
 }
 
 static const Wp__RecordRole *role_find(void *context, const char *name)
@@ -124,6 +143,16 @@ static bool has_key_part(void *context, const char *person)
     struct wp_key_parts parts;
     return device && wp_held_read(view->machine, view->trace, &parts) &&
            wp_held_part(&parts, mailbox, device);
+}
+
+static bool opens(void *context, const Wp__RecordLink *message, const char *person)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_mailbox *mailbox = wp_machine_user(view->machine, wp_text_slice(person));
+    WP_ASSERT(mailbox && newest_device(mailbox));
+    struct wp_key_parts parts;
+    return wp_key_parts_read(&parts, wp_slice(message->envelope.data, message->envelope.len)) == WP_OK &&
+           wp_held_part(&parts, mailbox, newest_device(mailbox));
 }
 
 /* Whether the row is the page, a resend of it or its notice. */
@@ -173,10 +202,12 @@ struct wp_page_world wp_paging_world(struct wp_paging_view *view)
     static const struct wp_page_view answers = {.shard_of = shard_of,
         .user = user_find,
         .team = team_find,
+        .is_member = is_member,
         .role = role_find,
         .covers = covers_find,
         .has_key_part = has_key_part,
         .is_queued = is_queued,
+        .opens = opens,
         .is_flooded = is_flooded};
     struct wp_machine *machine = view->machine;
     return (struct wp_page_world){.now_ms = machine->time_ms,
@@ -187,6 +218,7 @@ struct wp_page_world wp_paging_world(struct wp_paging_view *view)
         .fallback = target_of(&machine->fallback),
         .urgent_deadline_s = machine->limits.urgent_deadline_s,
         .ring_ms = machine->limits.stat_ring_hours * UINT64_C(3600000),
+        .reroutes_unopened = machine->limits.reroute_unopened != 0,
         .names = &machine->intern,
         .view = &answers,
         .context = view};

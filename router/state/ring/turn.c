@@ -1,6 +1,7 @@
 /* Finds the turns that rings are for.
  *
- * 1. A person is rung as the addressee, as a cover or as a role's holder, but never as a member of a team.
+ * 1. A person is rung as the addressee, as a cover, as a role's holder or as the reader of a forward that is
+ *    owed, but never as a member of a team.
  * 2. Nobody is rung who has declined or left. Off duty, only a role's holder and the last resort are.
  * 3. A team's or role's own target is rung by the shard of its name, whoever else has the STAT.
  * 4. A turn older than the policy stat_ring_hours rings nobody. */
@@ -120,6 +121,19 @@ static int people_give(const struct search *search, const struct wp_trace *trace
     return WP_OK;
 }
 
+static int readers_give(const struct search *search, const struct wp_trace *trace)
+{
+    const struct wp_page_list *list = &trace->page.list;
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        const struct wp_forward *forward = &list->forwards[i];
+        if (forward->is_owed && !forward->is_taken && is_sought(search, forward->reader)) {
+            const struct wp_ring_turn turn = {trace, forward->reader, .time_ms = forward->time_ms};
+            WP_TRY(person_give(search, turn, forward->reader));
+        }
+    }
+    return WP_OK;
+}
+
 /* For a team or role, which does not get the pages of a removed one of its name. */
 static int collective_give(const struct search *search, struct wp_ring_turn turn)
 {
@@ -183,8 +197,12 @@ int wp_ring_turns_each(const struct wp_machine *machine, const char *address, ui
     }
     const struct search search = {machine, address, now_ms, each, context};
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
-        trace = TAILQ_NEXT(trace, active)) {
-        if (wp_page_is_stat(&trace->page)) {
+         trace = TAILQ_NEXT(trace, active)) {
+        if (!wp_page_is_stat(&trace->page)) {
+            continue;
+        }
+        WP_TRY(readers_give(&search, trace));
+        if (wp_page_is_active(&trace->page)) {
             WP_TRY(addressee_give(&search, trace));
             WP_TRY(covers_give(&search, trace));
             WP_TRY(people_give(&search, trace));

@@ -23,6 +23,7 @@ TEST(the_manual_has_the_same_table)
         [WP_PAGE_ESCALATING] = "escalating",
         [WP_PAGE_UNANSWERED] = "unanswered",
         [WP_PAGE_ROUTING] = "routing",
+        [WP_PAGE_UNOPENED] = "unopened",
         [WP_PAGE_ROUTED] = "routed",
         [WP_PAGE_RETURNED] = "returned",
         [WP_PAGE_SETTLED] = "settled",
@@ -35,8 +36,9 @@ TEST(the_manual_has_the_same_table)
         [WP_WHEN_CHAIN_END] = "no cover is left",
         [WP_WHEN_EVICTION] = "a full shard drops its trace",
         [WP_WHEN_DELIVERY] = "a delivery counts",
-        [WP_WHEN_QUEUED] = "it reaches a person",
-        [WP_WHEN_OWNER] = "it turns out to correct an acknowledged STAT",
+        [WP_WHEN_QUEUED] = "it is opened, or need not be",
+        [WP_WHEN_STORED] = "it goes no further, and is not opened",
+        [WP_WHEN_OWNER] = "it turns out to correct a page that somebody has seen",
         [WP_WHEN_COVER_ANSWER] = "a cover acknowledges",
         [WP_WHEN_RECIPIENT_ANSWER] = "a recipient acknowledges",
         [WP_WHEN_CLOSE] = "an operator or its sender closes it",
@@ -69,7 +71,8 @@ TEST(the_manual_has_the_same_table)
 TEST(only_a_person_an_operator_or_a_delivery_ends_a_stat)
 {
     for (const struct wp_page_transition *row = wp_page_transitions; row->from; row++) {
-        if (row->from == 1U << WP_PAGE_ROUTING || row->from == 1U << WP_PAGE_ROUTED) { /* It is no STAT. */
+        const unsigned below_stat = 1U << WP_PAGE_ROUTING | 1U << WP_PAGE_UNOPENED | 1U << WP_PAGE_ROUTED;
+        if (!(row->from & ~below_stat)) {
             assert_false(row->actions & WP_ACTION_ALARM);
             continue;
         }

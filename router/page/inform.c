@@ -1,0 +1,65 @@
+/* A page that has ended has no rounds, but may still owe somebody something. For example, Dee treats a
+ * potassium of 6.9, and Omar takes the correction to 2.4 while Dee's phone is off. At the deadline, Omar and
+ * the last resort get a message from the cluster that Dee has to be told.
+ *
+ * Such a message has no text of the page, needs no answer, and puts nobody on the list. */
+#include "router/page/inform.h"
+
+#include "base/error.h"
+#include "base/try.h"
+
+int wp_page_inform(
+    struct wp_page_run *run, const char *address, enum wp_call_reason reason, const char *about)
+{
+    struct wp_page_target target = {address, run->world->now_ms};
+    if (!target.address[0]) {
+        target.address = run->world->last_resort;
+    }
+    if (!target.address[0]) {
+        target = run->world->fallback;
+    }
+    if (!target.address || !target.address[0]) {
+        return WP_OK;
+    }
+    const struct wp_page_call call = {
+        .address = target.address, .named_ms = target.named_ms, .missed = about, .reason = (uint8_t)reason};
+    return wp_page_send(run, call.address, (struct wp_page_event){WP_ON_INFORM, .people.call = call}, false);
+}
+
+/* The event comes first to the shard of the address, without people, and then to the people's shards. */
+int wp_page_on_inform(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    struct wp_page_call call = event->people.call;
+    if (event->people.list.count == 0) {
+        struct wp_page_resolved resolved;
+        const char *name = wp_address_parse(call.address).name;
+        WP_TRY(wp_page_addressing_of(call.address)->resolve(run->world, name, call.named_ms, &resolved));
+        call.named_ms = resolved.named_ms;
+        return wp_page_send_people(run, WP_ON_INFORM, call, resolved.people);
+    }
+    for (size_t i = 0; i < event->people.list.count; i++) {
+        const char *person = wp_page_people_names(&event->people.list)[i];
+        const struct wp_page_user user = wp_page_user_find(run, person);
+        if (!wp_page_user_check(&user, call.named_ms) && user.kind == WP_PAGE_USER_PERSON) {
+            WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_INFORM, .inform = {person, call}}));
+        }
+    }
+    return WP_OK;
+}
+
+int wp_page_owners_review(struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    if (wp_page_owners_due_ms(page) > run->world->now_ms) {
+        return WP_OK;
+    }
+    const char *owner = wp_party_owner_awaited(&page->parties);
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_OWNER_MISSED, .name = owner}));
+    for (uint32_t i = 0; i < page->list.count; i++) {
+        if (page->list.people[i].is_responsible) {
+            WP_TRY(wp_page_inform(run, page->list.people[i].name, WP_CALL_OWNER_MISSED, owner));
+        }
+    }
+    WP_TRY(wp_page_inform(run, "", WP_CALL_OWNER_MISSED, owner));
+    return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}); /* There may be further owners. */
+}

@@ -1,0 +1,14 @@
+/* Tells the people of an address that something is still owed. An int result is WP_OK or WP_E_NOMEM. */
+#ifndef WP_ROUTER_PAGE_INFORM_H
+#define WP_ROUTER_PAGE_INFORM_H
+
+#include "router/page/run.h"
+
+wp_page_handler wp_page_on_inform;
+/* `about` is the person whom the reason concerns. An empty address stands for the last resort. */
+int wp_page_inform(
+    struct wp_page_run *run, const char *address, enum wp_call_reason reason, const char *about);
+/* At the home of a corrected STAT that has ended, reports the owners who have not opened it in time. */
+int wp_page_owners_review(struct wp_page_run *run);
+
+#endif

@@ -1,0 +1,346 @@
+/* A reply must reach people whom its writer does not know yet, while the writer's phone sleeps. For example,
+ * Ann sends Omar a STAT about bed 4, adds "I meant 14", and puts her phone away. The home keeps that message,
+ * encrypted for the page's plan, and sends it to Dee when the STAT escalates to her.
+ *
+ * A link is a person's message, or a later report of an integration. A report is a page of its own, so the
+ * people of this page become that page's readers (replacement.c).
+ *
+ * 1. Only the home sends links, and only to the sender and the people on the list.
+ * 2. A link replaces and ends nothing. Only the people who are or may become responsible are woken.
+ * 3. Somebody without a key part gets a notice, and the devices that may have the message are asked for it.
+ * 4. A follow-up is owed like an urgent page, to whoever is responsible. */
+#include "router/page/link.h"
+
+#include "base/bug.h"
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/people.h"
+
+static bool is_report(const struct wp_page *page, const struct wp_link *link)
+{
+    return page->head.from_system && wp_page_is_sender(page, link->writer);
+}
+
+static bool has_responsible(const struct wp_page_list *list)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (list->people[i].is_responsible) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_woken(const struct wp_page *page, const char *person)
+{
+    const struct wp_page_list *list = &page->list;
+    const struct wp_forward *forward = wp_page_list_forward(list, person);
+    return wp_page_is_sender(page, person) || !has_responsible(list) || (forward && !forward->is_taken) ||
+           wp_page_list_find(list, person)->is_responsible;
+}
+
+static int link_send(struct wp_page_run *run, uint32_t number, const char *person, uint64_t since_ms)
+{
+    const struct wp_page *page = run->page;
+    if (strcmp(page->list.links[number].writer, person) == 0) {
+        return WP_OK;
+    }
+    const struct wp_page_call call = {
+        .address = page->head.address, .named_ms = since_ms, .wakes = is_woken(page, person)};
+    struct wp_page_event event = {WP_ON_LINK_COPY, .people = {call, wp_page_people_one(person)}};
+    if (is_report(page, &page->list.links[number])) {
+        event.kind = WP_ON_LATER_READERS;
+        event.people.call.wakes = false;
+        event.people.call.keeps_text = wp_page_open(page->state);
+    }
+    return wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_SEND, .link = {event, number}});
+}
+
+static bool was_sent_to(const struct wp_page_run *run, struct wp_page_people sent_to, const char *person)
+{
+    for (size_t i = 0; i < sent_to.count; i++) {
+        const char *address = wp_page_people_names(&sent_to)[i];
+        if (strcmp(address, person) == 0) {
+            return true;
+        }
+        if (strcmp(address, run->page->head.address) == 0 &&
+            wp_page_is_at_address(run->page, run->world, person)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int link_spread(struct wp_page_run *run, uint32_t number, struct wp_page_people sent_to)
+{
+    const struct wp_page *page = run->page;
+    if (!page->head.from_system && !was_sent_to(run, sent_to, page->head.sender)) {
+        WP_TRY(link_send(run, number, page->head.sender, page->head.time_ms));
+    }
+    for (uint32_t i = 0; i < page->list.count; i++) {
+        const struct wp_listed *listed = &page->list.people[i];
+        bool is_listed = wp_page_is_listed(page, run->world, listed) || WP_BUG_IS(LINK_LEAVES_LIST);
+        if (is_listed && !was_sent_to(run, sent_to, listed->name)) {
+            WP_TRY(link_send(run, number, listed->name, listed->since_ms));
+        }
+    }
+    return WP_OK;
+}
+
+int wp_page_links_send(struct wp_page_run *run, const char *person, uint64_t except)
+{
+    const struct wp_page_list *list = &run->page->list;
+    const struct wp_listed *listed = wp_page_list_find(list, person);
+    if (!wp_page_is_listed(run->page, run->world, listed) || WP_BUG_IS(LINK_MISSES_LATECOMER)) {
+        return WP_OK;
+    }
+    for (uint32_t i = 0; i < list->link_count; i++) {
+        if (!list->links[i].is_recalled && !(except >> i & 1)) {
+            WP_TRY(link_send(run, i, listed->name, listed->since_ms));
+        }
+    }
+    return WP_OK;
+}
+
+int wp_page_link_refusal(
+    const struct wp_page *page, const struct wp_page_world *world, const struct wp_page_event *event)
+{
+    bool is_recalled = page->state == WP_PAGE_RECALLED && page->outcome.recall.reason == WP_RECALL_PERSON;
+    if (is_recalled || !wp_page_admits(page, world, event->link.writer)) {
+        return WP_E_NOT_FOUND;
+    }
+    if (page->list.link_count == WP_PAGE_LINKS_MAX) {
+        return WP_E_FULL;
+    }
+    if (event->link.version < wp_page_list_version(&page->list)) {
+        return WP_E_STALE_DEVICES;
+    }
+    return WP_OK;
+}
+
+/* The sender's device is online, and passes the page and the earlier messages on to a new holder. */
+static int follow_up_begin(struct wp_page_run *run, const Wp__RoleEntry *holder)
+{
+    if (run->world->urgent_deadline_s) {
+        WP_TRY(wp_page_record(
+            run, (struct wp_step){WP_STEP_FOLLOW_UP, .start.deadline_s = run->world->urgent_deadline_s}));
+    }
+    if (!holder) {
+        return WP_OK;
+    }
+    return wp_page_record(
+        run, (struct wp_step){WP_STEP_LISTED, .name = holder->address, .listed.reason = WP_LISTED_HOLDER});
+}
+
+int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    if (wp_page_link_refusal(page, run->world, event)) {
+        return WP_OK;
+    }
+    uint32_t number = page->list.link_count;
+    WP_TRY(wp_page_record(
+        run, (struct wp_step){WP_STEP_LINKED, .name = event->link.writer, .link.tag = event->link.tag}));
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_KEEP, .link = {*event, number}}));
+    const Wp__RoleEntry *holder = NULL;
+    if (event->link.is_follow_up && wp_page_is_sender(page, event->link.writer)) {
+        holder = wp_page_new_holder(page, run->world);
+        WP_TRY(follow_up_begin(run, holder));
+    }
+    if (holder) {
+        const struct wp_step given = {
+            WP_STEP_FORWARDED, .name = holder->address, .forwarder = page->head.sender};
+        WP_TRY(wp_page_send(run, given.name, (struct wp_page_event){WP_ON_STEP, .step = given}, false));
+    }
+    return link_spread(run, number, event->link.sent_to);
+}
+
+int wp_page_on_link_recalled(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page_list *list = &run->page->list;
+    for (uint32_t i = 0; i < list->link_count; i++) {
+        const struct wp_link *link = &list->links[i];
+        if (link->tag != event->link.tag || link->is_recalled ||
+            strcmp(link->writer, event->link.writer) != 0) {
+            continue;
+        }
+        WP_TRY(wp_page_record(
+            run, (struct wp_step){WP_STEP_LINK_RECALLED, .name = link->writer, .link.tag = link->tag}));
+        /* Somebody who has left the list since may have the message too. */
+        for (uint32_t k = 0; k < list->count; k++) {
+            WP_TRY(link_send(run, i, list->people[k].name, list->people[k].since_ms));
+        }
+        if (run->page->head.from_system) {
+            return WP_OK;
+        }
+        return link_send(run, i, run->page->head.sender, run->page->head.time_ms);
+    }
+    return WP_OK;
+}
+
+int wp_page_on_link_copy(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const Wp__RecordLink *message = event->message;
+    if (!message || event->people.list.count != 1) {
+        return WP_OK;
+    }
+    const char *person = wp_page_people_names(&event->people.list)[0];
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    if (user.kind != WP_PAGE_USER_PERSON || wp_page_user_check(&user, event->people.call.named_ms)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_QUEUE, .link.event = *event}));
+    if (message->recalled || !user.device || run->world->view->opens(run->world->context, message, person)) {
+        return WP_OK;
+    }
+    const struct wp_step request = {WP_STEP_LINK_WANTED, .name = person, .forwarder = message->writer};
+    return wp_page_send(
+        run, run->page->head.address, (struct wp_page_event){WP_ON_STEP, .step = request}, false);
+}
+
+int wp_page_on_link_wanted(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    const char *person = event->step.name, *writer = event->step.forwarder;
+    const struct wp_forward *forward = wp_page_list_forward(&page->list, person);
+    if (!wp_page_admits(page, run->world, person)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_receipt(run, writer, WP__RECEIPT_STATE__WANTED, person, WP_OK));
+    if (!page->head.from_system && !wp_page_is_sender(page, writer) && !wp_page_is_sender(page, person)) {
+        WP_TRY(wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__WANTED, person, WP_OK));
+    }
+    /* While nobody is responsible, the first two on the list are the likeliest to have everything. */
+    uint32_t first = has_responsible(&page->list) ? 0 : 2;
+    for (uint32_t i = 0; i < page->list.count; i++) {
+        const struct wp_listed *reader = &page->list.people[i];
+        bool is_asked =
+            i < first || reader->is_responsible || (forward && forward->forwarder == reader->name);
+        if (is_asked && strcmp(reader->name, person) != 0 && strcmp(reader->name, writer) != 0 &&
+            wp_page_is_listed(page, run->world, reader)) {
+            WP_TRY(wp_page_receipt(run, reader->name, WP__RECEIPT_STATE__WANTED, person, WP_OK));
+        }
+    }
+    return WP_OK;
+}
+
+int wp_page_on_link_opened(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page_list *list = &run->page->list;
+    const struct wp_listed *person = wp_page_list_find(list, event->step.name);
+    for (uint32_t i = 0; person->name && i < list->link_count; i++) {
+        const struct wp_link *link = &list->links[i];
+        if (link->tag == event->step.link.tag && link->due_ms && !(person->opened_links >> i & 1)) {
+            return wp_page_record(run, event->step);
+        }
+    }
+    return WP_OK;
+}
+
+/* Returns somebody who should have opened the follow-up, or NULL if somebody has. */
+static const char *follow_up_missed_by(const struct wp_page *page, uint32_t number)
+{
+    bool is_taken = has_responsible(&page->list);
+    if ((!is_taken && wp_page_is_stat(page)) || page->state == WP_PAGE_RECALLED) {
+        return NULL; /* A STAT that nobody has taken is escalating or closed. */
+    }
+    const char *name = wp_address_parse(page->head.address).name;
+    for (uint32_t i = 0; i < page->list.count; i++) {
+        const struct wp_listed *listed = &page->list.people[i];
+        if (is_taken && !listed->is_responsible) {
+            continue;
+        }
+        if (listed->opened_links >> number & 1 || listed->cannot_report) {
+            return NULL;
+        }
+        if (is_taken) {
+            name = listed->name;
+        }
+    }
+    return name;
+}
+
+int wp_page_follow_ups_review(struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    for (uint32_t i = 0; i < page->list.link_count; i++) {
+        const struct wp_link *link = &page->list.links[i];
+        if (!link->due_ms || link->due_ms > run->world->now_ms) {
+            continue;
+        }
+        const char *name = follow_up_missed_by(page, i);
+        WP_TRY(wp_page_record(
+            run, (struct wp_step){WP_STEP_FOLLOW_UP_DUE, .name = name, .link.tag = link->tag}));
+        if (name) {
+            const struct wp_page_effect warning = {WP_DO_LINK_WARN, .link = {{.party.person = name}, i}};
+            WP_TRY(wp_page_emit(run, warning));
+        }
+    }
+    return WP_OK;
+}
+
+/* A new phone lacks the links, so its owner is listed again. */
+int wp_page_on_listed(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (!wp_page_can_be_party(run->page, event->step.name)) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_record(run, event->step));
+    return wp_page_links_send(run, event->step.name, 0);
+}
+
+static bool gives_page(const struct wp_party_contact *contact)
+{
+    return contact->kind == WP_CONTACT_RECIPIENT || contact->kind == WP_CONTACT_NOTICE ||
+           contact->kind == WP_CONTACT_COVER_NOTICE || contact->kind == WP_CONTACT_RESEND;
+}
+
+/* Whether the person had been given the page before this contact, and since enrolling the newest device. */
+static bool was_given(const struct wp_page_run *run, const struct wp_party_contact *contact)
+{
+    const struct wp_parties *parties = &run->page->parties;
+    const struct wp_page_user user = wp_page_user_find(run, wp_party_of(parties, contact)->name);
+    while (contact->previous) {
+        contact = &parties->contacts[contact->previous - 1];
+        if (gives_page(contact) && contact->time_ms >= user.device_created_ms &&
+            contact->standing == WP_STANDING_IN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int wp_page_contacts_list(struct wp_page_run *run, uint32_t first)
+{
+    const struct wp_page *page = run->page;
+    for (uint32_t i = first; i < page->parties.contact_count; i++) {
+        const struct wp_party_contact *contact = &page->parties.contacts[i];
+        /* The home lists a user and a team's members when the page starts. */
+        bool is_addressee = contact->kind == WP_CONTACT_RECIPIENT && !page->addressing->has_holder;
+        if (is_addressee || !gives_page(contact) || was_given(run, contact)) {
+            continue;
+        }
+        struct wp_step step = {WP_STEP_LISTED, .name = wp_party_of(&page->parties, contact)->name};
+        if (page->addressing->has_members && contact->kind != WP_CONTACT_COVER_NOTICE) {
+            step.listed.reason = WP_LISTED_MEMBER;
+        }
+        WP_TRY(
+            wp_page_send(run, page->head.address, (struct wp_page_event){WP_ON_STEP, .step = step}, false));
+    }
+    return WP_OK;
+}
+
+int wp_page_on_later_readers(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    const struct wp_page *page = run->page;
+    if (!page->is_home || !page->head.has_link_key || page->state == WP_PAGE_RECALLED) {
+        return WP_OK;
+    }
+    if (event->people.call.keeps_text && !wp_page_has(page, WP_STEP_TEXT_KEPT)) {
+        WP_TRY(wp_page_record(run, (struct wp_step){.kind = WP_STEP_TEXT_KEPT}));
+    }
+    const struct wp_page_call call = {.address = page->head.address,
+        .named_ms = event->people.call.named_ms,
+        .reason = WP_CALL_LATER_REPORT};
+    return wp_page_send_people(run, WP_ON_ADD_READERS, call, event->people.list);
+}

@@ -1,0 +1,22 @@
+/* Gives the messages that name a page to the page's people. An int result is WP_OK or WP_E_NOMEM. */
+#ifndef WP_ROUTER_PAGE_LINK_H
+#define WP_ROUTER_PAGE_LINK_H
+
+#include "router/page/run.h"
+
+/* Why the home would not take the link: WP_OK, WP_E_NOT_FOUND, WP_E_FULL or WP_E_STALE_DEVICES. */
+int wp_page_link_refusal(
+    const struct wp_page *page, const struct wp_page_world *world, const struct wp_page_event *event);
+
+wp_page_handler wp_page_on_link, wp_page_on_link_recalled, wp_page_on_link_copy, wp_page_on_later_readers;
+/* The following handle a step of their name at the home. */
+wp_page_handler wp_page_on_listed, wp_page_on_link_opened, wp_page_on_link_wanted;
+
+/* Reports to the home whoever has been given the page by the contacts from `first` on. */
+int wp_page_contacts_list(struct wp_page_run *run, uint32_t first);
+/* Sends a listed person the links so far, apart from those whose bit is set in `except`. */
+int wp_page_links_send(struct wp_page_run *run, const char *person, uint64_t except);
+/* Warns the sender of each follow-up that is due and unopened. */
+int wp_page_follow_ups_review(struct wp_page_run *run);
+
+#endif

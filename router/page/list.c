@@ -1,0 +1,215 @@
+/* The people of a page live on many shards, and their phones are asleep. The home therefore keeps one list.
+ * For example, Ann's STAT goes to Omar, escalates to Dee, and Dee takes the STAT and forwards it to Bob. The
+ * list has Omar, Dee and Bob. Dee is responsible, and the forward is owed until Bob takes the page.
+ *
+ * 1. Taking a forward makes the reader responsible in the forwarder's place.
+ * 2. The names of a recorded step are interned, so changes compare pointers. Queries accept any string. */
+#include "router/page/list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buffer.h"
+#include "base/error.h"
+#include "base/try.h"
+
+static struct wp_listed *listed_find(const struct wp_page_list *list, const char *person)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (strcmp(list->people[i].name, person) == 0) {
+            return &list->people[i];
+        }
+    }
+    return NULL;
+}
+
+static int listed_get(struct wp_page_list *list, const struct wp_step *step, struct wp_listed **ret_listed)
+{
+    *ret_listed = listed_find(list, step->name);
+    if (!*ret_listed) {
+        WP_TRY(WP_ARRAY_RESERVE(list->people, list->count, list->capacity, 1));
+        *ret_listed = &list->people[list->count++];
+        **ret_listed = (struct wp_listed){.name = step->name, .since_ms = step->time_ms};
+    }
+    return WP_OK;
+}
+
+static int person_replay(struct wp_page_list *list, const struct wp_step *step)
+{
+    struct wp_listed *listed;
+    WP_TRY(listed_get(list, step, &listed));
+    listed->since_ms = step->time_ms;
+    if (step->listed.reason == WP_LISTED_MEMBER) {
+        listed->is_member = true;
+    } else {
+        listed->is_given = true;
+    }
+    listed->is_responsible = listed->is_responsible || step->listed.reason == WP_LISTED_HOLDER;
+    return WP_OK;
+}
+
+static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
+{
+    struct wp_listed *taker;
+    WP_TRY(listed_get(list, step, &taker));
+    taker->is_given = taker->is_responsible = true;
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        struct wp_forward *forward = &list->forwards[i];
+        if (forward->reader != step->name || forward->is_taken || forward->is_undone) {
+            continue;
+        }
+        forward->is_taken = true;
+        struct wp_listed *forwarder = listed_find(list, forward->forwarder);
+        if (forwarder) { /* The page's sender is not on the list. */
+            forwarder->is_responsible = false;
+        }
+    }
+    return WP_OK;
+}
+
+static int forward_replay(struct wp_page_list *list, const struct wp_step *step, bool is_escalating)
+{
+    struct wp_listed *reader;
+    WP_TRY(listed_get(list, step, &reader));
+    reader->since_ms = step->time_ms;
+    WP_TRY(WP_ARRAY_RESERVE(list->forwards, list->forward_count, list->forward_capacity, 1));
+    list->forwards[list->forward_count++] = (struct wp_forward){.reader = step->name,
+        .forwarder = step->forwarder,
+        .time_ms = step->time_ms,
+        .due_ms = step->time_ms + step->start.deadline_s * UINT64_C(1000),
+        .is_owed = true,
+        .was_escalating = is_escalating};
+    return WP_OK;
+}
+
+static void forward_end_replay(struct wp_page_list *list, const struct wp_step *step)
+{
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        struct wp_forward *forward = &list->forwards[i];
+        if (forward->reader == step->name && forward->forwarder == step->forwarder) {
+            forward->is_owed = false;
+            forward->is_undone = forward->is_undone || step->forward_end.reason == WP_FORWARD_UNDONE;
+        }
+    }
+}
+
+static int link_add(struct wp_page_list *list, const struct wp_step *step)
+{
+    if (list->link_count == WP_PAGE_LINKS_MAX) {
+        return WP_OK; /* Only a damaged store has more. */
+    }
+    WP_TRY(WP_ARRAY_RESERVE(list->links, list->link_count, list->link_capacity, 1));
+    list->links[list->link_count++] = (struct wp_link){.writer = step->name, .tag = step->link.tag};
+    return WP_OK;
+}
+
+static void link_replay(struct wp_page_list *list, const struct wp_step *step)
+{
+    struct wp_listed *person = listed_find(list, step->name);
+    for (uint32_t i = 0; i < list->link_count; i++) {
+        struct wp_link *link = &list->links[i];
+        if (link->tag != step->link.tag) {
+            continue;
+        }
+        if (step->kind != WP_STEP_LINK_OPENED) {
+            link->due_ms = 0;
+            link->is_recalled = link->is_recalled || step->kind == WP_STEP_LINK_RECALLED;
+        } else if (person) {
+            person->opened_links |= UINT64_C(1) << i;
+        }
+    }
+}
+
+static void opening_replay(struct wp_page_list *list, const struct wp_step *step)
+{
+    struct wp_listed *person = listed_find(list, step->name);
+    if (person) {
+        person->cannot_report = step->opening.by_delivery;
+    }
+    if (step->opening.in_turn) {
+        list->is_opened = true;
+        list->is_opened_later = list->is_opened_later || step->round > 0;
+    }
+}
+
+int wp_page_list_replay(struct wp_page_list *list, const struct wp_step *step, bool is_escalating)
+{
+    switch (step->kind) {
+    case WP_STEP_LISTED:
+        return person_replay(list, step);
+    case WP_STEP_ACKNOWLEDGED:
+        if (step->ack.rank == WP_BY_DELIVERY) {
+            return WP_OK;
+        }
+        return taker_replay(list, step);
+    case WP_STEP_OWNER:
+        if (step->owner.kind != WP_OWNER_LATE) {
+            return WP_OK;
+        }
+        return taker_replay(list, step);
+    case WP_STEP_FORWARD_OWED:
+        return forward_replay(list, step, is_escalating);
+    case WP_STEP_FORWARD_ENDED:
+        forward_end_replay(list, step);
+        break;
+    case WP_STEP_LINKED:
+        return link_add(list, step);
+    case WP_STEP_FOLLOW_UP:
+        if (list->link_count > 0) {
+            list->links[list->link_count - 1].due_ms =
+                step->time_ms + step->start.deadline_s * UINT64_C(1000);
+        }
+        break;
+    case WP_STEP_FOLLOW_UP_DUE:
+    case WP_STEP_LINK_OPENED:
+    case WP_STEP_LINK_RECALLED:
+        link_replay(list, step);
+        break;
+    case WP_STEP_OPENED:
+        opening_replay(list, step);
+        break;
+    default:
+        break;
+    }
+    return WP_OK;
+}
+
+void wp_page_list_fini(struct wp_page_list *list)
+{
+    free(list->people);
+    free(list->forwards);
+    free(list->links);
+}
+
+const struct wp_listed *wp_page_list_find(const struct wp_page_list *list, const char *person)
+{
+    static const struct wp_listed stranger;
+    const struct wp_listed *listed = listed_find(list, person);
+    if (!listed) {
+        return &stranger;
+    }
+    return listed;
+}
+
+const struct wp_forward *wp_page_list_forward(const struct wp_page_list *list, const char *reader)
+{
+    for (uint32_t i = list->forward_count; i-- > 0;) {
+        if (!list->forwards[i].is_undone && strcmp(list->forwards[i].reader, reader) == 0) {
+            return &list->forwards[i];
+        }
+    }
+    return NULL;
+}
+
+const struct wp_forward *wp_page_list_forward_owed(
+    const struct wp_page_list *list, const char *reader, const char *forwarder)
+{
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        const struct wp_forward *forward = &list->forwards[i];
+        if (forward->is_owed && strcmp(forward->reader, reader) == 0 &&
+            (!forwarder || strcmp(forward->forwarder, forwarder) == 0)) {
+            return forward;
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,69 @@
+/* The list holds what a page's home knows of the page's people and messages: who has the page, who has taken
+ * it, which forwards are owed, and which messages are linked. The shard of a forward's reader also records
+ * that forward. Pages from below feature level 5 have an empty list.
+ *
+ * Only wp_page_list_replay changes the list, so loading the steps again gives the same list. */
+#ifndef WP_ROUTER_PAGE_LIST_H
+#define WP_ROUTER_PAGE_LIST_H
+
+#include "router/page/step.h"
+
+#define WP_PAGE_LINKS_MAX 64U
+
+struct wp_listed {
+    const char *name;      /* Interned. */
+    uint64_t since_ms;     /* Whoever took over the name later is not meant. */
+    uint64_t opened_links; /* A bit for each link that the person has opened. */
+    bool is_given;         /* The person stays on the list. */
+    bool is_member;        /* The person is on the list while in the addressed team. */
+    bool is_responsible; /* The person has taken the page or holds its role, and nobody has relieved them. */
+    bool cannot_report;  /* The person has only clients that do not report what was opened. */
+};
+
+struct wp_forward {
+    const char *reader, *forwarder; /* Interned. */
+    uint64_t time_ms, due_ms;
+    bool is_owed, is_undone;
+    bool is_taken;
+    bool was_escalating; /* The page was an open STAT when it was forwarded. */
+};
+
+struct wp_link {
+    const char *writer; /* Interned. */
+    uint64_t due_ms;    /* When a follow-up must have been opened; 0: nothing is owed. */
+    uint32_t tag;       /* The end of the message's ID. */
+    bool is_recalled;
+};
+
+struct wp_page_list {
+    struct wp_listed *people;
+    struct wp_forward *forwards;
+    struct wp_link *links;
+    uint32_t count, capacity;
+    uint32_t forward_count, forward_capacity;
+    uint32_t link_count, link_capacity;
+    bool is_opened;       /* Somebody has opened the page in their turn. */
+    bool is_opened_later; /* That turn was in a later round than the addressee's. */
+};
+
+/* Applies a recorded step. `is_escalating`: the page is an open STAT. Returns WP_OK or WP_E_NOMEM. */
+int wp_page_list_replay(struct wp_page_list *list, const struct wp_step *step, bool is_escalating);
+void wp_page_list_fini(struct wp_page_list *list);
+
+/* What the following return is valid until the next step. */
+
+/* Never NULL. A stranger has no name and no flags. */
+const struct wp_listed *wp_page_list_find(const struct wp_page_list *list, const char *person);
+/* The newest forward to the person that was not undone, or NULL. */
+const struct wp_forward *wp_page_list_forward(const struct wp_page_list *list, const char *reader);
+/* An owed forward to the person, by `forwarder` or with NULL by anybody; or NULL. */
+const struct wp_forward *wp_page_list_forward_owed(
+    const struct wp_page_list *list, const char *reader, const char *forwarder);
+
+/* A number that grows whenever somebody comes onto the list. */
+static inline uint32_t wp_page_list_version(const struct wp_page_list *list)
+{
+    return list->count + list->forward_count;
+}
+
+#endif

@@ -1,0 +1,79 @@
+/* The list records who was given a page, but staff change afterwards. For example, Cal gets a STAT as a
+ * member of #icu and is then removed from the team. Unless Cal has taken the STAT, he gets no further
+ * replies.
+ *
+ * 1. A member counts while in the team, and a forward's reader until the forward is undone.
+ * 2. Everybody else stays on the list as long as the page is kept. */
+#include "router/page/people.h"
+
+#include "proto/address.h"
+
+static const Wp__RoleEntry *holder_find(const struct wp_page *page, const struct wp_page_world *world)
+{
+    if (!page->addressing->has_holder || page->head.is_unrouted) {
+        return NULL;
+    }
+    const Wp__RecordRole *role = world->view->role(world->context, wp_address_parse(page->head.address).name);
+    if (!role || role->created_ms > page->head.time_ms) {
+        return NULL;
+    }
+    return role->holder;
+}
+
+bool wp_page_is_at_address(const struct wp_page *page, const struct wp_page_world *world, const char *person)
+{
+    if (page->addressing->has_members && !page->head.is_unrouted) {
+        return world->view->is_member(world->context, wp_address_parse(page->head.address).name, person);
+    }
+    const Wp__RoleEntry *holder = holder_find(page, world);
+    return holder && strcmp(holder->address, person) == 0;
+}
+
+bool wp_page_is_listed(
+    const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed)
+{
+    if (!listed->name) {
+        return false;
+    }
+    return listed->is_given || wp_page_list_forward(&page->list, listed->name) ||
+           (listed->is_member && wp_page_is_at_address(page, world, listed->name));
+}
+
+bool wp_page_admits(const struct wp_page *page, const struct wp_page_world *world, const char *person)
+{
+    if (!page->is_home || !wp_page_has_list(page) || !page->timer.started_ms) {
+        return false;
+    }
+    /* The report of a new holder's shard may still be on its way. */
+    bool is_holder = page->chain.holder && strcmp(page->chain.holder, person) == 0;
+    return strcmp(page->head.sender, person) == 0 || is_holder ||
+           wp_page_is_listed(page, world, wp_page_list_find(&page->list, person)) ||
+           (page->addressing->has_members && wp_page_is_at_address(page, world, person));
+}
+
+bool wp_page_awaits(
+    const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed)
+{
+    const struct wp_forward *forward = wp_page_list_forward_owed(&page->list, listed->name, NULL);
+    if ((forward && !forward->is_taken) || wp_party_find(&page->parties, listed->name)->is_awaited) {
+        return true;
+    }
+    if (wp_page_is_stat(page)) {
+        return wp_page_open(page->state);
+    }
+    if (!page->head.awaits_opening || page->list.is_opened || page->state == WP_PAGE_RECALLED) {
+        return false;
+    }
+    return !page->addressing->has_holder || page->chain.cover_count > 0 ||
+           wp_page_is_at_address(page, world, listed->name);
+}
+
+const Wp__RoleEntry *wp_page_new_holder(const struct wp_page *page, const struct wp_page_world *world)
+{
+    const Wp__RoleEntry *holder = holder_find(page, world);
+    if (!holder || wp_page_open(page->state) || strcmp(holder->address, page->head.sender) == 0 ||
+        wp_page_is_listed(page, world, wp_page_list_find(&page->list, holder->address))) {
+        return NULL;
+    }
+    return holder;
+}

@@ -1,0 +1,24 @@
+/* Queries on who is on a page's list now. They work only at the home. */
+#ifndef WP_ROUTER_PAGE_PEOPLE_H
+#define WP_ROUTER_PAGE_PEOPLE_H
+
+#include "router/page/state.h"
+#include "router/page/world.h"
+
+/* The members of a larger team are not listed, and get only the messages that are sent to the team. */
+#define WP_PAGE_MEMBERS_LISTED_MAX 64U
+
+/* Whether the person is in the addressed team or holds the addressed role. */
+bool wp_page_is_at_address(const struct wp_page *page, const struct wp_page_world *world, const char *person);
+/* Whether the entry of the list still counts. */
+bool wp_page_is_listed(
+    const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed);
+/* Whether the person may see the list, link a message and forward the page. */
+bool wp_page_admits(const struct wp_page *page, const struct wp_page_world *world, const char *person);
+/* Whether the listed person still has to open or take the page. */
+bool wp_page_awaits(
+    const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed);
+/* If the page has ended, returns the present holder of its role who has never had it; or NULL. */
+const Wp__RoleEntry *wp_page_new_holder(const struct wp_page *page, const struct wp_page_world *world);
+
+#endif

@@ -1,0 +1,653 @@
+/* The list of a page's people, openings, forwards and links (feature level 5), on one shard and in fake time.
+ * The explorer and the simulator cover several shards. */
+#include <stdio.h>
+
+#include "router/state/intake/intake.h"
+#include "tests/support/test.h"
+#include "tests/unit/router/machine_steps.h"
+
+#define URGENT WP__LANE__URGENT
+#define ROUTINE WP__LANE__ROUTINE
+#define STAT WP__LANE__STAT
+#define URGENT_MS UINT64_C(600000)
+#define ACTION(name) WP__COMMAND_ROLE__ACTION__##name
+#define EVERYBODY NAMES("bob", "cem", "dev", "desk")
+#define NOBODY NAMES(NULL)
+
+struct sent {
+    uint8_t id[WP_UUID_SIZE];
+    struct sender *from;
+    const char *address;
+    Wp__Lane lane;
+};
+
+static struct sender ann, lab;
+static Wp__Header next; /* Further members of the next page's header. */
+static uint64_t heard[8];
+static uint8_t keys;
+static const char *const people[] = {"ann", "bob", "cem", "dev", "desk", "old"};
+
+static void phone_upgrade(const char *user)
+{
+    const struct wp_device *phone = newest_phone(user);
+    assert_int_equal(APPLY(prekeys_put, user, phone->name, phone->number, "\n\002\060\001", 0, 0), WP_OK);
+}
+
+static struct sender attached(const char *user, const char *device)
+{
+    return (struct sender){user, device, .epoch = fixture_attach_now(&f, user, device)->attach.epoch};
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_init(&f);
+    f.limits.urgent_deadline_s = URGENT_MS / 1000;
+    paging_start(5);
+    keys = 0;
+    memset(heard, 0, sizeof heard);
+    for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
+        person_enrol(people[i], ++keys);
+        if (strcmp(people[i], "old") != 0) {
+            phone_upgrade(people[i]);
+        }
+    }
+    fixture_user(&f, "lab", 1);
+    ann = attached("ann", "phone");
+    lab = attached("lab", "d1");
+    cardio_apply(ACTION(ADD), NULL);
+    APPLY(team_add, "icu");
+    APPLY(team_open, "icu", true);
+    f.time_ms += 1000;
+    wp__header__init(&next);
+    return 0;
+}
+
+TEST_FIXTURE(set_up, paging_tear_down);
+
+struct parts {
+    char devices[8][32];
+    Wp__KeyPart items[8], *list[8];
+    size_t count;
+};
+
+static void parts_add(struct parts *parts, const char *const *users)
+{
+    for (; *users; users++, parts->count++) {
+        Wp__KeyPart *part = parts->list[parts->count] = &parts->items[parts->count];
+        wp__key_part__init(part);
+        part->device = parts->devices[parts->count];
+        snprintf(part->device, sizeof parts->devices[0], "%s/%s", *users, newest_phone(*users)->name);
+        part->key_id = newest_phone(*users)->enrolled->key_id;
+    }
+}
+
+/* A team's page is encrypted for Bob, its first member. */
+static struct sent page_send(
+    struct sender *from, const char *address, Wp__Lane lane, const char *const *planned)
+{
+    uint8_t packed[2048];
+    struct sent page = {.from = from, .address = address, .lane = lane};
+    const struct wp_address to = wp_address_parse(address);
+    struct parts own = {0}, later = {0};
+    Wp__Header header = next;
+    Wp__HeldParts held = WP__HELD_PARTS__INIT;
+    Wp__Envelope envelope = WP__ENVELOPE__INIT;
+    fixture_id(&f, f.time_ms, page.id);
+    header.version = 1;
+    header.message_id = wp_lend_bytes(page.id, WP_UUID_SIZE);
+    header.sender = wp_lend_text(from->user);
+    header.sender_device = wp_lend_text(from->device);
+    header.recipient = wp_lend_text(to.name);
+    header.to_role = to.kind == WP_ADDRESS_ROLE;
+    header.to_team = to.kind == WP_ADDRESS_TEAM;
+    header.lane = lane;
+    header.sealing = from == &lab ? WP__SEALING__GATEWAY : WP__SEALING__DEVICE;
+    if (from == &ann && !header.purpose) {
+        header.purpose = WP__PURPOSE__PURPOSE_PAGE;
+    }
+    if (!header.to_role) {
+        parts_add(&own, NAMES(header.to_team ? "bob" : address));
+    }
+    parts_add(&later, planned);
+    envelope.header = &header;
+    envelope.body = wp_lend_bytes("ciphertext", 10);
+    envelope.key_parts = own.list;
+    envelope.n_key_parts = own.count;
+    held.parts = later.list;
+    held.n_parts = later.count;
+    envelope.held = later.count ? &held : NULL;
+    assert_int_equal(APPLY(submit_raw, from, wp_slice(packed, wp__envelope__pack(&envelope, packed))), WP_OK);
+    wp__header__init(&next);
+    return page;
+}
+
+static struct sent result_send(Wp__Lane lane, bool is_update)
+{
+    static const uint8_t key[WP_ALERT_SIZE] = {7};
+    f.time_ms += 1000;
+    next.alert = wp_lend_bytes(key, sizeof key);
+    next.alert_order = f.time_ms << 24;
+    next.is_update = is_update;
+    return page_send(&lab, "bob", lane, NAMES("cem", "desk"));
+}
+
+/* The user's phone stores all that is queued, and shows nothing. */
+static void store(const char *user)
+{
+    for (Wp__Lane lane = ROUTINE; lane <= STAT; lane++) {
+        while (queued(user, lane) > 0) {
+            fixture_acknowledge_one(&f, mailbox(user)->number, newest_phone(user)->number, lane,
+                wp_lane_row(&mailbox(user)->lanes[lane], 0)->sequence);
+        }
+    }
+}
+
+/* With `link`, the user opens that follow-up. */
+static void open_on(const char *user, const struct sent *page, const struct sent *link)
+{
+    ProtobufCBinaryData id = wp_lend_bytes(link ? link->id : page->id, WP_UUID_SIZE);
+    Wp__ReadAsk ask = WP__READ_ASK__INIT;
+    Wp__CommandRead command = WP__COMMAND_READ__INIT;
+    ask.sender = wp_lend_text(page->from->user);
+    ask.from_person = page->from == &ann;
+    ask.ids = &id;
+    ask.n_ids = 1;
+    ask.page = wp_lend_bytes(page->id, link ? WP_UUID_SIZE : 0);
+    command.user = wp_lend_text(user);
+    command.pages = &ask;
+    store(user);
+    assert_int_equal(apply(WP_COMMAND_READ, &command.base), WP_OK);
+}
+
+static int take(const char *user, const struct sent *page)
+{
+    return page_answer(WP_COMMAND_ACKNOWLEDGE, user, page->from->user, page->id, true);
+}
+
+static int forward_with(
+    const char *by, const char *to, const struct sent *page, bool undone, const struct sent *brought)
+{
+    ProtobufCBinaryData id = wp_lend_bytes(brought ? brought->id : NULL, WP_UUID_SIZE);
+    Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
+    Wp__CommandForward command = WP__COMMAND_FORWARD__INIT;
+    ask.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
+    ask.sender = wp_lend_text(page->from->user);
+    ask.person = wp_lend_text(to);
+    ask.undone = undone;
+    ask.brought = &id;
+    ask.n_brought = brought != NULL;
+    command.user = wp_lend_text(by);
+    command.message = &ask;
+    return apply(WP_COMMAND_FORWARD, &command.base);
+}
+
+static void forward(const char *by, const char *to, const struct sent *page)
+{
+    assert_int_equal(forward_with(by, to, page, false, NULL), WP_OK);
+}
+
+static Wp__PageAsk ask_of(const struct sent *page)
+{
+    Wp__PageAsk ask = WP__PAGE_ASK__INIT;
+    ask.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
+    ask.sender = wp_lend_text(page->from->user);
+    ask.address = wp_lend_text(page->address);
+    return ask;
+}
+
+static struct wp_page_state_reply reply;
+
+/* The list as the user sees it, with "?" after those who are awaited; or the refusal. */
+static const char *list_for(const char *user, const struct sent *page)
+{
+    static char text[128];
+    const Wp__PageAsk ask = ask_of(page);
+    int error = wp_machine_page(f.machine, user, &ask, &reply);
+    size_t used = 0;
+    if (error) {
+        return wp_error_slug(error);
+    }
+    text[0] = '\0';
+    for (size_t i = 0; i < reply.state.n_people; i++) {
+        used += (size_t)snprintf(text + used, sizeof text - used, "%s%s%s", used ? " " : "",
+            reply.state.people[i]->name, reply.state.people[i]->is_awaited ? "?" : "");
+    }
+    return text;
+}
+
+struct writing {
+    const char *const *planned, *const *sent_to;
+    const struct sent *recalls;
+    size_t body_size;
+    bool is_follow_up, is_stale;
+    int refusal;
+};
+
+static struct sent link_write(const char *writer, const struct sent *page, struct writing how)
+{
+    static uint8_t body[300000];
+    struct sent link = {.lane = URGENT};
+    struct parts parts = {0};
+    Wp__PageAsk named = ask_of(page);
+    Wp__Sealed sealed = WP__SEALED__INIT;
+    Wp__LinkAsk ask = WP__LINK_ASK__INIT;
+    Wp__CommandLink command = WP__COMMAND_LINK__INIT;
+    fixture_id(&f, f.time_ms, link.id);
+    parts_add(&parts, how.planned ? how.planned : NOBODY);
+    list_for(page->from->user, page);
+    sealed.body = wp_lend_bytes(body, how.body_size + 1);
+    sealed.held = parts.list;
+    sealed.n_held = parts.count;
+    ask.page = &named;
+    ask.id = wp_lend_bytes(how.recalls ? how.recalls->id : link.id, WP_UUID_SIZE);
+    ask.recalled = how.recalls != NULL;
+    ask.lane = URGENT;
+    ask.sealed = &sealed;
+    ask.version = reply.state.version - how.is_stale;
+    ask.is_follow_up = how.is_follow_up;
+    ask.sent_to = (char **)(uintptr_t)how.sent_to;
+    while (how.sent_to && how.sent_to[ask.n_sent_to]) {
+        ask.n_sent_to++;
+    }
+    command.user = wp_lend_text(writer);
+    command.device = wp_lend_text("phone");
+    command.message = &ask;
+    assert_int_equal(apply(WP_COMMAND_LINK, &command.base), how.refusal);
+    return link;
+}
+
+#define LINK(writer, page, ...) link_write(writer, page, (struct writing){__VA_ARGS__})
+
+/* What is queued for the user of a message: "nothing", "notice", "text" or "quiet text". */
+static const char *got(const char *user, const struct sent *message)
+{
+    for (Wp__Lane lane = ROUTINE; lane <= STAT; lane++) {
+        for (uint32_t i = 0; i < queued(user, lane); i++) {
+            const struct wp_row *row = wp_lane_row(&mailbox(user)->lanes[lane], i);
+            if (memcmp(row->id, message->id, WP_UUID_SIZE) != 0) {
+                continue;
+            }
+            if (envelope_at(user, lane, i)->n_key_parts == 0) {
+                return "notice";
+            }
+            return row->quiet ? "quiet text" : "text";
+        }
+    }
+    return "nothing";
+}
+
+static const char *news(const char *user)
+{
+    return receipts_take(user, &heard[mailbox(user)->number]);
+}
+
+/* Whether the newest urgent message of the user is the cluster's, and has these words. */
+static bool is_told(const char *user, const char *words)
+{
+    if (queued(user, URGENT) == 0) {
+        return false;
+    }
+    const Wp__Envelope *envelope = envelope_at(user, URGENT, queued(user, URGENT) - 1);
+    return memmem(envelope->body.data, envelope->body.len, words, strlen(words)) != NULL;
+}
+
+static enum wp_page_state state_of(const struct sent *page)
+{
+    return wp_trace_newest(f.machine, page->id)->page.state;
+}
+
+static void holder_set(const char *user)
+{
+    cardio_apply(ACTION(OVERRIDE_ADD), user);
+}
+
+static void waking_note(void *context, uint64_t number, uint64_t queued_ms)
+{
+    (void)queued_ms;
+    *(uint64_t *)context |= UINT64_C(1) << number;
+}
+
+static bool is_rung(const char *user)
+{
+    uint64_t rung = 0;
+    wp_machine_unacknowledged_each(f.machine, 0, waking_note, &rung);
+    return rung >> mailbox(user)->number & 1;
+}
+
+TEST(a_stored_page_warns_its_sender_unless_it_is_opened)
+{
+    const struct sent unread = page_send(&ann, "bob", URGENT, NOBODY);
+    const struct sent read = page_send(&ann, "cem", URGENT, NOBODY);
+    store("bob");
+    open_on("cem", &read, NULL);
+    assert_string_equal(news("ann"), "DELIVERED bob, DELIVERED cem");
+    assert_string_equal(list_for("ann", &unread), "bob?");
+    assert_string_equal(list_for("cem", &read), "cem");
+    pass(URGENT_MS - 1);
+    assert_string_equal(news("ann"), "");
+    pass(1);
+    assert_string_equal(news("ann"), "UNOPENED bob");
+    assert_int_equal(state_of(&unread), WP_PAGE_ROUTED);
+    assert_string_equal(got("desk", &unread), "nothing");
+}
+
+TEST(a_late_delivery_gets_a_deadline_of_its_own)
+{
+    page_send(&ann, "bob", URGENT, NOBODY);
+    pass(URGENT_MS);
+    store("bob");
+    pass(URGENT_MS - 1);
+    assert_string_equal(news("ann"), "DELAYED bob, DELIVERED bob");
+    pass(1);
+    assert_string_equal(news("ann"), "UNOPENED bob");
+}
+
+TEST(delivery_counts_for_an_older_client_and_for_a_reply)
+{
+    page_send(&ann, "old", URGENT, NOBODY);
+    next.purpose = WP__PURPOSE__PURPOSE_OTHER;
+    page_send(&ann, "bob", URGENT, NOBODY);
+    store("old");
+    store("bob");
+    pass(URGENT_MS);
+    assert_string_equal(news("ann"), "DELIVERED old, DELIVERED bob");
+}
+
+TEST(only_an_unopened_page_follows_its_role)
+{
+    holder_set("bob");
+    const struct sent unread = page_send(&ann, "%cardio", URGENT, EVERYBODY);
+    const struct sent routine = page_send(&ann, "%cardio", ROUTINE, EVERYBODY);
+    const struct sent read = page_send(&lab, "%cardio", URGENT, EVERYBODY);
+    open_on("bob", &read, NULL);
+    news("ann");
+    holder_set("cem");
+    assert_string_equal(got("cem", &unread), "text");
+    assert_string_equal(got("cem", &routine), "text");
+    assert_string_equal(got("cem", &read), "nothing");
+    assert_string_equal(list_for("cem", &unread), "bob cem?");
+
+    open_on("bob", &unread, NULL); /* On the way home. */
+    assert_int_equal(state_of(&unread), WP_PAGE_UNOPENED);
+    open_on("cem", &unread, NULL);
+    pass(URGENT_MS);
+    assert_string_equal(news("ann"), "ROUTED cem, ROUTED cem"); /* There is no second final receipt. */
+    assert_int_equal(state_of(&unread), WP_PAGE_ROUTED);
+}
+
+TEST(a_page_follows_across_a_gap_but_not_after_twelve_hours)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&lab, "%cardio", URGENT, EVERYBODY);
+    store("bob");
+    pass(2 * HOUR_MS);
+    holder_set("cem");
+    assert_string_equal(got("cem", &page), "text");
+    pass(10 * HOUR_MS);
+    holder_set("dev");
+    assert_string_equal(got("dev", &page), "nothing");
+    assert_null(wp_trace_newest(f.machine, page.id)->held);
+}
+
+TEST(a_new_member_without_a_key_gets_a_notice_and_the_readers_are_asked)
+{
+    APPLY(members_add, "icu", NAMES("bob"), 1);
+    const struct sent page = page_send(&ann, "#icu", URGENT, NOBODY);
+    store("bob");
+    news("ann");
+    APPLY(members_add, "icu", NAMES("cem"), 1);
+    assert_string_equal(news("ann"), "RESEND cem");
+    pass(3000);
+    assert_string_equal(got("cem", &page), "notice");
+    assert_true(is_told("cem", "call ann"));
+    assert_string_equal(news("bob"), "WANTED cem");
+}
+
+TEST(unopened_results_stay_with_their_reader_unless_the_policy_says_otherwise)
+{
+    holder_set("bob");
+    for (int i = 0; i < 80; i++) {
+        page_send(&lab, "%cardio", URGENT, EVERYBODY);
+    }
+    store("bob");
+    pass(3 * URGENT_MS);
+    assert_int_equal(queued("desk", URGENT), 0);
+
+    f.limits.reroute_unopened = 1;
+    fixture_restart(&f);
+    const struct sent page = page_send(&lab, "bob", URGENT, NAMES("desk"));
+    store("bob");
+    pass(URGENT_MS);
+    assert_string_equal(got("desk", &page), "text");
+    open_on("desk", &page, NULL);
+    assert_int_equal(state_of(&page), WP_PAGE_ROUTED);
+}
+
+TEST(a_stored_correction_goes_onward_only_if_somebody_has_seen_the_earlier_text)
+{
+    result_send(URGENT, false);
+    store("bob");
+    struct sent page = result_send(URGENT, false);
+    store("bob");
+    pass(URGENT_MS);
+    assert_int_equal(queued("desk", URGENT), 0);
+
+    open_on("bob", &page, NULL);
+    result_send(URGENT, true);
+    store("bob");
+    pass(URGENT_MS);
+    assert_int_equal(queued("desk", URGENT), 0);
+
+    page = result_send(URGENT, false);
+    store("bob");
+    pass(URGENT_MS);
+    assert_string_equal(got("desk", &page), "text");
+    assert_true(is_told("desk", "that bob has seen"));
+}
+
+TEST(a_corrected_stat_is_owed_to_whoever_took_the_earlier_one)
+{
+    cover_set("bob", "cem");
+    for (int opens = 1; opens >= 0; opens--) {
+        const struct sent first = result_send(STAT, false);
+        pass(DEADLINE_MS);
+        assert_int_equal(take("cem", &first), WP_OK);
+        const struct sent correction = result_send(STAT, false);
+        assert_int_equal(take("bob", &correction), WP_OK);
+        assert_string_equal(list_for("bob", &correction), "bob cem?");
+        if (opens) {
+            open_on("cem", &correction, NULL);
+        }
+        pass(DEADLINE_MS);
+        assert_int_equal(is_told("bob", "that cem has seen"), !opens);
+        assert_int_equal(is_told("desk", "that cem has seen"), !opens);
+    }
+}
+
+TEST(the_reader_of_an_open_stat_is_rung_and_can_end_it)
+{
+    const struct sent page = page_send(&ann, "bob", STAT, NAMES("desk"));
+    assert_int_equal(take("cem", &page), WP_E_NOT_FOUND);
+    assert_int_equal(forward_with("dev", "cem", &page, false, NULL), WP_E_NOT_FOUND);
+    forward("bob", "cem", &page);
+    assert_true(is_rung("cem"));
+    assert_int_equal(take("cem", &page), WP_OK);
+    pass(DEADLINE_MS);
+    assert_string_equal(news("ann"), "ACKNOWLEDGED_COVER cem");
+    assert_false(is_rung("cem"));
+    assert_string_equal(got("desk", &page), "nothing");
+}
+
+TEST(a_forward_does_not_postpone_the_escalation_and_ends_with_the_stat)
+{
+    const struct sent page = page_send(&ann, "bob", STAT, NAMES("desk"));
+    pass(DEADLINE_MS - 1000);
+    forward("bob", "cem", &page);
+    pass(1000);
+    assert_string_equal(got("desk", &page), "text");
+    take("desk", &page);
+    pass(0);
+    assert_string_equal(news("cem"), "ACKNOWLEDGED_COVER desk");
+    assert_false(is_rung("cem"));
+}
+
+TEST(a_forward_that_is_not_taken_returns)
+{
+    const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
+    take("bob", &page);
+    forward("bob", "cem", &page);
+    forward("bob", "old", &page);
+    news("ann");
+    news("bob");
+    assert_string_equal(list_for("old", &page), "bob cem? old");
+    assert_true(is_rung("cem") && !is_rung("old") && !is_rung("bob"));
+    assert_int_equal(overdue_count(), 0);
+    pass(DEADLINE_MS);
+    assert_string_equal(news("ann"), "RETURNED cem");
+    assert_string_equal(news("bob"), "RETURNED cem");
+    assert_false(is_rung("cem"));
+    assert_int_equal(queued("desk", URGENT), 0);
+}
+
+TEST(a_forward_returns_to_the_address_if_the_forwarder_has_no_device)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&lab, "%cardio", URGENT, EVERYBODY);
+    open_on("bob", &page, NULL);
+    forward("bob", "cem", &page);
+    holder_set("dev");
+    APPLY(device_remove, "bob", "phone");
+    assert_int_equal(page_answer(WP_COMMAND_DECLINE, "cem", "lab", page.id, true), WP_OK);
+    assert_true(is_told("dev", "forwarded to cem, who has not taken it"));
+}
+
+TEST(a_cover_gets_the_follow_up_with_the_stat)
+{
+    cover_set("bob", "cem");
+    const struct sent page = page_send(&ann, "bob", STAT, NAMES("cem", "desk"));
+    const struct sent link =
+        LINK("ann", &page, .planned = NAMES("bob", "cem", "desk"), .sent_to = NAMES("bob"));
+    assert_string_equal(got("bob", &link), "nothing");
+    assert_string_equal(got("cem", &link), "nothing");
+    pass(DEADLINE_MS);
+    assert_string_equal(got("cem", &link), "text");
+    assert_int_equal(envelope_at("cem", URGENT, 0)->n_key_parts, 1);
+    assert_string_equal(got("desk", &link), "nothing");
+
+    take("cem", &page);
+    assert_int_equal(wp_machine_traces(f.machine)->link_bytes, 0);
+    const struct sent later = LINK("cem", &page, .planned = NAMES("ann", "bob"));
+    assert_string_equal(got("ann", &later), "text");
+    assert_string_equal(got("bob", &later), "quiet text");
+}
+
+TEST(a_reader_who_lacks_a_message_is_shown_that)
+{
+    const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
+    take("bob", &page);
+    const struct sent first = LINK("ann", &page, .sent_to = NAMES("bob"));
+    const struct sent second = LINK("ann", &page, .sent_to = NAMES("bob"));
+    news("ann");
+    news("bob");
+    assert_int_equal(forward_with("bob", "cem", &page, false, &first), WP_OK);
+    assert_string_equal(got("cem", &first), "nothing");
+    assert_string_equal(got("cem", &second), "notice");
+    assert_string_equal(news("ann"), "WANTED cem");
+    assert_string_equal(news("bob"), "WANTED cem");
+    LINK("ann", &page, .is_stale = true, .refusal = WP_E_STALE_DEVICES);
+}
+
+TEST(only_the_people_on_the_list_take_part)
+{
+    APPLY(members_add, "icu", NAMES("bob", "dev"), 2);
+    const struct sent page = page_send(&ann, "#icu", STAT, NOBODY);
+    assert_string_equal(list_for("cem", &page), "not-found");
+    LINK("cem", &page, .refusal = WP_E_NOT_FOUND);
+    forward("bob", "cem", &page);
+    assert_string_equal(list_for("cem", &page), "bob? dev? cem?");
+    assert_int_equal(forward_with("bob", "cem", &page, true, NULL), WP_OK);
+    APPLY(members_remove, "icu", NAMES("dev"), 1);
+    const struct sent link = LINK("ann", &page, .planned = EVERYBODY);
+    assert_string_equal(got("bob", &link), "text");
+    assert_string_equal(got("cem", &link), "nothing");
+    assert_string_equal(got("dev", &link), "nothing");
+    assert_string_equal(got("desk", &link), "nothing");
+    assert_string_equal(list_for("dev", &page), "not-found");
+}
+
+TEST(a_follow_up_is_owed_to_the_taker)
+{
+    cover_set("bob", "cem");
+    const struct sent page = page_send(&ann, "bob", STAT, NAMES("cem"));
+    pass(DEADLINE_MS);
+    take("cem", &page);
+    struct sent link = LINK("ann", &page, .planned = EVERYBODY, .is_follow_up = true);
+    open_on("cem", &page, &link);
+    news("ann");
+    pass(URGENT_MS);
+    assert_string_equal(news("ann"), "");
+
+    link = LINK("ann", &page, .planned = EVERYBODY, .is_follow_up = true);
+    store("cem");
+    open_on("bob", &page, &link);
+    news("ann");
+    pass(URGENT_MS);
+    assert_string_equal(news("ann"), "UNOPENED cem");
+}
+
+TEST(a_follow_up_also_goes_to_the_next_holder)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    take("bob", &page);
+    holder_set("cem");
+    list_for("ann", &page);
+    assert_string_equal(reply.state.holder, "cem");
+    const struct sent link = LINK("ann", &page, .planned = EVERYBODY, .is_follow_up = true);
+    assert_string_equal(got("cem", &link), "text");
+    open_on("cem", &page, &link);
+    news("ann");
+    pass(URGENT_MS);
+    assert_string_equal(news("ann"), "");
+}
+
+TEST(a_recalled_link_is_withdrawn_and_goes_to_nobody_else)
+{
+    cover_set("bob", "cem");
+    const struct sent page = page_send(&ann, "bob", STAT, NAMES("cem"));
+    const struct sent link = LINK("ann", &page, .planned = EVERYBODY);
+    LINK("bob", &page, .recalls = &link, .refusal = WP_E_NOT_FOUND);
+    LINK("ann", &page, .recalls = &link);
+    assert_string_equal(got("bob", &link), "nothing");
+    assert_string_equal(news("bob"), "RECALLED ann");
+    pass(DEADLINE_MS);
+    assert_string_equal(got("cem", &link), "nothing");
+}
+
+TEST(the_number_and_size_of_links_are_bounded)
+{
+    const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
+    for (uint32_t i = 0; i < 4; i++) {
+        LINK(
+            "ann", &page, .planned = NAMES("cem"), .body_size = 290000, .refusal = i < 3 ? WP_OK : WP_E_FULL);
+    }
+    for (uint32_t i = 3; i <= WP_PAGE_LINKS_MAX; i++) {
+        LINK("ann", &page, .refusal = i < WP_PAGE_LINKS_MAX ? WP_OK : WP_E_FULL);
+    }
+    take("bob", &page);
+    pass(8 * 24 * (uint64_t)HOUR_MS);
+    assert_null(wp_trace_newest(f.machine, page.id));
+}
+
+TEST(a_role_plans_for_its_eligible_people)
+{
+    struct wp_plan_part part;
+    Wp__PlanAsk ask = WP__PLAN_ASK__INIT;
+    ask.address = wp_lend_text("%cardio");
+    cardio_apply(ACTION(ELIGIBLE), "cem");
+    holder_set("bob");
+    assert_int_equal(wp_machine_plan(f.machine, &ask, f.time_ms, &part), WP_OK);
+    assert_int_equal(part.plan.n_eligible, 1);
+    assert_string_equal(part.plan.eligible[0], "cem");
+}
