@@ -18,6 +18,7 @@
 #include "client/core/people/names.h"
 #include "client/core/history/order.h"
 #include "client/core/history/photos.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/recall_status.h"
 #include "client/core/status/ring_status.h"
 #include "client/core/status/role_status.h"
@@ -391,10 +392,7 @@ int wp_message_replace(struct wp_core *core, struct wp_row *row, const char *old
 
 bool wp_message_unauthenticated(struct wp_core *core, const Wp__HomeMessage *message)
 {
-    Wp__HomeContact *sender;
-    return !message->mine && !message->change && message->sealing != WP__SEALING__DEVICE &&
-           (message->unverified ||
-               (wp_contact_load(core, message->from, &sender) == WP_OK && sender->n_devices > 0));
+    return wp_copy_is_unproven(message) || wp_message_claims_person(core, message);
 }
 
 Wp__HomePerson *wp_message_person(
@@ -562,6 +560,7 @@ static json_t *quote_json(struct wp_core *core, const Wp__Reference *quote)
     struct wp_slice excerpt = wp_excerpt(row.body);
     json_object_set_new(out, "key", json_integer(row.key));
     json_object_set_new(out, "text", wp_text_json(excerpt));
+    json_object_set_new(out, "caution", wp_copy_caution_json(core, quoted, false));
     const struct {
         const char *name;
         bool is_set;

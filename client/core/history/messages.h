@@ -41,7 +41,8 @@ int wp_message_replace(struct wp_core *core, struct wp_row *row, const char *old
     const Wp__HomeMessage *message, struct wp_slice text);
 /* Deletes one message that has no photo, and sends the event `remove`. */
 int wp_message_delete(struct wp_core *core, int64_t key, const char *chat);
-/* Whether it is plain or anonymously encrypted although keys of its sender are known. */
+/* Whether it is plain or anonymously encrypted although keys of its sender are known, or is an unproven
+ * copy (proof.h). */
 bool wp_message_unauthenticated(struct wp_core *core, const Wp__HomeMessage *message);
 /* Finds or adds a recipient; NULL if out of memory. `room` is the spare capacity, 0 after loading. */
 Wp__HomePerson *wp_message_person(

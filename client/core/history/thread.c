@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
 #include "client/core/status/thread_status.h"
@@ -100,7 +101,7 @@ void wp_people_add(const struct wp_core *core, struct wp_people *people, const c
 /* Whoever a recalled message has forwarded the page to is not among its people. */
 static void message_people(struct wp_core *core, const Wp__HomeMessage *message, struct wp_people *people)
 {
-    if (message->sealing == WP__SEALING__DEVICE || wp_message_unauthenticated(core, message)) {
+    if (message->sealing == WP__SEALING__DEVICE || wp_message_claims_person(core, message)) {
         wp_people_add(core, people, message->from);
     }
     for (size_t i = 0; message->thread && !message->recall && i < message->thread->n_people; i++) {
@@ -427,6 +428,17 @@ void wp_thread_add(struct wp_core *core, int64_t page, int64_t key, const Wp__Ho
         orphans_adopt(core, named->sender, named->id);
     }
     orphans_adopt(core, message->from, message->id);
+}
+
+void wp_thread_remove(struct wp_core *core, int64_t page, int64_t key)
+{
+    struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = -page};
+    struct wp_row row;
+    while (!core->failed && wp_store_next(core->store, &scan, &row) == WP_OK) {
+        if (row.state == key) {
+            wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, row.key));
+        }
+    }
 }
 
 void wp_thread_upgrade(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)

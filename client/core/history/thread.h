@@ -41,6 +41,8 @@ int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays,
 /* Records that the stored message `key` belongs to `page`, or with 0 that it has none yet. Replies that
  * name it and arrived before it join its thread. */
 void wp_thread_add(struct wp_core *core, int64_t page, int64_t key, const Wp__HomeMessage *message);
+/* Takes the stored message `key` out of the thread of `page`. */
+void wp_thread_remove(struct wp_core *core, int64_t page, int64_t key);
 /* Files a message that release 0.4.0 or earlier has stored. */
 void wp_thread_upgrade(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 

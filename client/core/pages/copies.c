@@ -3,7 +3,8 @@
  * this device knows, or to the first who answers. So the cluster cannot ask for old messages.
  *   2. Nothing that was written in a group is passed on.
  *   3. What was written to a team leaves it only if the page's sender wrote it or was given it.
- *   4. A reply for a role that names no thread goes only to somebody to whom a person forwards the page. */
+ *   4. A reply for a role that names no thread goes only to somebody to whom a person forwards the page.
+ *   5. An unproven copy (proof.h) goes further only with a message that the user has written. */
 #include "client/core/pages/copies.h"
 
 #include <stdio.h>
@@ -19,6 +20,7 @@
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/stat.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -88,6 +90,9 @@ static void copy_queue(
 {
     if (!can_pass(row, message) || strcmp(message->from, order->person) == 0) {
         return;
+    }
+    if (order->before == 0 && wp_copy_is_unproven(message)) {
+        return; /* No message of this user's asks for it, so the user has not vouched for it. */
     }
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -380,7 +385,7 @@ static int letter_remake(
         error = wp_letter_sign(&core->keys->sign, &bound, &letter, &cache, &packed);
     } else {
         passed->automated =
-            message->sealing != WP__SEALING__DEVICE && !wp_message_unauthenticated(core, message);
+            message->sealing != WP__SEALING__DEVICE && !wp_message_claims_person(core, message);
         error = wp_pack(&letter.base, &packed);
     }
     if (!error) {

@@ -1,5 +1,6 @@
 /* Anybody who knows a message's id can pass on something under it. So what was passed on never keeps out what
- * comes from the sender, not even after its passer has recalled it. */
+ * comes from the sender, not even after its passer has recalled it. Nor does an unproven copy (proof.h)
+ * overrule what the cluster has said about the message. */
 #include "client/core/pages/merge.h"
 
 #include <string.h>
@@ -8,8 +9,10 @@
 #include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/photos.h"
+#include "client/core/history/thread.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 
@@ -36,10 +39,22 @@ static bool is_better(const Wp__HomeMessage *message, const Wp__HomeMessage *old
     return old->passed_by[0] && !message->passed_by[0];
 }
 
-static bool differs(const Wp__HomeMessage *message, struct wp_slice text, const struct wp_row *row,
-    const Wp__HomeMessage *old)
+/* What an incoming message shows. */
+struct content {
+    struct wp_slice text;
+    const Wp__Photo *photo; /* Valid if the message has a photo. */
+};
+
+/* The row's body is invalid afterwards. */
+static bool differs(struct wp_core *core, const Wp__HomeMessage *message, struct content content,
+    const struct wp_row *row, const Wp__HomeMessage *old)
 {
-    if (!wp_slice_equal(row->body, text) || !message->photo != !old->photo) {
+    struct wp_slice jpeg;
+    if (!wp_slice_equal(row->body, content.text) || !message->photo != !old->photo) {
+        return true;
+    }
+    if (message->photo && wp_copy_is_unproven(old) && wp_photo_load(core, row->key, &jpeg) == WP_OK &&
+        !wp_slice_equal(jpeg, wp_binary_slice(content.photo->jpeg))) {
         return true;
     }
     /* A copy stands in its sender's conversation, wherever the original does. */
@@ -70,12 +85,11 @@ static void history_keep(
 }
 
 /* The copy then outlasts the recall of the first forward (passed.c). */
-static void passer_add(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *old,
-    const Wp__HomeMessage *copy, struct wp_slice text)
+static void passer_add(
+    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *old, const Wp__HomeMessage *copy)
 {
     size_t count = old->n_also_passed_by;
-    if (!old->passed_by[0] || !copy->passed_by[0] || count == PASSERS_MAX || differs(copy, text, row, old) ||
-        wp_names_have(old->also_passed_by, count, copy->passed_by)) {
+    if (count == PASSERS_MAX || wp_names_have(old->also_passed_by, count, copy->passed_by)) {
         return;
     }
     char **names =
@@ -87,8 +101,73 @@ static void passer_add(struct wp_core *core, struct wp_row *row, Wp__HomeMessage
     }
 }
 
+/* A further copy proves no more than the stored one. If two unproven ones differ, either may be the false
+ * one.
+ */
+static void copy_compare(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *old,
+    const Wp__HomeMessage *copy, struct content content)
+{
+    if (!old->passed_by[0] || !copy->passed_by[0]) {
+        return;
+    }
+    if (!differs(core, copy, content, row, old)) {
+        passer_add(core, row, old, copy);
+    } else if (wp_copy_is_unproven(old) && !old->contradicted_by[0]) {
+        old->contradicted_by = copy->passed_by;
+        row->state = WP__HOME_STATE__HOME_NEW;
+        wp_message_change(core, row, old, wp_slice(NULL, 0));
+    }
+}
+
+void wp_announcement_apply(Wp__HomeMessage *copy)
+{
+    if (copy->announced && wp_copy_is_unproven(copy)) {
+        copy->addressed = copy->announced->addressed;
+        copy->written_ms = copy->announced->written_ms;
+        copy->floor_us = 0;
+    }
+}
+
+void wp_announcement_keep(struct wp_core *core, Wp__HomeMessage *copy, char *addressed, uint64_t written_ms)
+{
+    Wp__HomeAnnouncement announced = WP__HOME_ANNOUNCEMENT__INIT;
+    announced.addressed = addressed;
+    announced.written_ms = written_ms;
+    copy->announced = wp_arena_copy(core, &announced, sizeof announced, 0);
+    wp_announcement_apply(copy);
+}
+
+/* The cluster has delivered `old` without a text that this device can show. */
+static void placeholder_inherit(struct wp_core *core, Wp__HomeMessage *copy, const Wp__HomeMessage *old)
+{
+    wp_announcement_keep(core, copy, old->addressed, wp_message_written_ms(old));
+    if (wp_copy_is_unproven(copy)) {
+        copy->lane = old->lane;
+        copy->chat = old->chat;
+        copy->page_key = old->page_key;
+        copy->thread = old->thread;
+        copy->lacks_page = old->lacks_page;
+    }
+}
+
+/* A signed copy takes the place of an unproven one, so it has to answer for the same notice. */
+static void announcement_inherit(struct wp_core *core, Wp__HomeMessage *copy, const Wp__HomeMessage *old)
+{
+    copy->announced = old->announced;
+    if (!old->stat || old->stat->forwarded || copy->stat == old->stat || !wp_stat_ensure(core, copy)) {
+        return;
+    }
+    copy->lane = old->lane;
+    copy->time_ms = old->time_ms;
+    copy->unreached = old->unreached;
+    copy->stat->forwarded = false;
+    copy->stat->covering = old->stat->covering;
+    copy->stat->ids = old->stat->ids;
+    copy->stat->n_ids = old->stat->n_ids;
+}
+
 static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
-    struct wp_slice text, int64_t *ret_key)
+    struct content content, int64_t *ret_key)
 {
     struct wp_row row;
     Wp__HomeMessage *old;
@@ -106,13 +185,25 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
         message->n_people = old->n_people;
     } else if (!has_no_text(&row, old)) {
         if (!is_better(message, old)) {
-            passer_add(core, &row, old, message, text);
+            copy_compare(core, &row, old, message, content);
             return WP_E_EXISTS;
         }
-        message->replaced = differs(message, text, &row, old);
+        message->replaced = differs(core, message, content, &row, old);
         if (!message->replaced) {
             history_keep(&row, old, message, &state);
         }
+        if (wp_copy_is_unproven(old) && (message->lane > old->lane || message->page_key != old->page_key)) {
+            state =
+                WP__HOME_STATE__HOME_NEW; /* The user has read it as less urgent, or about another page. */
+        }
+    } else if (message->passed_by[0] && !old->passed_by[0]) {
+        placeholder_inherit(core, message, old);
+    }
+    if (message->passed_by[0] && wp_copy_is_announced(old)) {
+        announcement_inherit(core, message, old);
+    }
+    if (old->passed_by[0] && old->page_key != 0 && old->page_key != message->page_key) {
+        wp_thread_remove(core, old->page_key, row.key);
     }
     /* What this user has done with another text, or with none, does not count for this one. */
     bool is_same_text = message->mine || (!message->replaced && !has_no_text(&row, old));
@@ -131,7 +222,10 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
     message->is_page = message->is_page || old->is_page;
     row.state = state;
     WP_TRY(wp_core_fail(core, wp_store_delete_group(core->store, WP_TABLE_PHOTOS, row.key)));
-    WP_TRY(wp_message_replace(core, &row, old->chat, message, text));
+    WP_TRY(wp_message_replace(core, &row, old->chat, message, content.text));
+    if (wp_copy_is_announced(message)) {
+        wp_stat_received(core, row.key, wp_slice(NULL, 0));
+    }
     if (old->stat && old->stat->forwarded) {
         wp_stat_ring_again(core, row.key);
     }
@@ -146,7 +240,7 @@ int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeSta
     }
     int error = wp_message_add(core, message, state, text, ret_key);
     if (error == WP_E_EXISTS) {
-        error = message_replace(core, message, state, text, ret_key);
+        error = message_replace(core, message, state, (struct content){text, photo}, ret_key);
     }
     WP_TRY(error);
     if (!message->photo) {
@@ -155,9 +249,9 @@ int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeSta
     return wp_photo_save(core, *ret_key, wp_binary_slice(photo->jpeg));
 }
 
-/* Makes a text answer for the notice. */
-static void notice_inherit(
-    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *text, const Wp__HomeMessage *notice)
+/* Makes a text answer for the notice. If that `has_rung`, an unproven text is no reason to ring again. */
+static void notice_inherit(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *text,
+    const Wp__HomeMessage *notice, bool has_rung)
 {
     const Wp__HomeStat *said = notice->stat;
     Wp__HomeStat *stat = text->stat;
@@ -172,14 +266,23 @@ static void notice_inherit(
     text->lane = WP__LANE__STAT;
     text->unreached = notice->unreached;
     text->time_ms = notice->time_ms; /* An earlier decline is not about this round. */
-    if (text->passed_by[0] && text->sealing != WP__SEALING__DEVICE &&
-        strcmp(said->cover_to, core->identity.user) != 0 && strcmp(said->cover_to, text->from) != 0) {
-        text->addressed = said->cover_to;
+    if (text->passed_by[0]) {
+        char *addressed = said->cover_to;
+        if (strcmp(addressed, core->identity.user) == 0 || strcmp(addressed, text->from) == 0) {
+            addressed = wp_lend_text("");
+        }
+        wp_announcement_keep(
+            core, text, addressed, said->cover_time_ms ? said->cover_time_ms : notice->time_ms);
     }
     text->offered =
         text->offered || row->state == WP__HOME_STATE__HOME_SEEN; /* For a recall, it stays read. */
     row->state = WP__HOME_STATE__HOME_NEW;
-    wp_message_replace(core, row, text->chat, text, wp_slice(NULL, 0));
+    if (has_rung && wp_copy_is_unproven(text)) {
+        row->time_ms = text->time_ms;
+        wp_message_change_quietly(core, row, text);
+    } else {
+        wp_message_replace(core, row, text->chat, text, wp_slice(NULL, 0));
+    }
     wp_stat_received(core, row->key, wp_binary_slice(said->cover_id));
 }
 
@@ -198,11 +301,12 @@ bool wp_notice_absorb(struct wp_core *core, const Wp__HomeMessage *notice)
         return false;
     }
     bool has_returned = notice->stat->followed && wp_stat_can_acknowledge(text) &&
-                        !wp_stat_is_set_aside(text->stat) && !wp_message_unauthenticated(core, text);
+                        !wp_stat_is_set_aside(text->stat) &&
+                        (text->passed_by[0] || !wp_message_unauthenticated(core, text));
     if (!is_forwarded(text) && !has_returned) {
         return false;
     }
-    notice_inherit(core, &row, text, notice);
+    notice_inherit(core, &row, text, notice, false);
     wp_stat_ring_again(core, row.key);
     return true;
 }
@@ -213,11 +317,14 @@ void wp_notices_replace(struct wp_core *core, int64_t key)
     Wp__HomeMessage *text, *notice;
     while (wp_message_get(core, key, &row, &text) == WP_OK && text->stat && !text->stat->cover_sender[0] &&
            !text->recall && wp_stat_notice_find(core, text, &notice_row, &notice)) {
+        if (wp_copy_is_unproven(text) && notice->stat->acknowledged_here) {
+            return; /* The user has answered, and a carrier's word does not ask again. */
+        }
         if (wp_message_delete(core, notice_row.key, notice->chat) != WP_OK) {
             return;
         }
         if (is_forwarded(text)) {
-            notice_inherit(core, &row, text, notice);
+            notice_inherit(core, &row, text, notice, true);
         }
     }
 }

@@ -10,6 +10,7 @@
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/outcome.h"
 #include "client/core/people/names.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -96,7 +97,7 @@ static void page_consider(struct wp_core *core, const Wp__HomeMessage *message, 
 {
     bool notice = is_notice(message);
     bool from_integration = !notice && !message->non_member && message->sealing != WP__SEALING__DEVICE;
-    if (!(notice || message->non_member || from_integration)) {
+    if (!(notice || message->non_member || from_integration) || wp_copy_is_unproven(message)) {
         return;
     }
     const char *user = page_sender(message);

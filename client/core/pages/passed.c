@@ -1,5 +1,6 @@
 /* A copy is verified only if its sender's signature holds. Even then it always shows who passed it on and to
- * whom it was written, because any reader can pass anything to anybody. */
+ * whom it was written, because any reader can pass anything to anybody. proof.h says what an unproven copy
+ * is, and merge.c how it meets other forms of its message. */
 #include "client/core/pages/passed.h"
 
 #include <string.h>
@@ -15,6 +16,8 @@
 #include "client/core/pages/merge.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/assignment.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
@@ -52,7 +55,8 @@ static int64_t check_group(const struct wp_core *core, const char *user)
     return wp_store_group(core->store, WP_TABLE_STATS, user);
 }
 
-/* A certificate never expires, so only the cluster's list shows that the device is still its owner's. */
+/* A certificate never expires, so only the cluster's list shows that the device is still its owner's.
+ * The list also shows whether a supposed integration is a person. */
 static void check_queue(struct wp_core *core, int64_t key, const char *user, uint64_t key_id)
 {
     Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
@@ -66,19 +70,43 @@ static void check_queue(struct wp_core *core, int64_t key, const char *user, uin
     }
 }
 
+/* Makes a copy unproven, and undoes what its signature has allowed. */
+static void proof_revoke(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    struct wp_row page_row;
+    Wp__HomeMessage *page;
+    message->sealing = WP__SEALING__GATEWAY;
+    message->unverified = true;
+    message->original = NULL;
+    wp_announcement_apply(message);
+    wp_message_change_quietly(core, row, message);
+    if (wp_message_get(core, message->page_key, &page_row, &page) == WP_OK &&
+        wp_events_revoke(core, page, row->key, message)) {
+        wp_message_change(core, &page_row, page, wp_slice(NULL, 0));
+    }
+}
+
+/* The entry's state is the id of the key that has signed the copy, or 0 if the copy is called automated. */
 static void signer_check(struct wp_core *core, const char *user, const struct wp_row *entry)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
+    Wp__HomeContact *contact;
     const Wp__HomeReference *reference = wp_decoded(core, &wp__home_reference__descriptor, entry->head);
-    const Wp__HomeDevice *device = wp_contact_device(core, user, (uint64_t)entry->state);
-    bool is_listed = device && device->listed && !device->gone;
-    if (!is_listed && reference && wp_message_get(core, reference->message, &row, &message) == WP_OK &&
-        message->passed_by[0] && !message->recall) {
-        message->sealing = WP__SEALING__GATEWAY;
-        message->unverified = true;
-        message->original = NULL;
-        wp_message_change(core, &row, message, wp_slice(NULL, 0));
+    if (!reference || wp_message_get(core, reference->message, &row, &message) != WP_OK ||
+        !message->passed_by[0] || message->recall) {
+        return;
+    }
+    bool is_refuted;
+    if (entry->state == 0) {
+        is_refuted = wp_copy_is_unproven(message) && wp_contact_load(core, user, &contact) == WP_OK &&
+                     (contact->person || contact->n_devices > 0);
+    } else {
+        const Wp__HomeDevice *device = wp_contact_device(core, user, (uint64_t)entry->state);
+        is_refuted = !device || !device->listed || device->gone;
+    }
+    if (is_refuted) {
+        proof_revoke(core, &row, message);
     }
 }
 
@@ -166,8 +194,11 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     if (error) {
         return true;
     }
-    if (signer != 0) {
+    if (!message.unverified) {
         check_queue(core, key, passed->sender, signer);
+    }
+    if (wp_copy_is_unproven(&message) && message.announced) {
+        page = 0; /* It stays where the cluster's delivery has put it. */
     }
     wp_thread_add(core, page, key, &message);
     wp_forward_take(core, page, &message);
@@ -219,12 +250,23 @@ static char *forwarder_find(struct wp_core *core, int64_t key, Wp__HomeMessage *
     return NULL;
 }
 
+/* The carrier says that the sender has recalled a STAT. That stays on the user's list until it is seen. */
+static void stat_recall(struct wp_core *core, int64_t key, Wp__HomeMessage *message)
+{
+    if (message->stat && message->stat->withdrawn) {
+        return;
+    }
+    wp_stat_recalled(core, key, message, core->now_ms);
+    if (message->stat && message->stat->withdrawn) {
+        message->stat->withdrawn->provisional = true;
+    }
+}
+
 void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char *passer, struct wp_row *row,
     Wp__HomeMessage *message)
 {
-    /* The cluster itself tells a person whom it has rung. */
-    bool has_rung = message->stat && message->stat->n_ids > 0;
-    if (message->recall || has_rung) {
+    /* The cluster itself tells a person to whom it has announced the message. */
+    if (message->recall || wp_copy_is_announced(message)) {
         return;
     }
     /* A recall with `thread` ends only one forward, and may come after the passer's next. */
@@ -247,12 +289,11 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
         wp_message_change(core, row, message, wp_slice(NULL, 0));
         return;
     }
-    bool is_automated = message->sealing != WP__SEALING__DEVICE && !message->unverified;
+    bool is_automated = wp_copy_is_unproven(message) && !message->unverified;
     if (!letter->answer || letter->answer->kind == WP__ANSWER__KIND__TAKEN || !is_automated ||
         !message->stat) {
-        if (letter->answer) { /* Its sender has recalled a STAT. That stays on the user's list until it is
-                                 seen. */
-            wp_stat_recalled(core, row->key, message, core->now_ms);
+        if (letter->answer) {
+            stat_recall(core, row->key, message);
         }
         wp_message_erase(core, row, message, core->now_ms);
         wp_message_change(core, row, message, wp_slice(NULL, 0));
@@ -265,6 +306,7 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
     withdrawn.kind = WP__HOME_NOTICE__KIND__CANCELLED;
     withdrawn.name = message->from;
     withdrawn.time_ms = core->now_ms;
+    withdrawn.provisional = true;
     if (letter->answer->kind == WP__ANSWER__KIND__REPLACED) {
         withdrawn.kind = WP__HOME_NOTICE__KIND__REPLACED;
         row->state = WP__HOME_STATE__HOME_NEW; /* The user may be acting on it, and may get no correction. */

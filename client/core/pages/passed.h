@@ -10,7 +10,8 @@
 /* Takes the copy in an authenticated letter. `carrier` describes that letter's delivery. Returns false if the
  * copy is malformed. */
 bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__HomeMessage *carrier);
-/* The cluster has listed a user's devices. Copies that another device has signed are no longer verified. */
+/* The cluster has listed a user's devices. Copies that another device has signed are no longer verified,
+ * and those in a person's name are no longer called automated. */
 void wp_passed_check(struct wp_core *core, const char *user);
 /* Whoever passed on a message takes it back, or says that its sender has. */
 void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char *passer, struct wp_row *row,

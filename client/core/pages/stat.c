@@ -18,6 +18,7 @@
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/assignment.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/ring_status.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
@@ -198,8 +199,17 @@ static bool withdrawn_set(Wp__HomeStat *stat, Wp__HomeNotice *notice)
 static void withdrawal_apply(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, Wp__HomeNotice *notice)
 {
-    if (strcmp(wp_stat_reference(message).sender, notice->name) != 0 || !wp_stat_ensure(core, message) ||
-        !withdrawn_set(message->stat, notice)) {
+    if (strcmp(wp_stat_reference(message).sender, notice->name) != 0 || !wp_stat_ensure(core, message)) {
+        return;
+    }
+    const Wp__HomeNotice *claimed = message->stat->withdrawn;
+    if (claimed && wp_copy_is_withdrawn_by_carrier(message)) {
+        if (claimed->kind != notice->kind) {
+            row->state = WP__HOME_STATE__HOME_NEW;
+        }
+        message->stat->withdrawn = NULL;
+    }
+    if (!withdrawn_set(message->stat, notice)) {
         return;
     }
     /* A member of a covering team gets no recall from the sender. */
@@ -523,7 +533,11 @@ static const Wp__HomeMessage *text_find(struct wp_core *core, const Wp__HomeMess
     if (wp_message_find(core, stat->cover_sender, wp_binary_slice(stat->cover_id), &row, &text, person)) {
         return NULL;
     }
-    return row.state == WP__HOME_STATE__HOME_SEEN && !text->lost && !row.is_damaged ? text : NULL;
+    if (text->lost || row.is_damaged || wp_copy_is_withdrawn_by_carrier(text) ||
+        (wp_copy_is_unproven(text) && !wp_copy_is_announced(text))) {
+        return NULL;
+    }
+    return row.state == WP__HOME_STATE__HOME_SEEN ? text : NULL;
 }
 
 /* Signs this user's answer for the sender, and an acknowledgement also for the user's other devices. An

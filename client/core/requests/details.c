@@ -9,6 +9,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/people/names.h"
 #include "client/core/requests/reply.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/status.h"
 
 /* A row applies to the object at `path`, or to each object of a list there, that has `member`; with `value`,
@@ -60,8 +61,9 @@ static const struct fact {
         {"recalled", "copies", NULL, "It was passed on or quoted, so copies may remain."},
         {"withdrawn", "reason", "replaced",
             "Its sender has replaced it with a later page. If you lack that, call."},
-        {"", "unauthenticated", NULL,
-            "Nothing proves that the named sender wrote it. Call before you act on it."},
+        {"contradicted_by", "person", NULL,
+            "% passed on a different text for it. Call before you act on it."},
+        {"", "announced", NULL, "The service confirms that its sender sent a page, but not this text."},
         {"", "replaced", NULL, "It replaces a forged message. Tell your administrator."},
         {"", "damaged", NULL, "It is damaged on this device. Tell the help desk."},
         {"", "missing", NULL, "An earlier message from this sender is missing."},
@@ -196,6 +198,7 @@ static void refusals_add(
 
 static json_t *reasons_json(struct wp_core *core, const Wp__HomeMessage *message, const json_t *shown)
 {
+    bool is_unproven = wp_copy_is_unproven(message);
     bool is_automated = !message->mine && message->sealing == WP__SEALING__GATEWAY && !message->unverified;
     bool is_waiting = message->mine && strcmp(text_at(shown, "status.code"), "waiting") == 0;
     const struct {
@@ -211,8 +214,11 @@ static json_t *reasons_json(struct wp_core *core, const Wp__HomeMessage *message
             "It does not go on to a cover. If it cannot wait, send it as a STAT."},
         {message->stat && message->stat->covering, "Nobody had taken it, and you are the cover."},
         {message->was_escalating, "Nobody had taken it when it was forwarded, so it may also go to covers."},
-        {is_automated, "It is an automated message."},
-        {is_automated && message->passed_by[0], "Only the person who passed it on vouches for it."},
+        {wp_message_claims_person(core, message),
+            "Nothing proves that the named sender wrote it. Call before you act on it."},
+        {is_automated && !is_unproven, "It is an automated message."},
+        {is_unproven, "Only the person who passed it on vouches for it."},
+        {wp_copy_is_withdrawn_by_carrier(message), "Its sender has not confirmed that it is withdrawn."},
     };
     json_t *out = json_array();
     refusals_add(core, message, shown, out);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -97,7 +98,8 @@ bool wp_events_revoke(
     const char *target = NULL;
     for (size_t i = 0; i < page->n_events;) {
         const Wp__HomeEvent *event = page->events[i];
-        bool is_void = event->reply == key && (reply->recall || wp_forward_is_void(reply, event->to));
+        bool is_void = event->reply == key &&
+                       (reply->recall || wp_copy_is_unproven(reply) || wp_forward_is_void(reply, event->to));
         if (event->kind == WP_EVENT(FORWARDED) && is_void) {
             target = event->to;
         } else if (event->kind == WP_EVENT(FORWARDED) && is_same(event->to, target)) {

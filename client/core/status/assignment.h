@@ -49,8 +49,8 @@ bool wp_message_is_page(const Wp__HomeMessage *message);
 
 /* Inserts a copy of the event. Returns false if the log has it already, or is full. */
 bool wp_event_add(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *event);
-/* Removes what the reply `key` has caused, as far as it was recalled or has failed. Returns whether the log
- * changed. */
+/* Removes what the reply `key` has caused, as far as it was recalled, has failed or is unproven. Returns
+ * whether the log changed. */
 bool wp_events_revoke(
     const struct wp_core *core, Wp__HomeMessage *page, int64_t key, const Wp__HomeMessage *reply);
 /* The clock for an event that follows all known ones. */

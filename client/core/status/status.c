@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "client/core/people/names.h"
+#include "client/core/status/proof.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
@@ -207,7 +208,7 @@ void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp_
     /* A notice without the text asks for a telephone call, which opening it does not make. */
     work.ends_by_opening = !page->mine && page->lane != WP__LANE__STAT &&
                            page->sealing != WP__SEALING__DEVICE && !page->unverified && !page->service &&
-                           !page->lost;
+                           !page->lost && !wp_copy_is_unproven(page);
     work.is_forwarding = wp_assignment_is_forwarding(&work.assignment, core->identity.user);
     work.is_finished = is_finished(row, page, &work);
     work.is_open = is_open(page, &work);
@@ -453,25 +454,27 @@ bool wp_reply_is_orphan(const Wp__HomeMessage *message, const json_t *shown)
 static json_t *caution_json(
     struct wp_core *core, const Wp__HomeMessage *message, struct status status, const json_t *shown)
 {
-    static const char *const doubts[] = {
-        "unauthenticated", "replaced", "damaged", "missing", "notice", "cover"};
+    static const char *const doubts[] = {"replaced", "damaged", "missing", "notice", "cover"};
     const json_t *answer = json_object_get(shown, "acknowledged");
     if (message->mine && status.code == TAKEN && answer && !json_object_get(answer, "verified") &&
         strcmp(message->stat->answer->name, status.address) == 0 &&
         wp_time_distance_ms(core->now_ms, message->stat->answer->time_ms) >= SIGNATURE_WAIT_MS) {
         return json_pack("{s:s, s:s+}", "code", "check", "text", "Check with ", name_of(core, status));
     }
-    if (message->mine || message->recall) {
+    if (message->mine) {
         return NULL;
     }
     bool is_doubtful = message->is_ambiguous || wp_reply_is_orphan(message, shown) ||
                        (message->service && message->service->sender[0]) ||
-                       (message->passed_by[0] && message->sealing != WP__SEALING__DEVICE) ||
                        wp_json_is(shown, "state", "unreadable");
     for (size_t i = 0; i < sizeof doubts / sizeof doubts[0]; i++) {
         is_doubtful = is_doubtful || json_object_get(shown, doubts[i]);
     }
-    if (is_doubtful) {
+    json_t *passed = wp_copy_caution_json(core, message, is_doubtful);
+    if (passed || message->recall) {
+        return passed;
+    }
+    if (is_doubtful || json_object_get(shown, "unauthenticated")) {
         return json_pack("{s:s, s:s}", "code", "check", "text", "Check with the sender");
     }
     json_t *time = json_object_get(shown, "claimed");

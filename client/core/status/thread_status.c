@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "client/core/status/proof.h"
 #include "client/core/status/role_status.h"
 #include "proto/address.h"
 
@@ -177,6 +178,12 @@ void wp_thread_json_add(struct wp_core *core, const Wp__HomeMessage *message, js
     }
     if (message->passed_by[0]) {
         json_object_set_new(out, "passed_by", wp_person_json(core, message->passed_by));
+    }
+    if (wp_copy_is_unproven(message) && wp_copy_is_announced(message)) {
+        json_object_set_new(out, "announced", json_true());
+    }
+    if (wp_copy_is_unproven(message) && message->contradicted_by[0]) {
+        json_object_set_new(out, "contradicted_by", wp_person_json(core, message->contradicted_by));
     }
     if (message->n_copies > 0) {
         copies_add(core, message, out);

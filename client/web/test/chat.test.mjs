@@ -97,6 +97,19 @@ test("an integration's STAT stays on top of newer messages, with unread counts",
   await ben.message("Troponin 412").getByText("Automated message").waitFor();
 });
 
+test("a result that a colleague forwards reads as that colleague's word", async () => {
+  const publish = await ward.integration("hospital");
+  await publish("cy", "Sodium 128", "urgent");
+  const { id } = await eventually(async () => (await cy.history("hospital")).at(0) ?? assert.fail("no result yet"));
+  await cy.wardpost("forward", id, "ann");
+  await ann.openPage("Sodium 128");
+  await ann.page.locator(".page-head").getByText("Passed on by 李 静, who says that it is from hospital").waitFor();
+  assert.equal(await ann.page.getByText("Automated message").count(), 0);
+  await ann.audit();
+  await ann.tap("Take");
+  await ann.tap("Done");
+});
+
 test("a team message shows each member's progress", async () => {
   await ben.toList();
   await ann.find("#icu");

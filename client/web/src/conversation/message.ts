@@ -17,10 +17,10 @@ export const isForwardable = (message: Message): boolean =>
 export const isBareForward = ({ forwarded_to = [], text }: Message): boolean =>
   forwarded_to.some(({ person, name }) => text === `Forwarded to ${name || person}.`);
 
-export function labelsOf({ sealing, mine, notice, cover, service, passed_by, unauthenticated, non_member, group }: Message): string[] {
+export function labelsOf({ sealing, mine, notice, cover, service, passed_by, non_member, group }: Message): string[] {
   return [
-    // A copy of a person's message that lacks their signature is not a system's.
-    sealing === "gateway" && !mine && !(passed_by && unauthenticated) && "Automated message",
+    // Nothing proves that a copy is a system's. Its caution says whose word that is.
+    sealing === "gateway" && !mine && !passed_by && "Automated message",
     sealing === "plain" && !notice && !cover && !service && "Not encrypted",
     non_member && `Not in this ${group ? "group" : "team"}`,
   ].filter((label) => typeof label === "string");
@@ -46,7 +46,7 @@ export function quotationOf(quote: Quote): { writer: string; caution?: string; t
   const text = visible(quote.cut || whole.length > QUOTED_MAX ? shortened(whole, QUOTED_MAX) : whole);
   return {
     writer,
-    caution: quote.unauthenticated ? "Check with the sender" : undefined,
+    caution: quote.unauthenticated ? (quote.caution?.text ?? "Check with the sender") : undefined,
     text: quote.photo ? `Photo${text && ": "}${text}` : text,
   };
 }

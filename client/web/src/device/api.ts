@@ -90,6 +90,7 @@ export interface Quote {
   recalled?: boolean;
   withdrawn?: boolean;
   unauthenticated?: boolean;
+  caution?: Message["caution"];
 }
 
 /** What a page asks of this user. */
@@ -120,7 +121,7 @@ export interface Message {
   received?: number;
   order: number;
   status?: Status;
-  caution?: { code: "written" | "check"; text: string; time?: number };
+  caution?: { code: "written" | "check" | "passed"; text: string; time?: number };
   /** A page has `work`, a reply to one has `page_key`, and chat has neither. */
   work?: Work;
   page_key?: number;
@@ -141,6 +142,8 @@ export interface Message {
   quote?: Quote;
   forwarded_to?: Person[];
   passed_by?: Person;
+  /** It is an unproven copy in the place of the service's notice. */
+  announced?: boolean;
   passed_to?: Person[];
   handed_on?: boolean;
   closed?: { by?: "sender" };

@@ -154,7 +154,7 @@ function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badg
       {!finishing && !(writable && drafted) && (
         <div class={mine ? "page-actions own" : "page-actions"}>
           {drafted && <p class="hint">Your draft has not been sent.</p>}
-          {work.open && (page.status?.failed ?? noticeSender(page)) && <CallPeer peer={callee} />}
+          {work.open && (page.status?.failed ?? page.announced ?? noticeSender(page)) && <CallPeer peer={callee} />}
           <Answers subject={subject} of={answers} />
         </div>
       )}

@@ -41,9 +41,11 @@ export function toneOf(message: Message, listener: Listener, page?: Message): La
   return lane === "urgent" || !listener.off_duty || isWork(message, listener, page) ? lane : undefined;
 }
 
-/** Each of these is announced once. A page rings again when it turns out to have reached nobody. Replies that are passed on ring together. */
-export function occasionOf({ key, id, page_key, passed_by, unreached = false, recalled }: Message): string {
+/** Each of these is announced once. A page rings again when it turns out to have reached nobody, and when its real text replaces
+ * a false one. Replies that are passed on ring together. */
+export function occasionOf({ key, id, page_key, passed_by, unreached = false, recalled, replaced }: Message): string {
   if (recalled) return `${key} recalled`;
+  if (replaced) return `${key} replaced ${unreached}`;
   return page_key && passed_by ? `${page_key} ${passed_by.person}` : `${key} ${id} ${unreached}`;
 }
 

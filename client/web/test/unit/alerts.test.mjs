@@ -109,6 +109,10 @@ test("the replies that follow the user's Take ring once for their page", () => {
   assert.notEqual(app.occasionOf(reply(2)), app.occasionOf(reply(3, 9)));
 });
 
+test("a page rings again when its real text replaces a false one", () => {
+  assert.notEqual(app.occasionOf(stat({ replaced: true })), app.occasionOf(stat()));
+});
+
 test("a screen reader names the sender, but not on the lock screen", () => {
   assert.equal(app.spokenText(stat(), false), "STAT message from Alice Ng");
   assert.equal(app.spokenText(stat(), true), "STAT message");

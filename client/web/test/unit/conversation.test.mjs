@@ -51,6 +51,7 @@ test("a quotation says what is wrong with its message, repeats no outdated text 
   assert.deepEqual(shown({ recalled: true, mine: true }), ["You", "This message was recalled"]);
   assert.deepEqual(shown({ withdrawn: true }), ["bob", "This message was corrected or withdrawn"]);
   assert.deepEqual(shown({ unauthenticated: true }), ["bob", "Check with the sender", "Give 10 mg"]);
+  assert.deepEqual(shown({ unauthenticated: true, caution: { text: "Passed on by Omar" } }), ["bob", "Passed on by Omar", "Give 10 mg"]);
   assert.equal(shown({ text: `${"a".repeat(77)} 1000 mg` })[1], `${"a".repeat(77)} …`);
 });
 
@@ -76,7 +77,7 @@ test("a message is marked if it is automated or not encrypted", () => {
   const labels = (members) => app.labelsOf(incoming(members));
   assert.deepEqual(labels({ sealing: "gateway", non_member: true }), ["Automated message", "Not in this team"]);
   assert.deepEqual(labels({ sealing: "plain" }), ["Not encrypted"]);
-  assert.deepEqual(labels({ sealing: "gateway", passed_by: {}, unauthenticated: true }), []);
+  assert.deepEqual(labels({ sealing: "gateway", passed_by: {} }), []);
 });
 
 test("a preview repeats no outdated text and cuts no word", () => {
