@@ -109,9 +109,9 @@ def skewed(skew_ms):
     return {**os.environ, "WARDPOST_CLOCK_SKEW_MS": str(skew_ms)}
 
 
-def enrol(playground, home, user, device="phone", skew_ms=0):
-    """A new home for a new device of `user`, and its agent."""
-    link = playground.ctl_json("enrol", user)["link"]
+def enrol(playground, home, user, device="phone", skew_ms=0, options=()):
+    """A new home for a new device of `user`, and its agent. `options` are those of `wardpostctl enrol`."""
+    link = playground.ctl_json("enrol", user, *options)["link"]
     run("wardpost", "enrol", link, "--home", home, "--device", device, check=0, env=skewed(skew_ms))
     run("wardpost", "stop", "--home", home, check=0)  # enrolment leaves an agent that is nobody's child
     return Agent(home, skew_ms)
