@@ -15,18 +15,19 @@ from records import Copy, Notice
 
 PIN = "246810"
 NOTICE = re.compile("Notice from the Wardpost service|a STAT from|This is only a notice|Only a device that")
+UNREADABLE = "not encrypted for this device"
 COLLEAGUES = ("sam", "tia")  # To whom it forwards pages.
 
 
 class Browser:
     """It is driven by client/web/test/remote.mjs, and knows only what is on the screen."""
-    in_hand = True
+    in_hand, absence = True, ""
 
     def __init__(self, folder, version, user, link, seed, names, compose):
         folder.mkdir()
         self.compose, self.declined, self.by_notice = compose, {}, set()
         self.address = ""  # Of the open conversation in release 0.4.0.
-        self.took, self.finished, self.missing = set(), set(), set()
+        self.took, self.finished, self.missing, self.cant = set(), set(), set(), set()
         self.version, self.user, self.device, self.seed, self.names = version, user, folder.name, seed, names
         self.rows, self.texts, self.acknowledged, self.notices = {}, {}, set(), []
         self.busy = threading.RLock()
@@ -181,6 +182,7 @@ class Browser:
         if not has_replied and not self.attempt("answer", key, answer):
             return
         if answer == "decline":
+            self.cant.add(key)
             if token and row["open"]:
                 self.declined[key] = time.time()
             elif token:
@@ -225,9 +227,16 @@ class Browser:
                      declined=self.declined.get(key, math.inf), by_notice=key in self.by_notice,
                      closed="closed it" in row.get("details", ""),
                      passed="passed it on to you" in row.get("details", ""),
-                     took=key in self.took, finished=key in self.finished,
+                     took=key in self.took, finished=key in self.finished, cant=key in self.cant,
                      under=row.get("under") and self.texts.get(row["under"]))
                 for key, token in self.texts.items() if not (row := self.rows[key])["mine"]]
+
+    def notices_left(self):
+        """Those that no text has replaced. The screen does not say when they came."""
+        return [Notice(self.user, time=math.inf, says=f"{row['text']} {row.get('details', '')}")
+                for row in list(self.rows.values())
+                if not token_in(row["text"])
+                and re.search(f"{NOTICE.pattern}|{UNREADABLE}", row["text"] + row.get("details", ""))]
 
     def report(self, message):
         """Fills in what `browse` has found about one of the user's own messages."""

@@ -1,16 +1,18 @@
 """Judges a hospital day by what its people were shown and did. It does no I/O. Times are in seconds."""
 import collections
 import math
+import re
 from collections.abc import Iterator, Sequence
 
+from duties import (following_faults, heirs, is_return_due, is_warning_due, last_resort_faults,
+                    link_faults, linked_readers, opening_faults, return_faults)
 from pages import filing_faults, progress_faults, status_faults
-from records import LAST_RESORT, LATE_S, SLACK_S, Call, Case, Copy, Message, Notice, Roster, Step, absent
+from records import (ACT_S, DEADLINE_S, LAST_RESORT, LATE_S, SLACK_S, URGENT_DEADLINE_S, Call, Case, Copy,
+                     Message, Notice, Roster, Step, absent)
 from rings import call_faults, calls_owed, ring_faults
 from threads import follow_up_faults, forward_faults, list_faults, reader_faults
 
-DEADLINE_S = 10
 TIME_OFF_S = 10.0  # How far the cluster's time may be from the true one.
-URGENT_DEADLINE_S = 10
 PLAN_WAIT_S = 0.25  # How long a gateway waits for an answer about a page's chain.
 PLAN_AGE_S = 180.0  # How old the answers may be that a sender encrypts by.
 
@@ -32,7 +34,7 @@ def repeat_faults(case: Case, _: Roster) -> Iterator[str]:
             yield f"repeated: {count} times on {device}"
     holders = {copy.user for copy in case.copies if not copy.passed}
     has_one_holder = message.to[0] == "%" and message.lane != "stat" and not message.escalated
-    if has_one_holder and len(holders) > 1 and not case.earlier:
+    if has_one_holder and len(holders) > 1 and not case.earlier and not message.at_level_5:
         yield f"repeated: to the holders {sorted(holders)}"
 
 
@@ -65,7 +67,7 @@ def page_faults(case: Case, roster: Roster) -> Iterator[str]:
         if inherits_readers(message, earlier.message):
             readers = {copy.user for copy in earlier.copies if copy.shown}
             due |= readers - absent(message, roster, since=earlier.message.written) - case.notified
-    # Nothing tells the cluster that a lost phone, which still takes pages, shows them to nobody.
+    # A page that a lost phone has stored moves on only by the rules of duties.py.
     lost = roster.possibly("locked", 0, math.inf)
     if not case.notified and not any(copy.shown or copy.device in lost for copy in case.copies):
         yield "lost: it was shown to nobody"
@@ -101,8 +103,13 @@ def text_faults(case: Case, roster: Roster) -> Iterator[str]:
 def delay_faults(case: Case, roster: Roster) -> Iterator[str]:
     """An urgent message that no phone took in time was reported to its sender, and a system's rerouted."""
     message = case.message
-    off = roster.certainly("switched off", message.written, message.answered + URGENT_DEADLINE_S + SLACK_S)
+    limit = roster.after_calm(message.answered + URGENT_DEADLINE_S, ACT_S)
+    off = roster.certainly("switched off", message.written, limit)
     if message.lane != "urgent" or not message.accepted or message.taken_back or message.to not in off:
+        return
+    if message.at_risk or message.below or case.later or case.may_be_open_stat():
+        return
+    if message.sender in roster.possibly("away", message.written, limit):
         return
     viewers = case.surely_notified | {copy.user for copy in case.copies if copy.shown}
     if message.from_system and not viewers & roster.people(LAST_RESORT, message.written, math.inf):
@@ -123,6 +130,8 @@ def is_attended(case: Case) -> bool:
 def answer_faults(case: Case, roster: Roster) -> Iterator[str]:
     """A STAT, or a page that follows it, is attended to. Its sender and the alarm say truly whether it is."""
     message, takers = case.message, case.takers()
+    if message.at_level_5:  # The cluster hears of every Take.
+        takers |= {copy.user for copy in case.copies if copy.took}
     person, is_stat = message.acknowledged_by, message.lane == "stat" and message.accepted
     readers = takers | {copy.user for copy in case.copies if copy.by_notice}
     if person and person not in (case.notified if message.notice_only else readers):
@@ -148,6 +157,8 @@ def decline_faults(case: Case, roster: Roster) -> Iterator[str]:
     decliners = {copy.user: copy.declined for copy in case.copies if copy.declined < math.inf}
     for user in set(message.declined_by or ()) - set(decliners) - case.notified:
         yield f"declined: its sender reads that {user} did, who did not"
+    for reply in case.thread[1:] if message.at_level_5 else ():
+        decliners.pop(reply.message.forwarded_to, None)  # Their Can't answers the forwarder.
     for user, time in decliners.items():
         limit = roster.after_calm(time, LATE_S)
         if message.at_risk or user in away or min(message.ended, message.traced) <= limit:
@@ -205,7 +216,14 @@ def clock_faults(case: Case, roster: Roster) -> Iterator[str]:
             yield f"late: it had not escalated {over - due:.1f} s after its deadline"
 
 
+def names_sender(notice: Notice, message: Message) -> bool:
+    is_named = re.search(rf"\b{message.sender}\b", notice.says, re.IGNORECASE)
+    return bool(is_named) and notice.time + SLACK_S >= message.written
+
+
 def is_about(notice: Notice, message: Message) -> bool:
+    if notice.says:
+        return False
     if notice.replaces:
         return message.matter not in ("", message.token) and notice.user in message.notified
     if not notice.sender:
@@ -216,7 +234,7 @@ def is_about(notice: Notice, message: Message) -> bool:
 
 def cases_of(messages: list[Message], copies: list[Copy], notices: list[Notice]) -> list[Case]:
     """The messages are in the order of writing."""
-    by_token, by_matter = collections.defaultdict(list), collections.defaultdict(list)
+    by_token, by_matter, by_order = (collections.defaultdict(list) for _ in range(3))
     for copy in copies:
         by_token[copy.token].append(copy)
     cases = [Case(message, [copy for copy in by_token[message.token] if copy.user != message.sender],
@@ -227,12 +245,18 @@ def cases_of(messages: list[Message], copies: list[Copy], notices: list[Notice])
             case.notified.add(notice.user)
         if notice.sender and len(subjects) == 1:
             subjects[0].surely_notified.add(notice.user)
+        for case in cases if notice.says else ():
+            if names_sender(notice, case.message):
+                case.told.add(notice.user)
     for case in cases:
         earlier = by_matter[case.message.matter or case.message.token]
         for each in earlier:
             each.later.append(case)
         case.earlier = list(earlier)
         earlier.append(case)
+        reports = by_order[case.message.order or case.message.matter or case.message.token]
+        case.reports = list(reports)
+        reports.append(case)
     named = {case.message.token: case for case in cases}
     for case in cases:
         page = case
@@ -250,11 +274,12 @@ def cases_of(messages: list[Message], copies: list[Copy], notices: list[Notice])
 
 RULES = (repeat_faults, arrival_faults, page_faults, text_faults, delay_faults, answer_faults, reader_faults,
          list_faults, follow_up_faults, forward_faults, decline_faults, close_faults, storage_faults,
-         clock_faults, filing_faults, status_faults, progress_faults)
+         clock_faults, filing_faults, status_faults, progress_faults, opening_faults, following_faults,
+         link_faults, return_faults)
 
 
 def check(messages: list[Message], copies: list[Copy], notices: list[Notice], roster: Roster,
-          calls: Sequence[Call] = ()) -> list[str]:
+          calls: Sequence[Call] = (), is_calm: bool = False) -> list[str]:
     """Returns a line for each violation."""
     cases, found = cases_of(messages, copies, notices), []
     for case in cases:
@@ -263,6 +288,7 @@ def check(messages: list[Message], copies: list[Copy], notices: list[Notice], ro
         found += [f"{fault} ({message.token}, {message.lane} from {message.sender} to {message.to})"
                   for fault in (*faults, *ring_faults(message, calls, roster))]
     found += [f"{fault} ({call})" for call in calls for fault in call_faults(call, cases, roster)]
+    found += last_resort_faults(copies, notices, calls, roster) if is_calm else ()
     unsent = {copy.token for copy in copies} - {message.token for message in messages}
     return found + [f"misdirected: nobody sent {token}" for token in sorted(unsent)]
 
@@ -272,7 +298,7 @@ def evidence(cases: list[Case], roster: Roster, calls: Sequence[Call]) -> dict[s
     counts: dict[str, int] = collections.defaultdict(int)
     for case in cases:
         message, page, holders = case.message, case.thread[0], case.holders()
-        is_correction = message.lane == "urgent" and case.may_be_stat()
+        is_correction = message.report == "corrected" and case.may_be_stat()
         overdue = message.first("overdue")
         for name, has_happened in {
             "correction at an earlier reader": is_correction and holders & case.earlier[0].holders(),
@@ -291,6 +317,12 @@ def evidence(cases: list[Case], roster: Roster, calls: Sequence[Call]) -> dict[s
                 copy.took and copy.user == message.forwarded_to for copy in page.copies),
             "forward that was read": any((message.forwards or {}).values()),
             "STAT closed by its sender": message.handled and any(copy.closed for copy in case.copies),
+            "warning that was due": is_warning_due(case, roster),
+            "unopened page with a new holder or member": not case.may_be_open_stat() and heirs(case, roster),
+            "reply owed to a taker": message.is_reply and linked_readers(case, roster),
+            "later report at an earlier reader": message.at_level_5 and not is_correction and any(
+                holders & each.holders() for each in case.reports),
+            "forward that had to return": is_return_due(case, roster),
             "call that was due": any(calls_owed(message, calls, roster)),
             "call shown to a sender": message.rings,
             "escalation under a wrong clock": roster.certainly("wrong clock", overdue, overdue),

@@ -20,11 +20,13 @@ sys.path[1:1] = [str(TESTS / "e2e"), str(TESTS / "chaos"), str(TESTS)]
 
 from catchup import check_digests  # noqa: E402
 from chaos import WHOLE_S, Chaos  # noqa: E402
-from checker import DEADLINE_S, URGENT_DEADLINE_S, cases_of, check, evidence  # noqa: E402
+from checker import cases_of, check, evidence  # noqa: E402
+from compat.versions import CURRENT, LATEST  # noqa: E402
 from conftest import folder_for_playgrounds, wait_until  # noqa: E402
 from faults import FAULTS as ALL_FAULTS  # noqa: E402
-from hospital import IN_BROWSERS, Hospital  # noqa: E402
-from records import SLACK_S, Step  # noqa: E402
+from hospital import AT_DESKS, IN_BROWSERS, SHIFT_S, Hospital  # noqa: E402
+from push_service import PushService  # noqa: E402
+from records import ACT_S, DEADLINE_S, SLACK_S, URGENT_DEADLINE_S, Step  # noqa: E402
 from servers import Servers  # noqa: E402
 from service import Probe  # noqa: E402
 from slapd import Slapd  # noqa: E402
@@ -33,16 +35,20 @@ from systems import BRIDGES, Laboratory, NurseCall, id_by_time  # noqa: E402
 FAULTS = {"kill-leader", "kill-gateway", "kill-majority", "pause-leader", "transfers"}
 SETTLE_S = 60
 # A day without one of these events or senders has not tested what it claims to.
-REQUIRED = ("phone replaced", "left", "team changed", "group changed", "shift", "recall", "app updated",
-            "certificates renewed", "kill-leader", "clocks stepped", "restored",
-            "phone switched off", "lab", "nurse-call", *IN_BROWSERS)
+REQUIRED_ON_CALM_DAYS = ("team changed", "group changed", "shift", "recall", "phone fell asleep",
+                         "phone woken by a push", "lab", "nurse-call", *IN_BROWSERS)
+REQUIRED = (*REQUIRED_ON_CALM_DAYS, "phone replaced", "left", "app updated", "certificates renewed",
+            "kill-leader", "clocks stepped", "restored", "switched off", "theatre")
+CALM_EVIDENCE = ("correction at an earlier reader", "reply owed to a taker", "page that was done",
+                 "later report at an earlier reader", "forward that was read")
 
 
 class Day:
-    def __init__(self, servers, directory, folder, seed):
-        self.servers, self.folder, self.seed = servers, folder, seed
+    def __init__(self, servers, directory, push_service, folder, seed, is_calm):
+        self.servers, self.folder, self.seed, self.is_calm = servers, folder, seed, is_calm
+        self.level_5_since = 0 if is_calm else math.inf
         self.evening, self.night = threading.Event(), threading.Event()
-        self.hospital = Hospital(servers, directory, folder, seed, self.evening.wait)
+        self.hospital = Hospital(servers, directory, push_service, folder, seed, self.evening.wait, is_calm)
         self.chaos = Chaos(servers, seed, FAULTS)
         self.threads, self.errors = {self.evening: [], self.night: []}, []
         self.messages, self.copies, self.notices, self.calls = [], [], [], []
@@ -88,9 +94,8 @@ class Day:
                 stack.callback(phone.close)
 
     def look_at_terminals(self, _):
-        for phone in list(self.hospital.phones.values()):
-            if phone.user not in IN_BROWSERS:
-                phone.look()
+        for phone in self.hospital.terminals():
+            phone.look()
 
     def measure_stall(self, _):
         """No rule reads this. It shows whether the machine's load can explain what was late."""
@@ -136,14 +141,11 @@ class Day:
             self.servers.set_clocks("+0")
             wait_until(lambda: "time-off" not in self.servers.alarms(), 60, "the end of that alarm")
 
-    def switch_off(self, system):
-        with self.machines:  # An outage would delay the deadline too.
-            self.hospital.switch_off(random.Random(self.seed), system)
-
     def restore(self):
         """People go on writing. The staff does not change meanwhile, so no change has to be repeated."""
         hospital = self.hospital
         with self.machines, hospital.staffing:
+            hospital.roster.add("restore", "cluster", time.time())
             self.servers.insist("backup", "create", self.folder / "backup")
             began = time.time()
             time.sleep(DEADLINE_S)
@@ -151,6 +153,7 @@ class Day:
             with hospital.outage():
                 self.servers.restore(self.folder / "backup")
             restored = time.time()
+            hospital.roster.remove("restore", "cluster", restored, restored)
             for _, message in list(hospital.sent):
                 is_open = message.lane == "stat" or message.matter not in ("", message.token)
                 if message.answered > began or (is_open and message.ended > began):
@@ -160,40 +163,67 @@ class Day:
             hospital.note("restored")
             hospital.resend_pages(restored)
 
-    def run(self, seconds):
+    def begin(self):
+        """Starts what happens all day."""
         hospital, servers, partial = self.hospital, self.servers, functools.partial
-        servers.open()
+        servers.open(hospital.push_service)
         hospital.open()
         servers.add_bridges()
+        if self.is_calm:
+            self.equip()
+        hospital.plan_shifts(random.Random(self.seed))
+        self.lab, self.nurse_call = Laboratory(servers), NurseCall(servers)
+        self.evening.wait(2 * SLACK_S)  # The first shifts begin.
         hospital.note("day begun", f"on {servers.version.name}")
-        end = time.monotonic() + seconds
         self.repeat("stalls", 0, self.measure_stall, self.night)
-        self.repeat("terminals", 2, self.look_at_terminals, self.night)
+        self.repeat("terminals", 1 if self.is_calm else 2, self.look_at_terminals, self.night)
+        self.repeat("pushes", 0.2, hospital.deliver_pushes, self.night)
+        self.repeat("sleep", 0.5, hospital.let_phones_sleep, self.night)
+        self.repeat("picking up", 4, hospital.pick_up, self.night)
         self.repeat("help desk", 6, hospital.watch_alarms, self.night)
         self.repeat("staff", 1.2, hospital.write)
-        for user in IN_BROWSERS:
+        for user in hospital.in_browsers:
             self.repeat(f"{user} looks", 15, lambda _, phone=hospital.phones[user]: phone.look(), self.night)
             self.repeat(f"{user} writes", 25, partial(hospital.write, phone=hospital.phones[user]))
-        self.repeat("rota", 3, hospital.plan_shifts)
-        lab, nurse_call = Laboratory(servers), NurseCall(servers)
-        self.repeat("lab", 4, partial(hospital.report_result, lab=lab))
-        self.repeat("nurse call", 4, partial(hospital.call_nurse, system=nurse_call))
-        self.evening.wait(seconds / 20)
+        self.repeat("rota", 3, hospital.plan_shifts, self.night if self.is_calm else self.evening)
+        self.repeat("lab", 4, partial(hospital.report_result, lab=self.lab))
+        self.repeat("nurse call", 4, partial(hospital.call_nurse, system=self.nurse_call))
 
+    def equip(self):
+        self.servers.insist("policy", "set", "urgent_deadline_s", URGENT_DEADLINE_S)
+        self.hospital.is_upgraded = True
+        with self.hospital.outage("bridge down"):
+            self.hospital.add_telephones()
+
+    def begin_threads(self):
+        hospital, partial = self.hospital, functools.partial
+        self.in_turn("threads", 2, hospital.reply, hospital.reply, hospital.reply, hospital.forward,
+                     hospital.forward, partial(hospital.forward_result, lab=self.lab), hospital.close)
+        self.repeat("work", 1.5, hospital.work)
+
+    def run_calm(self, seconds):
+        hospital = self.hospital
+        self.begin_threads()
+        self.in_turn("staffing", 10, hospital.move, hospital.change_group, hospital.take_role)
+        self.evening.wait(seconds)
+
+    def run_eventful(self, seconds):
+        hospital, servers, partial = self.hospital, self.servers, functools.partial
+        end = time.monotonic() + seconds
+        self.evening.wait(seconds / 20)
         with hospital.outage():
             servers.upgrade_all()
-        servers.insist("policy", "set", "urgent_deadline_s", URGENT_DEADLINE_S)
-        hospital.is_upgraded = True
-        hospital.note("cluster upgraded")
-        with hospital.outage("bridge down"):
-            hospital.add_telephones()
-        self.in_turn("threads", 2, hospital.reply, hospital.reply, hospital.reply, hospital.forward,
-                     hospital.forward, partial(hospital.forward_result, lab=lab), hospital.close)
-        self.repeat("work", 1.5, hospital.work)
+            self.level_5_since = time.time()
+            servers.upgrade()
+        hospital.note("cluster upgraded", f"to feature level {servers.level()}")
+        self.equip()
+        for system in self.lab, self.nurse_call:
+            hospital.roster.remove("old app", system.user, time.time(), time.time())
+        self.begin_threads()
         # Two terminals stay on the release until noon.
-        terminals = [phone for phone in hospital.all_phones if phone.user not in IN_BROWSERS]
+        terminals = [phone for phone in hospital.terminals() if phone.user not in AT_DESKS]
         late = random.Random(self.seed).sample(terminals, 2)
-        for phone in [phone for phone in hospital.all_phones if phone not in late]:
+        for phone in [phone for phone in hospital.phones.values() if phone not in late]:
             hospital.update_phone(phone)
 
         self.chaos.probe = Probe(servers, "gateway-1", "probe")
@@ -202,18 +232,25 @@ class Day:
                      self.renew, lock=self.machines)
         self.in_turn("staffing", pause_s, hospital.lose_phone, hospital.leave, hospital.move,
                      hospital.change_group, hospital.change_group, hospital.take_role, hospital.go_off_duty)
+        self.repeat("switching off", 4 * pause_s, partial(hospital.switch_off, system=self.nurse_call))
+        self.repeat("theatre", pause_s, partial(hospital.operate, system=self.nurse_call, lab=self.lab))
         quarter_s = max(end - time.monotonic(), seconds / 2) / 4  # The upgrade can take most of a short day.
 
         def noon():
             for phone in late:
                 hospital.update_phone(phone)
-            self.switch_off(nurse_call)
+            with self.machines:  # The rules that count time can judge only a spell without outages.
+                self.evening.wait(SHIFT_S + ACT_S)
         for event in self.step_clocks, noon, self.restore:
             if not self.evening.wait(quarter_s):
                 event()
         self.evening.wait(quarter_s)
+
+    def run(self, seconds):
+        self.begin()
+        (self.run_calm if self.is_calm else self.run_eventful)(seconds)
         self.end(self.evening)
-        hospital.note("day over")
+        self.hospital.note("day over")
         if not self.errors:
             time.sleep(3 * DEADLINE_S)  # The last STAT messages escalate.
 
@@ -224,7 +261,8 @@ class Day:
 
         hospital = self.hospital
         message.id = message.id or logged.get(message.token, "")
-        if not message.id and (message.sender in IN_BROWSERS or message.from_system) and not message.at_risk:
+        has_no_id = message.sender in hospital.in_browsers or message.from_system
+        if not message.id and has_no_id and not message.at_risk:
             rows = search(sender=message.sender, since_ms=int(1000 * message.written) - 1000)["messages"]
             message.id = id_by_time(message, {
                 row["id"]: row["time_ms"] for row in rows
@@ -255,6 +293,7 @@ class Day:
         logged = self.servers.logged_pages()
         self.hospital.list_overdue()
         for sender, message in list(self.hospital.sent):
+            message.surveyed, message.at_level_5 = time.time(), message.answered >= self.level_5_since
             sender.report(message)
             if message.lane == "stat" or message.to[0] == "%" or message.from_system:
                 self.trace(message, logged)
@@ -262,22 +301,23 @@ class Day:
     def collect(self):
         self.messages = [message for _, message in self.hospital.sent]
         self.copies = [copy for phone in self.hospital.all_phones for copy in phone.copies()]
-        self.notices = [notice for phone in self.hospital.all_phones for notice in phone.notices]
+        self.notices = [notice for phone in self.hospital.all_phones
+                        for notice in (*phone.notices, *phone.notices_left())]
         self.calls = self.servers.calls() if self.hospital.is_upgraded else []
 
     def evidence(self):
         return evidence(cases_of(self.messages, self.copies, self.notices), self.hospital.roster, self.calls)
 
     def violations(self):
-        for phone in self.hospital.phones.values():
+        for phone in (*self.hospital.phones.values(), *self.hospital.unused):
             phone.browse()
         self.look_at_terminals(None)
         self.survey()
         self.collect()
-        return check(self.messages, self.copies, self.notices, self.hospital.roster, self.calls)
+        return check(self.messages, self.copies, self.notices, self.hospital.roster, self.calls, self.is_calm)
 
     def judge(self):
-        """What is still on its way has SETTLE_S to arrive. Returns all that is wrong."""
+        """All phones wake, and what is still on its way has SETTLE_S to arrive. Returns all that is wrong."""
         self.end(self.night)
         end = time.monotonic() + SETTLE_S
         while True:
@@ -287,11 +327,13 @@ class Day:
             print(f"{time.strftime('%T')} waiting for {len(found)} to settle, such as {found[0]}", flush=True)
             time.sleep(SETTLE_S / 4)
         check_digests(self.servers)
-        for phone in map(self.hospital.phones.get, IN_BROWSERS):
+        for phone in map(self.hospital.phones.get, self.hospital.in_browsers):
             found += [f"{phone.device}: {fault}" for fault in phone.insist("faults")]
         seen = {*+self.hospital.counts, *(message.sender for message in self.messages if message.accepted)}
-        lacking = [event for event in REQUIRED if event not in seen]
-        lacking += [event for event, count in self.evidence().items() if not count]
+        required = REQUIRED_ON_CALM_DAYS if self.is_calm else REQUIRED
+        lacking = [event for event in required if event not in seen]
+        lacking += [event for event, count in self.evidence().items()
+                    if not count and (event in CALM_EVIDENCE or not self.is_calm)]
         return found + [f"the day had no {event}" for event in lacking]
 
     def save(self):
@@ -314,6 +356,7 @@ class Day:
                 "by writer": collections.Counter(message.token.split("-")[1] for message in accepted),
                 "STAT": stats, "events": self.hospital.counts + self.chaos.counts,
                 "calls": len(self.calls), "evidence": self.evidence(),
+                "seconds asleep": {each.device: round(each.asleep_s) for each in self.hospital.terminals()},
                 "longest stall in s": round(max((stall_s for _, stall_s in self.stalls), default=0), 1)}
 
 
@@ -321,16 +364,20 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--minutes", type=float, default=20, help="below 3, some events may not occur")
     parser.add_argument("--seed", type=int, default=time.time_ns() % 1_000_000)
+    parser.add_argument("--calm", action="store_true",
+                        help="no upgrade or faults, and everybody answers: the last resort must get nothing")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the servers are stopped.
     folder = folder_for_playgrounds()
     folder.mkdir(parents=True)
     print(f"seed {options.seed}, in {folder}", flush=True)
     with contextlib.ExitStack() as stack:
-        servers, directory = Servers(folder / "cluster"), Slapd(folder / "slapd")
+        servers = Servers(folder / "cluster", CURRENT if options.calm else LATEST)
+        directory = Slapd(folder / "slapd")
         stack.callback(directory.stop)
+        push_service = stack.enter_context(contextlib.closing(PushService(folder)))
         stack.callback(servers.destroy, keep=True)
-        day = Day(servers, directory, folder, options.seed)
+        day = Day(servers, directory, push_service, folder, options.seed, options.calm)
         stack.callback(day.save)  # However the day ends, once its threads have stopped.
         stack.callback(day.close)
         day.run(60 * options.minutes)

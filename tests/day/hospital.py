@@ -7,18 +7,19 @@ import threading
 import time
 
 from browser import Browser
-from checker import DEADLINE_S, URGENT_DEADLINE_S
-from compat.versions import CURRENT, LATEST
+from compat.versions import CURRENT
 from phones import Terminal, offers
-from records import LAST_RESORT, SLACK_S, Message, Roster
+from records import ACT_S, DEADLINE_S, LAST_RESORT, SLACK_S, URGENT_DEADLINE_S, Message, Roster
 from rings import RING_AFTER_S
 from slapd import TEAMS
+from systems import REPORTS
 
 TEAM_MEMBERS = {"#icu": ["ann", "bob", "cem", "dev"], "#ward": ["eva", "fay", "gus", "cem"],
                 LAST_RESORT: ["sam", "tia"]}
 IN_BROWSERS = ("ann", "eva")
 # Neither they nor their phones go, so that no team is ever empty.
 PERMANENT = (*IN_BROWSERS, "sam", "tia")
+AT_DESKS = ("bob", "fay")  # Each also has a computer that is always connected, and that nobody looks at.
 COVERS = {"bob": "cem", "cem": "%cardio", "ann": "#ward", "fay": "eva", "#ward": "#icu"}
 ROLE_STEPS = {"%cardio": ["dev", "#icu"], "%surgery": ["%cardio"]}
 # The last digit decides what the simulated telephone does. The other teams and the roles have no number.
@@ -26,6 +27,10 @@ RING_NUMBERS = {"ann": "4011", "bob": "4022", "cem": "4034", "dev": "4043", "eva
                 "gus": "4072", "sam": "4084", "tia": "4091", LAST_RESORT: "4001"}
 SHIFT_S = 30
 LANES = ["routine", "routine", "urgent", "stat", "stat"]
+# What the laboratory may report next of an order.
+SEQUELS = {"critical": ["corrected", "corrected", "second critical"],
+           "preliminary": ["confirmed", "normal final", "corrected", "cancelled", "second critical"],
+           "confirmed": ["corrected"], "normal of a STAT order": ["critical", "normal final"]}
 
 
 def can_forward(row):
@@ -41,20 +46,24 @@ def is_page(message):
 
 
 class Hospital:
-    def __init__(self, servers, directory, folder, seed, pause):
+    def __init__(self, servers, directory, push_service, folder, seed, pause, is_calm):
         """`pause(seconds)` waits, but not beyond the end of the day."""
+        self.push_service, self.is_calm = push_service, is_calm
+        self.in_browsers = () if is_calm else IN_BROWSERS
         self.servers, self.directory, self.folder = servers, directory, folder
         self.seed, self.pause = seed, pause
         self.roster, self.counts = Roster(), collections.Counter()
         self.names = {role: f"{role[1:].title()} on call" for role in ROLE_STEPS}
         self.teams = {team: list(members) for team, members in TEAM_MEMBERS.items()}
         self.entries, self.phones, self.all_phones, self.groups, self.aliases = {}, {}, [], {}, {}
-        self.sent, self.shifts, self.overridden, self.is_upgraded = [], {}, [], False
+        self.sent, self.shifts, self.overridden, self.is_upgraded = [], {}, [], is_calm
+        self.unused = []  # The computers, and on a calm day the last resort's phones.
         # The ids that the help desk has ever found overdue, that it found last, and that it has tried to
         # close, with whether that was confirmed.
         self.alarmed, self.overdue, self.closed = set(), set(), {}
         self.numbers = collections.defaultdict(lambda: itertools.count(1))
         self.staffing = threading.Lock()  # One person at a time loses a phone, leaves or moves.
+        self.asking = threading.Lock()  # The push service answers one question at a time.
 
     def note(self, event, details=""):
         self.counts[event] += 1
@@ -86,22 +95,58 @@ class Hospital:
         self.entries[user] = self.directory.person(user, self.names[user],
                                                    telephoneNumber=self.give_number(user))
 
-    def enrol(self, user, version, *options):
+    def add_device(self, user, version, *options):
         links = self.servers.insist("enrol", user, *options)
         folder = self.folder / f"{user}-{next(self.numbers['phone ' + user])}"
-        if user in IN_BROWSERS:
+        if user in self.in_browsers:
             phone = Browser(folder, version, user, links["web_link"], self.seed, self.names, self.compose)
         else:
-            phone = Terminal(folder, version, user, links["link"], self.seed, self.compose)
-        if version == CURRENT:
-            self.roster.add("new phone", user, time.time(), until=time.time())
+            phone = Terminal(folder, version, user, links["link"], self.seed, self.compose, self.is_calm)
         self.all_phones.append(phone)
-        self.phones[user] = phone
-        if user not in IN_BROWSERS:
+        if isinstance(phone, Terminal):
             phone.online()
+        return phone
+
+    def enrol(self, user, version, *options):
+        phone = self.add_device(user, version, *options)
+        if self.sent:
+            self.roster.add("new phone", user, time.time(), until=time.time())
+        if isinstance(phone, Terminal):
+            phone.subscribe(self.ask_push_service)
+        self.phones[user] = phone
+
+    def ask_push_service(self, *command):
+        with self.asking:
+            return self.push_service.ask(*command)
+
+    def terminals(self):
+        return [phone for phone in list(self.phones.values()) if isinstance(phone, Terminal)]
+
+    def deliver_pushes(self, _):
+        counts = self.ask_push_service("counts")
+        for phone in self.terminals():
+            if phone.pushes < (count := counts.get(phone.subscription, 0)):
+                # This keeps an awake phone from dozing, and `wake` could wait long for a request to end.
+                phone.used = time.time()
+                if phone.is_awake or (phone.absence != "switched off" and self.wake_by_push(phone)):
+                    phone.pushes = count
+
+    def wake_by_push(self, phone):
+        self.counts["phone woken by a push"] += 1
+        return phone.wake()
+
+    def let_phones_sleep(self, _):
+        """During an outage, an owner waits for the connection."""
+        if not self.roster.possibly("outage", time.time() - SLACK_S, time.time()):
+            self.counts["phone fell asleep"] += sum(phone.doze() for phone in self.terminals())
+
+    def pick_up(self, random):
+        if phone := self.some_terminal(random):
+            phone.wake()
 
     def open(self):
-        """The hospital as it ran on the latest release."""
+        """The hospital as it ran on the version of its cluster."""
+        version = self.servers.version
         for user in sorted(set().union(*self.teams.values())):
             self.list_in_directory(user)
             self.servers.ctl("user", "add", user, "--name", self.names[user])
@@ -116,15 +161,23 @@ class Hospital:
         for policy in ("stat_deadline_s", DEADLINE_S), ("default_cover", LAST_RESORT), ("direct_path", "off"):
             self.servers.ctl("policy", "set", *policy)
         for user in list(self.entries):
-            self.enrol(user, LATEST)
+            self.enrol(user, version)
+        self.unused = [self.add_device(user, version) for user in AT_DESKS]
+        for user in (*self.entries, "lab", "nurse-call") if version != CURRENT else ():
+            self.roster.add("old app", user)
+        for user in self.teams[LAST_RESORT] if self.is_calm else ():
+            self.unused.append(self.phones.pop(user))
         self.sync()
         self.add_roles()
         for address, cover in COVERS.items():
             self.roster.add(f"cover {address}", cover)
             self.servers.ctl("team" if address[0] == "#" else "user", "cover", address.lstrip("#"), cover)
         self.servers.ctl("alias", "add", "*", LAST_RESORT)
-        for address in (*self.entries, *self.teams, *ROLE_STEPS):
+        for address in (*self.phones, *self.open_teams(), *ROLE_STEPS):
             self.add_alias(address)
+
+    def open_teams(self):
+        return [team for team in self.teams if not (self.is_calm and team == LAST_RESORT)]
 
     def add_alias(self, address):
         alias = str(4700 + next(self.numbers["alias"]))
@@ -143,7 +196,8 @@ class Hospital:
         self.servers.insist("directory", "sync", "--config", self.directory.settings(**settings))
 
     def someone(self, random, wanted=lambda phone: True):
-        phones = [phone for _, phone in sorted(self.phones.items()) if phone.in_hand and wanted(phone)]
+        phones = [phone for _, phone in sorted(self.phones.items())
+                  if phone.in_hand and not phone.absence and wanted(phone)]
         return phones[int(random.random() * len(phones))] if phones else None
 
     def some_terminal(self, random):
@@ -163,8 +217,12 @@ class Hospital:
         stream = phone.user if phone else "staff"
         phone = phone or self.some_terminal(random)
         # Terminals also write to those who have left.
-        people = self.entries if isinstance(phone, Terminal) else self.phones
-        kinds = [sorted(set(people) - {phone.user}), list(self.teams), list(ROLE_STEPS)]
+        people = self.entries if isinstance(phone, Terminal) and not self.is_calm else self.phones
+        roles = list(ROLE_STEPS)
+        if self.is_calm:  # Nobody could answer a page to the sender's own role.
+            soon = time.time(), time.time() + DEADLINE_S
+            roles = [role for role in roles if phone.user not in self.roster.possibly(role, *soon)]
+        kinds = [sorted(set(people) - {phone.user}), self.open_teams(), roles]
         if isinstance(phone, Terminal):
             kinds.append([group for group, members in list(self.groups.items()) if phone.user in members])
         to = random.choice(random.choice([kind for kind in kinds if kind]))
@@ -184,8 +242,9 @@ class Hospital:
         """A terminal and a recent page on it for which wanted(message, row) holds, or None twice."""
         pages = [message for _, message in list(self.sent) if is_page(message)][-25:]
         found = [(phone, message) for _, phone in sorted(self.phones.items())
-                 if phone.in_hand and isinstance(phone, Terminal) for message in pages
-                 if (row := phone.row_of(message.token)).get("text") and wanted(message, row)]
+                 if phone.in_hand and not phone.absence and isinstance(phone, Terminal) for message in pages
+                 if (row := phone.row_of(message.token)).get("text") and wanted(message, row)
+                 and (row.get("mine") or (row["key"], message.token) in phone.shown)]
         return random.choice(found or [(None, None)])
 
     def reply(self, random):
@@ -211,9 +270,10 @@ class Hospital:
     def forward_result(self, random, lab):
         """Somebody forwards a critical result, and then the laboratory corrects it."""
         with lab.busy:
-            if page := self.forward(random, lambda message: message in self.correctable(lab)):
+            critical = [message for message in self.unfinished(lab) if message.lane == "stat"]
+            if page := self.forward(random, lambda message: message in critical):
                 self.pause(random.choice([0, 2]))
-                self.page(lab, page.to, "urgent", page.matter)
+                self.report(lab, page.to, "corrected", page)
 
     def close(self, random):
         """A sender has settled a STAT by telephone."""
@@ -222,26 +282,38 @@ class Hospital:
             page.taken_back = page.handled = True
             phone.end(page)
 
-    def page(self, system, to, lane, matter=""):
+    def page(self, system, to, lane, matter="", order="", report=""):
         with system.busy:
             message = self.compose(system, "lab" if system.user == "lab" else "call", to, lane)
-            message.from_system, message.matter = True, matter or message.token
+            message.from_system, message.report = True, report
+            message.matter, message.order = matter or message.token, order or message.token
             system.write(message, self.aliases[to])
 
-    def correctable(self, lab):
+    def report(self, lab, to, kind, earlier=None):
+        """A report that restates a critical value may replace its page. Any other only follows that page."""
+        may_replace = earlier and earlier.lane == "stat" and kind != "second critical"
+        self.page(lab, to, REPORTS[kind][0], may_replace and earlier.matter, earlier and earlier.order, kind)
+
+    def unfinished(self, lab):
+        """The newest report of each recent order that may get another."""
         results = [message for sender, message in list(self.sent) if sender is lab]
-        newest = {message.matter: message for message in results[-8:]}.values()
-        return [message for message in newest if message.lane == "stat"]
+        newest = {message.order: message for message in results[-12:]}.values()
+        return [message for message in newest if message.report in SEQUELS]
 
     def report_result(self, random, lab):
-        """A new result, or the correction of a recent critical one, which may be overdue or acknowledged."""
+        """A new order, or the next report of a recent one, whose page may be overdue or acknowledged."""
         with lab.busy:
-            critical = self.correctable(lab)
-            if critical and random.random() < 0.3:
-                earlier = random.choice(critical)
-                self.page(lab, earlier.to, "urgent", earlier.matter)
-            else:
-                self.page(lab, random.choice(sorted(self.aliases)), random.choice(["routine", "stat"]))
+            earlier = random.choice(self.unfinished(lab) or [None])
+            if not earlier or random.random() < 0.55:
+                kinds = ["normal", "normal of a STAT order", "critical", "preliminary", "preliminary"]
+                self.report(lab, random.choice(sorted(self.aliases)), random.choice(kinds))
+            elif "lab" not in self.roster.possibly("old app", earlier.written, math.inf):
+                # The provider can change between two reports, so only their order relates them.
+                kind = random.choice(SEQUELS[earlier.report])
+                to = random.choice(sorted(self.aliases)) if kind == "second critical" else earlier.to
+                self.report(lab, to, kind, earlier)
+            elif earlier.lane == "stat":
+                self.report(lab, earlier.to, "corrected", earlier)
 
     def call_nurse(self, random, system):
         self.page(system, random.choice(sorted(self.aliases)), random.choice(LANES))
@@ -253,34 +325,77 @@ class Hospital:
         for system, message in sent:
             is_lost = message.matter in matters and message.accepted and message.token in logged
             if is_lost and message.written < restored:
-                self.page(system, message.to, message.lane, message.matter)
+                self.page(system, message.to, message.lane, message.matter, message.order, message.report)
                 self.counts["page resent"] += 1
 
     def update_phone(self, phone):
         with self.staffing:
             if phone.in_hand:
-                phone.update()
-                self.note("app updated", phone.device)
+                for device in [each for each in self.unused if each.user == phone.user] + [phone]:
+                    device.update()
+                    self.note("app updated", device.device)
+                self.roster.remove("old app", phone.user, time.time(), time.time())
+
+    @contextlib.contextmanager
+    def absence(self, kind, random, wanted):
+        """Yields the phone of somebody who does not look at it meanwhile, or None."""
+        with self.staffing:
+            phone = self.someone(random, lambda each: each.user not in PERMANENT and each.version == CURRENT
+                                 and wanted(each))
+            if phone:
+                with phone.busy:
+                    phone.absence = kind
+        yield phone
+        if phone:
+            phone.absence = ""
+            phone.wake()
+            self.note(kind, phone.device)
+
+    def page_urgently(self, random, system, to):
+        colleague = self.some_terminal(random)
+        colleague.write(self.compose(colleague, "staff", to, "urgent"))
+        self.page(system, to, "urgent")
 
     def switch_off(self, random, system):
-        """A colleague and a system write urgently to somebody whose phone is off."""
-        with self.staffing:
-            phone = self.someone(random, lambda phone: phone.user not in PERMANENT)
-            colleague = self.someone(random, lambda other: isinstance(other, Terminal) and other is not phone)
-            with phone.switched_off():
+        """A colleague and a system write urgently to somebody whose only device is off."""
+        with self.absence("switched off", random, lambda phone: phone.user not in AT_DESKS) as phone:
+            if phone:
+                phone.sleep()
                 self.roster.add("switched off", phone.user, time.time(), time.time())
-                time.sleep(2 * SLACK_S)
-                colleague.write(self.compose(colleague, "staff", phone.user, "urgent"))
-                self.page(system, phone.user, "urgent")
-                time.sleep(URGENT_DEADLINE_S + 4 * SLACK_S)
+                self.pause(2 * SLACK_S)
+                self.page_urgently(random, system, phone.user)
+                self.pause(URGENT_DEADLINE_S + ACT_S + 4 * SLACK_S)
                 self.roster.remove("switched off", phone.user, time.time(), time.time())
-            self.note("phone switched off", phone.device)
+
+    def operate(self, random, system, lab):
+        """Somebody is in theatre, if possible a role's holder. Pushes wake their phone, which stores the
+        pages to them and their role, and the correction of a result that they have taken."""
+        holders = {user: role for role in ROLE_STEPS
+                   for user in self.roster.possibly(role, time.time(), time.time()) - set(PERMANENT)}
+        with self.absence("theatre", random, lambda phone: not holders or phone.user in holders) as phone:
+            if phone:
+                for to in phone.user, *([holders[phone.user]] if holders else []):
+                    self.page_urgently(random, system, to)
+                with lab.busy:
+                    taken = {token for _, token in list(phone.acknowledged)}
+                    for result in [each for each in self.unfinished(lab) if each.token in taken]:
+                        self.report(lab, result.to, "corrected", result)
+                if holders:  # A colleague stands in.
+                    self.pause(2 * SLACK_S)
+                    self.take_role(random, holders[phone.user])
+                self.pause(SHIFT_S)
+
+    def abandon_phone(self, random):
+        """Returns it, or None if all whose only device it could be are absent."""
+        if phone := self.someone(random, lambda phone: phone.user not in (*PERMANENT, *AT_DESKS)):
+            phone.abandon()
+        return phone
 
     def lose_phone(self, random):
         """It stays switched on. The help desk locks it, and later replaces it."""
         with self.staffing:
-            phone = self.someone(random, lambda phone: phone.user not in PERMANENT)
-            phone.in_hand = False
+            if not (phone := self.abandon_phone(random)):
+                return
             self.note("phone lost", phone.device)
             self.pause(random.uniform(1, 5))
             self.roster.add("away", phone.user, time.time())
@@ -288,6 +403,7 @@ class Hospital:
             self.roster.add("locked", phone.device, time.time(), time.time())
             self.pause(random.uniform(2, 12))
             self.enrol(phone.user, CURRENT, "--replace")
+            self.roster.remove("old app", phone.user, time.time(), time.time())
             self.roster.remove("away", phone.user, time.time(), time.time() + DEADLINE_S)
             self.note("phone replaced", phone.device)
         phone.close()
@@ -299,9 +415,9 @@ class Hospital:
     def leave(self, random):
         """The directory disables an account and lists a successor. The deactivation follows."""
         with self.staffing:
-            phone = self.someone(random, lambda phone: phone.user not in PERMANENT)
+            if not (phone := self.abandon_phone(random)):
+                return
             leaver, successor, asked = phone.user, f"new{next(self.numbers['person'])}", time.time()
-            phone.in_hand = False
             del self.phones[leaver]
             self.directory.replace(self.entries[leaver], pwdAccountLockedTime="000001010000Z")
             self.list_in_directory(successor)
@@ -335,6 +451,8 @@ class Hospital:
         with self.staffing:
             user = self.someone(random, lambda phone: phone.user not in PERMANENT).user
             team, asked = random.choice(["#icu", "#ward"]), time.time()
+            if self.is_calm and user in self.teams[team] and len(self.teams[team]) <= 3:
+                return  # Somebody must be left to answer.
             self.set_members(team, sorted(set(self.teams[team]) ^ {user}))
             self.sync()
             joined = user in self.teams[team]
@@ -359,28 +477,32 @@ class Hospital:
                 self.pause(3)
             group, user, asked = random.choice(owned or [group]), random.choice(others), time.time()
             action = "remove" if user in self.groups[group] else "add"
+            if self.is_calm and action == "remove" and len(self.groups[group]) <= 3:
+                return
             phone.insist("group", group=group, action=action, users=[user])
             getattr(self.roster, action)(group, user, asked, time.time())
             self.groups[group] ^= {user}
             self.note("group changed", f"{group} {action} {user}")
 
     def plan_shifts(self, random):
-        """Keeps each role's schedule filled for a shift ahead, except for a gap now and then."""
+        """Keeps each role's schedule filled for a shift ahead, with gaps unless the day is calm."""
         for role in ROLE_STEPS:
             while (start := self.shifts.get(role, math.ceil(time.time()))) < time.time() + SHIFT_S:
                 end = self.shifts[role] = start + random.randint(SHIFT_S // 2, 3 * SHIFT_S // 2)
                 user = self.someone(random).user
-                if random.random() < 0.9:
+                if random.random() < 0.9 or self.is_calm:
                     self.roster.add(role, user, start, until=end)
                     window = {"from_ms": 1000 * start, "until_ms": 1000 * end}
                     self.servers.route("POST", f"/v1/roles/{role[1:]}/shifts",
                                        {**window, "shifts": [{"user": user, **window}]})
+                    self.roster.add(f"shift {role}", user, start, max(start, time.time()), end)
                     self.counts["shift"] += 1
 
-    def take_role(self, random):
+    def take_role(self, random, role=None):
         """Somebody takes a role for the rest of its shift."""
         with self.staffing:
-            phone, role, asked = self.some_terminal(random), random.choice(list(ROLE_STEPS)), time.time()
+            phone, asked = self.some_terminal(random), time.time()
+            role = role or random.choice(list(ROLE_STEPS))
             spans = [span for span in self.roster.spans[role] if span.asked < asked < span.ended - 5]
             until = spans[0].ended if spans else asked + 5
             self.roster.add(role, phone.user, asked, until=until)
@@ -388,6 +510,8 @@ class Hospital:
                 for span in spans:
                     self.overridden.append((role, span.member, span.ended))
                     span.ended = min(span.ended, time.time())
+                    self.roster.remove(f"shift {role}", span.member, asked, asked)
+                self.roster.add(f"shift {role}", phone.user, asked, time.time(), until)
                 self.note("role taken", f"{role} {phone.user}")
 
     def go_off_duty(self, random):

@@ -10,15 +10,17 @@ import threading
 import time
 
 from compat.versions import CURRENT, Home
-from conftest import wait_until
+from conftest import TimedOut, wait_until
 from records import SLACK_S, Copy, Notice
 
 TOKEN = re.compile(r"ref-\w+-\d+")
 REPLACED = "replaced a message that you were given"
 FAILED = ("refused", "expired")
 CLOSED = ("locked", "wiped", "removed", "held")
+WARNINGS = {"delayed", "unopened", "returned"}
 SYSTEMS = ("lab", "nurse-call")
 ACTIONS = {"acknowledge": "take", "decline": "cant"}
+AWAKE_S = 2  # How long a phone stays connected after it was last used.
 
 
 def token_in(text):
@@ -44,6 +46,18 @@ def offers(row, action):
     return action in row.get("work", {}).get("actions", ())
 
 
+def asks_to_call(row):
+    """A page has one alert, so a STAT that rings can hide the one for a warning."""
+    return row.get("work", {}).get("alert") == "call" or bool(row.keys() & WARNINGS)
+
+
+def is_sending(row):
+    """Whether its owner is asked to keep Wardpost open."""
+    answers = (row.get(member, {}) for member in ("acknowledged", "declined_here", "closing"))
+    is_queued = row["state"] == "waiting" or any(answer.get("unsent") == "queued" for answer in answers)
+    return is_queued or row.get("status", {}).get("code") == "sending"
+
+
 def address_reply(message, addresses):
     """Records whom a page's screen has named: people, a role, or a team and people outside it."""
     if addresses[0][0] in "#%":
@@ -62,10 +76,16 @@ def record_cant(phone, page, addresses):
 
 class Terminal(Home):
     """`rows` has the last state of each message, and `texts` the token that each one ever had. `shown` and
-    `acknowledged` have the key and the token, or None, of what its owner has looked at and answered."""
+    `acknowledged` have the key and the token, or None, of what its owner has looked at and answered.
 
-    def __init__(self, home, version, user, link, seed, compose):
+    A phone sleeps, with its agent stopped, until a push wakes it or its owner uses it."""
+
+    def __init__(self, home, version, user, link, seed, compose, is_calm=False):
         super().__init__(home, version)
+        self.is_calm, self.is_awake, self.used = is_calm, False, time.time()
+        self.absence = ""  # "theatre" while its owner does not look at it, or "switched off".
+        self.subscription, self.pushes, self.fell_asleep, self.asleep_s = None, 0, 0, 0
+        self.opened, self.warned, self.cant = {}, set(), set()
         self.compose, self.declined, self.rings = compose, {}, collections.defaultdict(set)
         self.user, self.device, self.seed = user, home.name, seed
         self.rows, self.texts, self.answered = {}, {}, {}
@@ -80,7 +100,7 @@ class Terminal(Home):
     def request(self, do, **members):
         """Returns the reply, also if it is a refusal."""
         with self.busy:
-            if self.process.returncode is not None and not self.in_hand:
+            if not self.wake():
                 return {"error": "removed"}
             with self.connect(do, **members) as line:
                 return json.loads(line.makefile().readline())
@@ -105,9 +125,56 @@ class Terminal(Home):
         line = self.connect("watch")
         events = line.makefile()
         events.readline()
+        self.is_awake = True
         self.browse()
         self.watcher = threading.Thread(target=self.watch, args=(line, events), daemon=True)
         self.watcher.start()
+
+    def wake(self):
+        """Returns whether it is awake. Its owner waits a moment for the connection."""
+        with self.busy:
+            self.used = time.time()
+            if not self.is_awake and self.in_hand and self.absence != "switched off":
+                self.asleep_s += time.time() - self.fell_asleep
+                self.start()
+                with contextlib.suppress(TimedOut):
+                    wait_until(lambda: self.request("state").get("online"), AWAKE_S)
+            return self.is_awake
+
+    def sleep(self):
+        with self.busy:
+            if self.is_awake:
+                self.is_awake, self.fell_asleep = False, time.time()
+                self.stop()
+                self.watcher.join()
+
+    def doze(self):
+        """Falls asleep if it is idle, and has fetched and sent all that there is. Returns whether it did."""
+        if not self.busy.acquire(blocking=False):
+            return False
+        try:
+            if not self.is_awake or not self.in_hand or time.time() < self.used + AWAKE_S:
+                return False
+            with self.noting:
+                is_busy = any(map(is_sending, self.rows.values())) or (not self.absence and self.unseen())
+            if is_busy or not self.request("state").get("online"):
+                return False
+            self.sleep()
+            return True
+        finally:
+            self.busy.release()
+
+    def subscribe(self, ask_service):
+        app = {"app": "https://ward.example/"}
+        subscription = ask_service("subscribe", self.insist("push", **app)["server_key"])
+        self.insist("push", subscription=subscription, **app)
+        self.subscription = subscription["clientHash"]
+
+    def abandon(self):
+        """Nobody uses it any more, but it stays switched on."""
+        with self.busy:
+            self.wake()
+            self.in_hand = False
 
     def watch(self, line, events):
         with line, events, contextlib.suppress(ConnectionResetError):
@@ -136,28 +203,20 @@ class Terminal(Home):
                                    for ring in row.get("rings", []) if "call" in ring)
             if "delayed" in row:
                 self.delayed.add(key)
+            if asks_to_call(row):
+                self.warned.add(key)
             if row["state"] != "waiting":
                 self.answered.setdefault(key, time.time())
 
     def update(self):
         with self.busy:
-            self.stop()
-            self.watcher.join()
+            self.sleep()
             self.start(CURRENT)
 
     def close(self):
         with self.busy:
-            self.stop()
-
-    @contextlib.contextmanager
-    def switched_off(self):
-        self.in_hand = False
-        self.close()
-        self.watcher.join()
-        yield
-        with self.busy:
-            self.start()
-        self.in_hand = True
+            self.in_hand = False
+            self.sleep()
 
     def write(self, message):
         """Returns whether the device took it."""
@@ -230,28 +289,40 @@ class Terminal(Home):
     def recall(self, message):
         return self.take_back(message, "recall")
 
+    def unseen(self):
+        """A text that takes the place of a notice is looked at anew. The caller holds `noting`."""
+        return [(key, token) for key, row in self.rows.items()
+                if not row.get("mine") and (key, token := token_in(row.get("text", ""))) not in self.shown]
+
     def look(self):
-        """A text that takes the place of a notice is looked at anew."""
         with self.noting:
             rows = {(key, token_in(row.get("text", ""))): row for key, row in self.rows.items()}
-        for (key, token), row in rows.items() if self.in_hand else ():
-            if row.get("mine") or (key, token) in self.shown:
-                continue
-            self.shown.add((key, token))
-            if "cover" in row and not token:
-                sender = row["cover"]["sender"]["chat"].lstrip("@")
-                self.notices.append(Notice(self.user, sender, row["cover"]["time"] / 1000))
-            elif REPLACED in row.get("text", ""):
-                self.notices.append(Notice(self.user, replaces=True))
-            with self.busy:  # An update would change the requests.
-                marks = {"keys": [key]} if self.version == CURRENT else {"from": key, "until": key}
-                self.request("read", chat=row["chat"], **marks)
-                self.react(row, token, rows)
+            unseen = self.unseen() if self.in_hand and not self.absence else []
+        for key, token in unseen:
+            with self.busy:  # An update would change the requests, and an absence would interrupt them.
+                if self.in_hand and not self.absence:
+                    self.open(rows[key, token], token, rows)
+
+    def open(self, row, token, rows):
+        key = row["key"]
+        self.shown.add((key, token))
+        self.opened[key, token] = time.time()
+        if "cover" in row and not token:
+            sender = row["cover"]["sender"]["chat"].lstrip("@")
+            self.notices.append(Notice(self.user, sender, row["cover"]["time"] / 1000))
+        elif REPLACED in row.get("text", ""):
+            self.notices.append(Notice(self.user, replaces=True))
+        marks = {"keys": [key]} if self.version == CURRENT else {"from": key, "until": key}
+        self.request("read", chat=row["chat"], **marks)
+        self.react(row, token, rows)
+        if self.is_calm and token and "forwarded_by" in row.get("work", {}):
+            self.work_on(token, random.Random(f"{self.seed} {token} {self.user}"))
 
     def react(self, row, token, rows):
         """To a STAT that the cluster has sent to this user."""
         key = row["key"]
-        answer = row.get("acknowledgeable") and reaction(self.seed, token or key, self.user)
+        answer = row.get("acknowledgeable") and (
+            "acknowledge" if self.is_calm else reaction(self.seed, token or key, self.user))
         if not answer or (answer == "decline" and not row.get("declinable")):
             return
         do = ACTIONS[answer] if "work" in row else answer
@@ -265,6 +336,7 @@ class Terminal(Home):
         if answer == "acknowledge":
             self.acknowledged.add(self.text_behind(row, rows) or (key, token))
         elif token:
+            self.cant.add(key)
             self.declined[key] = time.time()
 
     def act(self, do, row, **members):
@@ -285,13 +357,15 @@ class Terminal(Home):
         """Takes, declines or finishes a page that the user has read, and that does not ring as a STAT."""
         with self.busy:
             row, to, _ = self.screen_of(key := self.row_of(token)["key"])
-            actions = [action for action in ("take", "take", "cant", "finish") if offers(row, action)]
+            actions = [action for action in ("take", "take", "cant", "finish")
+                       if offers(row, action) and not (self.is_calm and action == "cant")]
             if not actions or row["key"] != key or (key, token) not in self.shown or "acknowledgeable" in row:
                 return
             do = choices.choice(actions)
             if not self.act(do, row, **{"version": row["work"]["version"]} if do == "finish" else {}):
                 return
             if do == "cant":
+                self.cant.add(key)
                 record_cant(self, token, to)
             else:
                 self.took.add(key)
@@ -323,8 +397,17 @@ class Terminal(Home):
                          kept=token in row.get("text", "") and key not in self.missing,
                          declined=self.declined.get(key, math.inf), closed="closed" in row,
                          passed="passed_by" in row, took=key in self.took, finished=key in self.finished,
-                         under=self.page_above(row))
+                         under=self.page_above(row), opened=self.opened.get((key, token), math.inf),
+                         cant=key in self.cant, warned=key in self.warned)
                     for key, token in self.texts.items() if not (row := self.rows[key]).get("mine")]
+
+    def notices_left(self):
+        """What the cluster has written, and the placeholders of texts that it cannot decrypt."""
+        with self.noting:
+            return [Notice(self.user, time=row.get("received", row["time"]) / 1000,
+                           says=f"{row['from']}: {row.get('text', '')}")
+                    for key, row in self.rows.items()
+                    if key not in self.texts and (row["from"] == "wardpost" or "notice" in row)]
 
     def report(self, message):
         """Fills in what the device shows about one of its own messages."""
@@ -339,7 +422,7 @@ class Terminal(Home):
 
         message.id, message.answered = row["id"], self.answered.get(key, math.inf)
         message.accepted, message.refused = row["state"] not in ("waiting", "refused"), failed(row)
-        message.delayed = key in self.delayed
+        message.delayed, message.warned = key in self.delayed, key in self.warned
         message.missed = [entry["person"] for entry in row.get("people", []) if failed(entry)]
         message.acknowledged_by, message.notice_only = answer.get("person", ""), "notice_only" in answer
         message.overdue = "overdue" in row or "closed" in row or not self.in_hand  # Nobody is left to warn.

@@ -7,6 +7,9 @@ LAST_RESORT = "#switchboard"  # It is also the fallback for pages.
 SLACK_S = 1.0  # How long a change may take to reach another shard after it was confirmed.
 WAIT_S = 60.0  # How long a page may wait for a phone during outages.
 LATE_S = 5.0  # How long after it is due the cluster may act, outside an outage.
+ACT_S = 8.0  # The same, if a push must then wake a phone, or the cluster first waits 3 s for a resend.
+DEADLINE_S = 10
+URGENT_DEADLINE_S = 10
 
 
 @dataclass
@@ -40,8 +43,12 @@ class Message:
     id: str = ""
     device: str = ""  # On which a person wrote it.
     from_system: bool = False  # Its sender learns only whether it was accepted.
-    matter: str = ""  # A system's correction or resend has that of the page which it follows.
-    released: bool = False  # It was written before the upgrade.
+    matter: str = ""  # A system's page has that of the page which it may replace.
+    order: str = ""  # All reports of a laboratory order share it.
+    report: str = ""  # Which kind of laboratory report it is (systems.py).
+    released: bool = False  # It was written before the upgrade had finished.
+    at_level_5: bool = False  # The cluster may have accepted it at that feature level.
+    surveyed: float = math.inf  # When it was last noted what became of it.
     restores: int = 0  # How many had happened before it was written.
     at_risk: bool = False  # A restore may have made the cluster forget it.
 
@@ -67,6 +74,7 @@ class Message:
     withdrawn: bool = False  # It is recalled, or closed by its sender.
     unread_by: list[str] = field(default_factory=list)  # From whom a recall has kept it.
     # These are None if the device is not asked for them.
+    warned: bool | None = None  # Its sender was once asked to call.
     declined_by: list[str] | None = None
     forwards: dict[str, bool] | None = None  # To whom it was forwarded, and whether they have read it.
     rings: list[tuple[str, str]] | None = None  # Each address and outcome of a call that was ever shown.
@@ -108,6 +116,9 @@ class Copy:
     took: bool = False  # The person chose Take, which the cluster need not know,
     finished: bool = False  # or Done.
     under: str | None = None  # The token of the page on whose screen it is a reply, or "". None if unknown.
+    opened: float = 0  # When the person was shown it, or infinity. The app's are unknown, and 0.
+    cant: bool = False  # The person chose Can't.
+    warned: bool | None = None  # The person was once asked to call about it. None if unknown.
 
 
 @dataclass
@@ -117,23 +128,32 @@ class Notice:
     sender: str = ""
     time: float = 0
     replaces: bool = False  # It says only that a result has been corrected.
+    says: str = ""  # In place of `sender` and `replaces`: the text of any notice, which arrived at `time`.
 
 
-@dataclass
+@dataclass(eq=False)
 class Case:
     """A message, with all that people had of it."""
     message: Message
     copies: list[Copy]
     notified: set[str]  # Who was shown a notice that may be about it,
     surely_notified: set[str]  # and who has one that can be about no other.
+    told: set[str] = field(default_factory=set)  # Who has any later notice that names its sender.
     earlier: list["Case"] = field(default_factory=list)  # Of the same matter.
     later: list["Case"] = field(default_factory=list)
+    reports: list["Case"] = field(default_factory=list)  # The earlier ones of the same order.
     thread: list["Case"] = field(default_factory=list)  # The page and its replies, including this one.
     role_pages: list["Case"] = field(default_factory=list)  # Those that release 0.4.0 may have guessed.
 
     def may_be_stat(self) -> bool:
         """The correction of an open STAT is raised to one."""
         return any(each.message.lane == "stat" for each in [self, *self.earlier])
+
+    def may_be_open_stat(self) -> bool:
+        """Whether it is a STAT, or replaced one that had not certainly ended."""
+        return self.message.lane == "stat" or any(
+            each.may_be_open_stat() and each.message.ended + SLACK_S > self.message.written
+            for each in self.earlier[-1:])
 
     def holders(self) -> set[str]:
         return {copy.user for copy in self.copies}
@@ -154,7 +174,8 @@ class Span:
 
 class Roster:
     """Who was what, and when. A key is an address, "cover ADDRESS", "ring ADDRESS", "number USER", "away",
-    "left", "off duty", "switched off", "new phone", "locked", "outage", "bridge down" or "wrong clock"."""
+    "left", "off duty", "switched off", "new phone", "old app", "locked", "outage", "bridge down", "restore"
+    or "wrong clock". A role has whoever may have held it, and "shift ROLE" the confirmed shifts."""
 
     def __init__(self) -> None:
         self.spans: dict[str, list[Span]] = collections.defaultdict(list)

@@ -1,5 +1,4 @@
-"""The hospital's cluster: a playground that begins as the latest release, and that tests/chaos can put its
-faults into."""
+"""The hospital's cluster: a playground that tests/chaos can put its faults into."""
 import contextlib
 import datetime
 import json
@@ -48,10 +47,11 @@ class Servers(Cluster):
     shards, shards_of = NetCluster.shards, NetCluster.shards_of
     leaders, ready = NetCluster.leaders, NetCluster.ready
 
-    def __init__(self, path):
-        super().__init__(path, LATEST)
+    def __init__(self, path, version):
+        super().__init__(path, version)
         self.processes = {}
         self.clock = path.parent / "clock"  # How far the routers' clocks are off, as faketime writes it.
+        self.set_clocks("+0")
 
     def start(self, node, *words):
         """Routers of the current build read their clocks through faketime. The machine's is never changed."""
@@ -92,9 +92,15 @@ class Servers(Cluster):
         return [Call(address, datetime.datetime.fromisoformat(time).timestamp(), says)
                 for time, address, says in found]
 
-    def open(self):
-        os.environ["WARDPOST_WEB"] = str(ROOT / f"build/released-{LATEST.name}-web")
-        self.up("--routers", "3", "--gateways", "2")
+    def open(self, push_service):
+        """Only a day that begins on the release has browsers."""
+        app = ROOT / f"build/released-{LATEST.name}-web"
+        os.environ["WARDPOST_WEB"] = str(app) if self.version == LATEST else ""
+        self.version.run("wardpostctl", "keygen", "push", push_service.folder / "push.key")
+        self.up("--routers", "3", "--gateways", "2", "--no-start")
+        for gateway in self.gateways:
+            self.configure(gateway, push_service.settings())
+        self.up()
         self.ctl("cluster", "await-safe", timeout_s=90)
 
     def find_processes(self):
@@ -130,11 +136,9 @@ class Servers(Cluster):
 
     def upgrade_all(self):
         os.environ["WARDPOST_WEB"] = str(ROOT / "build/web")
-        self.set_clocks("+0")
         for node in *self.routers, *self.gateways, *BRIDGES:
             self.switch_node(node, CURRENT)
         self.up()  # The gateways now serve the current app.
-        self.upgrade()
         self.find_processes()
 
     def add_bridges(self):

@@ -14,6 +14,20 @@ from conftest import wait_until
 
 BRIDGES = ("bridge-1", "bridge-2")
 CLOCK_ERROR_S = 0.25
+POTASSIUM = "NM|K^Potassium||{}|mmol/L||{}|||{}".format  # Its value, flag and status.
+SODIUM, CREATININE = "NM|Na^Sodium||140|mmol/L||N|||F", "NM|CREA^Creatinine||90|umol/L||N|||F"
+# Each kind of report: its lane, its status in OBR-25, and its results from OBX-2 on.
+REPORTS = {
+    "normal": ("routine", "F", [SODIUM, POTASSIUM(4.1, "N", "F"), CREATININE]),
+    "normal of a STAT order": ("urgent", "P", [SODIUM, POTASSIUM(4.1, "N", "P")]),
+    "critical": ("stat", "F", [SODIUM, POTASSIUM(6.8, "HH", "F"), CREATININE]),
+    "preliminary": ("stat", "P", [POTASSIUM(6.9, "HH", "P")]),
+    "confirmed": ("stat", "F", [CREATININE, POTASSIUM(6.9, "HH", "F")]),
+    "normal final": ("routine", "F", [POTASSIUM(4.2, "N", "F"), SODIUM]),
+    "corrected": ("urgent", "C", [SODIUM, POTASSIUM(4.4, "N", "C")]),
+    "cancelled": ("routine", "X", ["ST|K^Potassium||haemolysed||||||X"]),
+    "second critical": ("stat", "F", ["NM|CA^Calcium||3.6|mmol/L||HH|||F"]),
+}
 
 
 def id_by_time(message, times):
@@ -46,12 +60,14 @@ class Laboratory(System):
         super().__init__(cluster, "lab")
 
     def submit(self, bridge, message, alias):
-        """A STAT is a critical result, and an urgent page corrects one."""
-        value = {"stat": "6.8|mmol/L||HH|||F", "urgent": "4.4|mmol/L||N|||C", "routine": "4.1|mmol/L||N|||F"}
-        order = message.matter.removeprefix("ref-")
+        _, status, tests = REPORTS[message.report]
+        order = message.order.removeprefix("ref-")
+        priority = "S" if message.report == "normal of a STAT order" else ""
+        values = "".join(f"OBX|{number}|{test}\r" for number, test in enumerate(tests, 1))
         frame = (f"\vMSH|^~\\&|LAB|NORTH|||{time.strftime('%Y%m%d%H%M%S')}||ORU^R01|{message.token}|P|2.5\r"
-                 f"PID|1||4711||Doe^Jane\rOBR|1||{order}|CHEM^{message.token}||||||||||||{alias}\r"
-                 f"OBX|1|NM|K^Potassium||{value[message.lane]}\r\x1c\r")
+                 f"PID|1||4711||Doe^Jane\r"
+                 f"OBR|1||{order}|CHEM^{message.token}|{priority}|||||||||||{alias}|||||||||{status}\r"
+                 f"{values}\x1c\r")
         with socket.create_connection(bridge.endpoint("mllp"), 30) as line:
             line.sendall(frame.encode())
             answer = b""

@@ -1,5 +1,6 @@
 """The checker of `make ward-day` finds each kind of violation. No process runs here."""
 import dataclasses
+import math
 import sys
 import threading
 
@@ -320,6 +321,142 @@ def test_only_what_took_effect_is_evidence(cases, expected):
 def test_only_an_earlier_reader_is_dated_by_an_earlier_correction(step, expected):
     earlier = [sent(f"ref-{time}", "bob", "bob-1", **PAGE, matter="k", written=time) for time in (40, 70)]
     assert verdicts_of(*earlier, sent("ref", "bob", "bob-1", **PAGE, matter="k", **trace(step))) == expected
+
+
+LEVEL_5 = {"at_level_5": True, "surveyed": 300}
+UNOPENED = {"shown": False, "opened": math.inf}
+URGENT = {**LEVEL_5, "lane": "urgent", "warned": False}
+TAKEN_STAT = {**LEVEL_5, **ANSWERED, "ended": 105}
+
+
+def roster_with_shifts():
+    """Bob holds %renal until the time 150, and then Dev does."""
+    roster = roster_make()
+    for key in "%renal", "shift %renal":
+        roster.add(key, "bob", until=150)
+        roster.add(key, "dev", 150, 150)
+    return roster
+
+
+def verdicts_at_level_5(*cases, notices=(), spans=(), is_calm=False, calls=()):
+    roster = roster_with_shifts()
+    for key, member, start, end in spans:
+        roster.add(key, member, start, start, end)
+    messages, copies = zip(*cases)
+    found = check(messages, sum(copies, []), list(notices), roster, calls, is_calm)
+    return [line.partition(":")[0] for line in found]
+
+
+@pytest.mark.parametrize("expected, facts, spans", [
+    (["unopened"], {}, []),
+    (["unopened"], {"copy": {"opened": 130}}, []),
+    ([], {"warned": True}, []),
+    ([], {"copy": {"opened": 115}}, []),
+    ([], {"copy": {"opened": 130}}, [("outage", "cluster", 105, 125)]),
+    ([], {}, [("old app", "bob", 0, 200)]),
+    (["unopened"], {}, [("old app", "bob", 0, 50)]),
+    ([], {}, [("restore", "cluster", 105, 125)]),
+    ([], {"at_level_5": False}, []),
+    ([], {"lane": "routine"}, [])])
+def test_a_stored_page_that_nobody_opens_warns_its_sender(expected, facts, spans):
+    case = page("bob-1", **{**URGENT, "copy": UNOPENED, **facts})
+    assert verdicts_at_level_5(case, spans=spans) == expected
+
+
+@pytest.mark.parametrize("expected, facts", [
+    (["unopened"], {}), ([], {"warned": True}), ([], {"copy": {"opened": 112}})])
+def test_a_follow_up_that_its_taker_does_not_open_warns_its_sender(expected, facts):
+    follow_up = reply("bob", "bob-1", **{**URGENT, "copy": UNOPENED, **facts})
+    assert verdicts_at_level_5(page("bob-1", **TAKEN_STAT), follow_up) == expected
+
+
+@pytest.mark.parametrize("expected, devices, opened", [
+    (["unopened"], "bob-1", 160), ([], "bob-1 sam-1", 160), ([], "bob-1", 127)])
+def test_an_unopened_correction_of_a_taken_result_goes_to_the_fallback(expected, devices, opened):
+    correction = sent("correction", "bob", devices, **LEVEL_5, **CORRECTION, report="corrected",
+                      escalated=True, copy={"opened": opened})
+    assert verdicts_at_level_5(page("bob-1", **PAGE, **TAKEN_STAT, matter="K"), correction) == expected
+
+
+@pytest.mark.parametrize("expected, to, devices, opened, notice", [
+    (["stranded"], "%renal", "bob-1", 200, None),
+    ([], "%renal", "bob-1 dev-1", 200, None),
+    ([], "%renal", "bob-1", 200, Notice("dev", time=153, says="wardpost: Call Ann Staff")),
+    (["stranded"], "%renal", "bob-1", 200, Notice("dev", time=153, says="wardpost: Call Fay Staff")),
+    (["stranded"], "%renal", "bob-1", 200, Notice("dev", time=50, says="wardpost: Call Ann Staff")),
+    ([], "%renal", "bob-1", 105, None),
+    (["misdirected"], "%renal", "bob-1 dev-1", 105, None),
+    (["stranded"], "#icu", "bob-1 cem-1", 200, None),
+    ([], "#icu", "bob-1 cem-1 eva-1", 200, None),
+    (["misdirected"], "#icu", "bob-1 cem-1 eva-1", 105, None)])
+def test_a_page_follows_its_address_only_until_it_is_opened(expected, to, devices, opened, notice):
+    case = page(devices, to, **{**URGENT, "warned": True}, copy={"opened": opened})
+    assert verdicts_at_level_5(case, notices=filter(None, [notice])) == expected
+
+
+def test_a_page_that_its_new_holder_opens_at_once_is_evidence():
+    message, copies = page("bob-1", "%renal", **URGENT, copy=UNOPENED)
+    copies.append(Copy("page", "dev", "dev-1", shown=True, opened=152))
+    counts = evidence(cases_of([message], copies, []), roster_with_shifts(), [])
+    assert counts["unopened page with a new holder or member"] == 1
+
+
+@pytest.mark.parametrize("expected, devices", [(["stranded"], "bob-1"), ([], "bob-1 dev-1")])
+def test_an_open_stat_follows_its_role_although_it_was_opened(expected, devices):
+    case = page(devices, "%renal", **LEVEL_5, **ESCALATED, alarmed=True, copy={"opened": 102})
+    assert verdicts_at_level_5(case) == expected
+
+
+@pytest.mark.parametrize("expected, devices, notices", [
+    (["unlinked"], "ann-1", []),
+    ([], "ann-1 dev-1", []),
+    ([], "ann-1", [Notice("dev", time=132, says="bob: ")]),
+    (["misdirected"], "ann-1 dev-1 fay-1", [])])
+def test_a_reply_reaches_the_list_of_its_page_and_nobody_else(expected, devices, notices):
+    answer = reply("ann", devices, **LEVEL_5, sender="bob", written=130, answered=131)
+    taken = page("bob-1 dev-1", **LEVEL_5, lane="urgent", copy={"took": True})
+    assert verdicts_at_level_5(taken, forward(**LEVEL_5), answer, notices=notices) == expected
+
+
+@pytest.mark.parametrize("expected, sender", [([], "ann"), (["misdirected"] * 2, "bob")])
+def test_only_a_follow_up_brings_an_opened_page_to_the_next_holder(expected, sender):
+    opened = page("bob-1 dev-1", "%renal", **LEVEL_5, copy={"opened": 102})
+    to = "bob" if sender == "ann" else "ann"
+    later = reply(to, f"{to}-1 dev-1", **LEVEL_5, sender=sender, written=160, answered=161)
+    assert verdicts_at_level_5(opened, later) == expected
+
+
+@pytest.mark.parametrize("expected, order, devices", [
+    (["unlinked"], "F1", "cem-1"), ([], "F1", "bob-1 cem-1"),
+    ([], "F2", "cem-1"), (["misdirected"], "F2", "bob-1 cem-1")])
+def test_a_later_report_reaches_whoever_took_an_earlier_one_of_its_order(expected, order, devices):
+    later = sent("calcium", "cem", devices, **PAGE, **LEVEL_5, order=order, written=125, answered=126)
+    assert verdicts_at_level_5(page("bob-1", **PAGE, **TAKEN_STAT, order="F1"), later) == expected
+
+
+def test_a_later_critical_report_does_not_answer_for_an_earlier_one():
+    facts = {**PAGE, **LEVEL_5, "order": "F1", "lane": "stat"}
+    later = sent("calcium", "bob", "bob-1", **facts, taker="bob", written=125, answered=126)
+    assert verdicts_at_level_5(page("bob-1", **facts), later) == ["unanswered"]
+
+
+@pytest.mark.parametrize("expected, forwarder, sender, reader", [
+    ([], True, True, {}), (["forward"], False, True, {}), (["forward"], True, False, {}),
+    ([], False, False, {"took": True}), ([], False, False, {"cant": True})])
+def test_a_forward_is_taken_or_returns(expected, forwarder, sender, reader):
+    message, copies = page("bob-1", **{**URGENT, "warned": sender}, copy={"took": True, "warned": forwarder})
+    copies.append(Copy("page", "dev", "dev-1", **reader))
+    assert verdicts_at_level_5((message, copies), forward(**LEVEL_5, device="bob-1")) == expected
+
+
+@pytest.mark.parametrize("devices, facts", [
+    ("bob-1 sam-1", {}),
+    ("bob-1", {"notices": [Notice("sam", time=120, says="wardpost: 3 pages reached nobody")]}),
+    ("bob-1", {"calls": [Call("#switchboard", 120, WAITING)]})])
+def test_on_a_calm_day_the_last_resort_gets_nothing(devices, facts):
+    case = page(devices, **LEVEL_5, **ESCALATED)
+    assert verdicts_at_level_5(case, **facts) == []
+    assert verdicts_at_level_5(case, **facts, is_calm=True) == ["disturbed"]
 
 
 class Screen(Browser):

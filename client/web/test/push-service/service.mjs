@@ -59,6 +59,7 @@ const commands = {
   /** Without a status, requests are never answered. */
   answer: (clientHash, answer) => (devices.get(clientHash).answer = answer),
   requests: (clientHash) => devices.get(clientHash).requests,
+  counts: () => Object.fromEntries([...devices].map(([clientHash, { requests }]) => [clientHash, requests.length])),
   tunnels: () => tunnels,
   down(value) {
     for (const { near } of connections) near.destroy();
