@@ -302,7 +302,7 @@ static bool was_given(const struct wp_page_run *run, const struct wp_party_conta
     const struct wp_page_user user = wp_page_user_find(run, wp_party_of(parties, contact)->name);
     while (contact->previous) {
         contact = &parties->contacts[contact->previous - 1];
-        if (gives_page(contact) && contact->time_ms >= user.device_created_ms &&
+        if (gives_page(contact) && contact->time_ms > user.device_created_ms &&
             contact->standing == WP_STANDING_IN) {
             return true;
         }
