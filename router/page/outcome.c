@@ -83,6 +83,19 @@ static int parties_notify(struct wp_page_run *run)
     return WP_OK;
 }
 
+/* A forward that has returned still rings on its reader's phone. An owed one is ended by forward.c. */
+static int forward_readers_notify(struct wp_page_run *run)
+{
+    const struct wp_page_list *list = &run->page->list;
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        const struct wp_forward *forward = &list->forwards[i];
+        if (!forward->is_owed && wp_page_list_forward(list, forward->reader) == forward) {
+            WP_TRY(wp_page_outcome_notify(run, forward->reader));
+        }
+    }
+    return WP_OK;
+}
+
 /* Takes what is queued out of the parties' mailboxes. */
 static int parties_withdraw(struct wp_page_run *run, enum wp_recall_reason reason)
 {
@@ -122,7 +135,11 @@ int wp_page_announce(struct wp_page_run *run, struct wp_step outcome)
         page->state == WP_PAGE_ESCALATING) {
         return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__ACKNOWLEDGED, outcome.name, WP_OK);
     }
+    bool was_escalating = wp_page_is_open_stat(page);
     WP_TRY(wp_page_record(run, outcome));
+    if (was_escalating && !wp_page_open(page->state) && page->state != WP_PAGE_RECALLED) {
+        WP_TRY(forward_readers_notify(run));
+    }
     if (outcome.kind == WP_STEP_RECALLED) {
         WP_TRY(parties_withdraw(run, outcome.recall.reason));
     }
