@@ -124,6 +124,12 @@ static int delivery_count(struct wp_page_run *run, const struct wp_page_event *e
     return WP_OK;
 }
 
+int wp_page_delivery_recount(struct wp_page_run *run, const char *person, const char *device)
+{
+    return delivery_count(
+        run, &(struct wp_page_event){WP_ON_DELIVERED, .delivered = {person, device}}, false);
+}
+
 /* A role's message is one row for all of a person's devices. Only a device with a key part has the text. */
 static bool is_only_notice(const struct wp_page *page, const struct wp_page_event *event)
 {

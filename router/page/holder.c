@@ -11,7 +11,6 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/home.h"
-#include "router/page/opening.h"
 #include "router/page/review.h"
 
 int wp_page_holder_send(struct wp_page_run *run, const Wp__RoleEntry *holder, bool as_notice)
@@ -74,11 +73,7 @@ int wp_page_on_message_turn(struct wp_page_run *run, const struct wp_page_event 
         return refusal_record(run, event, refusal);
     }
     if (event->turn.call.as_notice) {
-        WP_TRY(wp_page_party_add(run, person));
-        if (wp_party_find(&page->parties, person)->has_opened) { /* They had it before their turn. */
-            return wp_page_opening_report(run, person);
-        }
-        return WP_OK;
+        return wp_page_party_add(run, person);
     }
     if (wp_page_is_stat(page)) {
         if (wp_party_contact_find(&page->parties, person, WP_CONTACT_RECIPIENT)) {

@@ -14,7 +14,9 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/delivery.h"
 #include "router/page/home.h"
+#include "router/page/opening.h"
 #include "router/page/wanted.h"
 
 /* The most that the user can do in this turn. */
@@ -234,6 +236,18 @@ int wp_page_on_devices_changed(struct wp_page_run *run, const struct wp_page_eve
     return wp_page_review_later(run, event->party.person);
 }
 
+/* What somebody has stored or opened out of turn counts as soon as their turn comes. */
+static int turn_catch_up(struct wp_page_run *run, const char *person, const struct wp_page_user *user)
+{
+    if (user->device && delivered_ms(run, person) && wp_page_has_text(run, person)) {
+        WP_TRY(wp_page_delivery_recount(run, person, user->device));
+    }
+    if (wp_party_find(&run->page->parties, person)->has_opened) {
+        return wp_page_opening_report(run, person);
+    }
+    return WP_OK;
+}
+
 int wp_page_party_add(struct wp_page_run *run, const char *person)
 {
     const struct wp_page_user user = wp_page_user_find(run, person);
@@ -243,5 +257,8 @@ int wp_page_party_add(struct wp_page_run *run, const char *person)
     WP_TRY(wp_page_share_capability(run, person, 0));
     WP_TRY(wp_page_join(run, 0));
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_ADDED, .name = person}));
+    if (run->page->head.awaits_opening) {
+        WP_TRY(turn_catch_up(run, person, &user));
+    }
     return wp_page_review_later(run, person);
 }
