@@ -26,6 +26,19 @@ int wp_page_inform(
     return wp_page_send(run, call.address, (struct wp_page_event){WP_ON_INFORM, .people.call = call}, false);
 }
 
+/* A forwarder who has gone often leaves the addressed role vacant, or holds it without a device. */
+static int unreached_pass_on(struct wp_page_run *run, const struct wp_page_call *call)
+{
+    const char *fallback = run->world->fallback.address;
+    bool is_last = strcmp(call->address, run->world->last_resort) == 0 ||
+                   (!run->world->last_resort[0] && fallback && strcmp(call->address, fallback) == 0);
+    if (call->reason != WP_CALL_FORWARD_STRANDED || is_last ||
+        strcmp(call->address, run->page->head.address) != 0) {
+        return WP_OK;
+    }
+    return wp_page_inform(run, "", WP_CALL_FORWARD_STRANDED, call->missed);
+}
+
 /* The event comes first to the shard of the address, without people, and then to the people's shards. */
 int wp_page_on_inform(struct wp_page_run *run, const struct wp_page_event *event)
 {
@@ -34,13 +47,20 @@ int wp_page_on_inform(struct wp_page_run *run, const struct wp_page_event *event
         struct wp_page_resolved resolved;
         const char *name = wp_address_parse(call.address).name;
         WP_TRY(wp_page_addressing_of(call.address)->resolve(run->world, name, call.named_ms, &resolved));
+        if (resolved.people.count == 0) {
+            return unreached_pass_on(run, &call);
+        }
         call.named_ms = resolved.named_ms;
         return wp_page_send_people(run, WP_ON_INFORM, call, resolved.people);
     }
     for (size_t i = 0; i < event->people.list.count; i++) {
         const char *person = wp_page_people_names(&event->people.list)[i];
         const struct wp_page_user user = wp_page_user_find(run, person);
-        if (!wp_page_user_check(&user, call.named_ms) && user.kind == WP_PAGE_USER_PERSON) {
+        bool is_person = !wp_page_user_check(&user, call.named_ms) && user.kind == WP_PAGE_USER_PERSON;
+        if (!(is_person && user.device) && !wp_page_addressing_of(call.address)->has_members) {
+            WP_TRY(unreached_pass_on(run, &call));
+        }
+        if (is_person) {
             WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_INFORM, .inform = {person, call}}));
         }
     }
