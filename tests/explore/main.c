@@ -1,12 +1,12 @@
-/* wardpost-explore BOUND: plays every order of events in the small world that has at most BOUND events from
- * outside the cluster. See README.md. It exits with 1 at the first breach, and prints the events that led to
- * it.
+/* wardpost-explore BOUND [SCENARIO]: plays every order of events in the small world that has at most BOUND
+ * events from outside the cluster. See README.md. It exits with 1 at the first breach, and prints the events
+ * that led to it.
  *
  * The search is depth first. It goes on from a known world only if it arrives there with more of the bound
  * left. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/param.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "tests/explore/moves.h"
@@ -70,16 +70,14 @@ static bool seen_add(const struct world *world, uint32_t bound)
 
 static void breach_print(uint32_t depth)
 {
-    printf("BREACH, for the %s: %s\n", scenario->name, oracle_breach);
+    printf("BREACH in %s: %s\n", scenario->name, oracle_breach);
     for (uint32_t i = 0; i <= depth; i++) {
         uint32_t subject = path[i].subject;
         printf("  %s", path[i].move->text);
-        if (path[i].move->subjects == FOR_SHARDS) {
+        if (path[i].move->subjects == FOR_SHARDS || path[i].move->subjects == FOR_LINKS) {
             printf(" %u", subject + 1);
-        } else if (path[i].move->subjects != ONCE && subject == NOBODY) {
-            printf(" nobody");
         } else if (path[i].move->subjects != ONCE) {
-            printf(" %s", person_names[subject]);
+            printf(" %s", person_name(subject));
         }
         printf("\n");
     }
@@ -90,7 +88,7 @@ static void explore(
     const struct world *before, const struct move *move, uint32_t subject, uint32_t bound, uint32_t depth)
 {
     uint32_t shard = move->where(before, subject);
-    if (shard == SHARDS) {
+    if (shard == NOWHERE) {
         return;
     }
     WP_ASSERT(depth < DEPTH_MAX); /* The cluster's own moves come to an end. */
@@ -106,7 +104,10 @@ static void explore(
     bool is_new = seen_add(&world, bound);
     for (const struct move *next = moves; is_new && next->text; next++) {
         uint32_t cost = !next->is_free;
-        for (uint32_t i = 0; cost <= bound && i < move_subject_count(next); i++) {
+        if (cost > bound || next->events & ~scenario->events) {
+            continue;
+        }
+        for (uint32_t i = 0; i < move_subject_count(next); i++) {
             explore(&world, next, i, bound - cost, depth + 1);
         }
     }
@@ -118,20 +119,34 @@ int main(int argc, char **argv)
 {
     char *end = NULL;
     unsigned long bound = BOUND_MAX + 1;
-    if (argc == 2 && argv[1][0]) {
+    if ((argc == 2 || argc == 3) && argv[1][0]) {
         bound = strtoul(argv[1], &end, 10);
     }
     if (bound > BOUND_MAX || *end) {
-        fprintf(stderr, "usage: wardpost-explore BOUND, a number of events from 0 to %u\n", BOUND_MAX);
+        fprintf(stderr, "usage: wardpost-explore BOUND [SCENARIO], with a number of events from 0 to %u\n",
+            BOUND_MAX);
         return 64;
     }
     uint64_t states = 0;
     for (scenario = scenarios; scenario->name; scenario++) {
+        uint32_t own_bound = (uint32_t)bound;
+        if (argc == 2 && scenario->is_brief && own_bound > 1) {
+            own_bound--;
+        }
+        if (argc == 3 && strcmp(argv[2], scenario->name) != 0) {
+            continue;
+        }
         seen_resize(1024);
         const struct world world = world_make();
-        explore(&world, moves, 0, MIN((uint32_t)bound, scenario->bound_max), 0);
+        explore(&world, moves, 0, own_bound, 0);
+        printf("%s: %llu states with a bound of %u\n", scenario->name, (unsigned long long)seen.count,
+            own_bound);
         states += seen.count;
         seen.count = seen.capacity = 0;
+    }
+    if (states == 0) {
+        fprintf(stderr, "wardpost-explore: there is no scenario \"%s\"\n", argv[2]);
+        return 64;
     }
     printf("explored %llu states of a page in %llu entries, with up to %lu outside events\n",
         (unsigned long long)states, (unsigned long long)entries, bound);

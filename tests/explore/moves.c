@@ -6,23 +6,9 @@
 #include <sys/param.h>
 
 #include "base/error.h"
+#include "tests/explore/moves_people.h"
 #include "tests/explore/oracle.h"
 #include "tests/explore/pages.h"
-
-#define NOWHERE SHARDS
-
-static uint32_t shard_if(bool possible, uint32_t shard)
-{
-    if (!possible) {
-        return NOWHERE;
-    }
-    return shard;
-}
-
-static bool is_stat(void)
-{
-    return scenario->head.lane == WP__LANE__STAT;
-}
 
 static uint64_t due_ms(const struct world *world, uint32_t shard)
 {
@@ -30,11 +16,6 @@ static uint64_t due_ms(const struct world *world, uint32_t shard)
         return UINT64_MAX;
     }
     return wp_page_due_ms(world->pages[shard]);
-}
-
-static bool is_at_rest(const struct world *world)
-{
-    return world->inbox[0].count + world->inbox[1].count == 0;
 }
 
 static uint32_t at_home(const struct world *world, uint32_t subject)
@@ -77,6 +58,9 @@ static void transfer_arrive(struct world *world, uint32_t shard)
 static uint32_t timer_where(const struct world *world, uint32_t shard)
 {
     uint64_t own_ms = due_ms(world, shard), other_ms = due_ms(world, 1 - shard);
+    if (own_ms > world->now_ms && !is_at_rest(world) && !(scenario->events & WITH_DELAYS)) {
+        return NOWHERE;
+    }
     return shard_if(own_ms != UINT64_MAX && own_ms <= MAX(other_ms, world->now_ms), shard);
 }
 
@@ -84,13 +68,16 @@ static void timer_fire(struct world *world, uint32_t shard)
 {
     uint64_t time_ms = due_ms(world, shard);
     if (time_ms > world->now_ms && is_at_rest(world)) {
-        scenario->oracle->idle(world);
+        ORACLES_CALL(idle, world);
     }
     if (time_ms > world->now_ms && !is_at_rest(world) && !is_stat()) {
         world->history.had_outage = true;
     }
     world->now_ms = MAX(world->now_ms, time_ms);
+    uint32_t step_count = world->pages[shard]->step_count;
+    require(wp_page_is_live(world->pages[shard]), "a timer is set, and the shard would not fire it");
     entry_apply(&(struct wp_page_event){.kind = WP_ON_TIME});
+    require(world->pages[shard]->step_count > step_count, "a timer fires, and stays due");
 }
 
 static uint32_t any_shard(const struct world *world, uint32_t shard)
@@ -111,40 +98,60 @@ static uint32_t fetch_where(const struct world *world, uint32_t person)
     return shard_if(world->queued[person], person_shard(person));
 }
 
-static void phone_store(struct world *world, uint32_t person)
+void phone_store(struct world *world, uint32_t person)
 {
     unsigned queued = world->queued[person];
     world->stored[person] |= queued;
     world->queued[person] = 0;
-    scenario->oracle->observe(world);
+    ORACLES_CALL(observe, world);
     if (queued & HAS_MESSAGE) {
         entry_apply(
-            &(struct wp_page_event){WP_ON_DELIVERED, .delivered = {person_names[person], "phone", false}});
+            &(struct wp_page_event){WP_ON_DELIVERED, .delivered = {person_name(person), "phone", false}});
     }
     if (queued & HAS_NOTICE) {
         entry_apply(
-            &(struct wp_page_event){WP_ON_DELIVERED, .delivered = {person_names[person], "phone", true}});
+            &(struct wp_page_event){WP_ON_DELIVERED, .delivered = {person_name(person), "phone", true}});
     }
 }
 
-static uint32_t answer_where(const struct world *world, uint32_t person)
+/* Below STAT, only a forward can be declined, and the older client sends no answer. */
+static uint32_t acknowledge_where(const struct world *world, uint32_t person)
 {
-    return shard_if(is_stat() && (world->queued[person] || world->stored[person]), person_shard(person));
+    unsigned has = world->queued[person] | world->stored[person];
+    bool is_forwarded = world->forwarded & ~scenario->older & BIT(person);
+    if (is_stat()) {
+        return shard_if(has || is_forwarded, person_shard(person));
+    }
+    bool can_take = scenario->events & (WITH_FORWARDS | WITH_LINKS) && !(scenario->older & BIT(person));
+    return shard_if(can_take && (has & HAS_ANY_TEXT || is_forwarded), person_shard(person));
+}
+
+static uint32_t decline_where(const struct world *world, uint32_t person)
+{
+    bool has_stat = is_stat() && (world->queued[person] || world->stored[person]);
+    return shard_if(has_stat || world->forwarded & ~scenario->older & BIT(person), person_shard(person));
 }
 
 /* `opens`: the person looks at the text first, if the phone has it. */
 static void answer(struct world *world, uint32_t person, enum wp_page_answer_kind kind, bool opens)
 {
+    struct history *history = &world->history;
     phone_store(world, person);
-    bool has_read = opens && world->stored[person] & HAS_TEXT;
-    if (kind == WP_ANSWER_ACKNOWLEDGE && has_read) {
-        world->history.readers |= BIT(person);
-    } else {
-        world->history.passed |= BIT(person);
+    bool has_read = opens && (world->stored[person] & HAS_ANY_TEXT || world->forwarded & BIT(person));
+    const struct wp_page_event event = {WP_ON_ANSWER,
+        .answer = {kind, person_name(person), "phone", world->phone_ms[person], .opened = has_read}};
+    if (world->forwarded & BIT(person) && !answer_is_found(world, &event)) {
+        return;
     }
-    scenario->oracle->observe(world);
-    entry_apply(&(struct wp_page_event){WP_ON_ANSWER,
-        .answer = {kind, person_names[person], "phone", world->phone_ms[person], .opened = has_read}});
+    bool takes = kind == WP_ANSWER_ACKNOWLEDGE && has_read;
+    if (is_stat() && takes) {
+        history->readers |= BIT(person);
+    } else if (is_stat() && history->rung & BIT(person)) {
+        history->passed |= BIT(person);
+    }
+    answer_note(world, person, takes);
+    ORACLES_CALL(observe, world);
+    entry_apply(&event);
 }
 
 static void acknowledge(struct world *world, uint32_t person)
@@ -154,8 +161,7 @@ static void acknowledge(struct world *world, uint32_t person)
 
 static uint32_t unopened_where(const struct world *world, uint32_t person)
 {
-    return shard_if(scenario->has_upheavals && (world->queued[person] | world->stored[person]) & HAS_TEXT,
-        person_shard(person));
+    return shard_if((world->queued[person] | world->stored[person]) & HAS_TEXT, person_shard(person));
 }
 
 static void unopened_acknowledge(struct world *world, uint32_t person)
@@ -196,13 +202,6 @@ static uint32_t close_where(const struct world *world, uint32_t subject)
     return shard_if(is_stat(), HOME);
 }
 
-static uint32_t upheaval_where(const struct world *world, uint32_t subject)
-{
-    (void)world;
-    (void)subject;
-    return shard_if(scenario->has_upheavals, HOME);
-}
-
 static void sender_close(struct world *world, uint32_t subject)
 {
     (void)subject;
@@ -216,7 +215,7 @@ static uint32_t restore_where(const struct world *world, uint32_t subject)
     if (history->sender_saw_end || history->recalled || history->closed_by_sender) {
         return NOWHERE;
     }
-    return upheaval_where(world, subject);
+    return at_home(world, subject);
 }
 
 /* The cluster forgets the page, and the sender's phone raises it again under a new id. */
@@ -234,7 +233,7 @@ static void restore(struct world *world, uint32_t subject)
     memset(world->inbox, 0, sizeof world->inbox);
     memset(world->queued, 0, sizeof world->queued);
     memset(world->stored, 0, sizeof world->stored);
-    scenario->oracle->observe(world);
+    ORACLES_CALL(observe, world);
     submit(world, subject);
 }
 
@@ -254,8 +253,7 @@ static uint32_t correction_where(const struct world *world, uint32_t subject)
 {
     (void)subject;
     const struct history *history = &world->history;
-    return shard_if(
-        is_stat() && scenario->head.alert_order && !history->was_replaced && !history->recalled, HOME);
+    return shard_if(!history->was_replaced && !history->recalled, HOME);
 }
 
 /* The new page is judged as the old one was, and must take over its place. */
@@ -266,8 +264,16 @@ static void correct(struct world *world, uint32_t subject)
     world->history = (struct history){.sent_ms = world->now_ms,
         .round_ms = world->now_ms,
         .was_replaced = true,
-        .turn_came = before.turn_came,
+        .turn_came = before.turn_came | before.entitled,
         .steady = UINT8_MAX};
+    if (!is_stat()) {
+        world->history.owner = before.opened;
+        entry_replace();
+        return;
+    }
+    if (scenario->head.rules->lists_people) {
+        world->history.owner = before.readers;
+    }
     if (!before.sender_saw_end) {
         world->history.earlier_rounds = before.rounds;
         world->history.earlier_round_ms = before.round_ms;
@@ -275,26 +281,35 @@ static void correct(struct world *world, uint32_t subject)
     if (!before.sender_saw_end && before.rounds == 0) {
         world->history.round_ms = before.round_ms;
     }
-    scenario->oracle->observe(world);
+    ORACLES_CALL(observe, world);
     entry_replace();
     require(!before.sender_saw_overdue || before.sender_saw_end || wp_page_overdue(world->pages[HOME]->state),
         "a replacement switches the alarm off");
 }
 
+/* A round that was over while nothing was owed follows at once. */
+static void owner_note(struct world *world, uint32_t person)
+{
+    struct history *history = &world->history;
+    history->owner |= BIT(person);
+    if (!is_stat()) {
+        history->reached_at_rest = false;
+        history->had_outage |= world->now_ms > history->round_ms + UINT64_C(1000) * URGENT_WAIT_S;
+    }
+}
+
 static uint32_t owner_where(const struct world *world, uint32_t person)
 {
-    bool corrects = !is_stat() && scenario->head.alert_order;
-    return shard_if(corrects && !world->history.owner && person == BOB, HOME);
+    return shard_if(!world->history.owner && person == BOB, HOME);
 }
 
 /* Bob is on the other shard, and can also be the holder or the fallback. This can come at any time, even
  * after the page has ended. */
 static void owner_learn(struct world *world, uint32_t person)
 {
-    struct wp_page_event event = {WP_ON_READERS, .people = {.call.named_ms = world->history.sent_ms,
-                                                     .list = wp_page_people_one(person_names[person])}};
-    world->history.owner = (uint8_t)BIT(person);
-    world->history.reached_at_rest = false;
+    struct wp_page_event event = {WP_ON_READERS,
+        .people = {.call.named_ms = world->history.sent_ms, .list = wp_page_people_one(person_name(person))}};
+    owner_note(world, person);
     entry_apply(&event);
     event.kind = WP_ON_OWNERS;
     entry_apply(&event);
@@ -302,14 +317,18 @@ static void owner_learn(struct world *world, uint32_t person)
 
 static uint32_t stale_where(const struct world *world, uint32_t person)
 {
-    return shard_if(world->earlier.stored[person] & HAS_TEXT, person_shard(person));
+    bool can_say = is_stat() || !(scenario->older & BIT(person));
+    return shard_if(can_say && world->earlier.stored[person] & HAS_TEXT, person_shard(person));
 }
 
 /* That is no answer to the new text. */
 static void stale_acknowledge(struct world *world, uint32_t person)
 {
+    if (scenario->head.rules->lists_people) {
+        owner_note(world, person);
+    }
     entry_apply_earlier(
-        &(struct wp_page_event){WP_ON_ANSWER, .answer = {WP_ANSWER_ACKNOWLEDGE, person_names[person], "phone",
+        &(struct wp_page_event){WP_ON_ANSWER, .answer = {WP_ANSWER_ACKNOWLEDGE, person_name(person), "phone",
                                                   world->phone_ms[person], .opened = true}});
 }
 
@@ -349,14 +368,14 @@ static void hand_over(struct world *world, uint32_t person)
     Wp__RoleEntry holder = WP__ROLE_ENTRY__INIT;
     struct wp_page_event event = {WP_ON_HOLDER_CHANGED, .hand_over = {.address = ROLE, .former = ""}};
     if (world->holder != NOBODY) {
-        event.hand_over.former = person_names[world->holder];
+        event.hand_over.former = person_name(world->holder);
     }
     if (person != NOBODY) {
-        holder.address = wp_lend_text(person_names[person]);
+        holder.address = wp_lend_text(person_name(person));
         event.hand_over.holder = &holder;
     }
     world->holder = (uint8_t)person;
-    scenario->oracle->observe(world);
+    ORACLES_CALL(observe, world);
     change_apply(world, HOME, &event);
 }
 
@@ -369,9 +388,9 @@ static uint32_t membership_where(const struct world *world, uint32_t person)
 static void membership_change(struct world *world, uint32_t person)
 {
     world->members ^= BIT(person);
-    scenario->oracle->observe(world);
+    ORACLES_CALL(observe, world);
     const struct wp_page_event event = {WP_ON_TEAM_CHANGED,
-        .team = {TEAM, 0, wp_page_people_one(person_names[person]), .joined = world->members & BIT(person)}};
+        .team = {TEAM, 0, wp_page_people_one(person_name(person)), .joined = world->members & BIT(person)}};
     change_apply(world, TEAM_SHARD, &event);
 }
 
@@ -384,22 +403,27 @@ static uint32_t staff_where(const struct world *world, uint32_t person)
 static void phone_remove(struct world *world, uint32_t person, int error)
 {
     change_apply(world, person_shard(person),
-        &(struct wp_page_event){WP_ON_DEVICES_CHANGED, .party.person = person_names[person]});
+        &(struct wp_page_event){WP_ON_DEVICES_CHANGED, .party.person = person_name(person)});
     if (world->queued[person] & HAS_MESSAGE) {
         entry_lose(person, error);
         if (error == WP_E_STALE_DEVICES && scenario->head.resendable) {
-            scenario->oracle->receipt(
-                world, scenario->head.sender, WP__RECEIPT_STATE__RESEND, person_names[person], WP_OK);
+            ORACLES_CALL(
+                receipt, world, scenario->head.sender, WP__RECEIPT_STATE__RESEND, person_name(person), WP_OK);
         }
     }
     world->queued[person] &= HAS_NOTICE | HAS_REROUTE;
     world->stored[person] = world->earlier.stored[person] = world->earlier.queued[person] = 0;
+    world->forwarded &= ~BIT(person);
+    world->earlier.forwarded &= ~BIT(person);
+    for (uint32_t i = 0; i < LINKS && !world->queued[person]; i++) {
+        world->history.links[i].has &= ~BIT(person);
+    }
 }
 
 static void leave(struct world *world, uint32_t person)
 {
     world->left |= BIT(person);
-    scenario->oracle->observe(world);
+    ORACLES_CALL(observe, world);
     phone_remove(world, person, WP_E_UNKNOWN_RECIPIENT);
     world->queued[person] = 0;
 }
@@ -413,42 +437,58 @@ static uint32_t replace_where(const struct world *world, uint32_t person)
  */
 static void phone_replace(struct world *world, uint32_t person)
 {
+    if (scenario->head.from_system && scenario->head.awaits_opening) {
+        world->now_ms++; /* The cluster takes a key part of the same millisecond for the new phone's. */
+    }
     world->phone_ms[person] = world->now_ms++;
     phone_remove(world, person, WP_E_STALE_DEVICES);
 }
 
 const struct move moves[] = {
-    {"the sender submits it", ONCE, false, at_home, submit},
-    {"the signals of one entry arrive at shard", FOR_SHARDS, true, signal_where, transfer_arrive},
-    {"a timer fires at shard", FOR_SHARDS, true, timer_where, timer_fire},
-    {"a transfer is split, and one signal arrives at shard", FOR_SHARDS, false, signal_where, signal_arrive},
-    {"the command for timers is repeated at shard", FOR_SHARDS, false, any_shard, timer_repeat},
-    {"it is fetched by the phone of", FOR_PEOPLE, false, fetch_where, phone_fetch},
-    {"it is acknowledged by", FOR_PEOPLE, false, answer_where, acknowledge},
-    {"it is declined by", FOR_PEOPLE, false, answer_where, decline},
-    {"the sender takes it back", ONCE, false, at_home, recall},
-    {"an operator closes it", ONCE, false, close_where, operator_close},
-    {"its notice is acknowledged, with the text unopened, by", FOR_PEOPLE, false, unopened_where,
-        unopened_acknowledge},
-    {"the sender closes it", ONCE, false, upheaval_where, sender_close},
-    {"a backup is restored", ONCE, false, restore_where, restore},
-    {"the clocks step, and an unknown time has passed", ONCE, false, upheaval_where, time_lose},
-    {"the laboratory corrects it", ONCE, false, correction_where, correct},
-    {"the earlier text is acknowledged by", FOR_PEOPLE, false, stale_where, stale_acknowledge},
-    {"the home learns that the corrected STAT was acknowledged by", FOR_PEOPLE, true, owner_where,
+    {"the sender submits it", ONCE, WITH_REPEATS, false, at_home, submit},
+    {"the signals of one entry arrive at shard", FOR_SHARDS, 0, true, signal_where, transfer_arrive},
+    {"a timer fires at shard", FOR_SHARDS, 0, true, timer_where, timer_fire},
+    {"a transfer is split, and one signal arrives at shard", FOR_SHARDS, WITH_REPEATS, false, signal_where,
+        signal_arrive},
+    {"the command for timers is repeated at shard", FOR_SHARDS, WITH_REPEATS, false, any_shard, timer_repeat},
+    {"it is fetched by the phone of", FOR_PEOPLE, 0, false, fetch_where, phone_fetch},
+    {"it is opened by", FOR_PEOPLE, WITH_OPENING, false, open_where, page_open},
+    {"it is acknowledged by", FOR_PEOPLE, 0, false, acknowledge_where, acknowledge},
+    {"it is declined by", FOR_PEOPLE, 0, false, decline_where, decline},
+    {"the sender takes it back", ONCE, WITH_ENDS, false, at_home, recall},
+    {"an operator closes it", ONCE, WITH_ENDS, false, close_where, operator_close},
+    {"its notice is acknowledged, with the text unopened, by", FOR_PEOPLE, WITH_UPHEAVALS, false,
+        unopened_where, unopened_acknowledge},
+    {"the sender closes it", ONCE, WITH_UPHEAVALS, false, at_home, sender_close},
+    {"a backup is restored", ONCE, WITH_UPHEAVALS, false, restore_where, restore},
+    {"the clocks step, and an unknown time has passed", ONCE, WITH_UPHEAVALS, false, at_home, time_lose},
+    {"the laboratory corrects it", ONCE, WITH_CORRECTION, false, correction_where, correct},
+    {"the earlier text is acknowledged by", FOR_PEOPLE, WITH_CORRECTION, false, stale_where,
+        stale_acknowledge},
+    {"the home learns that the corrected STAT was acknowledged by", FOR_PEOPLE, WITH_OWNER, true, owner_where,
         owner_learn},
-    {"the copy expires for", FOR_PEOPLE, false, expiry_where, copy_expire},
-    {"the role passes to", FOR_PEOPLE_OR_NOBODY, false, hand_over_where, hand_over},
-    {"the team is left or joined by", FOR_PEOPLE, false, membership_where, membership_change},
-    {"the hospital is left by", FOR_PEOPLE, false, staff_where, leave},
-    {"a new phone is given to", FOR_PEOPLE, false, replace_where, phone_replace},
+    {"the copy expires for", FOR_PEOPLE, WITH_EXPIRY, false, expiry_where, copy_expire},
+    {"the role passes to", FOR_PEOPLE_OR_NOBODY, 0, false, hand_over_where, hand_over},
+    {"the team is left or joined by", FOR_PEOPLE, WITH_TEAM, false, membership_where, membership_change},
+    {"the hospital is left by", FOR_PEOPLE, WITH_LEAVERS, false, staff_where, leave},
+    {"a new phone is given to", FOR_PEOPLE, WITH_NEW_PHONES, false, replace_where, phone_replace},
+    {"it is forwarded to bob by", FOR_USERS, WITH_FORWARDS, false, to_bob_where, to_bob_forward},
+    {"it is forwarded to cal by", FOR_USERS, WITH_FORWARDS, false, to_cal_where, to_cal_forward},
+    {"the forward is undone that went to", FOR_PEOPLE, WITH_FORWARDS, false, undo_where, forward_undo},
+    {"a message is linked by", FOR_USERS, WITH_LINKS, false, link_where, link_write},
+    {"its writer recalls message", FOR_LINKS, WITH_LINKS, false, link_recall_where, link_recall},
+    {"the follow-ups are opened by", FOR_PEOPLE, WITH_LINKS, false, follow_ups_where, follow_ups_open},
     {0},
 };
 
 uint32_t move_subject_count(const struct move *move)
 {
-    static const uint32_t counts[] = {
-        [ONCE] = 1, [FOR_SHARDS] = SHARDS, [FOR_PEOPLE] = PEOPLE, [FOR_PEOPLE_OR_NOBODY] = PEOPLE + 1};
+    static const uint32_t counts[] = {[ONCE] = 1,
+        [FOR_SHARDS] = SHARDS,
+        [FOR_PEOPLE] = PEOPLE,
+        [FOR_PEOPLE_OR_NOBODY] = PEOPLE + 1,
+        [FOR_USERS] = USERS,
+        [FOR_LINKS] = LINKS};
     return counts[move->subjects];
 }
 
@@ -456,15 +496,19 @@ void move_play(struct world *world, const struct move *move, uint32_t subject, u
 {
     entry_begin(world, shard);
     move->play(world, subject);
-    scenario->oracle->observe(world);
+    ORACLES_CALL(observe, world);
     entry_end();
     if (!is_at_rest(world)) {
         return;
     }
-    bool waits = false, resends = false;
-    for (uint32_t i = 0; i < SHARDS; i++) {
-        waits = waits || due_ms(world, i) != UINT64_MAX;
-        resends = resends || (world->pages[i] && world->pages[i]->timer.resend_ms);
+    uint64_t next_ms = MIN(due_ms(world, 0), due_ms(world, 1));
+    struct rest rest = {.waits = next_ms != UINT64_MAX, .is_due = next_ms <= world->now_ms};
+    if (scenario->head.awaits_opening && next_ms == world->history.sent_ms + WP_PAGE_FOLLOW_MS &&
+        !rest.is_due) {
+        rest.waits = false;
     }
-    scenario->oracle->at_rest(world, waits, resends);
+    for (uint32_t i = 0; i < SHARDS; i++) {
+        rest.resends = rest.resends || (world->pages[i] && world->pages[i]->timer.resend_ms);
+    }
+    ORACLES_CALL(at_rest, world, rest);
 }

@@ -57,14 +57,17 @@ static void request_check(struct world *world, const char *user, enum person lac
 {
     struct history *history = &world->history;
     bool can_open = has_key_part(world, lacking) && !(history->unopened & BIT(lacking));
-    require(history->rung & BIT(lacking) && !can_open,
+    require((history->rung & BIT(lacking) && !can_open) || history->lacks_link & BIT(lacking),
         "the text is requested for somebody who was not rung, or has a key part that opens");
     if (strcmp(user, scenario->head.sender) == 0) {
         require(!scenario->head.from_system, "an integration is asked to pass its text on");
         return;
     }
-    require(history->rung & BIT(person_named(user)), "somebody is asked for a text that they never got");
-    history->unasked[lacking] &= ~BIT(person_named(user));
+    require((history->rung | history->given | history->entitled) & BIT(person_named(user)),
+        "somebody is asked for a text that they never got");
+    if (lacking != SENDER) {
+        history->unasked[lacking] &= ~BIT(person_named(user));
+    }
 }
 
 static void stat_observe(struct world *world)
@@ -90,7 +93,7 @@ static void stat_round(struct world *world, const char *address)
     }
     require(!history->sender_saw_end, "a step fires after the sender has read that the STAT has ended");
     require(history->sender_saw_overdue, "a step fires, and the sender does not read that it is overdue");
-    uint64_t due_ms = history->round_ms + UINT64_C(1000) * scenario->wait_s[history->rounds];
+    uint64_t due_ms = history->round_ms + UINT64_C(1000) * round_wait_s(history->rounds);
     bool catches_up = history->rounds < history->earlier_rounds;
     require(world->now_ms >= due_ms || !history->steady || catches_up,
         "a step fires early, while somebody can answer");
@@ -173,6 +176,9 @@ static void stat_receipt(
 static void stat_idle(const struct world *world)
 {
     uint32_t round = world->history.rounds;
+    if (stat_has_ended(&world->history)) {
+        return;
+    }
     require(round + 1 == ROUNDS || can_answer(world, round), "it waits, although nobody can answer");
     require(round >= world->history.earlier_rounds, "a replacement has lost its place in the chain");
 }
@@ -193,7 +199,7 @@ static void reach_check(const struct world *world, unsigned people, bool resends
     }
 }
 
-static void stat_at_rest(struct world *world, bool waits, bool resends)
+static void stat_at_rest(struct world *world, struct rest rest)
 {
     const struct history *history = &world->history;
     bool alarm = wp_page_overdue(world->pages[HOME]->state);
@@ -201,20 +207,22 @@ static void stat_at_rest(struct world *world, bool waits, bool resends)
         require(!(world->queued[person] & HAS_NOTICE), "it is recalled, and a notice of it stays queued");
     }
     for (enum person person = 0; !history->recalled && person < PEOPLE; person++) {
-        require(!(world->earlier.stored[person] & HAS_TEXT) ||
-                    (world->queued[person] | world->stored[person]) & HAS_TEXT,
+        bool has_earlier = world->earlier.stored[person] & HAS_TEXT || world->earlier.forwarded & BIT(person);
+        require(!has_earlier || (world->queued[person] | world->stored[person]) & HAS_TEXT,
             "somebody has the earlier text, and does not get the correction");
     }
-    if (history->readers || history->recalled || history->closed || history->closed_by_sender) {
+    if (stat_has_ended(history)) {
         require(history->sender_saw_end, "it has ended, and the sender does not know");
         require(!(history->rung & ~history->silenced), "it has ended, and somebody's phone goes on ringing");
-        require(!alarm && !waits, "it has ended, and its alarm or a deadline stays");
+        require(
+            !alarm && (!rest.waits || may_owe(history)), "it has ended, and its alarm or a deadline stays");
         return;
     }
     require(alarm == history->sender_saw_overdue, "the sender and the alarm disagree");
-    require(waits || (alarm && history->rounds + 1U == ROUNDS), "it stands still before the last resort");
+    require(
+        rest.waits || (alarm && history->rounds + 1U == ROUNDS), "it stands still before the last resort");
     for (uint32_t round = 0; round <= history->rounds; round++) {
-        reach_check(world, can_answer(world, round), resends);
+        reach_check(world, can_answer(world, round), rest.resends);
     }
     require(scenario->head.from_system || !(history->lacking & ~history->sender_asked),
         "somebody has only a notice, and the sender is not asked for the text");

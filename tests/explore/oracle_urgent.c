@@ -6,35 +6,60 @@
 #include "tests/explore/oracle.h"
 
 /* A person can see to the page with its text, or with a notice that says that it has reached nobody. */
-#define USEFUL (HAS_TEXT | HAS_REROUTE)
-
-static unsigned having(const uint8_t contents[PEOPLE], unsigned content)
+static unsigned useful(void)
 {
-    unsigned people = 0;
-    for (enum person person = 0; person < PEOPLE; person++) {
-        people |= (unsigned)((contents[person] & content) != 0) << person;
+    if (scenario->head.awaits_opening) {
+        return HAS_ANY_TEXT | HAS_REROUTE;
     }
-    return people;
+    return HAS_TEXT | HAS_REROUTE;
+}
+
+static void deliveries_observe(struct world *world)
+{
+    struct history *history = &world->history;
+    history->sure_readers = history->readers |= having(world->stored, useful());
+    history->told |= having(world->stored, useful() | HAS_CORRECTION);
+    history->surely_passed_on = history->was_passed_on |= having(world->stored, HAS_REROUTE) != 0;
+}
+
+/* A phone counts only in its owner's turn, and a correction only when it is opened. Devices report no opening
+ * of a mere notice. */
+static void openings_observe(struct world *world)
+{
+    struct history *history = &world->history;
+    unsigned stored = having(world->stored, useful()), rerouted = having(world->stored, HAS_REROUTE);
+    unsigned stand_ins =
+        (openers(world) & history->covers) | (rerouted & ~having(world->stored, HAS_ANY_TEXT));
+    history->readers |= stored & turn_possible(world);
+    if (is_at_rest(world)) {
+        history->sure_readers |= (stored & turn_sure(world)) | rerouted;
+    }
+    history->told |= openers(world) | stand_ins;
+    history->was_passed_on |= stand_ins != 0;
+    history->surely_passed_on |= (stand_ins & history->sure_covers) != 0;
+    history->steady &= turn_sure(world) | history->covers;
 }
 
 static void urgent_observe(struct world *world)
 {
-    world->history.readers |= having(world->stored, USEFUL);
-    world->history.told |= having(world->stored, USEFUL | HAS_CORRECTION);
-    world->history.was_passed_on |= having(world->stored, HAS_REROUTE) != 0;
-    world->history.steady &= having(world->queued, USEFUL) | having(world->stored, USEFUL);
+    if (scenario->head.awaits_opening) {
+        openings_observe(world);
+    } else {
+        deliveries_observe(world);
+    }
+    world->history.steady &= having(world->queued, useful()) | having(world->stored, useful());
 }
 
-/* A correction must also reach whoever acknowledged the earlier text, or somebody in their place. */
-static bool is_reached(const struct history *history)
+/* A correction must also reach whoever has seen the earlier text, or somebody in their place. */
+static bool is_reached(const struct history *history, bool was_passed_on, unsigned readers)
 {
-    return history->was_passed_on || (history->readers && !(history->owner & ~history->told));
+    return was_passed_on || (readers && !(history->owner & ~history->told));
 }
 
 static void urgent_round(struct world *world, const char *address)
 {
     struct history *history = &world->history;
-    uint64_t due_ms = history->round_ms + UINT64_C(1000) * scenario->wait_s[history->rounds];
+    uint64_t due_ms = history->round_ms + UINT64_C(1000) * round_wait_s(history->rounds);
     urgent_observe(world);
     require(history->rounds + 1U < ROUNDS && strcmp(address, round_addresses[history->rounds + 1]) == 0,
         "the page leaves its path");
@@ -64,7 +89,8 @@ static void urgent_queued(struct world *world, enum person person, unsigned cont
     if (content & HAS_MESSAGE) {
         final_receipt(&world->history);
     }
-    if (content & USEFUL) {
+    /* A new holder who gets it in a later round does not keep that round open. */
+    if (content & (HAS_MESSAGE | HAS_REROUTE) || (content & HAS_TEXT && world->history.rounds == 0)) {
         world->history.steady |= BIT(person);
     }
 }
@@ -91,21 +117,27 @@ static void urgent_receipt(
 static void urgent_idle(const struct world *world)
 {
     const struct history *history = &world->history;
-    require(having(world->queued, USEFUL) || (history->readers && history->owner),
+    require(having(world->queued, useful()) ||
+                (history->readers && (history->owner || scenario->head.awaits_opening)),
         "it waits, although no phone can fetch it");
 }
 
-static void urgent_at_rest(struct world *world, bool waits, bool resends)
+static void urgent_at_rest(struct world *world, struct rest rest)
 {
     struct history *history = &world->history;
-    (void)resends;
+    bool waits = rest.waits;
     urgent_observe(world);
-    history->reached_at_rest = is_reached(history);
+    history->reached_at_rest = is_reached(history, history->surely_passed_on, history->sure_readers);
     if (history->recalled) {
         require(!having(world->queued, UINT8_MAX), "it is cancelled, and something of it stays queued");
     }
-    if (is_reached(history) || history->recalled) {
-        require(!waits, "it has ended, and a deadline stays");
+    if (history->reached_at_rest || history->recalled) {
+        /* A page that an owner has reopened after 12 hours ends with a timer that is due at once. */
+        bool is_ending = rest.is_due && age_ms(world) >= WP_PAGE_FOLLOW_MS;
+        require(!waits || is_ending || may_owe(history), "it has ended, and a deadline stays");
+        return;
+    }
+    if (is_reached(history, history->was_passed_on, history->readers)) {
         return;
     }
     require(waits || history->rounds + 1U == ROUNDS, "nobody has it, and it stands still");
@@ -113,8 +145,8 @@ static void urgent_at_rest(struct world *world, bool waits, bool resends)
                 world->left & BIT(DESK) || world->now_ms > history->round_ms,
         "it is given up before the last resort has been told");
     require(waits || history->final_rounds, "the sender gets no final receipt");
-    require(world->now_ms < history->sent_ms + UINT64_C(1000) * scenario->wait_s[0] + LATE_MS_MAX ||
-                history->sender_saw_overdue,
+    require(world->now_ms < history->sent_ms + UINT64_C(1000) * round_wait_s(0) + LATE_MS_MAX ||
+                history->sender_saw_overdue || (history->had_outage && rest.is_due),
         "no phone has taken it in time, and the sender does not know");
 }
 

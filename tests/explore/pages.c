@@ -1,7 +1,8 @@
 /* A page's names are interned, so copies share them and hashes take their addresses.
  *
  * A hash leaves out the times of contacts, calls and outcomes. A page compares them only with the time at
- * which a name was reused, which never happens in the small world. */
+ * which a name was reused, which never happens in the small world. Only links also depend on the times
+ * of contacts, and on the order of the list. */
 #include "tests/explore/pages.h"
 
 #include <stdlib.h>
@@ -13,8 +14,10 @@
 
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 _Static_assert(
-    sizeof(void *) != 8 || (sizeof(struct wp_page) == 448 && sizeof(struct wp_party) == 48 &&
-                               sizeof(struct wp_party_contact) == 32 && sizeof(struct wp_party_device) == 48),
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 552 && sizeof(struct wp_party) == 56 &&
+                               sizeof(struct wp_party_contact) == 32 &&
+                               sizeof(struct wp_party_device) == 48 && sizeof(struct wp_listed) == 32 &&
+                               sizeof(struct wp_forward) == 40 && sizeof(struct wp_link) == 24),
     "The page has changed.");
 
 static void *bytes_copy(const void *bytes, size_t size)
@@ -49,6 +52,9 @@ struct wp_page *page_copy(const struct wp_page *page)
     ARRAY_COPY(chain->choices, chain->choice_count, chain->choice_capacity);
     ARRAY_COPY(chain->covers, chain->cover_count, chain->cover_capacity);
     ARRAY_COPY(chain->reports, chain->report_count, chain->report_capacity);
+    ARRAY_COPY(copy->list.people, copy->list.count, copy->list.capacity);
+    ARRAY_COPY(copy->list.forwards, copy->list.forward_count, copy->list.forward_capacity);
+    ARRAY_COPY(copy->list.links, copy->list.link_count, copy->list.link_capacity);
     ARRAY_COPY(copy->peers, copy->peer_count, copy->peer_capacity);
     ARRAY_COPY(copy->calls, copy->call_count, copy->call_capacity);
     return copy;
@@ -71,19 +77,20 @@ void page_free(struct wp_page *page)
 #define NAME(name) ((uintptr_t)(name))
 
 /* The order of parties and devices means nothing, so their hashes are added. */
-static uint64_t parties_hash(const struct wp_parties *parties)
+static uint64_t parties_hash(const struct wp_parties *parties, bool has_links)
 {
     uint64_t hash = parties->resends_from;
     for (uint32_t i = 0; i < parties->contact_count; i++) {
         const struct wp_party_contact *contact = &parties->contacts[i];
         hash = HASH(hash, NAME(wp_party_of(parties, contact)->name), contact->kind, contact->standing,
-            contact->round, NAME(contact->by));
+            contact->round, NAME(contact->by), contact->time_ms * has_links);
     }
     for (uint32_t i = 0; i < parties->count; i++) {
         const struct wp_party *party = &parties->items[i];
         hash += HASH(1, NAME(party->name), party->refused_ms, (uint64_t)party->refusal, party->removed,
             party->expired, party->declined, party->acknowledged_notice, party->acknowledged,
-            party->is_awaited, party->owner_ms, party->wanted_ms, party->wanted_round);
+            party->is_awaited, party->owner_ms, party->wanted_ms, party->wanted_round, party->is_opener,
+            party->has_opened, party->is_assumed_open, party->has_opened_in_turn);
     }
     for (uint32_t i = 0; i < parties->device_count; i++) {
         const struct wp_party_device *device = &parties->devices[i];
@@ -97,7 +104,8 @@ static uint64_t parties_hash(const struct wp_parties *parties)
 static uint64_t chain_hash(const struct wp_page_chain *chain)
 {
     uint64_t hash = HASH(3, NAME(chain->next.address), chain->awaited, (uint64_t)chain->shards_missing,
-        chain->best, chain->skipped, chain->stage, chain->is_vacant, chain->choice_count, chain->was_queued);
+        chain->best, chain->skipped, chain->stage, chain->is_vacant, chain->choice_count, chain->was_queued,
+        NAME(chain->holder));
     for (uint32_t i = 0; i < chain->cover_count; i++) {
         hash = HASH(hash, NAME(chain->covers[i]));
     }
@@ -107,15 +115,36 @@ static uint64_t chain_hash(const struct wp_page_chain *chain)
     return hash;
 }
 
+static uint64_t list_hash(const struct wp_page_list *list, bool has_links)
+{
+    uint64_t hash = HASH(6, list->is_opened, list->is_opened_later);
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct wp_listed *listed = &list->people[i];
+        hash += HASH(7, (uint64_t)i * has_links, NAME(listed->name), listed->opened_links, listed->is_given,
+            listed->is_member, listed->is_responsible, listed->cannot_report);
+    }
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        const struct wp_forward *forward = &list->forwards[i];
+        hash = HASH(hash, NAME(forward->reader), NAME(forward->forwarder), forward->due_ms, forward->is_owed,
+            forward->is_undone, forward->is_taken, forward->was_escalating);
+    }
+    for (uint32_t i = 0; i < list->link_count; i++) {
+        const struct wp_link *link = &list->links[i];
+        hash = HASH(hash, NAME(link->writer), link->due_ms, link->is_recalled);
+    }
+    return hash;
+}
+
 /* The number of steps is left out. It limits only the refused submits that are recorded. */
-uint64_t page_hash(const struct wp_page *page)
+uint64_t page_hash(const struct wp_page *page, bool has_links)
 {
     const struct wp_page_timer *timer = &page->timer;
     uint64_t hash = HASH(5, page->state, page->rank, XXH3_64bits(page->kinds, sizeof page->kinds),
         page->has_outcome, page->was_passed_on, page->outcome.kind, NAME(page->outcome.name),
         timer->started_ms, timer->escalate_ms, timer->resend_ms, timer->planned_ms, timer->since_ms,
         NAME(page->first_reached), NAME(page->first_person_reached), page->called_round, page->has_reported,
-        page->reported_round, page->reported, parties_hash(&page->parties), chain_hash(&page->chain));
+        page->reported_round, page->reported, timer->reached_ms * page->head.warns_sender,
+        list_hash(&page->list, has_links), parties_hash(&page->parties, has_links), chain_hash(&page->chain));
     for (uint32_t i = 0; i < page->peer_count; i++) {
         hash = HASH(hash, page->peers[i].shard, page->peers[i].for_covers);
     }

@@ -12,31 +12,12 @@
 #include "tests/explore/pages.h"
 
 #define FIRST_PHONE_MS 1U
-#define SENT_MS 1000000U
 #define SIGNAL_KINDS_MAX 32768U /* Different signals in one search. */
 #define SENT_WITH_NEXT 0x8000U  /* A flag in a signal's id. */
 #define REVIEWS_MAX 16U
 
-const char *const person_names[PEOPLE] = {"ann", "bob", "cal", "dee", "desk"};
 const char *const round_addresses[ROUNDS] = {ROLE, TEAM, "bob", "desk"};
 
-#define HEAD .address = ROLE, .rules = &wp_page_rules_level_4, .time_ms = SENT_MS
-
-const struct scenario scenarios[] = {
-    {"STAT", {HEAD, .sender = "nurse", .lane = WP__LANE__STAT, .resendable = true}, {60, 90, 120, 120}, 2,
-        &stat_oracle, false, UINT32_MAX},
-    {"STAT with upheavals", {HEAD, .sender = "nurse", .lane = WP__LANE__STAT, .resendable = true},
-        {60, 90, 120, 120}, 2, &stat_oracle, true, 2},
-    {"laboratory's STAT",
-        {HEAD, .sender = "lab", .lane = WP__LANE__STAT, .from_system = true, .alert_order = 1},
-        {60, 90, 120, 120}, 2, &stat_oracle, false, 2},
-    {"urgent page", {HEAD, .sender = "lab", .lane = WP__LANE__URGENT, .from_system = true},
-        {600, 600, 600, 600}, 1, &urgent_oracle, false, 2},
-    {"urgent correction",
-        {HEAD, .sender = "lab", .lane = WP__LANE__URGENT, .from_system = true, .alert_order = 2},
-        {600, 600, 600, 600}, 1, &urgent_oracle, false, 2},
-    {0},
-};
 const struct scenario *scenario;
 
 /* Each different signal is kept once, at the place of its hash. */
@@ -45,6 +26,7 @@ static struct {
     Wp__TraceSignal *message;
 } signals[SIGNAL_KINDS_MAX];
 
+static uint32_t viewer; /* The shard of the last view. */
 static struct wp_intern names;
 static struct wp_page_effects effects;
 
@@ -61,7 +43,7 @@ static struct {
 /* Effects of the earlier page that wait for the end of its event. */
 static struct {
     bool hands_over;
-    unsigned readers;
+    unsigned readers, takers, openers;
 } handed;
 
 /* The replacement has the next id. */
@@ -69,7 +51,46 @@ static struct wp_page_head head_of(const struct world *world, bool is_earlier)
 {
     struct wp_page_head head = scenario->head;
     head.id[0] = world->history.was_replaced && !is_earlier;
+    if (head.id[0]) {
+        head.time_ms = world->history.sent_ms;
+    }
     return head;
+}
+
+uint32_t round_wait_s(uint32_t round)
+{
+    static const uint32_t stat_waits_s[ROUNDS] = {60, 90, 120, 120};
+    if (!is_stat()) {
+        return URGENT_WAIT_S;
+    }
+    return stat_waits_s[round];
+}
+
+/* With one step, Bob is the fallback. */
+static size_t role_step_count(void)
+{
+    if (scenario->head.from_system && !is_stat()) {
+        return 1;
+    }
+    return 2;
+}
+
+unsigned having(const uint8_t contents[PEOPLE], unsigned content)
+{
+    unsigned people = 0;
+    for (enum person person = 0; person < PEOPLE; person++) {
+        people |= (unsigned)((contents[person] & content) != 0) << person;
+    }
+    return people;
+}
+
+const char *person_name(enum person person)
+{
+    static const char *const person_names[] = {"ann", "bob", "cal", "dee", "desk", "nobody"};
+    if (person == SENDER) {
+        return scenario->head.sender;
+    }
+    return person_names[person];
 }
 
 uint32_t person_shard(enum person person)
@@ -79,16 +100,18 @@ uint32_t person_shard(enum person person)
 
 enum person person_named(const char *name)
 {
-    enum person person = 0;
-    while (person < PEOPLE && strcmp(person_names[person], name) != 0) {
-        person++;
+    for (enum person person = 0; person < USERS; person++) {
+        const char *known = person_name(person);
+        if (known[0] == name[0] && strcmp(known, name) == 0) {
+            return person;
+        }
     }
-    return person;
+    return NOBODY;
 }
 
 bool has_key_part(const struct world *world, enum person person)
 {
-    return person != NOBODY && world->phone_ms[person] == FIRST_PHONE_MS && !(world->left & BIT(person));
+    return person < PEOPLE && world->phone_ms[person] == FIRST_PHONE_MS && !(world->left & BIT(person));
 }
 
 static uint32_t view_shard_of(void *context, const char *name)
@@ -108,11 +131,16 @@ static struct wp_page_user view_user(void *context, const char *name)
     const struct world *world = context;
     enum person person = person_named(name);
     WP_ASSERT(person != NOBODY && person_shard(person) == entry.shard);
+    if (person == SENDER) {
+        WP_ASSERT(!scenario->head.from_system);
+        return (struct wp_page_user){WP_PAGE_USER_PERSON, .device = "phone"};
+    }
     if (world->left & BIT(person)) {
         return (struct wp_page_user){WP_PAGE_USER_PERSON, .deactivated = true};
     }
     return (struct wp_page_user){WP_PAGE_USER_PERSON, .can_acknowledge = true, .has_prekey = true,
-        .device_has_prekey = true, .device = "phone", .device_created_ms = world->phone_ms[person]};
+        .reports_pages = !(scenario->older & BIT(person)), .device_has_prekey = true, .device = "phone",
+        .device_created_ms = world->phone_ms[person]};
 }
 
 static int view_team(void *context, const char *name, struct wp_page_team *ret_team)
@@ -123,10 +151,17 @@ static int view_team(void *context, const char *name, struct wp_page_team *ret_t
     *ret_team = (struct wp_page_team){.exists = true, .had_person = true, .members.many = members};
     for (enum person person = 0; person < PEOPLE; person++) {
         if (world->members & BIT(person)) {
-            members[ret_team->members.count++] = wp_lend_text(person_names[person]);
+            members[ret_team->members.count++] = wp_lend_text(person_name(person));
         }
     }
     return WP_OK;
+}
+
+static bool view_is_member(void *context, const char *team, const char *person)
+{
+    const struct world *world = context;
+    WP_ASSERT(strcmp(team, &TEAM[1]) == 0);
+    return world->members & BIT(person_named(person));
 }
 
 static const Wp__RecordRole *view_role(void *context, const char *name)
@@ -134,15 +169,15 @@ static const Wp__RecordRole *view_role(void *context, const char *name)
     static Wp__RoleEntry entries[3], *steps[] = {&entries[1], &entries[2]};
     static Wp__RecordRole role;
     const struct world *world = context;
-    WP_ASSERT(strcmp(name, &ROLE[1]) == 0 && entry.shard == HOME);
+    WP_ASSERT(strcmp(name, &ROLE[1]) == 0 && viewer == HOME);
     for (uint32_t i = 0; i < 2; i++) {
         steps[i]->address = wp_lend_text(round_addresses[i + 1]);
-        steps[i]->delay_s = scenario->wait_s[i];
+        steps[i]->delay_s = round_wait_s(i);
     }
-    role = (Wp__RecordRole){.steps = steps, .n_steps = scenario->step_count};
+    role = (Wp__RecordRole){.steps = steps, .n_steps = role_step_count()};
     if (world->holder != NOBODY) {
         role.holder = &entries[0];
-        role.holder->address = wp_lend_text(person_names[world->holder]);
+        role.holder->address = wp_lend_text(person_name(world->holder));
     }
     return &role;
 }
@@ -166,6 +201,14 @@ static bool view_is_queued(void *context, const char *person)
     return world->queued[person_named(person)];
 }
 
+/* In the model, a link's envelope is the set of people who have a key part for their first phone. */
+static bool view_opens(void *context, const Wp__RecordLink *message, const char *name)
+{
+    enum person person = person_named(name);
+    return message->envelope.len > 0 && message->envelope.data[0] & BIT(person) &&
+           (person == SENDER || has_key_part(context, person));
+}
+
 static bool view_is_flooded(void *context, const char *sender)
 {
     (void)context;
@@ -173,25 +216,46 @@ static bool view_is_flooded(void *context, const char *sender)
     return false;
 }
 
+struct wp_page_world world_view(const struct world *world, uint32_t shard)
+{
+    static const struct wp_page_view view = {view_shard_of, view_user, view_team, view_is_member, view_role,
+        view_covers, view_has_key_part, view_is_queued, view_opens, view_is_flooded};
+    viewer = shard;
+    return (struct wp_page_world){.now_ms = world->now_ms,
+        .shard = shard + 1,
+        .shard_count = SHARDS,
+        .deadline_s = round_wait_s(ROUNDS - 1),
+        .urgent_deadline_s = URGENT_WAIT_S,
+        .fallback = {round_addresses[role_step_count() + 1], 0},
+        .last_resort = round_addresses[ROUNDS - 1],
+        .names = &names,
+        .view = &view,
+        .context = (void *)(uintptr_t)world};
+}
+
 struct world world_make(void)
 {
-    _Static_assert(
-        offsetof(struct world, pages) == offsetof(struct world, earlier.unused) + 4, "It has no padding.");
-    _Static_assert(offsetof(struct history, final_rounds) + 1 == sizeof(struct history), "Nor has this.");
-    _Static_assert(offsetof(struct world, earlier) == offsetof(struct world, unused) + 1, "Nor has this.");
-    if (scenario == scenarios) {
+    static bool has_names;
+    if (!has_names) {
         wp_intern_init(&names);
+        has_names = true;
+    }
+    for (uint32_t id = 0; id < SIGNAL_KINDS_MAX; id++) {
+        if (signals[id].message) {
+            wp__trace_signal__free_unpacked(signals[id].message, NULL);
+            signals[id].message = NULL;
+        }
     }
     struct world world;
     memset(&world, 0, sizeof world);
     world.now_ms = world.history.sent_ms = SENT_MS;
-    world.holder = ANN;
+    world.holder = (uint8_t)scenario->first_holder;
     world.members = BIT(CAL) | BIT(DEE);
     for (enum person person = 0; person < PEOPLE; person++) {
         world.phone_ms[person] = FIRST_PHONE_MS;
     }
     world.history.steady = UINT8_MAX;
-    scenario->oracle->observe(&world);
+    ORACLES_CALL(observe, &world);
     return world;
 }
 
@@ -258,7 +322,7 @@ static void step_store(const struct wp_step *step)
     struct wp_step loaded;
     WP_ASSERT(wp_step_decode(&stored, &loaded) && loaded.kind == step->kind && loaded.round == step->round);
     if (step->kind == WP_STEP_COVER && !entry.is_earlier) {
-        scenario->oracle->round(entry.world, step->name);
+        ORACLES_CALL(round, entry.world, step->name);
     }
 }
 
@@ -267,7 +331,7 @@ static void notice_queue(enum person person, bool as_message)
     struct world *world = entry.world;
     bool with_text = entry.notice_has_text && has_key_part(world, person);
     if (with_text) {
-        const struct wp_step released = {WP_STEP_RELEASED, .name = person_names[person], .device = "phone"};
+        const struct wp_step released = {WP_STEP_RELEASED, .name = person_name(person), .device = "phone"};
         entry_apply(&(struct wp_page_event){WP_ON_NOTE, .step = released});
     }
     unsigned content = HAS_NOTICE;
@@ -287,7 +351,10 @@ static void notice_queue(enum person person, bool as_message)
         world->history.turn_came |= BIT(person);
         return;
     }
-    scenario->oracle->queued(world, person, content);
+    ORACLES_CALL(queued, world, person, content);
+    if (scenario->events & (WITH_OPENING | WITH_LINKS)) {
+        world->history.given |= BIT(person);
+    }
 }
 
 static void notice_open(const struct wp_page_people *people, enum wp_notice_reason reason)
@@ -309,10 +376,10 @@ static void notice_offer(struct wp_page_event event)
 static void receipt_give(const struct wp_page_effect *effect)
 {
     if (!entry.is_earlier) {
-        scenario->oracle->receipt(entry.world, effect->receipt.user, effect->receipt.state,
-            effect->receipt.name, effect->receipt.error);
+        ORACLES_CALL(receipt, entry.world, effect->receipt.user, effect->receipt.state, effect->receipt.name,
+            effect->receipt.error);
     }
-    if (effect->receipt.state == WP__RECEIPT_STATE__REFUSED && person_named(effect->receipt.name) != NOBODY) {
+    if (effect->receipt.state == WP__RECEIPT_STATE__REFUSED && person_named(effect->receipt.name) < PEOPLE) {
         entry_lose(person_named(effect->receipt.name), effect->receipt.error);
     }
 }
@@ -321,10 +388,66 @@ static void readers_note(uint32_t first, uint32_t end)
 {
     const struct wp_page *page = entry.world->pages[entry.shard];
     for (const struct wp_party_contact *contact = page->parties.contacts + first;
-        contact < page->parties.contacts + end; contact++) {
+         contact < page->parties.contacts + end; contact++) {
         if (wp_page_reader_since(page, contact, entry.world->now_ms)) {
             handed.readers |= BIT(person_named(wp_party_of(&page->parties, contact)->name));
         }
+    }
+    for (uint32_t i = 0; page->head.rules->lists_people && i < page->parties.count; i++) {
+        const struct wp_party *party = &page->parties.items[i];
+        if (!wp_page_owner_since(page, party, entry.world->now_ms)) {
+            continue;
+        }
+        if (wp_page_owner_only_opened(party)) {
+            handed.openers |= BIT(person_named(party->name));
+        } else {
+            handed.takers |= BIT(person_named(party->name));
+        }
+    }
+}
+
+static void link_send(const struct wp_page_effect *effect)
+{
+    uint32_t number = effect->link.number;
+    const struct link *link = &entry.world->history.links[number];
+    uint8_t id[WP_UUID_SIZE] = {(uint8_t)number}, parts = entry.world->link_parts[number];
+    Wp__RecordLink message = WP__RECORD_LINK__INIT;
+    message.id = wp_lend_bytes(id, sizeof id);
+    message.writer = wp_lend_text(person_name(link->writer));
+    message.recalled = link->is_recalled;
+    message.envelope = wp_lend_bytes(&parts, parts != 0);
+    struct wp_page_event event = effect->link.event;
+    event.message = &message;
+    uint32_t shard = person_shard(person_named(event.people.list.one));
+    if (shard == entry.shard) {
+        entry_apply(&event);
+    } else {
+        signal_send(shard, &event, false);
+    }
+}
+
+static void link_queue(const struct wp_page_event *event)
+{
+    const Wp__RecordLink *message = event->message;
+    const char *name = wp_page_people_names(&event->people.list)[0];
+    if (message->recalled) {
+        link_oracle_recalled(entry.world, message->id.data[0], person_named(name));
+    } else {
+        link_oracle_queued(
+            entry.world, message->id.data[0], person_named(name), view_opens(entry.world, message, name));
+    }
+}
+
+static void inform(const struct wp_page_effect *effect)
+{
+    if (entry.is_earlier) {
+        return;
+    }
+    if (effect->inform.call.reason == WP_CALL_FORWARD_STRANDED) {
+        forward_oracle_informed(entry.world, person_named(effect->inform.call.missed));
+    } else {
+        owner_oracle_informed(
+            entry.world, person_named(effect->inform.person), person_named(effect->inform.call.missed));
     }
 }
 
@@ -379,8 +502,21 @@ static void effect_apply(const struct wp_page_effect *effect)
     case WP_DO_CONFIRM:
         entry.confirmed = true;
         break;
+    case WP_DO_LINK_SEND:
+        link_send(effect);
+        break;
+    case WP_DO_LINK_QUEUE:
+        link_queue(&effect->link.event);
+        break;
+    case WP_DO_LINK_WARN:
+        link_oracle_warned(entry.world, effect->link.number);
+        break;
+    case WP_DO_INFORM:
+        inform(effect);
+        break;
     default:
-        WP_ASSERT(effect->kind == WP_DO_COUNT || effect->kind == WP_DO_NOTICE_CLOSE);
+        WP_ASSERT(effect->kind == WP_DO_COUNT || effect->kind == WP_DO_LINK_KEEP ||
+                  effect->kind == WP_DO_NOTICE_CLOSE);
         break;
     }
 }
@@ -401,22 +537,11 @@ void entry_begin(struct world *world, uint32_t shard)
 
 void entry_apply(const struct wp_page_event *event)
 {
-    static const struct wp_page_view view = {view_shard_of, view_user, view_team, view_role, view_covers,
-        view_has_key_part, view_is_queued, view_is_flooded};
     struct wp_page *page = entry.world->pages[entry.shard];
     if (!page) {
         return;
     }
-    const struct wp_page_world world = {.now_ms = entry.world->now_ms,
-        .shard = entry.shard + 1,
-        .shard_count = SHARDS,
-        .deadline_s = scenario->wait_s[ROUNDS - 1],
-        .urgent_deadline_s = scenario->wait_s[ROUNDS - 1],
-        .fallback = {round_addresses[scenario->step_count + 1], 0},
-        .last_resort = round_addresses[ROUNDS - 1],
-        .names = &names,
-        .view = &view,
-        .context = entry.world};
+    const struct wp_page_world world = world_view(entry.world, entry.shard);
     uint32_t first = effects.count;
     WP_ASSERT(wp_page_handle(page, &world, event, &effects) == WP_OK);
     for (uint32_t i = first; i < effects.count; i++) {
@@ -424,6 +549,13 @@ void entry_apply(const struct wp_page_event *event)
         effect_apply(&effect);
     }
     effects.count = first;
+}
+
+bool entry_ask(const struct wp_page_event *event)
+{
+    entry.confirmed = false;
+    entry_apply(event);
+    return entry.confirmed;
 }
 
 static void page_begin(void)
@@ -460,6 +592,7 @@ static void pages_swap(void)
     bytes_swap(world->queued, world->earlier.queued, sizeof world->queued);
     bytes_swap(world->stored, world->earlier.stored, sizeof world->stored);
     bytes_swap(world->has_text, world->earlier.has_text, sizeof world->has_text);
+    bytes_swap(&world->forwarded, &world->earlier.forwarded, sizeof world->forwarded);
     bytes_swap((void *)world->pages, (void *)world->earlier_pages, sizeof world->pages);
 }
 
@@ -471,7 +604,7 @@ static void readers_pass(unsigned readers)
         WP_ON_ADD_READERS, .people = {.call = {.address = ROLE, .named_ms = SENT_MS}, .list.many = people}};
     for (enum person person = 0; person < PEOPLE; person++) {
         if (readers & BIT(person)) {
-            people[event.people.list.count++] = wp_lend_text(person_names[person]);
+            people[event.people.list.count++] = wp_lend_text(person_name(person));
         }
     }
     if (entry.shard != HOME) {
@@ -482,14 +615,26 @@ static void readers_pass(unsigned readers)
     entry_apply(&event);
 }
 
+/* Only the home knows the owners. */
+static void owners_pass(unsigned owners, bool only_opened)
+{
+    for (enum person person = 0; person < PEOPLE; person++) {
+        if (owners & BIT(person)) {
+            entry_apply(
+                &(struct wp_page_event){WP_ON_OWNERS, .people = {.call.named_ms = SENT_MS,
+                                                          .list = wp_page_people_one(person_name(person)),
+                                                          .only_opened = only_opened}});
+        }
+    }
+}
+
 static void hand_over(void)
 {
     const struct wp_page *earlier = entry.world->earlier_pages[HOME];
     struct wp_page_event event = {WP_ON_TAKE_OVER, .inherit.overdue = wp_page_overdue(earlier->state)};
     WP_ASSERT(wp_page_unanswered_since(earlier, entry.world->now_ms, 0, &event.inherit.since_ms));
-    entry.confirmed = false;
-    entry_apply(&event);
-    WP_ASSERT(entry.confirmed);
+    bool is_confirmed = entry_ask(&event);
+    WP_ASSERT(is_confirmed);
     event.kind = WP_ON_TAKEN_OVER;
     entry_apply_earlier(&event);
 }
@@ -506,15 +651,17 @@ void entry_apply_earlier(const struct wp_page_event *event)
     entry_end();
     entry.is_earlier = false;
     pages_swap();
-    unsigned readers = handed.readers;
+    unsigned readers = handed.readers, takers = handed.takers, only_opened = handed.openers;
     bool hands_over = handed.hands_over;
-    handed.readers = handed.hands_over = 0;
+    memset(&handed, 0, sizeof handed);
     if (hands_over) {
         hand_over();
     }
     if (readers) {
         readers_pass(readers);
     }
+    owners_pass(takers, false);
+    owners_pass(only_opened, true);
 }
 
 void entry_replace(void)
@@ -550,22 +697,25 @@ bool entry_receive(void)
 
 void entry_lose(enum person person, int error)
 {
-    entry_apply(&(struct wp_page_event){WP_ON_LOST, .lost = {person_names[person], error}});
+    entry_apply(&(struct wp_page_event){WP_ON_LOST, .lost = {person_name(person), error}});
 }
 
 void entry_end(void)
 {
-    for (uint32_t i = 0; i < entry.review_count; i++) {
-        entry_apply(&(struct wp_page_event){WP_ON_REVIEW_PARTY, .party.person = entry.reviews[i]});
-    }
-    if (entry.in_review) {
+    for (uint32_t next = 0; entry.in_review;) { /* A report can ask for further reviews. */
+        for (; next < entry.review_count; next++) {
+            entry_apply(&(struct wp_page_event){WP_ON_REVIEW_PARTY, .party.person = entry.reviews[next]});
+        }
+        entry.in_review = false;
         entry_apply(&(struct wp_page_event){.kind = WP_ON_REVIEW});
     }
-    entry.in_review = false;
     entry.review_count = 0;
     const struct wp_page *page = entry.world->pages[entry.shard];
     if (page) {
         entry.world->has_text[entry.shard] &= wp_page_text_needed_ms(page) > entry.world->now_ms;
-        entry.world->page_hashes[entry.shard] = page_hash(page);
+        entry.world->page_hashes[entry.shard] = page_hash(page, scenario->events & WITH_LINKS);
+    }
+    if (page && page->is_home && !wp_page_open(page->state) && !entry.is_earlier) {
+        memset(entry.world->link_parts, 0, sizeof entry.world->link_parts);
     }
 }

@@ -1,0 +1,50 @@
+/* The pages that are explored, and what can happen to each. README.md describes them. */
+#include "tests/explore/oracle.h"
+
+#define HEAD(level) .address = ROLE, .time_ms = SENT_MS, .rules = &wp_page_rules_level_##level
+#define NURSE .sender = "nurse", .resendable = true
+#define LAB .sender = "lab", .from_system = true
+#define STAT .lane = WP__LANE__STAT
+#define URGENT .lane = WP__LANE__URGENT
+#define NURSE_URGENT HEAD(5), NURSE, URGENT, .awaits_opening = true, .warns_sender = true
+#define LAB_URGENT HEAD(5), LAB, URGENT, .awaits_opening = true
+#define LAB_STAT(level) HEAD(level), LAB, STAT, .alert_order = 1
+#define STAFF (WITH_TEAM | WITH_LEAVERS | WITH_NEW_PHONES)
+#define PROMPT (WITH_REPEATS | WITH_ENDS | WITH_EXPIRY | STAFF)
+#define USUAL (PROMPT | WITH_DELAYS)
+
+const struct scenario scenarios[] = {
+    {"stat", {HEAD(5), NURSE, STAT}, {&stat_oracle}, .events = USUAL},
+    {"stat-upheavals", {HEAD(5), NURSE, STAT}, {&stat_oracle}, USUAL | WITH_UPHEAVALS, .older = BIT(BOB)},
+    {"lab-stat", {LAB_STAT(5)}, {&stat_oracle, &owner_oracle}, .events = USUAL | WITH_CORRECTION},
+    {"lab-urgent", {LAB_URGENT}, {&opening_oracle, &urgent_oracle}, .events = USUAL | WITH_OPENING},
+    {"lab-correction", {LAB_URGENT, .alert_order = 2}, {&opening_oracle, &urgent_oracle},
+        USUAL | WITH_OPENING | WITH_OWNER, .is_brief = true},
+
+    {"urgent", {NURSE_URGENT}, {&opening_oracle}, .events = USUAL | WITH_OPENING},
+    {"urgent-older", {NURSE_URGENT}, {&opening_oracle}, USUAL | WITH_OPENING, .first_holder = BOB,
+        .older = BIT(BOB)},
+    {"urgent-vacant", {NURSE_URGENT}, {&opening_oracle}, USUAL | WITH_OPENING, .first_holder = NOBODY},
+    {"lab-urgent-corrected", {LAB_URGENT, .alert_order = 1}, {&opening_oracle, &urgent_oracle},
+        PROMPT | WITH_OPENING | WITH_CORRECTION, .older = BIT(DEE)},
+    {"lab-stat-corrected", {LAB_STAT(5)}, {&stat_oracle, &owner_oracle, &forward_oracle},
+        WITH_OPENING | WITH_CORRECTION | WITH_FORWARDS, .older = BIT(CAL)},
+    {"stat-forwards", {HEAD(5), NURSE, STAT}, {&stat_oracle, &forward_oracle},
+        .events = WITH_FORWARDS | WITH_ENDS},
+    {"urgent-forwards", {NURSE_URGENT}, {&opening_oracle, &forward_oracle},
+        .events = WITH_OPENING | WITH_FORWARDS | WITH_ENDS | WITH_LEAVERS | WITH_DELAYS},
+
+    {"stat-links", {HEAD(5), NURSE, STAT}, {&stat_oracle, &link_oracle},
+        .events = WITH_LINKS | WITH_ENDS | STAFF},
+    {"urgent-links", {NURSE_URGENT}, {&opening_oracle, &forward_oracle, &link_oracle},
+        .events = WITH_OPENING | WITH_FORWARDS | WITH_LINKS | WITH_NEW_PHONES},
+    {"late-signals", {HEAD(5), NURSE, STAT}, {&stat_oracle, &forward_oracle, &link_oracle},
+        WITH_FORWARDS | WITH_LINKS | WITH_DELAYS, .is_brief = true},
+
+    {"level-4-stat", {HEAD(4), NURSE, STAT}, {&stat_oracle}, USUAL | WITH_UPHEAVALS, .is_brief = true},
+    {"level-4-lab-stat", {LAB_STAT(4)}, {&stat_oracle}, USUAL | WITH_CORRECTION, .is_brief = true},
+    {"level-4-lab-urgent", {HEAD(4), LAB, URGENT}, {&urgent_oracle}, USUAL, .is_brief = true},
+    {"level-4-lab-correction", {HEAD(4), LAB, URGENT, .alert_order = 2}, {&urgent_oracle}, USUAL | WITH_OWNER,
+        .is_brief = true},
+    {0},
+};
