@@ -255,7 +255,7 @@ void wp_chat_event(struct wp_chat *chat, const json_t *event)
         message_drop(chat, wp_json_number(event, "key"));
     } else if (wp_json_is(event, "event", "names") && wp_group_id_of_chat(chat->place.name)) {
         wp_chat_newest(chat); /* Changes are sentences with names in them. */
-    } else if (!message) {
+    } else if (!message && !wp_json_is(event, "event", "list")) {
         wp_chat_profile_ask(chat);
     }
     wp_chat_statuses_ask(chat);

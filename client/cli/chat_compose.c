@@ -57,10 +57,16 @@ void wp_compose_recipients(const struct wp_chat *chat, char ret_text[WP_LINE_SIZ
     char label[WP_LABEL_SIZE];
     wp_label_user(chat->place.name, !to && json_object_get(message, "group") ? message : NULL, label);
     (void)snprintf(ret_text, WP_LINE_SIZE, "to %s", label);
-    if (json_array_size(to) > 3) {
-        wp_show_append(ret_text, WP_LINE_SIZE, "%zu people: ", json_array_size(to));
+    const json_t *also = json_object_get(chat->page, "also");
+    size_t count = json_array_size(to) + json_array_size(also);
+    if (count > 3) {
+        wp_show_append(ret_text, WP_LINE_SIZE, "%zu people: ", count);
     }
     names_append(ret_text, "", to);
+    names_append(ret_text, ", ", also);
+    if (json_is_false(json_object_get(json_object_get(chat->page, "list"), "current"))) {
+        wp_show_append(ret_text, WP_LINE_SIZE, " and any others");
+    }
 }
 
 void wp_compose_describe(const struct wp_chat *chat, char ret_text[WP_LINE_SIZE])

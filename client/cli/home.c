@@ -14,6 +14,8 @@
 #include "client/cli/text.h"
 #include "proto/address.h"
 
+#define LIST_WAIT_MS 1000U
+#define LIST_POLL_MS 20
 #define PIN_TRIES 3
 #define REFUSAL_LOOKS 15 /* the agent looks once a second */
 #define REFUSAL_LOOK_MS 150
@@ -293,9 +295,27 @@ void wp_message_print(const struct wp_command *command, struct wp_talk *talk, co
     putchar('\n');
 }
 
+static bool awaits_list(struct wp_talk *talk, const json_t *details)
+{
+    if (!wp_json_true(json_object_get(details, "list"), "fetching")) {
+        return false;
+    }
+    json_t *state = wp_home_try(talk, json_pack("{s:s}", "do", "state"));
+    bool connects = wp_home_connects(state);
+    json_decref(state);
+    return connects;
+}
+
 void wp_details_print(struct wp_talk *talk, const json_t *message)
 {
     json_t *details = wp_home_details(talk, wp_json_number(message, "key"));
+    /* The request has made the agent fetch the page's list. */
+    for (unsigned waited_ms = 0; waited_ms < LIST_WAIT_MS && awaits_list(talk, details);
+        waited_ms += LIST_POLL_MS) {
+        (void)poll(NULL, 0, LIST_POLL_MS);
+        json_decref(details);
+        details = wp_home_details(talk, wp_json_number(message, "key"));
+    }
     char line[WP_LINE_SIZE];
     for (size_t i = 0; wp_show_detail(details, i, line); i++) {
         printf("    %s\n", line);

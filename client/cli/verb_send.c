@@ -17,6 +17,7 @@
 #define LEAVE_MS 3000u /* a device that is online needs less to send */
 #define ARRIVE_MS 600u /* and mostly knows by then that the message arrived, or was refused */
 #define COVER_MS 1500u /* The cluster names the cover of a refused STAT within this time. */
+#define LINK_MS 12000u /* The agent itself stops waiting for a link sooner. */
 #define SAY_MS 1000u   /* who waits longer is told for what */
 #define RECENT_COUNT 100
 
@@ -138,6 +139,18 @@ static json_t *await(const struct wp_command *command, struct wp_talk *talk, jso
         }
     }
     json_decref(told);
+    return message;
+}
+
+/* The agent may be stopped next, so a reply is followed until the page's other people can get it too. */
+static json_t *link_await(struct wp_talk *talk, json_t *message)
+{
+    uint64_t end_us = wp_clock_mono_us() + 1000ULL * LINK_MS;
+    int error = WP_OK;
+    while (!error && !state_is(message, "waiting") &&
+           wp_json_true(json_object_get(message, "link"), "awaited")) {
+        message = message_next(talk, message, end_us, &error);
+    }
     return message;
 }
 
@@ -435,6 +448,28 @@ static void open_pages_print(struct wp_talk *talk, const json_t *message)
     json_decref(pages);
 }
 
+/* Names those who get a reply only because they have its page, or says that they have not got it. */
+static void link_print(struct wp_talk *talk, const json_t *message)
+{
+    const json_t *link = json_object_get(message, "link");
+    if (wp_json_is(link, "state", "full") || wp_json_is(link, "state", "refused")) {
+        fprintf(stderr, "! %s, so others who have the page may not get this; call them\n",
+            wp_json_is(link, "state", "full") ? "this page has too many messages" : "the server refused it");
+    } else if (wp_json_is(link, "state", "queued")) {
+        fprintf(stderr, "anybody else who has the page gets this later; leave the agent running\n");
+    } else if (wp_json_is(link, "state", "linked")) {
+        json_t *page =
+            wp_home_try(talk, json_pack("{s:s, s:O}", "do", "page", "key", json_object_get(message, "key")));
+        const json_t *also = json_object_get(page, "also");
+        for (size_t i = 0; i < json_array_size(also); i++) {
+            char label[WP_LABEL_SIZE];
+            wp_label_chat(json_array_get(also, i), label);
+            fprintf(stderr, "this also goes to %s, who has the page\n", label);
+        }
+        json_decref(page);
+    }
+}
+
 int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const char *chat, json_t *request)
 {
     enum wp_address_kind kind = wp_address_parse_chat(chat).kind;
@@ -452,7 +487,8 @@ int wp_send_run(const struct wp_command *command, struct wp_talk *talk, const ch
             fprintf(stderr, "this goes to %s\n", names);
         }
         duty_read(talk, chat, duty);
-        message = kept_send(command, talk, follow(command, talk, message));
+        message = link_await(talk, kept_send(command, talk, follow(command, talk, message)));
+        link_print(talk, message);
         duty_read(talk, chat, duty); /* It was refreshed while the message was followed. */
         if (duty[0]) {
             fprintf(stderr, "! %s\n", duty);

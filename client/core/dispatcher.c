@@ -17,9 +17,11 @@
 #include "client/core/history/salvage.h"
 #include "client/core/keys/prekeys.h"
 #include "client/core/outbox/channel.h"
+#include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/outcome.h"
 #include "client/core/pages/stat.h"
+#include "client/core/pages/wanted.h"
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
 #include "client/core/recall/recall.h"
@@ -29,6 +31,7 @@
 #include "client/core/receiving/epoch.h"
 #include "client/core/receiving/inbox.h"
 #include "client/core/receiving/restore_check.h"
+#include "client/core/sending/link_pump.h"
 #include "client/core/sending/outbox_pump.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
@@ -77,8 +80,10 @@ int wp_core_turn(struct wp_core *core)
     wp_stat_turn(core);
     wp_groups_turn(core);
     wp_restore_check_turn(core);
+    wp_wanted_turn(core);
     questions_turn(core);
     wp_outbox_pump(core);
+    wp_links_pump(core);
     if (core->up && !core->failed) {
         wp_questions_send(core); /* Those that a letter waits for. */
     }
@@ -98,6 +103,7 @@ int wp_core_turn(struct wp_core *core)
         memset(core->mended, 0, sizeof core->mended); /* Requests for new sessions were rolled back too. */
         core->channel.ends_ms = 0;                    /* Otherwise its writes could fail every turn. */
         wp_outbox_free(core);
+        wp_link_queue_free(core);
         wp_questions_free(core);
         wp_directory_down(core);
     }
@@ -117,6 +123,9 @@ int wp_core_turn(struct wp_core *core)
     }
     if (error) {
         int loaded = wp_outbox_load(core);
+        if (!loaded) {
+            loaded = wp_link_queue_load(core);
+        }
         loaded = loaded ? loaded : wp_device_epoch_load(core);
         loaded = loaded ? loaded : wp_name_cache_load(core);
         return loaded ? loaded : error;
@@ -163,6 +172,9 @@ int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core)
     error = error ? error : wp_outbox_load(core);
     error = error ? error : wp_name_cache_load(core);
     if (!error) {
+        error = wp_link_queue_load(core);
+    }
+    if (!error) {
         error = wp_pages_upgrade(core);
     }
     if (error) {
@@ -186,6 +198,7 @@ void wp_core_close(struct wp_core **core)
     free(taken->effects);
     wp_direct_close(taken);
     wp_outbox_free(taken);
+    wp_link_queue_free(taken);
     wp_questions_free(taken);
     wp_directory_down(taken);
     wp_name_cache_free(taken);
@@ -238,6 +251,7 @@ void wp_core_down(struct wp_core *core, bool anew)
 {
     core->up = false;
     wp_questions_down(core);
+    wp_links_down(core);
     wp_plans_down(core->plans);
     wp_directory_down(core);
     wp_outbox_down(core, anew);
@@ -249,7 +263,7 @@ bool wp_core_busy(const struct wp_core *core)
     for (unsigned i = 0; i < WP_QUESTIONS_MAX && !busy && core->up; i++) {
         busy = core->questions[i].number != 0;
     }
-    return busy || (core->up && core->outgoing_count > 0);
+    return busy || (core->up && (core->outgoing_count > 0 || core->links.count > 0));
 }
 
 void wp_core_tick(struct wp_core *core, uint64_t now_ms)

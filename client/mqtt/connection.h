@@ -70,6 +70,15 @@ struct wp_connection_service {
     uint64_t until_ms;
 };
 
+/* The message that a notice of the kind "link" is about. The page's sender is in wp_connection_service. */
+struct wp_connection_link {
+    bool present;
+    uint8_t page[WP_UUID_SIZE];
+    uint8_t id[WP_UUID_SIZE];
+    struct wp_slice writer;
+    uint64_t time_ms;
+};
+
 struct wp_connection_message {
     uint16_t packet_id;
     bool dup;
@@ -86,6 +95,7 @@ struct wp_connection_message {
     struct wp_slice body;
     struct wp_connection_cover cover;
     struct wp_connection_service service;
+    struct wp_connection_link link;
 };
 
 struct wp_connection_answer {

@@ -106,6 +106,14 @@ static void cover_read(const struct wp_mqtt_properties *properties, struct wp_co
     cover->time_ms = number_parse(user_property_find(properties, "wp-notice-time"));
 }
 
+static void link_read(const struct wp_mqtt_properties *properties, struct wp_connection_link *link)
+{
+    link->present = wp_uuid_parse(user_property_find(properties, "wp-notice-id"), link->page) == WP_OK &&
+                    wp_uuid_parse(user_property_find(properties, "wp-notice-link"), link->id) == WP_OK;
+    link->writer = user_property_find(properties, "wp-notice-writer");
+    link->time_ms = number_parse(user_property_find(properties, "wp-notice-time"));
+}
+
 /* wp/v1/inbox/{lane}/{sender} */
 static bool message_read(const struct wp_mqtt_packet *packet, struct wp_connection_event *event)
 {
@@ -134,6 +142,9 @@ static bool message_read(const struct wp_mqtt_packet *packet, struct wp_connecti
             .role = user_property_find(properties, "wp-notice-role"),
             .sender = user_property_find(properties, "wp-notice-sender"),
             .until_ms = number_parse(user_property_find(properties, "wp-notice-until"))};
+    }
+    if (wp_slice_equal(message->service.kind, wp_text_slice("link"))) {
+        link_read(properties, &message->link);
     }
     bool unreached = wp_slice_equal(message->service.kind, wp_text_slice("unreached"));
     if (unreached || wp_slice_equal(message->service.kind, wp_slice("cover", 5))) {

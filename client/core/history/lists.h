@@ -10,6 +10,7 @@ enum {
     WP_LIST_TAKEN = 8,
     WP_LIST_PAGES = 15,
     WP_LIST_ACTIVE_PAGES = 16, /* Those that may be open or have something unread. */
+    WP_LIST_QUEUED_LINKS = 210,
 };
 
 /* The mark of the row that puts message `key` into a list. */

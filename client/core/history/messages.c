@@ -18,6 +18,7 @@
 #include "client/core/people/names.h"
 #include "client/core/history/order.h"
 #include "client/core/history/photos.h"
+#include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/recall_status.h"
 #include "client/core/status/ring_status.h"
@@ -392,7 +393,8 @@ int wp_message_replace(struct wp_core *core, struct wp_row *row, const char *old
 
 bool wp_message_unauthenticated(struct wp_core *core, const Wp__HomeMessage *message)
 {
-    return wp_copy_is_unproven(message) || wp_message_claims_person(core, message);
+    return wp_copy_is_unproven(message) ||
+           (!wp_link_is_missing(message) && wp_message_claims_person(core, message));
 }
 
 Wp__HomePerson *wp_message_person(
@@ -608,6 +610,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     wp_groups_message_json(core, message, out);
     wp_recall_json_add(core, message, out);
     wp_thread_json_add(core, message, out);
+    wp_link_json_add(core, row->key, message, out);
     if (wp_message_quote(message) && !message->recall) {
         const struct wp_arena outer = wp_scope_begin(core);
         json_object_set_new(out, "quote", quote_json(core, wp_message_quote(message)));
@@ -647,7 +650,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     }
     warning_add(out, message->locked, message->unreachable, row->state);
     if (message->lost && !message->mine) {
-        json_object_set_new(out, "notice", json_string("lost"));
+        json_object_set_new(out, "notice", json_string(message->linked ? "link" : "lost"));
     }
     if (message->replaced) {
         json_object_set_new(out, "replaced", json_true());

@@ -168,6 +168,22 @@ bool wp_page_can_travel(const Wp__HomeMessage *message)
            !wp_group_id_of_chat(message->chat);
 }
 
+bool wp_recent_page_find(
+    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_page)
+{
+    struct wp_scan scan = wp_list_scan(WP_LIST_PAGES);
+    int64_t key, found = 0;
+    for (unsigned i = 0; i < PAGES_COMPARED_MAX && found == 0 && (key = wp_list_next(core, &scan)); i++) {
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_message_get(core, key, ret_row, ret_page) == WP_OK &&
+            wp_slice_equal(wp_binary_slice((*ret_page)->id), id)) {
+            found = key;
+        }
+        wp_scope_end(core, outer);
+    }
+    return found != 0 && wp_message_get(core, found, ret_row, ret_page) == WP_OK;
+}
+
 size_t wp_open_pages_count(struct wp_core *core, const char *chat, int64_t *ret_oldest)
 {
     struct wp_scan scan = wp_list_scan(WP_LIST_ACTIVE_PAGES);
@@ -310,8 +326,8 @@ static int64_t page_join(struct wp_core *core, bool stays, Wp__HomeMessage *mess
     if (message->lane != WP__LANE__STAT && (is_chosen || wp_message_is_page(thread.page))) {
         message->page_key = thread.key;
         bool may_be_new_page = said && !said->quote && strcmp(message->from, thread.page->from) == 0;
-        message->is_ambiguous =
-            !is_chosen && !message->mine && (may_be_new_page || has_other_page(core, thread.key, message));
+        message->is_ambiguous = !is_chosen && !message->mine && !message->lost &&
+                                (may_be_new_page || has_other_page(core, thread.key, message));
     } else if (message->lane == WP__LANE__URGENT) {
         message->is_page = true;
     }

@@ -32,6 +32,9 @@ void wp_people_add(const struct wp_core *core, struct wp_people *people, const c
 void wp_thread_people(struct wp_core *core, const struct wp_thread *thread, struct wp_people *people);
 /* Whether it is a page that can reach further people: not a notice, and not a group's. */
 bool wp_page_can_travel(const Wp__HomeMessage *message);
+/* Finds one of the newest 200 pages by its ID alone. */
+bool wp_recent_page_find(
+    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_page);
 /* Counts a conversation's open pages, and finds the lowest key among them, or 0. */
 size_t wp_open_pages_count(struct wp_core *core, const char *chat, int64_t *ret_oldest);
 

@@ -117,7 +117,7 @@ int wp_prekeys_tell(struct wp_core *core, uint32_t fresh)
 static const char length_value[] = "pin_length_min";
 static const char idle_value[] = "idle_lock_s";
 static const char flags_value[] = "device_policy";
-enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, CAN_DECLINE = 4, LEVEL_4 = 8 };
+enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, CAN_DECLINE = 4, LEVEL_4 = 8, LEVEL_5 = 16 };
 
 /* A missing value is 0. */
 static int number_load(struct wp_core *core, const char *name, uint32_t *ret_number)
@@ -145,6 +145,7 @@ int wp_device_policy_load(struct wp_core *core)
     core->policy.offline_unlock = flags & OFFLINE_UNLOCK;
     core->policy.can_decline = flags & CAN_DECLINE;
     core->policy.is_level_4 = flags & LEVEL_4;
+    core->policy.is_level_5 = flags & LEVEL_5;
     return error;
 }
 
@@ -156,10 +157,12 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
         .pin_required = state->pin_required,
         .offline_unlock = !state->online_unlock_only,
         .can_decline = state->feature_level >= 3,
-        .is_level_4 = old.is_level_4 || state->feature_level >= 4};
+        .is_level_4 = old.is_level_4 || state->feature_level >= 4,
+        .is_level_5 = old.is_level_5 || state->feature_level >= 5};
     if (now.pin_length_min == old.pin_length_min && now.pin_required == old.pin_required &&
         now.offline_unlock == old.offline_unlock && now.can_decline == old.can_decline &&
-        now.idle_lock_s == old.idle_lock_s && now.is_level_4 == old.is_level_4) {
+        now.idle_lock_s == old.idle_lock_s && now.is_level_4 == old.is_level_4 &&
+        now.is_level_5 == old.is_level_5) {
         return WP_OK;
     }
     core->policy = now;
@@ -167,7 +170,8 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
         core->prekeys_due_ms = 0; /* The next prekey says that this device signs. */
     }
     uint32_t flags = (now.pin_required ? PIN_REQUIRED : 0u) | (now.offline_unlock ? OFFLINE_UNLOCK : 0u) |
-                     (now.can_decline ? CAN_DECLINE : 0u) | (now.is_level_4 ? LEVEL_4 : 0u);
+                     (now.can_decline ? CAN_DECLINE : 0u) | (now.is_level_4 ? LEVEL_4 : 0u) |
+                     (now.is_level_5 ? LEVEL_5 : 0u);
     int error = number_save(core, length_value, now.pin_length_min);
     error = error ? error : number_save(core, idle_value, now.idle_lock_s);
     return error ? error : number_save(core, flags_value, flags);

@@ -1,10 +1,8 @@
 /* Invariants:
- *   1. A message leaves by itself only from a STAT that is recent and that nobody has answered, as far as
- * this device knows, or to the first who answers. So the cluster cannot ask for old messages.
- *   2. Nothing that was written in a group is passed on.
- *   3. What was written to a team leaves it only if the page's sender wrote it or was given it.
- *   4. A reply for a role that names no thread goes only to somebody to whom a person forwards the page.
- *   5. An unproven copy (proof.h) goes further only with a message that the user has written. */
+ *   1. Nothing that was written in a group is passed on.
+ *   2. Unless it is linked, what was written to a team leaves it only if the page's sender wrote or got it.
+ *   3. A reply for a role that names no thread goes only to somebody to whom a person forwards the page.
+ *   4. An unproven copy (proof.h) goes further only with a message that the user has written. */
 #include "client/core/pages/copies.h"
 
 #include <stdio.h>
@@ -20,24 +18,12 @@
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/stat.h"
+#include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
-
-#define COPIES_MAX 48U /* That are recorded in one message. */
-#define REPEATS_MAX 3U /* Of a STAT for one person, who may get another phone meanwhile. */
-
-/* To whom copies go, and why. */
-struct order {
-    const char *person;
-    Wp__Lane lane;
-    int64_t reply;  /* HomeCopy.reply */
-    int64_t before; /* Only messages with lower keys are passed on; 0: all. */
-    bool lacks_all; /* What the person was given earlier does not count. */
-    bool is_replay;
-};
 
 static size_t copies_count(const Wp__HomeMessage *message, const char *person)
 {
@@ -58,7 +44,7 @@ static bool can_pass(const struct wp_row *row, const Wp__HomeMessage *message)
 
 static void copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeCopy *copy)
 {
-    if (message->n_copies == COPIES_MAX) {
+    if (message->n_copies == WP_COPIES_MAX) {
         message->copies++;
         message->n_copies--;
         message->exposed = true;
@@ -86,7 +72,7 @@ static void forward_report(struct wp_core *core, const Wp__HomeMessage *page, co
 }
 
 static void copy_queue(
-    struct wp_core *core, const struct order *order, struct wp_row *row, Wp__HomeMessage *message)
+    struct wp_core *core, const struct wp_copy_order *order, struct wp_row *row, Wp__HomeMessage *message)
 {
     if (!can_pass(row, message) || strcmp(message->from, order->person) == 0) {
         return;
@@ -124,6 +110,9 @@ static void copy_queue(
 static bool may_leave_team(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeMessage *message)
 {
     Wp__HomeContact *team;
+    if (message->link || message->linked) {
+        return true;
+    }
     if (page->mine && wp_contact_load(core, message->chat, &team) == WP_OK &&
         !wp_contact_has_member(team, core->identity.user)) {
         return true; /* This user has only what was written for outsiders. */
@@ -144,7 +133,34 @@ static bool was_sent_to(const Wp__HomeMessage *message, const char *person)
     return wp_message_had(message, person);
 }
 
-static bool is_needed(struct wp_core *core, const struct order *order, const Wp__HomeMessage *page,
+bool wp_copies_was_given(const Wp__HomeMessage *message, const char *person)
+{
+    const Wp__Thread *thread = message->thread;
+    return wp_names_have(thread->people, thread->n_people, person) ||
+           (message->mine && was_sent_to(message, person)) || strcmp(message->passed_by, person) == 0 ||
+           copies_count(message, person) > 0;
+}
+
+bool wp_copies_is_linked(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeMessage *message)
+{
+    if (message->link) {
+        return message->link->state == WP_LINK(QUEUED) || message->link->state == WP_LINK(LINKED);
+    }
+    if (!core->policy.is_level_5 || wp_page_is_unlisted(page) || message->page_key == 0) {
+        return false;
+    }
+    Wp__HomeContact *writer;
+    bool links = message->linked;
+    size_t count = wp_contact_load(core, message->from, &writer) == WP_OK ? writer->n_devices : 0;
+    for (size_t i = 0; i < count && !links; i++) {
+        const Wp__HomeDevice *device = writer->devices[i];
+        links = strcmp(device->device, message->from_device) == 0 && device->prekey &&
+                device->prekey->reports_pages;
+    }
+    return links;
+}
+
+static bool is_needed(struct wp_core *core, const struct wp_copy_order *order, const Wp__HomeMessage *page,
     const Wp__HomeMessage *message)
 {
     const Wp__Thread *thread = message->thread;
@@ -154,13 +170,20 @@ static bool is_needed(struct wp_core *core, const struct order *order, const Wp_
     if (wp_message_address(message).kind == WP_ADDRESS_TEAM && !may_leave_team(core, page, message)) {
         return false;
     }
-    bool has = wp_names_have(thread->people, thread->n_people, order->person) ||
-               (message->mine && was_sent_to(message, order->person)) ||
-               strcmp(message->passed_by, order->person) == 0 || copies_count(message, order->person) > 0;
-    return order->lacks_all || !has;
+    if (order->lacks) {
+        return order->lacks(core, order, page, message);
+    }
+    bool is_released = wp_page_lists(page, order->person) && wp_copies_is_linked(core, page, message);
+    return order->lacks_all || !(is_released || wp_copies_was_given(message, order->person));
 }
 
-static void thread_queue(struct wp_core *core, const struct order *order, const struct wp_thread *thread)
+static bool page_is_needed(
+    struct wp_core *core, const struct wp_copy_order *order, const Wp__HomeMessage *page)
+{
+    return order->lacks ? order->lacks(core, order, page, page) : order->lacks_all;
+}
+
+void wp_copies_queue(struct wp_core *core, const struct wp_copy_order *order, const struct wp_thread *thread)
 {
     int64_t keys[WP_THREAD_MESSAGES_MAX];
     memcpy(keys, thread->keys, sizeof keys);
@@ -174,14 +197,15 @@ static void thread_queue(struct wp_core *core, const struct order *order, const 
         const struct wp_arena outer = wp_scope_begin(core);
         if ((order->before == 0 || key < order->before) &&
             wp_message_get(core, key, &row, &message) == WP_OK &&
-            (place == 0 ? order->lacks_all : is_needed(core, order, thread->page, message))) {
+            (place == 0 ? page_is_needed(core, order, message)
+                        : is_needed(core, order, thread->page, message))) {
             copy_queue(core, order, &row, message);
         }
         wp_scope_end(core, outer);
     }
 }
 
-static void reply_precede(struct wp_core *core, const Wp__HomeMessage *reply, struct order order)
+static void reply_precede(struct wp_core *core, const Wp__HomeMessage *reply, struct wp_copy_order order)
 {
     struct wp_thread thread;
     Wp__HomeMessage loaded = *reply;
@@ -191,21 +215,21 @@ static void reply_precede(struct wp_core *core, const Wp__HomeMessage *reply, st
     }
     wp_thread_load(core, order.before, &loaded, &thread);
     if (thread.key != order.before) {
-        thread_queue(core, &order, &thread);
+        wp_copies_queue(core, &order, &thread);
     }
 }
 
 void wp_copies_for_reply(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person,
     Wp__Lane lane, bool is_resend)
 {
-    reply_precede(
-        core, reply, (struct order){.person = person, .lane = lane, .before = key, .lacks_all = is_resend});
+    reply_precede(core, reply,
+        (struct wp_copy_order){.person = person, .lane = lane, .before = key, .lacks_all = is_resend});
 }
 
 void wp_copies_replay(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person)
 {
     reply_precede(core, reply,
-        (struct order){.person = person,
+        (struct wp_copy_order){.person = person,
             .lane = wp_reply_lane(reply, person),
             .before = key,
             .lacks_all = true,
@@ -213,21 +237,21 @@ void wp_copies_replay(struct wp_core *core, int64_t key, const Wp__HomeMessage *
 }
 
 /* The cluster tells a device the time, and so could turn it back. It cannot undo later messages. */
-static bool is_recent(struct wp_core *core, const Wp__HomeMessage *page)
+bool wp_copies_is_recent(struct wp_core *core, const Wp__HomeMessage *message)
 {
     struct wp_scan scan = {.table = WP_TABLE_SEEN, .down = true};
     struct wp_row newest;
-    uint64_t since_ms = page->mine ? page->time_ms : page->received_ms;
+    uint64_t since_ms = message->mine ? message->time_ms : message->received_ms;
     if (wp_store_next(core->store, &scan, &newest) == WP_OK && newest.time_ms > since_ms + WP_SHIFT_MS) {
         return false;
     }
     return wp_time_distance_ms(core->now_ms, since_ms) <= WP_SHIFT_MS;
 }
 
-static bool is_open(struct wp_core *core, const Wp__HomeMessage *page)
+bool wp_copies_stat_is_open(struct wp_core *core, const Wp__HomeMessage *page)
 {
     const Wp__HomeStat *stat = page->stat;
-    if (page->lane != WP__LANE__STAT || !wp_page_can_travel(page) || !is_recent(core, page)) {
+    if (page->lane != WP__LANE__STAT || !wp_page_can_travel(page) || !wp_copies_is_recent(core, page)) {
         return false;
     }
     if (!stat) {
@@ -235,101 +259,6 @@ static bool is_open(struct wp_core *core, const Wp__HomeMessage *page)
     }
     bool is_answered = stat->n_takers > 0 || (stat->answer && !stat->answer->notice_only);
     return !is_answered && !stat->closed && !stat->close_ms && !stat->done && !stat->forwarded;
-}
-
-void wp_copies_wanted(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person)
-{
-    /* The cluster can forge such a text, and this device would lend it its name. */
-    bool is_forged = wp_message_unauthenticated(core, page) && !page->unverified;
-    if (is_forged || !is_open(core, page) || page->n_copies == COPIES_MAX ||
-        copies_count(page, person) >= REPEATS_MAX) {
-        return;
-    }
-    struct wp_thread thread;
-    const struct order order = {.person = person, .lane = WP__LANE__ROUTINE, .lacks_all = true};
-    wp_thread_load(core, key, page, &thread);
-    if (thread.key == key) {
-        thread_queue(core, &order, &thread);
-    }
-}
-
-static void replies_queue(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person)
-{
-    struct wp_thread thread;
-    const struct order order = {.person = person, .lane = WP__LANE__ROUTINE};
-    wp_thread_load(core, key, page, &thread);
-    if (thread.key == key) {
-        thread_queue(core, &order, &thread);
-    }
-}
-
-void wp_copies_for_covers(struct wp_core *core, int64_t key)
-{
-    struct wp_row row;
-    Wp__HomeMessage *page;
-    if (wp_message_get(core, key, &row, &page) != WP_OK || !page->mine || !page->stat ||
-        !is_open(core, page)) {
-        return;
-    }
-    for (size_t i = 0; i < page->stat->n_covers; i++) {
-        if (wp_message_plans_for(page, page->stat->covers[i])) {
-            replies_queue(core, key, page, page->stat->covers[i]);
-        }
-    }
-    for (size_t i = 0; i < page->stat->n_viewers; i++) {
-        replies_queue(core, key, page, page->stat->viewers[i]);
-    }
-}
-
-/* Replies go to the page's address, and so reach these without help. */
-static bool is_addressee(const Wp__HomeMessage *page, const char *person)
-{
-    if (wp_message_address(page).kind == WP_ADDRESS_ROLE) {
-        return page->n_people == 0 || strcmp(page->people[0]->person, person) == 0;
-    }
-    return wp_message_had(page, person);
-}
-
-void wp_copies_for_viewer(struct wp_core *core, struct wp_slice id, const char *person)
-{
-    struct wp_row row;
-    Wp__HomeMessage *page;
-    char alias[WP_NAME_SIZE_MAX + 1];
-    const struct wp_arena outer = wp_scope_begin(core);
-    if (wp_message_find(core, core->identity.user, id, &row, &page, alias) == WP_OK && is_open(core, page) &&
-        wp_message_plans_for(page, person) && !is_addressee(page, person) && wp_stat_ensure(core, page) &&
-        !wp_names_have(page->stat->viewers, page->stat->n_viewers, person)) {
-        Wp__HomeStat *stat = page->stat;
-        char **viewers = (char **)wp_arena_copy(
-            core, (void *)stat->viewers, stat->n_viewers * sizeof(char *), sizeof(char *));
-        if (viewers) {
-            viewers[stat->n_viewers++] = wp_lend_text(person);
-            stat->viewers = viewers;
-            wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
-            replies_queue(core, row.key, page, person);
-        }
-    }
-    wp_scope_end(core, outer);
-}
-
-void wp_copies_for_taker(struct wp_core *core, int64_t key, const char *person)
-{
-    struct wp_row row;
-    Wp__HomeMessage *page;
-    if (wp_message_get(core, key, &row, &page) != WP_OK || !wp_page_can_travel(page)) {
-        return;
-    }
-    const Wp__HomeStat *stat = page->stat;
-    if (!stat || stat->n_takers == 0 || strcmp(stat->takers[0]->name, person) != 0 || stat->closed ||
-        stat->done || strcmp(person, core->identity.user) == 0 || !is_recent(core, page)) {
-        return;
-    }
-    /* Every member of a team would send the same. */
-    bool was_paged_alone =
-        !stat->covering && !stat->forwarded && wp_message_address(page).kind == WP_ADDRESS_USER;
-    if (page->mine || was_paged_alone) {
-        replies_queue(core, key, page, person);
-    }
 }
 
 bool wp_copy_stands(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)

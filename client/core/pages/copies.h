@@ -7,22 +7,40 @@
 
 #include "client/core/history/thread.h"
 
+#define WP_COPIES_MAX 48U /* That are recorded in one message. */
+
+/* To whom copies go, and why. */
+struct wp_copy_order {
+    const char *person;
+    Wp__Lane lane;
+    int64_t reply;  /* HomeCopy.reply */
+    int64_t before; /* Only messages with lower keys are passed on; 0: all. */
+    bool lacks_all; /* What the person was given earlier does not count. */
+    bool is_replay;
+    /* If set, it chooses among the messages that may be passed on. For the page, both arguments are equal. */
+    bool (*lacks)(struct wp_core *core, const struct wp_copy_order *order, const Wp__HomeMessage *page,
+        const Wp__HomeMessage *message);
+    const void *context;
+};
+
+/* Queues the page and its messages in their order, as far as the person lacks them. */
+void wp_copies_queue(struct wp_core *core, const struct wp_copy_order *order, const struct wp_thread *thread);
 /* Queues what `person` lacks of a thread, ahead of their copy of the reply `key`. If the reply forwards the
  * page to them, or `is_resend`, that is everything. */
 void wp_copies_for_reply(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person,
     Wp__Lane lane, bool is_resend);
 /* The same for a reply that has just been queued again after a restore. */
 void wp_copies_replay(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person);
-/* The cluster says that `person` has only a notice of this STAT. It is passed on with its thread, but only
- * while this device itself considers it open. */
-void wp_copies_wanted(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const char *person);
-/* Gives the covers who were rung for this user's open STAT `key` the replies that they lack. */
-void wp_copies_for_covers(struct wp_core *core, int64_t key);
-/* `person` has read this user's message `id`. That names the members of a covering team, and new holders. */
-void wp_copies_for_viewer(struct wp_core *core, struct wp_slice id, const char *person);
-/* `person` has taken the STAT `key`. If they are the first, its sender or its addressee gives them the
- * replies that they lack. */
-void wp_copies_for_taker(struct wp_core *core, int64_t key, const char *person);
+
+/* Whether the message was written or received in the last 12 hours. */
+bool wp_copies_is_recent(struct wp_core *core, const Wp__HomeMessage *message);
+/* Whether it is a recent STAT that nobody has answered, as far as this device knows. */
+bool wp_copies_stat_is_open(struct wp_core *core, const Wp__HomeMessage *page);
+/* Whether this device knows that a reply was sent or passed on to `person`. */
+bool wp_copies_was_given(const Wp__HomeMessage *message, const char *person);
+/* Whether the cluster gives the reply to everybody on its page's list. For another device's reply, this is
+ * presumed if that device makes links and the page is not known to lack a list. */
+bool wp_copies_is_linked(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeMessage *message);
 
 /* Whether the message that a queued letter passes on is still there, and still meant for its recipient. */
 bool wp_copy_stands(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);

@@ -12,6 +12,8 @@
 #include "base/log.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/copies.h"
+#include "client/core/pages/unlinked_copies.h"
+#include "client/core/pages/wanted.h"
 #include "client/core/state/effects.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
@@ -251,7 +253,7 @@ static int resend_queue(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     if (outgoing.lane == WP__LANE__STAT) {
         outgoing.resends = message->wire_id.len > 0 ? message->wire_id : message->id;
     }
-    letter.id = message->id;
+    letter.id = wp_message_reference(message).id;
     letter.recovered = entry->recovered;
     wp_resend_address(message, person, &letter);
     bool is_first = to.kind == WP_ADDRESS_NONE && entry->state == WP__HOME_STATE__HOME_WAITING;
@@ -338,17 +340,6 @@ static bool page_find(struct wp_core *core, const struct wp_connection_receipt *
                                  wp_stat_find(core, id, ret_row, ret_page) == WP_OK);
 }
 
-static void wanted_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
-{
-    struct wp_row row;
-    Wp__HomeMessage *page;
-    const char *person = wp_address_copy(core, WP_ADDRESS_USER, receipt->person);
-    wp_effect_acknowledge(core, receipt->packet_id);
-    if (person && page_find(core, receipt, &row, &page)) {
-        wp_copies_wanted(core, row.key, page, person);
-    }
-}
-
 /* A cover who is rung, or takes the page, needs what was written about it before. */
 static void notice_take(struct wp_core *core, const struct wp_connection_receipt *receipt)
 {
@@ -364,9 +355,9 @@ static void notice_take(struct wp_core *core, const struct wp_connection_receipt
         return;
     }
     const char *person = wp_address_copy(core, WP_ADDRESS_USER, receipt->person);
-    wp_copies_for_covers(core, row.key);
+    wp_unlinked_copies_for_covers(core, row.key);
     if (person) {
-        wp_copies_for_taker(core, row.key, person);
+        wp_unlinked_copies_for_taker(core, row.key, person);
     }
 }
 
@@ -380,7 +371,7 @@ void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *r
     bool resend = receipt->notice && wp_slice_equal(receipt->state, wp_slice("resend", strlen("resend")));
     bool routed = receipt->notice && wp_slice_equal(receipt->state, wp_text_slice("routed"));
     if (receipt->notice && wp_slice_equal(receipt->state, wp_text_slice("wanted"))) {
-        wanted_take(core, receipt);
+        wp_wanted_take(core, receipt);
         return;
     }
     if (receipt->notice && !resend && !routed) {

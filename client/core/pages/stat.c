@@ -212,11 +212,16 @@ static void withdrawal_apply(
     if (!withdrawn_set(message->stat, notice)) {
         return;
     }
-    /* A member of a covering team gets no recall from the sender. */
-    bool is_second_hand = message->stat->covering || message->passed_by[0];
+    /* A member of a covering team, or a link's reader, gets no recall from the sender. */
+    bool is_second_hand = message->stat->covering || message->passed_by[0] || message->linked;
     if (notice->kind == WP__HOME_NOTICE__KIND__RECALLED && is_second_hand && !message->recall) {
+        bool may_be_acted_on =
+            message->page_key != 0 && row->state == WP__HOME_STATE__HOME_SEEN && !message->lost;
         message->passed_by = wp_lend_text("");
         wp_message_erase(core, row, message, notice->time_ms);
+        if (may_be_acted_on) { /* It may have been an order, so its marker must be seen too. */
+            row->state = WP__HOME_STATE__HOME_NEW;
+        }
     }
     wp_stat_save(core, row, message);
 }

@@ -19,6 +19,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/order.h"
 #include "client/core/keys/contacts.h"
+#include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/copies.h"
 #include "client/core/pages/forwards.h"
@@ -399,7 +400,9 @@ static void own_erase(struct wp_core *core, struct wp_row *row, Wp__HomeMessage 
     }
     wp_outbox_cancel(core, row->key);
     wp_stat_recalled(core, row->key, message, time_ms);
-    wp_message_erase(core, row, message, time_ms);
+    if (wp_message_erase(core, row, message, time_ms) == WP_OK) {
+        wp_link_queue_recall(core, row->key, message);
+    }
 }
 
 /* It follows the COPY in the same queue. */

@@ -11,9 +11,11 @@
 #include "client/core/keys/prekeys.h"
 #include "client/core/pages/passed.h"
 #include "client/core/pages/stat.h"
+#include "client/core/pages/wanted.h"
 #include "client/core/people/ring_callers.h"
 #include "client/core/receiving/restore_check.h"
 #include "client/core/sending/held_parts.h"
+#include "client/core/sending/link_pump.h"
 #include "client/core/sending/outbox_pump.h"
 #include "client/core/state/questions.h"
 #include "proto/address.h"
@@ -73,6 +75,7 @@ static void devices_handle(
         wp_outbox_unknown(core, user, false, WP_E_UNTRUSTED);
     }
     wp_passed_check(core, user);
+    wp_wanted_listed(core, user);
 }
 
 /* A refusal of this device says nothing about the subject, and an unlock, upgrade or restore may end it. */
@@ -140,7 +143,8 @@ void wp_answer_take(struct wp_core *core, const struct wp_connection_event *even
     if (!question) {
         return; /* The RPC was sent twice, and this is the second answer. */
     }
-    if (wp_held_parts_answer(core, question, event) || wp_restore_check_answer(core, question, event)) {
+    if (wp_held_parts_answer(core, question, event) || wp_restore_check_answer(core, question, event) ||
+        wp_links_answer(core, question, event)) {
         return;
     }
     if (strcmp(question->method, "acknowledge") == 0 || strcmp(question->method, "decline") == 0 ||

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "client/core/history/messages.h"
+#include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/copies.h"
 #include "client/core/pages/outcome.h"
@@ -214,6 +215,9 @@ static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
             message_replay(core, &row, message, ttl_default_s);
         } else if (age_s(core, message) < (uint64_t)DAY_S) {
             wp_stat_acknowledge_again(core, row.key, message);
+        }
+        if (message->link) {
+            wp_link_queue_repeat(core, row.key);
         }
     }
 }

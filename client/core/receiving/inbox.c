@@ -19,11 +19,14 @@
 #include "client/core/pages/pagers.h"
 #include "client/core/status/assignment.h"
 #include "client/core/keys/contacts.h"
-#include "client/core/pages/copies.h"
+#include "client/core/pages/unlinked_copies.h"
+#include "client/core/outbox/link_queue.h"
+#include "client/core/pages/wanted.h"
 #include "client/core/state/effects.h"
 #include "client/core/pages/forwards.h"
 #include "client/core/directory/group_sync.h"
 #include "client/core/pages/merge.h"
+#include "client/core/pages/missing_link.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/order.h"
 #include "client/core/history/original.h"
@@ -55,6 +58,7 @@ struct incoming {
     Wp__Sealing sealing;
     bool direct;                   /* It came on the direct path. */
     bool released;                 /* It came with a notice and a held key part. */
+    bool linked;                   /* That notice was a link's. */
     char address[WP_ADDRESS_SIZE]; /* To which it was encrypted. */
     struct wp_unsealed unsealed;
 };
@@ -255,6 +259,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     bool is_strong = wp_proof_is_strong(in->unsealed.proof);
     if (is_strong && letter->passed && wp_passed_take(core, letter->passed, &message)) {
+        wp_wanted_review(core);
         return;
     }
     message.changed =
@@ -271,7 +276,10 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (team && letter->non_member) {
         wp_pagers_forget_member(core, message.chat, in->sender);
     }
-    if (in->released) {                                        /* Its predecessor was for the addressee. */
+    if (in->linked) {
+        message.linked = true;
+        wp_role_reply_take(core, letter->reply, &message);
+    } else if (in->released) {                                /* Its predecessor was for the addressee. */
         bool unrouted = strcmp(in->address, in->sender) == 0; /* It was for a name that does not exist. */
         message.addressed = wp_text_copy(core, unrouted ? "" : in->address);
         message.unreached = unrouted;
@@ -325,20 +333,26 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_stat_stored(core, key, page, &message);
     }
     if (is_new && page != 0) {
-        wp_copies_for_covers(core, page);
+        wp_unlinked_copies_for_covers(core, page);
     }
     bool follows_role = message.thread && message.thread->page && wp_address_parse(message.addressed).kind == WP_ADDRESS_ROLE;
-    if (is_new && message.lacks_page && (wp_message_is_listed(&message) || follows_role || wp_message_is_follow_up(&message))) { /* A resend brings the page. */
+    if (is_new && !in->linked && message.lacks_page && (wp_message_is_listed(&message) || follows_role || wp_message_is_follow_up(&message))) { /* A resend brings the page. */
         resend_ask(core, in->sender, message.id, "");
     }
     wp_role_service_tell(core, &message);
     wp_restore_check_note(core, &message);
+    if (page != 0 || wp_message_is_page(&message)) {
+        wp_wanted_review(core);
+    }
     if (message.stat) {
         wp_stat_received(core, key, in->direct ? wp_slice(NULL, 0) : in->id);
+        if (again && !is_new) {
+            wp_link_queue_repeat_page(core, key);
+        }
         if (is_new && !wp_message_unauthenticated(core, &message)) {
             wp_notices_replace(core, key);
         }
-    } else if (in->sealing != WP__SEALING__DEVICE || wp_message_is_page(&message)) { /* It may have ended already. */
+    } else if (in->sealing != WP__SEALING__DEVICE || in->linked || wp_message_is_page(&message)) { /* It may have ended already. */
         wp_stat_catch_up(core, key, wp_binary_slice(message.id));
     }
 }
@@ -408,7 +422,8 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
         if (id.size == WP_UUID_SIZE && !own) {
             wp_outcome_add(core, id, in->sender, WP__HOME_STATE__HOME_READ, WP_OK, written_of(letter, core->now_ms));
             wp_forward_confirm(core, id, in->sender);
-            wp_copies_for_viewer(core, id, in->sender);
+            wp_link_read_note(core, id, in->sender);
+            wp_unlinked_copies_for_viewer(core, id, in->sender);
         } else if (id.size == WP_UUID_SIZE &&
                    wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
                    row.state == WP__HOME_STATE__HOME_NEW) {
@@ -423,11 +438,12 @@ static void answer_take(struct wp_core *core, const struct incoming *in, const W
     Wp__HomeNotice statement;
     if (wp_proof_is_strong(in->unsealed.proof) && wp_statement_read(core, in->sender, letter, written_of(letter, core->now_ms), &statement)) {
         wp_stat_notice_take(core, wp_binary_slice(letter->answer->page->id), &statement);
+        wp_wanted_review(core);
         struct wp_row row;
         Wp__HomeMessage *page;
         if (letter->answer->kind == WP__ANSWER__KIND__TAKEN &&
             wp_reference_find(core, letter->answer->page, &row, &page) == WP_OK) {
-            wp_copies_for_taker(core, row.key, in->sender);
+            wp_unlinked_copies_for_taker(core, row.key, in->sender);
         }
     }
 }
@@ -545,6 +561,42 @@ static bool released_take(
     return true;
 }
 
+/* Takes the message that came with a link's notice. Only a signed reply counts: anything else was not
+ * written as a link. Returns false if there is none. */
+static bool link_take(struct wp_core *core, const struct wp_connection_message *notice)
+{
+    struct wp_released released;
+    if (!wp_released_read(core, notice, &released) || !released.original) {
+        return false;
+    }
+    const Wp__Header *header = released.original->header;
+    struct incoming in = {
+        .message = notice, .id = wp_binary_slice(header->message_id), .released = true, .linked = true};
+    memcpy(in.address, released.address, sizeof in.address);
+    snprintf(in.sender, sizeof in.sender, "%s", header->sender);
+    snprintf(in.device, sizeof in.device, "%s", header->sender_device);
+    if (strcmp(in.sender, core->identity.user) == 0 ||
+        wp_order_arrival(core, in.sender, in.id) == WP_ARRIVAL_AUTHENTICATED) {
+        return true;
+    }
+    if (wp_released_open(core, &released, &in.unsealed) != WP_OK || in.unsealed.proof != WP_PROOF_SIGNATURE) {
+        wp_log(WP_LOG_WARN, "message_unreadable", "from=%s/%s", in.sender, in.device);
+        return false;
+    }
+    const Wp__Letter *letter = in.unsealed.letter;
+    if (!letter->thread || !letter->thread->page || letter->lane == WP__LANE__STAT || letter->passed ||
+        letter->recall) {
+        return false;
+    }
+    unsealed_note(&in);
+    if (notice->lane == WP__LANE__ROUTINE) { /* It rings only for whoever is responsible. */
+        in.lane = WP__LANE__ROUTINE;
+    }
+    wp_order_arrived(core, in.sender, in.id, in.sealing);
+    text_take(core, &in, letter);
+    return true;
+}
+
 void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *message)
 {
     struct incoming in = {.message = message, .id = wp_slice(message->id, WP_UUID_SIZE), .lane = message->lane};
@@ -561,6 +613,13 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         return;
     }
     if (earlier == WP_ARRIVAL_NONE && wp_unreached_mark(core, message)) {
+        wp_order_arrived(core, in.sender, in.id, in.sealing);
+        return;
+    }
+    if (message->link.present) {
+        if (earlier == WP_ARRIVAL_NONE && !link_take(core, message)) {
+            wp_missing_link_add(core, message);
+        }
         wp_order_arrived(core, in.sender, in.id, in.sealing);
         return;
     }

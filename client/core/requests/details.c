@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
+#include "client/core/pages/page_people.h"
 #include "client/core/people/names.h"
 #include "client/core/requests/reply.h"
 #include "client/core/status/proof.h"
@@ -67,7 +68,16 @@ static const struct fact {
         {"", "replaced", NULL, "It replaces a forged message. Tell your administrator."},
         {"", "damaged", NULL, "It is damaged on this device. Tell the help desk."},
         {"", "missing", NULL, "An earlier message from this sender is missing."},
-        {"", "notice", NULL, "Only a device that you no longer have could show its text."},
+        {"", "notice", "lost", "Only a device that you no longer have could show its text."},
+        {"", "notice", "link", "Its text was not encrypted for this device. It may still come."},
+        {"link", "state", "queued",
+            "It has not yet been shared with the page's other people. Keep Wardpost open."},
+        {"link", "state", "full",
+            "This page has too many messages, so its other people may not get this one. Call, or send a new "
+            "page."},
+        {"link", "state", "refused",
+            "It could not be shared with the page's other people. If it matters, call."},
+        {"link.read_by", "person", NULL, "% has this page, and has read it."},
         {"cover.sender", "chat", NULL, "This is only a notice. Call % for the text."},
         {"service.sender", "chat", NULL, "This is only a notice. Call % for the text."},
         {"", "late", NULL, "It arrived late. Check that it still applies."},
@@ -235,6 +245,29 @@ static json_t *reasons_json(struct wp_core *core, const Wp__HomeMessage *message
     return out;
 }
 
+/* Names those on a page's list who still have to see it, or the others. */
+static void list_describe(struct wp_core *core, const json_t *list, bool is_awaited, json_t *out)
+{
+    const json_t *people = json_at(list, "people");
+    json_t *sentence = NULL;
+    for (size_t i = 0; i < json_array_size(people); i++) {
+        const json_t *person = json_array_get(people, i);
+        if (json_is_true(json_at(person, "awaited")) != is_awaited) {
+            continue;
+        }
+        const char *name = json_at(person, "mine") ? "you" : wp_display_name(core, text_at(person, "person"));
+        const char *lead = is_awaited ? "Still to open or take this page:" : "Who has this page:";
+        json_t *longer = sentence ? json_sprintf("%s, %s", json_string_value(sentence), name)
+                                  : json_sprintf("%s %s", lead, name);
+        json_decref(sentence);
+        sentence = longer;
+    }
+    if (sentence) {
+        json_array_append_new(out, json_sprintf("%s.", json_string_value(sentence)));
+        json_decref(sentence);
+    }
+}
+
 static json_t *history_json(struct wp_core *core, const Wp__HomeMessage *message, const json_t *shown)
 {
     static const char *const deeds[] = {[WP_EVENT(TAKEN)] = "took it",
@@ -274,7 +307,12 @@ int wp_details_request(struct wp_core *core, struct wp_request *request)
     Wp__HomeMessage *message;
     WP_TRY(wp_named_message_get(core, request, NULL, &row, &message));
     json_t *shown = wp_message_json(core, &row, message);
-    json_object_set_new(request->out, "reasons", reasons_json(core, message, shown));
+    json_t *sentences = reasons_json(core, message, shown);
+    json_t *page_list = wp_page_people_json(core, row.key, message);
+    list_describe(core, page_list, false, sentences);
+    list_describe(core, page_list, true, sentences);
+    json_object_set_new(request->out, "list", page_list);
+    json_object_set_new(request->out, "reasons", sentences);
     json_object_set_new(request->out, "history", history_json(core, message, shown));
     Wp__HomePerson only = WP__HOME_PERSON__INIT, *list = &only;
     Wp__HomeMessage listed = *message;

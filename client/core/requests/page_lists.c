@@ -8,9 +8,13 @@
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/sequence.h"
+#include "client/core/pages/page_people.h"
+#include "client/core/people/names.h"
 #include "client/core/requests/drafts.h"
 #include "client/core/requests/reply.h"
+#include "client/core/status/link_status.h"
 #include "client/core/status/status.h"
+#include "proto/address.h"
 
 #define PAGES_STANDARD 50U
 #define PAGES_MAX 500U
@@ -192,6 +196,38 @@ int wp_pages_request(struct wp_core *core, struct wp_request *request)
     return json_object_set_new(request->out, "pages", pages) ? WP_E_NOMEM : WP_OK;
 }
 
+static void reader_add(struct wp_core *core, const json_t *to, const char *person, json_t *out)
+{
+    bool is_named = strcmp(person, core->identity.user) == 0;
+    for (size_t i = 0; i < json_array_size(to) && !is_named; i++) {
+        const char *chat = wp_json_string(json_array_get(to, i), "chat");
+        is_named = chat && wp_address_includes(core, wp_address_of_chat(chat), person);
+    }
+    if (!is_named) {
+        json_array_append_new(out, wp_peer_json(core, person));
+    }
+}
+
+/* Who gets a reply through its link, besides those in `to`. NULL if the page has no list. */
+static json_t *further_readers_json(struct wp_core *core, const Wp__HomeMessage *page, const json_t *to)
+{
+    const Wp__PageState *state = wp_page_people(page);
+    if (!state) {
+        return NULL;
+    }
+    json_t *out = json_array();
+    if (page->sealing == WP__SEALING__DEVICE || page->unverified) {
+        reader_add(core, to, page->from, out);
+    }
+    for (size_t i = 0; i < state->n_people; i++) {
+        reader_add(core, to, state->people[i]->name, out);
+    }
+    if (page->mine && state->holder[0]) {
+        reader_add(core, to, state->holder, out);
+    }
+    return out;
+}
+
 int wp_page_request(struct wp_core *core, struct wp_request *request)
 {
     struct wp_row row;
@@ -200,7 +236,10 @@ int wp_page_request(struct wp_core *core, struct wp_request *request)
     WP_TRY(wp_named_page_get(core, request, NULL, &row, &message));
     int64_t page = row.key;
     json_object_set_new(request->out, "page", wp_message_json(core, &row, message));
-    json_object_set_new(request->out, "to", wp_reply_recipients_json(core, page, message));
+    json_t *to = wp_reply_recipients_json(core, page, message);
+    json_object_set_new(request->out, "list", wp_page_people_json(core, page, message));
+    json_object_set_new(request->out, "also", further_readers_json(core, message, to));
+    json_object_set_new(request->out, "to", to);
     json_t *list = json_array();
     replies_load(core, page, &replies);
     for (size_t size = 0; size < TEXTS_SIZE_MAX && reply_next(core, page, &replies, &row, &message);) {

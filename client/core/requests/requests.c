@@ -9,7 +9,8 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "client/core/keys/contacts.h"
-#include "client/core/pages/copies.h"
+#include "client/core/pages/unlinked_copies.h"
+#include "client/core/outbox/link_queue.h"
 #include "client/core/requests/details.h"
 #include "client/core/receiving/direct.h"
 #include "client/core/directory/directory.h"
@@ -201,7 +202,8 @@ static int message_send(struct wp_core *core, struct wp_request *request)
     }
     error = error || !outgoing.has_outsiders ? error : wp_pagers_send(core, outgoing.message, &pagers);
     if (!error && page != 0) {
-        wp_copies_for_covers(core, page);
+        wp_link_queue_add(core, outgoing.message);
+        wp_unlinked_copies_for_covers(core, page);
     }
     if (!error && json_is_true(json_object_get(request->in, "ends_draft"))) {
         error = wp_draft_delete(

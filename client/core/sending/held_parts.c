@@ -216,22 +216,16 @@ static void planned_note(struct wp_core *core, int64_t key, const char *const *p
     }
 }
 
-int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing, struct wp_held_sealer *sealer,
-    const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed)
+size_t wp_held_parts_make(struct wp_core *core, const char **people, size_t count,
+    struct wp_held_sealer *sealer, const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed)
 {
-    char address[WP_ADDRESS_SIZE];
-    wp_address_format(outgoing->to_team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, outgoing->to, address);
-    struct wp_plan_walk walk = {.address = address,
-        .sender = core->identity.user,
-        .skips_fallback = outgoing->lane != WP__LANE__STAT};
-    (void)wp_plans_walk(core->plans, &walk);
-    if (walk.count == 0) {
-        return WP_OK;
+    if (count == 0) {
+        return 0;
     }
     size_t reached = 0;
     sealed->held = (Wp__KeyPart **)wp_arena_copy(core, NULL, 0, WP_KEY_PARTS_MAX * sizeof(Wp__KeyPart *));
-    for (uint32_t i = 0; i < walk.count && sealed->held && !core->failed; i++) {
-        const Wp__HomeContact *contact = contact_get(core, walk.people[i]);
+    for (size_t i = 0; i < count && sealed->held && !core->failed; i++) {
+        const Wp__HomeContact *contact = contact_get(core, people[i]);
         size_t before = sealed->n_held;
         if (!contact || before + parts_count(contact) > WP_KEY_PARTS_MAX) {
             continue;
@@ -242,9 +236,22 @@ int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing, st
             }
         }
         if (sealed->n_held > before) {
-            walk.people[reached++] = walk.people[i];
+            people[reached++] = people[i];
         }
     }
+    return reached;
+}
+
+int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing, struct wp_held_sealer *sealer,
+    const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed)
+{
+    char address[WP_ADDRESS_SIZE];
+    wp_address_format(outgoing->to_team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, outgoing->to, address);
+    struct wp_plan_walk walk = {.address = address,
+        .sender = core->identity.user,
+        .skips_fallback = outgoing->lane != WP__LANE__STAT};
+    (void)wp_plans_walk(core->plans, &walk);
+    size_t reached = wp_held_parts_make(core, walk.people, walk.count, sealer, key, sealed);
     planned_note(core, outgoing->message, walk.people, reached);
     return core->failed;
 }

@@ -22,7 +22,12 @@ bool wp_held_parts_walk(struct wp_core *core, struct wp_plan_walk *walk);
 /* Whether a part can be made for some device of this user. */
 bool wp_held_parts_reach(struct wp_core *core, const char *user);
 
-/* Sets sealed->held, and notes their people in the message. An error fails the turn. */
+/* Sets sealed->held for these people. Moves those who have got a part to the front, and returns their number.
+ */
+size_t wp_held_parts_make(struct wp_core *core, const char **people, size_t count,
+    struct wp_held_sealer *sealer, const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed);
+/* Sets sealed->held for the message's plan, and notes their people in the message. An error fails the turn.
+ */
 int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing, struct wp_held_sealer *sealer,
     const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed);
 

@@ -38,6 +38,7 @@
 #include "client/core/state/questions.h"
 #include "client/core/recall/recall.h"
 #include "client/core/status/recall_status.h"
+#include "client/core/status/thread_status.h"
 #include "client/core/sending/seal.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
@@ -308,13 +309,40 @@ static int entry_seal(struct wp_core *core, struct wp_outgoing *entry, const Wp_
     return wp_letter_pack(core, outgoing, letter, recipients, &signing, &entry->sealed);
 }
 
+static bool id_is_stale(const struct wp_core *core, const uint8_t *id)
+{
+    return wp_time_distance_ms(wp_uuid7_time_ms(id), core->now_ms) > ID_LIFE_MS;
+}
+
+/* This user's own page that the letter names. */
+static bool own_page_find(
+    struct wp_core *core, const Wp__Letter *letter, struct wp_row *ret_row, Wp__HomeMessage **ret_page)
+{
+    const Wp__Reference *named = letter->thread ? letter->thread->page : NULL;
+    return named && strcmp(named->sender, core->identity.user) == 0 &&
+           wp_reference_find(core, named, ret_row, ret_page) == WP_OK;
+}
+
+/* A page that was queued for long gets a new id when it leaves, and its replies must name that one. */
+static bool awaits_page_id(struct wp_core *core, const Wp__Letter *letter)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    return own_page_find(core, letter, &row, &page) && id_is_stale(core, page->id.data) &&
+           wp_outbox_unsent(core, row.key);
+}
+
 /* Fixes the id before the letter leaves on either path, and seals it unless it is to a team. */
 static int entry_prepare(struct wp_core *core, struct wp_outgoing *entry, struct wp_row *row,
     Wp__HomeOutgoing *outgoing, const Wp__Letter *letter, const struct wp_recipients *recipients)
 {
-    if (!outgoing->submitted &&
-        wp_time_distance_ms(wp_uuid7_time_ms(outgoing->id.data), core->now_ms) > ID_LIFE_MS) {
+    if (!outgoing->submitted && id_is_stale(core, outgoing->id.data)) {
         wp_id_make(core, outgoing->id.data);
+    }
+    struct wp_row page_row;
+    Wp__HomeMessage *page;
+    if (own_page_find(core, letter, &page_row, &page)) {
+        letter->thread->page->id = wp_message_reference(page).id;
     }
     memcpy(entry->id, outgoing->id.data, WP_UUID_SIZE);
     int error = id_note(core, outgoing, letter);
@@ -571,7 +599,7 @@ static bool entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
     /* The cluster takes only a sealed body for a team. Members without keys then get a resend each. */
     recipients.persons = recipients.persons || entry->to_team;
     recipients.held = held;
-    if (waits && recipients.persons) {
+    if ((waits && recipients.persons) || awaits_page_id(core, letter)) {
         return false;
     }
     return message_prepare(core, outgoing, &recipients) == WP_OK &&
@@ -590,10 +618,15 @@ static uint64_t way_of(const struct wp_outgoing *entry)
 
 /* Photos below STAT are uploaded one at a time, so that they cannot fill a slow link ahead of a STAT message.
  */
-static bool photo_waits(const struct wp_core *core, const struct wp_outgoing *entry)
+static bool photo_waits(struct wp_core *core, const struct wp_outgoing *entry)
 {
     if (!entry->photo || entry->lane == WP__LANE__STAT) {
         return false;
+    }
+    const struct wp_open_link *link = &core->links.open;
+    if (link->upload_ms && core->now_ms - link->upload_ms < PHOTO_TURN_MS &&
+        wp_question_get(core, link->question)) {
+        return true;
     }
     for (size_t i = 0; i < core->outgoing_count; i++) {
         const struct wp_outgoing *other = &core->outgoing[i];

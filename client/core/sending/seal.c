@@ -248,11 +248,12 @@ static bool has_older(const struct wp_core *core, const struct wp_recipients *re
     return found;
 }
 
-/* A letter to this user's own devices is not signed, because nobody else gets its key. */
+/* A letter to this user's own devices is not signed, because nobody else gets its key. A link to a page
+ * for this user has the same address, but is for others. */
 static int body_seal(struct wp_core *core, const struct wp_letter_bound *bound, const Wp__Letter *letter,
     struct wp_signature_cache *cache, uint8_t ret_key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
 {
-    if (wp_letter_is_own(bound)) {
+    if (wp_letter_is_own(bound) && letter->held_key.len == 0) {
         return wp_letter_seal(bound, letter, ret_key, out);
     }
     struct wp_buffer packed = WP_BUFFER_INIT;
@@ -345,4 +346,34 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     sodium_memzero(key, sizeof key);
     wp_buffer_free(&body);
     return wp_core_fail(core, error);
+}
+
+Wp__Sealed *wp_letter_seal_held(struct wp_core *core, const char *address, ProtobufCBinaryData id,
+    const Wp__Letter *letter, const char **people, size_t *count)
+{
+    const struct wp_letter_bound bound =
+        wp_letter_bound_to(core->identity.user, core->identity.device, address, id.data);
+    Wp__Sealed sealed = WP__SEALED__INIT;
+    Wp__Letter sent = *letter;
+    struct wp_held_sealer sealer;
+    struct wp_signature_cache cache = {0};
+    struct wp_buffer body = WP_BUFFER_INIT;
+    uint8_t key[WP_CONTENT_KEY_SIZE];
+    wp_held_begin(&core->keys->sign, &bound, &sealer);
+    sent.held_key = wp_lend_bytes(sealer.ephemeral, WP_KEY_SIZE);
+    if (wp_core_fail(core, body_seal(core, &bound, &sent, &cache, key, &body)) == WP_OK) {
+        sealer.body = wp_slice(body.data, body.size);
+        *count = wp_held_parts_make(core, people, *count, &sealer, key, &sealed);
+        sealed.body = wp_lend_bytes(wp_arena_copy(core, body.data, body.size, 0), body.size);
+        sealed.sender = wp_own_chain(core);
+        sealed.purpose = WP__PURPOSE__PURPOSE_OTHER;
+        wp_core_fail(core, sealed.sender ? WP_OK : WP_E_CORRUPT);
+    }
+    sodium_memzero(&sealer, sizeof sealer);
+    sodium_memzero(key, sizeof key);
+    wp_buffer_free(&body);
+    if (core->failed || sealed.n_held == 0) {
+        return NULL;
+    }
+    return wp_arena_copy(core, &sealed, sizeof sealed, 0);
 }

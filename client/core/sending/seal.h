@@ -32,5 +32,9 @@ int wp_recipients_refresh(struct wp_core *core, struct wp_outgoing *entry, struc
 /* Signs and encrypts `letter`, and appends the packed Sealed message to `out`. An error fails the turn. */
 int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter,
     const struct wp_recipients *recipients, struct wp_signing *signing, struct wp_buffer *out);
+/* Signs `letter` for `address`, and encrypts it with only held key parts. `people` and *count are reduced to
+ * those who have got one. NULL: nobody has, or the turn has failed. */
+Wp__Sealed *wp_letter_seal_held(struct wp_core *core, const char *address, ProtobufCBinaryData id,
+    const Wp__Letter *letter, const char **people, size_t *count);
 
 #endif

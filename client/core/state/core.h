@@ -40,6 +40,7 @@ struct wp_device_policy {
     bool offline_unlock;
     bool can_decline; /* Its feature level is at least 3. */
     bool is_level_4;  /* So no device goes back to a release that does not sign. */
+    bool is_level_5;  /* The cluster keeps a page's people and messages. */
 };
 
 /* Who this device is. The members are borrowed while the core lives. */
@@ -197,6 +198,31 @@ struct wp_role_change {
     uint64_t asked_ms;
 };
 
+/* A message in the link queue (link_queue.h). */
+struct wp_queued_link {
+    int64_t key, page;
+    bool is_recall;
+    bool has_photo;
+    bool is_awaited; /* The message reads "Sending". */
+    uint8_t tries;
+    uint8_t stale;               /* Refusals because the list had grown. */
+    uint64_t sent_ms;            /* When the message left the outbox; 0: it has not. */
+    uint64_t tried_ms;           /* When it was first tried on this connection; 0: it has not been. */
+    uint64_t since_ms, began_ms; /* As in wp_plan_walk; 0: it has not waited for its plan. */
+    uint64_t later_ms;           /* Not before. */
+};
+
+struct wp_links {
+    struct wp_queued_link *queue;
+    uint32_t count, capacity;
+    struct wp_open_link {
+        uint64_t question; /* The last RPC `link`. The rest counts only while that is open. */
+        int64_t key;
+        bool is_recall;
+        uint64_t upload_ms; /* When it left, if it carries a photo; otherwise 0. */
+    } open;
+};
+
 struct wp_core_effect;
 struct wp_plans;
 
@@ -244,8 +270,10 @@ struct wp_core {
     struct wp_directory directory;
     struct wp_groups groups;
     struct wp_role_change role_change;
+    struct wp_links links;
+    bool wanted_served; /* No stored notice `wanted` needs a look now. */
     struct wp_plans *plans;
-    uint64_t plan_due_ms;      /* A letter stops waiting for its plan then; 0: none waits. */
+    uint64_t plan_due_ms;      /* A letter or a link stops waiting then; 0: none waits. */
     uint64_t epoch, epoch_max; /* Of the cluster: at the last connection, and the highest ever seen. */
 };
 

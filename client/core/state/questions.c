@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/error.h"
@@ -13,6 +14,7 @@
 #include "proto/intake.pb-c.h"
 
 #define AGAIN_MS 5000u
+#define SLOW_BYTES_PER_MS 4u /* A large question gets the time that a weak connection needs for it. */
 
 static struct wp_question *question_find(const struct wp_core *core, const char *method, const char *name)
 {
@@ -124,7 +126,8 @@ void wp_questions_send(struct wp_core *core)
 {
     for (unsigned i = 0; i < WP_QUESTIONS_MAX; i++) {
         struct wp_question *question = &core->questions[i];
-        if (question->number && (question->asked_ms == 0 || core->now_ms - question->asked_ms >= AGAIN_MS) &&
+        uint64_t again_ms = MAX(AGAIN_MS, question->payload_size / SLOW_BYTES_PER_MS);
+        if (question->number && (question->asked_ms == 0 || core->now_ms - question->asked_ms >= again_ms) &&
             wp_effect_ask(core, question) == WP_OK) {
             question->asked_ms = core->now_ms;
         }
@@ -152,6 +155,7 @@ void wp_questions_free(struct wp_core *core)
         question_free(&core->questions[i]);
     }
     core->acknowledgements_asked = false;
+    core->wanted_served = false;
     core->prekeys_due_ms = 0;
     core->own_due_ms = 0;
     core->groups = (struct wp_groups){0};

@@ -1,6 +1,7 @@
 #include "client/core/status/recall_status.h"
 
 #include "client/core/people/names.h"
+#include "client/core/status/link_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 
@@ -62,6 +63,13 @@ static json_int_t people_add(
             count++;
         }
     }
+    const Wp__HomeLink *link = outcomes[index].outcome == OUTCOME(READ) ? message->link : NULL;
+    for (size_t i = 0; link && i < link->n_read_by; i++) {
+        if (!wp_message_had(message, link->read_by[i])) {
+            person_add(core, people, link->read_by[i], outcomes[index].word);
+            count++;
+        }
+    }
     size_t covers =
         message->stat && outcomes[index].outcome == OUTCOME(UNCONFIRMED) ? message->stat->n_covers : 0;
     for (size_t i = 0; i < covers; i++) {
@@ -76,7 +84,7 @@ static json_int_t people_add(
 
 static void outcomes_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)
 {
-    bool partial = message->n_people == 0 ||
+    bool partial = message->n_people == 0 || wp_link_may_remain(message) ||
                    (wp_message_address(message).kind == WP_ADDRESS_TEAM && !message->people_known);
     json_t *people = json_array();
     json_t *counts = json_object();

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "client/core/people/names.h"
+#include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/stat_status.h"
@@ -83,7 +84,8 @@ static enum code recipient_progress(const Wp__HomePerson *person)
 }
 
 /* A team or role needs only one reader. Each person who was named must get the message. */
-static enum code delivery_of(const struct wp_row *row, const Wp__HomeMessage *message, size_t *ret_reached)
+static enum code delivery_of(
+    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, size_t *ret_reached)
 {
     size_t counts[UNDELIVERED + 1] = {0};
     bool has_missed = wp_stat_is_delayed(row, message);
@@ -98,6 +100,9 @@ static enum code delivery_of(const struct wp_row *row, const Wp__HomeMessage *me
     enum code code = progress_of(row->state, (message->locked || message->unreachable) && !message->direct);
     if (has_missed || (code == SENT && message->n_people > 0 && counts[UNDELIVERED] == message->n_people)) {
         return UNDELIVERED;
+    }
+    if (code != UNDELIVERED && wp_link_is_awaited(core, row->key)) {
+        return SENDING;
     }
     return code == SENT && *ret_reached > 0 ? DELIVERED : code;
 }
@@ -240,6 +245,10 @@ static enum code answer_progress(
         if (entry->answers == key || (is_answer && entry->message == last->reply && !entry->follows)) {
             return SENDING;
         }
+    }
+    const Wp__HomeEvent *newest = page->n_events > 0 ? page->events[page->n_events - 1] : NULL;
+    if (newest && newest->kind != WP_EVENT(FOLLOWED_UP) && wp_link_is_awaited(core, newest->reply)) {
+        return SENDING;
     }
     return NONE;
 }
@@ -521,7 +530,7 @@ void wp_status_json_add(
     size_t reached = 0;
     enum code delivery = NONE;
     if (message->mine) {
-        delivery = delivery_of(row, message, &reached);
+        delivery = delivery_of(core, row, message, &reached);
     }
     if (is_page) {
         wp_work_get(core, row, message, &work);
@@ -535,7 +544,11 @@ void wp_status_json_add(
         return;
     }
     json_t *shown = status_json(status.code, name_of(core, status));
-    if (may_have_been_seen(json_object_get(out, "recalled"))) {
+    json_t *link_note = wp_link_note(core, message);
+    if (link_note) {
+        json_object_set_new(shown, "note", link_note);
+        flag_add(shown, "failed", wp_link_has_failed(message));
+    } else if (may_have_been_seen(json_object_get(out, "recalled"))) {
         json_object_set_new(shown, "note", json_string("may have been seen"));
         flag_add(shown, "failed", true);
     } else if (is_page && status.code == WAITING && !work.is_escalating &&

@@ -49,6 +49,20 @@ bool wp_names_have(char *const *names, size_t count, const char *name)
     return false;
 }
 
+bool wp_names_add(struct wp_core *core, char ***names, size_t *count, const char *name)
+{
+    if (wp_names_have(*names, *count, name)) {
+        return false;
+    }
+    char **longer = (char **)wp_arena_copy(core, (void *)*names, *count * sizeof(char *), sizeof(char *));
+    if (!longer) {
+        return false;
+    }
+    longer[(*count)++] = wp_lend_text(name);
+    *names = longer;
+    return true;
+}
+
 bool wp_message_had(const Wp__HomeMessage *message, const char *person)
 {
     struct wp_address to = wp_message_address(message);

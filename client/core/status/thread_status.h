@@ -29,6 +29,8 @@ void wp_resend_address(const Wp__HomeMessage *message, const char *person, Wp__L
 /* How other devices know the message. It borrows from it. */
 Wp__Reference wp_message_reference(const Wp__HomeMessage *message);
 bool wp_names_have(char *const *names, size_t count, const char *name);
+/* Appends a name, which is borrowed, unless the list has it. Returns whether it did. */
+bool wp_names_add(struct wp_core *core, char ***names, size_t *count, const char *name);
 /* Whether `person` was the recipient, or a member of the team when the message was sent. */
 bool wp_message_had(const Wp__HomeMessage *message, const char *person);
 /* Whether a key part was held for this person. */

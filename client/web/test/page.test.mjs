@@ -126,3 +126,18 @@ test("a message that was written earlier stands above later ones, and is found w
   await ann.tap("1 unread message");
   await eventually(async () => assert.equal((await cy.history("ann")).find(({ text }) => text === "written first").state, "read"));
 });
+
+test("a cover gets a follow-up whose writer is offline, and everybody sees who has the page", async () => {
+  const dee = await ward.terminal("dee");
+  await ward.ctl("user", "cover", "ann", "ben");
+  const { id } = JSON.parse(await dee.wardpost("send", "ann", "Bed 40 needs insulin", "--lane", "stat", "-o", "json"));
+  await dee.wardpost("send", "--reply-to", id, "I meant bed 14");
+  await dee.wardpost("stop");
+  await ann.openPage("Bed 40");
+  await ann.tap("Can't");
+  await ben.openPage("Bed 40");
+  await ben.sees("I meant bed 14");
+  await ben.page.locator(".page-people", { hasText: /Ann Öberg.*you/ }).waitFor();
+  await ben.page.locator(".audience", { hasText: /dee.*Ann Öberg|Ann Öberg.*dee/ }).waitFor();
+  await ben.audit();
+});

@@ -1,13 +1,14 @@
 // What one message offers, how it is labelled, and how it is quoted.
 import { isGroup, SERVICE_CHAT, userChat } from "../address";
 import type { Message, Peer, Quote } from "../device/api";
-import { shortened, visible } from "../text";
+import { senderOf, shortened, visible } from "../text";
 
 /** Who wrote the message that a notice from the service is about. */
-export const noticeSender = ({ cover, service }: Message): Peer | undefined => cover?.sender ?? service?.sender;
+export const noticeSender = (message: Message): Peer | undefined =>
+  message.notice === "link" ? senderOf(message) : (message.cover?.sender ?? message.service?.sender);
 
-export const isQuotable = ({ change, recalled, mine, from }: Message): boolean =>
-  !change && !recalled && (mine || userChat(from) !== SERVICE_CHAT);
+export const isQuotable = ({ change, recalled, mine, from, notice }: Message): boolean =>
+  !change && !recalled && notice !== "link" && (mine || userChat(from) !== SERVICE_CHAT);
 
 /** Forwarding makes a page of a chat message. A reply is forwarded only with its page. */
 export const isForwardable = (message: Message): boolean =>

@@ -57,6 +57,12 @@ export interface Person {
   name?: string;
 }
 
+/** Who has a page. Unless it is `current`, there may be more. */
+export interface PageList {
+  people: (Person & { awaited?: boolean; mine?: boolean })[];
+  current: boolean;
+}
+
 export interface Reachability extends Person {
   phone?: string;
   warning?: "no-device" | "locked" | "unreachable" | "unknown";
@@ -241,7 +247,7 @@ export interface Requests {
   chats: [Nothing, { chats: Chat[] }];
   overview: [Nothing, Overview];
   pages: [{ before?: number; count: number }, { pages: Page[] }];
-  page: [{ key: number }, { page: Page; replies: Message[]; to: Peer[] }];
+  page: [{ key: number }, { page: Page; replies: Message[]; to: Peer[]; also?: Peer[]; list?: PageList }];
   details: [{ key: number }, { message: Message; reasons: string[]; history: { text: string; time: number }[] }];
   take: [{ key: number }, unknown];
   cant: [{ key: number }, unknown];

@@ -28,6 +28,7 @@ import { type Finish, finishSoon, Undo } from "./finishing";
 import { Forward, PresentHolder } from "./Forward";
 import { capacityOf, chatOf, counterpartOf, toneOf, whoOf } from "./heading";
 import { Menu } from "./Menu";
+import { People } from "./People";
 import { canSendAsStat, SendAsStat } from "./SendAsStat";
 
 const RECHECK_MS = 10_000;
@@ -45,7 +46,8 @@ interface Props {
   badge?: VNode;
 }
 
-function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badge }: Props & Requests["page"][1]): VNode {
+function Loaded(props: Props & Requests["page"][1]): VNode {
+  const { page, replies, to, also = [], list, at, peers, finish, open, show, onBack, badge } = props;
   const { key, mine, work } = page;
   const title = useFocus<HTMLHeadingElement>(!hasKeyboard() || work.finished === true);
   const frame = useRef<HTMLDivElement>(null);
@@ -69,8 +71,9 @@ function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badg
   const awaited = work.open === true && offers(page, "take");
   const stuck = [page, ...replies].some(({ state, written }) => state === "waiting" && now() - written > STUCK_MS);
   const subject = `${versionOf(page)} ${work.version}`;
-  const nameOf = distinctNames([...to, ...peers]);
-  const readers = to.map((peer) => nameOf(peer) + (peer.off_duty ? " (off duty)" : "")).join(", ");
+  const nameOf = distinctNames([...to, ...also, ...peers]);
+  const readers = [...to, ...also].map((peer) => nameOf(peer) + (peer.off_duty ? " (off duty)" : "")).join(", ");
+  const unnamed = list && !list.current ? " and anybody else who has this page" : "";
   const leads = { quiet: "Quiet reply to ", reopen: "Reopens this page for " };
   const take = (): void => action.run(() => ask("take", { key }));
   const step = (label: string, act: () => void): Answer => ({ label, act, harmless: true });
@@ -140,6 +143,7 @@ function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badg
           </span>
           <Icon name="next" />
         </button>
+        <People list={list} />
       </div>
       <Timeline
         chat={page.chat}
@@ -162,7 +166,7 @@ function Loaded({ page, replies, to, at, peers, finish, open, show, onBack, badg
         <Composer
           slot={key}
           destination={{ page: key, quiet: manner === "quiet" }}
-          audience={[manner ? leads[manner] : mine ? "Follow-up to " : "Reply to ", readers, ""]}
+          audience={[manner ? leads[manner] : mine ? "Follow-up to " : "Reply to ", readers, unnamed]}
           placeholder="Reply about this page"
           focused={manner !== undefined}
           quickReplies={!mine && work.open && page.sealing === "device" && !replies.some((reply) => reply.mine)}

@@ -1,0 +1,254 @@
+/* The request is the cluster's word, so this device decides from what it knows itself.
+ *
+ * Invariants:
+ *   1. A page leaves only while it is recent and unanswered. Otherwise only its recent messages do, and only
+ *      to somebody who is among its people by a signed letter. So the cluster cannot ask for old messages.
+ *   2. A request covers what was written before it arrived. Later messages have links of their own.
+ *   3. What a person was given does not go again, unless they have enrolled a device since. So a request
+ *      waits for their device list.
+ *
+ * Requests are one group of the table EARLY. A row's state is 1 once that list has come. */
+#include "client/core/pages/wanted.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "client/core/history/messages.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/pages/copies.h"
+#include "client/core/pages/stat.h"
+#include "client/core/state/effects.h"
+#include "client/core/state/questions.h"
+#include "client/core/status/link_status.h"
+#include "client/core/status/proof.h"
+#include "client/core/status/stat_status.h"
+#include "client/core/status/status.h"
+#include "proto/address.h"
+
+#define REQUESTS 2 /* The group. placeholder.c has 1. */
+#define REQUESTS_MAX 256U
+#define REPEATS_MAX 3U /* Copies of one message for one person, who may get another phone meanwhile. */
+
+struct request {
+    const char *person;
+    uint64_t until_ms;    /* Invariant 2. */
+    uint64_t enrolled_ms; /* Of the person's newest device. */
+    bool is_unanswered;
+};
+
+static struct wp_scan requests_scan(void)
+{
+    return (struct wp_scan){.table = WP_TABLE_EARLY, .down = true, .by_group = true, .group = REQUESTS};
+}
+
+static Wp__HomeWanted *request_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *row)
+{
+    ProtobufCMessage *head = NULL;
+    if (core->failed || wp_store_next(core->store, scan, row) != WP_OK ||
+        wp_row_head(core, row, &wp__home_wanted__descriptor, &head) != WP_OK) {
+        return NULL;
+    }
+    return (Wp__HomeWanted *)head;
+}
+
+static void request_delete(struct wp_core *core, const struct wp_row *row)
+{
+    wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_EARLY, row->key));
+}
+
+void wp_wanted_take(struct wp_core *core, const struct wp_connection_receipt *notice)
+{
+    Wp__HomeWanted wanted = WP__HOME_WANTED__INIT;
+    wanted.page = wp_lend_bytes(notice->id, WP_UUID_SIZE);
+    wanted.person = wp_address_copy(core, WP_ADDRESS_USER, notice->person);
+    wp_effect_acknowledge(core, notice->packet_id);
+    if (!wanted.person || !notice->has_id) {
+        return;
+    }
+    struct wp_scan scan = requests_scan();
+    struct wp_row row;
+    unsigned count = 1;
+    for (const Wp__HomeWanted *old; (old = request_next(core, &scan, &row));) {
+        bool is_same = strcmp(old->person, wanted.person) == 0 &&
+                       wp_slice_equal(wp_binary_slice(old->page), wp_binary_slice(wanted.page));
+        if (is_same || ++count > REQUESTS_MAX) {
+            request_delete(core, &row);
+        }
+    }
+    row = (struct wp_row){.group = REQUESTS, .time_ms = core->now_ms};
+    wp_row_save(core, WP_TABLE_EARLY, &row, &wanted.base, wp_slice(NULL, 0));
+    wp_wanted_review(core);
+}
+
+void wp_wanted_listed(struct wp_core *core, const char *user)
+{
+    struct wp_scan scan = requests_scan();
+    struct wp_row row;
+    scan.by_state = true;
+    for (const Wp__HomeWanted *wanted; (wanted = request_next(core, &scan, &row));) {
+        if (strcmp(wanted->person, user) == 0) {
+            row.state = 1;
+            wp_row_save(core, WP_TABLE_EARLY, &row, &wanted->base, wp_slice(NULL, 0));
+            wp_wanted_review(core);
+        }
+    }
+}
+
+static bool is_unanswered(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page)
+{
+    if (page->lane == WP__LANE__STAT) {
+        return wp_copies_stat_is_open(core, page);
+    }
+    struct wp_work work;
+    wp_work_get(core, row, page, &work);
+    /* A forward's reader does not hear of the answers, and a forward turns any chat message into a page. */
+    bool was_paged = !page->passed_by[0] && (page->lane == WP__LANE__URGENT || !page->is_page);
+    return core->policy.is_level_5 && was_paged && !work.is_finished && !work.assignment.was_taken &&
+           wp_copies_is_recent(core, page);
+}
+
+static bool is_named_in(const Wp__HomeMessage *message, const char *person)
+{
+    const Wp__Thread *thread = message->thread;
+    if (message->sealing != WP__SEALING__DEVICE || message->recall || message->lost) {
+        return false;
+    }
+    bool is_listed = thread && wp_names_have(thread->people, thread->n_people, person);
+    return strcmp(message->from, person) == 0 || (is_listed && !wp_forward_is_void(message, person));
+}
+
+/* Whether the page's sender has addressed the person, or the person has signed that they took the page. */
+static bool is_party_to(const Wp__HomeMessage *page, const char *person)
+{
+    const char *address = page->original ? page->original->address : "";
+    bool found = is_named_in(page, person) ||
+                 strcmp(page->mine ? wp_address_of_chat(page->chat) : address, person) == 0;
+    for (size_t i = 0; page->stat && i < page->stat->n_statements && !found; i++) {
+        const Wp__HomeNotice *statement = page->stat->statements[i];
+        found = strcmp(statement->name, person) == 0 && statement->kind != WP__HOME_NOTICE__KIND__DECLINED &&
+                !statement->notice_only;
+    }
+    for (size_t i = 0; i < page->n_events && !found; i++) {
+        found = page->events[i]->kind == WP_EVENT(TAKEN) && strcmp(page->events[i]->person, person) == 0;
+    }
+    return found;
+}
+
+static bool is_among_people(struct wp_core *core, const struct wp_thread *thread, const char *person)
+{
+    bool found = strcmp(person, core->identity.user) == 0 || is_party_to(thread->page, person);
+    for (size_t i = 0; i < thread->count && !found; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        const struct wp_arena outer = wp_scope_begin(core);
+        found =
+            wp_message_get(core, thread->keys[i], &row, &message) == WP_OK && is_named_in(message, person);
+        wp_scope_end(core, outer);
+    }
+    return found;
+}
+
+static bool lacks(struct wp_core *core, const struct wp_copy_order *order, const Wp__HomeMessage *page,
+    const Wp__HomeMessage *message)
+{
+    const struct request *request = order->context;
+    const char *person = request->person;
+    size_t copies = 0;
+    for (size_t i = 0; i < message->n_copies; i++) {
+        const Wp__HomeCopy *copy = message->copies[i];
+        if (!copy->recalled && strcmp(copy->person, person) == 0 &&
+            (++copies == REPEATS_MAX || wp_uuid7_time_ms(copy->id.data) > request->enrolled_ms)) {
+            return false;
+        }
+    }
+    if (message->n_copies == WP_COPIES_MAX) {
+        return false;
+    }
+    if (message == page) { /* A key part for the person may have failed to open, so it does not count. */
+        bool has_read = page->stat && wp_names_have(page->stat->viewers, page->stat->n_viewers, person);
+        return request->is_unanswered && !(has_read && page->time_ms > request->enrolled_ms);
+    }
+    uint64_t written_ms = wp_message_written_ms(message);
+    if (written_ms > request->until_ms || (!request->is_unanswered && !wp_copies_is_recent(core, message))) {
+        return false;
+    }
+    const Wp__HomeLink *link = message->link;
+    bool has_part =
+        link && link->state == WP_LINK(LINKED) && wp_names_have(link->readers, link->n_readers, person);
+    return written_ms <= request->enrolled_ms || !(has_part || wp_copies_was_given(message, person));
+}
+
+static uint64_t enrolled_ms(struct wp_core *core, const char *person)
+{
+    Wp__HomeContact *contact;
+    uint64_t newest_ms = 0;
+    size_t count = wp_contact_load(core, person, &contact) == WP_OK ? contact->n_devices : 0;
+    for (size_t i = 0; i < count; i++) {
+        const Wp__HomeDevice *device = contact->devices[i];
+        if (!device->gone && device->created_ms > newest_ms) {
+            newest_ms = device->created_ms;
+        }
+    }
+    return newest_ms;
+}
+
+/* The notice names no sender. */
+static bool page_find(
+    struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_page)
+{
+    char alias[WP_NAME_SIZE_MAX + 1];
+    if (wp_message_find(core, core->identity.user, id, ret_row, ret_page, alias) == WP_OK ||
+        wp_stat_find(core, id, ret_row, ret_page) == WP_OK) {
+        return wp_page_can_travel(*ret_page);
+    }
+    return wp_recent_page_find(core, id, ret_row, ret_page) && wp_page_can_travel(*ret_page);
+}
+
+/* Returns false if it has to be tried again in the next turn. */
+static bool request_serve(struct wp_core *core, const struct wp_row *entry, const Wp__HomeWanted *wanted)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    struct wp_thread thread;
+    if (!page_find(core, wp_binary_slice(wanted->page), &row, &page)) {
+        return true;
+    }
+    struct request request = {.person = wanted->person, .until_ms = entry->time_ms + 2ULL * WP_TIME_STEP_MS};
+    /* The cluster can forge such a text, and this device would lend it its name. */
+    bool is_forged = wp_message_claims_person(core, page) && !page->unverified;
+    request.is_unanswered = !is_forged && is_unanswered(core, &row, page);
+    wp_thread_load(core, row.key, page, &thread);
+    if (thread.key != row.key ||
+        !(request.is_unanswered ||
+            (core->policy.is_level_5 && is_among_people(core, &thread, request.person)))) {
+        return true;
+    }
+    if (entry->state == 0) {
+        return wp_question_devices(core, request.person, NULL) == WP_OK;
+    }
+    request.enrolled_ms = enrolled_ms(core, request.person);
+    const struct wp_copy_order order = {
+        .person = request.person, .lane = WP__LANE__ROUTINE, .lacks = lacks, .context = &request};
+    wp_copies_queue(core, &order, &thread);
+    return true;
+}
+
+void wp_wanted_turn(struct wp_core *core)
+{
+    if (core->wanted_served || !core->up) {
+        return;
+    }
+    struct wp_scan scan = requests_scan();
+    struct wp_row row;
+    core->wanted_served = true;
+    scan.down = false;
+    wp_arena_reset(&core->arena);
+    for (const Wp__HomeWanted *wanted; (wanted = request_next(core, &scan, &row));) {
+        if (wp_time_distance_ms(core->now_ms, row.time_ms) > WP_SHIFT_MS) {
+            request_delete(core, &row);
+        } else if (!request_serve(core, &row, wanted)) {
+            core->wanted_served = false;
+        }
+        wp_arena_reset(&core->arena);
+    }
+}

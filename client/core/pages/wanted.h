@@ -1,0 +1,21 @@
+/* The notice `wanted`: somebody lacks a page or one of its messages, because nobody could encrypt it for them
+ * (docs/developer/threads.md, "Passing on"). From feature level 5, this is the only case in which a device
+ * passes a linked message on by itself. */
+#ifndef WP_CORE_WANTED_H
+#define WP_CORE_WANTED_H
+
+#include "client/core/state/core.h"
+
+/* Keeps the request for 12 hours, because it can overtake the forward or the reply that it is about. */
+void wp_wanted_take(struct wp_core *core, const struct wp_connection_receipt *notice);
+/* A page, a reply or a statement has arrived, which a request may be waiting for. */
+static inline void wp_wanted_review(struct wp_core *core)
+{
+    core->wanted_served = false;
+}
+/* The cluster has answered for the devices of `user`. */
+void wp_wanted_listed(struct wp_core *core, const char *user);
+/* Queues the copies that are due. Resets the arena. */
+void wp_wanted_turn(struct wp_core *core);
+
+#endif

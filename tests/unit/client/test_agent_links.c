@@ -1,0 +1,641 @@
+/* Links on devices: a message on a page's screen reaches everybody on the page's list, and `wanted` fills in
+ * where nobody could encrypt it. The page's home is a stand-in that keeps what is deposited; each test
+ * releases it by hand. */
+#include <sodium.h>
+
+#include "base/error.h"
+#include "client/core/status/stat_status.h"
+#include "proto/crypto/held.h"
+#include "tests/unit/client/page_steps.h"
+
+#define LINKS_MAX 8U
+
+static struct {
+    const char *address;
+    const char *people[4]; /* "?" before a name: that person is awaited. */
+    const char *holder;
+    uint32_t version;
+    bool is_closed;
+    bool was_released;
+    int page_error, link_error;
+    unsigned page_asks, link_asks, recalls, count;
+    Wp__LinkAsk *links[LINKS_MAX];
+} home;
+
+static int (*rig_answer)(struct rig *, const char *, struct wp_slice, struct wp_buffer *);
+
+static int list_answer(const Wp__PageAsk *question, struct wp_buffer *out)
+{
+    Wp__PageState state = WP__PAGE_STATE__INIT;
+    Wp__PagePerson people[4], *list[4];
+    home.page_asks++;
+    state.address = wp_lend_text(home.address);
+    state.is_complete = question->address[0] != '\0';
+    state.people = list;
+    for (size_t i = 0; state.is_complete && i < 4 && home.people[i]; i++) {
+        wp__page_person__init(&people[i]);
+        people[i].is_awaited = home.people[i][0] == '?';
+        people[i].name = wp_lend_text(home.people[i] + people[i].is_awaited);
+        list[state.n_people++] = &people[i];
+    }
+    state.version = home.version;
+    state.is_open = !home.is_closed;
+    state.holder = wp_lend_text(home.holder);
+    assert_int_equal(wp_pack(&state.base, out), WP_OK);
+    return home.page_error;
+}
+
+static int link_answer(struct wp_slice packed, struct wp_buffer *out)
+{
+    const Wp__LinkAsk *question = agent_unpack(&wp__link_ask__descriptor, packed);
+    Wp__LinkState state = WP__LINK_STATE__INIT;
+    home.link_asks++;
+    assert_string_equal(question->page->address, home.address);
+    if (home.link_error) {
+        return home.link_error;
+    }
+    if (question->recalled) {
+        home.recalls++;
+        state.was_released = home.was_released;
+    } else if (question->version != home.version) {
+        return WP_E_STALE_DEVICES;
+    } else {
+        assert_true(home.count < LINKS_MAX);
+        home.links[home.count++] = wp__link_ask__unpack(NULL, packed.size, packed.data);
+    }
+    return wp_pack(&state.base, out);
+}
+
+static int answer(struct rig *own, const char *method, struct wp_slice question, struct wp_buffer *out)
+{
+    if (strcmp(method, "page") == 0) {
+        return list_answer(agent_unpack(&wp__page_ask__descriptor, question), out);
+    }
+    if (strcmp(method, "link") == 0) {
+        return link_answer(question, out);
+    }
+    return rig_answer(own, method, question, out);
+}
+
+static int links_setup(void **state)
+{
+    setup(state);
+    memset(&home, 0, sizeof home);
+    home.address = "%cardio";
+    home.people[0] = "bob";
+    home.holder = "";
+    rig_answer = rig->answer;
+    rig->answer = answer;
+    rig->feature_level = 5;
+    for (unsigned i = 0; i < rig->count; i++) {
+        rig_kill(&rig->devices[i]);
+    }
+    agent_settle();
+    return 0;
+}
+
+static int links_teardown(void **state)
+{
+    for (unsigned i = 0; i < home.count; i++) {
+        wp__link_ask__free_unpacked(home.links[i], NULL);
+    }
+    return page_teardown(state);
+}
+
+TEST_FIXTURE(links_setup, links_teardown);
+
+/* The devices for which a link has key parts. */
+static const char *parts_of(unsigned index)
+{
+    static char text[200];
+    assert_true(index < home.count);
+    const Wp__Sealed *sealed = home.links[index]->sealed;
+    text[0] = '\0';
+    for (size_t i = 0, used = 0; sealed && i < sealed->n_held; i++) {
+        used +=
+            (size_t)snprintf(text + used, sizeof text - used, "%s%s", i ? " " : "", sealed->held[i]->device);
+    }
+    assert_true(!sealed || sealed->n_parts == 0);
+    return text;
+}
+
+static void released_pack(
+    const Wp__LinkAsk *link, const struct rig_device *writer, Wp__KeyPart *part, struct wp_buffer *out)
+{
+    const struct wp_address to = wp_address_parse(home.address);
+    struct wp_buffer chain = WP_BUFFER_INIT, original = WP_BUFFER_INIT;
+    Wp__Header header = WP__HEADER__INIT;
+    Wp__Envelope inner = WP__ENVELOPE__INIT, outer = WP__ENVELOPE__INIT;
+    header.version = 1;
+    header.message_id = link->id;
+    header.sender = wp_lend_text(writer->identity.user);
+    header.sender_device = wp_lend_text(writer->identity.device);
+    header.recipient = wp_lend_text(to.name);
+    header.to_role = to.kind == WP_ADDRESS_ROLE;
+    header.to_team = to.kind == WP_ADDRESS_TEAM;
+    header.sealing = WP__SEALING__DEVICE;
+    assert_int_equal(wp_pack(&link->sealed->sender->base, &chain), WP_OK);
+    inner.header = &header;
+    inner.body = link->sealed->body;
+    inner.sender_chain = wp_lend_bytes(chain.data, chain.size);
+    assert_int_equal(wp_pack(&inner.base, &original), WP_OK);
+    outer.released = wp_lend_bytes(original.data, original.size);
+    outer.key_parts = &part;
+    outer.n_key_parts = 1;
+    assert_int_equal(wp_pack(&outer.base, out), WP_OK);
+    wp_buffer_free(&chain);
+    wp_buffer_free(&original);
+}
+
+/* Gives a link to a device, with its key part if there is one. */
+static void link_release(const Wp__LinkAsk *link, const struct rig_device *writer, struct rig_device *device)
+{
+    struct wp_buffer payload = WP_BUFFER_INIT;
+    char peer[2 * WP_ADDRESS_SIZE], own_id[WP_UUID_TEXT_SIZE], id[WP_UUID_TEXT_SIZE],
+        about[WP_UUID_TEXT_SIZE];
+    uint8_t own[WP_UUID_SIZE];
+    (void)snprintf(peer, sizeof peer, "%s/%s", device->identity.user, device->identity.device);
+    for (size_t i = 0; link->sealed && i < link->sealed->n_held; i++) {
+        if (strcmp(link->sealed->held[i]->device, peer) == 0) {
+            released_pack(link, writer, link->sealed->held[i], &payload);
+        }
+    }
+    wp_id_make(device->core, own);
+    wp_uuid_format(own, own_id);
+    wp_uuid_format(link->id.data, id);
+    wp_uuid_format(link->page->id.data, about);
+    page_publish(device,
+        link->lane == WP__LANE__URGENT ? "wp/v1/inbox/urgent/wardpost" : "wp/v1/inbox/routine/wardpost",
+        (const char *[]){"wp-id", own_id, "wp-from", "cluster", "wp-notice", "link", "wp-notice-id", about,
+            "wp-notice-sender", link->page->sender, "wp-notice-link", id, "wp-notice-writer",
+            writer->identity.user, NULL},
+        payload.size > 0 ? wp_slice(payload.data, payload.size) : wp_text_slice("notice"),
+        payload.size > 0 ? WP_RELEASED_CONTENT_TYPE : "");
+    wp_buffer_free(&payload);
+}
+
+static void release(unsigned index, const struct rig_device *writer, struct rig_device *device)
+{
+    assert_true(index < home.count);
+    link_release(home.links[index], writer, device);
+}
+
+static const char *replies(struct rig_device *device, const char *about)
+{
+    return joined(at(screen(device, about), "replies"), "text");
+}
+
+static const char *status_of(struct rig_device *device, const char *text, const char *member)
+{
+    return text_at(at(found(device, text), "status"), member);
+}
+
+static void time_pass(struct rig_device *device, uint64_t span_ms)
+{
+    rig->now_ms += span_ms;
+    wp_core_tick(device->core, rig->now_ms);
+    assert_int_equal(wp_core_turn(device->core), WP_OK);
+    rig_run(rig);
+}
+
+static void all_read(struct rig_device *device, const char *chat)
+{
+    ask(device, json_pack("{s:s, s:s}", "do", "read", "chat", chat));
+}
+
+static void wanted(struct rig_device *device, const char *person)
+{
+    rig->now_ms++;
+    notify(device, "wanted", person, "");
+    agent_settle();
+}
+
+/* Ann pages Bob by name. Cat covers for him. */
+static void bob_page(const char *lane, const char *text)
+{
+    home.address = "bob";
+    rig_write(ann, "bob", lane, text);
+    rig->accept = NULL;
+    wp_uuid_format(cluster.id, page_id);
+}
+
+TEST(a_cover_gets_the_correction_while_its_writer_sleeps)
+{
+    page("stat", "bed 4");
+    type(ann, "bed 4", "I meant 14");
+    assert_string_equal(parts_of(0), "bob/phone cat/phone");
+    assert_true(home.links[0]->is_follow_up);
+    assert_string_equal(home.links[0]->sent_to[0], "%cardio");
+    assert_string_equal(text_at(found(ann, "I meant"), "link.state"), "linked");
+    rig_down(ann);
+
+    page_release(cat, 1, "overdue");
+    release(0, ann, cat);
+    release(0, ann, cat);
+    assert_string_equal(replies(cat, "bed 4"), "I meant 14");
+    const json_t *reply = found(cat, "I meant");
+    assert_true(json_is_true(at(reply, "signed")));
+    assert_null(at(reply, "caution"));
+    assert_null(at(reply, "addressed"));
+    assert_true(json_integer_value(at(found(cat, "bed 4"), "work.version")) > 0);
+
+    /* Its writer passes nothing on, and learns who has read it. */
+    all_read(cat, "@ann");
+    agent_reconnect(ann);
+    notify(ann, "covered", "cat", "");
+    assert_null(at(found(ann, "I meant"), "passed_to"));
+    assert_string_equal(status_of(ann, "I meant", "note"), "read by cat");
+}
+
+TEST(the_addressees_own_reply_is_signed_and_may_overtake_the_page)
+{
+    bob_page("stat", "bed 4");
+    type(bob, "bed 4", "give 2 units");
+    assert_int_equal(home.page_asks, 2); /* The first asks for the address. */
+    assert_string_equal(parts_of(0), "cat/phone");
+    assert_false(home.links[0]->is_follow_up);
+    release(0, bob, cat);
+    page_release(cat, 0, "overdue");
+    assert_string_equal(replies(cat, "bed 4"), "give 2 units");
+    assert_null(at(found(cat, "2 units"), "unreached"));
+    assert_null(at(found(cat, "2 units"), "caution"));
+}
+
+TEST(a_message_that_nobody_else_needs_leaves_only_a_marker)
+{
+    bob_page("urgent", "bed 4");
+    type(bob, "bed 4", "coming");
+    assert_int_equal(home.count, 1);
+    assert_null(home.links[0]->sealed);
+    rig_write(ann, "bob", "routine", "lunch?");
+    ask(bob, json_pack("{s:s, s:s, s:I, s:s}", "do", "send", "to", "ann", "reply_to", key_of(bob, "lunch"),
+                 "text", "yes"));
+    assert_int_equal(home.link_asks, 1);
+}
+
+TEST(a_link_is_encrypted_again_for_a_list_that_has_grown)
+{
+    bob_page("urgent", "bed 4");
+    screen(ann, "bed 4");
+    rig_run(rig);
+    home.people[1] = "?dan";
+    home.version++;
+    type(ann, "bed 4", "I meant 14");
+    assert_int_equal(home.link_asks, 2);
+    assert_string_equal(parts_of(0), "dan/phone");
+}
+
+TEST(a_reply_leaves_at_once_but_reads_as_sent_only_with_its_link)
+{
+    bob_page("stat", "bed 4");
+    home.link_error = RIG_SILENT;
+    type(ann, "bed 4", "first");
+    type(ann, "bed 4", "second");
+    assert_string_equal(replies(bob, "bed 4"), "first second");
+    assert_string_equal(status_of(ann, "first", "code"), "sending");
+    assert_int_equal(home.link_asks, 1);
+    time_pass(ann, 3000);
+    assert_string_equal(status_of(ann, "first", "code"), "delivered");
+    assert_string_equal(text_at(found(ann, "first"), "link.state"), "queued");
+
+    /* The queue outlasts the process, and keeps its order. */
+    home.link_error = WP_OK;
+    rig_kill(ann);
+    agent_settle();
+    assert_int_equal(home.count, 2);
+    char id[WP_UUID_TEXT_SIZE];
+    wp_uuid_format(home.links[0]->id.data, id);
+    assert_string_equal(text_at(found(ann, "first"), "id"), id);
+}
+
+TEST(a_link_waits_only_briefly_for_a_covers_keys)
+{
+    bob_page("stat", "bed 4");
+    home.people[1] = "dan";
+    cluster.silent = "dan";
+    type(ann, "bed 4", "I meant 14");
+    assert_int_equal(home.count, 0);
+    time_pass(ann, 1500);
+    assert_string_equal(parts_of(0), "cat/phone");
+}
+
+TEST(a_link_names_the_ids_under_which_queued_messages_have_left)
+{
+    home.address = "bob";
+    rig_down(ann);
+    rig_write(ann, "bob", "stat", "bed 4");
+    type(ann, "bed 4", "I meant 14");
+    rig->now_ms += UINT64_C(3600000);
+    agent_reconnect(ann);
+    agent_settle();
+    char id[WP_UUID_TEXT_SIZE];
+    assert_int_equal(home.count, 1);
+    wp_uuid_format(home.links[0]->page->id.data, id);
+    assert_string_equal(text_at(found(bob, "bed 4"), "id"), id);
+    wp_uuid_format(home.links[0]->id.data, id);
+    assert_string_equal(text_at(found(bob, "I meant"), "id"), id);
+    assert_string_equal(replies(bob, "bed 4"), "I meant 14");
+}
+
+TEST(a_photo_waits_while_a_stat_is_queued)
+{
+    static const uint8_t jpeg[] = {0xff, 0xd8, 0xff, 0xc0, 0, 11, 8, 0, 1, 0, 1, 1, 1, 0x11, 0, 0xff, 0xda, 0,
+        8, 1, 1, 0, 0, 63, 0, 0, 0xff, 0xd9};
+    char photo[100];
+    sodium_bin2base64(photo, sizeof photo, jpeg, sizeof jpeg, sodium_base64_VARIANT_ORIGINAL);
+    bob_page("stat", "bed 4");
+    cluster.silent = "dan";
+    rig_write(ann, "dan", "stat", "arrest");
+    ask(ann, json_pack("{s:s, s:I, s:s, s:s}", "do", "send", "page", key_of(ann, "bed 4"), "text", "the ECG",
+                 "photo", photo));
+    time_pass(ann, 4000);
+    assert_int_equal(home.link_asks, 0);
+    cluster.silent = NULL;
+    time_pass(ann, 5000);
+    assert_non_null(found(dan, "arrest"));
+    page_release(cat, 0, "overdue");
+    release(0, ann, cat);
+    assert_non_null(at(found(cat, "the ECG"), "photo"));
+}
+
+TEST(at_the_bound_the_writer_is_told_and_passes_the_message_on)
+{
+    page("stat", "bed 4");
+    page_release(cat, 1, "overdue");
+    home.link_error = WP_E_FULL;
+    type(ann, "bed 4", "I meant 14");
+    assert_string_equal(text_at(found(ann, "I meant"), "link.state"), "full");
+    assert_true(json_is_true(at(found(ann, "I meant"), "status.failed")));
+    notify(ann, "covered", "cat", "");
+    assert_string_equal(replies(cat, "bed 4"), "I meant 14");
+}
+
+TEST(a_busy_gateway_is_not_the_pages_bound)
+{
+    bob_page("stat", "bed 4");
+    home.link_error = RIG_SILENT;
+    type(ann, "bed 4", "I meant 14");
+    const struct wp_connection_event busy = {.kind = WP_CONNECTION_ANSWER,
+        .code = 0x97,
+        .error = WP_E_FULL,
+        .answer.number = ann->core->links.open.question};
+    wp_core_event(ann->core, &busy, rig->now_ms);
+    home.link_error = WP_OK;
+    time_pass(ann, 250);
+    assert_string_equal(text_at(found(ann, "I meant"), "link.state"), "linked");
+}
+
+TEST(a_page_without_a_list_is_passed_on_as_below_level_5)
+{
+    home.page_error = WP_E_NOT_FOUND;
+    bob_page("stat", "bed 4");
+    type(bob, "bed 4", "give 2 units");
+    assert_null(at(found(bob, "2 units"), "status.failed"));
+    page_release(cat, 0, "overdue");
+    notify(ann, "covered", "cat", "");
+    assert_string_equal(replies(cat, "bed 4"), "give 2 units");
+    assert_int_equal(home.link_asks, 0);
+}
+
+TEST(the_reply_of_a_device_that_makes_no_links_is_still_passed_on)
+{
+    rig->feature_level = 4;
+    struct rig_device *eve = rig_add(rig, "eve", "phone");
+    agent_settle();
+    rig->feature_level = 5;
+    home.address = home.people[0] = "eve";
+    rig_write(ann, "eve", "stat", "bed 4");
+    rig->accept = NULL;
+    wp_uuid_format(cluster.id, page_id);
+    type(eve, "bed 4", "give 2 units");
+    assert_int_equal(home.link_asks, 0);
+    page_release(cat, 0, "overdue");
+    notify(ann, "covered", "cat", "");
+    assert_string_equal(replies(cat, "bed 4"), "give 2 units");
+}
+
+TEST(a_stat_that_is_raised_again_gets_its_links_again)
+{
+    bob_page("stat", "bed 4");
+    type(ann, "bed 4", "I meant 14");
+    type(bob, "bed 4", "give 2 units");
+    rig->accept = page_accept;
+    rig->epoch = 1;
+    rig_down(ann);
+    agent_reconnect(ann);
+    agent_settle();
+    assert_int_equal(home.count, 4);
+    assert_memory_not_equal(cluster.id, home.links[0]->page->id.data, WP_UUID_SIZE);
+    page_release(cat, 0, "overdue");
+    for (unsigned i = 2; i < 4; i++) {
+        assert_memory_equal(home.links[i]->page->id.data, cluster.id, WP_UUID_SIZE);
+        release(i, home.links[i]->lane == WP__LANE__URGENT ? ann : bob, cat);
+    }
+    assert_string_equal(replies(cat, "bed 4"), "I meant 14 give 2 units");
+}
+
+TEST(a_recall_takes_the_link_back_and_does_not_claim_too_much)
+{
+    bob_page("stat", "bed 4");
+    type(ann, "bed 4", "wrong patient");
+    page_release(cat, 0, "overdue");
+    release(0, ann, cat);
+    all_read(cat, "@ann");
+    json_int_t key = key_of(ann, "wrong patient");
+    home.was_released = true;
+    act(ann, "recall", "wrong patient");
+    assert_int_equal(home.recalls, 1);
+    const json_t *details = ask(ann, json_pack("{s:s, s:I}", "do", "details", "key", key));
+    assert_string_equal(text_at(details, "message.recalled.outcome"), "read");
+    assert_true(json_is_true(at(details, "message.recalled.copies")));
+
+    wp_uuid_format(home.links[0]->id.data, page_id);
+    notify(cat, "recalled", "ann", "");
+    assert_null(found(cat, "wrong patient"));
+    assert_string_equal(text_at(screen(cat, "bed 4"), "replies.0.state"), "new");
+}
+
+TEST(a_recall_is_unconfirmed_until_the_link_is_taken_back)
+{
+    bob_page("stat", "bed 4");
+    type(ann, "bed 4", "wrong patient");
+    home.link_error = RIG_SILENT;
+    act(ann, "recall", "wrong patient");
+    assert_string_equal(text_at(screen(ann, "bed 4"), "replies.0.recalled.outcome"), "unconfirmed");
+    home.link_error = WP_OK;
+    time_pass(ann, 5000);
+    assert_string_equal(text_at(screen(ann, "bed 4"), "replies.0.recalled.outcome"), "removed");
+
+    /* The notice can overtake the link. */
+    page_release(cat, 0, "overdue");
+    wp_uuid_format(home.links[0]->id.data, page_id);
+    notify(cat, "recalled", "ann", "");
+    release(0, ann, cat);
+    assert_null(found(cat, "wrong patient"));
+}
+
+TEST(a_message_that_never_left_has_no_link_to_recall)
+{
+    bob_page("stat", "bed 4");
+    rig_down(ann);
+    type(ann, "bed 4", "wrong patient");
+    act(ann, "recall", "wrong patient");
+    agent_reconnect(ann);
+    assert_int_equal(home.link_asks, 0);
+}
+
+TEST(another_device_of_the_writer_takes_the_link_back)
+{
+    struct rig_device *desk = rig_add(rig, "ann", "desk");
+    rig_kill(ann);
+    agent_settle();
+    bob_page("stat", "bed 4");
+    type(ann, "bed 4", "wrong patient");
+    assert_int_equal(home.count, 1);
+    rig_down(ann);
+    act(desk, "recall", "wrong patient");
+    assert_int_equal(home.recalls, 1);
+}
+
+TEST(a_missing_message_is_shown_until_its_text_comes)
+{
+    bob_page("urgent", "bed 4");
+    forward(bob, "bed 4", "dan");
+    rig_down(ann);
+    home.is_closed = true;
+    unsigned first = home.count;
+    ask(bob, json_pack("{s:s, s:I, s:[s], s:s}", "do", "send", "reply_to", key_of(bob, "bed 4"), "people",
+                 "ann", "text", "it is bed 14"));
+    release(first, bob, dan);
+    release(first, bob, dan);
+    const json_t *missing = found(dan, "is missing");
+    assert_string_equal(text_at(missing, "notice"), "link");
+    assert_string_equal(text_at(missing, "from"), "bob");
+    assert_string_equal(text_at(missing, "caution.code"), "check");
+    assert_int_equal(json_array_size(at(screen(dan, "bed 4"), "replies")), 2);
+
+    act(dan, "take", "bed 4");
+    wanted(bob, "dan");
+    assert_string_equal(replies(dan, "bed 4"), "Forwarded to dan. it is bed 14");
+    release(first, bob, dan);
+    assert_null(found(dan, "is missing"));
+}
+
+TEST(the_cluster_cannot_pass_off_another_text_as_a_link)
+{
+    page("stat", "bed 4");
+    Wp__PageAsk about = WP__PAGE_ASK__INIT;
+    Wp__LinkAsk link = WP__LINK_ASK__INIT;
+    about.sender = wp_lend_text("ann");
+    about.id = link.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
+    link.page = &about;
+    link.sealed = cluster.sealed;
+    link_release(&link, ann, cat);
+    assert_null(found(cat, "bed 4"));
+    page_release(cat, 1, "overdue");
+    assert_string_equal(text_at(found(cat, "bed 4"), "work.alert"), "answer");
+
+    /* Nor can it name another writer. */
+    type(ann, "bed 4", "I meant 14");
+    release(0, dan, cat);
+    assert_null(found(cat, "I meant"));
+    assert_string_equal(joined(at(screen(cat, "bed 4"), "to"), "chat"), "@ann");
+}
+
+TEST(a_notice_cannot_turn_a_chat_message_into_a_page_that_it_may_ask_for)
+{
+    bob_page("routine", "a secret");
+    Wp__PageAsk about = WP__PAGE_ASK__INIT;
+    Wp__LinkAsk link = WP__LINK_ASK__INIT;
+    uint8_t id[WP_UUID_SIZE];
+    wp_id_make(bob->core, id);
+    about.sender = wp_lend_text("ann");
+    about.id = wp_lend_bytes(cluster.id, WP_UUID_SIZE);
+    link.id = wp_lend_bytes(id, sizeof id);
+    link.page = &about;
+    link_release(&link, ann, bob);
+    assert_null(at(found(bob, "a secret"), "work"));
+    wanted(bob, "dan");
+    wanted(ann, "dan");
+    assert_null(found(dan, "a secret"));
+}
+
+TEST(wanted_brings_an_unanswered_urgent_page_once)
+{
+    page("urgent", "bed 4");
+    type(ann, "bed 4", "I meant 14");
+    wanted(ann, "dan");
+    assert_string_equal(replies(dan, "bed 4"), "I meant 14");
+    unsigned publishes = ann->publishes;
+    wanted(ann, "dan");
+    assert_int_equal(ann->publishes, publishes);
+
+    /* A new phone has none of it. */
+    rig_remove(dan);
+    dan = rig_add(rig, "dan", "tablet");
+    wanted(ann, "dan");
+    assert_string_equal(replies(dan, "bed 4"), "I meant 14");
+}
+
+TEST(wanted_gets_no_old_page_and_nothing_of_a_taken_one_for_a_stranger)
+{
+    page("urgent", "bed 4");
+    type(bob, "bed 4", "give 2 units");
+    act(bob, "take", "bed 4");
+    wanted(ann, "dan");
+    wanted(bob, "dan");
+    assert_null(found(dan, "bed 4"));
+    assert_null(found(dan, "2 units"));
+
+    page("urgent", "bed 5");
+    rig->now_ms += WP_SHIFT_MS + 1;
+    wanted(ann, "dan");
+    assert_null(found(dan, "bed 5"));
+}
+
+TEST(wanted_is_served_when_the_forward_that_it_overtook_arrives)
+{
+    bob_page("stat", "bed 4");
+    act(bob, "take", "bed 4");
+    rig_down(bob);
+    forward(bob, "bed 4", "dan");
+    type(ann, "bed 4", "I meant 14");
+    wanted(ann, "dan");
+    assert_null(found(dan, "I meant"));
+    rig_kill(ann);
+    agent_reconnect(bob);
+    agent_settle();
+    assert_string_equal(replies(dan, "bed 4"), "Forwarded to dan. I meant 14");
+    assert_null(at(found(ann, "bed 4"), "passed_to"));
+}
+
+TEST(a_follow_up_brings_a_new_holder_the_ended_page)
+{
+    page("urgent", "bed 4");
+    act(bob, "take", "bed 4");
+    type(bob, "bed 4", "give 2 units");
+    home.is_closed = true;
+    home.holder = "dan";
+    type(ann, "bed 4", "BP now 70");
+    time_pass(ann, 1);
+    assert_string_equal(parts_of(1), "dan/phone");
+    release(1, ann, dan);
+    assert_string_equal(replies(dan, "bed 4"), "give 2 units BP now 70");
+}
+
+TEST(everybody_sees_the_list_and_who_gets_a_reply)
+{
+    bob_page("stat", "bed 4");
+    home.people[1] = "?dan";
+    assert_true(json_is_false(at(screen(bob, "bed 4"), "list.current")));
+    rig_run(rig);
+    const json_t *shown = screen(bob, "bed 4");
+    assert_true(json_is_true(at(shown, "list.current")));
+    assert_string_equal(joined(at(shown, "list.people"), "person"), "bob dan");
+    assert_string_equal(joined(at(shown, "to"), "chat"), "@ann");
+    assert_string_equal(joined(at(shown, "also"), "chat"), "@dan");
+    shown = ask(bob, json_pack("{s:s, s:I}", "do", "details", "key", key_of(bob, "bed 4")));
+    assert_string_equal(text_at(shown, "reasons.0"), "Who has this page: you.");
+    assert_string_equal(text_at(shown, "reasons.1"), "Still to open or take this page: dan.");
+    assert_int_equal(home.page_asks, 2);
+}
