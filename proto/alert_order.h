@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #define WP_ALERT_CLOCKS_APART_MS 2000U
+#define WP_LINKED_PAGES_MAX 16U      /* A later report goes to the people of so many earlier pages. */
 #define WP_PREVIOUS_READERS_MAX 128U /* So many earlier readers get held key parts of a replacement. */
 
 /* The order after `last`. A connection begins with a random number below 65,536. */

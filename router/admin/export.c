@@ -81,6 +81,7 @@ static bool tag_exported(enum wp_key_tag tag)
     case WP_KEY_LINK:
     case WP_KEY_DEFERRED:
     case WP_KEY_ALERT:
+    case WP_KEY_REPORTS:
     case WP_KEY_FLOOD:
     case WP_KEY_END:
         break;

@@ -45,6 +45,7 @@ static int machine_init(struct wp_machine *machine, struct wp_store *store, uint
     wp_machine_roles_init(machine);
     wp_traces_init(&machine->traces);
     wp_alerts_init(&machine->alerts);
+    wp_reports_init(&machine->reports);
     wp_arena_init(&machine->entry_arena, COMMAND_ARENA_MAX);
     wp_arena_init(&machine->deferred_arena, COMMAND_ARENA_MAX);
     wp_intern_init(&machine->intern);
@@ -95,6 +96,7 @@ static void machine_fini(struct wp_machine *taken)
     wp_machine_roles_fini(taken);
     wp_traces_fini(&taken->traces);
     wp_alerts_fini(&taken->alerts);
+    wp_reports_fini(&taken->reports);
     free(taken->floods.items);
     wp_arena_fini(&taken->entry_arena);
     wp_arena_fini(&taken->deferred_arena);

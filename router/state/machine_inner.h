@@ -264,6 +264,7 @@ struct wp_machine {
     uint64_t shares_lost;     /* devices */
     struct wp_traces traces;
     struct wp_alerts alerts;
+    struct wp_reports reports;
     struct wp_floods floods;
     struct wp_cover fallback;                /* From feature level 4. */
     struct wp_names covers;                  /* struct wp_covers by address */

@@ -733,6 +733,9 @@ static int submit_accept(struct wp_machine *machine, const struct submit *submit
             : submit->team    ? team_accept(machine, submit)
             : header->to_role ? WP_OK
                               : message_append(machine, submit, is_deferred, result);
+    if (!error && header->link_key.len > 0) {
+        error = wp_reports_accepted(machine, header);
+    }
     /* A refused copy replaces nothing, unless it escalates. */
     bool replaces = header->alert.len > 0 && (!submit->refusal || header->lane == WP__LANE__STAT);
     return error || !replaces ? error : wp_alert_accepted(machine, header);
@@ -761,6 +764,7 @@ static int refused_pass_on(struct wp_machine *machine, struct submit *submit, in
         submit->held.size = 0;
     }
     WP_TRY(wp_stat_pass_on(machine, header, refusal, submit->packed, submit->held));
+    WP_TRY(wp_reports_accepted(machine, header));
     return wp_alert_accepted(machine, header);
 }
 

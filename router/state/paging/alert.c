@@ -35,6 +35,7 @@
 #include "router/state/outbox.h"
 #include "router/state/paging/alert_signal.h"
 #include "router/state/paging/apply.h"
+#include "router/state/paging/trace.h"
 #include "router/state/retime.h"
 #include "router/state/users.h"
 
@@ -621,30 +622,12 @@ static int page_handle(struct wp_machine *machine, const struct wp_alert_signal 
     return to_sender(machine, &report, page_register);
 }
 
-/* The trace of a submitted page, or NULL. */
-static struct wp_trace *submitted_find(const struct wp_machine *machine, const Wp__Header *header)
-{
-    const char *name = header->recipient;
-    if (header->team[0]) {
-        name = header->team;
-    }
-    for (struct wp_trace *trace = wp_trace_newest(machine, header->message_id.data); trace;
-         trace = trace->same_id) {
-        const struct wp_page_head *head = &trace->page.head;
-        if (head->lane == header->lane && strcmp(head->sender, header->sender) == 0 &&
-            strcmp(wp_address_parse(head->address).name, name) == 0) {
-            return trace;
-        }
-    }
-    return NULL;
-}
-
 int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header)
 {
     if (machine->level < 3 || header->alert.len != WP_ALERT_SIZE) {
         return WP_OK;
     }
-    struct wp_trace *trace = submitted_find(machine, header);
+    struct wp_trace *trace = wp_trace_of_submit(machine, header);
     if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
         return WP_OK;
     }

@@ -20,6 +20,7 @@
 #include "router/state/paging/fallback.h"
 #include "router/state/paging/held.h"
 #include "router/state/paging/link.h"
+#include "router/state/paging/reports.h"
 #include "router/state/recall.h"
 #include "router/state/retime.h"
 #include "router/state/teams.h"
@@ -193,7 +194,9 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
     }
     if (rules->lists_people) {
         opening_expect(header, ret_head);
-        ret_head->is_update = header->is_update || header->alert_condition != 0;
+        /* An alarm's next reading corrects nothing. A report, which has a link key, says whether it does. */
+        ret_head->is_update =
+            header->is_update || (header->alert_condition != 0 && header->link_key.len == 0);
         ret_head->has_link_key = ret_head->from_system && header->link_key.len == WP_ALERT_SIZE;
     }
     if (ret_head->has_link_key) {
@@ -331,7 +334,7 @@ bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header)
     char address[WP_ADDRESS_SIZE];
     address_of(header, address);
     for (const struct wp_trace *trace = wp_trace_newest(machine, header->message_id.data); trace;
-         trace = trace->same_id) {
+        trace = trace->same_id) {
         if (trace->page.timer.started_ms && strcmp(trace->page.head.sender, header->sender) == 0 &&
             strcmp(trace->address, address) == 0) {
             return true;
@@ -496,6 +499,9 @@ int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed)
     }
     if (signal->alert) {
         return wp_alert_signal_handle(machine, signal);
+    }
+    if (signal->linked_page) {
+        return wp_reports_signal_handle(machine, signal->linked_page);
     }
     if (signal->fallback && machine->level >= 4) {
         return wp_fallback_store(machine, signal->fallback);

@@ -10,6 +10,7 @@
 
 #include <sys/queue.h>
 
+#include "base/map.h"
 #include "base/names.h"
 #include "proto/alert_order.h"
 #include "proto/role.h"
@@ -72,6 +73,15 @@ struct wp_alerts {
     struct wp_names by_key;
     TAILQ_HEAD(wp_alert_list, wp_alert_key) open, ended; /* The least recently changed first. */
     uint64_t last_number;
+};
+
+/* The recent pages with a link key of this shard's integrations (reports.c). */
+struct wp_reports {
+    struct wp_map by_key;
+    TAILQ_HEAD(, wp_linked_page) all; /* Oldest first. */
+    uint64_t last_number;
+    /* The entry and the trace of the last announcement, which a team's further copies do not repeat. */
+    uint64_t announced_index, announced_trace;
 };
 
 /* The integrations whose pages have lately reached nobody (flood.c). */
@@ -171,6 +181,7 @@ int wp_machine_plan(
 struct wp_previous {
     Wp__Previous answer;
     Wp__TraceHead heads[3], *pages[3];
+    Wp__TraceHead earlier_heads[WP_LINKED_PAGES_MAX], *earlier[WP_LINKED_PAGES_MAX];
     uint32_t shards[WP_PREVIOUS_READERS_MAX];
     char *readers[WP_PREVIOUS_READERS_MAX];
 };
@@ -197,6 +208,8 @@ void wp_traces_init(struct wp_traces *traces);
 void wp_traces_fini(struct wp_traces *traces);
 void wp_alerts_init(struct wp_alerts *alerts);
 void wp_alerts_fini(struct wp_alerts *alerts);
+void wp_reports_init(struct wp_reports *reports);
+void wp_reports_fini(struct wp_reports *reports);
 void wp_machine_covers_init(struct wp_machine *machine);
 void wp_machine_covers_fini(struct wp_machine *machine);
 
@@ -248,6 +261,8 @@ bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header)
 void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace);
 /* After wp_stat_accepted, if the message has an alert key: it replaces the page before it. */
 int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header);
+/* Likewise, if the message has a link key: it goes to the people of the key's earlier pages. */
+int wp_reports_accepted(struct wp_machine *machine, const Wp__Header *header);
 /* Follows wp_stat_accepted. Keeps the packed HeldParts, if any, with the envelope that they were cut from,
  * and passes a message for a role to its holder. */
 int wp_stat_hold(

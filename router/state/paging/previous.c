@@ -13,6 +13,7 @@
 #include "router/page/codec.h"
 #include "router/state/machine_inner.h"
 #include "router/state/paging/alert_key.h"
+#include "router/state/paging/reports.h"
 #include "router/state/paging/trace.h"
 
 #define UNANSWERED_STANDS_MS UINT64_C(86400000) /* Then a condition that nobody has taken on pages again. */
@@ -86,6 +87,12 @@ int wp_machine_previous(struct wp_machine *machine, const char *sender, const Wp
     answer->readers = ret_previous->readers;
     if (machine->level < 4) {
         return WP_E_FEATURE_LEVEL;
+    }
+    if (ask->link_key.len == WP_ALERT_SIZE) {
+        wp_reports_describe(machine, sender, ask, now_ms, ret_previous);
+        if (!ask->alert) {
+            return WP_OK;
+        }
     }
     if (ask->alert && ask->alert->key.len == WP_ALERT_SIZE) {
         const struct wp_alert_key *alert =

@@ -367,7 +367,7 @@ int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox 
 {
     const struct wp_page_event event = {WP_ON_DEVICES_CHANGED, .party.person = mailbox->user};
     for (struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
-         trace = TAILQ_NEXT(trace, active)) {
+        trace = TAILQ_NEXT(trace, active)) {
         WP_TRY(local_apply(machine, trace, &event));
     }
     return WP_OK;
@@ -441,7 +441,7 @@ static int load_trace(struct wp_machine *machine, struct wp_slice key, const voi
 static void hash_traces(const struct wp_machine *machine, XXH3_state_t *state)
 {
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.all); trace;
-         trace = TAILQ_NEXT(trace, all)) {
+        trace = TAILQ_NEXT(trace, all)) {
         const struct wp_page *page = &trace->page;
         const uint64_t row[] = {
             trace->number, trace->step_count, wp_page_stored_kinds(page), page->rank, wp_page_due_ms(page)};
@@ -450,3 +450,20 @@ static void hash_traces(const struct wp_machine *machine, XXH3_state_t *state)
 }
 
 const struct wp_record_kind wp_trace_records = {WP_KEY_TRACE, 2, NULL, load_trace, .hash = hash_traces};
+
+struct wp_trace *wp_trace_of_submit(const struct wp_machine *machine, const Wp__Header *header)
+{
+    const char *name = header->recipient;
+    if (header->team[0]) {
+        name = header->team;
+    }
+    for (struct wp_trace *trace = wp_trace_newest(machine, header->message_id.data); trace;
+        trace = trace->same_id) {
+        const struct wp_page_head *head = &trace->page.head;
+        if (head->lane == header->lane && strcmp(head->sender, header->sender) == 0 &&
+            strcmp(wp_address_parse(head->address).name, name) == 0) {
+            return trace;
+        }
+    }
+    return NULL;
+}

@@ -31,6 +31,8 @@ struct wp_untraced_loss {
 
 /* The trace with the same id, sender, address and lane, or NULL. */
 struct wp_trace *wp_trace_find(const struct wp_machine *machine, const struct wp_page_head *head);
+/* The trace of a submitted message, or NULL. */
+struct wp_trace *wp_trace_of_submit(const struct wp_machine *machine, const Wp__Header *header);
 /* The newest trace of the message that has had this kind of contact with `person`, or NULL. */
 struct wp_trace *wp_trace_of(const struct wp_machine *machine, const uint8_t *id, struct wp_slice sender,
     const char *person, enum wp_party_contact_kind contact);

@@ -110,7 +110,7 @@ static void fill_removed_role(struct fixture *f)
     fixture_apply(f);
 }
 
-/* A role, and an open page to it with an alert key and a held key part. One name of this shard serves for the
+/* A role, and an open page to it with both keys and a held key part. One name of this shard serves for the
  * role, its holder and the alert's sender, whose records then all lie here. */
 static void fill_role(struct fixture *f)
 {
@@ -143,6 +143,7 @@ static void fill_role(struct fixture *f)
     header.sealing = WP__SEALING__GATEWAY;
     header.alert = wp_lend_bytes(alert, sizeof alert);
     header.alert_order = 1;
+    header.link_key = header.alert;
     envelope.header = &header;
     envelope.held = &held;
     fixture_begin(f);
