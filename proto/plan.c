@@ -113,7 +113,7 @@ static uint64_t hash_of(enum wp_plan_query query, const char *subject)
 static struct node *node_find(const struct wp_plans *plans, enum wp_plan_query query, const char *subject)
 {
     for (struct wp_map_node *at = wp_map_find(&plans->map, hash_of(query, subject)); at;
-         at = wp_map_find_next(at)) {
+        at = wp_map_find_next(at)) {
         struct node *node = WP_MAP_OBJECT(at, struct node, link);
         if (node->query == query && strcmp(node->subject, subject) == 0) {
             return node;
@@ -315,12 +315,12 @@ static void addressee_add(struct wp_plans *plans, struct wp_plan_walk *walk)
 }
 
 /* They come last, because they get the message only if the role passes to them. */
-static void eligible_add(struct wp_plans *plans, struct wp_plan_walk *walk)
+static void eligible_add(struct wp_plans *plans, struct wp_plan_walk *walk, const char *address)
 {
-    if (!is_role(walk->address)) {
+    if (!is_role(address)) {
         return;
     }
-    const struct node *root = node_find(plans, WP_PLAN_ADDRESSEE, walk->address);
+    const struct node *root = node_find(plans, WP_PLAN_ADDRESSEE, address);
     if (root && root->plan) {
         const Wp__Plan eligible = {.n_people = root->plan->n_eligible, .people = root->plan->eligible};
         people_add(plans, walk, &eligible, cover_keys_age);
@@ -338,10 +338,41 @@ static void reroute_add(struct wp_plans *plans, struct wp_plan_walk *walk)
     if (!node || !node->plan) {
         return;
     }
-    if (!header->skips_fallback) {
+    if (!header->skips_fallback || walk->earlier_count > 0) {
         (void)step_add(plans, walk, node->plan->fallback, reroute_age, reroute_keys_age);
     }
     (void)step_add(plans, walk, node->plan->last_resort, reroute_age, reroute_keys_age);
+}
+
+/* Adds the people of one question, and returns its answer even if this walk has been there before. */
+static const Wp__Plan *plan_add(
+    struct wp_plans *plans, struct wp_plan_walk *walk, enum wp_plan_query query, const char *address)
+{
+    (void)visit(plans, walk, query, address,
+        is_role(address) && query == WP_PLAN_ADDRESSEE ? holders_age : chain_age);
+    const struct node *node = node_find(plans, query, address);
+    if (!node || !node->plan) {
+        return NULL;
+    }
+    people_add(plans, walk, node->plan, cover_keys_age);
+    return node->plan;
+}
+
+/* Adds whoever has or may get an earlier page. Its chain can lead through the message's own addressee or
+ * choices, where chain_add would stop. */
+static void earlier_add(struct wp_plans *plans, struct wp_plan_walk *walk, const char *address)
+{
+    if (!is_role(address)) {
+        (void)step_add(plans, walk, address, chain_age, recipient_keys_age);
+    }
+    const Wp__Plan *plan = plan_add(plans, walk, WP_PLAN_ADDRESSEE, address);
+    for (size_t i = 0; plan && i < plan->n_next; i++) {
+        const Wp__Plan *step = plan_add(plans, walk, WP_PLAN_STEP, plan->next[i]);
+        for (uint32_t steps = 1; step && step->cover[0] && !is_role(address) && steps < STEPS_MAX; steps++) {
+            step = plan_add(plans, walk, WP_PLAN_STEP, step->cover);
+        }
+    }
+    eligible_add(plans, walk, address);
 }
 
 bool wp_plans_walk(struct wp_plans *plans, struct wp_plan_walk *walk)
@@ -361,7 +392,10 @@ bool wp_plans_walk(struct wp_plans *plans, struct wp_plan_walk *walk)
     }
     const Wp__Plan readers = {.n_people = walk->reader_count, .people = walk->readers};
     people_add(plans, walk, &readers, recipient_keys_age);
-    eligible_add(plans, walk);
+    for (size_t i = 0; i < walk->earlier_count; i++) {
+        earlier_add(plans, walk, walk->earlier[i]);
+    }
+    eligible_add(plans, walk, walk->address);
     uint32_t span_ms = WP_PLAN_ROUNDS * wait_of(walk);
     if (walk->due_ms == 0 || walk->now_ms - walk->began_ms >= span_ms) {
         return true;

@@ -47,8 +47,10 @@ struct wp_plan_walk {
     bool skips_fallback; /* It is a person's message below STAT. */
     /* Of an integration's message from feature level 4, which can be rerouted; otherwise NULL. */
     const Wp__Header *reroute;
-    char **readers; /* They had the text that it replaces, and come last. */
+    char **readers; /* They had a text that it replaces or follows, and come after its own plan. */
     size_t reader_count;
+    char **earlier; /* The addresses of the pages that it follows. They and their plans come next. */
+    size_t earlier_count;
     wp_plan_asker *ask; /* NULL: list what is known, and ignore the members below up to `count`. */
     void *context;
     bool addressee_keys;    /* Also ask for the keys of the addressee, who is a user. */

@@ -451,7 +451,7 @@ static int property_take_own(
         }
         wish->has_lane = true;
     } else if (NAME_IS(property->name, "wp-alert") || NAME_IS(property->name, "wp-alert-continues") ||
-               NAME_IS(property->name, "wp-recalls")) {
+               NAME_IS(property->name, "wp-recalls") || NAME_IS(property->name, "wp-link")) {
         wish->takes_back = true;
     }
     return WP_OK; /* other names below wp- are reserved: not carried */

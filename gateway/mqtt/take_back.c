@@ -1,4 +1,4 @@
-/* An alert key may name a patient, so only its hash leaves the gateway. */
+/* An alert key or a link key may name a patient, so only its hash leaves the gateway. */
 #include "gateway/mqtt/take_back.h"
 
 #include <ctype.h>
@@ -42,6 +42,24 @@ static int hash_make(
     crypto_generichash_update(&state, second.data, second.size);
     crypto_generichash_final(&state, hash, WP_ALERT_SIZE);
     *ret_hash = wp_lend_bytes(hash, WP_ALERT_SIZE);
+    return WP_OK;
+}
+
+int wp_page_key_hash(
+    struct wp_arena *arena, const char *sender, struct wp_slice key, ProtobufCBinaryData *ret_hash)
+{
+    if (key.size == 0 || key.size > KEY_SIZE_MAX) {
+        return WP_E_INVALID;
+    }
+    return hash_make(arena, wp_text_slice(sender), key, ret_hash);
+}
+
+int wp_link_report_hash(
+    struct wp_arena *arena, const char *sender, struct wp_slice report, uint64_t *ret_hash)
+{
+    ProtobufCBinaryData hash;
+    WP_TRY(wp_page_key_hash(arena, sender, report, &hash));
+    *ret_hash = wp_get_u64le(hash.data) | 1;
     return WP_OK;
 }
 
@@ -102,6 +120,12 @@ static int condition_read(const struct wp_session *session, struct wp_arena *are
         return WP_E_INVALID;
     }
     header->alert_severity = (uint32_t)severity;
+    uint64_t update;
+    if (!number_read(properties, "wp-alert-update", 1, &update) || update > 1) {
+        *ret_detail = "wp-alert-update must be 0 or 1";
+        return WP_E_INVALID;
+    }
+    header->is_update = update == 1 && header->alert.len > 0;
     if (session->person || property_find(properties, "wp-alert-condition", &condition) == 0) {
         return WP_OK;
     }
@@ -112,6 +136,37 @@ static int condition_read(const struct wp_session *session, struct wp_arena *are
         return WP_OK;
     }
     return hash_make(arena, wp_text_slice(session->user), key, &header->continues);
+}
+
+static int link_read(const struct wp_session *session, struct wp_arena *arena,
+    const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
+{
+    struct wp_slice key, report;
+    uint32_t count = property_find(properties, "wp-link", &key);
+    if (count == 0) {
+        return WP_OK;
+    }
+    if (session->person) {
+        *ret_detail = "only an integration can use wp-link";
+        return WP_E_DENIED;
+    }
+    if (count > 1 || key.size == 0 || key.size > KEY_SIZE_MAX) {
+        *ret_detail = "wp-link must be one key of 1 to 256 bytes";
+        return WP_E_INVALID;
+    }
+    if (!number_read(properties, "wp-link-time", TIME_DIGITS_MAX, &header->link_time_s)) {
+        *ret_detail = "wp-link-time must be one number of seconds since 1970";
+        return WP_E_INVALID;
+    }
+    count = property_find(properties, "wp-link-report", &report);
+    if (count > 1 || (count == 1 && (report.size == 0 || report.size > KEY_SIZE_MAX))) {
+        *ret_detail = "wp-link-report must be one ID of 1 to 256 bytes";
+        return WP_E_INVALID;
+    }
+    if (count == 1) {
+        WP_TRY(wp_link_report_hash(arena, session->user, report, &header->link_report));
+    }
+    return wp_page_key_hash(arena, session->user, key, &header->link_key);
 }
 
 /* The value is a list of UUIDs with commas between them. */
@@ -153,6 +208,7 @@ int wp_take_back_read(struct wp_session *session, struct wp_session_turn *turn,
     header->alert_order = ask.order;
     header->alert_time_s = ask.time_s;
     WP_TRY(condition_read(session, turn->arena, properties, header, ret_detail));
+    WP_TRY(link_read(session, turn->arena, properties, header, ret_detail));
     return recalls_read(session, turn->arena, properties, header, ret_detail);
 }
 

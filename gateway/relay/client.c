@@ -17,6 +17,7 @@
 #include "base/metric.h"
 #include "base/names.h"
 #include "gateway/relay/intake.h"
+#include "gateway/relay/recent_links.h"
 #include "gateway/relay/reroute.h"
 #include "gateway/relay/previous.h"
 
@@ -539,6 +540,9 @@ void wp_client_submit(
     if (effect->submit.page) {
         error = page_take(client, turn, effect);
     } else {
+        if (envelope->header->link_key.len > 0) {
+            wp_recent_links_add(&client->gateway->recent_links, envelope->header, turn->now_ms);
+        }
         wp_reroute_retry_mark(client, publish, envelope->header);
         error = wp_client_push(client, publish, envelope, turn->now_ms);
     }

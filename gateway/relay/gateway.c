@@ -708,6 +708,7 @@ void wp_gateway_destroy(struct wp_gateway **gateway)
     wp_arena_fini(&taken->arena);
     wp_arena_fini(&taken->frame_arena);
     wp_backlog_fini(&taken->backlog);
+    free(taken->recent_links);
     free(taken->choked);
     free(taken->slots);
     free(taken->detaches);

@@ -55,6 +55,7 @@ struct wp_gateway {
     struct wp_sealing *sealing;
     struct wp_planning *planning;
     LIST_HEAD(, wp_previous_queue) previous; /* previous.h */
+    struct wp_recent_links *recent_links;    /* recent_links.h; NULL before the first */
     struct wp_refusal_limit *refusal_limit;
     TAILQ_HEAD(, wp_client) copiers;     /* clients whose copies wait for a turn with work left */
     struct wp_sealing_work sealing_work; /* left in this turn */

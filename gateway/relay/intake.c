@@ -27,6 +27,7 @@
 #include "gateway/mqtt/refused.h"
 #include "gateway/relay/gateway_internal.h"
 #include "gateway/relay/page_json.h"
+#include "gateway/relay/recent_links.h"
 #include "gateway/relay/reroute.h"
 
 #define WAITING_BYTES_MAX ((size_t)4 << 20) /* Of one connection; a single page may be larger. */
@@ -368,6 +369,28 @@ static int resolve_handle(
     return error;
 }
 
+static int previous_handle(
+    struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
+{
+    if (wp_routing_level(client->gateway->routing) < 5) {
+        return WP_E_FEATURE_LEVEL;
+    }
+    Wp__PreviousAsk question;
+    WP_TRY(wp_previous_question_read(effect->ask.question, client->session.user, turn->arena, &question));
+    uint32_t cursor = 0;
+    const char *address =
+        wp_recent_links_next(client->gateway->recent_links, &question, turn->now_ms, &cursor);
+    if (!address) {
+        return ask(
+            client, client->session.user, "previous", &question.base, effect->ask.correlation, turn->now_ms);
+    }
+    struct wp_slice json;
+    WP_TRY(wp_previous_address_write(address, turn->arena, &json));
+    wp_session_answer(&client->session, turn, "previous", effect->ask.correlation, WP_OK, json);
+    client->intake->questions--;
+    return WP_OK;
+}
+
 static int state_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
@@ -412,6 +435,7 @@ static const struct rpc {
     int (*answer_write)(struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
 } rpcs[] = {
     {"resolve", resolve_handle, NULL},
+    {"previous", previous_handle, wp_previous_answer_write},
     {"state", state_handle, wp_state_answer_write},
     {"changes", changes_handle, wp_changes_answer_write},
 };
@@ -442,11 +466,16 @@ int wp_intake_question(
         return error;
     }
     struct wp_intake *intake = intake_get(client);
-    error = !intake                              ? WP_E_NOMEM
-            : intake->questions == QUESTIONS_MAX ? WP_E_FULL
-                                                 : rpc->take(client, turn, effect);
-    if (!error) {
-        intake->questions++;
+    if (!intake) {
+        return WP_E_NOMEM;
+    }
+    if (intake->questions == QUESTIONS_MAX) {
+        return WP_E_FULL;
+    }
+    intake->questions++;
+    error = rpc->take(client, turn, effect);
+    if (error) {
+        intake->questions--;
     }
     return error;
 }

@@ -6,6 +6,9 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/try.h"
+#include "gateway/mqtt/take_back.h"
+#include "gateway/mqtt/topic.h"
 #include "gateway/upstream/asks.h"
 #include "proto/schema.h"
 #include "proto/uuid.h"
@@ -124,6 +127,71 @@ int wp_resolve_answer_write(
 {
     return answer_dump(
         json_pack("{s:s, s:b}", "to", choice->address, "fallback", choice->fallback), arena, ret_json);
+}
+
+static int previous_question_take(
+    json_t *question, const char *sender, struct wp_arena *arena, Wp__PreviousAsk *ask)
+{
+    const char *key = "", *report = "", *lane = "routine";
+    if (json_unpack(question, "{s:s !}", "alert", &key) == 0) {
+        ask->alert = wp_arena_alloc(arena, sizeof *ask->alert);
+        if (!ask->alert) {
+            return WP_E_NOMEM;
+        }
+        wp__alert_ask__init(ask->alert);
+        return wp_page_key_hash(arena, sender, wp_text_slice(key), &ask->alert->key);
+    }
+    if (json_unpack(question, "{s:s, s?s, s?s !}", "link", &key, "report", &report, "lane", &lane) != 0 ||
+        wp_lane_parse(wp_text_slice(lane), &ask->lane_min) != WP_OK) {
+        return WP_E_INVALID;
+    }
+    if (report[0]) {
+        WP_TRY(wp_link_report_hash(arena, sender, wp_text_slice(report), &ask->link_report));
+    }
+    return wp_page_key_hash(arena, sender, wp_text_slice(key), &ask->link_key);
+}
+
+int wp_previous_question_read(
+    struct wp_slice json, const char *sender, struct wp_arena *arena, Wp__PreviousAsk *ret_ask)
+{
+    json_t *question = question_load(json);
+    Wp__PreviousAsk ask = WP__PREVIOUS_ASK__INIT;
+    int error = previous_question_take(question, sender, arena, &ask);
+    json_decref(question);
+    if (!error) {
+        *ret_ask = ask;
+    }
+    return error;
+}
+
+int wp_previous_address_write(const char *address, struct wp_arena *arena, struct wp_slice *ret_json)
+{
+    const char *prefix = "";
+    if (wp_address_parse(address).kind == WP_ADDRESS_USER) {
+        prefix = "@"; /* Otherwise wp-to would first try it as an alias. */
+    }
+    return answer_dump(json_pack("{s:s+}", "to", prefix, address), arena, ret_json);
+}
+
+int wp_previous_answer_write(struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json)
+{
+    Wp__Previous *previous;
+    if (wp_schema_decode(&wp__previous__descriptor, packed, arena, (ProtobufCMessage **)&previous)) {
+        return WP_E_INVALID;
+    }
+    const Wp__TraceHead *page = NULL;
+    if (previous->n_pages > 0) {
+        page = previous->pages[0];
+    }
+    for (size_t i = 0; i < previous->n_earlier; i++) {
+        if (!page || previous->earlier[i]->lane > page->lane) {
+            page = previous->earlier[i];
+        }
+    }
+    if (!page) {
+        return answer_dump(json_object(), arena, ret_json);
+    }
+    return wp_previous_address_write(page->address, arena, ret_json);
 }
 
 int wp_state_question_read(struct wp_slice json, struct wp_arena *arena, Wp__LedgerEntry *ret_page)

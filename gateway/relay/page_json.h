@@ -1,4 +1,4 @@
-/* The JSON of the RPCs "resolve", "state" and "changes" (docs/integrator/pages.md). Pure.
+/* The JSON of the RPCs "resolve", "previous", "state" and "changes" (docs/integrator/pages.md). Pure.
  *
  * A question is read into `arena`, and an answer is written there. The result is WP_OK, WP_E_INVALID or
  * WP_E_NOMEM. */
@@ -7,11 +7,20 @@
 
 #include "base/arena.h"
 #include "gateway/relay/page_route.h"
+#include "proto/schema.h"
 
 int wp_resolve_question_read(
     struct wp_slice json, struct wp_arena *arena, struct wp_page_request *ret_request, bool *ret_stat);
 int wp_resolve_answer_write(
     const struct wp_page_choice *choice, struct wp_arena *arena, struct wp_slice *ret_json);
+
+/* The keys are hashed for `sender`. */
+int wp_previous_question_read(
+    struct wp_slice json, const char *sender, struct wp_arena *arena, Wp__PreviousAsk *ret_ask);
+/* `packed` is a Previous. */
+int wp_previous_answer_write(struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
+/* The same for a page's address. */
+int wp_previous_address_write(const char *address, struct wp_arena *arena, struct wp_slice *ret_json);
 
 int wp_state_question_read(struct wp_slice json, struct wp_arena *arena, Wp__LedgerEntry *ret_page);
 /* `packed` is a LedgerEntry. */

@@ -8,7 +8,9 @@
  * 2. The wait is bounded. Without an answer the page leaves unchanged, and the shards keep an open STAT open.
  * 3. If a page could be raised or be a repeat, the question waits until the page's announcement is committed.
  *    The answer then reflects every earlier announcement and cancel of the connection.
- * 4. A connection's publishes in one lane, or with one key, leave in their order. */
+ * 4. A connection's publishes in one lane, or with one alert key, leave in their order.
+ * 5. A later report gets held key parts for the readers and the plans of its link key's earlier pages. The
+ *    first report of a key costs one question, which commits nothing. */
 #include "gateway/relay/previous.h"
 
 #include <sodium.h>
@@ -21,12 +23,21 @@
 #include "base/error.h"
 #include "base/metric.h"
 #include "gateway/mqtt/page.h"
+#include "gateway/relay/recent_links.h"
 #include "proto/address.h"
 #include "proto/alert_order.h"
 
 /* The gateway's own questions have these very strings, which tells their answers from others. */
 static const char own_alert[] = "alert";
 static const char own_previous[] = "previous";
+
+/* What a question is about. */
+enum subject { OF_KEYS, OF_REPLACED_PAGE, OF_EARLIER_PAGE };
+
+struct correlation {
+    uint32_t publish;
+    enum subject subject;
+};
 
 struct publish {
     TAILQ_ENTRY(publish) next;
@@ -41,8 +52,9 @@ struct publish {
     uint8_t id[WP_UUID_SIZE];      /* The id of the key's newest page. */
     char address[WP_ADDRESS_SIZE]; /* The address of that page; empty: no page is known. */
     bool replaces_nothing, is_same, has_changed, stands, open_stat;
-    uint32_t reader_count;
+    uint32_t reader_count, earlier_count;
     char *readers[WP_PREVIOUS_READERS_MAX];
+    char *earlier[WP_LINKED_PAGES_MAX]; /* The addresses of the link key's pages. */
     uint8_t bytes[];
 };
 
@@ -66,6 +78,9 @@ static void publish_free(struct publish *publish)
 {
     for (uint32_t i = 0; i < publish->reader_count; i++) {
         free(publish->readers[i]);
+    }
+    for (uint32_t i = 0; i < publish->earlier_count; i++) {
+        free(publish->earlier[i]);
     }
     wp__envelope__free_unpacked(publish->envelope, NULL);
     free(publish);
@@ -124,11 +139,10 @@ static Wp__AlertAsk announcement_of(const Wp__Header *header)
 }
 
 /* Returns whether an answer is to be expected in time. */
-static bool question_send(struct wp_client *client, uint64_t number, uint32_t shard, const char *method,
-    const ProtobufCMessage *question)
+static bool question_send(struct wp_client *client, struct correlation correlation, uint32_t shard,
+    const char *method, const ProtobufCMessage *question)
 {
     uint8_t packed[WP_ASK_QUESTION_MAX];
-    const uint32_t correlation = (uint32_t)number;
     if (protobuf_c_message_get_packed_size(question) > sizeof packed) {
         return false;
     }
@@ -146,18 +160,40 @@ static bool question_send(struct wp_client *client, uint64_t number, uint32_t sh
     return wp_routing_shard_up(client->gateway->routing, shard);
 }
 
-static void previous_ask(
-    struct wp_client *client, struct publish *publish, uint32_t shard, Wp__TraceHead *page)
+static void previous_ask(struct wp_client *client, struct publish *publish, uint32_t shard,
+    enum subject subject, const Wp__PreviousAsk *question)
+{
+    const struct correlation correlation = {(uint32_t)publish->number, subject};
+    if (wp_routing_shard_up(client->gateway->routing, shard)) {
+        publish->questions += question_send(client, correlation, shard, own_previous, &question->base);
+    }
+}
+
+static Wp__PreviousAsk link_question_of(const Wp__Header *header)
+{
+    Wp__PreviousAsk question = WP__PREVIOUS_ASK__INIT;
+    question.link_key = header->link_key;
+    question.link_report = header->link_report;
+    return question;
+}
+
+/* Asks the sender's shard for the pages of both keys. */
+static void keys_ask(struct wp_client *client, struct publish *publish)
 {
     Wp__AlertAsk alert = announcement_of(publish->envelope->header);
-    Wp__PreviousAsk question = WP__PREVIOUS_ASK__INIT;
-    question.page = page;
-    if (!page) {
+    Wp__PreviousAsk question = link_question_of(publish->envelope->header);
+    if (alert.key.len > 0) {
         question.alert = &alert;
     }
-    if (wp_routing_shard_up(client->gateway->routing, shard)) {
-        publish->questions += question_send(client, publish->number, shard, own_previous, &question.base);
-    }
+    previous_ask(client, publish, client->shard, OF_KEYS, &question);
+}
+
+static void page_ask(struct wp_client *client, struct publish *publish, uint32_t shard, enum subject subject,
+    Wp__TraceHead *page)
+{
+    Wp__PreviousAsk question = WP__PREVIOUS_ASK__INIT;
+    question.page = page;
+    previous_ask(client, publish, shard, subject, &question);
 }
 
 /* Returns NULL when out of memory. */
@@ -209,8 +245,13 @@ static bool queue_append(struct wp_client *client, struct publish *publish)
 bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *effect, uint64_t now_ms)
 {
     Wp__Header *header = effect->submit.envelope->header;
-    bool asks = key_of(header).size > 0;
-    if (wp_routing_level(client->gateway->routing) < 4) { /* An older router refuses unknown fields. */
+    uint32_t level = wp_routing_level(client->gateway->routing);
+    if (level < 5) { /* An older router refuses unknown fields. */
+        header->link_key.len = header->link_report = header->link_time_s = 0;
+        header->is_update = false;
+    }
+    bool asks = key_of(header).size > 0 || header->link_key.len > 0;
+    if (level < 4) {
         header->alert_seen_s = header->alert_condition = header->alert_severity = 0;
         header->continues.len = 0;
         asks = false;
@@ -224,11 +265,12 @@ bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *
         return false;
     }
     const Wp__AlertAsk announcement = announcement_of(header);
+    const struct correlation correlation = {(uint32_t)publish->number, OF_KEYS};
     bool is_announced = header->alert.len > 0 &&
-                        question_send(client, publish->number, client->shard, own_alert, &announcement.base);
+                        question_send(client, correlation, client->shard, own_alert, &announcement.base);
     publish->awaits_announcement = is_announced && !announcement.stat;
     if (asks && !publish->awaits_announcement) {
-        previous_ask(client, publish, client->shard, NULL);
+        keys_ask(client, publish);
     }
     publish->due_ms = now_ms + (uint64_t)WP_PLANNING_WAIT_MS * WP_PLAN_PATIENCE;
     if (header->lane == WP__LANE__STAT) {
@@ -237,22 +279,39 @@ bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *
     return queue_append(client, publish);
 }
 
-static void readers_add(struct publish *publish, const Wp__Previous *previous)
+/* Adds a copy of the name, unless the list has it or is full. */
+static void name_add(char **names, uint32_t *count, uint32_t count_max, const char *name)
 {
-    for (size_t i = 0; i < previous->n_readers && publish->reader_count < WP_PREVIOUS_READERS_MAX; i++) {
-        bool known = false;
-        for (uint32_t k = 0; k < publish->reader_count && !known; k++) {
-            known = strcmp(publish->readers[k], previous->readers[i]) == 0;
+    for (uint32_t i = 0; i < *count; i++) {
+        if (strcmp(names[i], name) == 0) {
+            return;
         }
-        if (!known) {
-            publish->readers[publish->reader_count] = strdup(previous->readers[i]);
-            publish->reader_count += publish->readers[publish->reader_count] != NULL;
-        }
+    }
+    if (*count < count_max) {
+        names[*count] = strdup(name);
+        *count += names[*count] != NULL;
     }
 }
 
+/* Returns false if the head is malformed. */
+static bool home_ask(
+    struct wp_client *client, struct publish *publish, enum subject subject, Wp__TraceHead *page)
+{
+    if (page->id.len != WP_UUID_SIZE || !wp_address_well_formed(page->address)) {
+        return false;
+    }
+    const char *name = wp_address_parse(page->address).name;
+    page_ask(client, publish, wp_routing_shard_of(client->gateway->routing, name), subject, page);
+    return true;
+}
+
+static bool replaces(const struct publish *publish)
+{
+    return publish->envelope->header->alert.len > 0 && !publish->replaces_nothing;
+}
+
 /* Handles the answer of the sender's shard, and asks the homes. */
-static void key_handle(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
+static void keys_handle(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
 {
     const Wp__Header *header = publish->envelope->header;
     publish->replaces_nothing = previous->late;
@@ -268,38 +327,44 @@ static void key_handle(struct wp_client *client, struct publish *publish, const 
             publish->replaces_nothing = true;
         }
     }
+    publish->open_stat = publish->open_stat || previous->open_stat;
     for (size_t i = 0; i < previous->n_pages; i++) {
-        Wp__TraceHead *page = previous->pages[i];
-        if (page->id.len != WP_UUID_SIZE || !wp_address_well_formed(page->address)) {
-            return;
+        if (home_ask(client, publish, OF_REPLACED_PAGE, previous->pages[i]) && i == 0) {
+            memcpy(publish->id, previous->pages[i]->id.data, WP_UUID_SIZE);
+            snprintf(publish->address, sizeof publish->address, "%s", previous->pages[i]->address);
         }
-        if (i == 0) {
-            memcpy(publish->id, page->id.data, WP_UUID_SIZE);
-            snprintf(publish->address, sizeof publish->address, "%s", page->address);
+    }
+    for (size_t i = 0; i < previous->n_earlier; i++) {
+        if (home_ask(client, publish, OF_EARLIER_PAGE, previous->earlier[i])) {
+            name_add(publish->earlier, &publish->earlier_count, WP_LINKED_PAGES_MAX,
+                previous->earlier[i]->address);
         }
-        const char *name = wp_address_parse(page->address).name;
-        previous_ask(client, publish, wp_routing_shard_of(client->gateway->routing, name), page);
     }
 }
 
-static void previous_handle(struct wp_client *client, struct publish *publish, const Wp__Previous *previous)
+/* Handles the answer of one of a page's shards, and asks those that it names. */
+static void page_handle(
+    struct wp_client *client, struct publish *publish, enum subject subject, const Wp__Previous *previous)
 {
-    publish->open_stat = publish->open_stat || previous->open_stat;
-    if (!publish->address[0]) {
-        key_handle(client, publish, previous);
-        return;
-    }
     if (previous->n_pages != 1 || previous->pages[0]->id.len != WP_UUID_SIZE) {
         return;
     }
-    if (previous->stands && memcmp(previous->pages[0]->id.data, publish->id, WP_UUID_SIZE) == 0) {
-        publish->stands = true;
+    if (subject == OF_REPLACED_PAGE) {
+        publish->open_stat = publish->open_stat || previous->open_stat;
+        if (previous->stands && memcmp(previous->pages[0]->id.data, publish->id, WP_UUID_SIZE) == 0) {
+            publish->stands = true;
+        }
+        if (!replaces(publish)) {
+            return;
+        }
     }
-    readers_add(publish, previous);
+    for (size_t i = 0; i < previous->n_readers; i++) {
+        name_add(publish->readers, &publish->reader_count, WP_PREVIOUS_READERS_MAX, previous->readers[i]);
+    }
     for (size_t i = 0; i < previous->n_shards; i++) {
         uint32_t shard = previous->shards[i];
         if (shard >= 1 && shard <= wp_routing_shard_count(client->gateway->routing)) {
-            previous_ask(client, publish, shard, previous->pages[0]);
+            page_ask(client, publish, shard, subject, previous->pages[0]);
         }
     }
 }
@@ -337,14 +402,20 @@ static void publish_submit(struct wp_client *client, struct wp_session_turn *tur
     struct wp_session_effect effect = {
         .kind = WP_SESSION_SUBMIT, .submit = {.publish = publish->number, .envelope = &envelope}};
     envelope.header = &header;
-    if (header.alert.len > 0 && !publish->replaces_nothing) {
-        envelope.readers = publish->readers;
-        envelope.n_readers = publish->reader_count;
-        if (publish->open_stat) {
-            header.lanes_raised = WP__LANE__STAT - header.lane;
-            header.lane = WP__LANE__STAT;
-            client->has_raised = client->has_raised || header.lanes_raised > 0;
-        }
+    const Wp__PreviousAsk question = link_question_of(&header);
+    uint32_t cursor = 0;
+    for (const char *address;
+        (address = wp_recent_links_next(client->gateway->recent_links, &question, turn->now_ms, &cursor));) {
+        name_add(publish->earlier, &publish->earlier_count, WP_LINKED_PAGES_MAX, address);
+    }
+    envelope.readers = publish->readers;
+    envelope.n_readers = publish->reader_count;
+    envelope.earlier = publish->earlier;
+    envelope.n_earlier = publish->earlier_count;
+    if (replaces(publish) && publish->open_stat) {
+        header.lanes_raised = WP__LANE__STAT - header.lane;
+        header.lane = WP__LANE__STAT;
+        client->has_raised = client->has_raised || header.lanes_raised > 0;
     }
     /* A condition can get better and worse again, and is then no repeat of the first time. */
     uint8_t content[crypto_generichash_BYTES_MIN];
@@ -386,21 +457,26 @@ void wp_previous_release(struct wp_client *client, struct wp_session_turn *turn,
     }
 }
 
-static void answer_handle(
-    struct wp_client *client, struct wp_arena *arena, struct publish *publish, const struct wp_answer *answer)
+static void answer_handle(struct wp_client *client, struct wp_arena *arena, struct publish *publish,
+    enum subject subject, const struct wp_answer *answer)
 {
     if (answer->method == own_alert) {
         if (publish->awaits_announcement && !answer->error) {
-            previous_ask(client, publish, client->shard, NULL);
+            keys_ask(client, publish);
         }
         publish->awaits_announcement = false;
         return;
     }
     Wp__Previous *previous;
     publish->questions--;
-    if (!answer->error && wp_schema_decode(&wp__previous__descriptor, answer->payload, arena,
-                              (ProtobufCMessage **)&previous) == WP_OK) {
-        previous_handle(client, publish, previous);
+    if (answer->error ||
+        wp_schema_decode(&wp__previous__descriptor, answer->payload, arena, (ProtobufCMessage **)&previous)) {
+        return;
+    }
+    if (subject == OF_KEYS) {
+        keys_handle(client, publish, previous);
+    } else {
+        page_handle(client, publish, subject, previous);
     }
 }
 
@@ -410,16 +486,16 @@ bool wp_previous_answer(
     if (answer->method != own_alert && answer->method != own_previous) {
         return false;
     }
-    uint32_t number;
-    memcpy(&number, answer->correlation.data, sizeof number);
+    struct correlation correlation;
+    memcpy(&correlation, answer->correlation.data, sizeof correlation);
     struct wp_previous_queue *queue = queue_find(client);
     if (!queue) {
         return true;
     }
     for (struct publish *publish = TAILQ_FIRST(&queue->publishes); publish;
         publish = TAILQ_NEXT(publish, next)) {
-        if ((uint32_t)publish->number == number) {
-            answer_handle(client, turn->arena, publish, answer);
+        if ((uint32_t)publish->number == correlation.publish) {
+            answer_handle(client, turn->arena, publish, correlation.subject, answer);
         }
     }
     return true;

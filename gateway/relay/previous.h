@@ -1,5 +1,5 @@
-/* An integration's publishes with an alert key, which wait until the gateway knows the page that they replace
- * (router/state/paging/README.md). For the gateway's own thread. */
+/* An integration's publishes with an alert key or a link key, which wait until the gateway knows the pages
+ * that they replace or follow (router/state/paging/README.md). For the gateway's own thread. */
 #ifndef WP_GATEWAY_RELAY_PREVIOUS_H
 #define WP_GATEWAY_RELAY_PREVIOUS_H
 
@@ -11,8 +11,8 @@ typedef void wp_previous_submit(
 /* The next two queue questions, which the caller is to pump. */
 
 /* Returns true if the publish has been announced and a copy waits. Otherwise, also when out of memory, the
- * caller must announce and submit the publish now. Below feature level 4, the header's members of that level
- * are cleared. */
+ * caller must announce and submit the publish now. The header's members of a higher feature level than
+ * the cluster's are cleared. */
 bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *effect, uint64_t now_ms);
 /* Returns false if the answer is for somebody else. */
 bool wp_previous_answer(

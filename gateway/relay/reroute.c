@@ -67,6 +67,8 @@ static void refused_make(const Wp__Envelope *envelope, int error, struct wp_refu
         refused->envelope.body = envelope->body;
         refused->envelope.readers = envelope->readers;
         refused->envelope.n_readers = envelope->n_readers;
+        refused->envelope.earlier = envelope->earlier;
+        refused->envelope.n_earlier = envelope->n_earlier;
     }
     refused->header.sealing = WP__SEALING__PLAIN;
     refused->header.refusal = shard_refusal(error);

@@ -248,10 +248,11 @@ static int batch_pack(struct wp_copy_queue *queue, const struct wp_queued_messag
         return WP_E_NOMEM;
     }
     queue->envelope.size = wp__envelope__pack(message->source, p);
-    if (!message->for_people || message->source->header->alert.len == 0) {
+    const Wp__Header *header = message->source->header;
+    if (!message->for_people || (header->alert.len == 0 && header->link_key.len == 0)) {
         return WP_OK;
     }
-    /* Whichever batch is accepted first replaces the earlier page, whose readers then need the text. */
+    /* Whichever batch is accepted first replaces or follows a page, whose readers then need the text. */
     return wp_sealed_letter_attach(sealing, &message->letter, &queue->envelope);
 }
 

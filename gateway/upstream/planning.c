@@ -142,6 +142,8 @@ static bool may_go(struct wp_planning *planning, const struct wp_planned *messag
         .reroute = wp_sealing_onward(planning->sealing, header),
         .readers = message->envelope->readers,
         .reader_count = message->envelope->n_readers,
+        .earlier = message->envelope->earlier,
+        .earlier_count = message->envelope->n_earlier,
         .ask = question_pass,
         .context = planning,
         .addressee_keys = !header->to_team && !header->to_role && !header->refusal &&

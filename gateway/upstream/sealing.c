@@ -451,6 +451,9 @@ static int letter_fill(
         wp_charset_decode(&text, wp_slice(header->content_type, strlen(header->content_type)), arena);
     letter->text = (ProtobufCBinaryData){text.size, (uint8_t *)(uintptr_t)text.data};
     letter->written_ms = header->received_ms;
+    letter->link_key = header->link_key;
+    letter->link_report = header->link_report;
+    letter->link_time_s = header->link_time_s;
     if (result == WP_E_NOT_TEXT && allow_binary) {
         letter->content_type = (char *)(uintptr_t)"application/octet-stream";
         return WP_OK;
@@ -470,6 +473,8 @@ int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelo
     letter->header = *header;
     letter->readers = envelope->readers;
     letter->reader_count = envelope->n_readers;
+    letter->earlier = envelope->earlier;
+    letter->earlier_count = envelope->n_earlier;
     letter->header.sealing = WP__SEALING__GATEWAY;
     letter->header.utf8_payload = false;
     letter->header.content_type = wp_lend_text(protobuf_c_empty_string);
@@ -544,6 +549,8 @@ static int held_append(
         .sender = letter->header.sender,
         .readers = letter->readers,
         .reader_count = letter->reader_count,
+        .earlier = letter->earlier,
+        .earlier_count = letter->earlier_count,
         .reroute = wp_sealing_onward(sealing, &letter->header)};
     uint32_t parts = 0;
     int error = WP_OK;

@@ -71,8 +71,8 @@ void wp_recipient_agree(struct wp_recipient *recipient, uint64_t now_ms);
 struct wp_sealed_letter {
     Wp__Header header; /* This and `bound` borrow from the plain envelope. */
     struct wp_letter_bound bound;
-    char **readers; /* Likewise. */
-    size_t reader_count;
+    char **readers, **earlier; /* Likewise. */
+    size_t reader_count, earlier_count;
     char address[WP_ADDRESS_SIZE]; /* Of its plan; empty: it has none. */
     struct wp_buffer body;
     uint8_t key[WP_CONTENT_KEY_SIZE];

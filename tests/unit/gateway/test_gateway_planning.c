@@ -35,6 +35,7 @@ static struct {
     const char *silent, *down, *locked;
     const char *fallback;
     void (*header_change)(Wp__Header *header);
+    char *earlier; /* The address of the page that the next message follows. */
     uint64_t now_ms, publish;
     Wp__Header header;
     Wp__Envelope envelope;
@@ -150,6 +151,8 @@ static bool hold(const char *address, Wp__Lane lane)
         fixture.header_change(&fixture.header);
     }
     fixture.envelope.header = &fixture.header;
+    fixture.envelope.earlier = &fixture.earlier;
+    fixture.envelope.n_earlier = fixture.earlier != NULL;
     fixture.envelope.body = wp_lend_bytes("K 6.8", 5);
     const struct wp_planned message = {OWNER, ++fixture.publish, &fixture.envelope, false};
     return wp_planning_hold(fixture.planning, &message, ++fixture.now_ms);
@@ -443,6 +446,30 @@ TEST(test_the_sender_s_choices_replace_the_fallback)
     assert_true(hold("bob", WP__LANE__URGENT));
     assert_string_equal(run(), "2");
     assert_opens(sealed(), 0, CAT, "bob");
+}
+
+TEST(test_a_later_report_is_held_for_the_addressee_and_plan_of_the_earlier_page)
+{
+    reroute_begin();
+    fixture.header_change = fallback_skip;
+    fixture.earlier = wp_lend_text("bob");
+    hold("bob", WP__LANE__ROUTINE);
+    run();
+    assert_int_equal(sealed()->held->n_parts, 1);
+    assert_opens(sealed(), 0, CAT, "bob");
+}
+
+TEST(test_the_earlier_chain_is_followed_past_the_later_addressee)
+{
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    reroute_begin();
+    devices_pack("cat", &packed);
+    wp_sealing_planned_told(fixture.sealing, "cat", wp_slice(packed.data, packed.size));
+    wp_buffer_free(&packed);
+    fixture.earlier = wp_lend_text("old"); /* Cat covers for Old, and Bob for Cat. */
+    assert_true(hold("cat", WP__LANE__ROUTINE));
+    assert_string_equal(run(), "1");
+    assert_opens(sealed(), 0, BOB, "cat");
 }
 
 static void refusal_set(Wp__Header *header)
