@@ -45,7 +45,15 @@ static void page_print(const struct wp_bridge_page *page)
         text_print("to:", wp_text_slice("the fallback, because the message names nobody"));
     }
     text_print("lane:", wp_text_slice(sends ? wp_bridge_lane_name(page->lane) : ""));
+    if (page->link.is_conditional) {
+        const char *condition = "the order has an earlier page, whose recipient then comes first";
+        if (page->link.earlier_lane != WP__LANE__ROUTINE) {
+            condition = "the order has an earlier urgent or STAT page, whose recipient then comes first";
+        }
+        text_print("only if:", wp_text_slice(condition));
+    }
     text_print("alert key:", page->alert_key);
+    text_print("link key:", page->link.key);
     text_print("text:", sends ? page->text : wp_slice(NULL, 0));
 }
 

@@ -20,6 +20,8 @@
 #define QUESTIONS_OPEN_MAX 24u /* A gateway takes 32 on one connection. */
 #define HEARD_EVERY_MS 1000u
 #define MINUTE_MS 60000
+#define ALERT_KEY offsetof(struct wp_bridge_wire, alert_key)
+#define LINK_KEY offsetof(struct wp_bridge_wire, link_key)
 
 TAILQ_HEAD(item_queue, item);
 
@@ -39,7 +41,7 @@ struct item {
 struct channel {
     struct wp_bridge_login login;
     struct account *account;
-    struct item_queue blocked; /* Behind an earlier page with the same alert key. */
+    struct item_queue blocked; /* Behind an earlier page with the same alert key or link key. */
     struct item_queue pages, sent, questions, asked;
     unsigned page_count, question_count; /* Without an outcome. */
     unsigned asked_count;
@@ -98,19 +100,49 @@ static void item_free(struct item *item)
     free(item);
 }
 
-/* The oldest item without an outcome that has the alert key of `item`, or NULL. */
-static struct item *same_alert(const struct item *item)
+/* The oldest item without an outcome that has this key of `item`, or NULL. The key is a member of its wire.
+ */
+static struct item *oldest_with(const struct item *item, size_t key_offset)
 {
     const struct account *account = item->channel->account;
-    if (!item->wire->alert_key[0]) {
+    const char *key = (const char *)item->wire + key_offset;
+    if (!key[0]) {
         return NULL;
     }
     struct item *other = TAILQ_FIRST(&account->submitter->ages);
-    while (other && (other->channel->account != account ||
-                        strcmp(other->wire->alert_key, item->wire->alert_key) != 0)) {
+    while (other &&
+           (other->channel->account != account || strcmp((const char *)other->wire + key_offset, key) != 0)) {
         other = TAILQ_NEXT(other, aged);
     }
     return other;
+}
+
+static bool follows(const struct item *item, size_t key_offset)
+{
+    const struct item *oldest = oldest_with(item, key_offset);
+    return oldest && oldest != item;
+}
+
+/* Puts an item without an outcome into the queue of its next step. A STAT waits for no earlier report. */
+static void item_advance(struct item *item)
+{
+    struct channel *channel = item->channel;
+    struct item_queue *queue = &channel->pages;
+    if (follows(item, ALERT_KEY) || (item->wire->publish.lane != WP__LANE__STAT && follows(item, LINK_KEY))) {
+        queue = &channel->blocked;
+    } else if (item->wire->method || item->wire->inquiry[0]) {
+        queue = &channel->questions;
+    }
+    item_move(item, queue, false);
+    flush_soon(channel->account->submitter);
+}
+
+static void next_unblock(const struct item *finished, size_t key_offset)
+{
+    struct item *next = oldest_with(finished, key_offset);
+    if (next && next->queue == &next->channel->blocked) {
+        item_advance(next);
+    }
 }
 
 static void outcome_count(
@@ -150,6 +182,8 @@ static void item_finish(struct item *item, struct wp_bridge_outcome outcome, boo
         if (outcome.error && strcmp(item->wire->method, "resolve") == 0) { /* No page will follow. */
             outcome_count(channel->account, log_id, &outcome);
         }
+    } else if (item->wire->is_conditional && outcome.verdict == WP_BRIDGE_ACCEPTED) {
+        channel->page_count--; /* It was not needed. */
     } else {
         channel->page_count--;
         outcome_count(channel->account, log_id, &outcome);
@@ -159,11 +193,8 @@ static void item_finish(struct item *item, struct wp_bridge_outcome outcome, boo
         }
         wp_metric_observe_us(WP_H_BRIDGE_ANSWER, wp_clock_mono_us() - item->started_us);
     }
-    struct item *next = same_alert(item);
-    if (next && next->queue == &next->channel->blocked) {
-        item_move(next, &next->channel->pages, false);
-        flush_soon(submitter);
-    }
+    next_unblock(item, ALERT_KEY);
+    next_unblock(item, LINK_KEY);
     if (!keep) {
         item_free(item);
     }
@@ -200,8 +231,14 @@ static void queue_send(struct channel *channel, struct item_queue *from, struct 
         next = TAILQ_NEXT(item, queued);
         struct wp_bridge_wire *wire = item->wire;
         wire->publish.user = item;
-        int error = asks ? wp_connection_ask(connection, wire->method, item->number, wire->publish.body)
-                         : wp_connection_publish(connection, &wire->publish);
+        int error;
+        if (wire->inquiry[0]) {
+            error = wp_connection_ask(connection, "previous", item->number, wp_text_slice(wire->inquiry));
+        } else if (asks) {
+            error = wp_connection_ask(connection, wire->method, item->number, wire->publish.body);
+        } else {
+            error = wp_connection_publish(connection, &wire->publish);
+        }
         if (error == WP_E_FULL) {
             return;
         }
@@ -274,7 +311,14 @@ static void on_event(void *context, const struct wp_connection_event *event)
             item = TAILQ_NEXT(item, queued);
         }
     }
-    if (item && item->batch) {
+    if (item && item->wire->inquiry[0]) {
+        const struct wp_bridge_outcome outcome = wp_bridge_wire_inquired(item->wire, event);
+        if (outcome.verdict == WP_BRIDGE_PENDING) {
+            item_advance(item);
+        } else {
+            item_finish(item, outcome, false);
+        }
+    } else if (item && item->batch) {
         item_finish(item, wp_bridge_wire_outcome(item->wire, event), false);
     } else if (item) {
         item_free(item);
@@ -331,12 +375,8 @@ static int item_add(struct channel *channel, const struct wp_bridge_page *page, 
     if (item->log_id_size > 0) {
         memcpy(item->log_id, page->log_id.data, item->log_id_size);
     }
-    item_move(item,
-        wire->method       ? &channel->questions
-        : same_alert(item) ? &channel->blocked
-                           : &channel->pages,
-        false);
     TAILQ_INSERT_TAIL(&submitter->ages, item, aged);
+    item_advance(item);
     ++*(wire->method ? &channel->question_count : &channel->page_count);
     batch->pending++;
     if (!uv_is_active((uv_handle_t *)&submitter->timer)) {
@@ -359,7 +399,8 @@ static void host_submit(void *context, struct wp_bridge_sender *sender, const st
         struct wp_bridge_outcome *outcome = &batch->outcomes[i];
         bool asks = page->action == WP_BRIDGE_ASK || page->action == WP_BRIDGE_RESOLVE;
         bool stat = page->lane == WP__LANE__STAT;
-        bool rated = page->action == WP_BRIDGE_SEND && !stat && account->config->per_minute_max > 0;
+        bool is_page = page->action == WP_BRIDGE_SEND && !page->link.is_conditional;
+        bool rated = is_page && !stat && account->config->per_minute_max > 0;
         struct channel *channel = &account->channels[stat];
         if (outcome->verdict != WP_BRIDGE_PENDING) {
             WP_ASSERT(outcome->verdict == WP_BRIDGE_REFUSED);
@@ -377,8 +418,7 @@ static void host_submit(void *context, struct wp_bridge_sender *sender, const st
         if (outcome->verdict != WP_BRIDGE_PENDING && !asks) {
             outcome_count(account, page->log_id, outcome);
         }
-        if (page->action == WP_BRIDGE_SEND &&
-            (outcome->verdict == WP_BRIDGE_REFUSED || outcome->error == WP_E_RATE)) {
+        if (is_page && (outcome->verdict == WP_BRIDGE_REFUSED || outcome->error == WP_E_RATE)) {
             account->refused++;
         }
     }

@@ -14,8 +14,8 @@
 
 static void property_add(struct wp_bridge_wire *wire, const char *name, struct wp_slice value)
 {
-    WP_ASSERT(wire->publish.property_count < WP_CONNECTION_PROPERTIES_MAX);
     if (value.size > 0) {
+        WP_ASSERT(wire->publish.property_count < WP_CONNECTION_PROPERTIES_MAX);
         wire->properties[wire->publish.property_count++] =
             (struct wp_mqtt_user_property){wp_text_slice(name), value};
     }
@@ -76,6 +76,11 @@ static void keys_add(struct wp_bridge_wire *wire, const struct wp_bridge_page *p
     const uint8_t kind[] = {page->action == WP_BRIDGE_CANCEL, (uint8_t)page->lane};
     struct wp_slice content[3 + WP_BRIDGE_CANDIDATES_MAX] = {wp_slice(kind, sizeof kind), page->alert_key,
         page->repeat_content.size > 0 ? page->repeat_content : page->text};
+    if (page->former_alert_key.size > 0) {
+        content[1] = page->former_alert_key;
+        wp_bridge_key_make(&page->former_alert_key, 1, wire->former_alert_key);
+        snprintf(wire->inquiry, sizeof wire->inquiry, "{\"alert\":\"%s\"}", wire->former_alert_key);
+    }
     memcpy(content + 3, page->to, page->to_count * sizeof page->to[0]);
     uint8_t random[KEY_SIZE];
     struct wp_slice key = page->repeat_key;
@@ -117,6 +122,29 @@ static void condition_add(struct wp_bridge_wire *wire, const struct wp_bridge_pa
     property_add(wire, "wp-alert-continues", wp_text_slice(wire->continues));
 }
 
+static void link_add(struct wp_bridge_wire *wire, const struct wp_bridge_link *link)
+{
+    if (link->key.size == 0) {
+        return;
+    }
+    wp_bridge_key_make(&link->key, 1, wire->link_key);
+    if (link->report.size > 0) {
+        wp_bridge_key_make(&link->report, 1, wire->link_report);
+    }
+    if (link->time_s) {
+        snprintf(wire->link_time, sizeof wire->link_time, "%" PRIu64, link->time_s);
+    }
+    property_add(wire, "wp-link", wp_text_slice(wire->link_key));
+    property_add(wire, "wp-link-report", wp_text_slice(wire->link_report));
+    property_add(wire, "wp-link-time", wp_text_slice(wire->link_time));
+    if (link->is_conditional) {
+        WP_ASSERT(!wire->inquiry[0]);
+        wire->is_conditional = true;
+        snprintf(wire->inquiry, sizeof wire->inquiry, "{\"link\":\"%s\",\"report\":\"%s\",\"lane\":\"%s\"}",
+            wire->link_key, wire->link_report, wp_bridge_lane_name(link->earlier_lane));
+    }
+}
+
 struct wp_bridge_wire *wp_bridge_wire_create(
     const struct wp_bridge_sender_config *sender, const struct wp_bridge_page *page)
 {
@@ -141,9 +169,18 @@ struct wp_bridge_wire *wp_bridge_wire_create(
         return wire;
     }
     condition_add(wire, page);
+    link_add(wire, &page->link);
+    if (page->is_update && wire->alert_key[0]) {
+        property_add(wire, "wp-alert-update", wp_text_slice("1"));
+    }
     wire->publish.lane = page->lane;
     wire->publish.ttl_s = page->ttl_s;
-    for (unsigned i = 0; i < page->to_count; i++) {
+    unsigned to_max = WP_BRIDGE_CANDIDATES_MAX;
+    if (wire->is_conditional) {
+        property_add(wire, "wp-to", wp_text_slice("?")); /* The answer to the inquiry fills it in. */
+        to_max--;
+    }
+    for (unsigned i = 0; i < page->to_count && i < to_max; i++) {
         property_add(wire, "wp-to", copy(&at, page->to[i]));
     }
     property_add(wire, "wp-fallback", wp_text_slice(sender->fallback));
@@ -167,6 +204,56 @@ static bool is_of_old_gateway(const struct wp_connection_event *event)
     return event->kind == WP_CONNECTION_PUBLISHED
                ? wp_slice_equal(event->text, wp_text_slice("no such topic"))
                : event->error == WP_E_NOT_FOUND && event->code != 0;
+}
+
+/* Changes the first property with this name, which must exist. */
+static void property_set(struct wp_bridge_wire *wire, const char *name, const char *value)
+{
+    uint32_t at = 0;
+    while (!wp_slice_equal(wire->properties[at].name, wp_text_slice(name))) {
+        at++;
+        WP_ASSERT(at < wire->publish.property_count);
+    }
+    wire->properties[at].value = wp_text_slice(value);
+}
+
+/* Returns the answer's address, which is empty if there is no such page, or the error. */
+static int previous_read(const struct wp_connection_event *event, char ret_address[WP_ADDRESS_SIZE + 1])
+{
+    if (event->error) {
+        return event->error;
+    }
+    json_t *reply = json_loadb((const char *)event->answer.payload.data, event->answer.payload.size, 0, NULL);
+    if (!reply) {
+        return WP_E_UNAVAILABLE;
+    }
+    snprintf(ret_address, WP_ADDRESS_SIZE + 1, "%s", wp_json_text(reply, "to"));
+    json_decref(reply);
+    return WP_OK;
+}
+
+struct wp_bridge_outcome wp_bridge_wire_inquired(
+    struct wp_bridge_wire *wire, const struct wp_connection_event *event)
+{
+    const struct wp_bridge_outcome pending = {.verdict = WP_BRIDGE_PENDING};
+    int error = previous_read(event, wire->earlier_address);
+    wire->inquiry[0] = '\0';
+    if (!wire->is_conditional) {
+        if (error || wire->earlier_address[0]) {
+            property_set(wire, "wp-alert", wire->former_alert_key);
+        }
+        return pending;
+    }
+    /* A gateway or cluster below feature level 5 knows of no earlier page. */
+    if (error && error != WP_E_NOT_FOUND && error != WP_E_FEATURE_LEVEL) {
+        return wp_bridge_failure(error, NULL);
+    }
+    if (!wire->earlier_address[0]) {
+        return (struct wp_bridge_outcome){.verdict = WP_BRIDGE_ACCEPTED};
+    }
+    wire->is_conditional = false;
+    property_set(wire, "wp-to", wire->earlier_address);
+    return pending;
 }
 
 struct wp_bridge_outcome wp_bridge_wire_outcome(

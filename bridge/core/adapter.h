@@ -88,7 +88,7 @@ typedef size_t wp_exchange_reader(struct wp_exchange *exchange, const struct wp_
 void wp_exchange_stream(
     struct wp_exchange *exchange, const struct wp_bridge_request *request, wp_exchange_reader *reader);
 
-/* Submits 1 to WP_BRIDGE_BATCH_MAX pages of the sender, and reserves a place for their common answer. */
+/* Submits the sender's pages (see WP_BRIDGE_BATCH_MAX), and reserves a place for their common answer. */
 void wp_exchange_submit(
     struct wp_exchange *exchange, const struct wp_bridge_page *pages, size_t count, struct wp_slice memo);
 

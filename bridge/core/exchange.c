@@ -281,7 +281,8 @@ static struct turn *turn_add(struct wp_exchange *exchange, struct wp_slice bytes
 void wp_exchange_submit(
     struct wp_exchange *exchange, const struct wp_bridge_page *pages, size_t count, struct wp_slice memo)
 {
-    WP_ASSERT(exchange->in_hook && exchange->sender && count >= 1 && count <= WP_BRIDGE_BATCH_MAX);
+    WP_ASSERT(
+        exchange->in_hook && exchange->sender && count >= 1 && count <= (size_t)2 * WP_BRIDGE_BATCH_MAX);
     struct turn *turn = turn_add(exchange, memo, count);
     if (!turn) {
         return;

@@ -15,7 +15,7 @@
 #define WP_BRIDGE_CANDIDATES_MAX 8u
 #define WP_BRIDGE_CANDIDATE_SIZE_MAX 128u
 #define WP_BRIDGE_CONTEXT_SIZE_MAX 512u
-#define WP_BRIDGE_BATCH_MAX 1000u /* Pages that share one answer. */
+#define WP_BRIDGE_BATCH_MAX 1000u /* Pages that share one answer. As many conditional ones may join them. */
 #define WP_BRIDGE_KEY_TEXT_SIZE 33u
 
 enum wp_bridge_action {
@@ -23,6 +23,17 @@ enum wp_bridge_action {
     WP_BRIDGE_CANCEL,  /* Ends the open page with `alert_key`. It succeeds if there is none. */
     WP_BRIDGE_RESOLVE, /* Has the outcome that a page to `to` would have, but sends nothing. */
     WP_BRIDGE_ASK,     /* The RPC `method` (docs/integrator/pages.md), with `text` as its JSON. */
+};
+
+/* What makes a page a later report of earlier pages (docs/integrator/pages.md, "Later reports"). */
+struct wp_bridge_link {
+    struct wp_slice key;    /* Of any size. Without it, the others do not count. */
+    struct wp_slice report; /* Of any size. The pages of one report share it. */
+    uint64_t time_s;        /* When the report was issued; 0: unknown. */
+    /* The page is sent only if its key has an earlier page in `earlier_lane` or above, and first to that
+     * page's address. Otherwise it is accepted without an ID. */
+    bool is_conditional;
+    Wp__Lane earlier_lane;
 };
 
 /* The slices are borrowed. Those that are not needed are empty. */
@@ -39,12 +50,17 @@ struct wp_bridge_page {
     /* What a repeat has in common with the first, if that is not the text. `to` and `lane` always count. */
     struct wp_slice repeat_content;
     struct wp_slice alert_key; /* Of any size. A page replaces the sender's open page with this key. */
+    /* What `alert_key` was in release 0.4.0, if that differs. It is used while the cluster has a page with
+     * it, and below feature level 5. */
+    struct wp_slice former_alert_key;
+    bool is_update;            /* It corrects nothing in the page that it replaces. */
     uint64_t alert_time_s;     /* When the condition began or, in a cancel, ended. 0: unknown. */
     bool is_follow_up;         /* `alert_time_s` is when the condition, which began earlier, was observed. */
     struct wp_slice condition; /* What is wrong, without readings. Of any size. */
     uint8_t severity;          /* How bad that is, from 0 to 9. */
     /* The page says only that the condition of this alert key lasts. It is a repeat unless that changed. */
     struct wp_slice continues;
+    struct wp_bridge_link link;
     struct wp_slice context; /* UTF-8 that the cluster stores and returns with states. No patient data. */
     struct wp_slice log_id;  /* The protocol's message ID, for the log. No patient data. */
     const char *method;      /* A string literal. */

@@ -267,6 +267,19 @@ bool wp_hl7_order_next(struct wp_hl7_order *order)
     return request_next(order);
 }
 
+/* Conditional pages have room of their own, so that they cannot make a frame too large. */
+static bool has_room(const struct wp_hl7_pages *pages, bool is_conditional)
+{
+    if (pages->count < WP_BRIDGE_BATCH_MAX) {
+        return true;
+    }
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < pages->count; i++) {
+        count += pages->items[i].link.is_conditional == is_conditional;
+    }
+    return count < WP_BRIDGE_BATCH_MAX;
+}
+
 /* `part` counts the draft's pages. */
 static void page_add(
     struct wp_hl7_order *order, const struct wp_hl7_draft *draft, unsigned part, struct wp_bridge_page page)
@@ -276,6 +289,9 @@ static void page_add(
     WP_ASSERT(!by_alert || draft->alert_key.size > 0 || order->message->exhausted);
     unsigned segment =
         draft->segment + (order->request_count - 1 - order->request_index) * WP_HL7_SEGMENTS_MAX;
+    if (page.link.is_conditional) {
+        part += PARTS_MAX; /* Its segment may also be that of an ordinary page. */
+    }
     char position[32];
     snprintf(position, sizeof position, "%u.%u", by_alert ? 0 : segment, part);
     page.repeat_key = by_alert ? draft->alert_key : order->identity;
@@ -286,8 +302,9 @@ static void page_add(
     page.alert_time_s = page.alert_key.size > 0 ? draft->alert_time_s : 0;
     page.repeat_content = by_alert ? draft->repeat_content : order->contents;
     page.log_id = wp_hl7_field(&order->message->delimiters, order->message->segments[0], 10);
-    if (pages->count == WP_BRIDGE_BATCH_MAX) {
-        pages->overflowed = true;
+    if (!has_room(pages, page.link.is_conditional)) {
+        pages->overflowed = pages->overflowed || !page.link.is_conditional;
+        wp_metric_add(WP_M_BRIDGE_SHORTENED, page.link.is_conditional);
     } else if (WP_ARRAY_RESERVE(pages->items, pages->count, pages->capacity, 2) != WP_OK) {
         order->message->exhausted = true;
     } else {
@@ -336,16 +353,18 @@ void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *dr
     struct wp_hl7_message *message = order->message;
     struct wp_bridge_page page = {.action = WP_BRIDGE_SEND,
         .lane = draft->route.lane,
+        .link = draft->link,
+        .is_update = draft->is_update,
         .is_follow_up = draft->is_follow_up,
         .condition = draft->condition,
         .severity = draft->severity};
     const uint32_t earlier = order->pages->count;
-    struct wp_slice key = draft->alert_key;
+    struct wp_slice key = draft->alert_key, former_key = draft->former_alert_key;
     if (draft->continues) {
         page.continues = key;
     }
     if (draft->keeps_open_page || is_key_taken(order, key)) {
-        key = wp_text_slice("");
+        key = former_key = wp_text_slice("");
     }
     wp_hl7_recipients_set(message, draft->route.to, &order->parties, &page);
     struct wp_slice body = wp_hl7_join(message, draft->body, "\n", order->patient_notes, "");
@@ -378,6 +397,7 @@ void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *dr
         wp_bridge_text_finish(&text);
         page.text = wp_hl7_keep(message, &text);
         page.alert_key = part_key(message, key, part);
+        page.former_alert_key = part_key(message, former_key, part);
         if (order->pages->count > earlier || !is_duplicate(order, &page)) {
             page_add(order, draft, part, page);
         }
@@ -387,6 +407,7 @@ void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *dr
         for (unsigned part = count + 1; part <= PARTS_MAX; part++) {
             struct wp_hl7_draft surplus = *draft;
             surplus.alert_key = part_key(message, key, part);
+            surplus.former_alert_key = part_key(message, former_key, part);
             wp_hl7_order_cancel(order, &surplus, part);
         }
     }
@@ -395,6 +416,8 @@ void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *dr
 void wp_hl7_order_cancel(struct wp_hl7_order *order, const struct wp_hl7_draft *draft, unsigned part)
 {
     page_add(order, draft, part,
-        (struct wp_bridge_page){
-            .action = WP_BRIDGE_CANCEL, .lane = WP__LANE__STAT, .alert_key = draft->alert_key});
+        (struct wp_bridge_page){.action = WP_BRIDGE_CANCEL,
+            .lane = WP__LANE__STAT,
+            .alert_key = draft->alert_key,
+            .former_alert_key = draft->former_alert_key});
 }

@@ -65,7 +65,9 @@ struct wp_hl7_draft {
     uint32_t segment; /* One that no other draft of the message has. */
     struct wp_slice alert_key;
     uint64_t alert_time_s;
-    bool is_follow_up; /* This and the next two are as in wp_bridge_page. */
+    struct wp_slice former_alert_key; /* This and the next five are as in wp_bridge_page. */
+    struct wp_bridge_link link;
+    bool is_update, is_follow_up;
     struct wp_slice condition;
     uint8_t severity;
     bool cancels_parts;   /* The page that it replaces may have had more parts. */

@@ -4,7 +4,10 @@
  *    If only their order groups the results, ranks choose what is shown, but move nothing.
  * 3. The alert key covers all essential results, so a page replaces only one whose every such value it
  *    restates. A page without them has no key, and cannot displace a critical one. Nor has an addendum.
- * 4. The bridge does not know the earlier page's key, so every correction warns that it may miss its readers.
+ * 4. Every page has the order's link key, and so also reaches the readers of the order's earlier pages.
+ * 5. The bridge does not know which value was critical before. The results that a rule silences or a page
+ *    leaves out therefore make one more page, which is sent only if the order has an earlier page.
+ * 6. Links last a day and need feature level 5, so every correction warns that it may miss its readers.
  */
 #include "bridge/hl7/result.h"
 
@@ -15,6 +18,7 @@
 #include "base/metric.h"
 #include "bridge/hl7/display.h"
 #include "bridge/hl7/narrative.h"
+#include "bridge/hl7/report_key.h"
 #include "bridge/hl7/revision.h"
 
 #define USUAL_TO "{ordering}, {attending}, {copies}, {bed}, {room}, {unit}"
@@ -60,6 +64,7 @@ struct results {
     struct wp_slice report; /* The notes of an order that has its report in them. */
     bool amended;           /* The order or one of its results says that it has changed. */
     bool keeps_order;
+    struct wp_bridge_link link;
     struct result *items;
     uint32_t count, capacity;
 };
@@ -505,6 +510,7 @@ static struct wp_slice body_show(struct results *results, const char *to)
         reserved += results->items[i].rank == ESSENTIAL && belongs(&results->items[i], to) ? FLAGGED_SIZE : 0;
     }
     bool shortened = false, has_impression = false, has_essential = reserved > 0;
+    const bool is_remainder = results->link.is_conditional;
     for (enum rank rank = ESSENTIAL; rank <= PLAIN; rank++) {
         bool full = shortened && rank == PLAIN;
         for (struct result *at = results->items; at < results->items + results->count && !full; at++) {
@@ -521,6 +527,9 @@ static struct wp_slice body_show(struct results *results, const char *to)
                 text = middle_cut(message, text, SECTION_SIZE);
             }
             size_t limit = rank_sizes[rank];
+            if (is_remainder && limit < REPORT_SIZE) {
+                limit = REPORT_SIZE;
+            }
             /* A report's first impression is shown however long its critical text is. */
             full = out.size + text.size > limit && (rank != IMPRESSION || has_impression);
             has_impression = has_impression || rank == IMPRESSION;
@@ -541,73 +550,9 @@ static struct wp_slice body_show(struct results *results, const char *to)
     snprintf(rest, sizeof rest, "[%u more result%s not shown, %u flagged]", omitted, omitted == 1 ? "" : "s",
         flagged);
     wp_hl7_put(message, &out, "\n", wp_text_slice(omitted > 0 ? rest : ""));
-    wp_hl7_put(message, &out, "\n", footer_show(results, has_essential));
-    wp_metric_add(WP_M_BRIDGE_SHORTENED, shortened);
+    wp_hl7_put(message, &out, "\n", footer_show(results, has_essential || is_remainder));
+    wp_metric_add(WP_M_BRIDGE_SHORTENED, shortened && !is_remainder);
     return wp_hl7_keep(message, &out);
-}
-
-/* Keys outlast an upgrade, so they have a field as it was sent, apart from blanks at the end of the line. */
-static struct wp_slice key_field(const struct wp_hl7_order *order, struct wp_slice segment, unsigned number)
-{
-    return wp_hl7_field(&order->message->delimiters, wp_hl7_trim(segment), number);
-}
-
-/* Observations of a series share order and code, and differ in OBX-4 or in their times. */
-static struct wp_slice key_extend(const struct wp_hl7_order *order, struct wp_slice key, struct wp_slice obx)
-{
-    const struct wp_slice parts[] = {
-        key, key_field(order, obx, 3), key_field(order, obx, 4), key_field(order, obx, 14)};
-    return wp_hl7_digest(order->message, parts, sizeof parts / sizeof parts[0]);
-}
-
-static struct wp_slice identifier(const struct wp_hl7_order *order, struct wp_slice value, unsigned component)
-{
-    const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
-    return wp_hl7_part(wp_hl7_code(delimiters, value, component), delimiters->subcomponent, 1);
-}
-
-/* Adds the specimen and the isolate, by their numbers or else their names. Without either, the key stays. */
-static struct wp_slice key_add_specimen(
-    const struct wp_hl7_order *order, struct wp_slice key, struct wp_slice obr, struct wp_slice spm)
-{
-    const struct wp_slice id = field(order, spm, 2), parent = field(order, obr, 26);
-    struct wp_slice parts[9] = {identifier(order, id, 1), identifier(order, id, 2),
-        identifier(order, parent, 1), wp_hl7_code(&order->message->delimiters, parent, 2)};
-    size_t count = 4, size = 0;
-    if (parts[3].size == 0) {
-        parts[3] = identifier(order, parent, 3);
-    }
-    if (parts[0].size == 0 && parts[1].size == 0) {
-        parts[count++] = field(order, obr, 15);
-        parts[count++] = field(order, spm, 4);
-        parts[count++] = field(order, spm, 8);
-        parts[count++] = field(order, spm, 9);
-    }
-    for (size_t i = 0; i < count; i++) {
-        size += parts[i].size;
-    }
-    parts[count++] = key;
-    return size > 0 ? wp_hl7_digest(order->message, parts, count) : key;
-}
-
-/* One order may have several specimens. The cluster keeps one page for each key, so each needs its own. */
-static struct wp_slice order_key(const struct wp_hl7_order *order)
-{
-    const struct wp_slice matter[] = {order->origin, order->patient_key, key_field(order, order->obr, 3),
-        code(order, order->obr, 4), key_field(order, order->obr, 7)};
-    struct wp_slice key = wp_hl7_digest(order->message, matter, sizeof matter / sizeof matter[0]);
-    if (wp_hl7_is_any(order->type, "OUL^R22")) {
-        const struct wp_slice parts[] = {key, field(order, order->spm, 2), field(order, order->spm, 17)};
-        key = wp_hl7_digest(order->message, parts, sizeof parts / sizeof parts[0]);
-    }
-    key = key_add_specimen(order, key, order->obr, order->spm);
-    for (uint32_t i = order->begin; i < order->end; i++) {
-        struct wp_slice segment = order->message->segments[i];
-        if (wp_hl7_is_named(segment, "SPM") && segment.data != order->spm.data) {
-            key = key_add_specimen(order, key, wp_text_slice(""), segment);
-        }
-    }
-    return key;
 }
 
 /* Of the page for `to`. It is preliminary while one of its essential results is. */
@@ -629,31 +574,58 @@ static enum wp_hl7_stage stage_of(const struct results *results, const char *to)
     return WP_HL7_FINAL;
 }
 
+/* Sets the alert key of the draft's essential results, if it has any. */
+static void draft_key_set(const struct results *results, struct wp_hl7_draft *draft)
+{
+    const struct wp_hl7_order *order = results->order;
+    struct wp_slice *essentials = calloc(results->count, sizeof *essentials);
+    if (!essentials) {
+        order->message->exhausted = true;
+        return;
+    }
+    size_t count = 0;
+    bool has_text = false, corrected = false, appends = wp_hl7_is_any(results->status, "B");
+    for (const struct result *at = results->items; at < results->items + results->count; at++) {
+        if (!belongs(at, draft->route.to)) {
+            continue;
+        }
+        appends = appends || at->is_addendum;
+        corrected = corrected || at->corrected;
+        if (at->rank == ESSENTIAL && at->begin < at->end) {
+            has_text = has_text || at->is_text;
+            essentials[count++] = order->message->segments[at->begin];
+        }
+    }
+    if (!appends) {
+        wp_hl7_alert_key_set(order, essentials, count, draft);
+    }
+    free(essentials);
+    draft->cancels_parts =
+        (has_text || count > PART_VALUES) && (corrected || wp_hl7_is_any(results->status, "F X"));
+    /* As follow-ups of one condition, reports keep their readers, and a late STAT ends with the next one. */
+    draft->is_follow_up = true;
+    draft->condition = wp_text_slice(draft->alert_key.size > 0 ? "result" : "");
+    enum wp_hl7_stage stage = stage_of(results, draft->route.to);
+    draft->is_update = stage != WP_HL7_CORRECTED;
+    draft->severity = stage == WP_HL7_CORRECTED; /* Only then does it replace a page that has no revision. */
+    draft->alert_time_s = wp_hl7_revision(stage, code(order, order->obr, 7), code(order, order->obr, 22));
+}
+
 /* Pages all results that go where `first` does. */
 static void group_page(struct results *results, struct result *first)
 {
     struct wp_hl7_order *order = results->order;
-    struct wp_hl7_draft draft = {.route = first->route, .segment = first->begin};
-    struct wp_slice key = order_key(order);
-    bool identified = code(order, order->obr, 3).size > 0, critical = false, corrected = false,
-         unknown = false;
-    bool appends = wp_hl7_is_any(results->status, "B"), has_text = false;
-    unsigned essentials = 0;
+    struct wp_hl7_draft draft = {.route = first->route, .segment = first->begin, .link = results->link};
+    bool critical = false, corrected = false, unknown = false;
     for (struct result *at = first; at < results->items + results->count; at++) {
         if (!belongs(at, draft.route.to)) {
             continue;
         }
         at->placed = true;
-        appends = appends || at->is_addendum;
         critical = critical || at->critical;
         corrected = corrected || at->corrected;
         unknown = unknown || at->route.unknown_flag.size > 0;
         draft.route.lane = at->route.lane > draft.route.lane ? at->route.lane : draft.route.lane;
-        if (at->rank == ESSENTIAL && identified && at->begin < at->end) {
-            has_text = has_text || at->is_text;
-            essentials++;
-            draft.alert_key = key = key_extend(order, key, order->message->segments[at->begin]);
-        }
     }
     WP_ASSERT(first->placed);
     draft.title = critical ? (corrected ? "CRITICAL RESULT, CORRECTED" : "CRITICAL RESULT")
@@ -664,22 +636,35 @@ static void group_page(struct results *results, struct result *first)
     if (wp_hl7_is_any(results->status, "X")) {
         draft.title = critical ? "CRITICAL RESULT, CANCELLED" : "CANCELLED RESULT";
     }
-    if (appends) {
-        draft.alert_key = wp_text_slice("");
+    if (!draft.link.is_conditional) {
+        draft_key_set(results, &draft);
     }
-    draft.cancels_parts =
-        (has_text || essentials > PART_VALUES) && (corrected || wp_hl7_is_any(results->status, "F X"));
-    /* As follow-ups of one condition, reports keep their readers, and a late STAT ends with the next one. */
-    draft.is_follow_up = true;
-    draft.condition = wp_text_slice(draft.alert_key.size > 0 ? "result" : "");
-    enum wp_hl7_stage stage = stage_of(results, draft.route.to);
-    draft.severity = stage == WP_HL7_CORRECTED; /* Only then does it replace a page that has no revision. */
-    draft.alert_time_s = wp_hl7_revision(stage, code(order, order->obr, 7), code(order, order->obr, 22));
     draft.body = body_show(results, draft.route.to);
     if (corrected) {
         draft.body = wp_hl7_join(order->message, draft.body, "\n", wp_text_slice(CORRECTION_NOTE), "");
     }
     wp_hl7_order_page(order, &draft);
+}
+
+/* Makes a conditional page of the results that no other page shows. */
+static void remainder_page(struct results *results)
+{
+    struct result *first = NULL;
+    results->link.is_conditional = true;
+    results->link.earlier_lane = WP__LANE__URGENT;
+    for (struct result *at = results->items; at < results->items + results->count; at++) {
+        if (!at->route.pages) {
+            results->link.earlier_lane = WP__LANE__ROUTINE;
+        }
+        at->route =
+            (struct wp_hl7_route){.pages = at->shown.size == 0, .lane = WP__LANE__ROUTINE, .to = USUAL_TO};
+        if (at->route.pages && !first) {
+            first = at;
+        }
+    }
+    if (first && results->link.key.size > 0 && !results->order->pages->overflowed) {
+        group_page(results, first);
+    }
 }
 
 /* By the role in SPM-11, or else in OBR-15. One specimen that may be a patient's is enough to page. */
@@ -701,7 +686,8 @@ const char *wp_hl7_results_page(struct wp_hl7_order *order)
     if (is_control(order)) {
         return "the specimen is a quality control or a calibrator";
     }
-    struct results results = {.order = order, .status = status_of(order, order->obr)};
+    struct results results = {
+        .order = order, .status = status_of(order, order->obr), .link = wp_hl7_link_of(order)};
     bool itemised = results_find(&results);
     results.keeps_order = has_unnumbered_groups(&results);
     if (results.count > 0 && order->cancelled && !wp_hl7_is_any(results.status, CORRECTIONS)) {
@@ -724,12 +710,17 @@ const char *wp_hl7_results_page(struct wp_hl7_order *order)
     narrative_attach(&results);
     const char *cause =
         results.count > 0 ? "a rule says that these results page nobody" : "the order has no result";
+    if (results.count == 0 && order->cancelled) { /* This matters only to those who have a result. */
+        results.status = wp_text_slice("X");
+        result_add(&results, order->end, wp_text_slice(""));
+    }
     for (uint32_t i = 0; i < results.count && !order->pages->overflowed; i++) {
         if (results.items[i].route.pages && !results.items[i].placed) {
             group_page(&results, &results.items[i]);
             cause = NULL;
         }
     }
+    remainder_page(&results);
     free(results.items);
     return cause;
 }

@@ -71,3 +71,16 @@ uint64_t wp_hl7_revision(enum wp_hl7_stage stage, struct wp_slice observed, stru
     }
     return (uint64_t)(MAX(0, MIN(minute, LAST_MINUTE)) * STAGES + stage + 1);
 }
+
+uint64_t wp_hl7_report_time_s(struct wp_slice reported)
+{
+    struct local_time report;
+    if (!time_read(reported, strlen("YYYYMMDDhhmm"), &report)) {
+        return 0;
+    }
+    int64_t minute = night_merge(report.minute);
+    if (report.has_zone) {
+        minute = report.minute - report.offset_minutes;
+    }
+    return (uint64_t)MAX(0, minute) * 60;
+}

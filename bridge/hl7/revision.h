@@ -10,4 +10,7 @@ enum wp_hl7_stage { WP_HL7_PRELIMINARY, WP_HL7_FINAL, WP_HL7_CORRECTED };
  * `reported` is OBR-22. Either may be empty or malformed. */
 uint64_t wp_hl7_revision(enum wp_hl7_stage stage, struct wp_slice observed, struct wp_slice reported);
 
+/* OBR-22 to the minute, in seconds, for ordering the reports of one order. 0 if it is empty or malformed. */
+uint64_t wp_hl7_report_time_s(struct wp_slice reported);
+
 #endif

@@ -25,6 +25,13 @@ static const char *member_read(const char *name, const json_t *value, struct wp_
     if (strcmp(name, "alert_key") == 0) {
         return string_read(value, &page->alert_key, "\"alert_key\" must be a string");
     }
+    if (strcmp(name, "link_key") == 0) {
+        return string_read(value, &page->link.key, "\"link_key\" must be a string");
+    }
+    if (strcmp(name, "is_update") == 0) {
+        page->is_update = json_is_true(value);
+        return json_is_boolean(value) ? NULL : "\"is_update\" must be true or false";
+    }
     if (strcmp(name, "context") == 0) {
         return string_read(value, &page->context, "\"context\" must be a string");
     }
@@ -43,7 +50,8 @@ static const char *member_read(const char *name, const json_t *value, struct wp_
         page->action = json_is_true(value) ? WP_BRIDGE_CANCEL : WP_BRIDGE_SEND;
         return json_is_boolean(value) ? NULL : "\"cancel\" must be true or false";
     }
-    return "a member is unknown; the members are to, text, lane, ttl_s, alert_key, cancel and context";
+    return "a member is unknown; the members are to, text, lane, ttl_s, alert_key, is_update, link_key, "
+           "cancel and context";
 }
 
 /* An argument of the URL stands for a member that the body lacks. Returns false when out of memory. */
@@ -54,7 +62,7 @@ static bool arguments_merge(
         const char *name;
         bool is_text;
     } members[] = {{"to", true}, {"text", true}, {"lane", true}, {"alert_key", true}, {"context", true},
-        {"ttl_s", false}, {"cancel", false}};
+        {"link_key", true}, {"is_update", false}, {"ttl_s", false}, {"cancel", false}};
     for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
         const char *text = request->argument(request->context, members[i].name);
         const json_t *own = json_object_get(body, members[i].name);

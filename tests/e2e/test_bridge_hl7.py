@@ -27,7 +27,7 @@ def ward(playground_folder, tmp_path_factory):
     def configure(ward):
         address = "%s:%d" % listener.getsockname()
         ward.one.configure([{"name": "hospital", "hl7_ack_address": address}],
-                           hl7_rules=[{"flags": "H HH", "lane": "stat"}])
+                           hl7_rules=[{"flags": "H HH", "lane": "stat"}, {"code": "QUIET", "lane": "none"}])
         ward.two.configure([{"name": "hospital", "certificate_name": "lab"}],
                            listen={"mllp": "", "mllps": "%s:%d" % ward.two.endpoint("mllp")},
                            tls={"client_ca": str(pki.folder / "trusted.pem")})
@@ -96,6 +96,31 @@ def test_a_critical_result_rings_once_through_any_bridge(ward):
     assert [(row["lane"], row["text"]) for row in arrivals(ward, "Müller")] == [
         ("stat", "CRITICAL RESULT\nMüller, ID 4711\nPotassium: 6.8 mmol/L [HH]\nOrder: CHEM\nOrdered by 12")]
     assert found_in(ward.one.path.parent, "Potassium") == found_in(ward.one.path.parent, "Nobody's") == []
+
+
+def test_a_silenced_final_result_follows_the_critical_one_to_a_cover(ward, tmp_path):
+    def report(number, order, value):
+        return (header("ORU^R01", number) + f"PID|1||4713||Rerun\rOBR|1||{order}|QUIET||||||||||||13\r"
+                f"OBX|1|NM|K^Potassium||{value}\r")
+
+    omar = enrol(ward.playground, tmp_path / "omar", "omar")
+    try:
+        ward.playground.ctl("alias", "add", "13", "omar")
+        ward.playground.ctl("user", "cover", "omar", "alice")
+        with connect(ward) as client:
+            for number, order, value in ((20, "F2", "3.9|||N|||F"), (21, "F1", "6.9|||HH|||P"),
+                                         (22, "F1", "4.2|||N|||F")):
+                assert verdict(client.send_message(report(number, order, value))) == ("AA", str(number))
+        wait_until(lambda: len(omar.chat("@hospital")) == 2, 60, "both reports")
+        omar.ask("cant", key=next(row["key"] for row in omar.chat("@hospital") if row["lane"] == "stat"))
+        arrivals(ward, "Potassium: 4.2")
+        page = ward.alice.ask("page", key=arrivals(ward, "Potassium: 6.9")[0]["key"])
+        assert page["page"]["has_later_report"] and page["page"]["work"]["alert"] == "answer"
+        assert [(row["lane"], "Potassium: 4.2" in row["text"]) for row in page["later_reports"]] == [
+            ("routine", True)]
+        assert not any("3.9" in row["text"] for row in omar.chat("@hospital"))
+    finally:
+        omar.stop()
 
 
 def test_another_certificate_is_turned_away(ward):

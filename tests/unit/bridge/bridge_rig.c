@@ -21,14 +21,20 @@ static void page_record(struct bridge_rig *rig, const struct wp_bridge_page *pag
     for (unsigned i = 0; i < page->to_count; i++) {
         json_array_append_new(to, string_of(page->to[i]));
     }
-    json_array_append_new(rig->pages,
+    json_t *record =
         json_pack("{s:s, s:s, s:I, s:o, s:o*, s:o*, s:o*, s:o*, s:I, s:o*, s:b, s:o*, s:i, s:o*}", "action",
             actions[page->action], "lane", wp_bridge_lane_name(page->lane), "ttl_s", (json_int_t)page->ttl_s,
             "to", to, "text", string_of(page->text), "repeat_key", string_of(page->repeat_key),
             "repeat_content", string_of(page->repeat_content), "alert_key", string_of(page->alert_key),
             "alert_time_s", (json_int_t)page->alert_time_s, "context", string_of(page->context),
             "is_follow_up", page->is_follow_up, "condition", string_of(page->condition), "severity",
-            page->severity, "continues", string_of(page->continues)));
+            page->severity, "continues", string_of(page->continues));
+    json_object_update_new(record,
+        json_pack("{s:o*, s:b, s:o*, s:o*, s:I, s:s}", "former_alert_key", string_of(page->former_alert_key),
+            "is_update", page->is_update, "link_key", string_of(page->link.key), "link_report",
+            string_of(page->link.report), "link_time_s", (json_int_t)page->link.time_s, "earlier_lane",
+            wp_bridge_lane_name(page->link.earlier_lane)));
+    json_array_append_new(page->link.is_conditional ? rig->conditional_pages : rig->pages, record);
 }
 
 static void batch_complete(struct wp_bridge_batch *batch, int error)
@@ -90,7 +96,8 @@ void bridge_rig_init(struct bridge_rig *rig, const char *senders)
         senders ? senders : "[{name: lab, protocols: [json, wctp, hl7, smtp], addresses: 127.0.0.1}]");
     *rig = (struct bridge_rig){
         .host = {.context = rig, .submit = on_submit, .note = on_note, .page_lost = on_page_lost},
-        .pages = json_array()};
+        .pages = json_array(),
+        .conditional_pages = json_array()};
     if (sodium_init() < 0 || wp_bridge_config_parse(yaml, &rig->config, text, sizeof text) != WP_OK) {
         fprintf(stderr, "%s\n", text);
         abort();
@@ -110,6 +117,7 @@ void bridge_rig_fini(struct bridge_rig *rig)
     free(rig->host.senders);
     wp_bridge_config_free(&rig->config);
     json_decref(rig->pages);
+    json_decref(rig->conditional_pages);
     wp_buffer_free(&rig->taken);
 }
 

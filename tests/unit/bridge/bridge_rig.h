@@ -13,8 +13,9 @@ struct bridge_rig {
     struct wp_bridge_host host;
     struct wp_exchange *exchange;
     /* A copy of each page: {action, lane, ttl_s, to: [], text, repeat_key, repeat_content, alert_key,
-     * alert_time_s, context}. Text that is not UTF-8 is left out. */
+     * alert_time_s, context, link_key, ...}. Text that is not UTF-8 is left out. */
     json_t *pages;
+    json_t *conditional_pages; /* Those that need an earlier page are kept apart. */
     unsigned notes[WP_BRIDGE_DENIED + 1];
     unsigned lost;   /* Pages of which the fallback would get a count. */
     char cause[256]; /* Of the last note. */

@@ -57,6 +57,7 @@ static inline void feed(const char *bytes)
 static inline const char *transmit(const char *message)
 {
     json_array_clear(rig.pages);
+    json_array_clear(rig.conditional_pages);
     feed("\v");
     feed(message);
     feed("\x1c\r");

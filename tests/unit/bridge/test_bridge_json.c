@@ -55,6 +55,15 @@ TEST(a_page_is_answered_only_after_its_outcome)
     assert_non_null(strstr(bridge_rig_output(&rig), BRIDGE_RIG_ID));
 }
 
+TEST(a_page_can_be_a_later_report)
+{
+    assert_int_equal(
+        post("/v1/messages", "{\"to\":\"bob\",\"text\":\"K\",\"link_key\":\"F1\",\"is_update\":true}"), 200);
+    assert_string_equal(bridge_rig_page(&rig, 0, "link_key"), "F1");
+    assert_true(json_is_true(json_object_get(json_array_get(rig.pages, 0), "is_update")));
+    assert_int_equal(post("/v1/messages", "{\"to\":\"bob\",\"text\":\"K\",\"link_key\":1}"), 400);
+}
+
 TEST(the_status_says_whether_to_repeat)
 {
     static const int rows[][3] = {{WP_E_UNKNOWN_RECIPIENT, 422, 422}, {WP_E_NO_DEVICE, 422, 422},
