@@ -237,6 +237,11 @@ static void page_take(struct wp_chat *chat, const json_t *request, const json_t 
     wp_chat_keep(&chat->page, json_deep_copy(answer));
     json_array_clear(chat->messages);
     json_array_extend(chat->messages, json_object_get(chat->page, "replies"));
+    json_t *reports = json_object_get(chat->page, "later_reports");
+    for (size_t i = 0; i < json_array_size(reports); i++) { /* They come last, where the view begins. */
+        json_object_set_new(json_array_get(reports, i), "is_later_report", json_true());
+    }
+    json_array_extend(chat->messages, reports);
     unread_note(chat);
 }
 

@@ -125,6 +125,7 @@ static int stat_banner_draw(struct wp_chat *chat, struct wp_canvas *canvas, json
     wp_show_route(page, route);
     wp_show_caution(page, caution);
     wp_show_clean(route, sizeof route, ". ", caution);
+    wp_show_clean(route, sizeof route, ". ", wp_show_later(page));
     if (!text || asprintf(&line, "%s: %s", route, text) < 0) {
         free(text);
         return 0;
@@ -133,6 +134,7 @@ static int stat_banner_draw(struct wp_chat *chat, struct wp_canvas *canvas, json
     unsigned left = wp_canvas_say(canvas, 0, 1, canvas->columns, WP_LOOK_STAT, " STAT ") + 1;
     wp_chat_previewed(chat, page);
     wp_page_drawn(chat, page, canvas->columns >= left + BANNER_COLUMNS_MIN && canvas->rows > 4 &&
+        !wp_show_later(page)[0] &&
         wrap(NULL, 0, rows_max + 1, left, canvas->columns, WP_LOOK_STRONG, line) <= rows_max);
     int rows = wrap(canvas, 0, rows_max, left, canvas->columns, WP_LOOK_STRONG, line);
     if (chat->subject_seen) {

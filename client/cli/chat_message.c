@@ -82,6 +82,9 @@ static void above(struct pen *pen, const json_t *message, const json_t *previous
     if (pen->style->unread_key && wp_json_number(message, "key") == pen->style->unread_key) {
         rule(pen, WP_LOOK_STRONG, "new");
     }
+    if (wp_json_true(message, "is_later_report")) {
+        rule(pen, WP_LOOK_WARNING, "later report");
+    }
 }
 
 /* The lines that precede a text begin left of it, where no sender can write. */
@@ -139,6 +142,7 @@ static unsigned marks(struct pen *pen, const json_t *message, unsigned column, e
     char text[WP_STATUS_SIZE];
     wp_show_status(message, text);
     column = mark(pen, column, wp_show_failed(message) ? WP_LOOK_FAILED : look, text);
+    column = mark(pen, column, WP_LOOK_WARNING, wp_show_later(message));
     bool warns = wp_show_caution(message, text);
     column = mark(pen, column, warns ? WP_LOOK_WARNING : WP_LOOK_FAINT, text);
     warns = wp_json_is(message, "sealing", "plain");
@@ -170,6 +174,10 @@ static void card(struct pen *pen, const json_t *page, enum wp_look look, const c
     pen->row++;
     wp_show_status(page, text);
     column = say(pen, pen->indent, wp_show_failed(page) ? WP_LOOK_FAILED : WP_LOOK_PLAIN, text, strlen(text)) + 2;
+    const char *later = wp_show_later(page);
+    if (later[0]) {
+        column = say(pen, column, WP_LOOK_WARNING, later, strlen(later)) + 2;
+    }
     bool warns = wp_show_caution(page, text);
     if (text[0]) {
         column = say(pen, column, warns ? WP_LOOK_WARNING : WP_LOOK_FAINT, text, strlen(text)) + 2;
@@ -203,7 +211,7 @@ int wp_message_draw(
     say(&pen, left, is_selected ? WP_LOOK_CHOSEN : WP_LOOK_FAINT, text, strlen(text));
     say(&pen, left + TIME_COLUMNS, mine ? WP_LOOK_MINE : WP_LOOK_STRONG, name,
         wp_text_fit(name, strlen(name), indent - TIME_COLUMNS - 1));
-    if (wp_show_work(message)) {
+    if (wp_show_work(message) && !wp_json_true(message, "is_later_report")) {
         long long unread = wp_json_number(message, "unread");
         snprintf(text, sizeof text, unread > 0 ? "· %lld new" : "", unread);
         card(&pen, message, is_selected ? WP_LOOK_CHOSEN : WP_LOOK_STRONG, text);

@@ -42,6 +42,11 @@ const char *wp_show_lane(const json_t *message)
     return wp_json_is(message, "lane", "urgent") ? "urgent " : "";
 }
 
+const char *wp_show_later(const json_t *message)
+{
+    return wp_json_true(message, "has_later_report") ? "LATER REPORT EXISTS" : "";
+}
+
 void wp_show_route(const json_t *message, char ret_text[WP_LINE_SIZE])
 {
     char to[WP_LABEL_SIZE] = "";

@@ -26,4 +26,7 @@ bool wp_show_detail(const json_t *details, size_t index, char ret_text[WP_LINE_S
 /* Whether an event of the agent should ring the bell. `alert_key` remembers the last alert that rang. */
 bool wp_show_rings(const json_t *event, json_int_t *alert_key);
 
+/* The mark of a message that has a later report, and otherwise "". */
+const char *wp_show_later(const json_t *message);
+
 #endif

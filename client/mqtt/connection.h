@@ -54,6 +54,7 @@ struct wp_connection_cover {
     bool present;
     bool to_team;
     bool followed; /* The notice is for a recipient whom the text cannot reach, not for a cover. */
+    bool is_later;  /* The notice is for somebody who has an earlier report. */
     bool unreached; /* The page was passed on because it had reached nobody. */
     uint8_t id[WP_UUID_SIZE];
     struct wp_slice sender;

@@ -98,6 +98,7 @@ static void cover_read(const struct wp_mqtt_properties *properties, struct wp_co
 {
     static const char *const reasons[] = {"overdue", "device", "joined", "role"};
     cover->followed = name_find(user_property_find(properties, "wp-notice-reason"), reasons, 4) > 0;
+    cover->is_later = wp_slice_equal(user_property_find(properties, "wp-notice-reason"), wp_text_slice("later"));
     cover->present = wp_uuid_parse(user_property_find(properties, "wp-notice-id"), cover->id) == WP_OK;
     cover->sender = user_property_find(properties, "wp-notice-sender");
     cover->to = user_property_find(properties, "wp-notice-to");

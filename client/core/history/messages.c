@@ -601,6 +601,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
             json_object_set_new(out, "overtaken_elsewhere", json_true());
         }
     }
+    if (message->report && message->report->has_later) {
+        json_object_set_new(out, "has_later_report", json_true());
+    }
     if (message->recovered && !message->recall) {
         json_object_set_new(out, "recovered", json_true());
     }

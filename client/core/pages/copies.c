@@ -14,6 +14,7 @@
 #include "client/core/history/original.h"
 #include "client/core/history/photos.h"
 #include "client/core/history/quotation.h"
+#include "client/core/history/reports.h"
 #include "client/core/history/sequence.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/outbox.h"
@@ -97,8 +98,8 @@ static void copy_queue(
     if (wp_outbox_add(core, &outgoing, &letter) != WP_OK) {
         return;
     }
-    copy.reported = order->reply != 0 && core->policy.is_level_4 && !message->mine &&
-                    message->sealing != WP__SEALING__DEVICE && !message->unverified;
+    copy.reported = order->reply != 0 && !order->is_later_report && core->policy.is_level_4 &&
+                    !message->mine && message->sealing != WP__SEALING__DEVICE && !message->unverified;
     if (copy.reported) {
         forward_report(core, message, &copy);
     }
@@ -177,6 +178,25 @@ static bool is_needed(struct wp_core *core, const struct wp_copy_order *order, c
     return order->lacks_all || !(is_released || wp_copies_was_given(message, order->person));
 }
 
+/* The gateway could not encrypt a page's later reports for somebody to whom the page is forwarded afterwards.
+ */
+static void later_reports_queue(
+    struct wp_core *core, struct wp_copy_order order, const struct wp_thread *thread)
+{
+    struct wp_later_reports reports;
+    order.is_later_report = true;
+    wp_later_reports_load(core, thread->key, thread->page, &reports);
+    for (size_t i = 0; i < reports.count; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *report;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_message_get(core, reports.keys[i], &row, &report) == WP_OK) {
+            copy_queue(core, &order, &row, report);
+        }
+        wp_scope_end(core, outer);
+    }
+}
+
 static bool page_is_needed(
     struct wp_core *core, const struct wp_copy_order *order, const Wp__HomeMessage *page)
 {
@@ -214,9 +234,13 @@ static void reply_precede(struct wp_core *core, const Wp__HomeMessage *reply, st
         order.lacks_all = true;
     }
     wp_thread_load(core, order.before, &loaded, &thread);
-    if (thread.key != order.before) {
-        wp_copies_queue(core, &order, &thread);
+    if (thread.key == order.before) {
+        return;
     }
+    if (order.reply != 0) { /* They go first, so that the page never stands without them. */
+        later_reports_queue(core, order, &thread);
+    }
+    wp_copies_queue(core, &order, &thread);
 }
 
 void wp_copies_for_reply(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply, const char *person,
@@ -298,6 +322,7 @@ static int letter_remake(
     WP_TRY(wp_photo_fill(core, &source, &letter));
     letter.lane = message->lane;
     letter.reply = NULL;
+    wp_report_write(message, &letter);
     if (message->written_ms) {
         letter.written_ms = message->written_ms;
     }
@@ -438,6 +463,11 @@ static void forward_recall(struct wp_core *core, int64_t reply_key, const Wp__Ho
 void wp_copies_recall_forward(
     struct wp_core *core, const struct wp_thread *thread, int64_t key, const Wp__HomeMessage *reply)
 {
+    struct wp_later_reports reports;
+    wp_later_reports_load(core, thread->key, thread->page, &reports);
+    for (size_t i = 0; i < reports.count; i++) {
+        forward_recall(core, key, reply, reports.keys[i]);
+    }
     forward_recall(core, key, reply, thread->key);
     for (size_t i = 0; i < thread->count && thread->keys[i] < key; i++) {
         forward_recall(core, key, reply, thread->keys[i]);

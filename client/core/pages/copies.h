@@ -17,6 +17,7 @@ struct wp_copy_order {
     int64_t before; /* Only messages with lower keys are passed on; 0: all. */
     bool lacks_all; /* What the person was given earlier does not count. */
     bool is_replay;
+    bool is_later_report; /* It only accompanies the page that is forwarded. */
     /* If set, it chooses among the messages that may be passed on. For the page, both arguments are equal. */
     bool (*lacks)(struct wp_core *core, const struct wp_copy_order *order, const Wp__HomeMessage *page,
         const Wp__HomeMessage *message);

@@ -257,6 +257,7 @@ static void notice_inherit(struct wp_core *core, struct wp_row *row, Wp__HomeMes
     Wp__HomeStat *stat = text->stat;
     stat->forwarded = false;
     stat->covering = !said->followed;
+    stat->had_earlier = said->had_earlier;
     stat->closed = said->closed;
     stat->withdrawn = said->withdrawn;
     if (said->decline_accepted) {

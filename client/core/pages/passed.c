@@ -9,6 +9,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/original.h"
 #include "client/core/history/photos.h"
+#include "client/core/history/reports.h"
 #include "client/core/history/sequence.h"
 #include "client/core/history/thread.h"
 #include "client/core/keys/contacts.h"
@@ -173,6 +174,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     Wp__HomeStat stat = WP__HOME_STAT__INIT;
     int64_t page = wp_thread_file(core, letter->thread, false, &message);
     wp_sequence_receive(core, letter, carrier->time_ms, &message);
+    wp_report_read(core, letter, &message);
     if (wp_message_is_listed(&message) || strcmp(message.addressed, core->identity.user) == 0) {
         message.addressed = wp_lend_text("");
     }
@@ -202,6 +204,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     }
     wp_thread_add(core, page, key, &message);
     wp_forward_take(core, page, &message);
+    wp_report_file(core, key, &message);
     wp_notices_replace(core, key);
     wp_stat_catch_up(core, key, wp_binary_slice(message.id));
     return true;

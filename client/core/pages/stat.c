@@ -518,6 +518,7 @@ void wp_stat_prepare(
         message->stat->cover_to = to;
         message->stat->cover_time_ms = cover->time_ms;
         message->stat->followed = cover->followed;
+        message->stat->had_earlier = cover->is_later;
         message->unreached = cover->unreached;
     }
 }

@@ -39,6 +39,7 @@
 #include "client/core/keys/released.h"
 #include "client/core/receiving/restore_check.h"
 #include "client/core/receiving/role_messages.h"
+#include "client/core/history/reports.h"
 #include "client/core/history/sequence.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
@@ -311,9 +312,11 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (in->unsealed.proof == WP_PROOF_SIGNATURE) {
         wp_original_keep(core, &in->unsealed, in->address, in->id, text, &message);
     }
+    wp_report_read(core, letter, &message);
     wp_stat_prepare(core, &message, in->message);
     if (message.stat && in->released) {
         message.stat->covering = !in->message->cover.followed;
+        message.stat->had_earlier = in->message->cover.is_later;
     }
     if (again) {
         wp_stat_closure_prepare(core, &message);
@@ -331,6 +334,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_thread_add(core, page, key, &message);
         wp_forward_take(core, page, &message);
         wp_stat_stored(core, key, page, &message);
+        wp_report_file(core, key, &message);
     }
     if (is_new && page != 0) {
         wp_unlinked_copies_for_covers(core, page);

@@ -11,6 +11,7 @@
 #include "client/core/people/names.h"
 #include "client/core/requests/reply.h"
 #include "client/core/status/proof.h"
+#include "client/core/status/role_status.h"
 #include "client/core/status/status.h"
 
 /* A row applies to the object at `path`, or to each object of a list there, that has `member`; with `value`,
@@ -222,7 +223,9 @@ static json_t *reasons_json(struct wp_core *core, const Wp__HomeMessage *message
             "Their phone has not confirmed that they took it. If it matters, call."},
         {is_waiting && !json_at(shown, "closable"),
             "It does not go on to a cover. If it cannot wait, send it as a STAT."},
-        {message->stat && message->stat->covering, "Nobody had taken it, and you are the cover."},
+        {wp_message_is_covered_here(message), "Nobody had taken it, and you are the cover."},
+        {message->stat && message->stat->had_earlier, "You got it because you have an earlier report."},
+        {message->report && message->report->has_later, "Its sender has issued a later report."},
         {message->was_escalating, "Nobody had taken it when it was forwarded, so it may also go to covers."},
         {wp_message_claims_person(core, message),
             "Nothing proves that the named sender wrote it. Call before you act on it."},

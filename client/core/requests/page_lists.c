@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
+#include "client/core/history/reports.h"
 #include "client/core/history/sequence.h"
 #include "client/core/pages/page_people.h"
 #include "client/core/people/names.h"
@@ -228,6 +229,24 @@ static json_t *further_readers_json(struct wp_core *core, const Wp__HomeMessage 
     return out;
 }
 
+/* Resets the arena. If the texts are too long together, the newest are listed. */
+static json_t *later_reports_json(struct wp_core *core, int64_t key, const Wp__HomeMessage *page)
+{
+    struct wp_later_reports reports;
+    json_t *list = json_array();
+    wp_later_reports_load(core, key, page, &reports);
+    for (size_t i = reports.count, size = 0; i > 0 && size < TEXTS_SIZE_MAX; i--) {
+        struct wp_row row;
+        Wp__HomeMessage *report;
+        wp_arena_reset(&core->arena);
+        if (wp_message_get(core, reports.keys[i - 1], &row, &report) == WP_OK) {
+            size += row.body.size;
+            json_array_insert_new(list, 0, wp_message_json(core, &row, report));
+        }
+    }
+    return list;
+}
+
 int wp_page_request(struct wp_core *core, struct wp_request *request)
 {
     struct wp_row row;
@@ -240,6 +259,7 @@ int wp_page_request(struct wp_core *core, struct wp_request *request)
     json_object_set_new(request->out, "list", wp_page_people_json(core, page, message));
     json_object_set_new(request->out, "also", further_readers_json(core, message, to));
     json_object_set_new(request->out, "to", to);
+    json_object_set_new(request->out, "later_reports", later_reports_json(core, page, message));
     json_t *list = json_array();
     replies_load(core, page, &replies);
     for (size_t size = 0; size < TEXTS_SIZE_MAX && reply_next(core, page, &replies, &row, &message);) {

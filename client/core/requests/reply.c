@@ -288,7 +288,7 @@ static Wp__RoleReply *role_reply(struct wp_core *core, const Wp__HomeMessage *pa
     Wp__RoleReply reply = WP__ROLE_REPLY__INIT;
     reply.role = page->addressed;
     reply.id = page->id;
-    reply.as_cover = page->stat && page->stat->covering;
+    reply.as_cover = wp_message_is_covered_here(page);
     return wp_arena_copy(core, &reply, sizeof reply, 0);
 }
 

@@ -34,6 +34,11 @@ json_t *wp_service_json(struct wp_core *core, const Wp__HomeService *service)
         time_json(service->time_ms), "restored", service->restored ? json_true() : NULL);
 }
 
+bool wp_message_is_covered_here(const Wp__HomeMessage *message)
+{
+    return message->stat && message->stat->covering && !message->stat->had_earlier;
+}
+
 void wp_role_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)
 {
     if (message->addressed[0]) {
@@ -42,7 +47,7 @@ void wp_role_json_add(struct wp_core *core, const Wp__HomeMessage *message, json
     if (message->reply) {
         json_object_set_new(out, "as_role", wp_peer_json(core, message->reply->role));
     }
-    if (message->reply ? message->reply->as_cover : message->stat && message->stat->covering) {
+    if (message->reply ? message->reply->as_cover : wp_message_is_covered_here(message)) {
         json_object_set_new(out, "as_cover", json_true());
     }
     if (message->unreached) {

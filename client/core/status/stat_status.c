@@ -280,8 +280,8 @@ void wp_stat_json_add(
     }
     if (stat->cover_sender[0]) {
         json_object_set_new(out, "cover",
-            json_pack("{s:o, s:o, s:I, s:o*}", "sender", wp_peer_json(core, stat->cover_sender), "to",
+            json_pack("{s:o, s:o, s:I, s:o*, s:o*}", "sender", wp_peer_json(core, stat->cover_sender), "to",
                 wp_peer_json(core, stat->cover_to), "time", (json_int_t)stat->cover_time_ms, "followed",
-                stat->followed ? json_true() : NULL));
+                stat->followed ? json_true() : NULL, "later", stat->had_earlier ? json_true() : NULL));
     }
 }

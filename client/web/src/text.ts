@@ -83,6 +83,7 @@ export function textOf({ cover, service, text, written, mine, recalled, withdraw
   if (recalled) return mine ? "You recalled this message" : "This message was recalled";
   if (!cover) return service ? serviceText(service, written, text) : text;
   const stat = `a STAT from ${peerName(cover.sender)} (${moment(cover.time)})`;
+  if (cover.later && !withdrawn) return `A later report, ${stat}, cannot be shown on this device. Contact the sender now.`;
   if (withdrawn) return `${peerName(cover.to)} had ${stat}. It has been taken back.`;
   if (closed?.by === "sender") return `${peerName(cover.to)} had ${stat}.`;
   if (cover.to.chat === cover.sender.chat) return `Nobody has got ${stat}, because its recipient is unknown. Contact the sender now.`;

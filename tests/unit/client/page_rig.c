@@ -153,6 +153,9 @@ static void gateway_seal(const struct rig_device *device, struct wp_buffer *body
     char peer[2 * WP_ADDRESS_SIZE];
     (void)snprintf(peer, sizeof peer, "%s/%s", device->identity.user, device->identity.device);
     letter.text = wp_binary(wp_text_slice("automated"));
+    if (cluster.letter) {
+        letter = *cluster.letter;
+    }
     assert_int_equal(wp_letter_seal(&bound, &letter, key, body), WP_OK);
     assert_int_equal(wp_letter_bind(&bound, peer, &data), WP_OK);
     assert_int_equal(wp_key_seal_anonymous(certificate, wp_slice(data.data, data.size), key, box), WP_OK);

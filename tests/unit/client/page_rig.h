@@ -22,10 +22,11 @@ struct page_cluster {
     char to[WP_ADDRESS_SIZE];
     bool to_team;
     Wp__Lane lane;
-    const char *notice; /* The kind of notice below STAT. */
-    bool automated;     /* A gateway has encrypted what is released. */
-    bool unreached;     /* Of the notice about a STAT. */
-    const char *missed; /* Of any notice. */
+    const char *notice;       /* The kind of notice below STAT. */
+    bool automated;           /* A gateway has encrypted what is released. */
+    const Wp__Letter *letter; /* With `automated`, what it has encrypted; NULL: the text "automated". */
+    bool unreached;           /* Of the notice about a STAT. */
+    const char *missed;       /* Of any notice. */
     int close_error;
     char closed[200]; /* The addresses of the RPCs `close`. */
     unsigned accepted_at_close;

@@ -164,7 +164,11 @@ static json_t *answer_of(const json_t *request)
         return overview();
     }
     if (strcmp(verb, "page") == 0) {
-        return page_of(wp_json_number(request, "key"));
+        json_t *page = page_of(wp_json_number(request, "key"));
+        if (wp_json_true(json_object_get(page, "page"), "has_later_report")) { /* The next message is that. */
+            json_object_set_new(page, "later_reports", json_pack("[O]", stored(wp_json_number(request, "key") + 1)));
+        }
+        return page;
     }
     if (strcmp(verb, "pages") == 0) {
         return json_pack("{s:o}", "pages", pages_that_are(false));
@@ -1467,6 +1471,24 @@ static void a_hand_over_takes_only_the_pages_that_it_has_shown(void **state)
     assert_false(was_asked("{'do': 'take', 'key': 9}"));
 }
 
+static void a_page_with_a_later_report_is_taken_only_on_its_screen(void **state)
+{
+    (void)state;
+    has(message(1, "lab", "K 6.9", 2, RINGING));
+    has(message(2, "lab", "Result\nK 4.2", 1, "{'state': 'new', 'work': {'open': true}}"));
+    begin(NULL);
+    changes(1, "{'has_later_report': true}");
+    SHOWS("LATER REPORT EXISTS: K 6.9");
+    LACKS("Ctrl-G take");
+    press(WP_KEY_OPEN);
+    SHOWS("Waiting for you  LATER REPORT EXISTS");
+    SHOWS("later report");
+    SHOWS("K 4.2");
+    press(WP_KEY_TAKE);
+    assert_true(was_asked("{'do': 'take', 'key': 1}"));
+    assert_false(was_asked("{'do': 'take', 'key': 2}"));
+}
+
 static void a_corrected_text_is_hidden_until_it_is_asked_for(void **state)
 {
     (void)state;
@@ -1663,6 +1685,7 @@ int main(void)
         TEST(a_page_is_sent_as_a_stat_without_touching_another_draft),
         TEST(a_forward_is_confirmed_and_can_be_recalled),
         TEST(a_hand_over_takes_only_the_pages_that_it_has_shown),
+        TEST(a_page_with_a_later_report_is_taken_only_on_its_screen),
         TEST(a_corrected_text_is_hidden_until_it_is_asked_for),
         TEST(a_notice_takes_no_reply_and_leaves_when_its_text_arrives),
         TEST(a_draft_follows_a_reply_that_finds_its_page),

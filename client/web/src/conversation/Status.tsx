@@ -30,6 +30,10 @@ export function Status({ of: { status } }: { of: Pick<Message, "status"> }): VNo
   );
 }
 
+export function LaterReport({ of: { has_later_report } }: { of: Message }): VNode | null {
+  return has_later_report ? <span class="caution check">Later report exists</span> : null;
+}
+
 export function Caution({ of: { caution } }: { of: Message }): VNode | null {
   if (!caution) return null;
   const { code, text, time } = caution;

@@ -156,7 +156,9 @@ export interface Message {
   unreached?: boolean;
   recalled?: object;
   withdrawn?: { reason: "recalled" | "cancelled" | "replaced" };
-  cover?: { sender: Peer; to: Peer; time: number; followed?: boolean };
+  cover?: { sender: Peer; to: Peer; time: number; followed?: boolean; later?: boolean };
+  /** The same system has issued a later report of its order. */
+  has_later_report?: boolean;
   addressed?: Peer;
   as_cover?: boolean;
   service?:
@@ -247,7 +249,7 @@ export interface Requests {
   chats: [Nothing, { chats: Chat[] }];
   overview: [Nothing, Overview];
   pages: [{ before?: number; count: number }, { pages: Page[] }];
-  page: [{ key: number }, { page: Page; replies: Message[]; to: Peer[]; also?: Peer[]; list?: PageList }];
+  page: [{ key: number }, { page: Page; replies: Message[]; later_reports: Message[]; to: Peer[]; also?: Peer[]; list?: PageList }];
   details: [{ key: number }, { message: Message; reasons: string[]; history: { text: string; time: number }[] }];
   take: [{ key: number }, unknown];
   cant: [{ key: number }, unknown];

@@ -5,7 +5,7 @@ import { useRef } from "preact/hooks";
 import { isWorthKeeping } from "../conversation/compose";
 import { draftOf } from "../conversation/drafts";
 import { usePreviewed } from "../conversation/reading";
-import { Caution, Status } from "../conversation/Status";
+import { Caution, LaterReport, Status } from "../conversation/Status";
 import { isUnread, type Message, type Page, type Peer } from "../device/api";
 import { brief, LANES, preview, senderName } from "../text";
 import { Count } from "../ui/Row";
@@ -62,6 +62,7 @@ export function PageRow({
         <span class="line">
           <span class="standing">
             <Status of={page} />
+            <LaterReport of={page} />
             <Caution of={page} />
           </span>
           {isWorthKeeping(draftOf(page.key)) && <span class="tag">Draft</span>}

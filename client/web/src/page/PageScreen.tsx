@@ -10,7 +10,7 @@ import { Details } from "../conversation/Details";
 import { changeDraft, draftOf, moveDraft, useDraft } from "../conversation/drafts";
 import { noticeSender } from "../conversation/message";
 import { readOn, useReading, useShown } from "../conversation/reading";
-import { Caution, Status } from "../conversation/Status";
+import { Caution, LaterReport, Status } from "../conversation/Status";
 import { Timeline } from "../conversation/Timeline";
 import { type Chat, isUnread, offers, type Requests, versionOf } from "../device/api";
 import { explain } from "../errors";
@@ -27,6 +27,7 @@ import { Content } from "./Content";
 import { type Finish, finishSoon, Undo } from "./finishing";
 import { Forward, PresentHolder } from "./Forward";
 import { capacityOf, chatOf, counterpartOf, toneOf, whoOf } from "./heading";
+import { LaterReports } from "./LaterReports";
 import { Menu } from "./Menu";
 import { People } from "./People";
 import { canSendAsStat, SendAsStat } from "./SendAsStat";
@@ -47,7 +48,7 @@ interface Props {
 }
 
 function Loaded(props: Props & Requests["page"][1]): VNode {
-  const { page, replies, to, also = [], list, at, peers, finish, open, show, onBack, badge } = props;
+  const { page, replies, later_reports, to, also = [], list, at, peers, finish, open, show, onBack, badge } = props;
   const { key, mine, work } = page;
   const title = useFocus<HTMLHeadingElement>(!hasKeyboard() || work.finished === true);
   const frame = useRef<HTMLDivElement>(null);
@@ -129,7 +130,7 @@ function Loaded(props: Props & Requests["page"][1]): VNode {
         {!isGroup(callee.chat) && <CallIcon key={callee.chat} peer={callee} />}
         <IconButton name="more" label="More actions" onClick={() => setDialog("menu")} />
       </header>
-      <div class={`page-head ${toneOf(page)}${replies.length > 0 ? " answered" : ""}`}>
+      <div class={`page-head ${toneOf(page)}${replies.length + later_reports.length > 0 ? " answered" : ""}`}>
         <div ref={frame} class="scroll" tabIndex={0} role="region" aria-label="Text of the page">
           <Content page={page} about={capacityOf(page, peers)} />
           {page.written < (peers.find(({ chat }) => chat === page.chat)?.reused ?? 0) && (
@@ -139,12 +140,14 @@ function Loaded(props: Props & Requests["page"][1]): VNode {
         <button type="button" class="line" title="What happened" aria-haspopup="dialog" onClick={() => setDialog("details")}>
           <span class="standing" aria-live="polite">
             <Status of={page} />
+            <LaterReport of={page} />
             <Caution of={page} />
           </span>
           <Icon name="next" />
         </button>
         <People list={list} />
       </div>
+      {later_reports.length > 0 && <LaterReports reports={later_reports} show={show} />}
       <Timeline
         chat={page.chat}
         messages={replies}

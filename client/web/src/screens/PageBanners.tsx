@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { CallPeer } from "../call/Call";
 import { endsInView, usePreviewed } from "../conversation/reading";
-import { Caution, Status } from "../conversation/Status";
+import { Caution, LaterReport, Status } from "../conversation/Status";
 import { type Message, offers, type Peer, versionOf } from "../device/api";
 import { Answers } from "../page/Answers";
 import { capacityOf, counterpartOf } from "../page/heading";
@@ -67,7 +67,8 @@ export function Awaiting(props: Props): VNode {
   }
   const take = { label: "Take", act: () => action.run(() => ask("take", { key }).then(show)), primary: true };
   const cant = { label: "Can't", act: () => action.run(() => ask("cant", { key })) };
-  const first = clipped || !isPreviewWhole(message) ? { label: "Read it all", act: show, harmless: true } : take;
+  const partial = clipped || !isPreviewWhole(message) || message.has_later_report;
+  const first = partial ? { label: "Read it all", act: show, harmless: true } : take;
   return (
     <div class="banner stat unanswered" data-brief={titleOf(props)}>
       <Icon name="bell" />
@@ -76,7 +77,7 @@ export function Awaiting(props: Props): VNode {
           <bdi>{titleOf(props)}</bdi>
         </button>
         <p ref={excerpt} class="excerpt">
-          <Caution of={message} /> <bdi>{preview(message)}</bdi>
+          <LaterReport of={message} /> <Caution of={message} /> <bdi>{preview(message)}</bdi>
         </p>
         <small class="extra">
           <bdi>{capacityOf(message, peers)}</bdi> {message.status?.code !== "waiting" && <Status of={message} />}
