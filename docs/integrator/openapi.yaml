@@ -132,6 +132,8 @@ components:
         lane: {$ref: "#/components/schemas/Lane"}
         ttl_s: {type: integer, minimum: 1, description: Time to live in seconds.}
         alert_key: {type: string, description: The page replaces the previous one with this key.}
+        is_update: {type: boolean, description: It corrects nothing in the page that it replaces.}
+        link_key: {type: string, description: The page also goes to everybody who has an earlier one with this key.}
         context: {type: string, maxLength: 512, description: One line. Stored unencrypted and returned with states.}
     Cancellation:
       type: object
