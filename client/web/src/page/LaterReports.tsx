@@ -35,14 +35,15 @@ function Report({ report, show }: { report: Message; show: Show }): VNode {
   );
 }
 
-export function LaterReports({ reports, show }: { reports: Message[]; show: Show }): VNode {
+/** `alone`: the page has no replies that need room. */
+export function LaterReports({ reports, alone, show }: { reports: Message[]; alone: boolean; show: Show }): VNode {
   const frame = useRef<HTMLDivElement>(null);
   useReading(
     frame,
     reports.filter((report) => !report.work && isUnread(report)),
   );
   return (
-    <div ref={frame} class="scroll later-reports" tabIndex={0} role="region" aria-label="Later reports">
+    <div ref={frame} class={`scroll later-reports${alone ? " alone" : ""}`} tabIndex={0} role="region" aria-label="Later reports">
       <ol>
         {[...reports].reverse().map((report) => (
           <Report key={report.key} report={report} show={show} />

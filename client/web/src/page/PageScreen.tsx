@@ -147,7 +147,7 @@ function Loaded(props: Props & Requests["page"][1]): VNode {
         </button>
         <People list={list} />
       </div>
-      {later_reports.length > 0 && <LaterReports reports={later_reports} show={show} />}
+      {later_reports.length > 0 && <LaterReports reports={later_reports} alone={replies.length === 0} show={show} />}
       <Timeline
         chat={page.chat}
         messages={replies}
