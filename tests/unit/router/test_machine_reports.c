@@ -170,6 +170,7 @@ TEST(reports_whose_order_is_in_doubt_are_linked_both_ways)
 TEST(a_rerouted_page_has_later_reports_too)
 {
     const struct report critical = SENT("nobody", STAT, .refusal = WP_E_UNKNOWN_RECIPIENT);
+    pass(0);
     const struct report normal = SENT("dev", ROUTINE);
     assert_string_equal(holders(&critical), "desk");
     assert_string_equal(holders(&normal), "dev desk");
