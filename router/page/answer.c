@@ -80,7 +80,12 @@ static int decline_handle(struct wp_page_run *run, const struct wp_page_answer *
     }
     WP_TRY(turn_end(run, WP_STEP_DECLINED, answer));
     WP_TRY(wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__DECLINED, answer->person, WP_OK));
-    return wp_page_receipt(run, answer->person, WP__RECEIPT_STATE__DECLINED, answer->person, WP_OK);
+    WP_TRY(wp_page_receipt(run, answer->person, WP__RECEIPT_STATE__DECLINED, answer->person, WP_OK));
+    if (!wp_page_has_list(page)) {
+        return WP_OK;
+    }
+    const struct wp_step step = {WP_STEP_LISTED, .name = answer->person, .listed.reason = WP_LISTED_EXCUSED};
+    return wp_page_send(run, page->head.address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
 }
 
 static int answer_handle(struct wp_page_run *run, const struct wp_page_answer *answer)

@@ -286,6 +286,9 @@ int wp_page_on_listed(struct wp_page_run *run, const struct wp_page_event *event
         return WP_OK;
     }
     WP_TRY(wp_page_record(run, event->step));
+    if (event->step.listed.reason == WP_LISTED_EXCUSED) {
+        return WP_OK;
+    }
     return wp_page_links_send(run, event->step.name, 0);
 }
 

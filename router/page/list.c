@@ -38,6 +38,10 @@ static int person_replay(struct wp_page_list *list, const struct wp_step *step)
 {
     struct wp_listed *listed;
     WP_TRY(listed_get(list, step, &listed));
+    if (step->listed.reason == WP_LISTED_EXCUSED) {
+        listed->is_excused = true;
+        return WP_OK;
+    }
     listed->since_ms = step->time_ms;
     if (step->listed.reason == WP_LISTED_MEMBER) {
         listed->is_member = true;

@@ -17,6 +17,7 @@ struct wp_listed {
     bool is_given;         /* The person stays on the list. */
     bool is_member;        /* The person is on the list while in the addressed team. */
     bool is_responsible; /* The person has taken the page or holds its role, and nobody has relieved them. */
+    bool is_excused;     /* The person has declined the STAT. */
     bool cannot_report;  /* The person has only clients that do not report what was opened. */
 };
 

@@ -58,14 +58,15 @@ bool wp_page_awaits(
     if ((forward && !forward->is_taken) || wp_party_find(&page->parties, listed->name)->is_awaited) {
         return true;
     }
+    bool has_turn = !page->addressing->has_holder || page->chain.cover_count > 0 ||
+                    wp_page_is_at_address(page, world, listed->name);
     if (wp_page_is_stat(page)) {
-        return wp_page_open(page->state);
+        return wp_page_open(page->state) && has_turn && !listed->is_excused;
     }
     if (!page->head.awaits_opening || page->list.is_opened || page->state == WP_PAGE_RECALLED) {
         return false;
     }
-    return !page->addressing->has_holder || page->chain.cover_count > 0 ||
-           wp_page_is_at_address(page, world, listed->name);
+    return has_turn;
 }
 
 const Wp__RoleEntry *wp_page_new_holder(const struct wp_page *page, const struct wp_page_world *world)

@@ -136,8 +136,9 @@ enum wp_owner_kind {
 
 enum wp_listed_reason {
     WP_LISTED_GIVEN,
-    WP_LISTED_MEMBER, /* As a member of the addressed team. */
-    WP_LISTED_HOLDER, /* The role had passed to this person when the sender followed up. */
+    WP_LISTED_MEMBER,  /* As a member of the addressed team. */
+    WP_LISTED_HOLDER,  /* The role had passed to this person when the sender followed up. */
+    WP_LISTED_EXCUSED, /* The person has declined a STAT. */
     WP_LISTED_REASONS
 };
 

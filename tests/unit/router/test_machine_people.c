@@ -479,6 +479,14 @@ TEST(the_reader_of_an_open_stat_is_rung_and_can_end_it)
     assert_string_equal(got("desk", &page), "nothing");
 }
 
+TEST(somebody_who_has_declined_is_no_longer_awaited)
+{
+    const struct sent page = page_send(&ann, "bob", STAT, NAMES("desk"));
+    page_answer(WP_COMMAND_DECLINE, "bob", "ann", page.id, true);
+    pass(0);
+    assert_string_equal(list_for("ann", &page), "bob desk?");
+}
+
 TEST(a_forward_does_not_postpone_the_escalation_and_ends_with_the_stat)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NAMES("desk"));
