@@ -149,6 +149,13 @@ static void fill_role(struct fixture *f)
     fixture_begin(f);
     fixture_submit_raw(f, &sender, wp_slice(packed, wp__envelope__pack(&envelope, packed)));
     assert_int_equal(fixture_apply(f)->error, WP_OK);
+
+    fixture_id(f, f->time_ms, id); /* A later report, which is linked to that page. */
+    header.alert.len = 0;
+    header.alert_order = 0;
+    fixture_begin(f);
+    fixture_submit_raw(f, &sender, wp_slice(packed, wp__envelope__pack(&envelope, packed)));
+    assert_int_equal(fixture_apply(f)->error, WP_OK);
 }
 
 /* Four receipts of one message, which share their index. */
