@@ -143,7 +143,7 @@ static int prekeys_upload(struct worker *worker)
     put.one_time = list;
     put.n_one_time = WP_ONE_TIME_COUNT;
     struct wp_buffer prekey = WP_BUFFER_INIT;
-    int error = wp_prekey_make(&worker->identity->keys.device, 1, wp_clock_wall_ms(), false, secret, &prekey);
+    int error = wp_prekey_make(&worker->identity->keys.device, 1, wp_clock_wall_ms(), 3, secret, &prekey);
     if (!error) {
         error = wp_schema_decode(&wp__signed__descriptor, wp_slice(prekey.data, prekey.size), &worker->arena,
             (ProtobufCMessage **)&put.prekey);

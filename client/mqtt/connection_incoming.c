@@ -148,7 +148,8 @@ static bool message_read(const struct wp_mqtt_packet *packet, struct wp_connecti
         link_read(properties, &message->link);
     }
     bool unreached = wp_slice_equal(message->service.kind, wp_text_slice("unreached"));
-    if (unreached || wp_slice_equal(message->service.kind, wp_slice("cover", 5))) {
+    if (unreached || wp_slice_equal(message->service.kind, wp_slice("cover", 5)) ||
+        wp_slice_equal(message->service.kind, wp_text_slice("message"))) {
         cover_read(properties, &message->cover);
         message->cover.unreached = unreached || user_property_find(properties, "wp-notice-unreached").size > 0;
     }

@@ -40,7 +40,7 @@ void agree_session(
     crypto_generichash_final(&state, ret_session, 32);
 }
 
-int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_ms, bool signs,
+int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_ms, uint32_t level,
     uint8_t ret_secret[WP_KEY_SIZE], struct wp_buffer *out)
 {
     uint8_t key[WP_KEY_SIZE];
@@ -50,6 +50,7 @@ int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_m
     prekey.key = (ProtobufCBinaryData){.len = sizeof key, .data = key};
     prekey.created_ms = now_ms;
     prekey.opens_held = true;
-    prekey.signs = signs;
+    prekey.signs = level >= 4;
+    prekey.reports_pages = level >= 5;
     return wp_signed_append(&own->sign, WP_SIGNED_PREKEY, &prekey.base, out);
 }

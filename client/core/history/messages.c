@@ -99,6 +99,9 @@ static void pages_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
         wp_assignment_get(core, message, &assignment);
         message->stat->assigned = wp_assignment_is_own(&assignment);
         wp_list_set(core, WP_LIST_TAKEN, key, message->stat->assigned);
+        if (wp_forwarded_stat_rings(message, &assignment)) {
+            wp_list_set(core, WP_LIST_UNACKNOWLEDGED, key, true);
+        }
     }
 }
 

@@ -362,6 +362,8 @@ static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMess
     event.time_ms = wp_message_written_ms(reply);
     event.reply = key;
     event.effect = thread->effect;
+    event.is_owed = thread->n_newcomers > 0 && core->policy.is_level_5 && !core->is_upgrading;
+    event.is_escalating = event.is_owed && thread->is_escalating;
     for (size_t i = 0; counts && i < thread->n_newcomers; i++) {
         event.to = thread->newcomers[i];
         changed = (!wp_forward_is_void(reply, event.to) && wp_event_add(core, page, &event)) || changed;

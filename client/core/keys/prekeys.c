@@ -24,7 +24,8 @@ static int secret_save(struct wp_core *core, int kind, const uint8_t secret[WP_K
     return wp_core_fail(core, wp_store_save(core->store, WP_TABLE_PREKEYS, ret_row));
 }
 
-/* One that an earlier release made does not say that this device opens held key parts, or that it signs. */
+/* One that an earlier release made does not say that this device opens held key parts, signs, or
+ * reports pages. */
 static bool is_current(struct wp_core *core, const struct wp_row *row)
 {
     Wp__Signed *item;
@@ -33,7 +34,16 @@ static bool is_current(struct wp_core *core, const struct wp_row *row)
            !wp_schema_decode(&wp__signed__descriptor, row->body, &core->arena, (ProtobufCMessage **)&item) &&
            !wp_schema_decode(&wp__prekey__descriptor, wp_binary_slice(item->body), &core->arena,
                (ProtobufCMessage **)&prekey) &&
-           prekey->opens_held && (prekey->signs || !core->policy.is_level_4);
+           prekey->opens_held && (prekey->signs || !core->policy.is_level_4) &&
+           (prekey->reports_pages || !core->policy.is_level_5);
+}
+
+static uint32_t level_of(const struct wp_device_policy *policy)
+{
+    if (policy->is_level_5) {
+        return 5;
+    }
+    return policy->is_level_4 ? 4 : 3;
 }
 
 /* The signed prekey of today, with its packed form in `out`; old ones go when nobody can have used them
@@ -63,7 +73,7 @@ static int signed_get(struct wp_core *core, struct wp_buffer *out)
     }
     uint8_t secret[WP_KEY_SIZE];
     uint32_t id = (uint32_t)wp_store_key_next(core->store, WP_TABLE_PREKEYS);
-    error = wp_prekey_make(core->keys, id, core->now_ms, core->policy.is_level_4, secret, out);
+    error = wp_prekey_make(core->keys, id, core->now_ms, level_of(&core->policy), secret, out);
     wp_core_fail(core, error);
     error = error ? error : secret_save(core, SIGNED, secret, wp_slice(out->data, out->size), &row);
     sodium_memzero(secret, sizeof secret);
@@ -166,8 +176,8 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
         return WP_OK;
     }
     core->policy = now;
-    if (now.is_level_4 && !old.is_level_4) {
-        core->prekeys_due_ms = 0; /* The next prekey says that this device signs. */
+    if (level_of(&now) > level_of(&old)) {
+        core->prekeys_due_ms = 0; /* The next prekey says that this device signs, or reports pages. */
     }
     uint32_t flags = (now.pin_required ? PIN_REQUIRED : 0u) | (now.offline_unlock ? OFFLINE_UNLOCK : 0u) |
                      (now.can_decline ? CAN_DECLINE : 0u) | (now.is_level_4 ? LEVEL_4 : 0u) |

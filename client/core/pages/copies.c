@@ -18,6 +18,7 @@
 #include "client/core/history/sequence.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/outbox.h"
+#include "client/core/pages/reports.h"
 #include "client/core/pages/stat.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
@@ -63,13 +64,10 @@ static void copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp
 /* The cluster then sends the page's cancel or correction to the person, also while this device is off. */
 static void forward_report(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeCopy *copy)
 {
-    const Wp__Reference reference = wp_message_reference(page);
     Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
-    ask.id = reference.id;
-    ask.sender = reference.sender;
     ask.person = copy->person;
     ask.undone = copy->recalled;
-    wp_stat_forward_queue(core, &ask);
+    wp_report_forward(core, page, ask);
 }
 
 static void copy_queue(
@@ -98,7 +96,8 @@ static void copy_queue(
     if (wp_outbox_add(core, &outgoing, &letter) != WP_OK) {
         return;
     }
-    copy.reported = order->reply != 0 && !order->is_later_report && core->policy.is_level_4 &&
+    /* From feature level 5, wp_forward_accepted reports every forward. */
+    copy.reported = order->reply != 0 && !order->is_later_report && core->policy.is_level_4 && !core->policy.is_level_5 &&
                     !message->mine && message->sealing != WP__SEALING__DEVICE && !message->unverified;
     if (copy.reported) {
         forward_report(core, message, &copy);

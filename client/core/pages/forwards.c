@@ -8,8 +8,11 @@
 #include "client/core/history/messages.h"
 #include "client/core/pages/copies.h"
 #include "client/core/pages/outcome.h"
+#include "client/core/pages/reports.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
+#include "client/core/status/assignment.h"
+#include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 
 static Wp__HomeNotice *entry_find(const Wp__HomeStat *stat, const char *person)
@@ -38,11 +41,47 @@ static void entry_add(struct wp_core *core, Wp__HomeStat *stat, char *person)
     }
 }
 
+static bool was_forwarded_to(const Wp__HomeMessage *page, const char *person)
+{
+    for (size_t i = 0; i < page->n_events; i++) {
+        if (page->events[i]->kind == WP_EVENT(FORWARDED) && strcmp(page->events[i]->to, person) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reports what this user's reply has done to its page. A reader who forwards the page back or on has
+ * answered, so the cluster is to stop waiting for them. That must not make an open STAT of their own
+ * escalate. */
+static void answer_report(struct wp_core *core, int64_t key, const Wp__Thread *thread)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    struct wp_assignment assignment;
+    if (!core->policy.is_level_5 || wp_message_get(core, key, &row, &page) != WP_OK) {
+        return;
+    }
+    wp_assignment_get(core, page, &assignment);
+    const struct wp_assignee *own = &assignment.people[0];
+    bool passes_on = thread->n_newcomers > 0 && (own->forwarder || own->state == WP_ASSIGNEE_DECLINED) &&
+                     !wp_stat_can_acknowledge(page);
+    bool gives_back = thread->effect == WP__THREAD__EFFECT__DECLINES || passes_on;
+    if (thread->effect == WP__THREAD__EFFECT__TAKES) {
+        wp_report_taken(core, page);
+    } else if (gives_back && was_forwarded_to(page, core->identity.user)) {
+        wp_report_declined(core, page);
+    }
+}
+
 void wp_forward_take(struct wp_core *core, int64_t page, const Wp__HomeMessage *reply)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
     const Wp__Thread *thread = reply->thread;
+    if (page != 0 && thread && reply->mine) {
+        answer_report(core, page, thread);
+    }
     if (page == 0 || !thread || thread->n_newcomers == 0 || reply->sealing != WP__SEALING__DEVICE ||
         wp_message_get(core, page, &row, &message) != WP_OK || message->recall ||
         !wp_stat_ensure(core, message)) {
@@ -62,6 +101,94 @@ void wp_forward_take(struct wp_core *core, int64_t page, const Wp__HomeMessage *
         }
     }
     wp_stat_save(core, &row, message);
+    if (!core->policy.is_level_5) {
+        return;
+    }
+    /* The cluster now tells this user how the page or its forward ends, and may have been faster. */
+    if (message->mine) {
+        wp_stat_catch_up(core, page, wp_binary_slice(wp_message_reference(message).id));
+    } else {
+        wp_stat_watch(core, page, wp_binary_slice(message->id));
+    }
+    if (wp_message_introduces(reply, core->identity.user) && !wp_row_is_unread(&row)) {
+        wp_stat_ring_again(core, page); /* An unread STAT has just rung. */
+    }
+}
+
+/* The newest copy of the message that the forward `key` has brought to the person, or NULL. */
+static Wp__HomeCopy *copy_find(const Wp__HomeMessage *message, int64_t key, const char *person)
+{
+    for (size_t i = message->n_copies; i-- > 0;) {
+        Wp__HomeCopy *copy = message->copies[i];
+        if (copy->reply == key && !copy->recalled && strcmp(copy->person, person) == 0) {
+            return copy;
+        }
+    }
+    return NULL;
+}
+
+/* Whether the cluster is to wait for the person. A resent forward must not ask for a second answer. */
+static bool is_owed(struct wp_core *core, const Wp__HomeMessage *page, const char *person, bool is_resend)
+{
+    struct wp_assignment assignment;
+    wp_assignment_get(core, page, &assignment);
+    enum wp_assignee_state state = wp_assignment_state(&assignment, person);
+    if (is_resend) {
+        return state == WP_ASSIGNEE_ASKED && wp_assignment_is_forwarding(&assignment, core->identity.user);
+    }
+    return state != WP_ASSIGNEE_TAKEN && assignment.people[0].state != WP_ASSIGNEE_DECLINED;
+}
+
+static void brought_add(
+    struct wp_core *core, const struct wp_thread *thread, int64_t key, uint8_t *ids, Wp__ForwardAsk *ask)
+{
+    for (size_t i = 0; i < thread->count; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        const struct wp_arena outer = wp_scope_begin(core);
+        if (wp_message_get(core, thread->keys[i], &row, &message) == WP_OK &&
+            copy_find(message, key, ask->person)) {
+            uint8_t *id = ids + ask->n_brought * WP_UUID_SIZE;
+            memcpy(id, wp_message_reference(message).id.data, WP_UUID_SIZE);
+            ask->brought[ask->n_brought++] = wp_lend_bytes(id, WP_UUID_SIZE);
+        }
+        wp_scope_end(core, outer);
+    }
+}
+
+void wp_forward_accepted(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
+{
+    struct wp_row row;
+    Wp__HomeMessage *reply, *page;
+    struct wp_thread thread;
+    if (!core->policy.is_level_5 || !letter->thread ||
+        !wp_names_have(letter->thread->newcomers, letter->thread->n_newcomers, outgoing->to) ||
+        wp_message_get(core, outgoing->message, &row, &reply) != WP_OK || reply->recall) {
+        return;
+    }
+    wp_thread_load(core, outgoing->message, reply, &thread);
+    if (wp_message_get(core, thread.key, &row, &page) != WP_OK) {
+        return;
+    }
+    bool is_resend = false;
+    for (size_t i = 0; i < page->n_copies; i++) {
+        const Wp__HomeCopy *each = page->copies[i];
+        is_resend = is_resend || (each->reported && each->reply == outgoing->message &&
+                                     strcmp(each->person, outgoing->to) == 0);
+    }
+    Wp__HomeCopy *copy = copy_find(page, outgoing->message, outgoing->to);
+    if (!copy || !is_owed(core, page, outgoing->to, is_resend)) {
+        return;
+    }
+    uint8_t ids[WP_THREAD_MESSAGES_MAX * WP_UUID_SIZE];
+    ProtobufCBinaryData brought[WP_THREAD_MESSAGES_MAX];
+    Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
+    ask.person = outgoing->to;
+    ask.brought = brought;
+    brought_add(core, &thread, outgoing->message, ids, &ask);
+    wp_report_forward(core, page, ask);
+    copy->reported = true;
+    wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
 }
 
 /* Whether another forward of this user's still stands. */

@@ -7,8 +7,12 @@
 
 #include "client/core/state/core.h"
 
-/* A reply has been stored with its page. Does nothing unless it is a forward. */
+/* A reply has been stored with its page. Does nothing unless it is a forward, or this user's Take or Can't.
+ */
 void wp_forward_take(struct wp_core *core, int64_t page, const Wp__HomeMessage *reply);
+/* The cluster has accepted a letter. If that forwards a page to its recipient, the copies have gone before
+ * it, and the cluster is now asked to wait for that person. */
+void wp_forward_accepted(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 /* The forward `key` was recalled, or this user's has failed. */
 void wp_forward_undo(struct wp_core *core, int64_t key, Wp__HomeMessage *reply);
 /* This user has read a message. If it forwarded a page to them, the page's sender is told. */

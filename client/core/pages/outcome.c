@@ -21,6 +21,7 @@
 #include "client/core/status/recall_status.h"
 #include "client/core/pages/stat.h"
 #include "client/core/status/stat_status.h"
+#include "client/core/status/status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
@@ -131,9 +132,18 @@ static bool outcome_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
 static bool report_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
     const char *person, Wp__HomeState state, int error, uint64_t time_ms)
 {
-    return state == WP__HOME_STATE__HOME_SENT
-               ? warning_set(core, message, room, person, error)
-               : outcome_set(core, row, message, room, person, state, error, time_ms);
+    if (state != WP__HOME_STATE__HOME_SENT) {
+        return outcome_set(core, row, message, room, person, state, error, time_ms);
+    }
+    bool changed = warning_set(core, message, room, person, error);
+    for (size_t i = 0; error == WP_E_EXISTS && i < message->n_people; i++) { /* A role can return. */
+        Wp__HomePerson *entry = message->people[i];
+        if (strcmp(entry->person, person) == 0 && time_ms > entry->routed_ms) {
+            entry->routed_ms = time_ms;
+            changed = true;
+        }
+    }
+    return changed;
 }
 
 static int outcomes_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
@@ -513,6 +523,31 @@ static bool unread_resend(
     return true;
 }
 
+/* Sends a page below STAT to a role's new holder or a team's new member, who has no key for it. The page must
+ * be recent and unanswered, so the cluster cannot ask for old messages. Returns whether the notice was such a
+ * request. */
+static bool page_follow(
+    struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room, const char *person)
+{
+    enum wp_address_kind kind = wp_message_address(message).kind;
+    Wp__HomeState state = wp_outcome_of(row, message, person);
+    bool is_new = state == WP__HOME_STATE__HOME_WAITING ||
+                  (kind == WP_ADDRESS_ROLE && state == WP__HOME_STATE__HOME_SENT);
+    if (!core->policy.is_level_5 || !is_new || (kind != WP_ADDRESS_ROLE && kind != WP_ADDRESS_TEAM) ||
+        !wp_message_is_page(message)) {
+        return false;
+    }
+    struct wp_work work;
+    wp_work_get(core, row, message, &work);
+    uint64_t age_ms = wp_time_distance_ms(core->now_ms, message->time_ms);
+    bool has_expired = age_ms >= WP_SHIFT_MS || (message->ttl_s && age_ms >= message->ttl_s * UINT64_C(1000));
+    if (!has_expired && !work.is_finished && !work.assignment.was_taken &&
+        strcmp(message->from_device, core->identity.device) == 0 && strcmp(person, core->identity.user) != 0) {
+        wp_message_again(core, row, message, person, room);
+    }
+    return true;
+}
+
 /* Anybody who knows a message's id can claim to have read it. That must not make them a recipient, who may
  * ask for it again. A role's holder can be faster than the notice that names them, and a team's cover is not
  * a member. */
@@ -559,7 +594,8 @@ static bool outcome_take(struct wp_core *core, struct wp_row *row, Wp__HomeMessa
     }
     if (outcome->state == WP__HOME_STATE__HOME_SENT && outcome->error == WP_E_RESEND) {
         if (message->lane != WP__LANE__STAT) {
-            return unread_resend(core, row, message, room, outcome->person);
+            return !page_follow(core, row, message, room, outcome->person) &&
+                   unread_resend(core, row, message, room, outcome->person);
         }
         stat_follow(core, row, message, room, outcome->person);
         return false;

@@ -13,6 +13,7 @@
 #include "client/core/history/sequence.h"
 #include "client/core/history/thread.h"
 #include "client/core/keys/contacts.h"
+#include "client/core/pages/following.h"
 #include "client/core/pages/forwards.h"
 #include "client/core/pages/merge.h"
 #include "client/core/pages/stat.h"
@@ -206,6 +207,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     wp_forward_take(core, page, &message);
     wp_report_file(core, key, &message);
     wp_notices_replace(core, key);
+    wp_following_stored(core, key, &message);
     wp_stat_catch_up(core, key, wp_binary_slice(message.id));
     return true;
 }

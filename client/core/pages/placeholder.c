@@ -50,7 +50,9 @@ static enum wp_address_kind delayed_kind(struct wp_core *core, const char *name,
 void wp_placeholder_add(struct wp_core *core, const struct wp_connection_receipt *notice)
 {
     bool is_stat = wp_slice_equal(notice->state, wp_text_slice("overdue"));
-    if (!notice->has_id || !(is_stat || wp_slice_equal(notice->state, wp_text_slice("delayed")))) {
+    bool is_urgent = wp_slice_equal(notice->state, wp_text_slice("delayed")) ||
+                     wp_slice_equal(notice->state, wp_text_slice("unopened"));
+    if (!notice->has_id || !(is_stat || is_urgent)) {
         return;
     }
     struct wp_row row;

@@ -1,6 +1,7 @@
-/* A placeholder stands for a message of this user's that the cluster reports as overdue or delayed, and that
- * this device lacks because it was enrolled later or has deleted it. It carries the warning, and takes later
- * receipts and notices as the message would. It names no device as its writer, so it is never resent. */
+/* A placeholder stands for a message of this user's that the cluster reports as overdue, delayed or unopened,
+ * and that this device lacks because it was enrolled later or has deleted it. It carries the warning, and
+ * takes later receipts and notices as the message would. It names no device as its writer, so it is never
+ * resent. */
 #ifndef WP_CORE_PLACEHOLDER_H
 #define WP_CORE_PLACEHOLDER_H
 

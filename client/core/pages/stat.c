@@ -15,12 +15,14 @@
 #include "client/core/history/thread.h"
 #include "client/core/outbox/channel.h"
 #include "client/core/pages/statement.h"
+#include "client/core/pages/warnings.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/assignment.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/ring_status.h"
 #include "client/core/status/stat_status.h"
+#include "client/core/status/status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 
@@ -28,6 +30,7 @@
 #define COVERS_MAX 16U
 #define NOTICES_MAX 64U /* In each list of a STAT. */
 #define RPCS_MAX 8U
+#define READS_MAX 2U /* They must leave room for the RPCs that sending needs. */
 #define LISTED_MAX 10U
 #define OPEN_LISTED_MAX 100U
 
@@ -35,7 +38,7 @@
  * those that are unsent, the state is 1 once the cluster has answered `feature-level`, and the time is when
  * it did. */
 enum list {
-    UNACKNOWLEDGED = 1,
+    UNACKNOWLEDGED = WP_LIST_UNACKNOWLEDGED,
     OVERDUE = 2,
     UNSENT = 3,
     UNSENT_DECLINES = 4,
@@ -49,6 +52,8 @@ enum list {
     ROLE_PAGES = 12, /* Those that this user has got. */
     CALLING = 13,    /* This user's STAT messages about which a telephone is being called. */
     UNSENT_UNOPENED = 14,
+    UNSENT_READS = WP_LIST_UNSENT_READS,
+    WARNED = WP_LIST_WARNED,
 };
 
 static bool is_word(struct wp_slice text, const char *word)
@@ -78,6 +83,22 @@ static void *head_next(struct wp_core *core, struct wp_scan *scan, struct wp_row
     return error ? NULL : head;
 }
 
+static bool rings_as_forward(const struct wp_core *core, const Wp__HomeMessage *message)
+{
+    struct wp_assignment assignment;
+    wp_assignment_get(core, message, &assignment);
+    return wp_forwarded_stat_rings(message, &assignment);
+}
+
+/* Whether an incoming STAT awaits this user's answer. Only a recipient silences it for the recipients. */
+static bool is_unacknowledged(const struct wp_core *core, const Wp__HomeMessage *message)
+{
+    const Wp__HomeStat *stat = message->stat;
+    bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
+    bool open = as_cover ? !stat->answer : wp_stat_can_acknowledge(message);
+    return (open && !stat->forwarded && !wp_stat_is_set_aside(stat)) || rings_as_forward(core, message);
+}
+
 static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
     const Wp__HomeStat *stat = message->stat;
@@ -89,10 +110,7 @@ static void lists_update(struct wp_core *core, int64_t key, const Wp__HomeMessag
             wp_list_set(core, AWAITING, key, true);
         }
     } else {
-        /* Only a recipient silences the STAT for the recipients. */
-        bool as_cover = wp_stat_own_role(stat) == WP__HOME_NOTICE__KIND__BY_COVER;
-        bool open = as_cover ? !stat->answer : wp_stat_can_acknowledge(message);
-        wp_list_set(core, UNACKNOWLEDGED, key, open && !stat->forwarded && !wp_stat_is_set_aside(stat));
+        wp_list_set(core, UNACKNOWLEDGED, key, is_unacknowledged(core, message));
     }
 }
 
@@ -212,6 +230,10 @@ static void withdrawal_apply(
     if (!withdrawn_set(message->stat, notice)) {
         return;
     }
+    /* Below STAT, opening is all that an integration asks for, so its reader may be acting on it. */
+    message->stat->was_opened = core->policy.is_level_5 && notice->kind == WP__HOME_NOTICE__KIND__CANCELLED &&
+                                message->lane != WP__LANE__STAT && row->state == WP__HOME_STATE__HOME_SEEN &&
+                                message->n_events == 0 && !message->has_moved_on;
     /* A member of a covering team, or a link's reader, gets no recall from the sender. */
     bool is_second_hand = message->stat->covering || message->passed_by[0] || message->linked;
     if (notice->kind == WP__HOME_NOTICE__KIND__RECALLED && is_second_hand && !message->recall) {
@@ -403,6 +425,7 @@ static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *noti
 {
     const struct wp_arena outer = wp_scope_begin(core);
     notice_save(core, key, notice);
+    wp_warning_take(core, key, notice);
     wp_scope_end(core, outer);
 }
 
@@ -439,6 +462,12 @@ void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id)
     }
 }
 
+void wp_stat_watch(struct wp_core *core, int64_t key, struct wp_slice id)
+{
+    wp_list_set(core, id_group(core, id), key, true);
+    wp_stat_catch_up(core, key, id);
+}
+
 void wp_stat_closure_prepare(struct wp_core *core, Wp__HomeMessage *message)
 {
     struct wp_scan scan = {
@@ -464,7 +493,9 @@ void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *re
         [WP__HOME_NOTICE__KIND__DELAYED] = "delayed",
         [WP__HOME_NOTICE__KIND__RECALLED] = "recalled",
         [WP__HOME_NOTICE__KIND__CANCELLED] = "cancelled",
-        [WP__HOME_NOTICE__KIND__REPLACED] = "replaced"};
+        [WP__HOME_NOTICE__KIND__REPLACED] = "replaced",
+        [WP__HOME_NOTICE__KIND__UNOPENED] = "unopened",
+        [WP__HOME_NOTICE__KIND__RETURNED] = "returned"};
     Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
     notice.name = wp_address_copy(core, receipt->team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER, receipt->person);
     notice.notice_only = receipt->notice_only;
@@ -594,6 +625,18 @@ void wp_stat_end_queue(struct wp_core *core, enum wp_stat_end end, int64_t key, 
     core->acknowledgements_asked = false;
 }
 
+void wp_stat_answer_queue(struct wp_core *core, enum wp_stat_answer answer, const Wp__HomeMessage *page)
+{
+    static const enum list lists[] = {[WP_STAT_TAKE] = UNSENT, [WP_STAT_DECLINE] = UNSENT_DECLINES};
+    struct wp_row row = {.group = lists[answer], .time_ms = core->now_ms};
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    reference.id = page->id;
+    reference.sender = page->from;
+    reference.opened = true;
+    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    core->acknowledgements_asked = false;
+}
+
 void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask)
 {
     struct wp_row row = {.group = UNSENT_FORWARDS, .time_ms = core->now_ms};
@@ -668,8 +711,7 @@ void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id
     lists_update(core, key, message);
     wp_list_set(core, id_group(core, wp_binary_slice(message->id)), key, true);
     for (size_t i = known; i < stat->n_ids; i++) {
-        wp_list_set(core, id_group(core, wp_binary_slice(stat->ids[i])), key, true);
-        wp_stat_catch_up(core, key, wp_binary_slice(stat->ids[i]));
+        wp_stat_watch(core, key, wp_binary_slice(stat->ids[i]));
     }
 }
 
@@ -831,7 +873,8 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
     struct wp_row row;
     Wp__HomeMessage *message = NULL;
     int error = requested_get(core, request, &row, &message);
-    if (error || !needs_call(&row, message) || !wp_stat_ensure(core, message)) {
+    bool was_warned = !error && wp_warnings_dismiss(message);
+    if (error || !(was_warned || needs_call(&row, message)) || !wp_stat_ensure(core, message)) {
         return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "there is no such overdue message");
     }
     message->stat->dismissed = true;
@@ -854,8 +897,9 @@ static int rpcs_open(struct wp_core *core, enum list list, const char *method)
     struct wp_row row;
     const Wp__HomeReference *reference;
     int error = WP_OK;
+    unsigned count = list == UNSENT_READS ? READS_MAX : RPCS_MAX;
     wp_arena_reset(&core->arena);
-    for (unsigned i = 0; i < RPCS_MAX && !error && (reference = head_next(core, &scan, &row)); i++) {
+    for (unsigned i = 0; i < count && !error && (reference = head_next(core, &scan, &row)); i++) {
         char name[24];
         Wp__AcknowledgeAsk ask = WP__ACKNOWLEDGE_ASK__INIT;
         ask.id = reference->id;
@@ -865,8 +909,13 @@ static int rpcs_open(struct wp_core *core, enum list list, const char *method)
         if (reference->forward) { /* One at a time, because the next may undo it. */
             return wp_question_ask(core, method, name, NULL, &reference->forward->base);
         }
-        error = wp_question_ask(
-            core, method, name, NULL, reference->recall ? &reference->recall->base : &ask.base);
+        const ProtobufCMessage *question = &ask.base;
+        if (reference->recall) {
+            question = &reference->recall->base;
+        } else if (reference->read) {
+            question = &reference->read->base;
+        }
+        error = wp_question_ask(core, method, name, NULL, question);
     }
     return error;
 }
@@ -879,7 +928,8 @@ void wp_stat_turn(struct wp_core *core)
                                        rpcs_open(core, UNSENT_RECALLS, "recall") == WP_OK &&
                                        rpcs_open(core, UNSENT_CLOSES, "close") == WP_OK &&
                                        rpcs_open(core, UNSENT_FORWARDS, "forward") == WP_OK &&
-                                       rpcs_open(core, UNSENT_UNOPENED, "unopened") == WP_OK;
+                                       rpcs_open(core, UNSENT_UNOPENED, "unopened") == WP_OK &&
+                                       rpcs_open(core, UNSENT_READS, "read") == WP_OK;
     }
 }
 
@@ -912,8 +962,8 @@ static void verdict_note(struct wp_core *core, int64_t key, enum list list, int 
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    if (list == UNSENT_RECALLS || list == UNSENT_FORWARDS || list == UNSENT_UNOPENED ||
-        (error && refused_before) || wp_message_get(core, key, &row, &message) != WP_OK || !message->stat) {
+    if (key == 0 || list == UNSENT_RECALLS || (error && refused_before) ||
+        wp_message_get(core, key, &row, &message) != WP_OK || !message->stat) {
         return;
     }
     Wp__HomeStat *stat = message->stat;
@@ -976,6 +1026,14 @@ static bool belongs(
     if (list == ROLE_PAGES) {
         return !message->recall && wp_time_distance_ms(core->now_ms, message->received_ms) < WP_SHIFT_MS;
     }
+    if (list == UNACKNOWLEDGED) { /* A forward can end without a change of its page's `stat`. */
+        return message->stat && is_unacknowledged(core, message);
+    }
+    if (list == WARNED) {
+        struct wp_work work;
+        wp_work_get(core, row, message, &work);
+        return work.warning.kind != WP_WARNING_NONE;
+    }
     if (list == TAKEN) {
         return message->stat && message->stat->assigned;
     }
@@ -1029,6 +1087,7 @@ void wp_stat_lists_add(struct wp_core *core, json_t *out)
     list_add(core, UNACKNOWLEDGED, "unacknowledged", LISTED_MAX, out);
     list_add(core, OVERDUE, "overdue", LISTED_MAX, out);
     wp_stat_delayed_add(core, out);
+    list_add(core, WARNED, "warned", LISTED_MAX, out);
     list_add(core, TAKEN, "taken", OPEN_LISTED_MAX, out);
     list_add(core, AWAITING, "awaiting", OPEN_LISTED_MAX, out);
     list_add(core, UNANSWERED, "unanswered", OPEN_LISTED_MAX, out);
@@ -1063,8 +1122,11 @@ void wp_stat_ring_again(struct wp_core *core, int64_t key)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    if (wp_message_get(core, key, &row, &message) != WP_OK || !wp_stat_can_acknowledge(message) ||
-        wp_stat_is_set_aside(message->stat)) {
+    if (wp_message_get(core, key, &row, &message) != WP_OK) {
+        return;
+    }
+    bool is_awaited = wp_stat_can_acknowledge(message) && !wp_stat_is_set_aside(message->stat);
+    if (!is_awaited && !rings_as_forward(core, message)) {
         return;
     }
     json_t *shown = wp_message_json(core, &row, message);
@@ -1080,7 +1142,8 @@ static void reminder_send(struct wp_core *core)
     struct wp_scan scan = {.table = WP_TABLE_STATS, .down = true, .by_group = true, .group = UNACKNOWLEDGED};
     struct wp_row entry;
     json_t *message;
-    while ((message = listed_next(core, &scan, &entry)) && json_object_get(message, "takers")) {
+    while ((message = listed_next(core, &scan, &entry)) && json_object_get(message, "takers") &&
+           !wp_json_is(json_object_get(message, "work"), "alert", "answer")) {
         json_decref(message); /* A cover has taken it. */
     }
     if (message && entry.state < WP_REMINDERS_MAX &&

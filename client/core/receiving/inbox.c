@@ -23,7 +23,10 @@
 #include "client/core/outbox/link_queue.h"
 #include "client/core/pages/wanted.h"
 #include "client/core/state/effects.h"
+#include "client/core/pages/following.h"
 #include "client/core/pages/forwards.h"
+#include "client/core/pages/reports.h"
+#include "client/core/pages/warnings.h"
 #include "client/core/directory/group_sync.h"
 #include "client/core/pages/merge.h"
 #include "client/core/pages/missing_link.h"
@@ -206,6 +209,7 @@ static void direct_recorded(
     row.time_ms = message->time_ms = accepted_ms ? accepted_ms : message->time_ms;
     if (row.state == WP__HOME_STATE__HOME_SEEN) {
         wp_read_marks_send(core, sender, &message->id, 1);
+        wp_report_opened(core, &row, message);
     }
     wp_message_change(core, &row, message, wp_slice(NULL, 0));
     wp_stat_received(core, row.key, id);
@@ -314,6 +318,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     wp_report_read(core, letter, &message);
     wp_stat_prepare(core, &message, in->message);
+    wp_following_prepare(core, in->message, letter, &message);
     if (message.stat && in->released) {
         message.stat->covering = !in->message->cover.followed;
         message.stat->had_earlier = in->message->cover.is_later;
@@ -335,6 +340,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_forward_take(core, page, &message);
         wp_stat_stored(core, key, page, &message);
         wp_report_file(core, key, &message);
+        wp_following_stored(core, key, &message);
     }
     if (is_new && page != 0) {
         wp_unlinked_copies_for_covers(core, page);
@@ -428,11 +434,15 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
             wp_forward_confirm(core, id, in->sender);
             wp_link_read_note(core, id, in->sender);
             wp_unlinked_copies_for_viewer(core, id, in->sender);
+            wp_warning_read_note(core, id, in->sender);
         } else if (id.size == WP_UUID_SIZE &&
                    wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
                    row.state == WP__HOME_STATE__HOME_NEW) {
             row.state = WP__HOME_STATE__HOME_SEEN;
             wp_message_change(core, &row, message, wp_slice(NULL, 0));
+            if (core->policy.is_level_5) { /* A device of release 0.4.0 does not report it. */
+                wp_report_opened(core, &row, message);
+            }
         }
     }
 }
@@ -616,7 +626,7 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         direct_recorded(core, in.sender, in.id, message->accepted_ms);
         return;
     }
-    if (earlier == WP_ARRIVAL_NONE && wp_unreached_mark(core, message)) {
+    if (earlier == WP_ARRIVAL_NONE && (wp_unreached_mark(core, message) || wp_following_absorb(core, message))) {
         wp_order_arrived(core, in.sender, in.id, in.sealing);
         return;
     }

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
+#include "client/core/pages/reports.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
 #include "client/core/recall/recall.h"
@@ -29,6 +30,18 @@ static int page_get(struct wp_core *core, struct wp_request *request, struct pag
 static bool asks(const struct wp_request *request, const char *verb)
 {
     return wp_json_is(request->in, "do", verb);
+}
+
+bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *request)
+{
+    struct page page;
+    struct wp_request probe = *request; /* It takes the refusal. */
+    if (wp_named_message_get(core, &probe, NULL, &page.row, &page.message) != WP_OK ||
+        !wp_message_is_page(page.message)) {
+        return false;
+    }
+    wp_work_get(core, &page.row, page.message, &page.work);
+    return page.work.is_forwarded_stat;
 }
 
 /* An answer to a text that is not verified says nothing about the real one, which may have the same id. So
@@ -97,6 +110,13 @@ static int take(struct wp_core *core, struct page *page, json_t **ret_send)
                !wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN) && !work->ends_by_opening &&
                !wp_message_unauthenticated(core, page->message)) {
         return answer_write(page, "take", "I am taking this page.", ret_send);
+    } else {
+        wp_report_taken(core, page->message);
+    }
+    /* The cluster will report an acknowledgement, which a sender of release 0.4.0 wants confirmed. */
+    if (work->is_forwarded_stat && work->is_escalating && page->message->stat->forwarded &&
+        page->message->sealing == WP__SEALING__DEVICE) {
+        wp_statement_send(core, page->message, WP__ANSWER__KIND__TAKEN, page->message->from);
     }
     return event_state(core, page, WP_EVENT(TAKEN));
 }
@@ -166,7 +186,7 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
     WP_TRY(page_get(core, request, &page));
     const struct wp_work *work = &page.work;
     const Wp__HomeStat *stat = page.message->stat;
-    if (asks(request, "cant")) {
+    if (asks(request, "cant") || asks(request, "decline")) {
         return cant_begin(core, request, &page, ret_send);
     }
     if (asks(request, "finish")) {
@@ -182,10 +202,11 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
         }
         return event_state(core, &page, WP_EVENT(HIDDEN));
     }
-    if (asks(request, "take") && work->can_take) {
+    bool takes = asks(request, "take") || asks(request, "acknowledge");
+    if (takes && work->can_take) {
         return take(core, &page, ret_send);
     }
-    if (asks(request, "take") && work->assignment.people[0].state != WP_ASSIGNEE_TAKEN &&
+    if (takes && work->assignment.people[0].state != WP_ASSIGNEE_TAKEN &&
         !(stat && stat->acknowledged_here)) {
         return WP_REFUSE(request, WP_E_INVALID, "%s",
             work->is_finished ? "this page has ended, so it was not taken" : "you cannot take this page");
@@ -207,6 +228,7 @@ static int finish(struct wp_core *core, struct page *page)
     if (page->work.is_escalating) {
         return wp_recall_close(core, &page->row, page->message);
     }
+    wp_report_ended(core, page->message);
     return event_state(core, page, WP_EVENT(ENDED));
 }
 

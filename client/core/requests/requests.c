@@ -7,10 +7,12 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/unlinked_copies.h"
 #include "client/core/outbox/link_queue.h"
+#include "client/core/pages/reports.h"
 #include "client/core/requests/details.h"
 #include "client/core/receiving/direct.h"
 #include "client/core/directory/directory.h"
@@ -251,6 +253,18 @@ static int do_page_action(struct wp_core *core, struct wp_request *request)
 {
     WP_TRY(send_as(core, request, wp_page_action_begin, do_send));
     return wp_page_action_end(core, request);
+}
+
+/* For a STAT that was forwarded to this user, `acknowledge` and `decline` are Take and Can't. */
+static int do_stat_answer(struct wp_core *core, struct wp_request *request)
+{
+    if (wp_page_is_forwarded_stat(core, request)) {
+        return do_page_action(core, request);
+    }
+    if (wp_json_is(request->in, "do", "decline")) {
+        return wp_stat_decline_request(core, request);
+    }
+    return wp_stat_acknowledge_request(core, request);
 }
 
 static int do_photo(struct wp_core *core, struct wp_request *request)
@@ -561,8 +575,6 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         .from = number_get(request, "from", 1, INT64_MAX) - 1};
     int64_t until = number_get(request, "until", INT64_MAX, INT64_MAX);
     ProtobufCBinaryData ids[WP_READ_MAX];
-    ProtobufCBinaryData automated[WP_READ_MAX];
-    size_t automated_count = 0;
     const char *from = NULL;
     size_t count = 0, marked = 0;
     bool more = false;
@@ -594,13 +606,8 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         if (!message->lost && !message->change && !message->unrecorded && !row.is_damaged &&
             !wp_message_unauthenticated(core, message)) {
             ids[count++] = message->id;
-            /* The app hides the text of a page that was replaced, so that is not reported as read. */
-            const Wp__HomeNotice *end = message->stat ? message->stat->withdrawn : NULL;
-            bool is_outdated = end && end->kind == WP__HOME_NOTICE__KIND__REPLACED;
-            if (message->sealing == WP__SEALING__GATEWAY && !is_outdated && !message->passed_by[0]) {
-                automated[automated_count++] = message->id;
-            }
         }
+        wp_report_opened(core, &row, message);
         row.state = WP__HOME_STATE__HOME_SEEN;
         error = wp_message_change(core, &row, message, wp_slice(NULL, 0));
         if (!row.is_damaged) {
@@ -615,7 +622,6 @@ static int do_read(struct wp_core *core, struct wp_request *request)
     }
     more = more || error == WP_OK;
     error = count > 0 ? wp_read_marks_send(core, from, ids, count) : WP_OK;
-    error = error || automated_count == 0 ? error : wp_question_read(core, from, automated, automated_count);
     return error ? error : more ? WP_E_BUSY : WP_OK;
 }
 
@@ -762,8 +768,8 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"drafts", wp_drafts_request}, {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
         {"message", do_message}, {"read", do_read}, {"delete", do_delete}, {"search", do_search},
         {"contacts", do_contacts}, {"verify", do_verify}, {"photo", do_photo}, {"direct", wp_direct_request},
-        {"acknowledge", wp_stat_acknowledge_request}, {"dismiss", wp_stat_dismiss_request},
-        {"decline", wp_stat_decline_request}, {"duty", wp_duty_request}, {"profile", wp_profile_request},
+        {"acknowledge", do_stat_answer}, {"dismiss", wp_stat_dismiss_request},
+        {"decline", do_stat_answer}, {"duty", wp_duty_request}, {"profile", wp_profile_request},
         {"role", wp_role_request}, {"roles", wp_roles_request}, {"plan", wp_plan_request},
         {"steps", wp_steps_request}, {"group", wp_groups_request_one}, {"groups", wp_groups_request_all},
         {"reach", wp_reach_request}, {"thread", wp_thread_request}, {"forward", do_forward},

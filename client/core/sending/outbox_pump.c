@@ -24,6 +24,7 @@
 #include "client/core/outbox/channel.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/copies.h"
+#include "client/core/pages/forwards.h"
 #include "client/core/state/effects.h"
 #include "client/core/people/groups.h"
 #include "client/core/sending/held_parts.h"
@@ -975,6 +976,7 @@ void wp_outbox_published(struct wp_core *core, const struct wp_connection_event 
     error = error ? error : wp_outbox_remove(core, entry);
     error = error ? error : wp_order_sent(core, outgoing, letter);
     if (!error) {
+        wp_forward_accepted(core, outgoing, letter);
         copy_send(core, outgoing, letter);
     }
 }

@@ -11,7 +11,6 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "client/core/state/effects.h"
-#include "proto/intake.pb-c.h"
 
 #define AGAIN_MS 5000u
 #define SLOW_BYTES_PER_MS 4u /* A large question gets the time that a weak connection needs for it. */
@@ -80,23 +79,6 @@ int wp_question_team(struct wp_core *core, const char *team)
     Wp__TeamAsk ask = WP__TEAM_ASK__INIT;
     ask.team = wp_text_copy(core, team);
     return wp_question_ask(core, "team", team, "", &ask.base);
-}
-
-int wp_question_read(struct wp_core *core, const char *sender, ProtobufCBinaryData *ids, size_t count)
-{
-    /* Below feature level 3 it would be repeated for ever. Nor may it take the room of RPCs that sending
-     * needs. */
-    if (!core->policy.can_decline || ids[0].len != WP_UUID_SIZE ||
-        wp_questions_count(core) >= WP_QUESTIONS_MAX / 2) {
-        return WP_OK;
-    }
-    char name[WP_UUID_TEXT_SIZE];
-    Wp__ReadAsk ask = WP__READ_ASK__INIT;
-    ask.sender = wp_text_copy(core, sender);
-    ask.ids = ids;
-    ask.n_ids = count;
-    wp_uuid_format(ids[0].data, name);
-    return wp_question_ask(core, "read", name, NULL, &ask.base);
 }
 
 static void question_free(struct wp_question *question)

@@ -12,9 +12,6 @@ int wp_question_ask(struct wp_core *core, const char *method, const char *name, 
 /* If `renew` is NULL, fetches the device list without prekeys, because each is handed out only once. */
 int wp_question_devices(struct wp_core *core, const char *user, const char *renew);
 int wp_question_team(struct wp_core *core, const char *team);
-/* Tells the cluster that automated messages were read, since their sender has no keys for a read receipt. It
- * is not stored, and is dropped if many RPCs are open. */
-int wp_question_read(struct wp_core *core, const char *sender, ProtobufCBinaryData *ids, size_t count);
 bool wp_question_open(const struct wp_core *core, const char *method, const char *name);
 unsigned wp_questions_count(const struct wp_core *core);
 /* The open RPC with this number, or NULL. */

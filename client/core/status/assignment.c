@@ -142,6 +142,7 @@ static void state_set(struct wp_assignee *assignee, enum wp_assignee_state state
 {
     assignee->state = state;
     assignee->forwarder = NULL;
+    assignee->forward = NULL;
     assignee->replaces_all = false;
 }
 
@@ -181,12 +182,26 @@ static void take_apply(struct wp_assignment *assignment, struct wp_assignee *tak
     assignment->was_taken = true;
 }
 
-static void forward_apply(struct wp_assignment *assignment, const char *sender, struct wp_assignee *forwarder,
-    const Wp__HomeEvent *event)
+/* The forward of an open STAT lapses when somebody else takes that STAT. */
+static bool has_lapsed(const Wp__HomeMessage *page, const Wp__HomeEvent *forward)
 {
+    return forward->is_escalating && page->stat && wp_stat_is_taken(page->stat) &&
+           !wp_stat_has_taker(page->stat, forward->to);
+}
+
+static void forward_apply(struct wp_assignment *assignment, const Wp__HomeMessage *page,
+    struct wp_assignee *forwarder, const Wp__HomeEvent *event)
+{
+    const char *sender = page->from;
     const char *to = event->to;
     struct wp_assignee *target = assignee_of(assignment, to);
     if (!target || target == forwarder || is_same(to, sender)) {
+        return;
+    }
+    if (has_lapsed(page, event)) {
+        if (target->state == WP_ASSIGNEE_NONE) {
+            target->state = WP_ASSIGNEE_RELIEVED;
+        }
         return;
     }
     assignment->is_ended = false;
@@ -205,8 +220,11 @@ static void forward_apply(struct wp_assignment *assignment, const char *sender, 
     if (!target->forwarder || !is_same(forwarder->person, sender)) {
         target->forwarder = forwarder->person;
     }
+    target->forward = event;
     if (target->state == WP_ASSIGNEE_TAKEN) {
         take_apply(assignment, target);
+    } else if (event->warning && target != assignment->people) {
+        target->state = WP_ASSIGNEE_RETURNED;
     } else {
         target->state = WP_ASSIGNEE_ASKED;
     }
@@ -263,7 +281,7 @@ static void event_apply(
         actor->state = WP_ASSIGNEE_DONE;
         break;
     case WP_EVENT(FORWARDED):
-        forward_apply(assignment, page->from, actor, event);
+        forward_apply(assignment, page, actor, event);
         break;
     case WP_EVENT(ENDED):
         assignment->is_ended = true;
@@ -321,11 +339,34 @@ enum wp_assignee_state wp_assignment_state(const struct wp_assignment *assignmen
 bool wp_assignment_is_forwarding(const struct wp_assignment *assignment, const char *person)
 {
     for (size_t i = 0; i < assignment->count; i++) {
-        if (is_same(assignment->people[i].forwarder, person)) {
+        if (is_same(assignment->people[i].forwarder, person) &&
+            assignment->people[i].state != WP_ASSIGNEE_RETURNED) {
             return true;
         }
     }
     return false;
+}
+
+bool wp_assignment_has_taker(const struct wp_assignment *assignment, const char *person)
+{
+    for (size_t i = 0; assignment->was_taken && i < assignment->count; i++) {
+        const struct wp_assignee *each = &assignment->people[i];
+        if (is_same(each->person, person)) {
+            return each->state >= WP_ASSIGNEE_ASKED && each->state <= WP_ASSIGNEE_DONE && !each->forwarder;
+        }
+    }
+    return false;
+}
+
+bool wp_forwarded_stat_rings(const Wp__HomeMessage *page, const struct wp_assignment *assignment)
+{
+    const struct wp_assignee *own = &assignment->people[0];
+    if (page->lane != WP__LANE__STAT || page->recall || !page->stat || page->stat->closed ||
+        page->stat->withdrawn) {
+        return false;
+    }
+    return own->forward && own->forward->is_owed && wp_assignment_is_own(assignment) &&
+           !wp_assignment_is_forwarding(assignment, own->person);
 }
 
 const char *wp_assignment_find(const struct wp_assignment *assignment, enum wp_assignee_state state)

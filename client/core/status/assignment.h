@@ -1,9 +1,9 @@
 /* Who is responsible for a page.
  *
- * The cluster knows only who has acknowledged a STAT. Everything else travels between devices, and arrives in
- * any order: Otto's Take can reach the nurse before the forward that gave Otto the page. So a page keeps a
- * log of events, sorted by a Lamport clock, and each device replays that log. Devices with the same events
- * agree.
+ * The cluster knows enough to wake people and to keep deadlines. What users see travels between devices, and
+ * arrives in any order: Otto's Take can reach the nurse before the forward that gave Otto the page. So a page
+ * keeps a log of events, sorted by a Lamport clock, and each device replays that log. Devices with the same
+ * events agree.
  *
  * A statement's clock is just above the last event that its writer had, and a reply's is the reply's order
  * (sequence.h). A Done that crosses the follow-up "BP now 70" therefore sorts before the follow-up, which
@@ -25,13 +25,15 @@ enum wp_assignee_state {
     WP_ASSIGNEE_DONE,
     WP_ASSIGNEE_DECLINED,
     WP_ASSIGNEE_RELIEVED, /* Somebody else has taken it over. */
+    WP_ASSIGNEE_RETURNED, /* The person has not taken a forward in time, but still may. */
 };
 
 struct wp_assignee {
     const char *person;
     enum wp_assignee_state state;
-    const char *forwarder; /* Who awaits this person's Take, or NULL. */
-    bool replaces_all;     /* The sender has asked this person instead of the others. */
+    const char *forwarder;        /* Who awaits this person's Take, or NULL. */
+    const Wp__HomeEvent *forward; /* With `forwarder`: the last forward to this person. */
+    bool replaces_all;            /* The sender has asked this person instead of the others. */
 };
 
 /* Its names are borrowed from the page. */
@@ -63,6 +65,10 @@ enum wp_assignee_state wp_assignment_state(const struct wp_assignment *assignmen
 const char *wp_assignment_find(const struct wp_assignment *assignment, enum wp_assignee_state state);
 /* Whether somebody to whom the person has forwarded the page has yet to answer. */
 bool wp_assignment_is_forwarding(const struct wp_assignment *assignment, const char *person);
+/* Whether the person has taken the page and has not been relieved. A follow-up may have reopened it since. */
+bool wp_assignment_has_taker(const struct wp_assignment *assignment, const char *person);
+/* Whether the page is a STAT that was forwarded to this user, and rings until they answer. */
+bool wp_forwarded_stat_rings(const Wp__HomeMessage *page, const struct wp_assignment *assignment);
 /* Whether this user has taken the page or is asked to, and has not finished. */
 bool wp_assignment_is_own(const struct wp_assignment *assignment);
 

@@ -156,7 +156,8 @@ static bool is_open(const Wp__HomeMessage *page, const struct wp_work *work)
 {
     const struct wp_assignment *assignment = &work->assignment;
     if (work->is_finished) { /* Whoever has acted on a text must learn that it no longer stands. */
-        bool has_acted = assignment->people[0].state == WP_ASSIGNEE_DONE && !assignment->is_hidden;
+        bool has_acted = (assignment->people[0].state == WP_ASSIGNEE_DONE || stat_of(page)->was_opened) &&
+                         !assignment->is_hidden;
         return work->is_withdrawn && (has_acted || wp_assignment_is_own(assignment));
     }
     if (page->mine) {
@@ -168,7 +169,15 @@ static bool is_open(const Wp__HomeMessage *page, const struct wp_work *work)
     return is_offered || is_ringing(page, work) || wp_assignment_is_own(assignment);
 }
 
-static void actions_decide(const struct wp_row *row, const Wp__HomeMessage *page, struct wp_work *work)
+/* The page has probably gone to its role's next holder. It stays open until this user hides it, because the
+ * cluster leaves it here while the role is vacant. */
+static bool has_moved_on(const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    return page->has_moved_on && work->assignment.people[0].state == WP_ASSIGNEE_NONE;
+}
+
+static void actions_decide(
+    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page, struct wp_work *work)
 {
     const struct wp_assignee *own = &work->assignment.people[0];
     bool has_text = !row->is_damaged && !page->lost && row->state < WP__HOME_STATE__HOME_UNREADABLE &&
@@ -180,8 +189,11 @@ static void actions_decide(const struct wp_row *row, const Wp__HomeMessage *page
     /* A team hears of a Take, but not of a forward. */
     bool awaits_team = !page->mine && wp_message_address(page).kind == WP_ADDRESS_TEAM &&
                        !work->ends_by_opening && !work->assignment.was_taken && !own->forwarder;
-    work->can_forward = has_text && !awaits_team && !wp_group_id_of_chat(page->chat) &&
-                        (!work->is_escalating || stat_of(page)->forwarded) &&
+    bool can_travel = !awaits_team;
+    if (work->is_escalating && !stat_of(page)->forwarded) { /* The new reader must be able to stop it. */
+        can_travel = core->policy.is_level_5 && row->state != WP__HOME_STATE__HOME_WAITING;
+    }
+    work->can_forward = has_text && can_travel && !wp_group_id_of_chat(page->chat) &&
                         (!stat_of(page)->closed || work->assignment.was_taken);
     if (page->mine && work->is_escalating) {
         work->can_finish = wp_stat_can_close(row, page);
@@ -193,6 +205,9 @@ static void actions_decide(const struct wp_row *row, const Wp__HomeMessage *page
         work->can_finish = has_text && !work->is_forwarding;
     } else if (!has_text) {
         work->can_hide = work->is_open;
+    } else if (has_moved_on(page, work) && work->is_open) {
+        work->can_take = work->can_finish = true;
+        work->can_hide = !work->ends_by_opening;
     } else if (!work->is_forwarding) {
         bool is_new = work->is_open && own->state != WP_ASSIGNEE_TAKEN;
         work->can_take = own->state != WP_ASSIGNEE_TAKEN && (!work->is_finished || work->ends_by_opening);
@@ -217,7 +232,14 @@ void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp_
     work.is_forwarding = wp_assignment_is_forwarding(&work.assignment, core->identity.user);
     work.is_finished = is_finished(row, page, &work);
     work.is_open = is_open(page, &work);
-    actions_decide(row, page, &work);
+    work.is_forwarded_stat = wp_forwarded_stat_rings(page, &work.assignment);
+    work.follows_role = page->follows_role && row->state == WP__HOME_STATE__HOME_NEW && !work.is_finished &&
+                        !work.assignment.was_taken && work.assignment.people[0].state == WP_ASSIGNEE_NONE &&
+                        wp_time_distance_ms(core->now_ms, wp_message_written_ms(page)) < WP_SHIFT_MS;
+    if (!work.is_finished) {
+        work.warning = wp_warning_get(row, page, &work.assignment);
+    }
+    actions_decide(core, row, page, &work);
     for (size_t i = 0; i < page->n_events; i++) {
         if (page->events[i]->kind == WP_EVENT(FOLLOWED_UP)) {
             work.version = 2 * page->events[i]->clock;
@@ -309,6 +331,9 @@ static struct status untaken_status(
         if (wp_message_address(page).kind == WP_ADDRESS_TEAM) {
             return (struct status){WAITING, page->chat};
         }
+        if (has_moved_on(page, work)) {
+            return (struct status){WAITING, page->addressed};
+        }
         return (struct status){
             WAITING, is_awaited || work->can_hide || work->can_decline ? core->identity.user : NULL};
     }
@@ -324,6 +349,21 @@ static struct status untaken_status(
         return (struct status){UNANSWERED, NULL};
     }
     return (struct status){WAITING, addressee};
+}
+
+/* Whether this user has sent or forwarded an open STAT that its addressee has asked `person` to take. */
+static bool is_passed_on_open(const Wp__HomeMessage *page, const struct wp_work *work, const char *person)
+{
+    const struct wp_assignment *assignment = &work->assignment;
+    if (!work->is_escalating || assignment->awaits_addressee || !(page->mine || work->is_forwarding)) {
+        return false;
+    }
+    for (size_t i = 0; i < assignment->count; i++) {
+        if (assignment->people[i].person == person) {
+            return assignment->people[i].forward && assignment->people[i].forward->is_owed;
+        }
+    }
+    return false;
 }
 
 /* `work` is NULL unless the message is a page. */
@@ -349,12 +389,19 @@ static struct status status_of(const struct wp_core *core, const struct wp_row *
     if (work->is_finished) {
         return (struct status){ends_by_delivery(row, message) ? DELIVERED : CLOSED, NULL};
     }
+    if (work->warning.kind != WP_WARNING_NONE) {
+        return (struct status){UNANSWERED, work->warning.callee};
+    }
     const char *asked = wp_assignment_find(assignment, WP_ASSIGNEE_ASKED);
     const char *taker = wp_assignment_find(assignment, WP_ASSIGNEE_TAKEN);
     if (work->is_escalating || (!asked && !taker) ||
         (assignment->awaits_addressee &&
             (message->mine ? !asked : assignment->people[0].state == WP_ASSIGNEE_NONE))) {
-        return untaken_status(core, message, work, delivery);
+        struct status status = untaken_status(core, message, work, delivery);
+        if (status.code == WAITING && is_passed_on_open(message, work, asked)) {
+            status.address = asked;
+        }
+        return status;
     }
     if (asked) {
         return (struct status){WAITING, asked};
@@ -429,20 +476,31 @@ static json_t *work_json(struct wp_core *core, const struct wp_row *row, const W
     const char *alert = NULL, *hand_over = NULL;
     if (is_ringing(page, work)) {
         alert = hand_over = "answer";
+    } else if (work->is_forwarded_stat) {
+        alert = "answer";
+        hand_over = "forward";
     } else if (work->is_open && work->is_withdrawn) {
         alert = "changed";
         hand_over = "confirm";
+    } else if (work->is_open && work->follows_role) {
+        hand_over = "follow";
     } else if (work->is_open && !page->mine && work->can_forward) {
         hand_over = "forward";
     } else if (work->is_open && page->mine && !stat->dismissed &&
                (status.code == UNANSWERED || (status.code == UNDELIVERED && has_failed))) {
         alert = "call";
     }
+    bool is_warned = status.code == UNANSWERED && work->warning.kind != WP_WARNING_NONE;
+    if (is_warned && !alert) {
+        alert = "call";
+    }
+    json_t *callee = is_warned && !page->mine ? wp_peer_json(core, status.address)
+                                              : callee_json(core, page, status.address);
     json_t *out = json_pack("{s:[s*, s*, s*, s*, s*, s*], s:s*, s:s*, s:o, s:I}", "actions",
         work->can_take ? "take" : NULL, work->can_decline ? "cant" : NULL,
         work->can_forward ? "forward" : NULL, work->can_finish ? "finish" : NULL,
         work->can_hide ? "hide" : NULL, can_reopen ? "reopen" : NULL, "alert", alert, "hand_over", hand_over,
-        "call", callee_json(core, page, status.address), "version", (json_int_t)work->version);
+        "call", callee, "version", (json_int_t)work->version);
     flag_add(out, "open", work->is_open);
     flag_add(out, "finished", work->is_finished);
     flag_add(out, "untaken", work->is_escalating || !work->assignment.was_taken);
@@ -460,6 +518,17 @@ bool wp_reply_is_orphan(const Wp__HomeMessage *message, const json_t *shown)
                (thread && thread->page && (thread->is_chosen || !thread->quote) && message->lacks_page));
 }
 
+/* A Take below STAT, or of a forward, is confirmed by its event. */
+static bool has_said_taken(const Wp__HomeMessage *page, const char *person)
+{
+    for (size_t i = 0; i < page->n_events; i++) {
+        if (page->events[i]->kind == WP_EVENT(TAKEN) && strcmp(page->events[i]->person, person) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static json_t *caution_json(
     struct wp_core *core, const Wp__HomeMessage *message, struct status status, const json_t *shown)
 {
@@ -467,6 +536,7 @@ static json_t *caution_json(
     const json_t *answer = json_object_get(shown, "acknowledged");
     if (message->mine && status.code == TAKEN && answer && !json_object_get(answer, "verified") &&
         strcmp(message->stat->answer->name, status.address) == 0 &&
+        !has_said_taken(message, status.address) &&
         wp_time_distance_ms(core->now_ms, message->stat->answer->time_ms) >= SIGNATURE_WAIT_MS) {
         return json_pack("{s:s, s:s+}", "code", "check", "text", "Check with ", name_of(core, status));
     }
@@ -534,6 +604,9 @@ void wp_status_json_add(
     }
     if (is_page) {
         wp_work_get(core, row, message, &work);
+        wp_warning_json_add(core, &work.warning, out);
+        flag_add(out, "acknowledgeable", work.is_forwarded_stat);
+        flag_add(out, "declinable", work.is_forwarded_stat);
     }
     const struct status status = status_of(core, row, message, is_page ? &work : NULL, delivery, out);
     if (is_page) {
@@ -551,8 +624,10 @@ void wp_status_json_add(
     } else if (may_have_been_seen(json_object_get(out, "recalled"))) {
         json_object_set_new(shown, "note", json_string("may have been seen"));
         flag_add(shown, "failed", true);
-    } else if (is_page && status.code == WAITING && !work.is_escalating &&
-               !work.assignment.awaits_addressee) {
+    } else if (is_page && status.code == UNANSWERED && work.warning.kind != WP_WARNING_NONE) {
+        json_object_set_new(shown, "note", wp_warning_note(core, message, &work.warning));
+    } else if (is_page && status.code == WAITING && !work.assignment.awaits_addressee &&
+               (!work.is_escalating || is_passed_on_open(message, &work, status.address))) {
         json_object_set_new(shown, "note", keeper_note(core, message, &work, status.address));
     } else if ((status.code == DELIVERED || status.code == READ) && reached > 0 &&
                reached < message->n_people) {

@@ -4,6 +4,7 @@
 #define WP_CORE_STATUS_H
 
 #include "client/core/status/assignment.h"
+#include "client/core/status/warning_status.h"
 
 /* How a page stands for this user. */
 struct wp_work {
@@ -14,6 +15,9 @@ struct wp_work {
     bool is_finished;
     bool is_open; /* It belongs on this user's list. */
     bool is_forwarding;
+    bool is_forwarded_stat; /* It was forwarded to this user, and rings until they answer. */
+    bool follows_role;      /* Nobody has opened it, so it goes to its role's next holder by itself. */
+    struct wp_warning warning;
     bool can_take, can_decline, can_forward, can_finish, can_hide;
     uint64_t version;
 };

@@ -55,7 +55,7 @@ static void member_enrol(struct member *member, bool signs)
     assert_int_equal(
         wp_device_sign(&grant, cluster_id, member->name, "phone", &own, rig->now_ms, &bytes), WP_OK);
     chain.device = signed_take(&bytes, &rig->arena);
-    assert_int_equal(wp_prekey_make(&own, 1, rig->now_ms, signs, secret, &bytes), WP_OK);
+    assert_int_equal(wp_prekey_make(&own, 1, rig->now_ms, signs ? 4 : 3, secret, &bytes), WP_OK);
     device.prekey = signed_take(&bytes, &rig->arena);
     device.chain = &chain;
     devices.person = true;

@@ -111,7 +111,7 @@ static json_t *party_make(struct party *party, const char *user, bool signs)
     struct prekeys *prekeys = &party->prekeys;
     (void)snprintf(party->peer, sizeof party->peer, "%s/phone", user);
     device_make(device, &hospital, user, "phone");
-    OK(wp_prekey_make(&device->keys, PREKEY_ID, NOW_MS, signs, prekeys->secret, &scratch));
+    OK(wp_prekey_make(&device->keys, PREKEY_ID, NOW_MS, signs ? 4 : 3, prekeys->secret, &scratch));
     prekeys->prekey = signed_take(&scratch, &arena);
     OK(wp_prekey_check(device->certificate, prekeys->prekey, &arena, &party->prekey));
     crypto_box_keypair(prekeys->one_time_public, prekeys->one_time_secret);

@@ -1,0 +1,188 @@
+#include "client/core/pages/reports.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "client/core/history/lists.h"
+#include "client/core/history/messages.h"
+#include "client/core/pages/stat.h"
+#include "client/core/state/questions.h"
+#include "client/core/status/assignment.h"
+#include "client/core/status/proof.h"
+#include "client/core/status/thread_status.h"
+#include "proto/address.h"
+#include "proto/group_id.h"
+
+Wp__Purpose wp_report_purpose(
+    struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (!core->policy.is_level_5 ||
+        (outgoing->lane == WP__LANE__ROUTINE && wp_address_parse(outgoing->to).kind != WP_ADDRESS_ROLE)) {
+        return WP__PURPOSE__PURPOSE_UNSTATED;
+    }
+    /* A letter with an ID of its own has been sent before, under that ID. */
+    bool is_first = letter->kind == WP__LETTER__KIND__TEXT && letter->id.len == 0 && !outgoing->alone;
+    if (is_first && wp_message_get(core, outgoing->message, &row, &message) == WP_OK &&
+        wp_message_is_page(message) && !wp_group_id_of_chat(message->chat)) {
+        return WP__PURPOSE__PURPOSE_PAGE;
+    }
+    return WP__PURPOSE__PURPOSE_OTHER;
+}
+
+/* Whether the queued RPC can take the ID of `ask` too. An open one has been packed already. */
+static bool has_room(
+    const struct wp_core *core, int64_t key, const Wp__ReadAsk *queued, const Wp__ReadAsk *ask)
+{
+    char name[24];
+    (void)snprintf(name, sizeof name, "%lld", (long long)key);
+    return queued && queued->n_ids < WP_READ_MAX && strcmp(queued->sender, ask->sender) == 0 &&
+           queued->from_person == ask->from_person &&
+           wp_slice_equal(wp_binary_slice(queued->page), wp_binary_slice(ask->page)) &&
+           !wp_question_open(core, "read", name);
+}
+
+/* Each RPC costs the cluster a commit, so messages that are opened together share one. `page` may be empty.
+ */
+static void read_queue(struct wp_core *core, const Wp__HomeMessage *message, ProtobufCBinaryData page)
+{
+    ProtobufCBinaryData ids[WP_READ_MAX];
+    Wp__ReadAsk ask = WP__READ_ASK__INIT;
+    ask.sender = message->from;
+    ask.from_person = message->sealing == WP__SEALING__DEVICE;
+    ask.page = page;
+    ask.ids = ids;
+    struct wp_scan scan = wp_list_scan(WP_LIST_UNSENT_READS);
+    struct wp_row row;
+    const Wp__HomeReference *last = NULL;
+    const struct wp_arena outer = wp_scope_begin(core);
+    if (wp_store_next(core->store, &scan, &row) == WP_OK) {
+        last = wp_decoded(core, &wp__home_reference__descriptor, row.head);
+    }
+    if (last && has_room(core, row.key, last->read, &ask)) {
+        for (; ask.n_ids < last->read->n_ids; ask.n_ids++) {
+            ids[ask.n_ids] = last->read->ids[ask.n_ids];
+        }
+    } else {
+        row = (struct wp_row){.group = WP_LIST_UNSENT_READS, .time_ms = core->now_ms};
+    }
+    ids[ask.n_ids++] = message->id;
+    Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
+    reference.read = &ask;
+    wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
+    wp_scope_end(core, outer);
+    core->acknowledgements_asked = false;
+}
+
+/* Whether the user has been shown the text that its sender wrote, as far as this device can tell. The app
+ * hides the text of a page that was replaced. */
+static bool has_text(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    const Wp__HomeNotice *end = message->stat ? message->stat->withdrawn : NULL;
+    if (message->mine || message->lost || message->change || message->recall || row->is_damaged ||
+        message->sealing == WP__SEALING__PLAIN || (end && end->kind == WP__HOME_NOTICE__KIND__REPLACED)) {
+        return false;
+    }
+    /* The copy of an integration's page counts, because no copy of it can be proven. */
+    return !wp_message_claims_person(core, message);
+}
+
+/* The sender's device may take for a page what this one has filed as a reply, unless the writer chose the
+ * page. */
+static bool may_be_page(const Wp__HomeMessage *message)
+{
+    bool is_chosen = message->thread && message->thread->is_chosen;
+    return wp_message_is_page(message) ||
+           (!is_chosen && (message->lane != WP__LANE__ROUTINE || message->addressed[0]));
+}
+
+void wp_report_opened(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    static const ProtobufCBinaryData no_page = {0};
+    /* The report must not overtake the routed copy of a message that has come directly. */
+    if (message->unrecorded || !has_text(core, row, message)) {
+        return;
+    }
+    /* An integration has no keys for a read receipt, so it learns of all its messages this way. */
+    bool is_automated = message->sealing == WP__SEALING__GATEWAY && !message->passed_by[0];
+    if ((is_automated && core->policy.can_decline) || (core->policy.is_level_5 && may_be_page(message))) {
+        read_queue(core, message, no_page);
+    }
+    if (core->policy.is_level_5 && wp_message_is_follow_up(message) && message->thread->page &&
+        strcmp(message->thread->page->sender, message->from) == 0) {
+        read_queue(core, message, message->thread->page->id);
+    }
+}
+
+static bool can_be_followed(const struct wp_core *core, const Wp__HomeMessage *page)
+{
+    return core->policy.is_level_5 && strcmp(page->from, WP_SERVICE_NAME) != 0 &&
+           !wp_group_id_of_chat(page->chat);
+}
+
+void wp_report_taken(struct wp_core *core, const Wp__HomeMessage *page)
+{
+    if (can_be_followed(core, page) && !page->mine) {
+        wp_stat_answer_queue(core, WP_STAT_TAKE, page);
+    }
+}
+
+void wp_report_declined(struct wp_core *core, const Wp__HomeMessage *page)
+{
+    if (can_be_followed(core, page) && !page->mine) {
+        wp_stat_answer_queue(core, WP_STAT_DECLINE, page);
+    }
+}
+
+/* The address whose shard is the page's home, or "" if this device is not sure of it. */
+static char *home_of(const Wp__HomeMessage *page)
+{
+    if (page->mine && wp_message_address(page).kind != WP_ADDRESS_NONE) {
+        return wp_lend_text(wp_address_of_chat(page->chat));
+    }
+    return wp_lend_text("");
+}
+
+void wp_report_ended(struct wp_core *core, const Wp__HomeMessage *page)
+{
+    Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
+    ask.id = wp_message_reference(page).id;
+    ask.address = home_of(page);
+    ask.lane = page->lane;
+    if (can_be_followed(core, page) && page->lane != WP__LANE__STAT && ask.address[0]) {
+        wp_stat_end_queue(core, WP_STAT_CLOSE, 0, &ask);
+    }
+}
+
+void wp_report_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__ForwardAsk ask)
+{
+    const Wp__Reference reference = wp_message_reference(page);
+    ask.id = reference.id;
+    ask.sender = reference.sender;
+    if (core->policy.is_level_5) {
+        ask.address = home_of(page);
+    }
+    if (!ask.address[0]) { /* Only the page's home can use the list. */
+        ask.n_brought = 0;
+    }
+    wp_stat_forward_queue(core, &ask);
+}
+
+void wp_report_again(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    if (!core->policy.is_level_5) {
+        return;
+    }
+    if (row->state == WP__HOME_STATE__HOME_SEEN) {
+        wp_report_opened(core, row, message);
+    }
+    for (size_t i = 0; i < message->n_events; i++) {
+        const Wp__HomeEvent *event = message->events[i];
+        if (event->kind == WP_EVENT(TAKEN) && strcmp(event->person, core->identity.user) == 0) {
+            wp_report_taken(core, message);
+            return;
+        }
+    }
+}

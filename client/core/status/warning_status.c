@@ -1,0 +1,159 @@
+#include "client/core/status/warning_status.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "client/core/people/names.h"
+#include "client/core/status/stat_status.h"
+#include "client/core/status/thread_status.h"
+#include "proto/address.h"
+
+static bool stands(const Wp__HomeWarning *warning)
+{
+    return warning && !warning->is_dismissed;
+}
+
+/* The holder to whom the cluster has last given this user's page to a role, or NULL. */
+static const Wp__HomePerson *holder_of(const Wp__HomeMessage *page)
+{
+    if (wp_message_address(page).kind != WP_ADDRESS_ROLE || page->n_people == 0) {
+        return NULL;
+    }
+    const Wp__HomePerson *holder = page->people[0];
+    for (size_t i = 1; i < page->n_people; i++) {
+        if (page->people[i]->routed_ms >= holder->routed_ms) {
+            holder = page->people[i];
+        }
+    }
+    return holder;
+}
+
+static const char *addressee_of(const Wp__HomeMessage *page)
+{
+    const Wp__HomePerson *holder = holder_of(page);
+    return holder ? holder->person : wp_address_of_chat(page->chat);
+}
+
+/* A role's former holder does not count, and neither does somebody outside a team. */
+static bool is_page_opened(const struct wp_row *row, const Wp__HomeMessage *page)
+{
+    if (wp_message_address(page).kind == WP_ADDRESS_ROLE) {
+        const Wp__HomePerson *holder = holder_of(page);
+        return holder && holder->state == WP__HOME_STATE__HOME_READ;
+    }
+    for (size_t i = 0; i < page->n_people; i++) {
+        if (page->people[i]->state == WP__HOME_STATE__HOME_READ && !page->people[i]->outsider) {
+            return true;
+        }
+    }
+    return row->state == WP__HOME_STATE__HOME_READ;
+}
+
+static bool is_follow_up_opened(const Wp__HomeEvent *event, const struct wp_assignment *assignment)
+{
+    for (size_t i = 0; i < event->n_readers; i++) {
+        const char *reader = event->readers[i];
+        if (!assignment->was_taken || wp_assignment_has_taker(assignment, reader) ||
+            strcmp(reader, event->warning->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The cluster may name a taker who has handed the page on since. */
+static const char *taker_of(const struct wp_assignment *assignment, const char *named)
+{
+    const char *taker = NULL;
+    for (size_t i = 0; assignment->was_taken && i < assignment->count; i++) {
+        const char *person = assignment->people[i].person;
+        if (wp_assignment_has_taker(assignment, person) && (!taker || strcmp(person, named) == 0)) {
+            taker = person;
+        }
+    }
+    return taker;
+}
+
+static struct wp_warning follow_up_warning(
+    const Wp__HomeMessage *page, const struct wp_assignment *assignment)
+{
+    for (size_t i = page->n_events; i-- > 0;) {
+        const Wp__HomeEvent *event = page->events[i];
+        if (event->kind == WP_EVENT(FOLLOWED_UP) && stands(event->warning) &&
+            !is_follow_up_opened(event, assignment)) {
+            const char *taker = taker_of(assignment, event->warning->name);
+            return (struct wp_warning){WP_WARNING_FOLLOW_UP, taker ? taker : addressee_of(page), taker,
+                event->warning->time_ms, event->reply};
+        }
+    }
+    return (struct wp_warning){0};
+}
+
+/* Whether somebody has taken, declined, finished or forwarded the page since. */
+static bool has_moved_since(const Wp__HomeMessage *page, uint64_t time_ms)
+{
+    for (size_t i = 0; i < page->n_events; i++) {
+        if (page->events[i]->kind <= WP_EVENT(ENDED) && page->events[i]->time_ms >= time_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct wp_warning forward_warning(const Wp__HomeMessage *page, const struct wp_assignment *assignment)
+{
+    for (size_t i = 0; i < assignment->count; i++) {
+        const struct wp_assignee *reader = &assignment->people[i];
+        if (reader->state != WP_ASSIGNEE_RETURNED) {
+            continue;
+        }
+        const Wp__HomeEvent *forward = reader->forward;
+        WP_ASSERT(forward && forward->warning);
+        bool is_own = strcmp(forward->person, assignment->people[0].person) == 0;
+        if ((is_own || page->mine) && stands(forward->warning) &&
+            !has_moved_since(page, forward->warning->time_ms)) {
+            return (struct wp_warning){WP_WARNING_FORWARD, reader->person,
+                is_own ? reader->person : forward->person, forward->warning->time_ms, 0};
+        }
+    }
+    return (struct wp_warning){0};
+}
+
+struct wp_warning wp_warning_get(
+    const struct wp_row *row, const Wp__HomeMessage *page, const struct wp_assignment *assignment)
+{
+    const Wp__HomeStat *stat = page->stat;
+    /* Until a delayed page arrives, its status says that it has not. */
+    if (stat && stands(stat->unopened) && !wp_stat_is_delayed(row, page) && !assignment->was_taken &&
+        !is_page_opened(row, page)) {
+        return (struct wp_warning){WP_WARNING_PAGE, addressee_of(page), NULL, stat->unopened->time_ms, 0};
+    }
+    const struct wp_warning warning = follow_up_warning(page, assignment);
+    if (warning.kind != WP_WARNING_NONE) {
+        return warning;
+    }
+    return forward_warning(page, assignment);
+}
+
+json_t *wp_warning_note(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_warning *warning)
+{
+    static const char *const omissions[] = {[WP_WARNING_PAGE] = "opened it",
+        [WP_WARNING_FOLLOW_UP] = "opened your follow-up",
+        [WP_WARNING_FORWARD] = "taken it"};
+    WP_ASSERT(warning->kind != WP_WARNING_NONE);
+    return json_sprintf("%s has not %s%s", wp_display_name(core, warning->awaited), omissions[warning->kind],
+        page->mine ? "" : "; still yours");
+}
+
+void wp_warning_json_add(struct wp_core *core, const struct wp_warning *warning, json_t *out)
+{
+    if (warning->kind == WP_WARNING_NONE) {
+        return;
+    }
+    json_t *shown = wp_peer_json(core, warning->awaited);
+    json_object_set_new(shown, "time", json_integer((json_int_t)warning->time_ms));
+    if (warning->follow_up != 0) {
+        json_object_set_new(shown, "follow_up", json_integer(warning->follow_up));
+    }
+    json_object_set_new(out, warning->kind == WP_WARNING_FORWARD ? "returned" : "unopened", shown);
+}

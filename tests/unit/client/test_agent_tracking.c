@@ -1,0 +1,534 @@
+/* At feature level 5: what a device reports about a page, and what it makes of the cluster's warnings. */
+#include "base/error.h"
+#include "client/core/pages/stat.h"
+#include "tests/support/test.h"
+#include "tests/unit/client/page_steps.h"
+
+#define SHOWS(device, about, words) assert_string_equal(text_at(found(device, about), "status.text"), words)
+#define NOTES(device, about, words) assert_string_equal(text_at(found(device, about), "status.note"), words)
+#define ALERTS(device, about, word) assert_string_equal(text_at(found(device, about), "work.alert"), word)
+#define CALLS(device, about, chat_)                                                                          \
+    assert_string_equal(text_at(found(device, about), "work.call.chat"), chat_)
+#define LISTS(device, texts) assert_string_equal(joined(at(overview(device), "pages"), "text"), texts)
+#define OFFERS(device, about, words)                                                                         \
+    assert_string_equal(joined(at(found(device, about), "work.actions"), ""), words)
+/* Also forgets them. */
+#define REPORTED(words) (assert_string_equal(reports, words), (void)(reports[0] = '\0'))
+#define REPORT(...) (void)snprintf(reports + strlen(reports), sizeof reports - strlen(reports), __VA_ARGS__)
+
+static int (*rig_answer)(struct rig *, const char *, struct wp_slice, struct wp_buffer *);
+static char reports[2000]; /* The RPCs, each followed by ";". */
+static int report_error;
+static char purposes[100]; /* Of each message that has one: "P" or "O". */
+static unsigned published, published_at_forward;
+
+static const char *id_name(ProtobufCBinaryData id)
+{
+    char text[WP_UUID_TEXT_SIZE];
+    wp_uuid_format(id.data, text);
+    return strcmp(text, page_id) == 0 ? "page" : "other";
+}
+
+static int report_answer(struct rig *own, const char *method, struct wp_slice question, struct wp_buffer *out)
+{
+    if (strcmp(method, "read") == 0) {
+        const Wp__ReadAsk *ask = agent_unpack(&wp__read_ask__descriptor, question);
+        REPORT("read %s%s", ask->from_person ? "@" : "", ask->sender);
+        for (size_t i = 0; i < ask->n_ids; i++) {
+            REPORT(" %s", id_name(ask->ids[i]));
+        }
+        if (ask->page.len > 0) {
+            REPORT(" on %s", id_name(ask->page));
+        }
+    } else if (strcmp(method, "acknowledge") == 0 || strcmp(method, "decline") == 0) {
+        const Wp__AcknowledgeAsk *ask = agent_unpack(&wp__acknowledge_ask__descriptor, question);
+        REPORT("%s %s %s%s", method, ask->sender, id_name(ask->id), ask->opened ? "" : " unopened");
+    } else if (strcmp(method, "forward") == 0) {
+        const Wp__ForwardAsk *ask = agent_unpack(&wp__forward_ask__descriptor, question);
+        REPORT("%s %s %s at '%s' with %zu", ask->undone ? "undo" : "forward", id_name(ask->id), ask->person,
+            ask->address, ask->n_brought);
+        published_at_forward = published;
+    } else if (strcmp(method, "close") == 0) {
+        const Wp__RecallAsk *ask = agent_unpack(&wp__recall_ask__descriptor, question);
+        REPORT("close %s %s", id_name(ask->id), ask->address);
+    } else {
+        return rig_answer(own, method, question, out);
+    }
+    REPORT(";");
+    return report_error;
+}
+
+static void purpose_note(
+    struct rig_device *from, const struct wp_connection_publish *publish, const Wp__Sealed *sealed)
+{
+    (void)from;
+    published += strcmp(publish->recipient, "dan") == 0;
+    if (sealed->purpose != WP__PURPOSE__PURPOSE_UNSTATED) {
+        purposes[strlen(purposes)] = sealed->purpose == WP__PURPOSE__PURPOSE_PAGE ? 'P' : 'O';
+    }
+}
+
+static void level_raise(void)
+{
+    rig->feature_level = 5;
+    for (unsigned i = 0; i < rig->count; i++) {
+        rig_down(&rig->devices[i]);
+        agent_reconnect(&rig->devices[i]);
+    }
+}
+
+static int setup_4(void **state)
+{
+    setup(state);
+    rig_answer = rig->answer;
+    rig->answer = report_answer;
+    reports[0] = '\0';
+    report_error = WP_OK;
+    published = 0;
+    memset(purposes, 0, sizeof purposes);
+    return 0;
+}
+
+static int setup_5(void **state)
+{
+    setup_4(state);
+    level_raise();
+    return 0;
+}
+
+static const json_t *overview(struct rig_device *device)
+{
+    return rig_ask(device, json_pack("{s:s}", "do", "overview"), NULL);
+}
+
+static void message_read(struct rig_device *device, const char *text)
+{
+    json_int_t key = key_of(device, text);
+    ask(device, json_pack("{s:s, s:s, s:[I]}", "do", "read", "chat", "@ann", "keys", key));
+}
+
+/* Ann pages a user or team. */
+static void page_to(const char *to, const char *lane, const char *text)
+{
+    rig_write(ann, to, lane, text);
+    (void)snprintf(page_id, sizeof page_id, "%s", text_at(found(ann, text), "id"));
+}
+
+/* The cluster's notice, a minute later, about the message that has this text. */
+static void warn(struct rig_device *device, const char *state, const char *person, const char *text)
+{
+    char topic[100], id[WP_UUID_TEXT_SIZE], time[24];
+    rig->now_ms += 60000;
+    (void)snprintf(topic, sizeof topic, "wp/v1/notices/%s/%s", state, person);
+    (void)snprintf(id, sizeof id, "%s", text_at(found(device, text), "id"));
+    (void)snprintf(time, sizeof time, "%llu", (unsigned long long)rig->now_ms);
+    page_publish(device, topic, (const char *[]){"wp-id", id, "wp-time", time, NULL}, wp_text_slice(""), "");
+}
+
+static void role_notify(struct rig_device *device, const char *kind)
+{
+    uint8_t id[WP_UUID_SIZE];
+    char text[WP_UUID_TEXT_SIZE];
+    wp_id_make(device->core, id);
+    wp_uuid_format(id, text);
+    page_publish(device, "wp/v1/inbox/urgent/wardpost",
+        (const char *[]){
+            "wp-id", text, "wp-from", "cluster", "wp-notice", kind, "wp-notice-role", "cardio", NULL},
+        wp_text_slice("your role"), "");
+}
+
+static unsigned reminders_count(struct rig_device *device)
+{
+    unsigned count = 0;
+    json_array_clear(device->events);
+    rig->now_ms += WP_REMIND_MS;
+    wp_core_tick(device->core, rig->now_ms);
+    assert_int_equal(wp_core_turn(device->core), WP_OK);
+    for (size_t i = 0; i < json_array_size(device->events); i++) {
+        count += strcmp(text_at(json_array_get(device->events, i), "event"), "remind") == 0;
+    }
+    return count;
+}
+
+static bool reports_pages(const struct rig_device *device)
+{
+    const Wp__Signed *item =
+        agent_unpack(&wp__signed__descriptor, wp_slice(device->prekey.data, device->prekey.size));
+    return ((const Wp__Prekey *)agent_unpack(&wp__prekey__descriptor, wp_binary_slice(item->body)))
+        ->reports_pages;
+}
+
+TEST_FIXTURE(setup_5, page_teardown);
+
+TEST_WITH(a_device_takes_part_once_the_cluster_is_at_level_5, setup_4, page_teardown)
+{
+    rig->accept = purpose_note;
+    page_to("bob", "urgent", "bed 2");
+    message_read(bob, "bed 2");
+    act(bob, "take", "bed 2");
+    forward(bob, "bed 2", "dan");
+    act(ann, "finish", "bed 2");
+    REPORTED("");
+    assert_string_equal(purposes, "");
+    assert_false(reports_pages(bob));
+    level_raise();
+    assert_true(reports_pages(bob));
+}
+
+TEST(only_the_first_sending_of_a_page_is_awaited)
+{
+    rig->accept = purpose_note;
+    rig_write(ann, "bob", "routine", "chat");
+    page_to("bob", "urgent", "bed 2");
+    rig_write(ann, "%cardio", "routine", "bed 3");
+    rig_write(ann, "#nurses", "urgent", "bed 4");
+    assert_string_equal(purposes, "PPP");
+    type(ann, "bed 2", "BP now 70");
+    type(ann, "bed 3", "still there?");
+    forward(bob, "bed 2", "dan"); /* The page, its follow-up and the note. */
+    assert_string_equal(purposes, "PPPOOOOO");
+}
+
+TEST(a_resend_after_a_restore_is_not_awaited)
+{
+    rig_down(bob);
+    page_to("bob", "urgent", "bed 2");
+    rig->accept = purpose_note;
+    rig->epoch++;
+    rig_down(ann);
+    agent_reconnect(ann);
+    assert_string_equal(purposes, "O");
+}
+
+TEST(an_opening_is_stored_and_repeated_until_it_is_answered)
+{
+    page_to("bob", "urgent", "bed 2");
+    rig_write(ann, "bob", "routine", "chat");
+    rig_write(ann, "bob", "stat", "pulse");
+    REPORTED("");
+    rig_down(bob);
+    ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    report_error = WP_E_UNAVAILABLE;
+    agent_reconnect(bob);
+    REPORTED("read @ann page other;");
+    report_error = WP_OK;
+    rig_kill(bob);
+    agent_settle();
+    REPORTED("read @ann page other;");
+    rig_kill(bob);
+    agent_settle();
+    REPORTED("");
+}
+
+TEST(a_follow_up_is_reported_with_its_page_and_a_reply_is_not)
+{
+    page("routine", "bed 2");
+    message_read(bob, "bed 2");
+    REPORTED("read @ann page;");
+    type(bob, "bed 2", "On my way");
+    message_read(ann, "On my way");
+    REPORTED("");
+    type(ann, "bed 2", "BP now 70");
+    message_read(bob, "BP now 70");
+    REPORTED("read @ann other on page;");
+}
+
+TEST(a_read_mark_from_another_device_is_reported)
+{
+    struct rig_device *desk = rig_add(rig, "bob", "desk");
+    page_to("bob", "urgent", "bed 2");
+    desk->core->policy.is_level_5 = false; /* As in release 0.4.0. */
+    message_read(desk, "bed 2");
+    REPORTED("read @ann page;");
+}
+
+TEST(openings_and_takes_are_repeated_after_a_restore)
+{
+    page_to("bob", "urgent", "bed 2");
+    message_read(bob, "bed 2");
+    act(bob, "take", "bed 2");
+    REPORTED("read @ann page;acknowledge ann page;");
+    rig->epoch++;
+    rig_down(bob);
+    agent_reconnect(bob);
+    REPORTED("acknowledge ann page;read @ann page;");
+}
+
+TEST(every_take_and_ending_is_reported_and_no_refusal_is_shown)
+{
+    report_error = WP_E_NOT_FOUND;
+    page_to("#nurses", "urgent", "bed 2");
+    act(bob, "take", "bed 2");
+    REPORTED("acknowledge ann page;");
+    SHOWS(bob, "bed 2", "Taken by you");
+    page("routine", "bed 3");
+    act(bob, "cant", "bed 3");
+    act(ann, "finish", "bed 3");
+    REPORTED("close page %cardio;");
+    SHOWS(ann, "bed 3", "Closed, not taken");
+    OFFERS(ann, "bed 3", "forward reopen");
+}
+
+TEST(a_forward_is_reported_after_its_copies_and_undone_by_its_recall)
+{
+    page_to("bob", "urgent", "bed 2");
+    type(ann, "bed 2", "I meant bed 12, sorry");
+    rig->accept = purpose_note;
+    forward(ann, "I meant", "dan");
+    REPORTED("forward page dan at 'bob' with 1;");
+    assert_int_equal(published_at_forward, 3);
+    act(ann, "recall", "Forwarded to dan");
+    REPORTED("undo page dan at 'bob' with 0;");
+}
+
+TEST(cant_and_a_forward_back_or_on_answer_a_forward)
+{
+    page_to("bob", "urgent", "bed 2");
+    forward(bob, "bed 2", "dan");
+    message_read(dan, "bed 2");
+    act(dan, "cant", "bed 2");
+    REPORTED("forward page dan at '' with 0;read @ann page;decline ann page;");
+    forward(bob, "bed 2", "cat");
+    forward(cat, "bed 2", "bob");
+    REPORTED("forward page cat at '' with 0;decline ann page;");
+    forward(bob, "bed 2", "dan");
+    forward(dan, "bed 2", "cat");
+    REPORTED("forward page dan at '' with 0;decline ann page;forward page cat at '' with 0;");
+}
+
+TEST(a_forwarded_stat_rings_until_its_reader_takes_it)
+{
+    page_to("bob", "stat", "pulse");
+    OFFERS(bob, "pulse", "take cant forward finish");
+    forward(bob, "pulse", "dan");
+    REPORTED("forward page dan at '' with 0;");
+    SHOWS(ann, "pulse", "Waiting for dan");
+    NOTES(ann, "pulse", "still with bob");
+    NOTES(bob, "pulse", "still yours");
+    ALERTS(bob, "pulse", "answer");
+    ALERTS(dan, "pulse", "answer");
+    assert_non_null(at(found(dan, "pulse"), "acknowledgeable"));
+    assert_string_equal(joined(rig_listed(dan, "unacknowledged"), "text"), "pulse");
+    assert_int_equal(reminders_count(dan), 1);
+    for (int repeat = 0; repeat < 2; repeat++) {
+        ask(dan, json_pack("{s:s, s:s}", "do", "acknowledge", "id", page_id));
+    }
+    REPORTED("acknowledge ann page;");
+    assert_int_equal(reminders_count(dan), 0);
+    notify(ann, "acknowledged", "dan", "cover");
+    notify(bob, "acknowledged", "dan", "cover");
+    notify(dan, "acknowledged", "dan", "cover");
+    SHOWS(ann, "pulse", "Taken by dan");
+    SHOWS(bob, "pulse", "Taken by dan");
+    SHOWS(dan, "pulse", "Taken by you");
+    ALERTS(bob, "pulse", "");
+    assert_non_null(at(found(ann, "pulse"), "acknowledged.verified"));
+}
+
+TEST(a_taken_stat_rings_for_its_new_reader_until_they_decline)
+{
+    page_to("bob", "stat", "pulse");
+    act(bob, "take", "pulse");
+    forward(bob, "pulse", "dan");
+    assert_int_equal(reminders_count(dan), 1);
+    act(dan, "decline", "pulse");
+    REPORTED("acknowledge ann page;forward page dan at '' with 0;decline ann page;");
+    assert_int_equal(reminders_count(dan), 0);
+    assert_null(rig_listed(dan, "unacknowledged"));
+    SHOWS(bob, "pulse", "Taken by you");
+}
+
+TEST(the_forward_of_an_open_stat_lapses_when_a_cover_takes_it)
+{
+    page("stat", "pulse");
+    forward(bob, "pulse", "dan");
+    cover_takes("pulse");
+    notify(dan, "acknowledged", "cat", "cover");
+    SHOWS(ann, "pulse", "Taken by cat");
+    SHOWS(bob, "pulse", "Taken by cat");
+    SHOWS(dan, "pulse", "Taken by cat");
+    assert_int_equal(reminders_count(dan), 0);
+}
+
+TEST(an_unopened_page_warns_until_it_is_read)
+{
+    page_to("bob", "urgent", "bed 2");
+    warn(ann, "unopened", "bob", "bed 2");
+    SHOWS(ann, "bed 2", "No answer: call");
+    NOTES(ann, "bed 2", "bob has not opened it");
+    ALERTS(ann, "bed 2", "call");
+    assert_string_equal(joined(rig_listed(ann, "warned"), "text"), "bed 2");
+    message_read(bob, "bed 2");
+    SHOWS(ann, "bed 2", "Waiting for bob");
+    warn(ann, "unopened", "bob", "bed 2");
+    ALERTS(ann, "bed 2", "");
+    assert_null(rig_listed(ann, "warned"));
+}
+
+TEST(a_warning_ends_with_a_take_or_is_dismissed_for_good)
+{
+    page_to("#nurses", "urgent", "bed 2");
+    warn(ann, "unopened", "nurses", "bed 2");
+    act(dan, "take", "bed 2");
+    SHOWS(ann, "bed 2", "Taken by dan");
+    page_to("bob", "urgent", "bed 3");
+    warn(ann, "unopened", "bob", "bed 3");
+    act(ann, "dismiss", "bed 3");
+    warn(ann, "unopened", "bob", "bed 3");
+    SHOWS(ann, "bed 3", "Waiting for bob");
+}
+
+TEST(a_delayed_page_still_warns_when_it_has_only_arrived)
+{
+    rig_down(bob);
+    page_to("bob", "urgent", "bed 2");
+    warn(ann, "delayed", "bob", "bed 2");
+    SHOWS(ann, "bed 2", "Not delivered: call");
+    agent_reconnect(bob);
+    SHOWS(ann, "bed 2", "No answer: call");
+    message_read(bob, "bed 2");
+    SHOWS(ann, "bed 2", "Waiting for bob");
+}
+
+TEST(only_a_roles_present_holder_ends_the_warning)
+{
+    page("urgent", "bed 2");
+    warn(ann, "routed", "cat", "bed 2");
+    page_release(cat, 1, "role");
+    message_read(bob, "bed 2");
+    warn(ann, "unopened", "cardio", "bed 2");
+    NOTES(ann, "bed 2", "cat has not opened it");
+    message_read(cat, "bed 2");
+    SHOWS(ann, "bed 2", "Waiting for cat");
+}
+
+TEST(an_unopened_follow_up_does_not_lie_under_taken)
+{
+    page_to("#nurses", "urgent", "bed 2");
+    act(bob, "take", "bed 2");
+    type(ann, "bed 2", "BP now 70");
+    message_read(dan, "BP now 70");
+    warn(ann, "unopened", "bob", "BP now 70");
+    SHOWS(ann, "bed 2", "No answer: call");
+    NOTES(ann, "bed 2", "bob has not opened your follow-up");
+    CALLS(ann, "bed 2", "@bob");
+    message_read(bob, "BP now 70");
+    SHOWS(ann, "bed 2", "Taken by bob");
+    type(ann, "bed 2", "wrong patient");
+    warn(ann, "unopened", "bob", "wrong patient");
+    ALERTS(ann, "bed 2", "call");
+    act(ann, "recall", "wrong patient");
+    SHOWS(ann, "bed 2", "Taken by bob");
+}
+
+TEST(a_returned_forward_goes_back_to_its_forwarder_and_can_still_be_taken)
+{
+    page_to("bob", "urgent", "bed 2");
+    act(bob, "take", "bed 2");
+    forward(bob, "bed 2", "dan");
+    OFFERS(bob, "bed 2", "forward");
+    warn(ann, "returned", "dan", "bed 2");
+    warn(bob, "returned", "dan", "bed 2");
+    SHOWS(ann, "bed 2", "No answer: call");
+    CALLS(ann, "bed 2", "@bob");
+    NOTES(bob, "bed 2", "dan has not taken it; still yours");
+    ALERTS(bob, "bed 2", "call");
+    CALLS(bob, "bed 2", "@dan");
+    OFFERS(bob, "bed 2", "forward finish");
+    act(bob, "dismiss", "bed 2");
+    SHOWS(bob, "bed 2", "Taken by you");
+    act(dan, "take", "bed 2");
+    SHOWS(ann, "bed 2", "Taken by dan");
+    SHOWS(bob, "bed 2", "Taken by dan");
+}
+
+TEST(a_new_forward_has_its_own_deadline)
+{
+    page_to("bob", "urgent", "bed 2");
+    forward(bob, "bed 2", "dan");
+    warn(bob, "returned", "dan", "bed 2");
+    forward(bob, "bed 2", "dan");
+    SHOWS(bob, "bed 2", "Waiting for dan");
+    warn(bob, "returned", "dan", "bed 2");
+    SHOWS(bob, "bed 2", "No answer: call");
+}
+
+TEST(a_resend_takes_the_place_of_the_notice_which_opens_nothing)
+{
+    page("routine", "bed 2");
+    page_release(dan, -1, "role");
+    LISTS(dan, "notice");
+    message_read(dan, "notice");
+    REPORTED("");
+    notify(ann, "routed", "dan", "");
+    notify(ann, "resend", "dan", "");
+    LISTS(dan, "bed 2");
+    SHOWS(dan, "bed 2", "Waiting for you");
+    SHOWS(ann, "bed 2", "Waiting for dan");
+    assert_null(at(found(dan, "bed 2"), "caution"));
+    page_release(dan, -1, "role"); /* A notice can also come after the text. */
+    LISTS(dan, "bed 2");
+    message_read(dan, "bed 2");
+    REPORTED("read @ann page;");
+}
+
+TEST(a_colleagues_copy_takes_the_place_of_the_notice)
+{
+    page("routine", "bed 2");
+    page_release(dan, -1, "role");
+    forward(bob, "bed 2", "dan");
+    LISTS(dan, "bed 2");
+}
+
+TEST(a_teams_page_is_resent_to_a_new_member_while_it_is_recent_and_untaken)
+{
+    page_to("#nurses", "urgent", "bed 2");
+    notify(ann, "resend", "cat", "");
+    SHOWS(cat, "bed 2", "Waiting for #nurses");
+    rig->outsider = "eve";
+    struct rig_device *eve = rig_add(rig, "eve", "phone");
+    rig->now_ms += 12ULL * 3600 * 1000;
+    notify(ann, "resend", "eve", "");
+    page_to("#nurses", "urgent", "bed 3");
+    act(bob, "take", "bed 3");
+    notify(ann, "resend", "eve", "");
+    LISTS(eve, "");
+}
+
+TEST(an_unopened_page_leaves_its_former_holder_and_returns_with_the_role)
+{
+    page("urgent", "bed 1");
+    message_read(bob, "bed 1");
+    page("urgent", "bed 2");
+    assert_string_equal(text_at(found(bob, "bed 1"), "work.hand_over"), "forward");
+    assert_string_equal(text_at(found(bob, "bed 2"), "work.hand_over"), "follow");
+    role_notify(bob, "role-ended");
+    SHOWS(bob, "bed 1", "Waiting for you");
+    SHOWS(bob, "bed 2", "Waiting for %cardio");
+    OFFERS(bob, "bed 2", "take forward finish hide");
+    role_notify(bob, "role");
+    SHOWS(bob, "bed 2", "Waiting for you");
+    role_notify(bob, "role-ended");
+    message_read(bob, "bed 2");
+    assert_non_null(at(found(bob, "bed 2"), "work.open")); /* The role may be vacant. */
+    page_release(bob, 0, "role");
+    SHOWS(bob, "bed 2", "Waiting for you");
+    assert_string_equal(text_at(found(bob, "bed 2"), "state"), "new");
+    role_notify(bob, "role-ended");
+    message_read(bob, "bed 2");
+    act(bob, "hide", "bed 2");
+    LISTS(bob, "bed 1");
+}
+
+TEST(a_cancel_alerts_somebody_who_has_only_opened_the_page)
+{
+    system_send("wp/v1/inbox/urgent/lab", "Na 150");
+    notify(bob, "cancelled", "lab", "");
+    ALERTS(bob, "Na 150", "");
+    system_send("wp/v1/inbox/urgent/lab", "K 6.9");
+    message_read(bob, "K 6.9");
+    notify(bob, "cancelled", "lab", "");
+    ALERTS(bob, "K 6.9", "changed");
+    act(bob, "finish", "K 6.9");
+    ALERTS(bob, "K 6.9", "");
+}
