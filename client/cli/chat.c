@@ -4,7 +4,7 @@
  * Invariants:
  *   1. `messages` is in the order to show, holds each key once, and lacks none above its lowest.
  *   2. What was typed belongs to one screen and is never sent from another.
- *   3. A message is marked as read when its end was on the screen. */
+ *   3. A message is marked as read when its end was on the screen, and somebody was at the keyboard. */
 #include "client/cli/chat.h"
 
 #include <stdio.h>
@@ -62,6 +62,9 @@ void wp_chat_destroy(struct wp_chat **chat)
 
 void wp_chat_clock(struct wp_chat *chat, uint64_t mono_ms)
 {
+    if (chat->now_ms == 0) {
+        chat->touched_ms = mono_ms;
+    }
     chat->now_ms = mono_ms;
     if (mono_ms >= chat->finishing_ms + UNDO_MS) {
         wp_chat_commit(chat);

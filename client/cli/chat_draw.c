@@ -18,6 +18,8 @@
 #define NAME_COLUMNS_MAX 14u
 #define BESIDE_TEXT_COLUMNS 28U /* Recipients precede the prompt if they need at most half of the rest. */
 #define INPUT_ROWS_MAX 6
+#define ATTENDED_PAGE_MS 5000U /* After a key. */
+#define ATTENDED_CHAT_MS 60000U
 #define BANNER_ROWS_MAX 4
 #define BANNER_COLUMNS_MIN 12u
 
@@ -161,7 +163,8 @@ static int banner_draw(struct wp_chat *chat, struct wp_canvas *canvas, int row, 
         wp_show_append(text, sizeof text, "  ");
     }
     wp_show_append(text, sizeof text, "%s", chat->banner_key ? "" : "Ctrl-O open  ");
-    if (!is_focused(chat) && !chat->selected && wp_json_true(message, "mine")) {
+    if (!is_focused(chat) && !chat->selected &&
+        (wp_json_true(message, "mine") || wp_json_is(wp_show_work(message), "alert", "call"))) {
         chat->warning_key = wp_json_number(message, "key");
         wp_show_append(text, sizeof text, "Ctrl-X dismiss");
     }
@@ -272,10 +275,22 @@ static int head_draw(struct wp_chat *chat, struct wp_canvas *canvas, int row, un
     return row + wrap(canvas, row, rows_max, left + 1, canvas->columns, is_ready ? WP_LOOK_FAINT : WP_LOOK_WARNING, text);
 }
 
+/* A terminal can show a conversation all night. Reading a page or follow-up ends the warnings about it, so
+ * that needs more proof than chat does. */
+static bool is_attended(const struct wp_chat *chat, const json_t *message)
+{
+    bool is_chat = !wp_show_work(message) && wp_json_is(message, "lane", "routine");
+    return chat->now_ms - chat->touched_ms <= (is_chat ? ATTENDED_CHAT_MS : ATTENDED_PAGE_MS);
+}
+
 /* Tells the agent, once, that a new message has been shown. Neighbours share a request. */
 static void read_note(struct wp_chat *chat, json_t *message)
 {
     if (!wp_show_new(message) || wp_json_true(message, "seen")) {
+        return;
+    }
+    if (!is_attended(chat, message)) {
+        wp_chat_previewed(chat, message);
         return;
     }
     json_object_set_new(message, "seen", json_true());

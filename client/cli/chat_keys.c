@@ -143,6 +143,7 @@ void wp_chat_key(struct wp_chat *chat, uint32_t key)
     if (key == WP_KEY_NONE) {
         return;
     }
+    chat->touched_ms = chat->now_ms;
     if (!wp_chat_on_page(chat) && (key == WP_KEY_FORWARD || key == WP_KEY_NEW)) { /* As in a shell. */
         key = key == WP_KEY_NEW ? WP_KEY_DOWN : WP_KEY_RIGHT;
     }

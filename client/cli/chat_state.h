@@ -32,6 +32,7 @@ struct wp_chat {
     struct wp_chat_place place; /* What is open, or was last. */
     uint64_t now_ms;            /* Monotonic. */
     uint64_t refreshed_ms;
+    uint64_t touched_ms; /* Of the start or the last key. */
     json_t *requests; /* for the agent, in order */
 
     /* The agent's replies to the requests of these names; each may be NULL. */

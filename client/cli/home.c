@@ -323,11 +323,34 @@ void wp_details_print(struct wp_talk *talk, const json_t *message)
     json_decref(details);
 }
 
+/* Whether a page or follow-up was not opened, or a forward not taken, in time. */
+static bool needs_call(const json_t *page)
+{
+    return json_object_get(page, "unopened") || json_object_get(page, "returned");
+}
+
+static void unanswered_print(json_t *told, const json_t *page)
+{
+    char status[WP_STATUS_SIZE], route[WP_LINE_SIZE];
+    const char *id = wp_json_text(page, "id");
+    wp_show_status(page, status);
+    wp_show_route(page, route);
+    if (!wp_json_is(told, id, status)) {
+        json_object_set_new(told, id, json_string(status));
+        fflush(stdout);
+        fprintf(stderr, "! the page from %s (%s): %s\n", route, id, status);
+    }
+}
+
 void wp_overdue_print(struct wp_talk *talk, json_t *told, const json_t *message)
 {
     const json_t *overdue = json_object_get(message, "overdue");
     const json_t *alarm = overdue ? overdue : json_object_get(message, "delayed");
     const char *id = wp_json_text(message, "id");
+    if (!alarm && needs_call(message)) {
+        unanswered_print(told, message);
+        return;
+    }
     if (!alarm || wp_json_true(alarm, "dismissed")) {
         json_object_del(told, id);
         return;
@@ -353,6 +376,12 @@ void wp_home_overdue_print(struct wp_talk *talk, json_t *told)
         const json_t *messages = json_object_get(answer, lists[list]);
         for (size_t i = json_array_size(messages); i-- > 0;) {
             wp_overdue_print(talk, told, json_array_get(messages, i));
+        }
+    }
+    for (size_t i = json_array_size(json_object_get(answer, "warned")); i-- > 0;) {
+        const json_t *page = json_array_get(json_object_get(answer, "warned"), i);
+        if (!json_object_get(page, "overdue")) {
+            unanswered_print(told, page);
         }
     }
     json_decref(answer);

@@ -382,6 +382,29 @@ static void what_is_new_stands_below_a_line_and_is_read(void **state)
     assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"keys\":[2,3]}"));
 }
 
+static void an_unattended_screen_reads_nothing_until_a_key_is_pressed(void **state)
+{
+    (void)state;
+    has(message(1, "bob", "old", 60, "{}"));
+    begin("@bob");
+    wp_chat_clock(chat, 1000);
+    wp_chat_clock(chat, 7000);
+    arrives(message(2, "bob", "pressing", 1, "{\"state\": \"new\", \"lane\": \"urgent\"}"));
+    arrives(message(3, "bob", "chat", 1, "{\"state\": \"new\"}"));
+    assert_true(shows(24, 80, "pressing"));
+    serve();
+    assert_true(was_asked("{\"do\":\"read\",\"chat\":\"@bob\",\"keys\":[3]}"));
+    wp_chat_clock(chat, 62000);
+    arrives(message(4, "bob", "later chat", 0, "{\"state\": \"new\"}"));
+    assert_true(shows(24, 80, "later chat"));
+    serve();
+    assert_int_equal(unread(NULL), 2);
+    type("o");
+    assert_true(shows(24, 80, "later chat"));
+    serve();
+    assert_int_equal(unread(NULL), 0);
+}
+
 static void many_new_messages_begin_with_the_first_of_them(void **state)
 {
     (void)state;
@@ -1638,6 +1661,7 @@ int main(void)
         TEST(a_conversation_shows_days_lanes_ticks_and_marks),
         TEST(offline_says_since_when_and_how_many_wait),
         TEST(what_is_new_stands_below_a_line_and_is_read),
+        TEST(an_unattended_screen_reads_nothing_until_a_key_is_pressed),
         TEST(many_new_messages_begin_with_the_first_of_them),
         TEST(a_conversation_opens_with_the_first_new_message_each_time),
         TEST(more_new_messages_than_are_asked_for_are_shown_from_the_first_on),
