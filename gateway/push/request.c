@@ -27,7 +27,7 @@ static const struct wording *wording_of(const Wp__Push *push)
     static const struct wording resend = {
         "resend", "Message not delivered", "Open Wardpost to send it again."};
     static const struct wording delayed = {
-        "delayed", "Urgent message not delivered", "It has reached nobody yet. Call instead."};
+        "delayed", "Urgent message not answered", "Open Wardpost to see whom to call."};
     static const struct wording recalled[] = {{"recalled", "STAT taken back", "Open Wardpost to see which."},
         {"ended", "STAT taken back", "No STAT is waiting for you."}};
     if (push->resend) {

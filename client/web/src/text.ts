@@ -70,6 +70,7 @@ function serviceText(service: NonNullable<Message["service"]>, written: number, 
     }
     const to = service.to ? peerName(service.to) : "an unknown recipient";
     const page = `A page from ${peerName(service.sender)} to ${to} (${moment(service.time ?? written)})`;
+    if (service.kind === "message") return `${page} is waiting, but this device cannot show its text. Contact the sender.`;
     return `${page} reached nobody, and this device cannot show its text. Contact the sender.`;
   }
   const { kind, role, until = 0, sender } = service;

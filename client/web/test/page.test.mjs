@@ -127,6 +127,29 @@ test("a message that was written earlier stands above later ones, and is found w
   await eventually(async () => assert.equal((await cy.history("ann")).find(({ text }) => text === "written first").state, "read"));
 });
 
+test("an unopened page warns its sender, and a follow-up on a screen that nobody touches stays unread", async () => {
+  await ward.ctl("policy", "set", "urgent_deadline_s", "3");
+  await ben.unlock();
+  await ann.find("Ben Okafor");
+  await ann.send("Bed 7: pale", "Urgent");
+  await ann.status("Bed 7", "Ben Okafor has not opened it");
+  await ann.audit();
+  await ben.openPage("Bed 7");
+  await ben.tap("Take");
+  await ann.status("Bed 7", "Taken by Ben Okafor");
+  await ben.page.evaluate(() => {
+    const { now } = Date;
+    Date.now = () => now() + 6000;
+  });
+  await ann.send("BP now 70");
+  await ben.sees("BP now 70");
+  // The page's timers run in order, so the app has looked at the screen several times by then.
+  await ben.page.evaluate(() => new Promise((resolve) => setTimeout(resolve, 1500)));
+  await ann.status("BP now 70", "Delivered");
+  await ben.page.keyboard.press("Shift");
+  await ann.status("BP now 70", "Read");
+});
+
 test("a cover gets a follow-up whose writer is offline, and everybody sees who has the page", async () => {
   const dee = await ward.terminal("dee");
   await ward.ctl("user", "cover", "ann", "ben");

@@ -51,3 +51,10 @@ export function quotationOf(quote: Quote): { writer: string; caution?: string; t
     text: quote.photo ? `Photo${text && ": "}${text}` : text,
   };
 }
+
+/**
+ * Whether a message on the screen counts as read, `absenceMs` after somebody last touched the app. Reading a page or
+ * follow-up ends the warnings about it, so that needs more proof than chat does.
+ */
+export const isAttended = ({ lane, work }: Message, absenceMs: number): boolean =>
+  absenceMs <= (work || lane !== "routine" ? 5000 : 60_000);

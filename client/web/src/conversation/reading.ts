@@ -3,8 +3,10 @@ import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { isUnread, type Message, versionOf } from "../device/api";
+import { absenceMs, onTouch } from "../platform/presence";
 import { ask } from "../session";
 import { isPageObscured } from "../ui/steady";
+import { isAttended } from "./message";
 
 const LOOK_MS = 250;
 const LEGIBLE_PX = 40; // The keyboard can leave only a sliver of the replies.
@@ -37,24 +39,35 @@ function isShown(element: Element | null, frame: DOMRect): boolean {
   return shown > 0 && shown >= Math.min(box.height * 0.8, Math.max((bottom - top) / 2, LEGIBLE_PX));
 }
 
-/** A message counts once it was on screen at two looks in a row, so scrolling past it does not. */
+/** A message counts once it was on screen at two looks in a row, so scrolling past it does not, and somebody is there. */
 export function useReading(list: RefObject<HTMLElement | null>, unread: Message[]): void {
   const latest = useRef(unread);
   latest.current = unread;
   useEffect(() => {
     let before = new Set<number>();
+    let seen: Message[] = [];
+    function report(): void {
+      const read = seen.filter((message) => isAttended(message, absenceMs()));
+      seen = seen.filter((message) => !read.includes(message));
+      // After a failure they stay unread, and the next look tries again.
+      if (read[0]) ask("read", { chat: read[0].chat, keys: read.map(({ key }) => key) }).catch(() => undefined);
+    }
     const timer = setInterval(() => {
       const frame = list.current;
+      seen = [];
       if (!frame || latest.current.length === 0 || !document.hasFocus() || isPageObscured()) return before.clear();
       const box = frame.getBoundingClientRect();
       // A line about a group's members sends no receipt, so it need not be found.
       const now = latest.current.filter(({ key, change }) => change ?? isShown(drawn(frame, key), box));
-      const seen = now.filter(({ key }) => before.has(key));
+      seen = now.filter(({ key }) => before.has(key));
       before = new Set(now.map(({ key }) => key));
-      // After a failure they stay unread, and the next look tries again.
-      if (seen[0]) ask("read", { chat: seen[0].chat, keys: seen.map(({ key }) => key) }).catch(() => undefined);
+      report();
     }, LOOK_MS);
-    return () => clearInterval(timer);
+    const stop = onTouch(report); // The touch may be the one that leaves the screen.
+    return () => {
+      clearInterval(timer);
+      stop();
+    };
   }, []);
 }
 

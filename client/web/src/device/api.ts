@@ -107,7 +107,7 @@ export interface Work {
   actions: ("take" | "cant" | "forward" | "finish" | "hide" | "reopen")[];
   alert?: "answer" | "call" | "changed";
   forwarded_by?: Person;
-  hand_over?: "forward" | "answer" | "confirm";
+  hand_over?: "forward" | "answer" | "confirm" | "follow";
   call?: Peer;
   version: number;
 }
@@ -152,6 +152,9 @@ export interface Message {
   announced?: boolean;
   passed_to?: Person[];
   handed_on?: boolean;
+  /** Who has not opened the page or its follow-up, or has not taken its forward, in time. */
+  unopened?: Peer;
+  returned?: Peer;
   closed?: { by?: "sender" };
   unreached?: boolean;
   recalled?: object;
@@ -163,7 +166,7 @@ export interface Message {
   as_cover?: boolean;
   service?:
     | { kind: "role" | "role-ended" | "message"; role: Peer; until?: number; sender?: Peer }
-    | { kind: "unreached" | "flood"; sender: Peer; to?: Peer; time?: number }
+    | { kind: "unreached" | "flood" | "message"; sender: Peer; to?: Peer; time?: number }
     // The device wrote these, and `text` says what a restore has changed.
     | { kind: "role-ended"; role: Peer; sender?: undefined; restored: true }
     | { kind: "duty"; sender?: undefined; restored: true };

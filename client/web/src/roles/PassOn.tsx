@@ -70,7 +70,7 @@ export function usePageChoice(role: Pick<Role, "chat" | "holder">): [Message[], 
       ))}
       {fixed.map((page) => (
         <p key={page.key}>
-          <b>{page.work.hand_over === "answer" && isFor(page, role) ? "Goes with the role:" : "Stays with you until you answer it:"}</b>
+          <b>{page.work.hand_over !== "confirm" && isFor(page, role) ? "Goes with the role:" : "Stays with you until you answer it:"}</b>
           <Excerpt page={page} />
         </p>
       ))}

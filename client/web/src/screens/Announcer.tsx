@@ -7,10 +7,9 @@ import { ring } from "../platform/ring";
 import { heldRoles } from "../roles/own";
 import { ask, useEvents } from "../session";
 import { alerting } from "./alerts";
-import { type Alarm, alarmsOf, isHandOver, isTakenBack, occasionOf, settledLanes, spokenText, toneOf } from "./announcements";
+import { type Alarm, alarmsOf, type Burst, burstWith, isTakenBack, occasionOf, settledLanes, spokenText, toneOf } from "./announcements";
 
 const REMEMBERED_MAX = 1000;
-const HAND_OVER_MS = 15_000;
 
 /** A hidden page that still runs takes its messages, so the cluster sends no wake-up for them. */
 function announce(lane: Lane, kind: Kind, key: number): void {
@@ -62,7 +61,7 @@ function useAlarms(lists?: Overview): void {
 export function Announcer({ state, lists, discreet }: { state: State; lists?: Overview; discreet: boolean }): VNode {
   const [latest, setLatest] = useState<Message>();
   const told = useRef(new Set<string>()).current;
-  const handedOver = useRef(-Infinity);
+  const burst = useRef<Burst | undefined>(undefined);
 
   async function hear(message: Message): Promise<void> {
     const { key, page_key } = message;
@@ -71,10 +70,9 @@ export function Announcer({ state, lists, discreet }: { state: State; lists?: Ov
     if (!tone || told.has(occasionOf(message))) return;
     if (told.size >= REMEMBERED_MAX) told.clear();
     told.add(occasionOf(message));
-    if (isHandOver(message, state.user)) {
-      if (Math.abs(Date.now() - handedOver.current) < HAND_OVER_MS) return;
-      handedOver.current = Date.now();
-    }
+    const [rings, after] = burstWith(burst.current, message, state.user, { at: Date.now(), tone });
+    burst.current = after;
+    if (!rings) return;
     announce(tone, tone, page_key ?? key);
     setLatest(message);
   }

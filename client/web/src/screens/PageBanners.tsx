@@ -89,12 +89,13 @@ export function Awaiting(props: Props): VNode {
   );
 }
 
-/** For the user's own page that needs a call, and for somebody else's that was withdrawn or corrected. */
+/** For a page that the user has sent or forwarded and that needs a call, and for somebody else's that was withdrawn or corrected. */
 export function Troubled(props: Props): VNode {
   const { message, peers, show } = props;
   const { key, mine } = message;
   const action = useAction();
   const title = `${mine ? "Your" : "The"} ${titleOf(props)}`;
+  const calls = message.work?.alert !== "changed";
   const dismiss = { label: "Dismiss", act: () => action.run(() => ask("dismiss", { key })) };
   return (
     <div class="banner overdue unanswered" role="alert" data-brief={`${title}: ${message.status?.text}`}>
@@ -106,8 +107,8 @@ export function Troubled(props: Props): VNode {
           {preview(message)}
         </p>
       </div>
-      {mine && <CallPeer peer={message.work?.call ?? counterpartOf(message, peers)} />}
-      <Answers subject={message.id} of={[mine ? dismiss : { label: "Open", act: show, harmless: true }]} />
+      {calls && <CallPeer peer={message.work?.call ?? counterpartOf(message, peers)} />}
+      <Answers subject={message.id} of={[calls ? dismiss : { label: "Open", act: show, harmless: true }]} />
       <Problem text={action.problem} />
     </div>
   );

@@ -4,6 +4,8 @@ import type { Kind } from "../platform/notify";
 import { LANES, senderName } from "../text";
 import { alerting, hasUrgent } from "./alerts";
 
+const BURST_MS = 15_000;
+
 type Listener = Pick<State, "user" | "off_duty"> & { roles?: Role[] };
 
 export interface Alarm {
@@ -15,7 +17,8 @@ export interface Alarm {
 
 /** Each rings once, when it begins. A STAT that awaits the user rings as a message does, and the device reminds of it. */
 export function alarmsOf(overview?: Overview): Alarm[] {
-  const calls = alerting(overview, "call").map(({ key, lane, state, status }): Alarm => {
+  const calls = alerting(overview, "call").map(({ key, lane, state, status, unopened, returned }): Alarm => {
+    if (unopened ?? returned) return { tone: "urgent", kind: "delayed", key }; // As the cluster's push for it.
     if (lane === "stat") return { tone: "stat", kind: state === "refused" || state === "expired" ? "failed" : "overdue", key };
     return { tone: "urgent", kind: status?.code === "unanswered" ? "unanswered" : "delayed", key };
   });
@@ -34,6 +37,7 @@ export function toneOf(message: Message, listener: Listener, page?: Message): La
   const { lane, passed_by, work } = message;
   if (!isUnread(message) || work?.alert === "changed") return undefined;
   if (work?.alert === "answer") return "stat";
+  if (message.forwarded_to && page?.work?.forwarded_by && page.work.alert === "answer") return undefined; // The STAT itself rings.
   if (work && !work.open && !work.untaken) return undefined;
   // A forward rings for the page and the replies that it brings. Only those that follow a Take come alone.
   if (passed_by && (page?.work?.hand_over !== "forward" || page.passed_by)) return undefined;
@@ -50,8 +54,27 @@ export function occasionOf({ key, id, page_key, passed_by, unreached = false, re
 }
 
 /** A hand-over is the notice about the role and a forward for each page. */
-export const isHandOver = ({ service, forwarded_to = [] }: Message, user: string): boolean =>
+const isHandOver = ({ service, forwarded_to = [] }: Message, user: string): boolean =>
   service?.kind === "role" || forwarded_to.some(({ person }) => person === user);
+
+/** A page below STAT that had been waiting for somebody else, or for this device. At a change of shift there can be dozens. */
+function isBacklog({ work, lane, service, written, received = written }: Message): boolean {
+  const sent = service && "time" in service ? (service.time ?? written) : written;
+  return work !== undefined && lane !== "stat" && received - sent >= BURST_MS;
+}
+
+/** The sound that stands for a hand-over and its backlog. */
+export interface Burst {
+  at: number;
+  tone: Lane;
+}
+
+/** Whether a message that would ring as `next` says does so, and the burst afterwards. */
+export function burstWith(burst: Burst | undefined, message: Message, user: string, next: Burst): [boolean, Burst | undefined] {
+  if (next.tone === "stat" || !(isHandOver(message, user) || isBacklog(message))) return [true, burst];
+  const isCovered = burst && Math.abs(next.at - burst.at) < BURST_MS && (burst.tone === "urgent" || next.tone === "routine");
+  return isCovered ? [false, burst] : [true, next];
+}
 
 /** `discreet` leaves out the sender. */
 export function spokenText(message: Message, discreet: boolean): string {

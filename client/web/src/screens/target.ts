@@ -26,8 +26,10 @@ export function targetOf({ kind, at, key, clockOffset = 0 }: Tapped, overview: O
   const named = all.find((message) => message.key === key);
   if (named) return found(named);
   if (kind === "recalled" || kind === "changed") return { message: alerting(overview, "changed")[0], sure: false };
-  if (["overdue", "delayed", "failed"].includes(kind))
-    return { message: alerting(overview, "call").find(({ lane }) => (lane === "stat") !== (kind === "delayed")), sure: false };
+  const isDelayed = ({ lane, unopened, returned }: Message): boolean => lane !== "stat" || (unopened ?? returned) !== undefined;
+  if (kind === "delayed") return { message: alerting(overview, "call").find(isDelayed), sure: false };
+  if (kind === "overdue" || kind === "failed")
+    return { message: alerting(overview, "call").find(({ lane }) => lane === "stat"), sure: false };
 
   const fresh = all.filter((message) => isUnread(message) && (message.received ?? 0) >= at + clockOffset);
   const inLane = (lane: Lane): Message | undefined => fresh.find((message) => message.lane === lane);

@@ -14,7 +14,7 @@ const WORDS = new Map<string, { title: string; body: string; stays?: true }>([
   ["urgent", { ...ROUTINE, title: "Urgent message" }],
   ["stat", { title: "STAT message", body: "Open Wardpost to acknowledge it.", stays: true }],
   ["overdue", { title: "STAT not acknowledged", body: "Nobody has answered. Call now.", stays: true }],
-  ["delayed", { title: "Urgent message not delivered", body: "It has reached nobody yet. Call instead.", stays: true }],
+  ["delayed", { title: "Urgent message not answered", body: "Open Wardpost to see whom to call.", stays: true }],
   ["resend", { title: "Message not delivered", body: "Open Wardpost to send it again.", stays: true }],
   ["recalled", { title: "STAT taken back", body: "Open Wardpost to see which." }],
   ["ended", { title: "STAT taken back", body: "No STAT is waiting for you." }],

@@ -93,13 +93,44 @@ test("off duty, a routine message rings only for a role, a page that is the user
   assert.equal(rings(unread(), page, { ...ME, off_duty: true, roles: [role] }), "routine");
 });
 
-test("a forwarded STAT and its history ring once, and not as a STAT that needs an answer", () => {
+test("a forward that needs no answer as a STAT rings once for its page and history", () => {
   const passed = { passed_by: { person: "bob" } };
   const page = unread({ lane: "stat", work: TAKEN, ...passed });
   const forward = unread({ lane: "urgent", forwarded_to: [{ person: "me" }] });
   assert.deepEqual([rings(page), rings(unread(passed), page), rings(forward, page)], [undefined, undefined, "urgent"]);
   assert.equal(rings(stat({ state: "new", ...passed })), "stat");
-  assert.deepEqual([app.isHandOver(forward, "me"), app.isHandOver(forward, "eve")], [true, false]);
+});
+
+test("a forwarded STAT that awaits the user's answer rings as a STAT, and its note does not ring too", () => {
+  const page = stat({ state: "new", passed_by: { person: "bob" }, work: { open: true, alert: "answer", forwarded_by: { person: "bob" } } });
+  const forward = unread({ lane: "urgent", forwarded_to: [{ person: "me" }] });
+  assert.deepEqual([rings(page), rings(forward, page)], ["stat", undefined]);
+});
+
+test("a hand-over and the pages that have been waiting make one sound, but a fresh or more urgent page rings too", () => {
+  function sounds(...messages) {
+    let burst;
+    return messages.filter((message, index) => {
+      const [sounding, after] = app.burstWith(burst, message, "me", { at: index * 100, tone: message.lane });
+      burst = after;
+      return sounding;
+    }).length;
+  }
+  const waiting = (lane) => unread({ lane, work: {}, received: at(10) });
+  const notice = unread({ lane: "urgent", work: {}, written: at(10), received: at(10), service: { kind: "message", time: at(9) } });
+  const forward = (person) => unread({ lane: "urgent", forwarded_to: [{ person }] });
+  const role = unread({ lane: "urgent", service: { kind: "role" } });
+  assert.equal(sounds(role, forward("me"), notice, waiting("routine"), ...Array(80).fill(waiting("urgent"))), 1);
+  assert.equal(sounds(role, forward("eve"), { ...waiting("urgent"), received: at(9) }, waiting("stat")), 4);
+  assert.equal(sounds(waiting("routine"), waiting("urgent"), waiting("urgent")), 2);
+});
+
+test("an unopened follow-up or a returned forward rings as the cluster's push for it, also on a STAT", () => {
+  for (const warning of [{ unopened: {} }, { returned: {} }]) {
+    const lists = overview({ ...toEve, ...warning });
+    assert.deepEqual(app.alarmsOf(lists), [{ tone: "urgent", kind: "delayed", key: toEve.key }]);
+    assert.equal(opens({ kind: "delayed" }, lists), "@eve, for now");
+  }
 });
 
 test("the replies that follow the user's Take ring once for their page", () => {
