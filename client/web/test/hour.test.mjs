@@ -208,12 +208,15 @@ test("Done can be undone, and the next page does not join the finished one", asy
   await holder.pageRow(NEXT).getByText("1 unread").waitFor();
 });
 
-test("a hand-over offers exactly the unfinished pages, rings once, and is taken from one list", async () => {
+test("a hand-over offers exactly the unfinished pages, rings once besides its STAT, and is taken from one list", async () => {
   await successor.sees("No messages yet");
   await successor.page.evaluate(() => {
-    window.rings = 0;
-    navigator.vibrate = () => ++window.rings;
+    window.rings = { stat: 0, other: 0 };
+    navigator.vibrate = (pattern) => ++window.rings[pattern.length > 4 ? "stat" : "other"];
   });
+  // Unopened, it would follow the role by itself.
+  await holder.openPage(NEXT);
+  await eventually(async () => assert.equal(await holder.page.title(), "Wardpost"));
   await holder.toList();
   await holder.tap(`Hand over ${ROLE}`);
   await holder.page.getByRole("checkbox", { name: NEXT, checked: true }).waitFor();
@@ -231,10 +234,10 @@ test("a hand-over offers exactly the unfinished pages, rings once, and is taken 
   await successor.audit();
   await picture(successor, "08");
   await successor.tap("Take 2 pages");
-  await holder.pageRow(NEXT).getByText("Taken by Sam Berg").waitFor();
-  await holder.lists([NEXT]); // She has never opened it.
+  await holder.lists([]);
   await reads(successor, HURD);
-  assert.equal(await successor.page.evaluate(() => window.rings), 1);
+  const { stat, other } = await successor.page.evaluate(() => window.rings);
+  assert.deepEqual([stat > 0, other], [true, 1]);
   await reads(noor, HURD);
   await noor.status(HURD, "Taken by Sam Berg");
   await picture(noor, "09", PHONE, "dark");
