@@ -142,7 +142,7 @@ static char *home_of(const Wp__HomeMessage *page)
     if (page->mine && wp_message_address(page).kind != WP_ADDRESS_NONE) {
         return wp_lend_text(wp_address_of_chat(page->chat));
     }
-    return wp_lend_text("");
+    return page->home_address;
 }
 
 void wp_report_ended(struct wp_core *core, const Wp__HomeMessage *page)

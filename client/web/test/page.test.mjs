@@ -148,6 +148,7 @@ test("an unopened page warns its sender, and a follow-up on a screen that nobody
   await ann.status("BP now 70", "Delivered");
   await ben.page.keyboard.press("Shift");
   await ann.status("BP now 70", "Read");
+  await ward.ctl("policy", "set", "urgent_deadline_s", "600");
 });
 
 test("a cover gets a follow-up whose writer is offline, and everybody sees who has the page", async () => {
