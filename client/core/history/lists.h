@@ -11,7 +11,7 @@ enum {
     WP_LIST_TAKEN = 8,
     WP_LIST_PAGES = 15,
     WP_LIST_ACTIVE_PAGES = 16,  /* Those that may be open or have something unread. */
-    WP_LIST_UNSENT_READS = 200, /* Its rows are RPCs (reports.c). */
+    WP_LIST_UNSENT_READS = 200, /* Its rows are RPCs (tracking.c). */
     WP_LIST_WARNED = 201,       /* Pages that may have a warning (warnings.h). */
     WP_LIST_QUEUED_LINKS = 210,
 };

@@ -18,8 +18,8 @@
 #include "client/core/history/sequence.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/outbox.h"
-#include "client/core/pages/reports.h"
 #include "client/core/pages/stat.h"
+#include "client/core/pages/tracking.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"
@@ -67,7 +67,7 @@ static void forward_report(struct wp_core *core, const Wp__HomeMessage *page, co
     Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
     ask.person = copy->person;
     ask.undone = copy->recalled;
-    wp_report_forward(core, page, ask);
+    wp_track_forward(core, page, ask);
 }
 
 static void copy_queue(
@@ -97,8 +97,9 @@ static void copy_queue(
         return;
     }
     /* From feature level 5, wp_forward_accepted reports every forward. */
-    copy.reported = order->reply != 0 && !order->is_later_report && core->policy.is_level_4 && !core->policy.is_level_5 &&
-                    !message->mine && message->sealing != WP__SEALING__DEVICE && !message->unverified;
+    copy.reported = order->reply != 0 && !order->is_later_report && core->policy.is_level_4 &&
+                    !core->policy.is_level_5 && !message->mine && message->sealing != WP__SEALING__DEVICE &&
+                    !message->unverified;
     if (copy.reported) {
         forward_report(core, message, &copy);
     }

@@ -7,7 +7,7 @@
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/pages/merge.h"
-#include "client/core/pages/reports.h"
+#include "client/core/pages/tracking.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/status.h"
 #include "client/core/status/thread_status.h"
@@ -136,7 +136,7 @@ static void notices_replace(struct wp_core *core, int64_t key)
         return;
     }
     if (row.state == WP__HOME_STATE__HOME_SEEN) { /* The user has opened a lesser form of the same text. */
-        wp_report_opened(core, &row, page);
+        wp_track_opened(core, &row, page);
     }
     int64_t group = notices_group(core, page->from, page->id);
     struct wp_scan scan = wp_list_scan(group);

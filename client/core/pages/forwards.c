@@ -8,9 +8,9 @@
 #include "client/core/history/messages.h"
 #include "client/core/pages/copies.h"
 #include "client/core/pages/outcome.h"
-#include "client/core/pages/reports.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
+#include "client/core/pages/tracking.h"
 #include "client/core/status/assignment.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
@@ -68,9 +68,9 @@ static void answer_report(struct wp_core *core, int64_t key, const Wp__Thread *t
                      !wp_stat_can_acknowledge(page);
     bool gives_back = thread->effect == WP__THREAD__EFFECT__DECLINES || passes_on;
     if (thread->effect == WP__THREAD__EFFECT__TAKES) {
-        wp_report_taken(core, page);
+        wp_track_taken(core, page);
     } else if (gives_back && was_forwarded_to(page, core->identity.user)) {
-        wp_report_declined(core, page);
+        wp_track_declined(core, page);
     }
 }
 
@@ -186,7 +186,7 @@ void wp_forward_accepted(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
     ask.person = outgoing->to;
     ask.brought = brought;
     brought_add(core, &thread, outgoing->message, ids, &ask);
-    wp_report_forward(core, page, ask);
+    wp_track_forward(core, page, ask);
     copy->reported = true;
     wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
 }

@@ -14,7 +14,7 @@
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/copies.h"
 #include "client/core/pages/outcome.h"
-#include "client/core/pages/reports.h"
+#include "client/core/pages/tracking.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
 #include "client/core/pages/statement.h"
@@ -216,7 +216,7 @@ static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
             message_replay(core, &row, message, ttl_default_s);
         } else if (age_s(core, message) < (uint64_t)DAY_S) {
             wp_stat_acknowledge_again(core, row.key, message);
-            wp_report_again(core, &row, message);
+            wp_track_again(core, &row, message);
         }
         if (message->link) {
             wp_link_queue_repeat(core, row.key);

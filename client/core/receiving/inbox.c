@@ -25,7 +25,7 @@
 #include "client/core/state/effects.h"
 #include "client/core/pages/following.h"
 #include "client/core/pages/forwards.h"
-#include "client/core/pages/reports.h"
+#include "client/core/pages/tracking.h"
 #include "client/core/pages/warnings.h"
 #include "client/core/directory/group_sync.h"
 #include "client/core/pages/merge.h"
@@ -209,7 +209,7 @@ static void direct_recorded(
     row.time_ms = message->time_ms = accepted_ms ? accepted_ms : message->time_ms;
     if (row.state == WP__HOME_STATE__HOME_SEEN) {
         wp_read_marks_send(core, sender, &message->id, 1);
-        wp_report_opened(core, &row, message);
+        wp_track_opened(core, &row, message);
     }
     wp_message_change(core, &row, message, wp_slice(NULL, 0));
     wp_stat_received(core, row.key, id);
@@ -441,7 +441,7 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
             row.state = WP__HOME_STATE__HOME_SEEN;
             wp_message_change(core, &row, message, wp_slice(NULL, 0));
             if (core->policy.is_level_5) { /* A device of release 0.4.0 does not report it. */
-                wp_report_opened(core, &row, message);
+                wp_track_opened(core, &row, message);
             }
         }
     }

@@ -6,9 +6,9 @@
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
-#include "client/core/pages/reports.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
+#include "client/core/pages/tracking.h"
 #include "client/core/recall/recall.h"
 #include "client/core/requests/reply.h"
 #include "client/core/status/stat_status.h"
@@ -111,7 +111,7 @@ static int take(struct wp_core *core, struct page *page, json_t **ret_send)
                !wp_message_unauthenticated(core, page->message)) {
         return answer_write(page, "take", "I am taking this page.", ret_send);
     } else {
-        wp_report_taken(core, page->message);
+        wp_track_taken(core, page->message);
     }
     /* The cluster will report an acknowledgement, which a sender of release 0.4.0 wants confirmed. */
     if (work->is_forwarded_stat && work->is_escalating && page->message->stat->forwarded &&
@@ -228,7 +228,7 @@ static int finish(struct wp_core *core, struct page *page)
     if (page->work.is_escalating) {
         return wp_recall_close(core, &page->row, page->message);
     }
-    wp_report_ended(core, page->message);
+    wp_track_ended(core, page->message);
     return event_state(core, page, WP_EVENT(ENDED));
 }
 

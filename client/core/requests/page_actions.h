@@ -3,7 +3,7 @@
  * The answer to an open STAT goes to the cluster (stat.h). Any other is a statement between devices, which
  * wakes no phone. Two answers are replies instead: Can't, which must ring, and the Take of a team's page,
  * because every letter to a team wakes its members. A sender who ends a taken page also says so in a reply,
- * because its taker may be on the way. The cluster is told of each too (reports.h). */
+ * because its taker may be on the way. The cluster is told of each too (tracking.h). */
 #ifndef WP_CORE_PAGE_ACTIONS_H
 #define WP_CORE_PAGE_ACTIONS_H
 

@@ -12,7 +12,7 @@
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/unlinked_copies.h"
 #include "client/core/outbox/link_queue.h"
-#include "client/core/pages/reports.h"
+#include "client/core/pages/tracking.h"
 #include "client/core/requests/details.h"
 #include "client/core/receiving/direct.h"
 #include "client/core/directory/directory.h"
@@ -607,7 +607,7 @@ static int do_read(struct wp_core *core, struct wp_request *request)
             !wp_message_unauthenticated(core, message)) {
             ids[count++] = message->id;
         }
-        wp_report_opened(core, &row, message);
+        wp_track_opened(core, &row, message);
         row.state = WP__HOME_STATE__HOME_SEEN;
         error = wp_message_change(core, &row, message, wp_slice(NULL, 0));
         if (!row.is_damaged) {

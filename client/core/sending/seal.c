@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/copies.h"
-#include "client/core/pages/reports.h"
+#include "client/core/pages/tracking.h"
 #include "client/core/sending/held_parts.h"
 #include "client/core/history/messages.h"
 #include "client/core/state/questions.h"
@@ -301,7 +301,7 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     sealed.until = wp_lend_text(recipients->range.until);
     sealed.quiet = letter->kind != WP__LETTER__KIND__TEXT && !(letter->recall && letter->answer);
     sealed.about_role = wp_lend_text(role_of(core, outgoing, letter));
-    sealed.purpose = wp_report_purpose(core, outgoing, letter);
+    sealed.purpose = wp_track_purpose(core, outgoing, letter);
     Wp__Letter sent = *letter;
     sent.kind =
         letter->recall ? WP__LETTER__KIND__TEXT : letter->kind; /* Release 0.2.0 then shows a marker. */

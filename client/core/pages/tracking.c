@@ -1,4 +1,4 @@
-#include "client/core/pages/reports.h"
+#include "client/core/pages/tracking.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,8 +14,7 @@
 #include "proto/address.h"
 #include "proto/group_id.h"
 
-Wp__Purpose wp_report_purpose(
-    struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
+Wp__Purpose wp_track_purpose(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
@@ -98,7 +97,7 @@ static bool may_be_page(const Wp__HomeMessage *message)
            (!is_chosen && (message->lane != WP__LANE__ROUTINE || message->addressed[0]));
 }
 
-void wp_report_opened(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     static const ProtobufCBinaryData no_page = {0};
     /* The report must not overtake the routed copy of a message that has come directly. */
@@ -122,14 +121,14 @@ static bool can_be_followed(const struct wp_core *core, const Wp__HomeMessage *p
            !wp_group_id_of_chat(page->chat);
 }
 
-void wp_report_taken(struct wp_core *core, const Wp__HomeMessage *page)
+void wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)
 {
     if (can_be_followed(core, page) && !page->mine) {
         wp_stat_answer_queue(core, WP_STAT_TAKE, page);
     }
 }
 
-void wp_report_declined(struct wp_core *core, const Wp__HomeMessage *page)
+void wp_track_declined(struct wp_core *core, const Wp__HomeMessage *page)
 {
     if (can_be_followed(core, page) && !page->mine) {
         wp_stat_answer_queue(core, WP_STAT_DECLINE, page);
@@ -145,7 +144,7 @@ static char *home_of(const Wp__HomeMessage *page)
     return page->home_address;
 }
 
-void wp_report_ended(struct wp_core *core, const Wp__HomeMessage *page)
+void wp_track_ended(struct wp_core *core, const Wp__HomeMessage *page)
 {
     Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
     ask.id = wp_message_reference(page).id;
@@ -156,7 +155,7 @@ void wp_report_ended(struct wp_core *core, const Wp__HomeMessage *page)
     }
 }
 
-void wp_report_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__ForwardAsk ask)
+void wp_track_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__ForwardAsk ask)
 {
     const Wp__Reference reference = wp_message_reference(page);
     ask.id = reference.id;
@@ -170,18 +169,18 @@ void wp_report_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__Fo
     wp_stat_forward_queue(core, &ask);
 }
 
-void wp_report_again(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+void wp_track_again(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     if (!core->policy.is_level_5) {
         return;
     }
     if (row->state == WP__HOME_STATE__HOME_SEEN) {
-        wp_report_opened(core, row, message);
+        wp_track_opened(core, row, message);
     }
     for (size_t i = 0; i < message->n_events; i++) {
         const Wp__HomeEvent *event = message->events[i];
         if (event->kind == WP_EVENT(TAKEN) && strcmp(event->person, core->identity.user) == 0) {
-            wp_report_taken(core, message);
+            wp_track_taken(core, message);
             return;
         }
     }

@@ -4,26 +4,26 @@
  * Each report is stored, and its RPC is repeated until it is answered (stat.h). A refusal only means that the
  * cluster does not follow that page, so the user never hears of one. Below feature level 5, only an
  * integration's messages are reported. */
-#ifndef WP_CORE_REPORTS_H
-#define WP_CORE_REPORTS_H
+#ifndef WP_CORE_TRACKING_H
+#define WP_CORE_TRACKING_H
 
 #include "client/core/state/core.h"
 
 /* Whether the message goes under the ID by which its readers will report opening it (Sealed.purpose). */
-Wp__Purpose wp_report_purpose(
+Wp__Purpose wp_track_purpose(
     struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 /* This user has opened an incoming message, here or on another device. Nothing is reported unless the cluster
  * may be waiting for that. */
-void wp_report_opened(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
+void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
 /* This user has taken somebody else's page, in any lane. */
-void wp_report_taken(struct wp_core *core, const Wp__HomeMessage *page);
+void wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page);
 /* This user has given back a page that was forwarded to them. */
-void wp_report_declined(struct wp_core *core, const Wp__HomeMessage *page);
+void wp_track_declined(struct wp_core *core, const Wp__HomeMessage *page);
 /* This user has ended their own page below STAT. */
-void wp_report_ended(struct wp_core *core, const Wp__HomeMessage *page);
+void wp_track_ended(struct wp_core *core, const Wp__HomeMessage *page);
 /* This user has forwarded the page, or has undone that. `ask` has the person and what was brought. */
-void wp_report_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__ForwardAsk ask);
+void wp_track_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__ForwardAsk ask);
 /* Repeats the opening and the Take of an incoming message, because a restore may have lost them. */
-void wp_report_again(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
+void wp_track_again(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
 
 #endif
