@@ -52,6 +52,15 @@ static int person_replay(struct wp_page_list *list, const struct wp_step *step)
     return WP_OK;
 }
 
+/* Somebody who has asked two colleagues needs only one of them. */
+static void siblings_relieve(struct wp_page_list *list, const char *forwarder)
+{
+    for (uint32_t i = 0; i < list->forward_count; i++) {
+        struct wp_forward *forward = &list->forwards[i];
+        forward->is_taken = forward->is_taken || (forward->is_owed && forward->forwarder == forwarder);
+    }
+}
+
 static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
 {
     struct wp_listed *taker;
@@ -66,6 +75,7 @@ static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
         struct wp_listed *forwarder = listed_find(list, forward->forwarder);
         if (forwarder) { /* The page's sender is not on the list. */
             forwarder->is_responsible = false;
+            siblings_relieve(list, forwarder->name);
         }
     }
     return WP_OK;

@@ -518,6 +518,19 @@ TEST(a_forward_that_is_not_taken_returns)
     assert_int_equal(queued("desk", URGENT), 0);
 }
 
+TEST(one_take_ends_the_forwarders_other_forwards)
+{
+    const struct sent page = page_send(&ann, "bob", STAT, NOBODY);
+    take("bob", &page);
+    forward("bob", "cem", &page);
+    forward("bob", "dev", &page);
+    take("dev", &page);
+    news("bob");
+    pass(DEADLINE_MS);
+    assert_string_equal(news("bob"), "");
+    assert_false(is_rung("cem"));
+}
+
 TEST(a_forward_returns_to_the_address_if_the_forwarder_has_no_device)
 {
     holder_set("bob");
