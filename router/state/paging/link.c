@@ -195,7 +195,7 @@ static int apply_link(struct wp_machine *machine, const void *message, struct wp
         result->error = WP_E_NOT_FOUND;
         return WP_OK;
     }
-    uint32_t number = wp_link_find(trace, wp_slice(ask->id.data, ask->id.len));
+    uint32_t number = wp_link_number(trace, wp_slice(ask->id.data, ask->id.len));
     bool is_known = number < trace->link_count;
     if ((is_known && strcmp(trace->links[number]->writer, command->user) != 0) ||
         (!is_known && ask->recalled)) {
@@ -228,7 +228,7 @@ int wp_link_report(
     struct wp_trace *trace = wp_trace_find(machine, earlier);
     if (!trace || !trace->page.head.from_system || strcmp(earlier->sender, later->sender) != 0 ||
         memcmp(earlier->id, later->id, WP_UUID_SIZE) == 0 ||
-        wp_link_find(trace, wp_slice(later->id, WP_UUID_SIZE)) < trace->link_count) {
+        wp_link_number(trace, wp_slice(later->id, WP_UUID_SIZE)) < trace->link_count) {
         return WP_OK;
     }
     Wp__RecordLink message = WP__RECORD_LINK__INIT;
@@ -245,7 +245,7 @@ uint64_t wp_link_bits(const struct wp_trace *trace, const ProtobufCBinaryData *i
 {
     uint64_t bits = 0;
     for (size_t i = 0; i < count; i++) {
-        uint32_t number = wp_link_find(trace, wp_slice(ids[i].data, ids[i].len));
+        uint32_t number = wp_link_number(trace, wp_slice(ids[i].data, ids[i].len));
         if (number < trace->link_count) {
             bits |= UINT64_C(1) << number;
         }

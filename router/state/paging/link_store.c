@@ -56,7 +56,7 @@ int wp_link_store(
     return link_keep(machine, trace, number, message);
 }
 
-uint32_t wp_link_find(const struct wp_trace *trace, struct wp_slice id)
+uint32_t wp_link_number(const struct wp_trace *trace, struct wp_slice id)
 {
     uint32_t number = 0;
     while (number < trace->link_count &&

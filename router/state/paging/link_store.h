@@ -9,7 +9,7 @@
 int wp_link_store(
     struct wp_machine *machine, struct wp_trace *trace, uint32_t number, const Wp__RecordLink *message);
 /* Returns the number of the message with this ID, or the count of links if there is none. */
-uint32_t wp_link_find(const struct wp_trace *trace, struct wp_slice id);
+uint32_t wp_link_number(const struct wp_trace *trace, struct wp_slice id);
 /* The size of the encrypted texts that the page keeps. */
 uint64_t wp_link_bytes(const struct wp_trace *trace);
 /* Deletes the texts if the page can reach no further people with a key part, or the shard has no room. */
