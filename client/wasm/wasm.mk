@@ -22,7 +22,7 @@ headers := $(gen)/sqlite/sqlite3.c $(gen)/sodium/version.h $(gen)/jansson_config
 # Every supported browser has these two extensions. With bulk memory, Clang 14 needs the TLS model for errno.
 common := -mcpu=mvp -mbulk-memory -msign-ext -ftls-model=local-exec -D_GNU_SOURCE -MD -MP \
 	$(addprefix -isystem ,$(gen) $(gen)/proto $(gen)/sodium $(gen)/sqlite $(sodium)/include $(src)/jansson/src $(src)/protobuf-c)
-flags = -Os -std=gnu11 -I. -DWP_BUG=0 -DCLOCK_BOOTTIME=CLOCK_MONOTONIC -Wall -Wextra -Wshadow -Wmissing-prototypes \
+flags = -Oz -std=gnu11 -I. -DWP_BUG=0 -DCLOCK_BOOTTIME=CLOCK_MONOTONIC -Wall -Wextra -Wshadow -Wmissing-prototypes \
 	-Werror=implicit-function-declaration
 $(out)/objects/$(gen)/proto/%: flags = -Os
 $(out)/objects/$(src)/protobuf-c/%: flags = -Os -w -DNDEBUG
@@ -30,7 +30,8 @@ $(out)/objects/$(src)/jansson/%: flags = -Os -w -DNDEBUG -DHAVE_STDINT_H
 $(out)/objects/$(sodium)/%: flags = -O2 -w -fno-strict-aliasing -fno-strict-overflow -I$(sodium)/include/sodium -DCONFIGURED \
 	-DNATIVE_LITTLE_ENDIAN -DHAVE_EXPLICIT_BZERO -D_WASI_EMULATED_SIGNAL
 $(out)/objects/$(gen)/sqlite/%: flags = -Oz -w $(addprefix -DSQLITE_,OS_OTHER=1 THREADSAFE=0 TEMP_STORE=3 DQS=0 DEFAULT_MEMSTATUS=0 \
-	MAX_MMAP_SIZE=0 $(addprefix OMIT_,DEPRECATED LOAD_EXTENSION SHARED_CACHE JSON UTF16 LOCALTIME DESERIALIZE TRACE))
+	MAX_MMAP_SIZE=0 $(addprefix OMIT_,DEPRECATED LOAD_EXTENSION SHARED_CACHE JSON UTF16 LOCALTIME DESERIALIZE TRACE \
+	DATETIME_FUNCS AUTHORIZATION PROGRESS_CALLBACK DECLTYPE COMPILEOPTION_DIAGS INTROSPECTION_PRAGMAS))
 
 # With the stack first, an overflow traps instead of overwriting data.
 link := -Wl,--stack-first,-z,stack-size=1048576,--max-memory=536870912,--wrap=free
