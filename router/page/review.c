@@ -32,10 +32,17 @@ static enum wp_ability ability_of(const struct wp_page_user *user, const struct 
 }
 
 /* Whether an integration's page below STAT has left the recipient only a notice, and cannot be resent. */
-static bool lacks_text(const struct wp_page *page, const struct wp_party_contact *turn)
+static bool lacks_text(const struct wp_page_run *run, const struct wp_party_contact *turn)
 {
-    return page->head.from_system && !wp_page_is_stat(page) && turn->kind == WP_CONTACT_RECIPIENT &&
-           wp_party_of(&page->parties, turn)->refusal == WP_E_STALE_DEVICES;
+    const struct wp_page *page = run->page;
+    const struct wp_party *party = wp_party_of(&page->parties, turn);
+    if (!page->head.from_system || wp_page_is_stat(page)) {
+        return false;
+    }
+    if (page->head.awaits_opening && turn->kind == WP_CONTACT_ADDED && turn->round == 0) {
+        return !run->world->view->has_key_part(run->world->context, party->name);
+    }
+    return turn->kind == WP_CONTACT_RECIPIENT && party->refusal == WP_E_STALE_DEVICES;
 }
 
 int wp_page_ability_report(struct wp_page_run *run)
@@ -48,8 +55,8 @@ int wp_page_ability_report(struct wp_page_run *run)
             turn->standing == WP_STANDING_IN) {
             const struct wp_page_user user = wp_page_user_find(run, wp_party_of(&page->parties, turn)->name);
             enum wp_ability ability = ability_of(&user, turn);
-            if (lacks_text(page, turn)) {
-                ability = MIN(ability, WP_CAN_RECEIVE);
+            if (ability == WP_CAN_ANSWER && lacks_text(run, turn)) {
+                ability = WP_CAN_RECEIVE;
             }
             best = MAX(best, ability);
         }

@@ -282,6 +282,14 @@ static bool is_at_last_resort(const struct wp_machine *machine, const struct wp_
     return page->head.from_system && wp_page_call_find(page, machine->limits.default_cover);
 }
 
+/* Whether an integration's page has followed its role to the person. A notice expires unnoticed, so the page
+ * would go no further if this one had the page's time to live. */
+static bool has_followed(const struct wp_page *page, const char *person)
+{
+    const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, person);
+    return page->head.from_system && page->head.awaits_opening && turn && turn->kind == WP_CONTACT_ADDED;
+}
+
 int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_notice_reason reason,
     const char *to, const char *missed, char *const *people, size_t count, struct wp_notice *ret_notice)
 {
@@ -307,7 +315,7 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
         machine->traces.released_bytes += release.size;
     }
     /* For a role's holder it is the message itself, and waits as long as that would. */
-    if (release.count > 0 && reason == WP_NOTICE_ROLE) {
+    if (release.count > 0 && reason == WP_NOTICE_ROLE && !has_followed(&trace->page, people[0])) {
         row.expires_ms = trace->held->expires_ms;
     }
     if (is_at_last_resort(machine, &trace->page)) {

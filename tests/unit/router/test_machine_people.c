@@ -390,6 +390,28 @@ TEST(a_page_follows_across_a_gap_but_not_after_twelve_hours)
     assert_null(wp_trace_newest(f.machine, page.id)->held);
 }
 
+TEST(a_result_that_no_phone_has_goes_onward_if_the_new_holder_has_no_key)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&lab, "%cardio", ROUTINE, NAMES("bob", "desk"));
+    holder_set("cem");
+    pass(3000);
+    assert_string_equal(got("cem", &page), "notice");
+    assert_string_equal(got("desk", &page), "text");
+}
+
+TEST(a_result_that_has_followed_its_role_does_not_expire_unnoticed)
+{
+    holder_set("bob");
+    next.ttl_ms = 60000;
+    const struct sent page = page_send(&lab, "%cardio", ROUTINE, EVERYBODY);
+    holder_set("cem");
+    pass(120000);
+    fixture_expire_now(&f, 100);
+    assert_string_equal(got("bob", &page), "nothing");
+    assert_string_equal(got("cem", &page), "text");
+}
+
 TEST(a_new_member_without_a_key_gets_a_notice_and_the_readers_are_asked)
 {
     APPLY(members_add, "icu", NAMES("bob"), 1);
