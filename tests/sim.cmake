@@ -47,6 +47,10 @@ foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PAR
     PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 525311 --seed 1 --count 100)
 endforeach()
+# The rules of feature level 5: openings, forwards and linked messages.
+foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 5 --faults 524800 --seconds 20 --seed 1 --count 40)
+endforeach()
 # The rules of feature level 4, in a ward that has time to work.
 foreach(bug FALLBACK_SKIPPED DEFERRED_PAGE_NEVER_STARTS STORED_COUNTS_AS_SHOWN HELPDESK_WIPES_ALONE)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 512 --seconds 20 --seed 1 --count 60)
@@ -71,7 +75,7 @@ wp_test(test_sim_groups_leaver_added COMMAND wardpost-sim --seed 101422 --level 
 math(EXPR together_seeds "${sim_seeds} / 10")
 wp_test(test_sim_together COMMAND wardpost-sim --faults 1967103 --seed 1 --count ${together_seeds} TIMEOUT 600)
 # A run must also end, and repeat its digests, at a level that lacks what its scenarios need.
-foreach(level 1 2 3)
+foreach(level 1 2 3 4)
   wp_test(test_sim_level_${level} COMMAND wardpost-sim --level ${level} --faults 1967103 --seconds 5 --count 3 --digest --twice)
 endforeach()
 # A name that is not in the table must abort the program, so that it cannot count as a bug found.
@@ -83,11 +87,12 @@ foreach(bug VOTE_NOT_STORED APPLY_BEFORE_COMMIT OLD_WRITE_COMPLETES_NEW HARD_STA
     OUTBOX_TAKEN_NOT_STORED RECEIPT_PER_DEVICE WATERMARK_NOT_STORED LIMITS_NOT_STORED LEVEL_NOT_STORED NOTICE_ENDS_TWICE
     LEAVER_WITHOUT_RECEIPTS PROFILE_NOT_STORED ALARM_REPEATED DEADLINE_EARLY JOURNAL_COUNTER_NOT_STORED RELEASE_UNLOCKS
     LAST_RESORT_SKIPPED REVOCATION_NOT_STORED REPLICATION_NOT_STORED
-    STALE_MEMBER_COUNTS_AS_SERVED NOTICE_ENDS_STAT THROTTLE_NEVER_LAPSES STAT_THROTTLED REFUSALS_NOT_STORED)
+    STALE_MEMBER_COUNTS_AS_SERVED THROTTLE_NEVER_LAPSES STAT_THROTTLED REFUSALS_NOT_STORED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 1 --count 40)
 endforeach()
-wp_bug_test(test_sim_bug_DISPLAY_SETTLES_STAT DISPLAY_SETTLES_STAT COMMAND wardpost-sim --seed 50 --count 100)
-wp_bug_test(test_sim_bug_SHARE_LOSS_NOT_STORED SHARE_LOSS_NOT_STORED COMMAND wardpost-sim --seed 55 --count 100)
+wp_bug_test(test_sim_bug_NOTICE_ENDS_STAT NOTICE_ENDS_STAT COMMAND wardpost-sim --seed 40 --count 100)
+wp_bug_test(test_sim_bug_DISPLAY_SETTLES_STAT DISPLAY_SETTLES_STAT COMMAND wardpost-sim --seed 70 --count 100)
+wp_bug_test(test_sim_bug_SHARE_LOSS_NOT_STORED SHARE_LOSS_NOT_STORED COMMAND wardpost-sim --seed 181 --count 100)
 wp_bug_test(test_sim_bug_OFF_DUTY_WOKEN OFF_DUTY_WOKEN COMMAND wardpost-sim --seed 12 --count 100)
 wp_bug_test(test_sim_bug_TEAM_PHONE_NOT_STORED TEAM_PHONE_NOT_STORED COMMAND wardpost-sim --seed 4 --count 100)
 foreach(bug DIRECTORY_KEY_NOT_STORED RETURN_UNDOES_LOCK)
@@ -114,7 +119,7 @@ math(EXPR combined_seeds "(${sim_seeds} + 24) / 25")
 wp_test(test_sim_clocks_combined COMMAND wardpost-sim --faults 4064255 --seed 1 --count ${combined_seeds} TIMEOUT 600)
 wp_bug_test(test_sim_bug_DEADLINE_FOLLOWS_WALL_CLOCK DEADLINE_FOLLOWS_WALL_CLOCK COMMAND wardpost-sim --faults 2098175 --seed 1 --count 40)
 # The same while two bridges ring people about their STAT messages.
-wp_test(test_sim_rings COMMAND wardpost-sim --level 4 --faults 4195327 --seed 1 --count ${together_seeds} TIMEOUT 600)
+wp_test(test_sim_rings COMMAND wardpost-sim --level 5 --faults 4195327 --seed 1 --count ${together_seeds} TIMEOUT 600)
 foreach(bug RING_CLAIMED_TWICE LOST_RING_COUNTS RING_OUTLASTS_STAT)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 4195327 --seed 1 --count 40)
 endforeach()

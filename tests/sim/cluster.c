@@ -114,6 +114,9 @@ static struct wp_roster *roster_form(struct sim_router *router, uint32_t *ret_se
     wp_policy_put(roster, WP_POLICY_INTEGRATIONS_TO_TEAMS, sim_cluster.plain_to_teams ? "plain" : "sealed");
     wp_policy_put(roster, WP_POLICY_STAT_DEADLINE_S, SIM_STAT_DEADLINE_S);
     wp_policy_put(roster, WP_POLICY_URGENT_DEADLINE_S, SIM_URGENT_DEADLINE_S);
+    if (sim_cluster.reroutes_unopened) {
+        wp_policy_put(roster, WP_POLICY_REROUTE_UNOPENED, "all");
+    }
     if (sim_rings_present()) {
         wp_policy_put(roster, WP_POLICY_RINGER, SIM_RINGS_RINGER);
     }

@@ -56,6 +56,7 @@ struct sim_cluster {
     struct sim_gateway gateways[SIM_GATEWAYS_MAX];
     uint64_t mailbox_messages_max;
     bool has_last_resort; /* policy default_cover */
+    bool reroutes_unopened; /* policy reroute_unopened */
     bool plain_to_teams; /* policy integrations_to_teams */
     uint32_t level;      /* The feature level that no shard may exceed; the upgrade raises it. */
     uint32_t last_level; /* The feature level at which the run ends. */

@@ -39,6 +39,7 @@ static void outcome(struct sim_order *order, int error)
     if (!order->answered) {
         order->error = error;
         order->answered = !worth_repeating(order, error);
+        order->answered_us = sim_now_us();
     }
 }
 

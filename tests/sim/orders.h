@@ -16,7 +16,7 @@ struct sim_order {
     bool answered;                   /* repeating it would change nothing: see `error` */
     bool doubtful;                   /* an attempt had no clear outcome: it may take effect much later */
     int error;
-    uint64_t asked_us;
+    uint64_t asked_us, answered_us;
 };
 
 /* Kept until the end of the run: a late answer finds it. */

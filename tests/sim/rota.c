@@ -17,6 +17,7 @@
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/screens.h"
+#include "tests/sim/staff.h"
 #include "tests/sim/stat.h"
 #include "tests/sim/ward.h"
 
@@ -25,7 +26,6 @@
 #define TARGETS 4U /* The roles, then the ward's teams. */
 #define MESSAGES_MAX 1024U
 #define REROUTES_MAX 4U /* A choice, the fallback, the last resort, and the fallback in its place. */
-#define URGENT_DEADLINE_MS 2000U
 #define KEYS_MAX 512U
 #define REPLACEMENT_HELD_MS 60000U /* It keeps its text for the readers of the pages before it. */
 #define SHIFTS 4U
@@ -173,12 +173,6 @@ void sim_rota_step(bool calm)
                      : NULL;
 }
 
-static uint32_t user_bit(const char *user)
-{
-    int place = sim_ward_place(wp_text_slice(user));
-    return place >= 0 ? 1U << place : 0;
-}
-
 static struct sent *sent_find(const uint8_t *id)
 {
     for (uint32_t i = sim_effective() ? rota.count : 0; i-- > 0;) {
@@ -197,9 +191,9 @@ static void targets_look(const struct wp_machine *machine)
         const struct wp_team *team =
             i < ROLES ? NULL : wp_machine_team(machine, wp_text_slice(targets[i] + 1));
         const Wp__RoleEntry *holder = role ? wp_rota_span(role, machine->time_ms)->holder : NULL;
-        rota.ever[i] |= holder ? user_bit(holder->address) : 0;
+        rota.ever[i] |= holder ? sim_ward_bit(holder->address) : 0;
         for (uint32_t k = 0; team && k < team->member_count; k++) {
-            rota.ever[i] |= user_bit((const char *)wp_team_member(machine, team, k).data);
+            rota.ever[i] |= sim_ward_bit((const char *)wp_team_member(machine, team, k).data);
         }
     }
 }
@@ -211,6 +205,7 @@ int __wrap_wp_roles_hand_over(struct wp_machine *machine)
 {
     if (rota.present && sim_effective()) {
         targets_look(machine);
+        sim_staff_look(machine, machine->entry_index);
     }
     return __real_wp_roles_hand_over(machine);
 }
@@ -222,6 +217,9 @@ int __wrap_wp_stat_team_changed(
 {
     if (rota.present && sim_effective()) {
         targets_look(machine);
+    }
+    if (sim_effective()) {
+        sim_staff_look(machine, machine->entry_index);
     }
     return __real_wp_stat_team_changed(machine, team, users, count, joined);
 }
@@ -344,7 +342,7 @@ static uint64_t round_began_ms(const struct sent *sent)
         return sent->round_ms;
     }
     if (!sent->stat) {
-        return MIN(sent->round_ms, sent->since_ms + (uint64_t)sent->rounds * URGENT_DEADLINE_MS);
+        return MIN(sent->round_ms, sent->since_ms + (uint64_t)sent->rounds * SIM_URGENT_DEADLINE_MS);
     }
     return MIN(sent->round_ms, sent->since_ms + sent->delays_ms);
 }
@@ -368,8 +366,8 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
     bool due = now_ms >= sent->round_ms + sent->steps[sent->fired].delay_ms ||
                (sent->since_ms && now_ms >= sent->since_ms + sent->delays_ms);
     if (!sent->stat) {
-        due = ((sent->is_urgent || sent->since_ms) && now_ms >= sent->round_ms + URGENT_DEADLINE_MS) ||
-              (sent->since_ms && now_ms >= sent->since_ms + (uint64_t)sent->rounds * URGENT_DEADLINE_MS);
+        due = ((sent->is_urgent || sent->since_ms) && now_ms >= sent->round_ms + SIM_URGENT_DEADLINE_MS) ||
+              (sent->since_ms && now_ms >= sent->since_ms + (uint64_t)sent->rounds * SIM_URGENT_DEADLINE_MS);
     }
     if (!sent->vacant && !due && !is_lost) {
         sim_breach("I40", "step %u of message %td fires early", sent->fired + 1, number);
@@ -379,7 +377,7 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
     sent->fired++;
     sent->vacant = false;
     sent->round_ms = now_ms;
-    sent->reached |= user_bit(address);
+    sent->reached |= sim_ward_bit(address);
     for (uint32_t i = 0; i < TARGETS; i++) {
         sent->targets |= (uint32_t)(strcmp(address, targets[i]) == 0) << i;
     }
@@ -406,15 +404,16 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
             sim_breach("I40", "message %td passes over %s, who holds the role", number, holder->address);
         }
     } else if (step->kind == WP_STEP_HOLDER && holder) {
-        sent->reached |= user_bit(holder->address);
+        sent->reached |= sim_ward_bit(holder->address);
     } else if (step->kind == WP_STEP_INHERITED) {
         sent->since_ms = sim_elapsed_ms(machine, machine->time_ms) - step->inherit.waited_ms;
         sent->vacant = sent->vacant || step->inherits_alarm; /* I14 checks the alarm. */
     } else if (step->kind == WP_STEP_RECALLED) {
         sent->routed = true;
-    } else if (step->kind == WP_STEP_ROUTED || step->kind == WP_STEP_RETURNED) {
+    } else if (step->kind == WP_STEP_ROUTED || step->kind == WP_STEP_STORED ||
+               step->kind == WP_STEP_RETURNED) {
         sent->routed = true;
-        if (!sent->awaits_delivery && (step->kind == WP_STEP_ROUTED) != (sent->given != 0)) {
+        if (!sent->awaits_delivery && (step->kind != WP_STEP_RETURNED) != (sent->given != 0)) {
             sim_breach("I43", "the sender of message %td is told wrongly whether anybody got it", number);
         }
     }
@@ -458,7 +457,7 @@ trace_store_fn __real_wp_trace_store, __wrap_wp_trace_store;
 int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, const struct wp_step *step)
 {
     struct sent *sent = sent_find(trace->page.head.id);
-    if (step->kind == WP_STEP_ACCEPTED || step->kind == WP_STEP_ADDED) {
+    if (step->kind == WP_STEP_ACCEPTED || step->kind == WP_STEP_ADDED || step->kind == WP_STEP_FORWARDED) {
         struct wp_page_head head = trace->page.head;
         sim_ward_key_fill(&head);
         turn_note(&head, step->name);
@@ -467,13 +466,13 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
         team_round_note(machine, &trace->page);
     }
     if (sent && (step->kind == WP_STEP_DECLINED || step->kind == WP_STEP_NOTICE_ACKNOWLEDGED)) {
-        sent->declined |= user_bit(step->name);
+        sent->declined |= sim_ward_bit(step->name);
     }
     if (rota.present && step->kind == WP_STEP_STARTED && trace->page.head.alert_order) {
         sim_screens_start(trace->page.head.id, sim_elapsed_ms(machine, trace->page.head.time_ms));
     }
     if (sent && step->kind == WP_STEP_REMOVED && step->round == 0) {
-        sent->former_holders |= user_bit(step->name);
+        sent->former_holders |= sim_ward_bit(step->name);
     }
     if (sent && machine->shard == sent->home && trace->step_count >= sent->seen) {
         sent->seen = trace->step_count + 1;
@@ -488,6 +487,25 @@ bool sim_rota_former_holder(const uint8_t *id, int place)
     return sent && sent->former_holders >> place & 1;
 }
 
+bool sim_rota_reached_team(const uint8_t *id)
+{
+    const struct sent *sent = sent_find(id);
+    return sent && sent->targets >> ROLES;
+}
+
+uint32_t sim_rota_turns(const uint8_t *id)
+{
+    const struct sent *sent = sent_find(id);
+    if (!sent) {
+        return 0;
+    }
+    uint32_t reached = sent->reached;
+    for (uint32_t i = 0; i < TARGETS; i++) {
+        reached |= sent->targets >> i & 1 ? rota.ever[i] : 0;
+    }
+    return reached;
+}
+
 static void part_check(
     const struct wp_machine *machine, const struct wp_page_head *head, const struct wp_key_part *part)
 {
@@ -497,10 +515,7 @@ static void part_check(
     char name[WP_ADDRESS_SIZE];
     snprintf(name, sizeof name, "%.*s", (int)part->device.size, (const char *)part->device.data);
     const struct wp_device *device = owner ? wp_mailbox_device_named(owner, name) : NULL;
-    uint32_t reached = sent ? sent->reached : UINT32_MAX;
-    for (uint32_t i = 0; sent && i < TARGETS; i++) {
-        reached |= sent->targets >> i & 1 ? rota.ever[i] : 0;
-    }
+    uint32_t reached = sent ? sim_rota_turns(head->id) : UINT32_MAX;
     if (!(reached >> place & 1) && !is_earlier_reader(head, place)) {
         sim_breach("I41", "a key part of %.*s is released before their step", (int)part->user.size,
             (const char *)part->user.data);
@@ -524,7 +539,7 @@ int __wrap_wp_notice_queue(
         }
     }
     if (sent) {
-        sent->given |= user_bit(mailbox->user);
+        sent->given |= sim_ward_bit(mailbox->user);
     }
     return __real_wp_notice_queue(machine, notice, mailbox);
 }

@@ -15,6 +15,10 @@ void sim_rota_step(bool calm);
 void sim_rota_look(const struct wp_machine *machine);
 /* Whether the user has left the role while this message to it was open. */
 bool sim_rota_former_holder(const uint8_t *id, int place);
+/* Whether this message to a role has gone to a team, as one of the role's steps. */
+bool sim_rota_reached_team(const uint8_t *id);
+/* A bit for each place whose turn may have come in this message to a role. */
+uint32_t sim_rota_turns(const uint8_t *id);
 /* Returns NULL, or what is still awaited. */
 const char *sim_rota_unfinished(void);
 

@@ -8,12 +8,16 @@
 #include "tests/sim/disaster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/fairness.h"
+#include "tests/sim/forwards.h"
 #include "tests/sim/groups.h"
 #include "tests/sim/history.h"
 #include "tests/sim/holder.h"
+#include "tests/sim/links.h"
 #include "tests/sim/net.h"
+#include "tests/sim/openings.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/orders.h"
+#include "tests/sim/pages.h"
 #include "tests/sim/people.h"
 #include "tests/sim/leaver.h"
 #include "tests/sim/profiles.h"
@@ -25,6 +29,7 @@
 #include "tests/sim/rota.h"
 #include "tests/sim/salvage.h"
 #include "tests/sim/sender.h"
+#include "tests/sim/staff.h"
 #include "tests/sim/stat.h"
 #include "tests/sim/teams.h"
 #include "tests/sim/throttle.h"
@@ -113,6 +118,12 @@ static void unfinished(void)
         sim_breach("I44", "%s", sim_role_notices_untrue());
     } else if (sim_salvage_unfinished()) {
         sim_breach("I21", "%s", sim_salvage_unfinished());
+    } else if (sim_ward_unfinished() && sim_openings_unfinished()) {
+        sim_breach("I46", "%s", sim_openings_unfinished());
+    } else if (sim_ward_unfinished() && sim_forwards_unfinished()) {
+        sim_breach("I47", "%s", sim_forwards_unfinished());
+    } else if (sim_ward_unfinished() && sim_links_unfinished()) {
+        sim_breach("I48", "%s", sim_links_unfinished());
     } else if (sim_ward_unfinished()) {
         sim_breach("I19", "%s", sim_ward_unfinished());
     } else if (sim_unreached_unfinished()) {
@@ -192,13 +203,16 @@ static void phases(const struct sim_options *options, uint32_t users)
     sim_throttle_check();
 }
 
-/* Half of the clusters begin at the level of a release. */
+/* Five clusters in eight begin at the level of a release. */
 static uint32_t first_level_choose(void)
 {
     static const uint32_t released[] = {1, 3, 2};
     uint64_t per_mille = sim_random(1000);
     if (per_mille < 500) {
         return released[per_mille * (sizeof released / sizeof released[0]) / 500];
+    }
+    if (per_mille < 625) {
+        return 4;
     }
     return WP_FEATURE_LEVEL_MAX;
 }
@@ -233,7 +247,12 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     }
     sim_people_create(users);
     sim_stat_begin();
+    sim_pages_begin();
     sim_unreached_begin();
+    sim_staff_begin();
+    sim_openings_begin();
+    sim_forwards_begin();
+    sim_links_begin();
     sim_role_notices_begin();
     sim_rota_begin(options->kinds & SIM_FAULT_ROLES && !disaster);
     bool groups = options->kinds & SIM_FAULT_GROUPS && !disaster && sim_cluster_supports(WP_COMMAND_GROUP);

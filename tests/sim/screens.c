@@ -13,6 +13,8 @@
 #include "router/state/machine_inner.h"
 #include "router/state/users.h"
 #include "tests/sim/clocks.h"
+#include "tests/sim/links.h"
+#include "tests/sim/staff.h"
 #include "tests/sim/stat.h"
 #include "tests/sim/world.h"
 
@@ -21,11 +23,15 @@
 #define KEYS_MAX 8U
 #define RECENT_ITEMS 32U
 #define REPLACEMENT_HELD_MS 60000U
+#define FORWARDS_MAX 256U
+#define OVERLOOKED_PER_MILLE 250U
 
 /* An envelope in a mailbox. */
 struct content {
-    struct sim_sight *sight; /* Of the page that it is, or that it is a notice of. */
-    bool is_notice, is_plain;
+    struct sim_sight *sight; /* Of the page or linked message that it is, or that it is a notice of. */
+    bool is_notice, is_plain, is_link, is_forward;
+    bool is_call;                      /* It is for a cover, or for a reader of an earlier page. */
+    uint32_t missed;                   /* Whom it names for not having opened a correction. */
     bool is_for_reader, is_for_holder; /* Of a replaced page, and of a role or its step. */
     bool replaces_copy;                /* It tells a recipient that their own copy cannot be shown. */
     bool is_late; /* It is for a reader, and comes after the minute for which a replacement keeps its text. */
@@ -38,13 +44,14 @@ struct content {
 struct item {
     struct content *content;
     uint32_t phone;
-    bool has_text, shown;
+    bool has_text, shown, is_overlooked;
 };
 
 struct owner {
     struct content mailbox[WP_LANE_COUNT][POSITIONS_MAX];
     struct item items[ITEMS_MAX];
-    uint32_t item_count;
+    struct content forwards[FORWARDS_MAX];
+    uint32_t item_count, forward_count;
 };
 
 static struct owner *owners[SIM_WARD_USERS];
@@ -92,13 +99,34 @@ static const char *property_of(const Wp__Header *header, const char *name)
     return "";
 }
 
+static uint32_t missed_read(const Wp__Envelope *envelope)
+{
+    static const char before[] = "corrected a page that ";
+    char text[256];
+    snprintf(text, sizeof text, "%.*s", (int)envelope->body.len, (const char *)envelope->body.data);
+    const char *name = strstr(text, before);
+    if (!name) {
+        return 0;
+    }
+    name += strlen(before);
+    int place = sim_ward_place(wp_slice(name, strcspn(name, " ")));
+    WP_ASSERT(place >= 0);
+    return 1U << place;
+}
+
 static void content_read(
     struct content *content, const Wp__Envelope *envelope, const char *user, uint64_t now_ms)
 {
     const Wp__Header *header = envelope->header;
     const char *notice = property_of(header, "wp-notice");
     uint8_t id[WP_UUID_SIZE];
-    if (wp_uuid_parse(wp_text_slice(property_of(header, "wp-notice-id")), id)) {
+    const char *reason = property_of(header, "wp-notice-reason");
+    const char *about = property_of(header, "wp-notice-id");
+    content->is_link = strcmp(notice, "link") == 0;
+    if (content->is_link) {
+        about = property_of(header, "wp-notice-link");
+    }
+    if (wp_uuid_parse(wp_text_slice(about), id)) {
         memcpy(id, header->message_id.data, WP_UUID_SIZE);
     }
     content->sight = sight_get(id);
@@ -106,9 +134,13 @@ static void content_read(
     content->is_plain = !content->is_notice && header->sealing == WP__SEALING__PLAIN;
     content->is_for_reader = strcmp(notice, "replacement") == 0;
     content->is_for_holder = strcmp(notice, "message") == 0;
-    content->replaces_copy = strcmp(property_of(header, "wp-notice-reason"), "device") == 0;
-    content->is_late = strcmp(property_of(header, "wp-notice-reason"), "replaced") == 0 &&
-                       content->sight->began_ms && now_ms >= content->sight->began_ms + REPLACEMENT_HELD_MS;
+    content->replaces_copy = strcmp(reason, "device") == 0;
+    content->is_call = strcmp(reason, "overdue") == 0 || strcmp(reason, "replaced") == 0;
+    if (content->is_plain) {
+        content->missed = missed_read(envelope);
+    }
+    content->is_late = strcmp(reason, "replaced") == 0 && content->sight->began_ms &&
+                       now_ms >= content->sight->began_ms + REPLACEMENT_HELD_MS;
     if (strcmp(notice, "flood") == 0) {
         char text[64]; /* The first number in it is the count. */
         snprintf(text, sizeof text, "%.*s", (int)envelope->body.len, (const char *)envelope->body.data);
@@ -147,6 +179,14 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
         const struct wp_trace *trace = wp_trace_newest(machine, content->sight->id);
         content->is_early = content->sight->outran_text && trace && !trace->held;
         wp__envelope__free_unpacked(unpacked, NULL);
+        content->sight->called |= (uint32_t)content->is_call << place;
+        if (!content->sight->queued_us[place]) {
+            content->sight->queued_us[place] = sim_now_us();
+        }
+        if (content->is_link) {
+            sim_staff_look(machine, machine->entry_index);
+            sim_links_queued(content->sight->id, place);
+        }
     }
     return WP_OK;
 }
@@ -180,11 +220,28 @@ void sim_screens_round(const uint8_t *id, uint32_t shards)
 static bool has_stored_text(const struct owner *owner, const struct item *item)
 {
     for (const struct item *other = owner->items; other < owner->items + owner->item_count; other++) {
-        if (other->content->sight == item->content->sight && other->phone == item->phone && other->has_text) {
+        if (other->content->sight == item->content->sight && other->phone == item->phone && other->has_text &&
+            !other->content->is_forward) {
             return true;
         }
     }
     return false;
+}
+
+static bool is_overlooked(int place)
+{
+    return place < SIM_WARD_NURSES && sim_stat_level() >= 5 && sim_chance(OVERLOOKED_PER_MILLE);
+}
+
+void sim_screens_forward(int place, uint32_t phone, const uint8_t *id)
+{
+    struct owner *owner = owner_get(place);
+    WP_ASSERT(owner->forward_count < FORWARDS_MAX && owner->item_count < ITEMS_MAX);
+    struct content *content = &owner->forwards[owner->forward_count++];
+    *content = (struct content){.sight = sight_get(id), .is_forward = true};
+    content->sight->forwarded |= 1U << place;
+    owner->items[owner->item_count++] = (struct item){
+        .content = content, .phone = phone, .has_text = true, .is_overlooked = is_overlooked(place)};
 }
 
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence)
@@ -200,6 +257,7 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     if (!item.has_text && !item.content->is_notice) {
         return; /* It was encrypted for other phones. */
     }
+    item.is_overlooked = is_overlooked(place);
     owner->items[owner->item_count++] = item;
     sight->phones[place] |= UINT64_C(1) << phone % 64;
     sight->holders |= (uint32_t)item.has_text << place;
@@ -208,12 +266,17 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     } else if (!item.content->is_for_reader && (!item.content->is_for_holder || place >= SIM_WARD_NURSES)) {
         sight->deputies |= 1U << place;
     }
+    if (!item.has_text && item.content->is_call && !item.content->is_for_reader) {
+        sight->bare_deputies |= 1U << place;
+    }
     if (item.content->key_count > 0 && !item.has_text && sim_stat_level() < 4) {
         sight->heirs |= 1U << place;
     }
     bool may_lack_text = item.content->is_late || item.content->is_early ||
                          (item.content->replaces_copy && sight->fanned_out >> place & 1);
-    if (sight->held[place] >> key_id % 64 & 1 && !may_lack_text && !has_stored_text(owner, &item)) {
+    bool has_part = sight->held[place] >> key_id % 64 & 1;
+    sight->keyed |= (uint32_t)has_part << place;
+    if (has_part && !may_lack_text && !has_stored_text(owner, &item)) {
         char id[WP_UUID_TEXT_SIZE];
         wp_uuid_format(sight->id, id);
         sim_breach(
@@ -223,10 +286,11 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
 
 static struct sim_screen screen_of(const struct owner *owner, const struct item *item)
 {
-    struct sim_screen screen = {.id = item->content->sight->id, .phone = item->phone};
+    struct sim_screen screen = {.id = item->content->sight->id, .phone = item->phone, .is_forward = true};
     for (const struct item *other = owner->items; other < owner->items + owner->item_count; other++) {
         bool same = other->content->sight == item->content->sight && other->phone == item->phone;
         screen.opened = screen.opened || (same && other->shown && other->has_text);
+        screen.is_forward = screen.is_forward && (!same || other->content->is_forward);
     }
     return screen;
 }
@@ -237,12 +301,14 @@ struct sim_screen sim_screens_show(int place, uint64_t phones)
     struct owner *owner = owner_get(place);
     for (uint32_t i = owner->item_count; i-- > 0;) {
         struct item *item = &owner->items[i];
-        if (item->shown || !(phones >> item->phone % 64 & 1)) {
+        if (item->shown || item->is_overlooked || !(phones >> item->phone % 64 & 1)) {
             continue;
         }
         item->shown = true;
-        item->content->sight->viewers |= 1U << place;
-        item->content->sight->readers |= (uint32_t)item->has_text << place;
+        if (!item->content->is_forward) {
+            item->content->sight->viewers |= 1U << place;
+            item->content->sight->readers |= (uint32_t)item->has_text << place;
+        }
         return screen_of(owner, item);
     }
     return (struct sim_screen){0};
@@ -274,6 +340,16 @@ uint32_t sim_screens_counted(const char *sender)
         if (sight && sight->viewers && strcmp(sight->sender, sender) == 0) {
             count += sight->count;
         }
+    }
+    return count;
+}
+
+uint32_t sim_screens_missed_count(int place, int owner)
+{
+    const struct owner *reader = owner_get(place);
+    uint32_t count = 0;
+    for (const struct item *item = reader->items; item < reader->items + reader->item_count; item++) {
+        count += item->shown && item->content->missed >> owner & 1;
     }
     return count;
 }

@@ -11,14 +11,19 @@ struct sim_sight {
     uint8_t id[WP_UUID_SIZE];
     uint64_t phones[SIM_WARD_USERS]; /* They have stored its text or a notice of it. */
     uint32_t holders;                /* A phone of theirs has stored its text. */
-    uint32_t addressees;          /* Likewise, and not as a notice that passes it on or corrects another. */
-    uint32_t deputies;            /* A phone of theirs has stored a notice that passes it on to them. */
-    uint32_t heirs;               /* Below level 4, a phone got a text that only their other one can read. */
-    uint32_t viewers;             /* They were shown its text or a notice of it. */
-    uint32_t readers;             /* They were shown its text. */
-    uint32_t count;               /* If it is the notice of a flood, it stands for so many pages */
-    char sender[WP_ADDRESS_SIZE]; /* of this sender. */
-    uint64_t began_ms;            /* At its home, in elapsed time (clocks.h); 0: not yet. */
+    uint32_t addressees;    /* Likewise, and not as a notice that passes it on or corrects another. */
+    uint32_t deputies;      /* A phone of theirs has stored a notice that passes it on to them. */
+    uint32_t bare_deputies; /* Likewise, and without the text. */
+    uint32_t heirs;         /* Below level 4, a phone got a text that only their other one can read. */
+    uint32_t viewers;       /* They were shown its text or a notice of it. */
+    uint32_t readers;       /* They were shown its text. */
+    uint32_t keyed;         /* A phone of theirs for which it had a held part has stored something. */
+    uint32_t forwarded;     /* A phone of theirs has stored a forward, which counts in no other set. */
+    uint32_t called;        /* A notice was queued for them as covers, or as readers of an earlier page. */
+    uint64_t queued_us[SIM_WARD_USERS]; /* When the first copy or notice entered their mailbox. */
+    uint32_t count;                     /* If it is the notice of a flood, it stands for so many pages */
+    char sender[WP_ADDRESS_SIZE];       /* of this sender. */
+    uint64_t began_ms;                  /* At its home, in elapsed time (clocks.h); 0: not yet. */
     bool is_sealed;
     uint64_t held[SIM_WARD_USERS]; /* A bit for the id of each key that its sender made a held part for. */
     uint32_t fanned_out;           /* As members, they get a copy without the held parts. */
@@ -30,7 +35,8 @@ struct sim_sight {
 struct sim_screen {
     const uint8_t *id; /* NULL: there is none. */
     uint32_t phone;
-    bool opened; /* This phone has shown the text, and not only a notice. */
+    bool is_forward; /* This phone has only a forward of it. */
+    bool opened;     /* This phone has shown the text, and not only a notice. */
 };
 
 /* A sender packs the page, or a batch of its copies, with held parts for these keys. */
@@ -44,7 +50,10 @@ void sim_screens_round(const uint8_t *id, uint32_t shards);
 /* The phone stores the message at this position of its mailbox. A notice must bring the text if every batch
  * had a held part for the phone, unless it takes the place of a copy that was fanned out (I45). */
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence);
-/* The person looks at one message that is new on these phones. */
+/* The phone stores a copy of the page that a colleague's phone has sent. */
+void sim_screens_forward(int place, uint32_t phone, const uint8_t *id);
+/* The person looks at one message that is new on these phones. From feature level 5, nurses overlook some
+ * messages for good. */
 struct sim_screen sim_screens_show(int place, uint64_t phones);
 /* The person goes back to a recent message that these phones have shown. */
 struct sim_screen sim_screens_revisit(int place, uint64_t phones);
@@ -54,6 +63,8 @@ const struct sim_sight *sim_screens_sight(const uint8_t *id);
 /* The number of this sender's pages that the notices of floods have counted, as far as people were shown
  * them. */
 uint32_t sim_screens_counted(const char *sender);
+/* How often the person was shown that `owner` has not opened a correction. */
+uint32_t sim_screens_missed_count(int place, int owner);
 void sim_screens_free(void);
 
 #endif

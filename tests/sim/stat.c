@@ -28,7 +28,6 @@
 
 #define PAGES_MAX 2048U
 #define ANSWERS_MAX 48U
-#define DEADLINE_MS 1000U
 #define MAILBOXES_MAX 32U
 #define RECENT_PAGES 64U
 
@@ -207,7 +206,7 @@ static void answer_plan(struct page *page, struct wp_slice person)
     page->command.device = wp_lend_text("phone");
     page->command.message = &page->ask;
     answer_count++;
-    sim_after(sim_random(UINT64_C(2000) * DEADLINE_MS), NULL, answer_pursue, page, 0);
+    sim_after(sim_random(UINT64_C(2000) * SIM_STAT_DEADLINE_MS), NULL, answer_pursue, page, 0);
 }
 
 /* The home's policy counts, and a new policy may reach the shard of a team's member first. */
@@ -394,7 +393,7 @@ static bool may_inherit(const struct wp_machine *machine, const struct page *pag
     for (const struct page *earlier = pages; earlier < pages + page_count; earlier++) {
         if (has_same_key(page, earlier) && earlier->alert_order < page->alert_order &&
             earlier->is_superseded &&
-            (earlier->overdue_at || has_waited(machine, earlier, DEADLINE_MS) ||
+            (earlier->overdue_at || has_waited(machine, earlier, SIM_STAT_DEADLINE_MS) ||
                 sim_clocks_round_lost(machine, earlier->accepted_ms))) {
             return true;
         }
@@ -404,7 +403,7 @@ static bool may_inherit(const struct wp_machine *machine, const struct page *pag
 
 static void overdue_check(const struct wp_machine *machine, struct page *page, uint64_t at)
 {
-    bool is_due = has_waited(machine, page, DEADLINE_MS);
+    bool is_due = has_waited(machine, page, SIM_STAT_DEADLINE_MS);
     if (!is_due && !may_be_vacant(machine, page) && !may_inherit(machine, page) &&
         !sim_clocks_round_lost(machine, page->accepted_ms)) {
         sim_breach("I14", "the deadline of STAT %td fires early", page - pages);
@@ -428,6 +427,9 @@ static void answer_check(const struct page *page, const char *person, bool by_de
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
     int place = sim_ward_place(wp_text_slice(person));
+    if (place >= 0 && !by_delivery && (sight->forwarded & page->takers) >> place & 1) {
+        return; /* They have read and taken a forward. */
+    }
     if (place < 0 || !sight->phones[place]) {
         sim_breach("I18", "STAT %td counts as answered by somebody who never got it", page - pages);
     } else if (!(sight->holders >> place & 1) && (by_delivery || !notice_counts(page, place))) {
@@ -548,10 +550,15 @@ const char *sim_stat_unfinished(void)
     return NULL;
 }
 
-/* Whether the last resort has been shown it, or in its absence the fallback, if either can be reached. */
+/* Whether the last resort has been shown it, or in its absence the fallback, if either can be reached. From
+ * level 5, a notice without the text counts only for somebody who had no key part. */
 static bool has_reached_end(const struct page *page)
 {
-    uint32_t viewers = sim_screens_sight(page->id)->viewers;
+    const struct sim_sight *sight = sim_screens_sight(page->id);
+    uint32_t viewers = sight->viewers;
+    if (page->level >= 5) {
+        viewers &= sight->readers | ~sight->keyed;
+    }
     if (viewers >> SIM_WARD_LAST_RESORT & 1) {
         return true;
     }

@@ -7,7 +7,9 @@
 #include "tests/sim/orders.h"
 
 #define SIM_STAT_DEADLINE_S "1"
+#define SIM_STAT_DEADLINE_MS 1000U
 #define SIM_URGENT_DEADLINE_S "2"
+#define SIM_URGENT_DEADLINE_MS 2000U
 
 void sim_stat_begin(void);
 void sim_stat_free(void);

@@ -14,11 +14,16 @@
 #include "router/state/teams.h"
 #include "router/state/users.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/forwards.h"
+#include "tests/sim/links.h"
+#include "tests/sim/openings.h"
 #include "tests/sim/orders.h"
+#include "tests/sim/pages.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/role_notices.h"
 #include "tests/sim/rota.h"
 #include "tests/sim/screens.h"
+#include "tests/sim/staff.h"
 #include "tests/sim/stat.h"
 #include "tests/sim/unreached.h"
 
@@ -28,7 +33,6 @@
 #define TEAMS 2U
 #define ANNEX "#annex" /* A further team, of the porter alone. */
 #define UNKNOWN "nobody"
-#define PHONES_MAX 3U
 #define PHONE_NUMBER_MAX 48U
 #define NAMES_MAX 32U
 #define ROWS_MAX 32U
@@ -38,6 +42,7 @@
 #define AWAY 4          /* Where mailboxes are small, this nurse's phone is off until the faults end. */
 #define SENDER_PAGES 8U /* Too few for a flood. */
 #define GRANT_LIFE_MS 3600000U
+#define PEOPLE (((1U << SIM_WARD_USERS) - 1) & ~(1U << SIM_WARD_DISPLAY))
 
 struct phone {
     char name[16];
@@ -54,7 +59,7 @@ struct view {
     uint64_t index, mailbox;
     bool deactivated, full;
     uint32_t level, phone_count;
-    struct phone phones[PHONES_MAX];
+    struct phone phones[SIM_WARD_PHONES_MAX];
 };
 
 struct user {
@@ -63,6 +68,10 @@ struct user {
     struct sim_order *order;
     uint32_t grants, wipes;
     bool granted, has_left;
+    bool is_asleep;          /* While the person is busy, their phones fetch and report nothing. */
+    bool answers_forward;    /* `order` answers a forward, which the cluster may not know of. */
+    uint64_t changed_us;     /* When its usable phones last changed, or its mailbox was last full. */
+    uint64_t silent_us;      /* When it last had usable phones, and none that reports. */
     uint64_t busy_us;        /* Until then, the person does not look at a phone. */
     uint64_t able_us;        /* Since when it has had a phone and room in its mailbox; 0: not now. */
     uint64_t deposited;      /* A bit for each phone that has ever tried to. */
@@ -83,11 +92,13 @@ struct copies {
     char sender[16], address[WP_ADDRESS_SIZE];
     Wp__Choice choice, *choices;
     uint32_t left, batch; /* Who has no answer yet, and who of them is in the batch that is under way. */
+    uint32_t planned;     /* For whom there are held key parts, where there are roles. */
     bool for_people;      /* SubmitReply.for_people. */
 };
 
 static struct {
     bool present, calm, leaving, takes_back, floods;
+    bool is_steady; /* People are seldom busy and keep their phones, and so do more with their pages. */
     const char *fallback;
     struct sim_order *fallback_order;
     uint32_t fallback_shards; /* A bit for each shard that names it. */
@@ -109,6 +120,8 @@ static struct {
 
 static char teams[TEAMS][8] = {"ward-0", "ward-1"};
 static uint8_t any_signed[] = {0x0a, 1, 's'};
+/* Its body has Prekey.opens_held and Prekey.reports_pages. */
+static uint8_t reporting_prekey[] = {0x0a, 4, 4 << 3, 1, 6 << 3, 1};
 
 /* An attempt may fire long after the order was answered. */
 static const char *name_keep(const char *name)
@@ -231,19 +244,30 @@ static void phone_receive(struct user *user, struct phone *phone)
 
 static bool is_switched_off(const struct user *user)
 {
-    return place_of(user) == SWITCHES_OFF && sim_rota_present() && sim_now_us() < user->busy_us && !ward.calm;
+    bool sleeps = user->is_asleep || (place_of(user) == SWITCHES_OFF && sim_rota_present());
+    return sleeps && sim_now_us() < user->busy_us && !ward.calm;
+}
+
+/* Whether the user's phones are of a release that takes part in feature level 5. */
+static bool reports_pages(const struct user *user)
+{
+    return sim_cluster.last_level >= 5 && place_of(user) != SIM_WARD_LEGACY &&
+           place_of(user) != SIM_WARD_DISPLAY;
 }
 
 /* What a phone does by itself. Returns false if it has nothing to do. */
 static bool phone_step(struct user *user, struct phone *phone)
 {
     bool nurse = user < &ward.users[SIM_WARD_NURSES];
-    if (nurse && !phone->has_prekey) {
+    if ((nurse || reports_pages(user)) && !phone->has_prekey) {
         Wp__CommandPrekeysPut command = WP__COMMAND_PREKEYS_PUT__INIT;
         command.user = user->name;
         command.device = phone->name;
         command.number = phone->number;
         command.prekey = wp_lend_bytes(any_signed, sizeof any_signed);
+        if (reports_pages(user)) {
+            command.prekey = wp_lend_bytes(reporting_prekey, sizeof reporting_prekey);
+        }
         user_order(user, WP_COMMAND_PREKEYS_PUT, &command.base);
     } else if (nurse && user != &ward.users[SIM_WARD_LEGACY] && !phone->acknowledges &&
                sim_cluster_supports(WP_COMMAND_ACKNOWLEDGE)) {
@@ -255,6 +279,8 @@ static bool phone_step(struct user *user, struct phone *phone)
         user_order(user, WP_COMMAND_SUBSCRIBE, &command.base);
     } else if (phone->owed_count > 0 && !is_switched_off(user) && (!nurse || ward.calm || sim_chance(200))) {
         phone_receive(user, phone);
+    } else if (!is_switched_off(user)) {
+        user->order = sim_openings_report(place_of(user));
     }
     return user->order != NULL;
 }
@@ -280,7 +306,12 @@ static struct phone *screen_phone(struct user *user, struct sim_screen screen)
 
 static void nurse_answer(struct user *user, struct sim_screen screen)
 {
-    if (ward.calm || !screen.id || !sim_stat_answerable(screen.id)) {
+    if (ward.calm || !screen.id) {
+        return;
+    }
+    struct sim_page *page = sim_page_find(screen.id);
+    bool is_stat = sim_stat_answerable(screen.id);
+    if (!is_stat && !(page && sim_page_has_list(page) && screen.opened && reports_pages(user))) {
         return;
     }
     struct phone *phone = screen_phone(user, screen);
@@ -291,6 +322,9 @@ static void nurse_answer(struct user *user, struct sim_screen screen)
     ask.opened = screen.opened;
     ask.id = wp_lend_bytes(screen.id, WP_UUID_SIZE);
     ask.sender = wp_lend_text(SIM_WARD_SENDER);
+    if (page) {
+        ask.sender = page->sender;
+    }
     Wp__CommandAcknowledge acknowledge = WP__COMMAND_ACKNOWLEDGE__INIT;
     Wp__CommandDecline decline = WP__COMMAND_DECLINE__INIT;
     acknowledge.user = decline.user = user->name;
@@ -302,7 +336,42 @@ static void nurse_answer(struct user *user, struct sim_screen screen)
     } else {
         user_order(user, WP_COMMAND_DECLINE, &decline.base);
     }
-    sim_stat_answer(screen.id, place_of(user), acknowledges && screen.opened, user->order);
+    user->answers_forward = screen.is_forward;
+    if (is_stat) {
+        sim_stat_answer(screen.id, place_of(user), acknowledges && screen.opened, user->order);
+    }
+    if (page && !acknowledges) {
+        page->declined[place_of(user)] = sim_act_make(user->order);
+    } else if (page && screen.opened) {
+        page->taken[place_of(user)] = sim_act_make(user->order);
+    }
+}
+
+/* A nurse who has opened a page may forward it, or reply to it. Returns false if she does neither. */
+static bool nurse_share(struct user *user, struct sim_screen screen)
+{
+    if (!screen.opened || ward.calm || place_of(user) >= SIM_WARD_NURSES || !reports_pages(user)) {
+        return false;
+    }
+    struct sim_page *page = sim_page_find(screen.id);
+    if (!page || !sim_page_has_list(page)) {
+        return false;
+    }
+    if (sim_chance(350)) {
+        user->order = sim_forwards_send(page, place_of(user), screen.is_forward);
+    } else if (sim_chance(150)) {
+        sim_links_write(page, place_of(user));
+    }
+    return user->order != NULL;
+}
+
+static struct sim_screen screen_show(struct user *user)
+{
+    struct sim_screen screen = sim_screens_show(place_of(user), phones_usable(&user->view));
+    if (screen.opened && reports_pages(user) && sim_stat_level() >= 5) {
+        sim_openings_note(place_of(user), screen.id);
+    }
+    return screen;
 }
 
 /* The report changes no turn and ends no page, so every invariant must hold with it. */
@@ -319,26 +388,39 @@ static void unopened_report(struct user *user, struct sim_screen screen)
 }
 
 /* People look at their phones now and then, and answer at once, later or never. A notice is answered sooner,
- * because it says that the page is overdue. */
+ * because it says that the page is overdue. Once the faults end, everybody reads everything, except the
+ * nurses from feature level 5. */
 static void person_look(struct user *user)
 {
     uint64_t phones = phones_usable(&user->view);
-    while (ward.calm && sim_screens_show(place_of(user), phones).id) {
+    if (ward.calm && place_of(user) < SIM_WARD_NURSES && sim_stat_level() >= 5) {
+        return;
+    }
+    while (ward.calm && screen_show(user).id) {
     }
     if (sim_now_us() < user->busy_us) {
         return;
     }
-    if (sim_chance(80)) {
+    if (sim_chance(ward.is_steady ? 20 : 80)) {
         user->busy_us = sim_now_us() + sim_random(BUSY_US_MAX);
+        user->is_asleep = place_of(user) < SIM_WARD_NURSES && sim_stat_level() >= 5 && sim_chance(200);
     } else if (sim_chance(600)) {
-        struct sim_screen screen = sim_screens_show(place_of(user), phones);
-        if (sim_chance(screen.opened ? 150 : 500)) {
+        struct sim_screen screen = screen_show(user);
+        if (nurse_share(user, screen)) {
+            return;
+        }
+        if (sim_chance(screen.opened && !screen.is_forward ? 150 : 500)) {
             nurse_answer(user, screen);
         } else if (screen.id && !ward.calm && sim_cluster_supports(WP_COMMAND_UNOPENED) && sim_chance(100)) {
             unopened_report(user, screen);
         }
     } else if (sim_chance(80)) {
-        nurse_answer(user, sim_screens_revisit(place_of(user), phones));
+        struct sim_screen screen = sim_screens_revisit(place_of(user), phones);
+        if (!nurse_share(user, screen)) {
+            nurse_answer(user, screen);
+        }
+    } else if (ward.is_steady && sim_chance(400)) {
+        nurse_share(user, sim_screens_revisit(place_of(user), phones));
     }
 }
 
@@ -440,13 +522,7 @@ static struct phone *phone_unusable(struct view *view)
     return NULL;
 }
 
-struct parts {
-    char devices[SIM_WARD_USERS * PHONES_MAX][40];
-    Wp__KeyPart items[SIM_WARD_USERS * PHONES_MAX], *list[SIM_WARD_USERS * PHONES_MAX];
-};
-
-/* Makes a key part for each phone of `users`, and returns their number. */
-static size_t parts_make(uint32_t users, struct parts *parts)
+size_t sim_ward_parts_make(uint32_t users, struct sim_parts *parts)
 {
     size_t count = 0;
     for (uint32_t place = 0; place < SIM_WARD_USERS; place++) {
@@ -510,12 +586,12 @@ static uint32_t fanned_out_to(const Wp__Header *header)
 /* Packs what a plain batch carries for the readers of the page that it replaces. */
 static ProtobufCBinaryData attachment_pack(Wp__Header header, uint8_t packed[2048])
 {
-    struct parts ahead;
+    struct sim_parts ahead;
     Wp__HeldParts held = WP__HELD_PARTS__INIT;
     Wp__Envelope envelope = WP__ENVELOPE__INIT;
     header.sealing = WP__SEALING__GATEWAY;
     held.parts = ahead.list;
-    held.n_parts = parts_make(~(1U << SIM_WARD_DISPLAY), &ahead);
+    held.n_parts = sim_ward_parts_make(ward.copies.planned, &ahead);
     envelope.header = &header;
     envelope.body = wp_lend_bytes(any_signed, sizeof any_signed);
     envelope.held = &held;
@@ -526,21 +602,21 @@ static ProtobufCBinaryData attachment_pack(Wp__Header header, uint8_t packed[204
 }
 
 /* Packs a message. If it is encrypted, it has a key part for each phone of `nurses`. Where there are roles,
- * it also has held parts for everybody, some of them for an earlier phone of the same name. */
+ * it also has held parts for its plan, some of them for an earlier phone of the same name. */
 static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, uint8_t packed[2048])
 {
-    struct parts ordinary, ahead;
+    struct sim_parts ordinary, ahead;
     uint8_t attachment[2048];
     Wp__HeldParts held = WP__HELD_PARTS__INIT;
     Wp__Envelope envelope = WP__ENVELOPE__INIT;
     envelope.header = header;
     envelope.key_parts = ordinary.list;
-    envelope.n_key_parts = parts_make(
+    envelope.n_key_parts = sim_ward_parts_make(
         header->sealing && !header->to_role ? nurses & ((1U << SIM_WARD_NURSES) - 1) : 0, &ordinary);
     envelope.body = wp_lend_bytes(any_signed, sizeof any_signed);
     if (sim_rota_present() && header->sealing) {
         held.parts = ahead.list;
-        held.n_parts = parts_make(~(1U << SIM_WARD_DISPLAY), &ahead);
+        held.n_parts = sim_ward_parts_make(ward.copies.planned, &ahead);
         for (size_t i = 0; i < held.n_parts; i++) {
             held.parts[i]->key_id += sim_chance(100) ? PHONE_NUMBER_MAX : 0;
         }
@@ -550,7 +626,7 @@ static ProtobufCBinaryData envelope_pack(Wp__Header *header, uint32_t nurses, ui
         envelope.held = &held;
     }
     uint64_t keys[SIM_WARD_USERS];
-    sim_unreached_sealed(header, owners_of(envelope.key_parts, envelope.n_key_parts, keys));
+    sim_pages_sealed(header, owners_of(envelope.key_parts, envelope.n_key_parts, keys));
     if (is_text_kept(header)) {
         /* A page that begins below level 4 is promised no text, also if a later batch follows the upgrade. */
         owners_of(held.parts, sim_stat_level() >= 4 ? held.n_parts : 0, keys);
@@ -631,7 +707,7 @@ static void user_step(struct user *user)
     } else if (is_away(user) && view->phones[0].has_prekey &&
                (view->phones[0].acknowledges || !sim_cluster_supports(WP_COMMAND_ACKNOWLEDGE))) {
         mailbox_fill(user);
-    } else if (nurse && !ward.calm && !is_away(user) && sim_chance(15)) {
+    } else if (nurse && !ward.calm && !is_away(user) && sim_chance(ward.is_steady ? 2 : 15)) {
         nurse_change(user);
     } else {
         person_look(user);
@@ -822,6 +898,11 @@ static Wp__Header *page_begin(const char *sender, uint32_t dead_end_per_mille)
     page->header.recipient = wp_lend_text(to.name);
     page->header.to_team = to.kind == WP_ADDRESS_TEAM;
     page->header.to_role = to.kind == WP_ADDRESS_ROLE;
+    page->planned = PEOPLE;
+    if (sim_stat_level() >= 5) { /* A plan leaves out one person in four. */
+        uint64_t left_out = sim_random(1U << SIM_WARD_USERS);
+        page->planned &= ~(uint32_t)(left_out & sim_random(1U << SIM_WARD_USERS));
+    }
     page->header.ttl_ms = sim_chance(150) ? 1 + sim_random(2000) : 0;
     return &page->header;
 }
@@ -874,7 +955,7 @@ static void page_send(bool as_copies)
     if (page->header.sealing == WP__SEALING__GATEWAY && sim_stat_level() >= 4) {
         path_choose(page);
     }
-    sim_unreached_send(&page->header);
+    sim_pages_send(&page->header, page->planned);
     page->batch = 0;
     if (as_copies) {
         page->left = team_of(page->address).members;
@@ -891,7 +972,7 @@ static void lab_send(void)
 {
     struct copies *page = &ward.copies;
     Wp__Header *header = page_begin(SIM_WARD_SENDER, 100);
-    const uint8_t *corrected = ward.takes_back && sim_chance(300) ? sim_unreached_acknowledged_key() : NULL;
+    const uint8_t *corrected = ward.takes_back && sim_chance(300) ? sim_pages_seen_key() : NULL;
     if (corrected || (ward.takes_back && sim_chance(400))) {
         page->alert[0] = corrected ? corrected[0] : (uint8_t)sim_random(2);
         page->alert[1] = corrected ? corrected[1] : (uint8_t)(ward.sent / 32); /* A key has a few pages. */
@@ -901,7 +982,10 @@ static void lab_send(void)
         WP_ASSERT(wp_alert_order_ms(header->alert_order) == 0);
     }
     header->lane = WP__LANE__STAT;
-    if (corrected) {
+    if (corrected && sim_stat_level() >= 5) {
+        header->lane = sim_chance(400) ? WP__LANE__STAT : WP__LANE__URGENT;
+        header->is_update = sim_chance(150);
+    } else if (corrected) {
         header->lane = WP__LANE__URGENT;
     } else if (sim_rota_present() && sim_chance(250)) {
         header->lane = (Wp__Lane)sim_random(2);
@@ -919,6 +1003,18 @@ static void lab_send(void)
     if (as_copies && header->lane == WP__LANE__STAT && !header->alert.len && sim_rota_present() &&
         sim_stat_level() >= 4 && !ward.operator&& sim_chance(300)) {
         stat_take_back(page->id, page->address, WP__RECEIPT_STATE__CLOSED);
+    }
+}
+
+/* The laboratory's staff page people below STAT. Some messages are replies, or come from release 0.4.0. */
+static void person_send(void)
+{
+    Wp__Header *header = page_begin(SIM_WARD_SENDER, 50);
+    header->lane = sim_chance(800) ? WP__LANE__URGENT : WP__LANE__ROUTINE;
+    header->sealing = WP__SEALING__DEVICE;
+    header->purpose = sim_chance(700) ? WP__PURPOSE__PURPOSE_PAGE : (Wp__Purpose)sim_random(3);
+    if (strcmp(ward.copies.address, ward.users[SIM_WARD_DISPLAY].name) != 0) {
+        page_send(false);
     }
 }
 
@@ -944,16 +1040,33 @@ static void sender_pursue(void)
         return;
     }
     if (order && (order->command == WP_COMMAND_SUBMIT || order->error != WP_E_STALE_DEVICES)) {
-        sim_unreached_submitted(ward.copies.batch, order->error);
+        sim_pages_submitted(ward.copies.batch, order->error);
         ward.copies.left &= ~ward.copies.batch;
     }
     if (ward.copies.left) {
         batch_send(&ward.copies);
     } else if (!ward.calm && sim_chance(150)) {
-        lab_send();
+        if (sim_stat_level() >= 5 && sim_chance(300)) {
+            person_send();
+        } else {
+            lab_send();
+        }
     } else if (!ward.calm && sim_stat_level() >= 4 && sim_chance(ward.floods ? 400 : 120)) {
         monitor_send();
     }
+}
+
+/* These checks need the nurses' phones, so they hold before the nurses leave. */
+static const char *owed_unfinished(void)
+{
+    const char *lacks = sim_openings_unfinished();
+    if (!lacks) {
+        lacks = sim_forwards_unfinished();
+    }
+    if (!lacks) {
+        lacks = sim_links_unfinished();
+    }
+    return lacks;
 }
 
 static void step(void *context, uint64_t argument)
@@ -966,9 +1079,10 @@ static void step(void *context, uint64_t argument)
         }
         bool answer =
             order && (order->command == WP_COMMAND_ACKNOWLEDGE || order->command == WP_COMMAND_DECLINE);
-        if (answer && order->error && sim_cluster_supports(order->command) && !user->has_left) {
+        if (answer && order->error && sim_cluster_supports(order->command) && !user->has_left &&
+            !(user->answers_forward && order->error == WP_E_NOT_FOUND)) {
             sim_breach(
-                "I18", "%s cannot answer a STAT on their phone: %s", user->name, wp_error_slug(order->error));
+                "I18", "%s cannot answer a page on their phone: %s", user->name, wp_error_slug(order->error));
         }
         user_step(user);
     }
@@ -977,15 +1091,18 @@ static void step(void *context, uint64_t argument)
     }
     sender_pursue();
     sim_rota_step(ward.calm);
+    sim_forwards_step(ward.calm);
+    sim_links_step(ward.calm);
     ward.leaving =
         ward.leaving || (ward.calm && !ward.sender && !sim_stat_stranded() && !sim_stat_unanswered() &&
-                            !sim_rota_unfinished() && !sim_role_notices_untrue());
+                            !sim_rota_unfinished() && !sim_role_notices_untrue() && !owed_unfinished());
 }
 
 void sim_ward_create(bool takes_back)
 {
     ward.present = true;
     ward.takes_back = takes_back;
+    ward.copies.planned = PEOPLE;
     for (unsigned place = 0; place < SIM_WARD_NURSES; place++) {
         snprintf(ward.users[place].name, sizeof ward.users[place].name, "nurse-%u", place);
     }
@@ -998,6 +1115,8 @@ void sim_ward_create(bool takes_back)
     ward.fallback = fallbacks[sim_random(sizeof fallbacks / sizeof fallbacks[0])];
     ward.floods = sim_chance(150);
     sim_cluster.has_last_resort = sim_chance(650);
+    sim_cluster.reroutes_unopened = sim_cluster.last_level >= 5 && sim_chance(300);
+    ward.is_steady = sim_cluster.last_level >= 5 && sim_rota_present() && sim_chance(600);
     sim_after(100000, NULL, step, NULL, 0);
 }
 
@@ -1008,6 +1127,17 @@ int sim_ward_place(struct wp_slice user)
         place--;
     }
     return place;
+}
+
+uint32_t sim_ward_bit(const char *user)
+{
+    int place = sim_ward_place(wp_text_slice(user));
+    return place >= 0 ? 1U << place : 0;
+}
+
+bool sim_ward_has_left(int place)
+{
+    return ward.users[place].has_left;
 }
 
 char *sim_ward_user(int place)
@@ -1039,6 +1169,35 @@ uint64_t sim_ward_phones(int place)
         return 0;
     }
     return phones_usable(&ward.users[place].view);
+}
+
+bool sim_ward_is_steady(int place, uint64_t since_us)
+{
+    return sim_ward_phones(place) && ward.users[place].changed_us < since_us;
+}
+
+bool sim_ward_was_silent(int place, uint64_t since_us)
+{
+    return !reports_pages(&ward.users[place]) || ward.users[place].silent_us >= since_us;
+}
+
+/* `before` has the phones that were usable after the previous entry. */
+static void phones_note(struct user *user, uint64_t before)
+{
+    const struct view *view = &user->view;
+    bool has_prekey = false, lacks_prekey = false;
+    for (uint32_t i = 0; i < view->phone_count; i++) {
+        has_prekey = has_prekey || (view->phones[i].usable && view->phones[i].has_prekey);
+        lacks_prekey = lacks_prekey || (view->phones[i].usable && !view->phones[i].has_prekey);
+    }
+    if (view->full || lacks_prekey || phones_usable(view) != before) {
+        user->changed_us = sim_now_us();
+    }
+    if (lacks_prekey && !has_prekey) {
+        user->silent_us = UINT64_MAX;
+    } else if (user->silent_us == UINT64_MAX) {
+        user->silent_us = sim_now_us();
+    }
 }
 
 static void phone_look(
@@ -1119,11 +1278,13 @@ void sim_ward_look(const struct wp_machine *machine)
         if (!mailbox || machine->applied_index <= view->index) {
             continue;
         }
+        uint64_t phones = phones_usable(view);
         view->index = machine->applied_index;
         view->mailbox = mailbox->number;
         view->level = machine->level;
         view->deactivated = mailbox->deactivated_ms != 0;
-        view->phone_count = mailbox->device_count < PHONES_MAX ? mailbox->device_count : PHONES_MAX;
+        view->phone_count =
+            mailbox->device_count < SIM_WARD_PHONES_MAX ? mailbox->device_count : SIM_WARD_PHONES_MAX;
         for (uint32_t i = 0; i < view->phone_count; i++) {
             phone_look(mailbox, mailbox->devices[i], &view->phones[i]);
             if (is_helpdesks(user) && machine->epoch.number == 0 &&
@@ -1134,11 +1295,17 @@ void sim_ward_look(const struct wp_machine *machine)
         uint64_t messages, bytes;
         wp_mailbox_backlog(mailbox, &messages, &bytes);
         view->full = messages >= sim_cluster.mailbox_messages_max;
+        phones_note(user, phones);
         if (view->full || view->phone_count == 0) {
             user->able_us = 0;
         } else if (!user->able_us) {
             user->able_us = sim_now_us();
         }
+    }
+    if (ward.present) {
+        sim_pages_look(machine);
+        sim_staff_look(machine, machine->applied_index);
+        sim_links_look(machine);
     }
     sim_unreached_look(machine);
     sim_rota_look(machine);
@@ -1155,6 +1322,9 @@ const char *sim_ward_unfinished(void)
     const char *lacks = ward.leaving ? NULL : sim_stat_stranded();
     if (!lacks && !ward.leaving) {
         lacks = sim_role_notices_untrue();
+    }
+    if (!lacks && !ward.leaving) {
+        lacks = owed_unfinished();
     }
     if (!lacks && is_fallback_named() && sim_cluster.last_level >= 4 && !ward.fallback_us) {
         lacks = "a shard does not hear of the fallback";

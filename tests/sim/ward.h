@@ -3,7 +3,10 @@
  * is in its teams. In most runs the desk is the last resort, and in half of them the office is the fallback.
  *
  * From feature level 4, pages in every lane also go to an unknown name and to a team without phones. Where
- * mailboxes are small, one nurse's is full. stat.c and unreached.c check the outcome. */
+ * mailboxes are small, one nurse's is full. stat.c and unreached.c check the outcome.
+ *
+ * From feature level 5, phones sleep and nurses overlook messages. People report what they open (openings.h),
+ * take and forward pages (forwards.h), and write messages that name a page (links.h). */
 #ifndef WP_SIM_WARD_H
 #define WP_SIM_WARD_H
 
@@ -11,6 +14,7 @@
 
 #define SIM_WARD_SENDER "lab"
 #define SIM_WARD_DESK "desk"
+#define SIM_WARD_PHONES_MAX 3U
 
 /* Places of the ward's users. The nurses come first, and the first of them has phones of release 0.1.0. */
 enum {
@@ -27,6 +31,10 @@ enum {
 void sim_ward_create(bool takes_back);
 /* The place of a user of the ward, or -1. */
 int sim_ward_place(struct wp_slice user);
+/* The bit of that place, or 0. */
+uint32_t sim_ward_bit(const char *user);
+/* Whether the name may have had another holder. */
+bool sim_ward_has_left(int place);
 struct wp_page_head;
 /* Adds the alert key and order with which the ward sent the page, which a head lacks below feature level 4.
  */
@@ -38,6 +46,18 @@ bool sim_ward_on_duty(int place, uint64_t since_us);
 const char *sim_ward_fallback(void);
 /* A bit for the number of each usable phone; 0 if the name may have had another holder. */
 uint64_t sim_ward_phones(int place);
+/* Whether the same phones of the user have been usable since this time, and their mailbox has had room. */
+bool sim_ward_is_steady(int place, uint64_t since_us);
+/* Whether the user has had usable phones at any time since then, of which none reports what was opened. */
+bool sim_ward_was_silent(int place, uint64_t since_us);
+
+/* It must not be moved. */
+struct sim_parts {
+    char devices[SIM_WARD_USERS * SIM_WARD_PHONES_MAX][40];
+    Wp__KeyPart items[SIM_WARD_USERS * SIM_WARD_PHONES_MAX], *list[SIM_WARD_USERS * SIM_WARD_PHONES_MAX];
+};
+/* Makes a key part for each phone of `users`, which has a bit for each place, and returns their number. */
+size_t sim_ward_parts_make(uint32_t users, struct sim_parts *parts);
 /* A command for the shard of `name`. The name and the message are copied. */
 struct sim_order *sim_ward_order(const char *name, uint8_t command, const ProtobufCMessage *message);
 /* The name of the user at this place. */

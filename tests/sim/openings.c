@@ -1,0 +1,220 @@
+/* A report takes time to reach the page's home, and a hand-over to reach the former holder's shard. A warning
+ * is therefore false only if an opening certainly counted, and is missing only if none can have counted. */
+#include "tests/sim/openings.h"
+
+#include "proto/intake.h"
+#include "tests/sim/links.h"
+#include "tests/sim/screens.h"
+#include "tests/sim/staff.h"
+#include "tests/sim/stat.h"
+#include "tests/sim/world.h"
+
+#define UNREPORTED_MAX 1024U
+
+/* What each person has opened, in order. The reports from `next` on are still to be sent. */
+static struct unreported {
+    const uint8_t *ids[UNREPORTED_MAX];
+    uint32_t count, next;
+} unreported[SIM_WARD_USERS];
+
+/* For each page, who has opened it after it had certainly followed its address away from them. */
+static uint32_t late_openers[SIM_PAGES_MAX];
+
+void sim_openings_begin(void)
+{
+    memset(unreported, 0, sizeof unreported);
+    memset(late_openers, 0, sizeof late_openers);
+}
+
+void sim_openings_note(int place, const uint8_t *id)
+{
+    struct unreported *queue = &unreported[place];
+    if (queue->count < UNREPORTED_MAX) {
+        queue->ids[queue->count++] = id;
+    }
+}
+
+static struct sim_order *read_order(int place, const struct sim_page *page, const uint8_t *id)
+{
+    ProtobufCBinaryData ids = wp_lend_bytes(id, WP_UUID_SIZE);
+    Wp__ReadAsk ask = WP__READ_ASK__INIT;
+    Wp__CommandRead command = WP__COMMAND_READ__INIT;
+    ask.sender = wp_lend_text(page->sender);
+    ask.from_person = page->from_person;
+    ask.ids = &ids;
+    ask.n_ids = 1;
+    if (id != page->id) {
+        ask.page = wp_lend_bytes(page->id, WP_UUID_SIZE);
+    }
+    command.user = sim_ward_user(place);
+    command.pages = &ask;
+    sim_trace("%s reports opening %s %td", command.user, ask.page.len ? "a follow-up to page" : "page",
+        page - sim_pages);
+    return sim_ward_order(command.user, WP_COMMAND_READ, &command.base);
+}
+
+/* Whether the page has been queued for somebody who is at its address now, and has left this person. While a
+ * role is vacant, the page stays with its former holder. */
+static bool has_moved_on(const struct sim_page *page, int place)
+{
+    const struct sim_sight *sight = sim_screens_sight(page->id);
+    uint64_t settled_us = sim_pages_settled_us();
+    if (!page->to_role || (sight->called | sim_staff_ever(page->address, settled_us)) >> place & 1) {
+        return false;
+    }
+    uint32_t holders = sim_staff_throughout(page->address, settled_us);
+    if (!holders) {
+        return false;
+    }
+    uint64_t queued_us = sight->queued_us[__builtin_ctz(holders)];
+    /* Otherwise the person may have got it as a step of the role. */
+    bool was_holder = page->first_holder >> place & 1 && sight->queued_us[place] < queued_us;
+    return was_holder && queued_us < settled_us && !(sight->called & holders);
+}
+
+struct sim_order *sim_openings_report(int place)
+{
+    struct unreported *queue = &unreported[place];
+    while (queue->next < queue->count) {
+        const uint8_t *id = queue->ids[queue->next++];
+        struct sim_page *page = sim_page_find(id);
+        const struct sim_page *named;
+        struct sim_act *act = sim_links_opening(id, place, &named);
+        if (act && !act->order) {
+            struct sim_order *order = read_order(place, named, id);
+            *act = sim_act_make(order);
+            return order;
+        }
+        bool is_reported = page && (page->lane != WP__LANE__ROUTINE || page->to_role || page->has_key);
+        if (is_reported && !page->opened[place].order) {
+            struct sim_order *order = read_order(place, page, page->id);
+            page->opened[place] = sim_act_make(order);
+            late_openers[page - sim_pages] |= (uint32_t)has_moved_on(page, place) << place;
+            return order;
+        }
+    }
+    return NULL;
+}
+
+static bool has_reported_by(const struct sim_page *page, int place, uint64_t time_us)
+{
+    uint64_t queued_us = sim_screens_sight(page->id)->queued_us[place];
+    return sim_act_done_by(&page->opened[place], time_us) && queued_us &&
+           queued_us < page->opened[place].sent_us && !sim_ward_has_left(place);
+}
+
+uint32_t sim_openings_reported(const struct sim_page *page)
+{
+    uint32_t openers = 0;
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        openers |= (uint32_t)has_reported_by(page, place, UINT64_MAX) << place;
+    }
+    return openers;
+}
+
+/* A delivery counts for somebody whose phones do not report, and for a cover who gets only a notice. */
+uint32_t sim_openings_possible(const struct sim_page *page)
+{
+    const struct sim_sight *sight = sim_screens_sight(page->id);
+    uint32_t openers = sight->bare_deputies;
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        bool is_assumed = sight->holders >> place & 1 && sim_ward_was_silent(place, page->sent_us);
+        if (page->opened[place].order || page->taken[place].order || is_assumed) {
+            openers |= 1U << place;
+        }
+    }
+    return openers & ~(1U << SIM_WARD_DISPLAY);
+}
+
+/* Whether somebody may have opened the page in their turn. */
+static bool may_be_opened(const struct sim_page *page)
+{
+    const struct sim_sight *sight = sim_screens_sight(page->id);
+    uint32_t openers = sim_openings_possible(page);
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        bool is_late = late_openers[page - sim_pages] >> place & 1 && !page->taken[place].order &&
+                       !(sim_staff_ever(page->address, page->opened[place].sent_us) >> place & 1);
+        bool has_no_turn =
+            !sight->queued_us[place] && !(sim_staff_ever(page->address, page->sent_us) >> place & 1);
+        if (is_late || has_no_turn) {
+            openers &= ~(1U << place);
+        }
+    }
+    return openers != 0;
+}
+
+static bool warns_sender(const struct sim_page *page)
+{
+    return page->from_person && page->lane == WP__LANE__URGENT && page->purpose == WP__PURPOSE__PURPOSE_PAGE;
+}
+
+void sim_openings_warned(const struct sim_page *page, uint64_t now_ms)
+{
+    ptrdiff_t number = page - sim_pages;
+    if (!warns_sender(page) || page->is_warned) {
+        sim_breach(
+            "I46", "the sender of page %td gets a warning that is not meant for it, or a second", number);
+    } else if (now_ms < page->sent_ms + SIM_URGENT_DEADLINE_MS) {
+        sim_breach("I46", "the sender of page %td is warned early", number);
+    } else if (!sim_screens_sight(page->id)->holders) {
+        sim_breach("I46", "page %td is called unopened, and no phone has its text", number);
+    }
+    uint64_t settled_us = sim_pages_settled_us();
+    uint32_t staff =
+        sim_staff_throughout(page->address, settled_us) & sim_staff_present(page->address, page->sent_us);
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        if (staff >> place & 1 && has_reported_by(page, place, settled_us)) {
+            sim_breach(
+                "I46", "page %td is called unopened, and %s has opened it", number, sim_ward_user(place));
+        }
+    }
+}
+
+/* Returns somebody at the page's address who could have it and does not, or -1. */
+static int newcomer_missed(const struct sim_page *page)
+{
+    const struct sim_sight *sight = sim_screens_sight(page->id);
+    /* A system's page that did not arrive at once has gone down its path, and I45 follows it. */
+    bool is_rerouted = !page->from_person && (page->is_delayed || page->is_lost || sight->called);
+    if (!(page->to_role || page->to_team) || !sight->holders || is_rerouted) {
+        return -1;
+    }
+    uint32_t staff = sim_staff_present(page->address, page->sent_us) & SIM_NURSES &
+                     ~sim_staff_throughout(page->address, page->sent_us);
+    for (int place = 0; place < SIM_WARD_NURSES; place++) {
+        if (staff >> place & 1 && !sight->queued_us[place] && sim_ward_is_steady(place, page->sent_us)) {
+            return place;
+        }
+    }
+    return -1;
+}
+
+/* If only somebody who has left the address has it, the sender may hear instead that it has not arrived. */
+static bool lacks_warning(const struct sim_page *page)
+{
+    uint32_t holders = sim_screens_sight(page->id)->holders;
+    if (!holders || page->is_warned) {
+        return false;
+    }
+    return holders & sim_staff_throughout(page->address, page->sent_us) ||
+           !(page->is_delayed || page->is_lost);
+}
+
+const char *sim_openings_unfinished(void)
+{
+    for (const struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
+        if (!page->is_accepted || !sim_page_awaits_opening(page) || page->ended_us || may_be_opened(page)) {
+            continue;
+        }
+        if (warns_sender(page) && page->has_deadline && lacks_warning(page)) {
+            return sim_text("page %td for %s is stored, nobody opens it, and its sender is not warned",
+                page - sim_pages, page->address);
+        }
+        int missed = newcomer_missed(page);
+        if (missed >= 0) {
+            return sim_text("page %td is unopened, and has not followed %s to %s", page - sim_pages,
+                page->address, sim_ward_user(missed));
+        }
+    }
+    return NULL;
+}

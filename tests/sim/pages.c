@@ -1,0 +1,320 @@
+/* Receipts are read where a shard makes them, because the ward's senders have no connections.
+ *
+ * A signal between shards can cause another, so what is settled is counted in sweeps. A sweep ends when every
+ * outbox has been empty at some moment since the sweep began. */
+#include "tests/sim/pages.h"
+
+#include <stdio.h>
+
+#include "base/error.h"
+#include "tests/sim/clocks.h"
+#include "tests/sim/cluster.h"
+#include "tests/sim/forwards.h"
+#include "tests/sim/links.h"
+#include "tests/sim/openings.h"
+#include "tests/sim/staff.h"
+#include "tests/sim/stat.h"
+
+/* The longest chain: a reader's shard, the earlier page's home, the sender's shard, the later page's home. */
+#define SWEEPS 3U
+
+struct sim_page sim_pages[SIM_PAGES_MAX];
+uint32_t sim_page_count;
+
+static struct {
+    struct sim_page *last; /* NULL: the last page is not followed. */
+    struct {
+        uint64_t index, receipts_index, elapsed_ms;
+        bool has_deadline, reroutes_unopened;
+    } shards[SIM_SHARDS + 1];
+    uint32_t sending, unswept;      /* A bit for each shard whose outbox is not empty, and has not been. */
+    uint64_t sweeps_us[SWEEPS + 1]; /* When the last sweeps began, oldest first. */
+} all;
+
+void sim_pages_begin(void)
+{
+    memset(&all, 0, sizeof all);
+    sim_page_count = 0;
+}
+
+static void outbox_look(const struct wp_machine *machine)
+{
+    uint32_t shard = 1U << machine->shard;
+    all.sending |= shard;
+    if (machine->outbox.items == 0) {
+        all.sending &= ~shard;
+        all.unswept &= ~shard;
+    }
+    for (uint32_t i = 0; i <= SWEEPS && !all.unswept; i++) {
+        memmove(all.sweeps_us, all.sweeps_us + 1, SWEEPS * sizeof all.sweeps_us[0]);
+        all.sweeps_us[SWEEPS] = sim_now_us();
+        all.unswept = all.sending;
+    }
+}
+
+void sim_pages_look(const struct wp_machine *machine)
+{
+    if (machine->applied_index <= all.shards[machine->shard].index) {
+        return;
+    }
+    all.shards[machine->shard].index = machine->applied_index;
+    all.shards[machine->shard].elapsed_ms = sim_elapsed_ms(machine, machine->time_ms);
+    all.shards[machine->shard].has_deadline = machine->limits.urgent_deadline_s > 0;
+    all.shards[machine->shard].reroutes_unopened = machine->limits.reroute_unopened != 0;
+    outbox_look(machine);
+}
+
+uint64_t sim_pages_settled_us(void)
+{
+    return all.sweeps_us[0];
+}
+
+struct sim_act sim_act_make(const struct sim_order *order)
+{
+    return (struct sim_act){order, sim_now_us(), sim_pages_settled_us()};
+}
+
+bool sim_act_done_by(const struct sim_act *act, uint64_t time_us)
+{
+    return act->order && act->order->answered && !act->order->error && act->order->answered_us < time_us;
+}
+
+void sim_pages_send(const Wp__Header *header, uint32_t planned)
+{
+    all.last = NULL;
+    if (sim_stat_level() < 4 || sim_page_count == SIM_PAGES_MAX) {
+        return;
+    }
+    struct sim_page *page = all.last = &sim_pages[sim_page_count++];
+    *page = (struct sim_page){.lane = header->lane,
+        .to_team = header->to_team,
+        .to_role = header->to_role,
+        .skips_fallback = header->skips_fallback,
+        .has_choice = header->n_reroutes > 0,
+        .has_key = header->alert.len > 0,
+        .from_person = header->sealing == WP__SEALING__DEVICE,
+        .is_plain = header->sealing == WP__SEALING__PLAIN,
+        .purpose = header->purpose,
+        .is_update = header->is_update,
+        .expires = header->ttl_ms > 0,
+        .level = sim_stat_level(),
+        .home = wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, header->recipient),
+        .planned = planned,
+        .sent_us = sim_now_us()};
+    page->sent_ms = sim_page_home_ms(page);
+    page->has_deadline = all.shards[page->home].has_deadline;
+    page->reroutes_unopened = all.shards[page->home].reroutes_unopened;
+    memcpy(page->id, header->message_id.data, WP_UUID_SIZE);
+    if (page->has_key) {
+        memcpy(page->alert, header->alert.data, WP_ALERT_SIZE);
+    }
+    snprintf(page->sender, sizeof page->sender, "%s", header->sender);
+    snprintf(page->to, sizeof page->to, "%s", header->recipient);
+    enum wp_address_kind kind = WP_ADDRESS_USER;
+    if (page->to_team) {
+        kind = WP_ADDRESS_TEAM;
+    } else if (page->to_role) {
+        kind = WP_ADDRESS_ROLE;
+    }
+    wp_address_format(kind, page->to, page->address);
+    page->first_holder = sim_staff_present(page->address, page->sent_us);
+    char id[WP_UUID_TEXT_SIZE];
+    wp_uuid_format(page->id, id);
+    sim_trace("ward page %td is %s, from %s to %s in lane %d, sealing %d, key %02x%02x", page - sim_pages, id,
+        page->sender, page->to, header->lane, header->sealing, page->alert[0], page->alert[1]);
+}
+
+void sim_pages_sealed(const Wp__Header *header, uint32_t users)
+{
+    if (all.last && memcmp(all.last->id, header->message_id.data, WP_UUID_SIZE) == 0) {
+        all.last->sealed_for |= users;
+    }
+}
+
+bool sim_page_is_taken_in(const struct sim_page *page)
+{
+    return page->is_accepted || page->is_unreachable;
+}
+
+static void key_link(struct sim_page *page)
+{
+    for (uint32_t i = (uint32_t)(page - sim_pages); i-- > 0 && !page->earlier;) {
+        struct sim_page *other = &sim_pages[i];
+        if (other->has_key && (sim_page_is_taken_in(other) || other->is_misdated) &&
+            memcmp(other->alert, page->alert, WP_ALERT_SIZE) == 0) {
+            page->earlier = other;
+            other->later = page;
+        }
+    }
+}
+
+void sim_pages_submitted(uint32_t members, int error)
+{
+    if (!all.last) {
+        return;
+    }
+    sim_trace("ward page %td: its submit is answered %s", all.last - sim_pages, wp_error_slug(error));
+    if (!error) {
+        all.last->is_accepted = true;
+        all.last->members |= members;
+    }
+    if (error == WP_E_UNKNOWN_RECIPIENT || error == WP_E_REASSIGNED || error == WP_E_NO_DEVICE ||
+        error == WP_E_MAILBOX_FULL) {
+        all.last->is_unreachable = true;
+    }
+    /* The answer to an earlier attempt was lost, but a receipt shows that it was refused and passed on. */
+    if (error == WP_E_STALE_DEVICES && !all.last->to_team && all.last->turns) {
+        all.last->is_unreachable = true;
+    }
+    all.last->is_misdated = all.last->is_misdated || error == WP_E_ID_IN_FUTURE || error == WP_E_ID_TOO_OLD;
+    if (all.last->has_key && (sim_page_is_taken_in(all.last) || all.last->is_misdated)) {
+        key_link(all.last);
+    }
+}
+
+struct sim_page *sim_page_find(const uint8_t *id)
+{
+    for (uint32_t i = sim_page_count; i-- > 0;) {
+        if (memcmp(sim_pages[i].id, id, WP_UUID_SIZE) == 0) {
+            return &sim_pages[i];
+        }
+    }
+    return NULL;
+}
+
+const uint8_t *sim_pages_seen_key(void)
+{
+    for (const struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
+        bool is_seen = page->owners || (!page->earlier && sim_openings_reported(page));
+        if (page->has_key && is_seen && !page->later) {
+            return page->alert;
+        }
+    }
+    return NULL;
+}
+
+bool sim_page_awaits_opening(const struct sim_page *page)
+{
+    if (page->level < 5 || page->lane == WP__LANE__STAT || page->is_plain) {
+        return false;
+    }
+    if (page->from_person && page->purpose != WP__PURPOSE__PURPOSE_PAGE) {
+        return page->to_role && page->purpose == WP__PURPOSE__PURPOSE_UNSTATED;
+    }
+    return page->to_role || page->lane == WP__LANE__URGENT;
+}
+
+bool sim_page_has_list(const struct sim_page *page)
+{
+    return page->is_accepted && page->level >= 5 &&
+           (page->lane == WP__LANE__STAT || sim_page_awaits_opening(page));
+}
+
+uint64_t sim_page_home_ms(const struct sim_page *page)
+{
+    return all.shards[page->home].elapsed_ms;
+}
+
+static bool is_ending(const struct wp_ended *receipt)
+{
+    switch (receipt->state) {
+    case WP__RECEIPT_STATE__ACKNOWLEDGED:
+    case WP__RECEIPT_STATE__ACKNOWLEDGED_COVER:
+        return !receipt->error;
+    case WP__RECEIPT_STATE__ACKNOWLEDGED_DELIVERY:
+    case WP__RECEIPT_STATE__CLOSED:
+    case WP__RECEIPT_STATE__CLOSED_TEAM:
+    case WP__RECEIPT_STATE__CLOSED_ROLE:
+    case WP__RECEIPT_STATE__RECALLED:
+    case WP__RECEIPT_STATE__REPLACED:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static void receipt_note(struct sim_page *page, const struct wp_ended *receipt)
+{
+    int place = sim_ward_place(receipt->person);
+    uint32_t person = place >= 0 ? 1U << place : 0;
+    sim_trace("ward page %td: receipt %u (%s) of %.*s", page - sim_pages, receipt->state,
+        wp_error_slug(receipt->error), (int)receipt->person.size, (const char *)receipt->person.data);
+    if (!page->ended_us && is_ending(receipt)) {
+        page->ended_us = sim_now_us();
+    }
+    switch (receipt->state) {
+    case WP__RECEIPT_STATE__DELIVERED:
+    case WP__RECEIPT_STATE__EXPIRED:
+    case WP__RECEIPT_STATE__REFUSED:
+        page->finals++;
+        page->final_places |= person;
+        if (receipt->state == WP__RECEIPT_STATE__EXPIRED) {
+            page->expired |= person;
+        }
+        page->is_lost = page->is_lost || receipt->state != WP__RECEIPT_STATE__DELIVERED;
+        break;
+    case WP__RECEIPT_STATE__ACKNOWLEDGED:
+    case WP__RECEIPT_STATE__ACKNOWLEDGED_COVER:
+        if (!receipt->error) { /* Otherwise they have seen only a notice. */
+            page->owners |= person;
+        }
+        break;
+    case WP__RECEIPT_STATE__ROUTED:
+    case WP__RECEIPT_STATE__COVERED:
+        page->turns |= person;
+        break;
+    case WP__RECEIPT_STATE__REPLACED:
+        page->is_replaced = true;
+        break;
+    case WP__RECEIPT_STATE__RECALLED:
+        page->is_recalled = true;
+        break;
+    case WP__RECEIPT_STATE__UNOPENED:
+        page->is_warned = true;
+        break;
+    case WP__RECEIPT_STATE__DELAYED:
+        page->is_delayed = true;
+        break;
+    default:
+        break;
+    }
+}
+
+static void receipt_take(const struct wp_machine *machine, const struct wp_ended *receipt)
+{
+    uint64_t now_ms = sim_elapsed_ms(machine, machine->time_ms);
+    struct sim_page *page = sim_page_find(receipt->id);
+    if (receipt->state == WP__RECEIPT_STATE__UNOPENED && page) {
+        sim_openings_warned(page, now_ms);
+    } else if (receipt->state == WP__RECEIPT_STATE__UNOPENED) {
+        sim_links_warned(receipt->id, now_ms);
+    } else if (receipt->state == WP__RECEIPT_STATE__RETURNED && page) {
+        sim_forwards_returned(page, receipt, now_ms);
+    }
+    if (page && wp_slice_equal(receipt->sender, wp_text_slice(page->sender))) {
+        receipt_note(page, receipt);
+    }
+}
+
+/* Only the first replica to apply an entry counts. */
+int __real_wp_machine_ended_close(struct wp_machine *machine);
+int __wrap_wp_machine_ended_close(struct wp_machine *machine);
+int __wrap_wp_machine_ended_close(struct wp_machine *machine)
+{
+    if (sim_page_count > 0 && sim_effective() &&
+        machine->entry_index > all.shards[machine->shard].receipts_index) {
+        all.shards[machine->shard].receipts_index = machine->entry_index;
+        const struct wp_ended *receipts = (const void *)machine->ended.data;
+        const struct wp_ended_other *others = (const void *)machine->ended_others.data;
+        for (size_t i = 0; i < machine->ended.size / sizeof *receipts; i++) {
+            struct wp_ended receipt = receipts[i];
+            receipt_take(machine, &receipt);
+            for (uint32_t k = 0, place = receipt.first_other; k < receipt.other_count; k++) {
+                receipt.person = others[place].person;
+                receipt_take(machine, &receipt);
+                place = others[place].next;
+            }
+        }
+    }
+    return __real_wp_machine_ended_close(machine);
+}
