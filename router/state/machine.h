@@ -70,10 +70,10 @@ struct wp_machine_limits {
 #define WP_LIMIT(field) __typeof__(((Wp__CommandLimits *)0)->field) field;
 #define WP_LIMIT_TEXT(field) char field[WP_ADDRESS_SIZE];
     WP_POLICY_SHARD_FIELDS(WP_LIMIT, WP_LIMIT_TEXT) /* one member for each policy in CommandLimits */
-    uint64_t inactive_ms;      /* a device unseen for so long stops holding records; 7 days */
-    uint64_t outbox_bytes_max; /* team messages are refused beyond; 0 = WP_OUTBOX_BYTES_MAX */
-    uint8_t hash_key[16];      /* of wp_shard_of */
-    uint32_t shard_count;      /* 0 = this shard is the only one */
+    uint64_t inactive_ms;         /* a device unseen for so long stops holding records; 7 days */
+    uint64_t outbox_bytes_max;    /* team messages are refused beyond; 0 = WP_OUTBOX_BYTES_MAX */
+    uint8_t hash_key[16];         /* of wp_shard_of */
+    uint32_t shard_count;         /* 0 = this shard is the only one */
 };
 
 /* Loads the shard's state into memory (reads index rows, no bodies). WP_E_CORRUPT, WP_E_IO, WP_E_NOMEM. */

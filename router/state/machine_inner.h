@@ -48,7 +48,7 @@ struct wp_share {
     uint64_t asked_ms; /* when the first administrator wanted it wiped */
     char asked_by[WP_NAME_SIZE_MAX + 1];
     bool asked_by_helpdesk; /* From feature level 4: only an administrator can confirm that request. */
-    uint8_t loss;           /* enum wp_share_loss; none once it is wiped */
+    uint8_t loss; /* enum wp_share_loss; none once it is wiped */
     uint64_t deposited_ms;
 };
 
@@ -239,7 +239,7 @@ struct wp_machine {
     int64_t peak_total_ms;         /* and the total of the corrections before that one. */
 
     struct wp_names users;
-    struct wp_names bridge_users;  /* An index of those that may have a bridge's devices; not replicated. */
+    struct wp_names bridge_users; /* An index of those that may have a bridge's devices; not replicated. */
     struct wp_mailbox **mailboxes; /* number - 1 */
     uint32_t mailbox_count;
     uint32_t mailbox_capacity;
@@ -266,11 +266,11 @@ struct wp_machine {
     struct wp_alerts alerts;
     struct wp_reports reports;
     struct wp_floods floods;
-    struct wp_cover fallback;                /* From feature level 4. */
-    struct wp_names covers;                  /* struct wp_covers by address */
-    struct wp_names roles;                   /* struct wp_role (roles.h) */
-    struct wp_names holdings;                /* Wp__RecordHolding by role, of this shard's users */
-    struct wp_names removed_roles;           /* Wp__RecordRole by name */
+    struct wp_cover fallback;      /* From feature level 4. */
+    struct wp_names covers;        /* struct wp_covers by address */
+    struct wp_names roles;         /* struct wp_role (roles.h) */
+    struct wp_names holdings;      /* Wp__RecordHolding by role, of this shard's users */
+    struct wp_names removed_roles; /* Wp__RecordRole by name */
     struct wp_names rings[WP_RING_CHANNELS]; /* Wp__RecordRing by address */
     uint64_t roles_due_ms;         /* A lower bound of the next change of a holder; not replicated. */
     uint64_t duty_due_ms;          /* A lower bound of every end of off duty; not replicated. */
@@ -305,13 +305,13 @@ struct wp_machine {
     struct wp_buffer ended_others; /* receipt.c */
     /* By a hash of the message id: 1 + the place in `ended` of a delivery that other members may join. */
     uint32_t deliveries_open[WP_DELIVERIES_OPEN_MAX];
-    uint32_t deliveries_from;       /* Those before this place take no further members. */
-    struct wp_buffer item;          /* an outbox item being packed */
-    struct wp_buffer scratch;       /* a value on its way into the batch */
-    struct wp_arena arena;          /* of one command */
-    struct wp_arena entry_arena;    /* envelopes that the entry made */
+    uint32_t deliveries_from; /* Those before this place take no further members. */
+    struct wp_buffer item;         /* an outbox item being packed */
+    struct wp_buffer scratch;      /* a value on its way into the batch */
+    struct wp_arena arena;         /* of one command */
+    struct wp_arena entry_arena;   /* envelopes that the entry made */
     struct wp_arena deferred_arena; /* of one deferred page that starts */
-    struct wp_key_parts key_parts;  /* of the message being looked at */
+    struct wp_key_parts key_parts; /* of the message being looked at */
 };
 
 /* When a message id was made. One that is still in use from before the time was set back is dated anew: some
@@ -319,8 +319,7 @@ struct wp_machine {
 static inline uint64_t wp_machine_id_time_ms(const struct wp_machine *machine, const uint8_t id[WP_UUID_SIZE])
 {
     uint64_t made_ms = wp_uuid7_time_ms(id), moved_ms = made_ms + (uint64_t)machine->step_ms;
-    if (made_ms <= machine->time_ms + WP_SEEN_AHEAD_MAX_MS ||
-        made_ms > machine->peak_ms + WP_SEEN_AHEAD_MAX_MS) {
+    if (made_ms <= machine->time_ms + WP_SEEN_AHEAD_MAX_MS || made_ms > machine->peak_ms + WP_SEEN_AHEAD_MAX_MS) {
         return made_ms;
     }
     if (machine->step_ms < 0 && moved_ms <= machine->correction.time_ms + WP_SEEN_AHEAD_MAX_MS) {

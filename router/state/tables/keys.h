@@ -56,12 +56,12 @@ enum wp_key_tag {
     WP_KEY_FLOOD = 42,      /* user                         RecordFlood (trace.proto) */
     WP_KEY_REMOVED = 43,    /* role                         RecordRole, with only its former holders */
     WP_KEY_SHARED_INDEX = 44, /* mailbox:u64 lane:u8 sequence:u64 of its first row  RecordSharedIndex */
-    WP_KEY_DEFERRED = 45,     /* mailbox:u64 lane:u8 sequence:u64  RecordDeferred (trace.proto) */
-    WP_KEY_RING = 46,         /* "user-call" and so on 0x00 name  RecordRing (ring.proto) */
-    WP_KEY_CORRECTION = 47,   /* number:u64                   CommandTimeSet (command.proto) */
-    WP_KEY_LINK = 48,         /* number of a trace:u64 index:u64  RecordLink (trace.proto) */
-    WP_KEY_REPORTS = 49,      /* number:u64                   RecordLinkedPage (trace.proto) */
-    WP_KEY_END = 50,          /* above every tag in use */
+    WP_KEY_DEFERRED = 45,   /* mailbox:u64 lane:u8 sequence:u64  RecordDeferred (trace.proto) */
+    WP_KEY_RING = 46,       /* "user-call" and so on 0x00 name  RecordRing (ring.proto) */
+    WP_KEY_CORRECTION = 47, /* number:u64                   CommandTimeSet (command.proto) */
+    WP_KEY_LINK = 48,       /* number of a trace:u64 index:u64  RecordLink (trace.proto) */
+    WP_KEY_REPORTS = 49,    /* number:u64                   RecordLinkedPage (trace.proto) */
+    WP_KEY_END = 50,        /* above every tag in use */
 };
 
 #define WP_KEY_SIZE_MAX (5u + 2u * WP_NAME_SIZE_MAX + 1u)
