@@ -53,8 +53,8 @@ struct wp_bridge_page {
     /* What `alert_key` was in release 0.4.0, if that differs. It is used while the cluster has a page with
      * it, and below feature level 5. */
     struct wp_slice former_alert_key;
-    bool is_update;            /* It corrects nothing in the page that it replaces. */
     uint64_t alert_time_s;     /* When the condition began or, in a cancel, ended. 0: unknown. */
+    bool is_update;            /* It corrects nothing in the page that it replaces. */
     bool is_follow_up;         /* `alert_time_s` is when the condition, which began earlier, was observed. */
     struct wp_slice condition; /* What is wrong, without readings. Of any size. */
     uint8_t severity;          /* How bad that is, from 0 to 9. */

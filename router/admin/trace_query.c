@@ -429,7 +429,7 @@ static int candidates_find(
     const char *user = query->user[0] ? query->user : NULL;
     uint32_t in_order = 0;
     for (const struct wp_trace *trace = trace_next(machine, query, NULL); trace && in_order <= query->limit;
-         trace = trace_next(machine, query, trace)) {
+        trace = trace_next(machine, query, trace)) {
         if (is_visible(machine, &trace->page) && matches(&trace->page.head, query)) {
             WP_TRY(wp_buffer_append(found, (const void *)&trace, sizeof(void *)));
             in_order += trace->page.head.lane != WP__LANE__ROUTINE && is_listed(trace, user, query->state);

@@ -25,7 +25,7 @@ struct wp_forward {
     const char *reader, *forwarder; /* Interned. */
     uint64_t time_ms, due_ms;
     bool is_owed, is_undone;
-    bool is_taken; /* By the reader, or by another reader of the same forwarder. */
+    bool is_taken;       /* By the reader, or by another reader of the same forwarder. */
     bool was_escalating; /* The page was an open STAT when it was forwarded. */
 };
 

@@ -64,7 +64,7 @@ static void standing_set(
     struct wp_parties *parties, const struct wp_party *party, int round, enum wp_standing standing)
 {
     for (struct wp_party_contact *contact = contact_at(parties, party->last_contact); contact;
-         contact = contact_at(parties, contact->previous)) {
+        contact = contact_at(parties, contact->previous)) {
         bool in_round = round == EVERY_ROUND || contact->round == round;
         if (wp_party_contact_is_turn(contact) && in_round && contact->standing != WP_STANDING_OUT) {
             contact->standing = (uint8_t)standing;
@@ -113,7 +113,7 @@ static int forward_replay(struct wp_parties *parties, struct wp_party *party, co
         return WP_OK;
     }
     for (struct wp_party_contact *contact = contact_at(parties, party->last_contact); contact;
-         contact = contact_at(parties, contact->previous)) {
+        contact = contact_at(parties, contact->previous)) {
         if (contact->kind == WP_CONTACT_FORWARD && contact->by == step->forwarder) {
             contact->standing = WP_STANDING_OUT;
         }

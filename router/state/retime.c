@@ -376,7 +376,7 @@ static int traces_retime(const struct retiming *retiming)
     }
     int error = WP_OK;
     for (struct wp_trace *trace = TAILQ_FIRST(&retiming->machine->traces.all); trace && !error;
-         trace = TAILQ_NEXT(trace, all)) {
+        trace = TAILQ_NEXT(trace, all)) {
         error = trace_retime(*retiming, trace, iter);
         if (interval_map(retiming, wp_page_text_needed_ms(&trace->page)) <= (uint64_t)retiming->now_ms) {
             wp_held_drop(retiming->machine, trace); /* Its time has run out since the last entry. */

@@ -388,7 +388,7 @@ static void readers_note(uint32_t first, uint32_t end)
 {
     const struct wp_page *page = entry.world->pages[entry.shard];
     for (const struct wp_party_contact *contact = page->parties.contacts + first;
-         contact < page->parties.contacts + end; contact++) {
+        contact < page->parties.contacts + end; contact++) {
         if (wp_page_reader_since(page, contact, entry.world->now_ms)) {
             handed.readers |= BIT(person_named(wp_party_of(&page->parties, contact)->name));
         }

@@ -52,7 +52,7 @@ static int apply_stat_due(struct wp_machine *machine, const void *message, struc
     uint64_t records_max = traces->records + ENTRY_RECORDS_MAX;
     WP_TRY(wp_covers_expire(machine)); /* First, so that no STAT goes to a cover whose time is over. */
     for (struct wp_trace *trace = TAILQ_FIRST(&traces->active), *next; trace && traces->records < records_max;
-         trace = next) {
+        trace = next) {
         next = TAILQ_NEXT(trace, active);
         if (wp_page_due_ms(&trace->page) > machine->time_ms) {
             continue;
@@ -91,7 +91,7 @@ static int change_apply(struct wp_machine *machine, const struct wp_page_event *
 {
     size_t records = 0;
     for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.active, wp_trace_list);
-         trace && records < ENTRY_RECORDS_MAX; trace = TAILQ_PREV(trace, wp_trace_list, active)) {
+        trace && records < ENTRY_RECORDS_MAX; trace = TAILQ_PREV(trace, wp_trace_list, active)) {
         if (!wp_page_is_active(&trace->page)) {
             continue;
         }
@@ -127,7 +127,7 @@ struct wp_stat_totals wp_machine_stat_totals(const struct wp_machine *machine, u
 {
     struct wp_stat_totals totals = {0};
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
-         trace = TAILQ_NEXT(trace, active)) {
+        trace = TAILQ_NEXT(trace, active)) {
         const struct wp_page *page = &trace->page;
         uint64_t age_ms = now_ms - MIN(now_ms, page->timer.started_ms);
         if (wp_page_is_open_stat(page) && age_ms < page->head.rules->alarm_ms) {
@@ -154,7 +154,7 @@ void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t s
     void (*each)(void *context, uint64_t mailbox, uint64_t queued_ms), void *context)
 {
     for (const struct wp_trace *trace = TAILQ_LAST(&machine->traces.active, wp_trace_list); trace;
-         trace = TAILQ_PREV(trace, wp_trace_list, active)) {
+        trace = TAILQ_PREV(trace, wp_trace_list, active)) {
         const struct wp_parties *parties = &trace->page.parties;
         if (!wp_page_is_stat(&trace->page)) {
             continue;

@@ -195,7 +195,7 @@ static int apply_sender_close(struct wp_machine *machine, const void *message, s
     }
     const struct wp_page_event event = {WP_ON_CLOSE, .close = {command->user, command->device}};
     for (struct wp_trace *trace = wp_trace_newest(machine, command->message->id.data); trace;
-         trace = trace->same_id) {
+        trace = trace->same_id) {
         if (strcmp(trace->page.head.sender, command->user) == 0) {
             WP_TRY(wp_paging_apply(machine, wp_trace_original(machine, trace), &event));
         }

@@ -162,7 +162,7 @@ static void lower_lanes_drop(struct wp_machine *machine, uint64_t bound, bool sp
 {
     struct wp_traces *traces = &machine->traces;
     for (struct wp_trace *trace = TAILQ_FIRST(&traces->all); trace && traces->held_bytes > bound - bound / 8;
-         trace = TAILQ_NEXT(trace, all)) {
+        trace = TAILQ_NEXT(trace, all)) {
         const struct wp_page *page = &trace->page;
         bool is_spared = spares_urgent && page->head.lane == WP__LANE__URGENT;
         if (((wp_page_awaits_delivery(page) || page->head.awaits_opening) && !is_spared) ||

@@ -134,7 +134,7 @@ static int links_loaded(struct wp_machine *machine)
 {
     machine->traces.loading = NULL;
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.all); trace;
-         trace = TAILQ_NEXT(trace, all)) {
+        trace = TAILQ_NEXT(trace, all)) {
         if (trace->link_count != trace->page.list.link_count) {
             return WP_E_CORRUPT;
         }

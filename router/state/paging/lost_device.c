@@ -112,7 +112,7 @@ int wp_lost_device_review(struct wp_machine *machine, struct wp_mailbox *mailbox
     struct wp_trace *traces[PAGES_MAX]; /* Newest first. */
     uint32_t count = 0;
     for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.all, wp_trace_list); trace && count < PAGES_MAX;
-         trace = TAILQ_PREV(trace, wp_trace_list, all)) {
+        trace = TAILQ_PREV(trace, wp_trace_list, all)) {
         if (needs_report(machine, trace, mailbox, successor)) {
             traces[count++] = trace;
         }

@@ -257,7 +257,7 @@ static void release_choose(const struct wp_machine *machine, bool has_text, char
         }
     }
     for (uint32_t i = 0; WP_BUG_IS(LATER_PARTS_RELEASED) && release->count > 0 && i < release->held.count;
-         i++) {
+        i++) {
         release->parts[i] = &release->held.items[i];
         release->count = i + 1;
     }

@@ -115,7 +115,7 @@ static bool pages_due(struct wp_traces *traces, uint64_t now_ms)
     }
     traces->due_ms = UINT64_MAX;
     for (const struct wp_trace *trace = TAILQ_FIRST(&traces->active); trace;
-         trace = TAILQ_NEXT(trace, active)) {
+        trace = TAILQ_NEXT(trace, active)) {
         uint64_t due_ms = wp_page_due_ms(&trace->page);
         traces->due_ms = MIN(traces->due_ms, due_ms);
     }
@@ -169,7 +169,7 @@ struct wp_trace_usage wp_machine_trace_usage(const struct wp_machine *machine)
 {
     struct wp_trace_usage usage = {.records = machine->traces.records, .limit = records_max(machine)};
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
-         trace = TAILQ_NEXT(trace, active)) {
+        trace = TAILQ_NEXT(trace, active)) {
         usage.open += trace->step_count + 1;
     }
     return usage;
@@ -193,7 +193,7 @@ static int room_make(struct wp_machine *machine)
     bound -= bound / 100; /* Freeing some spare room spreads the cost of the scan over many entries. */
     for (enum loss loss = LOSS_REFUSAL; loss <= LOSS_DEADLINE; loss++) {
         for (struct wp_trace *trace = TAILQ_FIRST(&traces->all), *next; trace && traces->records > bound;
-             trace = next) {
+            trace = next) {
             next = TAILQ_NEXT(trace, all);
             if (loss_of(machine, &trace->page) == loss) {
                 WP_TRY(trace_evict(machine, trace, loss > LOSS_DELIVERY));
@@ -213,7 +213,7 @@ static struct wp_review review_at(const struct wp_machine *machine, size_t index
 static int reviews_apply(struct wp_machine *machine)
 {
     for (size_t first = 0, end; first < machine->traces.reviews.size / sizeof(struct wp_review);
-         first = end) {
+        first = end) {
         end = machine->traces.reviews.size / sizeof(struct wp_review);
         for (size_t i = first; i < end; i++) {
             const struct wp_review review = review_at(machine, i);

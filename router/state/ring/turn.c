@@ -197,7 +197,7 @@ int wp_ring_turns_each(const struct wp_machine *machine, const char *address, ui
     }
     const struct search search = {machine, address, now_ms, each, context};
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
-         trace = TAILQ_NEXT(trace, active)) {
+        trace = TAILQ_NEXT(trace, active)) {
         if (!wp_page_is_stat(&trace->page)) {
             continue;
         }
