@@ -75,7 +75,7 @@ static int key_part_open(struct wp_slice bytes, struct wp_arena *arena, Wp__Enve
 static int envelope_open(
     struct wp_slice rest, struct wp_arena *arena, Wp__Envelope *ret_envelope, size_t *ret_body_size)
 {
-    enum { ENVELOPE_READERS = 80 };
+    enum { ENVELOPE_READERS = 80, ENVELOPE_EARLIER };
     wp__envelope__init(ret_envelope);
     bool body = false;
     struct wp_wire_field field;
@@ -86,7 +86,8 @@ static int envelope_open(
         if (field.type == WP_WIRE_BYTES && field.number == WP_ENVELOPE_HELD && rest.size == 0) {
             continue; /* apply ignores held parts that it cannot decode */
         }
-        if (field.type == WP_WIRE_BYTES && field.number == ENVELOPE_READERS) {
+        bool is_for_gateway = field.number == ENVELOPE_READERS || field.number == ENVELOPE_EARLIER;
+        if (field.type == WP_WIRE_BYTES && is_for_gateway) {
             continue; /* They are for the gateway, which gets a plain envelope back to encrypt it. */
         }
         if (field.type != WP_WIRE_BYTES || field.number > 4) {

@@ -148,6 +148,22 @@ static void test_only_whole_envelopes_of_the_stream_pass(void **state)
     free(packed);
 }
 
+/* A team's plain envelope has them, and comes back to a gateway to be encrypted. */
+static void test_the_hints_for_a_gateway_pass(void **state)
+{
+    (void)state;
+    size_t size;
+    uint8_t *packed = envelope_make("anna", "pager", 0, 64, &size), hinted[512];
+    char *names[] = {text("bob")};
+    Wp__Envelope hints = WP__ENVELOPE__INIT;
+    hints.readers = hints.earlier = names;
+    hints.n_readers = hints.n_earlier = 1;
+    memcpy(hinted, packed, size);
+    size += wp__envelope__pack(&hints, hinted + size);
+    assert_int_equal(check("anna", "pager", wp_slice(hinted, size)), WP_OK);
+    free(packed);
+}
+
 /* Flipped, cut and doubled bytes: what passes must be what protobuf-c reads the same way. */
 static void test_damaged_submits_never_pass_as_something_else(void **state)
 {
@@ -267,6 +283,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_submit_becomes_the_command_of_protobuf),
         cmocka_unit_test(test_only_whole_envelopes_of_the_stream_pass),
+        cmocka_unit_test(test_the_hints_for_a_gateway_pass),
         cmocka_unit_test(test_damaged_submits_never_pass_as_something_else),
         cmocka_unit_test(test_fields_may_not_come_twice_or_be_unknown),
         cmocka_unit_test(test_a_device_sees_only_its_key_part),
