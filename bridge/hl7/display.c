@@ -257,6 +257,15 @@ struct wp_slice wp_hl7_patient_key(struct wp_hl7_message *message, struct wp_sli
     return wp_hl7_show_patient(message, pid);
 }
 
+struct wp_slice wp_hl7_patient_number(struct wp_hl7_message *message, struct wp_slice pid)
+{
+    const struct wp_slice ids = ids_show(message, pid);
+    if (ids.size > 0) {
+        return ids;
+    }
+    return wp_hl7_patient_key(message, pid);
+}
+
 /* Unit, room and bed of PV1-3. */
 static struct wp_slice bed_show(struct wp_hl7_message *message, struct wp_slice field)
 {

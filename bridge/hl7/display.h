@@ -23,6 +23,8 @@ struct wp_slice wp_hl7_show_notes(
 struct wp_slice wp_hl7_show_patient(struct wp_hl7_message *message, struct wp_slice pid);
 /* The same with the first name and identifier, if that is not empty. Alert keys of 0.3.0 have this form. */
 struct wp_slice wp_hl7_patient_key(struct wp_hl7_message *message, struct wp_slice pid);
+/* The record number, which outlasts a change of name. Without one, it is wp_hl7_patient_key. */
+struct wp_slice wp_hl7_patient_number(struct wp_hl7_message *message, struct wp_slice pid);
 /* Unit, room, bed, building, floor and description of PV1-3. */
 struct wp_slice wp_hl7_show_place(struct wp_hl7_message *message, struct wp_slice field);
 /* The names in the fields from `first` to `last`, with their repetitions. */

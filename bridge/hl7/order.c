@@ -41,6 +41,7 @@ static void message_begin(struct wp_hl7_order *order)
     order->contents = wp_hl7_digest(message, contents, 3);
     order->first_page = order->pages->count;
     order->patient = order->patient_key = wp_hl7_show_patient(message, wp_text_slice(""));
+    order->patient_number = order->patient_key;
     order->end = 1;
 }
 
@@ -177,6 +178,7 @@ static uint32_t context_read(struct wp_hl7_order *order, bool specimen_first)
         if (wp_hl7_is_named(segments[at], "PID")) {
             order->patient = wp_hl7_show_patient(message, segments[at]);
             order->patient_key = wp_hl7_patient_key(message, segments[at]);
+            order->patient_number = wp_hl7_patient_number(message, segments[at]);
             order->has_patient =
                 !wp_slice_equal(order->patient, wp_hl7_show_patient(message, wp_text_slice("")));
             order->spm = order->specimen_notes = wp_text_slice("");

@@ -37,7 +37,7 @@ struct wp_hl7_order {
     bool cancelled;           /* By its ORC. */
     struct wp_hl7_parties parties;
     struct wp_slice patient, place; /* As a page shows them. */
-    struct wp_slice patient_key;
+    struct wp_slice patient_key, patient_number;
     struct wp_slice patient_notes, specimen_notes;
     bool has_patient;
     struct wp_slice unknown_flag; /* One of those in the message so far. */

@@ -147,7 +147,7 @@ struct wp_bridge_link wp_hl7_link_of(const struct wp_hl7_order *order)
     if (number.size == 0) {
         return (struct wp_bridge_link){0};
     }
-    const struct wp_slice key[] = {order->origin, order->patient_key, number};
+    const struct wp_slice key[] = {order->origin, order->patient_number, number};
     return (struct wp_bridge_link){.key = wp_hl7_digest(order->message, key, sizeof key / sizeof key[0]),
         .report = order->contents,
         .time_s = wp_hl7_report_time_s(code(order, order->obr, 22))};

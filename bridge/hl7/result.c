@@ -6,7 +6,8 @@
  *    restates. A page without them has no key, and cannot displace a critical one. Nor has an addendum.
  * 4. Every page has the order's link key, and so also reaches the readers of the order's earlier pages.
  * 5. The bridge does not know which value was critical before. The results that a rule silences or a page
- *    leaves out therefore make one more page, which is sent only if the order has an earlier page.
+ *    leaves out therefore make one more page, which is sent only if the order has an earlier page. A test
+ *    that a rule silences by name stays out, because some laboratories give several orders one number.
  * 6. Links last a day and need feature level 5, so every correction warns that it may miss its readers.
  */
 #include "bridge/hl7/result.h"
@@ -653,11 +654,11 @@ static void remainder_page(struct results *results)
     results->link.is_conditional = true;
     results->link.earlier_lane = WP__LANE__URGENT;
     for (struct result *at = results->items; at < results->items + results->count; at++) {
-        if (!at->route.pages) {
+        bool remains = at->shown.size == 0 && !at->route.is_withheld;
+        if (remains && !at->route.pages) {
             results->link.earlier_lane = WP__LANE__ROUTINE;
         }
-        at->route =
-            (struct wp_hl7_route){.pages = at->shown.size == 0, .lane = WP__LANE__ROUTINE, .to = USUAL_TO};
+        at->route = (struct wp_hl7_route){.pages = remains, .lane = WP__LANE__ROUTINE, .to = USUAL_TO};
         if (at->route.pages && !first) {
             first = at;
         }

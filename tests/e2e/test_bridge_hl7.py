@@ -27,7 +27,7 @@ def ward(playground_folder, tmp_path_factory):
     def configure(ward):
         address = "%s:%d" % listener.getsockname()
         ward.one.configure([{"name": "hospital", "hl7_ack_address": address}],
-                           hl7_rules=[{"flags": "H HH", "lane": "stat"}, {"code": "QUIET", "lane": "none"}])
+                           hl7_rules=[{"flags": "H HH", "lane": "stat"}, {"code": "QUIET", "flags": "N", "lane": "none"}])
         ward.two.configure([{"name": "hospital", "certificate_name": "lab"}],
                            listen={"mllp": "", "mllps": "%s:%d" % ward.two.endpoint("mllp")},
                            tls={"client_ca": str(pki.folder / "trusted.pem")})
@@ -121,6 +121,19 @@ def test_a_silenced_final_result_follows_the_critical_one_to_a_cover(ward, tmp_p
         assert not any("3.9" in row["text"] for row in omar.chat("@hospital"))
     finally:
         omar.stop()
+
+
+def test_a_team_gets_every_report_of_an_order(ward):
+    ward.playground.ctl("team", "add", "renal")
+    ward.playground.ctl("team", "member", "add", "renal", "alice")
+    ward.playground.ctl("team", "senders", "renal", "anyone")
+    ward.playground.ctl("alias", "add", "14", "#renal")
+    with connect(ward) as client:
+        for number, value in ((30, "5.01|||N|||P"), (31, "7.02|||HH|||F")):
+            assert verdict(client.send_message(result(number, "Shared", value, 14).replace("F1", "F3"))) == (
+                "AA", str(number))
+    wait_until(lambda: len([row for row in ward.alice.chat("#renal") if "Shared" in row.get("text", "")]) == 2, 60,
+               "both reports")
 
 
 def test_another_certificate_is_turned_away(ward):

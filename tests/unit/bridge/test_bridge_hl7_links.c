@@ -32,6 +32,8 @@ TEST(every_report_of_an_order_has_its_link_key)
     assert_true(agree(CRITICAL, ORDER("2") NA("140", "N", "F") K("4.2", "N", "F"), "link_key"));
     assert_true(agree(CRITICAL, ORDER("2") NA("112", "LL", "F"), "link_key"));
     assert_true(agree(CRITICAL, R01("2") DOE "OBR|1||F1^LAB||||||||||||||||||||||X\r", "link_key"));
+    assert_true(
+        agree(CRITICAL, R01("2") "PID|1||4711||Roe^Ann\r" OBR("F1", "12") K("4", "N", "F"), "link_key"));
     assert_false(agree(CRITICAL, R01("2") DOE OBR("F2", "12") K("4.2", "N", "F"), "link_key"));
     assert_false(agree(CRITICAL, R01("2") "PID|1||4712\r" OBR("F1", "12") K("4.2", "N", "F"), "link_key"));
     assert_false(agree(CRITICAL, ORDER("2") K("6.9", "HH", "P"), "link_report"));
@@ -104,6 +106,16 @@ TEST(so_does_a_cancellation_without_results)
     transmit(R01("2") DOE "ORC|OC\r" OBR("F1", "12"));
     assert_int_equal(page_count(), 0);
     assert_has(conditional("text"), "CANCELLED RESULT\nDoe, Jane");
+}
+
+TEST(a_test_that_a_rule_silences_by_name_is_never_sent)
+{
+    rig_start("", "{code: HIV, lane: none}, {code: K, flags: N, lane: none}");
+    transmit(ORDER("2") OBX("HIV", "reactive", "A", "F"));
+    assert_int_equal(json_array_size(rig.conditional_pages), 0);
+    transmit(ORDER("2") OBX("HIV", "reactive", "A", "F") K("4.2", "N", "F"));
+    assert_has(conditional("text"), "Potassium: 4.2");
+    assert_null(strstr(conditional("text"), "reactive"));
 }
 
 TEST(a_long_panel_does_not_hide_the_value_that_was_critical)
