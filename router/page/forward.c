@@ -46,7 +46,12 @@ static bool is_here(const struct wp_page_run *run, const char *person)
 
 static uint32_t deadline_s(const struct wp_page_run *run)
 {
-    uint32_t seconds = wp_page_is_stat(run->page) ? run->world->deadline_s : run->world->urgent_deadline_s;
+    uint32_t seconds = 0;
+    if (wp_page_is_stat(run->page)) {
+        seconds = run->world->deadline_s;
+    } else if (run->page->head.lane == WP__LANE__URGENT) {
+        seconds = run->world->urgent_deadline_s;
+    }
     if (seconds == 0) {
         return WP_PAGE_FOLLOW_MS / 1000;
     }

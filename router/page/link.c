@@ -8,7 +8,8 @@
  * 1. Only the home sends links, and only to the sender and the people on the list.
  * 2. A link replaces and ends nothing. Only the people who are or may become responsible are woken.
  * 3. Somebody without a key part gets a notice, and the devices that may have the message are asked for it.
- * 4. A follow-up is owed like an urgent page, to whoever is responsible. */
+ * 4. A follow-up is owed like an urgent page, to whoever is responsible.
+ * 5. One later report earns nobody the next. That comes from the earlier page, while they are on its list. */
 #include "router/page/link.h"
 
 #include "base/bug.h"
@@ -49,6 +50,9 @@ static int link_send(struct wp_page_run *run, uint32_t number, const char *perso
         .address = page->head.address, .named_ms = since_ms, .wakes = is_woken(page, person)};
     struct wp_page_event event = {WP_ON_LINK_COPY, .people = {call, wp_page_people_one(person)}};
     if (is_report(page, &page->list.links[number])) {
+        if (!wp_page_is_listed_directly(page, run->world, wp_page_list_find(&page->list, person))) {
+            return WP_OK;
+        }
         event.kind = WP_ON_LATER_READERS;
         event.people.call.wakes = false;
         event.people.call.keeps_text = wp_page_open(page->state);
@@ -313,7 +317,7 @@ static bool was_given(const struct wp_page_run *run, const struct wp_party_conta
     return false;
 }
 
-int wp_page_contacts_list(struct wp_page_run *run, uint32_t first)
+int wp_page_contacts_list(struct wp_page_run *run, const struct wp_page_event *event, uint32_t first)
 {
     const struct wp_page *page = run->page;
     for (uint32_t i = first; i < page->parties.contact_count; i++) {
@@ -324,7 +328,9 @@ int wp_page_contacts_list(struct wp_page_run *run, uint32_t first)
             continue;
         }
         struct wp_step step = {WP_STEP_LISTED, .name = wp_party_of(&page->parties, contact)->name};
-        if (page->addressing->has_members && contact->kind != WP_CONTACT_COVER_NOTICE) {
+        if (event->kind == WP_ON_READER_OFFERED && event->turn.call.reason == WP_CALL_LATER_REPORT) {
+            step.listed.reason = WP_LISTED_LATER;
+        } else if (page->addressing->has_members && contact->kind != WP_CONTACT_COVER_NOTICE) {
             step.listed.reason = WP_LISTED_MEMBER;
         }
         WP_TRY(

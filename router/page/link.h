@@ -12,8 +12,8 @@ wp_page_handler wp_page_on_link, wp_page_on_link_recalled, wp_page_on_link_copy,
 /* The following handle a step of their name at the home. */
 wp_page_handler wp_page_on_listed, wp_page_on_link_opened, wp_page_on_link_wanted;
 
-/* Reports to the home whoever has been given the page by the contacts from `first` on. */
-int wp_page_contacts_list(struct wp_page_run *run, uint32_t first);
+/* Reports to the home whoever has been given the page by the event's contacts, from `first` on. */
+int wp_page_contacts_list(struct wp_page_run *run, const struct wp_page_event *event, uint32_t first);
 /* Sends a listed person the links so far, apart from those whose bit is set in `except`. */
 int wp_page_links_send(struct wp_page_run *run, const char *person, uint64_t except);
 /* Warns the sender of each follow-up that is due and unopened. */

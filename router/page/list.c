@@ -45,6 +45,8 @@ static int person_replay(struct wp_page_list *list, const struct wp_step *step)
     listed->since_ms = step->time_ms;
     if (step->listed.reason == WP_LISTED_MEMBER) {
         listed->is_member = true;
+    } else if (step->listed.reason == WP_LISTED_LATER) {
+        listed->has_earlier = true;
     } else {
         listed->is_given = true;
     }
@@ -66,6 +68,7 @@ static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
     struct wp_listed *taker;
     WP_TRY(listed_get(list, step, &taker));
     taker->is_given = taker->is_responsible = true;
+    taker->is_relieved = false;
     for (uint32_t i = 0; i < list->forward_count; i++) {
         struct wp_forward *forward = &list->forwards[i];
         if (forward->reader != step->name || forward->is_taken || forward->is_undone) {
@@ -75,6 +78,7 @@ static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
         struct wp_listed *forwarder = listed_find(list, forward->forwarder);
         if (forwarder) { /* The page's sender is not on the list. */
             forwarder->is_responsible = false;
+            forwarder->is_relieved = true;
             siblings_relieve(list, forwarder->name);
         }
     }

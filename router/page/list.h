@@ -16,6 +16,8 @@ struct wp_listed {
     uint64_t opened_links; /* A bit for each link that the person has opened. */
     bool is_given;         /* The person stays on the list. */
     bool is_member;        /* The person is on the list while in the addressed team. */
+    bool has_earlier;      /* The person is on the list for having an earlier report. */
+    bool is_relieved;      /* Somebody has taken this person's forward. */
     bool is_responsible; /* The person has taken the page or holds its role, and nobody has relieved them. */
     bool is_excused;     /* The person has declined the STAT. */
     bool cannot_report;  /* The person has only clients that do not report what was opened. */

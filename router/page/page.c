@@ -176,7 +176,7 @@ static int handle_with_list(struct wp_page_run *run, const struct wp_page_event 
     uint32_t contact_count = page->parties.contact_count;
     bool was_unqueued = page->is_home && wp_page_follows_unopened(page) && wp_page_not_yet_queued(page);
     WP_TRY(handlers[event->kind](run, event));
-    WP_TRY(wp_page_contacts_list(run, contact_count));
+    WP_TRY(wp_page_contacts_list(run, event, contact_count));
     if (was_unqueued && !wp_page_not_yet_queued(page)) {
         return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_HOLDER_REVIEW});
     }

@@ -32,6 +32,12 @@ bool wp_page_is_at_address(const struct wp_page *page, const struct wp_page_worl
 bool wp_page_is_listed(
     const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed)
 {
+    return listed->has_earlier || wp_page_is_listed_directly(page, world, listed);
+}
+
+bool wp_page_is_listed_directly(
+    const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed)
+{
     if (!listed->name) {
         return false;
     }

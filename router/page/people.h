@@ -13,6 +13,9 @@ bool wp_page_is_at_address(const struct wp_page *page, const struct wp_page_worl
 /* Whether the entry of the list still counts. */
 bool wp_page_is_listed(
     const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed);
+/* Likewise, but having an earlier report is not enough. */
+bool wp_page_is_listed_directly(
+    const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed);
 /* Whether the person may see the list, link a message and forward the page. */
 bool wp_page_admits(const struct wp_page *page, const struct wp_page_world *world, const char *person);
 /* Whether the listed person still has to open or take the page. */

@@ -12,7 +12,8 @@
  * 4. A delivery settles the later STAT only if such a delivery would have settled the earlier STAT.
  * 5. Owners are passed on whatever the outcome. A page with an urgent deadline stays open, or opens again,
  *    until every owner or a person of a later round has opened it. Whoever has opened the earlier text counts
- *    as an owner, unless the page is only an update. A STAT reports its owners after its end (inform.c). */
+ *    as an owner, unless the page is only an update. A STAT reports its owners after its end (inform.c).
+ * 6. Somebody whose forward was taken is no longer an owner, but still a reader. */
 #include "router/page/replacement.h"
 
 #include "base/assert.h"

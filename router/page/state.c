@@ -417,7 +417,7 @@ uint64_t wp_page_reader_since(
 
 uint64_t wp_page_owner_since(const struct wp_page *page, const struct wp_party *party, uint64_t now_ms)
 {
-    if (!page->is_home) {
+    if (!page->is_home || wp_page_list_find(&page->list, party->name)->is_relieved) {
         return 0;
     }
     if (party->acknowledged || party->has_opened) {

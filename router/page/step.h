@@ -139,6 +139,7 @@ enum wp_listed_reason {
     WP_LISTED_MEMBER,  /* As a member of the addressed team. */
     WP_LISTED_HOLDER,  /* The role had passed to this person when the sender followed up. */
     WP_LISTED_EXCUSED, /* The person has declined a STAT. */
+    WP_LISTED_LATER,   /* The person has an earlier report of the same order. */
     WP_LISTED_REASONS
 };
 

@@ -9,6 +9,7 @@
 #include "tests/sim/world.h"
 
 #define FORWARDS_MAX 256U
+#define ROUTINE_DEADLINE_MS UINT64_C(43200000) /* Longer than a run. */
 
 static struct sim_forward forwards[FORWARDS_MAX];
 static uint32_t forward_count;
@@ -95,7 +96,10 @@ static uint64_t deadline_ms(const struct sim_page *page)
     if (page->lane == WP__LANE__STAT) {
         return SIM_STAT_DEADLINE_MS;
     }
-    return SIM_URGENT_DEADLINE_MS;
+    if (page->lane == WP__LANE__URGENT) {
+        return SIM_URGENT_DEADLINE_MS;
+    }
+    return ROUTINE_DEADLINE_MS;
 }
 
 /* Whether the answer was given when every shard knew of the forward, and every shard knows of the answer. A
@@ -149,6 +153,17 @@ static bool may_be_taken(const struct sim_forward *forward)
     return false;
 }
 
+uint32_t sim_forwards_relieved(const struct sim_page *page)
+{
+    uint32_t relieved = 0;
+    for (const struct sim_forward *forward = forwards; forward < forwards + forward_count; forward++) {
+        if (forward->page == page && may_answer(forward, &page->taken[forward->reader])) {
+            relieved |= 1U << forward->forwarder;
+        }
+    }
+    return relieved;
+}
+
 static bool may_have_ended(const struct sim_forward *forward)
 {
     const struct sim_page *page = forward->page;
@@ -169,7 +184,7 @@ const char *sim_forwards_unfinished(void)
             return sim_text("the forward of page %td to %s is not confirmed", page - sim_pages, reader);
         }
         bool is_told = forward->is_returned && (forward->is_sender_told || !page->from_person);
-        if (!order->error && page->has_deadline && !is_told &&
+        if (!order->error && page->has_deadline && page->lane != WP__LANE__ROUTINE && !is_told &&
             (forward->is_returned || !may_have_ended(forward))) {
             return sim_text(
                 "the forward of page %td to %s is neither answered nor returned", page - sim_pages, reader);

@@ -23,6 +23,8 @@ struct sim_order *sim_forwards_send(struct sim_page *page, int forwarder, bool h
 void sim_forwards_step(bool calm);
 /* A page is forwarded to each person at most once. Returns NULL if it was not. */
 const struct sim_forward *sim_forwards_find(const struct sim_page *page, int reader);
+/* A bit for each person whose forward of the page may have been taken. */
+uint32_t sim_forwards_relieved(const struct sim_page *page);
 
 /* The home tells somebody that a forward has returned, at this elapsed time. */
 void sim_forwards_returned(const struct sim_page *page, const struct wp_ended *receipt, uint64_t now_ms);

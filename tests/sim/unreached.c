@@ -8,6 +8,7 @@
 #include "router/state/paging/paging.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/forwards.h"
 #include "tests/sim/openings.h"
 #include "tests/sim/pages.h"
 #include "tests/sim/rota.h"
@@ -110,16 +111,17 @@ static bool has_right_receipts(const struct sim_page *page)
 }
 
 /* Who acknowledged a STAT that this page corrects. An urgent correction is also owed to whoever has opened an
- * earlier text. */
+ * earlier text. Neither is owed to somebody who has handed the page over. */
 static uint32_t owners_of(const struct sim_page *page)
 {
-    uint32_t owners = 0;
+    uint32_t owners = 0, relieved = 0;
     bool counts_openers = page->level >= 5 && page->lane == WP__LANE__URGENT && !page->is_update;
     for (const struct sim_page *earlier = page->earlier; earlier; earlier = earlier->earlier) {
-        owners |= earlier->owners;
+        relieved |= sim_forwards_relieved(earlier);
+        owners |= earlier->owners & ~relieved;
         counts_openers = counts_openers && earlier->level >= 5;
         if (counts_openers) {
-            owners |= sim_openings_reported(earlier);
+            owners |= sim_openings_reported(earlier) & ~relieved;
         }
     }
     return owners;

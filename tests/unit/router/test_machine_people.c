@@ -487,6 +487,19 @@ TEST(a_corrected_stat_is_owed_to_whoever_took_the_earlier_one)
     }
 }
 
+TEST(a_correction_is_not_owed_to_somebody_who_has_handed_the_page_over)
+{
+    const struct sent first = result_send(STAT, false);
+    take("bob", &first);
+    forward("bob", "cem", &first);
+    take("cem", &first);
+    const struct sent correction = result_send(STAT, false);
+    assert_string_equal(got("bob", &correction), "text");
+    assert_int_equal(take("cem", &correction), WP_OK);
+    pass(DEADLINE_MS);
+    assert_int_equal(queued("desk", URGENT), 0);
+}
+
 TEST(the_reader_of_an_open_stat_is_rung_and_can_end_it)
 {
     const struct sent page = page_send(&ann, "bob", STAT, NAMES("desk"));
@@ -538,6 +551,19 @@ TEST(a_forward_that_is_not_taken_returns)
     assert_string_equal(news("bob"), "RETURNED cem");
     assert_false(is_rung("cem"));
     assert_int_equal(queued("desk", URGENT), 0);
+}
+
+TEST(the_forward_of_a_routine_page_has_a_whole_shift)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&ann, "%cardio", ROUTINE, NAMES("bob"));
+    take("bob", &page);
+    forward("bob", "cem", &page);
+    news("bob");
+    pass(12 * HOUR_MS - 1);
+    assert_string_equal(news("bob"), "");
+    pass(1);
+    assert_string_equal(news("bob"), "RETURNED cem");
 }
 
 TEST(one_take_ends_the_forwarders_other_forwards)

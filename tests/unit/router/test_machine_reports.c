@@ -131,6 +131,32 @@ TEST(a_later_report_reaches_whoever_has_or_gets_the_earlier_page)
     assert_string_equal(holders(&other), "dev");
 }
 
+static void forward(const struct report *report, bool undone)
+{
+    Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
+    Wp__CommandForward command = WP__COMMAND_FORWARD__INIT;
+    ask.id = wp_lend_bytes(report->id, WP_UUID_SIZE);
+    ask.sender = wp_lend_text(lab.user);
+    ask.person = wp_lend_text("dev");
+    ask.undone = undone;
+    command.user = wp_lend_text("bob");
+    command.message = &ask;
+    assert_int_equal(apply(WP_COMMAND_FORWARD, &command.base), WP_OK);
+}
+
+TEST(one_later_report_does_not_keep_somebody_on_the_list_for_the_next)
+{
+    const struct report first = SENT("bob", STAT);
+    forward(&first, false);
+    pass(DEADLINE_MS / 4);
+    const struct report second = SENT("bob", ROUTINE);
+    assert_string_equal(holders(&second), "bob dev");
+    forward(&first, true);
+    pass(DEADLINE_MS / 4);
+    const struct report third = SENT("bob", ROUTINE);
+    assert_string_equal(holders(&third), "bob");
+}
+
 TEST(a_repeat_links_nothing_twice)
 {
     SENT("bob", STAT);
