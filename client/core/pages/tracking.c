@@ -121,11 +121,18 @@ static bool can_be_followed(const struct wp_core *core, const Wp__HomeMessage *p
            !wp_group_id_of_chat(page->chat);
 }
 
-void wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)
+bool wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)
 {
-    if (can_be_followed(core, page) && !page->mine) {
-        wp_stat_answer_queue(core, WP_STAT_TAKE, page);
+    if (!can_be_followed(core, page) || page->mine) {
+        return false;
     }
+    bool is_cover = page->stat && page->stat->cover_sender[0];
+    if (page->passed_by[0] && !is_cover && wp_page_has_only_added(page, core->identity.user)) {
+        wp_stat_answer_queue(core, WP_STAT_DECLINE, page); /* This ends only the forward. */
+        return false;
+    }
+    wp_stat_answer_queue(core, WP_STAT_TAKE, page);
+    return true;
 }
 
 void wp_track_declined(struct wp_core *core, const Wp__HomeMessage *page)

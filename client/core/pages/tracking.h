@@ -15,8 +15,9 @@ Wp__Purpose wp_track_purpose(
 /* This user has opened an incoming message, here or on another device. Nothing is reported unless the cluster
  * may be waiting for that. */
 void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
-/* This user has taken somebody else's page, in any lane. */
-void wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page);
+/* This user has taken somebody else's page, in any lane. Returns whether the cluster is told so. It is not if
+ * the sender has only added this user, who may be the next nurse and must not end the wait for the doctor. */
+bool wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page);
 /* This user has given back a page that was forwarded to them. */
 void wp_track_declined(struct wp_core *core, const Wp__HomeMessage *page);
 /* This user has ended their own page below STAT. */

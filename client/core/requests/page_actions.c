@@ -100,6 +100,7 @@ static int answer_write(const struct page *page, const char *answer, const char 
 static int take(struct wp_core *core, struct page *page, json_t **ret_send)
 {
     const struct wp_work *work = &page->work;
+    bool is_reported = true;
     if (wp_stat_can_acknowledge(page->message)) {
         WP_TRY(wp_stat_acknowledge(core, &page->row, page->message));
         /* An acknowledgement has no place in the log, so it would not undo this user's earlier events. */
@@ -111,10 +112,10 @@ static int take(struct wp_core *core, struct page *page, json_t **ret_send)
                !wp_message_unauthenticated(core, page->message)) {
         return answer_write(page, "take", "I am taking this page.", ret_send);
     } else {
-        wp_track_taken(core, page->message);
+        is_reported = wp_track_taken(core, page->message);
     }
     /* The cluster will report an acknowledgement, which a sender of release 0.4.0 wants confirmed. */
-    if (work->is_forwarded_stat && work->is_escalating && page->message->stat->forwarded &&
+    if (is_reported && work->is_forwarded_stat && work->is_escalating && page->message->stat->forwarded &&
         page->message->sealing == WP__SEALING__DEVICE) {
         wp_statement_send(core, page->message, WP__ANSWER__KIND__TAKEN, page->message->from);
     }

@@ -230,6 +230,16 @@ static void forward_apply(struct wp_assignment *assignment, const Wp__HomeMessag
     }
 }
 
+static bool has_copy(const Wp__HomeMessage *page, const char *person)
+{
+    for (size_t i = 0; i < page->n_copies; i++) {
+        if (!page->copies[i]->recalled && is_same(page->copies[i]->person, person)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Anybody who knows a page's id can write a statement, so only people who were given the page count. A member
  * cannot know who else was in the team at the time. */
 static bool may_answer(const Wp__HomeMessage *page, const struct wp_assignee *assignee)
@@ -237,18 +247,22 @@ static bool may_answer(const Wp__HomeMessage *page, const struct wp_assignee *as
     if (is_same(assignee->person, page->from)) {
         return false;
     }
-    if (assignee->state != WP_ASSIGNEE_NONE) {
+    if (assignee->state != WP_ASSIGNEE_NONE || has_copy(page, assignee->person)) {
         return true;
-    }
-    for (size_t i = 0; i < page->n_copies; i++) { /* A role's new holder gets a copy with a follow-up. */
-        if (!page->copies[i]->recalled && is_same(page->copies[i]->person, assignee->person)) {
-            return true;
-        }
     }
     if (page->mine) {
         return wp_message_had(page, assignee->person) || wp_message_plans_for(page, assignee->person);
     }
     return wp_message_address(page).kind == WP_ADDRESS_TEAM;
+}
+
+/* A role's new holder gets a copy with a follow-up, and answers in the place of the holder who took the page.
+ */
+static bool is_successor(
+    const struct wp_assignment *assignment, const Wp__HomeMessage *page, const struct wp_assignee *actor)
+{
+    return page->mine && wp_message_address(page).kind == WP_ADDRESS_ROLE && assignment->was_taken &&
+           actor->state == WP_ASSIGNEE_NONE && has_copy(page, actor->person);
 }
 
 static void event_apply(
@@ -268,6 +282,10 @@ static void event_apply(
     bool is_addressee = page->mine ? wp_message_had(page, event->person) : actor->state == WP_ASSIGNEE_NONE;
     if (is_addressee && !is_same(event->person, page->from)) {
         assignment->awaits_addressee = false;
+    }
+    if (is_answer && is_successor(assignment, page, actor)) {
+        states_replace(assignment, WP_ASSIGNEE_TAKEN, WP_ASSIGNEE_RELIEVED);
+        states_replace(assignment, WP_ASSIGNEE_ASKED, WP_ASSIGNEE_RELIEVED);
     }
     switch (event->kind) {
     case WP_EVENT(TAKEN):
@@ -353,6 +371,17 @@ bool wp_assignment_has_taker(const struct wp_assignment *assignment, const char 
         const struct wp_assignee *each = &assignment->people[i];
         if (is_same(each->person, person)) {
             return each->state >= WP_ASSIGNEE_ASKED && each->state <= WP_ASSIGNEE_DONE && !each->forwarder;
+        }
+    }
+    return false;
+}
+
+bool wp_page_has_only_added(const Wp__HomeMessage *page, const char *person)
+{
+    for (size_t i = page->n_events; i-- > 0;) {
+        const Wp__HomeEvent *event = page->events[i];
+        if (event->kind == WP_EVENT(FORWARDED) && is_same(event->to, person)) {
+            return is_same(event->person, page->from) && event->effect != WP__THREAD__EFFECT__REASSIGNS;
         }
     }
     return false;

@@ -67,6 +67,8 @@ const char *wp_assignment_find(const struct wp_assignment *assignment, enum wp_a
 bool wp_assignment_is_forwarding(const struct wp_assignment *assignment, const char *person);
 /* Whether the person has taken the page and has not been relieved. A follow-up may have reopened it since. */
 bool wp_assignment_has_taker(const struct wp_assignment *assignment, const char *person);
+/* Whether the last forward to the person was the sender's, who kept the page's addressee. */
+bool wp_page_has_only_added(const Wp__HomeMessage *page, const char *person);
 /* Whether the page is a STAT that was forwarded to this user, and rings until they answer. */
 bool wp_forwarded_stat_rings(const Wp__HomeMessage *page, const struct wp_assignment *assignment);
 /* Whether this user has taken the page or is asked to, and has not finished. */

@@ -49,12 +49,15 @@ static bool is_page_opened(const struct wp_row *row, const Wp__HomeMessage *page
     return row->state == WP__HOME_STATE__HOME_READ;
 }
 
-static bool is_follow_up_opened(const Wp__HomeEvent *event, const struct wp_assignment *assignment)
+static bool is_follow_up_opened(
+    const Wp__HomeMessage *page, const Wp__HomeEvent *event, const struct wp_assignment *assignment)
 {
+    bool names_taker = wp_assignment_has_taker(assignment, event->warning->name);
     for (size_t i = 0; i < event->n_readers; i++) {
         const char *reader = event->readers[i];
-        if (!assignment->was_taken || wp_assignment_has_taker(assignment, reader) ||
-            strcmp(reader, event->warning->name) == 0) {
+        bool stands_in = wp_assignment_has_taker(assignment, reader) &&
+                         !(names_taker && wp_page_has_only_added(page, reader));
+        if (!assignment->was_taken || stands_in || strcmp(reader, event->warning->name) == 0) {
             return true;
         }
     }
@@ -80,7 +83,7 @@ static struct wp_warning follow_up_warning(
     for (size_t i = page->n_events; i-- > 0;) {
         const Wp__HomeEvent *event = page->events[i];
         if (event->kind == WP_EVENT(FOLLOWED_UP) && stands(event->warning) &&
-            !is_follow_up_opened(event, assignment)) {
+            !is_follow_up_opened(page, event, assignment)) {
             const char *taker = taker_of(assignment, event->warning->name);
             return (struct wp_warning){WP_WARNING_FOLLOW_UP, taker ? taker : addressee_of(page), taker,
                 event->warning->time_ms, event->reply};

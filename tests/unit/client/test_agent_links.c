@@ -621,6 +621,10 @@ TEST(a_follow_up_brings_a_new_holder_the_ended_page)
     assert_string_equal(parts_of(1), "dan/phone");
     release(1, ann, dan);
     assert_string_equal(replies(dan, "bed 4"), "give 2 units BP now 70");
+    act(dan, "cant", "bed 4");
+    assert_string_equal(text_at(found(ann, "bed 4"), "status.text"), "No answer: call");
+    act(dan, "take", "bed 4");
+    assert_string_equal(text_at(found(ann, "bed 4"), "status.text"), "Taken by dan");
 }
 
 TEST(everybody_sees_the_list_and_who_gets_a_reply)

@@ -325,6 +325,34 @@ TEST(a_forwarded_stat_rings_until_its_reader_takes_it)
     assert_non_null(at(found(ann, "pulse"), "acknowledged.verified"));
 }
 
+TEST(somebody_whom_the_sender_has_only_added_does_not_end_the_stat)
+{
+    page_to("bob", "stat", "pulse");
+    forward(ann, "pulse", "dan");
+    act(dan, "take", "pulse");
+    REPORTED("forward page dan at 'bob' with 0;decline ann page;");
+    assert_int_equal(reminders_count(dan), 0);
+    SHOWS(ann, "pulse", "Waiting for bob");
+    ALERTS(bob, "pulse", "answer");
+
+    ask(ann, json_pack("{s:s, s:I, s:s, s:b}", "do", "forward", "key", key_of(ann, "pulse"), "to", "cat",
+                 "instead", true));
+    act(cat, "take", "pulse");
+    assert_non_null(strstr(reports, "acknowledge ann page;"));
+}
+
+TEST(nor_does_their_opening_of_a_follow_up_stand_in_for_the_takers)
+{
+    page_to("bob", "urgent", "bed 2");
+    act(bob, "take", "bed 2");
+    forward(ann, "bed 2", "dan");
+    act(dan, "take", "bed 2");
+    type(ann, "bed 2", "BP now 70");
+    message_read(dan, "BP now 70");
+    warn(ann, "unopened", "bob", "BP now 70");
+    NOTES(ann, "bed 2", "bob has not opened your follow-up");
+}
+
 TEST(a_taken_stat_rings_for_its_new_reader_until_they_decline)
 {
     page_to("bob", "stat", "pulse");
