@@ -152,6 +152,9 @@ static bool message_read(const struct wp_mqtt_packet *packet, struct wp_connecti
         wp_slice_equal(message->service.kind, wp_text_slice("message"))) {
         cover_read(properties, &message->cover);
         message->cover.unreached = unreached || user_property_find(properties, "wp-notice-unreached").size > 0;
+    } else if (wp_slice_equal(user_property_find(properties, "wp-notice-reason"), wp_text_slice("later"))) {
+        cover_read(properties, &message->cover);
+        message->cover.present = false; /* Below STAT, a later report asks nothing of this user. */
     }
     return true;
 }

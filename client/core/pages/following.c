@@ -106,7 +106,9 @@ bool wp_following_absorb(struct wp_core *core, const struct wp_connection_messag
     struct wp_row row;
     Wp__HomeMessage *page;
     Wp__Reference reference = WP__REFERENCE__INIT;
-    if (!is_page_notice(core, delivery)) {
+    /* A forward brings the later reports, for which the cluster has no key part. */
+    bool is_report = delivery->cover.is_later && delivery->lane != WP__LANE__STAT;
+    if (!is_page_notice(core, delivery) && !is_report) {
         return false;
     }
     reference.sender = wp_address_copy(core, WP_ADDRESS_USER, delivery->cover.sender);
@@ -122,7 +124,9 @@ bool wp_following_absorb(struct wp_core *core, const struct wp_connection_messag
     if (page->passed_by[0]) {
         copy_announce(core, page, address_of(core, delivery), delivery->cover.time_ms, delivery->lane);
     }
-    if (!page->recall) {
+    if (is_report) {
+        wp_message_change_quietly(core, &row, page);
+    } else if (!page->recall) {
         page_assign(core, &row, page);
     }
     return true;

@@ -92,6 +92,19 @@ TEST(a_later_stat_needs_its_own_answer_and_makes_nobody_a_cover)
     assert_true(json_is_true(at(rig_last(cat), "cover.later")));
 }
 
+TEST(the_notice_of_a_report_that_a_forward_has_brought_is_not_shown)
+{
+    system_send("wp/v1/inbox/routine/lab", "normal");
+    forward(bob, "normal", "dan");
+    page_publish(dan, "wp/v1/inbox/routine/wardpost",
+        (const char *[]){"wp-id", "01a2d0b7-6510-7b0a-9ba4-e1851ba31246", "wp-from", "cluster", "wp-notice",
+            "replacement", "wp-notice-id", page_id, "wp-notice-sender", "lab", "wp-notice-to", "bob",
+            "wp-notice-reason", "later", NULL},
+        wp_text_slice("notice"), "");
+    assert_null(found(dan, "notice"));
+    assert_non_null(at(found(dan, "normal"), "announced"));
+}
+
 TEST(a_forward_brings_the_later_reports_and_its_recall_takes_them_back)
 {
     ARRIVE("older", "routine", 500);
