@@ -526,7 +526,8 @@ int wp_page_reply_read(struct wp_core *core, struct wp_request *request, json_t 
         (wp_named_page_get(core, request, reply_to, &quoted, &other) != WP_OK || quoted.key != row.key)) {
         return WP_REFUSE(request, WP_E_INVALID, "the quoted message does not belong to this page");
     }
-    bool rings = page->mine && !wp_json_true(request->in, "quiet");
+    bool is_asking = page->mine || wp_page_has_only_added(page, core->identity.user);
+    bool rings = is_asking && !wp_json_true(request->in, "quiet");
     json_t *send = json_pack("{s:I, s:b, s:s}", "reply_to", (json_int_t)row.key, "quote", reply_to != NULL,
         "lane", rings ? "urgent" : "routine");
     if (json_object_update_new(send, route_json(core, row.key, page)) ||

@@ -351,6 +351,8 @@ TEST(nor_does_their_opening_of_a_follow_up_stand_in_for_the_takers)
     message_read(dan, "BP now 70");
     warn(ann, "unopened", "bob", "BP now 70");
     NOTES(ann, "bed 2", "bob has not opened your follow-up");
+    type(dan, "bed 2", "worse");
+    assert_string_equal(text_at(found(bob, "worse"), "lane"), "urgent");
 }
 
 TEST(a_taken_stat_rings_for_its_new_reader_until_they_decline)
