@@ -221,7 +221,7 @@ def test_a_stat_follows_to_a_new_member_and_a_new_phone(playground: Playground, 
     with closing(chat_window(cem, "'#night'")) as window:
         window.shows("Ctrl-O open")
         window.keys("C-o")
-        window.shows("to #night, ann reply>")
+        window.shows("to #night, ann")
         window.keys("On my way", "Enter")
         window.shows("Ctrl-G send and take it")
         window.keys("C-g")

@@ -114,7 +114,7 @@ def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, 
     expected = ["give 10 units", "make that 4", "new AF"]
     wait_until(lambda: sorted(each["text"] for each in history(new, ann)) == expected, 60, "the resends")
     sender.wardpost("send", "--team", ward, "bed 9 is fine", "--lane", "urgent", "--wait")
-    until(new, f"--team={ward}", "text", ["bed 9 is fine"])
+    until(new, f"--team={ward}", "text", ["bed 9 fell", "bed 9 is fine"])  # Nobody had opened the first.
     assert sorted(each["text"] for each in history(new, ann)) == expected
     assert all(each["recovered"] for each in history(new, ann))
     assert "[Written at " in new.wardpost("history", ann).stdout
