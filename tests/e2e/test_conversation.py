@@ -47,6 +47,7 @@ class Side:
         self.screen.tmux("resize-window", "-x", "80", "-y", str(rows))
         wait_until(lambda: self.screen.screen().rstrip("\n").count("\n") == rows - 1, 20, "a larger screen")
         self.screen.keys(*["NPage"] * (len(said) // rows + 1))  # a new agent shows what came meanwhile from its beginning
+        wait_until(lambda: SAID.findall(self.screen.screen())[-1:] == said[-1:], 20, "the end")
         while missing:
             page = wait_until(lambda: self.page(page), 20, "another page")
             first = said.index(page[0]) if page[0] in said else 0

@@ -94,7 +94,10 @@ def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, 
     sender.wardpost("send", f"%{role}", "new AF", "--lane", "urgent", "--wait")
     sender.wardpost("send", "--team", ward, "bed 9 fell", "--lane", "urgent", "--wait")
     sender.wardpost("send", f"%{former}", "start heparin", "--lane", "urgent", "--wait")
-    shared.ctl("role", "assign", former, ann, "--until", "4h")
+    dee = unique("dee")
+    successor = enrol(dee, "phone")
+    shared.ctl("role", "assign", former, dee, "--until", "4h")
+    until(successor, ann, "text", ["start heparin"])
 
     # This sender is offline, and so gets the read mark and the request to resend together.
     eve = unique("eve")

@@ -62,6 +62,12 @@ bool answer_is_found(const struct world *world, const struct wp_page_event *answ
     return found;
 }
 
+/* Somebody who has asked two colleagues needs only one of them. That does not hold for the sender. */
+static bool is_sibling(const struct forward *one, const struct forward *other)
+{
+    return one != other && one->exists && other->exists && one->by == other->by && one->by != SENDER;
+}
+
 void answer_note(struct world *world, uint32_t person, bool takes)
 {
     struct history *history = &world->history;
@@ -80,6 +86,11 @@ void answer_note(struct world *world, uint32_t person, bool takes)
         end = FORWARD_TAKEN;
     }
     forward->ends |= end;
+    for (enum person other = 0; takes && other < PEOPLE; other++) {
+        if (is_sibling(forward, &history->forwards[other])) {
+            history->forwards[other].ends |= FORWARD_TAKEN;
+        }
+    }
     if (forward->is_known || (takes && person_shard(forward->by) == HOME)) {
         forward->sure_ends |= end;
     }
@@ -112,8 +123,12 @@ static void forward_send(struct world *world, uint32_t by, enum person reader)
     world->history.entitled |= BIT(reader);
     world->history.forwards[reader] =
         (struct forward){.sent_ms = age_ms(world), .by = (uint8_t)by, .exists = true};
-    if (world->history.takers & BIT(reader) && world->inbox[HOME].count > 0) {
-        world->history.forwards[reader].ends = FORWARD_TAKEN; /* The reader's Take may arrive afterwards. */
+    struct forward *forward = &world->history.forwards[reader];
+    for (enum person taker = 0; taker < PEOPLE && world->inbox[HOME].count > 0; taker++) {
+        bool counts = taker == reader || is_sibling(forward, &world->history.forwards[taker]);
+        if (counts && world->history.takers & BIT(taker)) {
+            forward->ends = FORWARD_TAKEN; /* That Take may arrive afterwards. */
+        }
     }
     entry_apply(&event);
 }
