@@ -68,7 +68,7 @@ def send_hl7(bridge, kind, name, *segments):
 
 
 def report_hl7(bridge, phase, time, result):
-    """An alarm at a bed, one in a unit, and unsorted results with padded and null fields, for the alias 4711."""
+    """Alarms at a bed and in a unit, and unsorted results with padded and null fields, for the alias 4711."""
     for number, place in enumerate(("4711^2^A", "4711")):
         send_hl7(bridge, "ORU^R40", f"{phase}{number}", f"PV1||I|{place}", f"OBR|1||A1^M|196616|||{time}",
                  "OBX|1|ST|199684||Asystole|||PH", f"OBX|2|ST|68481||{phase}")

@@ -27,7 +27,8 @@ def ward(playground_folder, tmp_path_factory):
     def configure(ward):
         address = "%s:%d" % listener.getsockname()
         ward.one.configure([{"name": "hospital", "hl7_ack_address": address}],
-                           hl7_rules=[{"flags": "H HH", "lane": "stat"}, {"code": "QUIET", "flags": "N", "lane": "none"}])
+                           hl7_rules=[{"flags": "H HH", "lane": "stat"},
+                                      {"code": "QUIET", "flags": "N", "lane": "none"}])
         ward.two.configure([{"name": "hospital", "certificate_name": "lab"}],
                            listen={"mllp": "", "mllps": "%s:%d" % ward.two.endpoint("mllp")},
                            tls={"client_ca": str(pki.folder / "trusted.pem")})
@@ -132,7 +133,7 @@ def test_a_team_gets_every_report_of_an_order(ward):
         for number, value in ((30, "5.01|||N|||P"), (31, "7.02|||HH|||F")):
             assert verdict(client.send_message(result(number, "Shared", value, 14).replace("F1", "F3"))) == (
                 "AA", str(number))
-    wait_until(lambda: len([row for row in ward.alice.chat("#renal") if "Shared" in row.get("text", "")]) == 2, 60,
+    wait_until(lambda: sum("Shared" in row.get("text", "") for row in ward.alice.chat("#renal")) == 2, 60,
                "both reports")
 
 

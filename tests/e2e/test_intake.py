@@ -197,7 +197,7 @@ def test_an_alias_follows_the_holder_of_its_role(playground, people: Callable[..
         state = first.state(second.page("Na 118", "4711", repeat_key="2"), state="delivered")
         assert [event["name"] for event in state["events"] if event["state"] == "routed"] == ["bob"]
     assert wait_until(lambda: ann.texts("@lab"), 30, "the page") == ["K 6.8"]
-    wait_until(lambda: sorted(bob.texts("@lab")) == ["K 6.8", "Na 118"], 30, "the unopened page and the new one")
+    wait_until(lambda: sorted(bob.texts("@lab")) == ["K 6.8", "Na 118"], 30, "also the unopened page")
 
 
 def silent(playground: Playground) -> list[str]:

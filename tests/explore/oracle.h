@@ -5,7 +5,7 @@
 #include "tests/explore/world.h"
 
 /* Each new phone takes up to two milliseconds, during which a timer may come due. */
-#define LATE_MS_MAX (2U * PEOPLE)
+#define LATE_MS_MAX (UINT64_C(2) * PEOPLE)
 
 /* What the timers show while no signal is on its way. */
 struct rest {

@@ -24,8 +24,6 @@ struct link {
     uint8_t id[WP_UUID_SIZE];
     struct sim_page *page;
     int writer; /* A place, or BY_SENDER. */
-    bool is_follow_up, is_warned;
-    bool is_open; /* The page was open when its list was last fetched. */
     enum { NEEDS_LIST, HAS_LIST, SENT, DONE } stage;
     uint32_t version, listed; /* Of the page's list, as last fetched. */
     struct sim_order *order;
@@ -33,6 +31,8 @@ struct link {
     uint64_t sent_ms;           /* Before the first, in the elapsed time of the page's home. */
     const char *sent_to;        /* NULL, or the address to which its writer has sent it directly. */
     uint32_t direct;            /* Who has it from the phone of its writer or a forwarder. */
+    bool is_follow_up, is_warned;
+    bool is_open; /* The page was open when its list was last fetched. */
     struct sim_act opened[SIM_WARD_USERS];
 };
 
@@ -105,7 +105,10 @@ static void list_fetch(const struct wp_machine *machine, struct link *link)
     link->stage = HAS_LIST;
     link->version = reply.state.version;
     link->is_open = reply.state.is_open;
-    link->listed = sim_ward_bit(reply.state.holder);
+    link->listed = 0;
+    if (link->is_follow_up) { /* Nothing else puts a new holder on the list. */
+        link->listed = sim_ward_bit(reply.state.holder);
+    }
     for (size_t i = 0; i < reply.state.n_people; i++) {
         link->listed |= sim_ward_bit(reply.state.people[i]->name);
     }

@@ -381,10 +381,10 @@ TEST(a_page_follows_across_a_gap_but_not_after_twelve_hours)
     holder_set("bob");
     const struct sent page = page_send(&lab, "%cardio", URGENT, EVERYBODY);
     store("bob");
-    pass(2 * HOUR_MS);
+    pass(UINT64_C(2) * HOUR_MS);
     holder_set("cem");
     assert_string_equal(got("cem", &page), "text");
-    pass(10 * HOUR_MS);
+    pass(UINT64_C(10) * HOUR_MS);
     holder_set("dev");
     assert_string_equal(got("dev", &page), "nothing");
     assert_null(wp_trace_newest(f.machine, page.id)->held);
@@ -560,7 +560,7 @@ TEST(the_forward_of_a_routine_page_has_a_whole_shift)
     take("bob", &page);
     forward("bob", "cem", &page);
     news("bob");
-    pass(12 * HOUR_MS - 1);
+    pass(UINT64_C(12) * HOUR_MS - 1);
     assert_string_equal(news("bob"), "");
     pass(1);
     assert_string_equal(news("bob"), "RETURNED cem");
@@ -705,7 +705,7 @@ TEST(the_number_and_size_of_links_are_bounded)
         LINK("ann", &page, .refusal = i < WP_PAGE_LINKS_MAX ? WP_OK : WP_E_FULL);
     }
     take("bob", &page);
-    pass(8 * 24 * (uint64_t)HOUR_MS);
+    pass(UINT64_C(8) * 24 * HOUR_MS);
     assert_null(wp_trace_newest(f.machine, page.id));
 }
 
