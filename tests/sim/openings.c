@@ -189,14 +189,15 @@ static int newcomer_missed(const struct sim_page *page)
     return -1;
 }
 
-/* If only somebody who has left the address has it, the sender may hear instead that it has not arrived. */
+/* If only somebody who has left the address has it, or it has expired on its way to the phone, the sender may
+ * hear instead that it has not arrived. */
 static bool lacks_warning(const struct sim_page *page)
 {
     uint32_t holders = sim_screens_sight(page->id)->holders;
     if (!holders || page->is_warned) {
         return false;
     }
-    return holders & sim_staff_throughout(page->address, page->sent_us) ||
+    return holders & ~page->expired & sim_staff_throughout(page->address, page->sent_us) ||
            !(page->is_delayed || page->is_lost);
 }
 
