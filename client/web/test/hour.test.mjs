@@ -214,6 +214,7 @@ test("a hand-over offers exactly the unfinished pages, rings once besides its ST
     window.rings = { stat: 0, other: 0 };
     navigator.vibrate = (pattern) => ++window.rings[pattern.length > 4 ? "stat" : "other"];
   });
+  await eventually(async () => assert.equal(await holder.page.title(), "(1) Wardpost", "she has read the chat"));
   // Unopened, it would follow the role by itself.
   await holder.openPage(NEXT);
   await eventually(async () => assert.equal(await holder.page.title(), "Wardpost"));
