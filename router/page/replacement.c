@@ -186,13 +186,14 @@ int wp_page_on_reader_turn(struct wp_page_run *run, const struct wp_page_event *
     if (wp_page_user_check(&user, since_ms)) {
         return WP_OK;
     }
-    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_READER, .time_ms = since_ms, .name = person}));
-    if (page->state == WP_PAGE_RECALLED) {
-        return WP_OK;
-    }
     enum wp_notice_reason reason = WP_NOTICE_REPLACED;
     if (event->turn.call.reason == WP_CALL_LATER_REPORT) {
         reason = WP_NOTICE_LATER;
+        since_ms = run->world->now_ms; /* The call is dated by the earlier page. */
+    }
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_READER, .time_ms = since_ms, .name = person}));
+    if (page->state == WP_PAGE_RECALLED) {
+        return WP_OK;
     }
     return wp_page_notice_offer(run, reason, WP_ON_READER_OFFERED, event->turn.call, person);
 }

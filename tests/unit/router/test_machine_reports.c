@@ -125,6 +125,8 @@ TEST(a_later_report_reaches_whoever_has_or_gets_the_earlier_page)
     pass(DEADLINE_MS / 4);
     const struct report normal = SENT("dev", ROUTINE);
     assert_string_equal(holders(&normal), "bob dev");
+    const struct wp_page *page = &wp_trace_newest(f.machine, normal.id)->page;
+    assert_int_equal(wp_party_contact_find(&page->parties, "bob", WP_CONTACT_READER)->time_ms, f.time_ms);
     pass(DEADLINE_MS);
     assert_string_equal(holders(&critical), "bob cem");
     assert_string_equal(holders(&normal), "bob cem dev");
