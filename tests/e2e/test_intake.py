@@ -184,6 +184,8 @@ def test_an_alert_key_finds_its_page_wherever_the_alias_points_now(shared, uniqu
 def test_an_alias_follows_the_holder_of_its_role(playground, people: Callable[..., Agent]):
     ann, bob = people("ann"), people("bob")
     playground.ctl("role", "add", "cardio")
+    # Without a key part, Bob would get only a notice at the hand-over, and a repeat would be a new page.
+    playground.ctl("role", "eligible", "cardio", "ann", "bob")
     playground.ctl("alias", "add", "4711", "cardio")
     first, second = bridges(playground, "lab")
     with first, second:
