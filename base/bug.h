@@ -128,6 +128,7 @@
     X(REQUEST_STAYS_AT_HOME, 246, "readers on other shards are not asked to pass a text on")                 \
     X(OFF_DUTY_SILENCES_ROLE, 247, "off duty, a routine message to a role wakes nobody")                     \
     X(OFF_DUTY_WOKEN, 248, "off duty, every routine message wakes the phone")                                \
+    X(MUTE_SKIPS_EARLIER_ROW, 260, "muted chat cancels the wake-up for an earlier message")                  \
     X(STORED_COUNTS_AS_SHOWN, 200, "a text that is stored on a device counts as shown")                      \
     X(RAISED_STAT_UNTIMED, 215, "a resend waits for the deadline of a STAT that a recovery has lost")        \
     /* A page's people and messages. */                                                                      \

@@ -51,6 +51,8 @@
         "seconds for which a direct channel outlasts the cluster, and so may not notice a lock")             \
     X(IDLE_LOCK_S, idle_lock_s, 3, NUMBER(300, 30, 28800), DEVICES(idle_lock_s),                             \
         "seconds without use after which the web app locks, if it has a PIN")                                \
+    X(DEVICE_KEEP_DAYS, device_keep_days, 5, NUMBER(0, 0, 3650), DEVICES(keep_days),                         \
+        "days after which phones and other devices delete a message; 0: each device's own setting")          \
     X(GROUPS_PER_PERSON, groups_per_person, 3, NUMBER(100, 0, 1000), ROUTERS,                                \
         "most groups that a person has started and is still in; 0: nobody can start one")                    \
     X(GROUP_MEMBERS_MAX, group_members_max, 3, NUMBER(50, 2, 250), ROUTERS, "most members of a group")       \

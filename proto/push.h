@@ -11,6 +11,8 @@
 #define WP_PUSH_AUTH_SIZE 16U
 #define WP_PUSH_ENDPOINT_MAX 2048U
 #define WP_PUSH_APP_MAX 256U
+#define WP_PUSH_MUTES_MAX 64U
+#define WP_PUSH_TEST_DELAY_S_MAX 60U
 #define WP_PUSH_TIMEOUT_MS 10000U /* Of one request to a push service. */
 
 /* Checks sizes and characters. Gateways also check the host and the key. Accepts NULL as invalid. */

@@ -86,6 +86,18 @@ static char *letter_fold(uint32_t c, const char *text, size_t size, char *to)
     return to + size;
 }
 
+char *wp_search_fold_character(uint32_t c, const char *text, size_t size, char *to)
+{
+    if (is_apostrophe(c) || is_ignored(c)) {
+        return to;
+    }
+    if (c == 0xa0 || (c >= 0xc0 && is_separator(c))) {
+        *to = ' ';
+        return to + 1;
+    }
+    return letter_fold(c, text, size, to);
+}
+
 size_t wp_search_fold(const char *text, char ret_folded[WP_SEARCH_FOLDED_SIZE])
 {
     char *to = ret_folded;

@@ -22,6 +22,11 @@
  * or an invalid byte is ignored. */
 size_t wp_search_fold(const char *text, char ret_folded[WP_SEARCH_FOLDED_SIZE]);
 
+/* The same for the character `c` of a message, whose `size` bytes are at `text`. Symbols stay, apostrophes
+ * are dropped, and typographic punctuation becomes a space. Writes at most 2 * size bytes, and returns their
+ * end. */
+char *wp_search_fold_character(uint32_t c, const char *text, size_t size, char *to);
+
 /* How one word of a query may match. */
 struct wp_search_leeway {
     wp_terms related; /* NULL: none. */

@@ -8,7 +8,7 @@ wp_test_program(wardpost-sim SOURCES sim/*.c ${commit_source}
   LINK wp_bug wp_client wp_bridge_dispatcher wp_router wp_gateway wp_sim_store dep_raft dep_sodium dep_zmq dep_jansson)
 wp_wrap(wardpost-sim wp_log_submit wp_state_commit wp_shard_apply wp_meta_group_apply wp_store_shard_wipe wp_state_install_commit
   wp_group_lease_ms wp_lease_held wp_leases_granted wp_shard_send wp_replica_start wp_replica_finish wp_stat_accepted wp_machine_ended
-  wp_machine_outbox_add wp_mailbox_append wp_session_input wp_machine_notified)
+  wp_machine_outbox_add wp_mailbox_append wp_session_input wp_machine_notified wp_push_skip_muted)
 wp_wrap(wardpost-sim wp_store_lag wp_throttle_rates wp_submits_throttle wp_submits_next)
 wp_wrap(wardpost-sim wp_reactor_pump_writable wp_dispatch_refused wp_link_send)
 wp_wrap(wardpost-sim wp_stat_hold wp_trace_store wp_notice_queue wp_roles_hand_over wp_stat_team_changed)
@@ -94,6 +94,7 @@ wp_bug_test(test_sim_bug_NOTICE_ENDS_STAT NOTICE_ENDS_STAT COMMAND wardpost-sim 
 wp_bug_test(test_sim_bug_DISPLAY_SETTLES_STAT DISPLAY_SETTLES_STAT COMMAND wardpost-sim --seed 70 --count 100)
 wp_bug_test(test_sim_bug_SHARE_LOSS_NOT_STORED SHARE_LOSS_NOT_STORED COMMAND wardpost-sim --seed 181 --count 100)
 wp_bug_test(test_sim_bug_OFF_DUTY_WOKEN OFF_DUTY_WOKEN COMMAND wardpost-sim --seed 12 --count 100)
+wp_bug_test(test_sim_bug_MUTE_SKIPS_EARLIER_ROW MUTE_SKIPS_EARLIER_ROW COMMAND wardpost-sim --seed 1 --count 100)
 wp_bug_test(test_sim_bug_TEAM_PHONE_NOT_STORED TEAM_PHONE_NOT_STORED COMMAND wardpost-sim --seed 4 --count 100)
 foreach(bug DIRECTORY_KEY_NOT_STORED RETURN_UNDOES_LOCK)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --seed 2 --count 80)

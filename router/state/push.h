@@ -10,15 +10,19 @@ struct wp_device_push {
     uint32_t http_status;
     uint64_t subscription_id;
     uint64_t woken[WP_SEQUENCE_COUNT];
-    size_t subscription_size;
-    uint8_t subscription[];
+    size_t subscription_size, mutes_size;
+    uint8_t subscription[]; /* The packed mutes (mutes.h) follow it. */
 };
 
 /* Borrowed until the next apply. A device that is unknown or has never subscribed is PUSH_OFF. */
 const struct wp_device_push *wp_machine_push(
     const struct wp_machine *machine, uint64_t mailbox, uint32_t device);
 /* Whether PUSH_SET with this valid choice would change anything. */
-bool wp_push_changes(const struct wp_device_push *push, const Wp__PushChoice *choice);
+bool wp_push_changes(const struct wp_device_push *push, const Wp__PushChoice *choice, uint32_t level);
+/* During apply, after a message was queued at `sequence`: a device that has muted it needs no wake-up. */
+struct wp_mailbox;
+int wp_push_skip_muted(struct wp_machine *machine, const struct wp_mailbox *mailbox, const Wp__Header *header,
+    uint64_t sequence);
 
 /* Writes the numbers of the mailbox's devices that may connect, and returns their count. */
 uint32_t wp_machine_usable(

@@ -49,6 +49,7 @@ struct view {
     uint64_t epoch, journalled;
     bool exists, deactivated, person, upgraded, prompt, off_duty;
     uint64_t phones, locked, with_prekey, with_push;
+    bool can_mute;
 };
 
 static char user_name[] = SIM_HOLDER_NAME;
@@ -177,6 +178,11 @@ static void phone_subscribe(struct phone *phone)
     subscription.key = (ProtobufCBinaryData){sizeof key, key};
     subscription.auth = (ProtobufCBinaryData){WP_PUSH_AUTH_SIZE, key};
     choice.subscription = &subscription;
+    static Wp__PushMute mute = WP__PUSH_MUTE__INIT, *mutes = &mute;
+    mute.address = wp_lend_text(SIM_MUTED_NAME);
+    mute.until_ms = UINT64_MAX;
+    choice.mutes = &mutes;
+    choice.n_mutes = holder.view.can_mute;
     phone->push.choice = &choice;
     order(WP_COMMAND_PUSH_SET, &phone->push.base, phone);
 }
@@ -410,6 +416,7 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
         .person = mailbox->kind == WP_USER_PERSON,
         .upgraded = machine->level >= 2,
         .off_duty = wp_machine_duty(machine, user_name).off_duty,
+        .can_mute = machine->level >= 5,
         .prompt = machine->level >= 3};
     if (index > holder.view.index && holder.view.deactivated && !view.deactivated) {
         holder.reused_index = index;

@@ -38,6 +38,39 @@ int __wrap_wp_machine_notified(struct wp_machine *machine, const struct wp_mailb
     return __real_wp_machine_notified(machine, mailbox, device, row);
 }
 
+static uint64_t first_unwoken(
+    const struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t place)
+{
+    struct wp_push_backlog backlog = {0};
+    wp_machine_push_backlog(
+        machine, mailbox->number, mailbox->devices[place]->number, machine->time_ms, &backlog);
+    return backlog.first[WP__LANE__ROUTINE];
+}
+
+/* A mute spares a phone the wake-up for the muted message, and for no other. */
+__typeof__(wp_push_skip_muted) __real_wp_push_skip_muted, __wrap_wp_push_skip_muted;
+int __wrap_wp_push_skip_muted(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const Wp__Header *header, uint64_t sequence)
+{
+    uint64_t before[WP_DEVICES_MAX] = {0};
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        before[i] = first_unwoken(machine, mailbox, i);
+    }
+    int error = __real_wp_push_skip_muted(machine, mailbox, header, sequence);
+    bool is_muted = header && header->lane == WP__LANE__ROUTINE && !header->to_team && !header->team[0] &&
+                    header->sealing != WP__SEALING__DEVICE && strcmp(header->sender, SIM_MUTED_NAME) == 0;
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        bool has_mute =
+            wp_machine_push(machine, mailbox->number, mailbox->devices[i]->number)->mutes_size > 0;
+        uint64_t expected = is_muted && has_mute && before[i] == sequence ? 0 : before[i];
+        if (first_unwoken(machine, mailbox, i) != expected) {
+            sim_breach("I25", "after message %llu, a mute leaves the wrong wake-up due",
+                (unsigned long long)sequence);
+        }
+    }
+    return error;
+}
+
 void sim_push_look(const struct wp_mailbox *mailbox, uint64_t index)
 {
     static struct {
@@ -47,8 +80,8 @@ void sim_push_look(const struct wp_mailbox *mailbox, uint64_t index)
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
         const struct wp_device_push *push = mailbox->devices[i]->enrolled->push;
         if (push) {
-            hash = XXH3_64bits_withSeed(
-                push->woken, sizeof push->woken, hash + push->subscription_size + push->state);
+            hash = XXH3_64bits_withSeed(push->woken, sizeof push->woken,
+                hash + push->subscription_size + push->mutes_size + push->state);
         }
     }
     size_t slot = index % ENTRIES_KEPT;

@@ -352,7 +352,8 @@ int wp_push_asked(struct shard *shard, const struct asker *asker, const Protobuf
         (ask->test || (ask->set->subscription && !wp_push_subscription_valid(ask->set->subscription)))) {
         return WP_E_INVALID;
     }
-    if (ask->set && wp_push_changes(wp_machine_push(shard->machine, view->mailbox, view->device), ask->set)) {
+    if (ask->set && wp_push_changes(wp_machine_push(shard->machine, view->mailbox, view->device), ask->set,
+                        wp_machine_level(shard->machine))) {
         Wp__CommandPushSet command = WP__COMMAND_PUSH_SET__INIT;
         command.mailbox = view->mailbox;
         command.device = view->device;
@@ -366,7 +367,7 @@ int wp_push_asked(struct shard *shard, const struct asker *asker, const Protobuf
         if (!watch) {
             return WP_E_UNAVAILABLE;
         }
-        watch->wakeup.test = true;
+        wp_wakeup_test(&watch->wakeup, ask->test_delay_s, shard->reactor->mono_ms);
     }
     return status_pack(shard, view->mailbox, view->device, out);
 }

@@ -66,6 +66,13 @@ static uint64_t retry_at_ms(const struct wp_wakeup *wakeup, Wp__PushKind kind)
     return wakeup->answered_ms + MAX(own_ms, asked_ms);
 }
 
+void wp_wakeup_test(struct wp_wakeup *wakeup, uint32_t delay_s, uint64_t now_ms)
+{
+    uint64_t due_ms = now_ms + UINT64_C(1000) * MIN(delay_s, WP_PUSH_TEST_DELAY_S_MAX);
+    wakeup->test = true;
+    wakeup->test_at_ms = MAX(wakeup->test_at_ms, due_ms);
+}
+
 bool wp_wakeup_due(struct wp_wakeup *wakeup, const struct wp_push_backlog *backlog, bool connected,
     uint64_t now_ms, Wp__PushKind *ret_kind)
 {

@@ -22,6 +22,8 @@ struct wp_wakeup {
     uint32_t failures, refusals;
 };
 
+/* Asks for a test, which leaves after the delay. */
+void wp_wakeup_test(struct wp_wakeup *wakeup, uint32_t delay_s, uint64_t now_ms);
 /* Whether a wake-up is due, and which. */
 bool wp_wakeup_due(struct wp_wakeup *wakeup, const struct wp_push_backlog *backlog, bool connected,
     uint64_t now_ms, Wp__PushKind *ret_kind);

@@ -7,8 +7,10 @@
 
 #include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/push.h"
 #include "router/state/machine_inner.h"
+#include "router/state/mutes.h"
 #include "router/state/paging/paging.h"
 #include "router/state/users.h"
 
@@ -113,8 +115,8 @@ static bool wakes_off_duty(const struct wp_row *row)
 }
 
 /* The first row after position `after` that the device is owed and that its owner should hear of. */
-static struct wp_row *ringing_next(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
-    const struct wp_device *device, uint32_t lane, uint64_t after, uint64_t now_ms)
+static struct wp_row *ringing_find(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_device *device, uint32_t lane, uint64_t after, uint64_t now_ms, bool minds_duty)
 {
     const struct wp_lane *rows = &mailbox->lanes[lane];
     struct wp_pending first;
@@ -122,11 +124,11 @@ static struct wp_row *ringing_next(const struct wp_machine *machine, const struc
             machine, mailbox->number, device->number, (Wp__Lane)lane, after, now_ms, &first)) {
         return NULL;
     }
-    bool is_muted =
-        lane == WP__LANE__ROUTINE && machine->level >= 4 && wp_machine_duty(machine, mailbox->user).off_duty;
+    bool is_off_duty = minds_duty && lane == WP__LANE__ROUTINE && machine->level >= 4 &&
+                       wp_machine_duty(machine, mailbox->user).off_duty;
     for (uint32_t i = wp_lane_lower_bound(rows, first.sequence); i < rows->count; i++) {
         struct wp_row *row = wp_lane_row(rows, i);
-        if (is_muted && !wakes_off_duty(row) && !WP_BUG_IS(OFF_DUTY_WOKEN)) {
+        if (is_off_duty && !wakes_off_duty(row) && !WP_BUG_IS(OFF_DUTY_WOKEN)) {
             continue;
         }
         bool rings = row->receipt_state == WP__RECEIPT_STATE__OVERDUE ||
@@ -144,6 +146,12 @@ static struct wp_row *ringing_next(const struct wp_machine *machine, const struc
         }
     }
     return NULL;
+}
+
+static struct wp_row *ringing_next(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_device *device, uint32_t lane, uint64_t after, uint64_t now_ms)
+{
+    return ringing_find(machine, mailbox, device, lane, after, now_ms, true);
 }
 
 bool wp_machine_push_backlog(const struct wp_machine *machine, uint64_t mailbox, uint32_t device,
@@ -188,16 +196,25 @@ const struct wp_appended *wp_machine_appended(const struct wp_machine *machine, 
     return (const void *)machine->appended.data;
 }
 
-/* Replaces the device's state by `head` and `subscription`. Returns NULL if out of memory. */
-static struct wp_device_push *push_replace(
-    struct wp_device *device, const struct wp_device_push *head, struct wp_slice subscription)
+static struct wp_slice mutes_of(const struct wp_device_push *push)
 {
-    struct wp_device_push *push = malloc(sizeof *push + subscription.size);
+    return wp_slice(push->subscription + push->subscription_size, push->mutes_size);
+}
+
+/* Replaces the device's state by `head`, `subscription` and `mutes`. Returns NULL if out of memory. */
+static struct wp_device_push *push_replace(struct wp_device *device, const struct wp_device_push *head,
+    struct wp_slice subscription, struct wp_slice mutes)
+{
+    struct wp_device_push *push = malloc(sizeof *push + subscription.size + mutes.size);
     if (push) {
         *push = *head;
         push->subscription_size = subscription.size;
         if (subscription.size > 0) {
             memcpy(push->subscription, subscription.data, subscription.size);
+        }
+        push->mutes_size = mutes.size;
+        if (mutes.size > 0) {
+            memcpy(push->subscription + subscription.size, mutes.data, mutes.size);
         }
         free(device->enrolled->push);
         device->enrolled->push = push;
@@ -213,11 +230,34 @@ static int push_put(struct wp_machine *machine, uint64_t mailbox, const struct w
     record.http_status = push->http_status;
     record.subscription = (ProtobufCBinaryData){push->subscription_size, push->subscription};
     record.subscription_id = push->subscription_id;
+    record.mutes = wp_lend_bytes(mutes_of(push).data, push->mutes_size);
     record.woken = push->woken;
     record.n_woken = WP_SEQUENCE_COUNT;
     struct wp_key key;
     wp_key_pair(&key, machine->shard, WP_KEY_PUSH, mailbox, device->number);
     return wp_machine_put_packed(machine, &key, &record.base);
+}
+
+/* If an earlier row awaits a wake-up, now or when its reader is back on duty, that one covers this row too.
+ */
+int wp_push_skip_muted(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const Wp__Header *header, uint64_t sequence)
+{
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        const struct wp_device *device = mailbox->devices[i];
+        struct wp_device_push *push = device->enrolled ? device->enrolled->push : NULL;
+        if (!push || !wp_mutes_cover(mutes_of(push), header, machine->time_ms)) {
+            continue;
+        }
+        uint64_t *woken = &push->woken[WP__LANE__ROUTINE];
+        const struct wp_row *first =
+            ringing_find(machine, mailbox, device, WP__LANE__ROUTINE, *woken, machine->time_ms, false);
+        if (first && (first->sequence == sequence || WP_BUG_IS(MUTE_SKIPS_EARLIER_ROW))) {
+            *woken = sequence;
+            WP_TRY(push_put(machine, mailbox->number, device));
+        }
+    }
+    return WP_OK;
 }
 
 static Wp__PushState choice_state(const Wp__PushChoice *choice)
@@ -229,7 +269,7 @@ static Wp__PushState choice_state(const Wp__PushChoice *choice)
 }
 
 /* Apps report their subscription at every start, which must not revive one that is gone. */
-bool wp_push_changes(const struct wp_device_push *push, const Wp__PushChoice *choice)
+static bool subscription_changes(const struct wp_device_push *push, const Wp__PushChoice *choice)
 {
     uint8_t packed[PACKED_SIZE_MAX];
     if (!choice->subscription) {
@@ -237,6 +277,23 @@ bool wp_push_changes(const struct wp_device_push *push, const Wp__PushChoice *ch
     }
     return push->subscription_id !=
            XXH3_64bits(packed, wp__push_subscription__pack(choice->subscription, packed));
+}
+
+static struct wp_slice choice_mutes(
+    const Wp__PushChoice *choice, uint32_t level, uint8_t room[WP_MUTES_SIZE_MAX])
+{
+    if (level < WP_MUTES_LEVEL || !choice->subscription) {
+        return wp_slice(room, 0);
+    }
+    return wp_mutes_pack(choice, room);
+}
+
+bool wp_push_changes(const struct wp_device_push *push, const Wp__PushChoice *choice, uint32_t level)
+{
+    uint8_t room[WP_MUTES_SIZE_MAX] = {0};
+    return subscription_changes(push, choice) ||
+           (push->subscription_size > 0 &&
+               !wp_slice_equal(mutes_of(push), choice_mutes(choice, level, room)));
 }
 
 static int apply_push_set(struct wp_machine *machine, const void *message, struct wp_result *result)
@@ -250,17 +307,23 @@ static int apply_push_set(struct wp_machine *machine, const void *message, struc
     }
     result->admin.mailbox = command->mailbox;
     result->admin.device = command->device;
-    struct wp_device_push head = *wp_machine_push(machine, command->mailbox, command->device);
-    if (!wp_push_changes(&head, choice)) {
+    const struct wp_device_push *old = wp_machine_push(machine, command->mailbox, command->device);
+    if (!wp_push_changes(old, choice, machine->level)) {
         return WP_OK;
     }
+    struct wp_device_push head = *old;
     uint8_t packed[PACKED_SIZE_MAX] = {0};
+    uint8_t mutes[WP_MUTES_SIZE_MAX] = {0};
     size_t size = choice->subscription ? wp__push_subscription__pack(choice->subscription, packed) : 0;
-    head.state = choice_state(choice);
-    head.http_status = 0;
-    head.subscription_id = size > 0 ? XXH3_64bits(packed, size) : 0;
-    return push_replace(device, &head, wp_slice(packed, size)) ? push_put(machine, command->mailbox, device)
-                                                               : WP_E_NOMEM;
+    if (subscription_changes(old, choice)) {
+        head.state = choice_state(choice);
+        head.http_status = 0;
+        head.subscription_id = size > 0 ? XXH3_64bits(packed, size) : 0;
+    }
+    if (!push_replace(device, &head, wp_slice(packed, size), choice_mutes(choice, machine->level, mutes))) {
+        return WP_E_NOMEM;
+    }
+    return push_put(machine, command->mailbox, device);
 }
 
 const struct wp_command_kind wp_command_push_set = {&wp__command_push_set__descriptor, apply_push_set, 2, 0};
@@ -305,7 +368,7 @@ static int apply_push_result(struct wp_machine *machine, const void *message, st
     push->state = command->outcome;
     push->http_status = push->state == WP__PUSH_STATE__PUSH_ON ? 0 : command->http_status;
     if (push->state == WP__PUSH_STATE__PUSH_GONE) {
-        push->subscription_size = 0;
+        push->subscription_size = push->mutes_size = 0;
     } else if (push->state != WP__PUSH_STATE__PUSH_UNREACHABLE) {
         for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT && !error; lane++) {
             error = lane_cover(machine, command, device, lane);
@@ -327,14 +390,15 @@ static int load_push(struct wp_machine *machine, struct wp_slice key, const void
     uint64_t number = 0;
     struct wp_device *device =
         wp_key_parse_pair(key, &mailbox, &number) ? NULL : enrolled_find(machine, mailbox, number);
-    if (!device || record->n_woken != WP_SEQUENCE_COUNT) {
+    if (!device || record->n_woken != WP_SEQUENCE_COUNT || record->mutes.len % WP_MUTE_SIZE != 0) {
         return WP_E_CORRUPT;
     }
     struct wp_device_push head = {.state = record->state,
         .http_status = record->http_status,
         .subscription_id = record->subscription_id};
     memcpy(head.woken, record->woken, sizeof head.woken);
-    return push_replace(device, &head, wp_slice(record->subscription.data, record->subscription.len))
+    return push_replace(device, &head, wp_slice(record->subscription.data, record->subscription.len),
+               wp_slice(record->mutes.data, record->mutes.len))
                ? WP_OK
                : WP_E_NOMEM;
 }
@@ -349,7 +413,8 @@ static void hash_push(const struct wp_machine *machine, XXH3_state_t *state)
                 const uint64_t row[] = {i, k, push->state, push->http_status, push->subscription_id};
                 wp_hash_bytes(state, wp_slice(row, sizeof row));
                 wp_hash_bytes(state, wp_slice(push->woken, sizeof push->woken));
-                wp_hash_bytes(state, wp_slice(push->subscription, push->subscription_size));
+                wp_hash_bytes(
+                    state, wp_slice(push->subscription, push->subscription_size + push->mutes_size));
             }
         }
     }

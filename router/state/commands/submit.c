@@ -19,6 +19,7 @@
 #include "router/state/groups.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/paging.h"
+#include "router/state/push.h"
 #include "router/state/recall.h"
 #include "router/state/reroute.h"
 #include "router/state/roles.h"
@@ -625,6 +626,7 @@ static int message_append(
     if (error) {
         return error;
     }
+    WP_TRY(wp_push_skip_muted(machine, mailbox, header, row.sequence));
     result->submit.locked = wp_mailbox_unreachable(mailbox);
     result->submit.mailbox = mailbox->number;
     result->submit.lane = (Wp__Lane)lane;

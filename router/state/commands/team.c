@@ -15,6 +15,7 @@
 #include "proto/wire.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/paging.h"
+#include "router/state/push.h"
 #include "router/state/recall.h"
 #include "router/state/reroute.h"
 #include "router/state/ring/table.h"
@@ -285,6 +286,13 @@ const struct wp_command_kind wp_command_team_member_remove = {&wp__command_team_
 /* --- messages ----------------------------------------------------------------------------------------------
  */
 
+/* Whether the message is a reaction, which wakes nobody and is not sent again. */
+static bool is_quiet(const struct wp_machine *machine, const struct wp_team_message *message)
+{
+    return machine->level >= 5 && message->header->quiet && message->lane == WP__LANE__ROUTINE &&
+           !wp_header_recalls(machine->level, message->header);
+}
+
 static int copy_append(
     struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_team_message *message)
 {
@@ -296,6 +304,7 @@ static int copy_append(
         .body = message->body,
         .sender = wp_intern_get(&machine->intern, message->sender),
         .size = (uint32_t)message->envelope.size,
+        .quiet = is_quiet(machine, message),
     };
     memcpy(row.id, message->id, WP_UUID_SIZE);
     if (error || !row.sender) {
@@ -306,7 +315,9 @@ static int copy_append(
                       machine, mailbox, message->header, &row, message->accepted_ms, message->envelope)
                 : wp_mailbox_queue(machine, mailbox, message->lane, &row, message->accepted_ms,
                       message->envelope, message->sealed.sealing);
-    return error ? error : wp_mailbox_trim(machine, mailbox);
+    WP_TRY(error);
+    WP_TRY(wp_push_skip_muted(machine, mailbox, message->header, row.sequence));
+    return wp_mailbox_trim(machine, mailbox);
 }
 
 static int member_take(struct wp_machine *machine, struct wp_team_message *message, struct wp_slice user)
@@ -337,7 +348,8 @@ static int member_take(struct wp_machine *machine, struct wp_team_message *messa
         int error = wp_machine_ended(
             machine, message->sender, message->id, user, WP__RECEIPT_STATE__REFUSED, refusal);
         error = error || !mailbox ? error : wp_recall_refused(machine, mailbox, message->header);
-        bool returned = refusal == WP_E_STALE_DEVICES && message->sealed.sealing == WP__SEALING__DEVICE;
+        bool returned = refusal == WP_E_STALE_DEVICES && message->sealed.sealing == WP__SEALING__DEVICE &&
+                        !is_quiet(machine, message);
         return error || !returned ? error
                                   : wp_mailbox_resend_ask(machine, mailbox, message->sender, message->id);
     }

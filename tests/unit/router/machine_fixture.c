@@ -588,6 +588,7 @@ void fixture_envelope(const struct fixture *f, const struct sender *sender, cons
     header.until = text(message->until ? message->until : "");
     header.sealing = message->sealing;
     header.quiet = message->quiet;
+    header.purpose = message->purpose;
     header.keyed = message->keyed;
     header.lost_ms = message->lost_ms;
     header.ledger_entry = wp_lend_bytes(message->ledger_entry.data, message->ledger_entry.size);

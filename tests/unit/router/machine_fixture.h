@@ -57,6 +57,7 @@ struct message {
     const uint8_t *resends;    /* id of its first copy; NULL: none */
     Wp__Sealing sealing;
     bool quiet;
+    Wp__Purpose purpose;
     bool keyed;
     uint64_t lost_ms;
     struct wp_slice ledger_entry;

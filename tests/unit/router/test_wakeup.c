@@ -155,3 +155,14 @@ TEST(test_a_refusal_of_a_stat_or_an_overdue_notice_counts_only_the_third_time)
         }
     }
 }
+
+TEST(a_delayed_test_waits_but_a_stat_does_not)
+{
+    struct phone phone = {.now_ms = 1};
+    wp_wakeup_test(&phone.wakeup, 10, phone.now_ms);
+    queue(&phone, WP__LANE__STAT);
+    assert_int_equal(next_ms(&phone), 0);
+    answer(&phone, WP__PUSH_STATE__PUSH_ON, 0);
+    assert_int_equal(next_ms(&phone), 10000);
+    assert_int_equal(phone.wakeup.kind, WP__PUSH_KIND__PUSH_TEST);
+}
