@@ -8,6 +8,7 @@ target_link_libraries(test_agent_signatures PRIVATE wp_support_secure)
 wp_wrap(test_agent_signatures crypto_sign_detached)
 wp_test_program(intake SOURCES perf/intake.c LINK wp_fixtures_client)
 wp_fuzz(jpeg LINK wp_core)
+wp_fuzz(match LINK wp_core)
 wp_fuzz(connection LINK wp_client wp_mqtt)
 
 wp_bugs_library(wp_core)

@@ -259,6 +259,9 @@ void wp_chat_event(struct wp_chat *chat, const json_t *event)
             "the background agent was stopped; to continue, run: wardpost chat");
     } else if (wp_json_is(event, "event", "delete") && is_open_chat(chat, event)) {
         wp_chat_open(chat, chat->place.name, 0);
+    } else if (wp_json_is(event, "event", "expired") && chat->mode == WP_CHAT_TALK && !chat->place.page_key) {
+        json_array_clear(chat->messages);
+        wp_chat_newest(chat);
     } else if (wp_json_is(event, "event", "remove")) {
         message_drop(chat, wp_json_number(event, "key"));
     } else if (wp_json_is(event, "event", "names") && wp_group_id_of_chat(chat->place.name)) {

@@ -142,6 +142,9 @@ static unsigned marks(struct pen *pen, const json_t *message, unsigned column, e
     char text[WP_STATUS_SIZE];
     wp_show_status(message, text);
     column = mark(pen, column, wp_show_failed(message) ? WP_LOOK_FAILED : look, text);
+    char reactions[WP_LINE_SIZE];
+    wp_show_reactions(message, reactions);
+    column = mark(pen, column, WP_LOOK_PLAIN, reactions);
     column = mark(pen, column, WP_LOOK_WARNING, wp_show_later(message));
     bool warns = wp_show_caution(message, text);
     column = mark(pen, column, warns ? WP_LOOK_WARNING : WP_LOOK_FAINT, text);

@@ -282,7 +282,8 @@ void wp_message_print(const struct wp_command *command, struct wp_talk *talk, co
     wp_lines_print(&text);
     wp_show_status(message, status);
     bool is_doubtful = wp_show_caution(message, caution);
-    const char *marks[] = {status, wp_show_later(message), caution, wp_show_sealing(message),
+    wp_show_reactions(message, line);
+    const char *marks[] = {status, line, wp_show_later(message), caution, wp_show_sealing(message),
         wp_json_true(message, "changed") ? "safety number changed: run wardpost verify" : ""};
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
         if (marks[i][0]) {

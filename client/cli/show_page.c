@@ -47,6 +47,12 @@ const char *wp_show_later(const json_t *message)
     return wp_json_true(message, "has_later_report") ? "LATER REPORT EXISTS" : "";
 }
 
+void wp_show_reactions(const json_t *message, char ret_text[WP_LINE_SIZE])
+{
+    ret_text[0] = '\0';
+    wp_show_people(ret_text, WP_LINE_SIZE, "thumbs-up from ", json_object_get(message, "reactions"));
+}
+
 void wp_show_route(const json_t *message, char ret_text[WP_LINE_SIZE])
 {
     char to[WP_LABEL_SIZE] = "";

@@ -23,6 +23,8 @@ void wp_show_quote(const json_t *quote, char ret_text[WP_LINE_SIZE]);
 void wp_show_preview(const json_t *message, unsigned columns, char ret_text[WP_LINE_SIZE]);
 /* Line `index` of the reply to `details`: reasons, history, then people. Returns false after the last. */
 bool wp_show_detail(const json_t *details, size_t index, char ret_text[WP_LINE_SIZE]);
+/* Who has given it a thumbs-up, or "". */
+void wp_show_reactions(const json_t *message, char ret_text[WP_LINE_SIZE]);
 /* Whether an event of the agent should ring the bell. `alert_key` remembers the last alert that rang. */
 bool wp_show_rings(const json_t *event, json_int_t *alert_key);
 

@@ -14,6 +14,7 @@
 #include "client/core/directory/group_sync.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/page_upgrade.h"
+#include "client/core/history/retention.h"
 #include "client/core/history/salvage.h"
 #include "client/core/keys/prekeys.h"
 #include "client/core/outbox/channel.h"
@@ -273,6 +274,7 @@ void wp_core_tick(struct wp_core *core, uint64_t now_ms)
     wp_stat_tick(core);
     if (now_ms >= core->tidy_due_ms) {
         int more = wp_messages_tidy(core);
+        more += wp_retention_apply(core);
         wp_groups_tidy(core);
         core->tidy_due_ms = more > 0 ? now_ms : now_ms + TIDY_MS;
     }

@@ -177,6 +177,7 @@ static json_t *state_json(const struct wp_service *service)
     }
     if (core) {
         wp_name_add_profile(core, out, identity->user);
+        json_object_set_new(out, "keep_days", json_integer(wp_keep_days(core)));
     }
     return out;
 }

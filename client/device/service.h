@@ -9,9 +9,11 @@
 #define WP_DEVICE_SERVICE_H
 
 #include "client/core/dispatcher.h"
+#include "client/core/history/retention.h"
 #include "client/device/host.h"
 
-#define WP_SETTINGS_DEFAULT {.keep_days = 90, .keep_messages = 200000, .keep_mib = 1024, .lease_s = 8 * 3600}
+#define WP_SETTINGS_DEFAULT                                                                                  \
+    {.keep_days = WP_KEEP_DAYS_DEFAULT, .keep_messages = 200000, .keep_mib = 1024, .lease_s = 8 * 3600}
 
 struct wp_service;
 

@@ -124,3 +124,15 @@ def test_only_unfinished_pages_are_work_after_an_upgrade_or_a_rollback(release, 
     mira.stop()
     mira.start(CURRENT)
     assert open_pages(mira) == {**expected, "meanwhile": "Waiting for you"}
+
+
+@only(V0_4)
+def test_a_released_client_ignores_a_thumbs_up(release, make_cluster, make_home):
+    cluster = make_cluster(CURRENT)
+    noor, old = make_home(CURRENT, cluster.link("noor")), make_home(release, cluster.link("old"))
+    old.send("noor", "lunch?")
+    find(noor, "lunch?", lambda message: message.get("reactable"))
+    act(noor, "react", "lunch?")
+    noor.send("old", "at noon")
+    assert "missing" not in find(old, "at noon")
+    assert [each["text"] for each in old.ask("messages", chat="@noor")["messages"]] == ["lunch?", "at noon"]

@@ -332,3 +332,29 @@ def test_push_is_off_until_it_is_configured_correctly(playground, people, tmp_pa
     assert "chmod 600" in check(ca_file="")
     key.write_text("hello")
     assert "keygen push" in check()
+
+
+@pytest.mark.slow
+def test_muted_chat_and_a_thumbs_up_wake_nobody_but_a_reply_to_a_page_does(ward):
+    ward.start()
+    ann, bob = ward.ann.agent, Phone(ward, "bob")
+    ward.cluster.ctl("team", "add", "icu")
+    ward.cluster.ctl("team", "member", "add", "icu", "ann", "bob")
+    note = bob.agent.ask("send", team="icu", text="cake")["message"]["id"]
+    page = bob.agent.send("ann", "bed 4", lane="urgent")["id"]
+    wait_until(lambda: ann.texts("#icu") and ann.texts("@bob"), 30, "both messages")
+    for chat in ("#icu", "@ann"):
+        bob.agent.ask("preference", chat=chat, muted_until=2**53)
+    bob.push(subscription=bob.subscription)
+    bob.sleep()
+
+    ann.ask("react", id=note)
+    ann.ask("send", team="icu", text="thanks")
+    chat = ward.send("bob", "routine", "lunch?")
+    wait_until(lambda: bob.listed()["pending"]["routine"] == 4, 30, "two texts, and the reaction twice")
+    reply = ann.ask("send", page=page, text="give oxygen")["message"]["id"]
+    # A wake-up for anything earlier would have been reported for the chat message.
+    wait_until(lambda: ward.notified(reply), 30, "the wake-up for the reply")
+    assert bob.kinds() == ["routine"] and not ward.notified(chat)
+    bob.opens_with("bed 4", "lunch?", "give oxygen")
+    assert bob.agent.ask("message", id=note)["message"]["reactions"] == [{"person": "ann"}]

@@ -18,8 +18,11 @@
 #include "client/core/people/names.h"
 #include "client/core/history/order.h"
 #include "client/core/history/photos.h"
+#include "client/core/history/preferences.h"
+#include "client/core/history/retention.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
+#include "client/core/status/reaction_status.h"
 #include "client/core/status/recall_status.h"
 #include "client/core/status/ring_status.h"
 #include "client/core/status/role_status.h"
@@ -46,8 +49,11 @@ void wp_message_mark(
 
 static int message_tell(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
-    return wp_effect_tell(
-        core, 0, json_pack("{s:s, s:o}", "event", "message", "message", wp_message_json(core, row, message)));
+    json_t *event = json_pack("{s:s, s:o}", "event", "message", "message", wp_message_json(core, row, message));
+    if (wp_row_is_unread(row) && wp_message_is_muted(core, message)) {
+        json_object_set_new(event, "muted", json_true());
+    }
+    return wp_effect_tell(core, 0, event);
 }
 
 /* `message` is the last one of the chat. `added` has just been stored under `key`, or is NULL. */
@@ -135,6 +141,20 @@ bool wp_message_is_reply(struct wp_core *core, const Wp__HomeMessage *message)
 bool wp_message_is_plain(struct wp_core *core, const Wp__HomeMessage *message)
 {
     return !wp_message_is_page(message) && !wp_message_is_reply(core, message);
+}
+
+bool wp_message_is_reactable(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    bool allows = wp_reaction_is_possible(core, row, message);
+    if (allows && message->page_key != 0) {
+        struct wp_row page_row;
+        Wp__HomeMessage *page;
+        const struct wp_arena outer = wp_scope_begin(core);
+        allows = wp_message_get(core, message->page_key, &page_row, &page) == WP_OK &&
+                 !wp_page_awaits_taker(core, &page_row, page);
+        wp_scope_end(core, outer);
+    }
+    return allows;
 }
 
 int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeState state,
@@ -348,7 +368,8 @@ int wp_message_change(
         WP_TRY(recall_due(core, row->key));
     }
     WP_TRY(message_tell(core, row, message));
-    if ((message->thread || message->page_key) && !text.data) { /* So has reading its page or quotation. */
+    /* So has reading its page, its quotation or the muted chats. */
+    if ((message->thread || message->page_key || wp_row_is_unread(row)) && !text.data) {
         WP_TRY(wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &saved)));
         row->body = saved.body;
     }
@@ -675,6 +696,10 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     if (wp_message_is_reply(core, message)) {
         json_object_set_new(out, "page_key", json_integer(message->page_key));
     }
+    if (wp_message_is_reactable(core, row, message)) {
+        json_object_set_new(out, "reactable", json_true());
+    }
+    wp_reactions_json_add(core, row, message, out);
     json_object_set_new(out, "order", json_integer((json_int_t)wp_message_order(message)));
     wp_status_json_add(core, row, message, out);
     return out;
@@ -715,11 +740,17 @@ static int keys_keep(struct wp_core *core)
     return wp_core_fail(core, wp_store_value_save(core->store, KEY_VALUE, wp_slice(value, sizeof value)));
 }
 
-int wp_message_delete(struct wp_core *core, int64_t key, const char *chat)
+int wp_message_purge(struct wp_core *core, int64_t key, const char *chat)
 {
     WP_TRY(wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_MESSAGES, key)));
+    wp_photo_release(core, key);
     WP_TRY(keys_keep(core));
-    WP_TRY(chat_refresh(core, chat, NULL, 0));
+    return chat_refresh(core, chat, NULL, 0);
+}
+
+int wp_message_delete(struct wp_core *core, int64_t key, const char *chat)
+{
+    WP_TRY(wp_message_purge(core, key, chat));
     return wp_effect_tell(core, 0, json_pack("{s:s, s:s, s:I}", "event", "remove", "chat", chat, "key", (json_int_t)key));
 }
 
@@ -786,7 +817,7 @@ static bool store_large(struct wp_core *core)
 int wp_messages_tidy(struct wp_core *core)
 {
     const struct wp_settings *settings = &core->settings;
-    uint64_t kept_ms = settings->keep_days * DAY_MS;
+    uint64_t kept_ms = wp_keep_days_max(core) * DAY_MS;
     /* A clock that is wrong must not cost what nobody has read. */
     uint64_t before_ms = core->time_known && core->now_ms > kept_ms ? core->now_ms - kept_ms : 0;
     int64_t highest = wp_store_key_next(core->store, WP_TABLE_MESSAGES) - 1;

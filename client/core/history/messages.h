@@ -39,7 +39,9 @@ int wp_message_recall_note(struct wp_core *core, struct wp_row *row, const Wp__H
 /* Overwrites the message in `row`, which belongs to `old_chat`, and moves it to its own chat. */
 int wp_message_replace(struct wp_core *core, struct wp_row *row, const char *old_chat,
     const Wp__HomeMessage *message, struct wp_slice text);
-/* Deletes one message that has no photo, and sends the event `remove`. */
+/* Deletes one message with its photo. */
+int wp_message_purge(struct wp_core *core, int64_t key, const char *chat);
+/* The same, and sends the event `remove`. */
 int wp_message_delete(struct wp_core *core, int64_t key, const char *chat);
 /* Whether it is plain or anonymously encrypted although keys of its sender are known, or is an unproven
  * copy (proof.h). */
@@ -55,6 +57,8 @@ bool wp_message_next(
 bool wp_message_is_reply(struct wp_core *core, const Wp__HomeMessage *message);
 /* Whether it is chat: neither a page nor such a reply. */
 bool wp_message_is_plain(struct wp_core *core, const Wp__HomeMessage *message);
+/* Whether this user may give it a thumbs-up. */
+bool wp_message_is_reactable(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
 /* The message's `stat`, which is added if need be. NULL after a failure. */
 Wp__HomeStat *wp_stat_ensure(struct wp_core *core, Wp__HomeMessage *message);
 /* Adds every team member except this user as a recipient. WP_OK or WP_E_NOMEM. */

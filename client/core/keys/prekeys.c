@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "client/core/state/questions.h"
 
 enum { SIGNED, ONE_TIME };
@@ -126,6 +127,7 @@ int wp_prekeys_tell(struct wp_core *core, uint32_t fresh)
 /* The length has a value of its own, which release 0.1.0 reads too. */
 static const char length_value[] = "pin_length_min";
 static const char idle_value[] = "idle_lock_s";
+static const char keep_value[] = "keep_days";
 static const char flags_value[] = "device_policy";
 enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, CAN_DECLINE = 4, LEVEL_4 = 8, LEVEL_5 = 16 };
 
@@ -148,6 +150,7 @@ static int number_save(struct wp_core *core, const char *name, uint32_t number)
 int wp_device_policy_load(struct wp_core *core)
 {
     uint32_t flags = 0;
+    WP_TRY(number_load(core, keep_value, &core->policy.keep_days));
     int error = number_load(core, length_value, &core->policy.pin_length_min);
     error = error ? error : number_load(core, idle_value, &core->policy.idle_lock_s);
     error = error ? error : number_load(core, flags_value, &flags);
@@ -164,6 +167,7 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
     struct wp_device_policy old = core->policy;
     struct wp_device_policy now = {.pin_length_min = state->pin_length_min,
         .idle_lock_s = state->idle_lock_s,
+        .keep_days = state->keep_days,
         .pin_required = state->pin_required,
         .offline_unlock = !state->online_unlock_only,
         .can_decline = state->feature_level >= 3,
@@ -172,10 +176,14 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
     if (now.pin_length_min == old.pin_length_min && now.pin_required == old.pin_required &&
         now.offline_unlock == old.offline_unlock && now.can_decline == old.can_decline &&
         now.idle_lock_s == old.idle_lock_s && now.is_level_4 == old.is_level_4 &&
-        now.is_level_5 == old.is_level_5) {
+        now.is_level_5 == old.is_level_5 && now.keep_days == old.keep_days) {
         return WP_OK;
     }
     core->policy = now;
+    if (now.keep_days != old.keep_days) {
+        core->tidy_due_ms = 0;
+        WP_TRY(number_save(core, keep_value, now.keep_days));
+    }
     if (level_of(&now) > level_of(&old)) {
         core->prekeys_due_ms = 0; /* The next prekey says that this device signs, or reports pages. */
     }

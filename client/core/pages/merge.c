@@ -213,6 +213,10 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
             message->events[message->n_events++] = old->events[i];
         }
     }
+    if (!message->replaced) {
+        message->reactions = old->reactions;
+        message->n_reactions = old->n_reactions;
+    }
     message->copies = old->copies;
     message->n_copies = old->n_copies;
     message->exposed = old->exposed;

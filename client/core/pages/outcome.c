@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "base/log.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/copies.h"
@@ -321,7 +322,7 @@ void wp_message_resent(struct wp_core *core, const Wp__Letter *copy)
 
 /* Tells a sender, or the own devices, which messages of `from` were read. */
 static int marks_send(
-    struct wp_core *core, const char *to, const char *from, ProtobufCBinaryData *ids, size_t count)
+    struct wp_core *core, const char *to, const char *from, ProtobufCBinaryData *ids, size_t count, bool skipped)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
@@ -331,14 +332,20 @@ static int marks_send(
     letter.to = wp_text_copy(core, from);
     letter.read = ids;
     letter.n_read = count;
+    letter.was_skipped = skipped;
     int error = wp_outbox_add(core, &outgoing, &letter);
     return error == WP_E_FULL ? WP_OK : error; /* the mark is lost, not the message */
 }
 
 int wp_read_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count)
 {
-    int error = marks_send(core, from, from, ids, count);
-    return error ? error : marks_send(core, core->identity.user, from, ids, count);
+    WP_TRY(marks_send(core, from, from, ids, count, false));
+    return marks_send(core, core->identity.user, from, ids, count, false);
+}
+
+int wp_skip_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count)
+{
+    return marks_send(core, core->identity.user, from, ids, count, true);
 }
 
 static bool page_find(struct wp_core *core, const struct wp_connection_receipt *notice, struct wp_row *ret_row,

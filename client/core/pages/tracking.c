@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
+#include "client/core/history/preferences.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/assignment.h"
@@ -18,14 +19,19 @@ Wp__Purpose wp_track_purpose(struct wp_core *core, const Wp__HomeOutgoing *outgo
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    if (!core->policy.is_level_5 ||
-        (outgoing->lane == WP__LANE__ROUTINE && wp_address_parse(outgoing->to).kind != WP_ADDRESS_ROLE)) {
+    if (!core->policy.is_level_5) {
         return WP__PURPOSE__PURPOSE_UNSTATED;
     }
     /* A letter with an ID of its own has been sent before, under that ID. */
-    bool is_first = letter->kind == WP__LETTER__KIND__TEXT && letter->id.len == 0 && !outgoing->alone;
-    if (is_first && wp_message_get(core, outgoing->message, &row, &message) == WP_OK &&
-        wp_message_is_page(message) && !wp_group_id_of_chat(message->chat)) {
+    bool is_first = letter->kind == WP__LETTER__KIND__TEXT && letter->id.len == 0 && !outgoing->alone &&
+                    wp_message_get(core, outgoing->message, &row, &message) == WP_OK;
+    if (is_first && wp_message_is_chat(message)) {
+        return WP__PURPOSE__PURPOSE_CHAT;
+    }
+    if (outgoing->lane == WP__LANE__ROUTINE && wp_address_parse(outgoing->to).kind != WP_ADDRESS_ROLE) {
+        return WP__PURPOSE__PURPOSE_UNSTATED;
+    }
+    if (is_first && wp_message_is_page(message) && !wp_group_id_of_chat(message->chat)) {
         return WP__PURPOSE__PURPOSE_PAGE;
     }
     return WP__PURPOSE__PURPOSE_OTHER;

@@ -9,7 +9,7 @@
 
 #include "client/core/state/core.h"
 
-/* Whether the message goes under the ID by which its readers will report opening it (Sealed.purpose). */
+/* Whether the message is chat, or a page under the ID by which its readers will report opening it. */
 Wp__Purpose wp_track_purpose(
     struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 /* This user has opened an incoming message, here or on another device. Nothing is reported unless the cluster

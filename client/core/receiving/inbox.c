@@ -33,7 +33,9 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/order.h"
 #include "client/core/history/original.h"
+#include "client/core/history/preferences.h"
 #include "client/core/outbox/outbox.h"
+#include "client/core/outbox/reactions.h"
 #include "client/core/pages/outcome.h"
 #include "client/core/pages/passed.h"
 #include "client/core/history/photos.h"
@@ -440,7 +442,7 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
                    row.state == WP__HOME_STATE__HOME_NEW) {
             row.state = WP__HOME_STATE__HOME_SEEN;
             wp_message_change(core, &row, message, wp_slice(NULL, 0));
-            if (core->policy.is_level_5) { /* A device of release 0.4.0 does not report it. */
+            if (core->policy.is_level_5 && !letter->was_skipped) { /* A device of release 0.4.0 does not report it. */
                 wp_track_opened(core, &row, message);
             }
         }
@@ -459,6 +461,21 @@ static void answer_take(struct wp_core *core, const struct incoming *in, const W
             wp_reference_find(core, letter->answer->page, &row, &page) == WP_OK) {
             wp_unlinked_copies_for_taker(core, row.key, in->sender);
         }
+    }
+}
+
+static void reaction_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
+{
+    if (wp_proof_is_strong(in->unsealed.proof)) {
+        wp_reaction_take(core, in->sender, letter->reaction);
+    }
+}
+
+static void preference_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
+{
+    if (strcmp(in->sender, core->identity.user) == 0 && wp_proof_is_strong(in->unsealed.proof) &&
+        letter->preference) {
+        wp_preference_merge(core, letter->preference);
     }
 }
 
@@ -524,6 +541,8 @@ static void letter_take(struct wp_core *core, const struct incoming *in, const W
         [WP__LETTER__KIND__RECALL] = recall_take,
         [WP__LETTER__KIND__RECALL_REPLY] = recall_reply_take,
         [WP__LETTER__KIND__ANSWER] = answer_take,
+        [WP__LETTER__KIND__REACTION] = reaction_take,
+        [WP__LETTER__KIND__PREFERENCE] = preference_take,
     };
     bool signed_for = in->sealing == WP__SEALING__DEVICE;
     size_t kind = (size_t)letter->kind;

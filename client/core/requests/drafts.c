@@ -1,5 +1,5 @@
 /* A draft is a row of the table VALUES in a group of its own. Its head is the chat, a NUL and the draft's
- * JSON. Its body is the photo in base64, so that typing a caption does not seal the photo again.
+ * JSON. Its body is the photos in base64, so that typing a caption does not seal them again.
  * A page's draft has the page's key in place of a chat, and a group that release 0.4.0 does not list. */
 #include "client/core/requests/drafts.h"
 
@@ -10,9 +10,10 @@
 
 #include "base/error.h"
 #include "client/core/history/photos.h"
+#include "client/core/history/retention.h"
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
-#define PHOTO_TEXT_MAX (((size_t)WP_PHOTO_SIZE_MAX + 2) / 3 * 4)
+#define PHOTO_TEXT_MAX (WP_DRAFT_PHOTOS_MAX * (((size_t)WP_PHOTO_SIZE_MAX + 2) / 3 * 4 + 1))
 
 static int64_t drafts_group(const struct wp_core *core, bool of_pages)
 {
@@ -129,7 +130,7 @@ static json_t *drafts_list(struct wp_core *core, bool of_pages)
         const char *name = (const char *)row.head.data;
         json_t *entry =
             of_pages ? json_integer(strtoll(name, NULL, 10)) : json_stringn(name, chat_size(&row));
-        if ((core->time_known && row.time_ms + core->settings.keep_days * DAY_MS < core->now_ms) ||
+        if ((core->time_known && row.time_ms + wp_keep_days(core) * DAY_MS < core->now_ms) ||
             (of_pages && wp_store_get(core->store, WP_TABLE_MESSAGES, json_integer_value(entry), &page) ==
                              WP_E_NOT_FOUND)) {
             wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_VALUES, row.key));

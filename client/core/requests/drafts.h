@@ -5,6 +5,7 @@
 
 #include "client/core/state/request.h"
 
+#define WP_DRAFT_PHOTOS_MAX 6U
 #define WP_DRAFTS_MAX 200
 #define WP_DRAFT_SIZE_MAX (256U << 10) /* As JSON. */
 

@@ -6,6 +6,8 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "client/core/directory/directory.h"
+#include "client/core/history/preferences.h"
+#include "proto/address.h"
 #include "proto/push.h"
 
 #define BASE64URL sodium_base64_VARIANT_URLSAFE_NO_PADDING
@@ -37,6 +39,26 @@ static int reply_fill(struct wp_core *core, struct wp_slice payload, json_t *out
     return json_object_update_new(out, reply) ? WP_E_NOMEM : WP_OK;
 }
 
+struct mutes {
+    Wp__PushMute items[WP_PUSH_MUTES_MAX];
+    Wp__PushMute *list[WP_PUSH_MUTES_MAX];
+};
+
+static void mutes_add(struct wp_core *core, struct mutes *room, Wp__PushChoice *choice)
+{
+    const Wp__HomePreferences all = wp_preferences_load(core);
+    choice->mutes = room->list;
+    for (size_t i = 0; i < all.n_chats && choice->n_mutes < WP_PUSH_MUTES_MAX; i++) {
+        if (all.chats[i]->muted_until_ms > core->now_ms) {
+            Wp__PushMute *mute = &room->items[choice->n_mutes];
+            wp__push_mute__init(mute);
+            mute->address = wp_lend_text(wp_address_of_chat(all.chats[i]->chat));
+            mute->until_ms = all.chats[i]->muted_until_ms;
+            room->list[choice->n_mutes++] = mute;
+        }
+    }
+}
+
 int wp_push_request(struct wp_core *core, struct wp_request *request)
 {
     const json_t *given = json_object_get(request->in, "subscription");
@@ -55,7 +77,17 @@ int wp_push_request(struct wp_core *core, struct wp_request *request)
         return WP_REFUSE(request, WP_E_INVALID,
             "a subscription needs a valid \"endpoint\", \"keys.p256dh\", \"keys.auth\" and \"app\"");
     }
+    json_int_t delay_s = wp_json_number(request->in, "delay");
+    if (delay_s < 0 || delay_s > WP_PUSH_TEST_DELAY_S_MAX) {
+        return WP_REFUSE(
+            request, WP_E_INVALID, "\"delay\" must be 0 to %u seconds", WP_PUSH_TEST_DELAY_S_MAX);
+    }
+    struct mutes mutes;
+    if (choice.subscription && core->policy.is_level_5) {
+        mutes_add(core, &mutes, &choice);
+    }
     Wp__PushAsk ask = WP__PUSH_ASK__INIT;
+    ask.test_delay_s = (uint32_t)delay_s;
     ask.set = given ? &choice : NULL;
     ask.test = wp_json_true(request->in, "test");
     struct wp_slice payload;

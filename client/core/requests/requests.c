@@ -24,7 +24,10 @@
 #include "client/core/requests/group_requests.h"
 #include "client/core/people/groups.h"
 #include "client/core/history/lists.h"
+#include "client/core/history/match.h"
 #include "client/core/history/messages.h"
+#include "client/core/history/preferences.h"
+#include "client/core/requests/chat_requests.h"
 #include "client/core/people/names.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/outcome.h"
@@ -504,6 +507,7 @@ static int chats_list(struct wp_core *core, struct wp_request *request, const js
         json_array_append_new(list, chats[i]);
     }
     free(chats);
+    wp_preferences_json_add(core, list);
     json_object_set_new(request->out, "chats", list);
     return error == WP_E_NOT_FOUND ? WP_OK : error;
 }
@@ -524,10 +528,31 @@ static int do_overview(struct wp_core *core, struct wp_request *request)
     return error;
 }
 
+/* The scan's next message that is neither a page nor a reply to one. */
+static int plain_next(struct wp_core *core, struct wp_scan *scan, struct wp_row *row)
+{
+    Wp__HomeMessage *message;
+    bool is_plain = false;
+    const struct wp_arena outer = wp_scope_begin(core);
+    while (!is_plain && wp_message_next(core, scan, row, &message)) {
+        is_plain = wp_message_is_plain(core, message);
+        wp_arena_reset(&core->arena);
+    }
+    wp_scope_end(core, outer);
+    if (!is_plain) {
+        return WP_E_NOT_FOUND;
+    }
+    return wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, row);
+}
+
 /* The next message in the scan's state. With `keys`, it is one of those, in any conversation, and scan->from
  * counts them. */
-static int shown_next(struct wp_core *core, const json_t *keys, struct wp_scan *scan, struct wp_row *row)
+static int shown_next(struct wp_core *core, const json_t *in, struct wp_scan *scan, struct wp_row *row)
 {
+    const json_t *keys = json_object_get(in, "keys");
+    if (wp_json_true(in, "skipped")) {
+        return plain_next(core, scan, row);
+    }
     if (!keys) {
         return wp_store_next(core->store, scan, row);
     }
@@ -541,12 +566,12 @@ static int shown_next(struct wp_core *core, const json_t *keys, struct wp_scan *
 }
 
 /* The person saw that a message could not be opened; its sender knows of that already. */
-static int unreadable_read(struct wp_core *core, const json_t *keys, struct wp_scan scan, int64_t until)
+static int unreadable_read(struct wp_core *core, const json_t *in, struct wp_scan scan, int64_t until)
 {
     struct wp_row row;
     int error;
     scan.state = WP__HOME_STATE__HOME_UNREADABLE;
-    while ((error = shown_next(core, keys, &scan, &row)) == WP_OK && row.key <= until) {
+    while ((error = shown_next(core, in, &scan, &row)) == WP_OK && row.key <= until) {
         Wp__HomeMessage *message;
         wp_arena_reset(&core->arena);
         error = wp_row_head(core, &row, &wp__home_message__descriptor, (ProtobufCMessage **)&message);
@@ -583,11 +608,16 @@ static int do_read(struct wp_core *core, struct wp_request *request)
     if (keys && (!json_is_array(keys) || json_array_size(keys) > COUNT_MAX || scan.from != 0 || until != INT64_MAX)) {
         return WP_REFUSE(request, WP_E_INVALID, "\"keys\" must list at most %d messages, without a range", COUNT_MAX);
     }
-    error = unreadable_read(core, keys, scan, until);
+    const json_t *skipped = json_object_get(request->in, "skipped");
+    bool is_skipped = json_is_true(skipped);
+    if ((skipped && !json_is_boolean(skipped)) || (is_skipped && keys)) {
+        return WP_REFUSE(request, WP_E_INVALID, "\"skipped\" must be true or false, without \"keys\"");
+    }
+    error = unreadable_read(core, request->in, scan, until);
     if (error) {
         return error;
     }
-    while ((error = shown_next(core, keys, &scan, &row)) == WP_OK) {
+    while ((error = shown_next(core, request->in, &scan, &row)) == WP_OK) {
         Wp__HomeMessage *message;
         if (row.key > until) {
             error = WP_E_NOT_FOUND; /* came after what was shown */
@@ -607,10 +637,12 @@ static int do_read(struct wp_core *core, struct wp_request *request)
             !wp_message_unauthenticated(core, message)) {
             ids[count++] = message->id;
         }
-        wp_track_opened(core, &row, message);
+        if (!is_skipped) {
+            wp_track_opened(core, &row, message);
+        }
         row.state = WP__HOME_STATE__HOME_SEEN;
         error = wp_message_change(core, &row, message, wp_slice(NULL, 0));
-        if (!row.is_damaged) {
+        if (!row.is_damaged && !is_skipped) {
             wp_forward_read(core, message);
         }
         if (error || ++marked == WP_READ_MAX) {
@@ -621,8 +653,12 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         return error;
     }
     more = more || error == WP_OK;
-    error = count > 0 ? wp_read_marks_send(core, from, ids, count) : WP_OK;
-    return error ? error : more ? WP_E_BUSY : WP_OK;
+    if (count > 0 && is_skipped) {
+        WP_TRY(wp_skip_marks_send(core, from, ids, count));
+    } else if (count > 0) {
+        WP_TRY(wp_read_marks_send(core, from, ids, count));
+    }
+    return more ? WP_E_BUSY : WP_OK;
 }
 
 static int do_draft(struct wp_core *core, struct wp_request *request)
@@ -689,7 +725,7 @@ static int do_search(struct wp_core *core, struct wp_request *request)
         hay.size = 0;
         error = wp_store_next(core->store, &request->scan, &row);
         error = error ? error : wp_text_fold(row.body, &hay);
-        if (error || !memmem(hay.data, hay.size, needle.data, needle.size)) {
+        if (error || !wp_text_matches(wp_slice(hay.data, hay.size), wp_slice(needle.data, needle.size))) {
             continue;
         }
         wp_arena_reset(&core->arena);
@@ -777,6 +813,7 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"take", do_page_action}, {"cant", do_page_action}, {"finish", do_page_action}, {"hide", do_page_action},
         {"done", do_page_action}, {"details", wp_details_request}, {"callers", wp_ring_callers_request},
         {"recall", wp_recall_request}, {"previewed", wp_recall_previewed_request},
+        {"react", wp_react_request}, {"preference", wp_preference_request},
         {"close", wp_recall_close_request}, {"directory", wp_directory_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {

@@ -36,6 +36,7 @@ struct wp_settings {
 struct wp_device_policy {
     uint32_t pin_length_min;
     uint32_t idle_lock_s;
+    uint32_t keep_days; /* 0: the hospital has set none. */
     bool pin_required;
     bool offline_unlock;
     bool can_decline; /* Its feature level is at least 3. */

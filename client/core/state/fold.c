@@ -8,6 +8,7 @@
 
 #include "base/charset.h"
 #include "base/error.h"
+#include "proto/search.h"
 
 /* Size of the character at `p`, 0 when there is none (RFC 3629). */
 static size_t character_read(const uint8_t *p, size_t size, uint32_t *ret_character)
@@ -51,8 +52,8 @@ int wp_text_fold(struct wp_slice text, struct wp_buffer *out)
     if (!locale) {
         locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
     }
-    /* No letter of ours needs more than a third more as a small one. */
-    uint8_t *to = wp_buffer_reserve(out, text.size * 2 + 4);
+    /* A small letter has at most half as many bytes again, which folding can double. */
+    uint8_t *to = wp_buffer_reserve(out, text.size * 3 + 4);
     if (!to) {
         return WP_E_NOMEM;
     }
@@ -64,8 +65,10 @@ int wp_text_fold(struct wp_slice text, struct wp_buffer *out)
             to[size++] = text.data[i++];
             continue;
         }
-        uint32_t small = locale ? (uint32_t)towlower_l((wint_t)character, locale) : character;
-        size += character_write(small, to + size);
+        uint32_t small = locale && length > 1 ? (uint32_t)towlower_l((wint_t)character, locale) : character;
+        uint8_t bytes[4];
+        size_t count = character_write(small, bytes);
+        size = (size_t)(wp_search_fold_character(small, (char *)bytes, count, (char *)to + size) - (char *)to);
         i += length;
     }
     out->size += size;

@@ -539,6 +539,7 @@ static int port_ask(void *context, const char *method, uint64_t number, struct w
             WP_OK);
         prekeys_take(device, put, &state);
         state.feature_level = rig->feature_level;
+        state.keep_days = rig->keep_days;
         wp_pack(&state.base, &packed);
     }
     event.answer.payload = wp_slice(NULL, event.error ? 0 : packed.size);

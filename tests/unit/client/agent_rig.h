@@ -87,6 +87,7 @@ struct rig {
     int decline_error;             /* The answer to the RPC `decline`. */
     unsigned declined_count;       /* How many succeeded. */
     uint32_t feature_level;        /* Told with the prekeys. */
+    uint32_t keep_days;            /* Likewise. */
     bool unreachable;              /* Every PUBACK has that warning. */
     uint8_t resends[WP_UUID_SIZE]; /* The last `wp-resends`. */
     /* Sees each question first. It returns the answer's error, RIG_SILENT or RIG_PASS. May be NULL. */

@@ -111,7 +111,7 @@ TEST(a_draft_ends_only_with_its_stored_message)
 
 TEST(a_refused_draft_leaves_the_last_one)
 {
-    static char large[2 * WP_DRAFT_SIZE_MAX];
+    static char large[2 * WP_DRAFT_PHOTOS_MAX * WP_DRAFT_SIZE_MAX];
     memset(large, 'x', sizeof large - 1);
     save("@bob", text("kept"), NULL);
     assert_int_equal(save("bob", text("x"), NULL), WP_E_INVALID);

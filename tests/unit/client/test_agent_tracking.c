@@ -19,7 +19,7 @@
 static int (*rig_answer)(struct rig *, const char *, struct wp_slice, struct wp_buffer *);
 static char reports[2000]; /* The RPCs, each followed by ";". */
 static int report_error;
-static char purposes[100]; /* Of each message that has one: "P" or "O". */
+static char purposes[100]; /* Of each message that has one: "P", "O" or "C". */
 static unsigned published, published_at_forward;
 
 static const char *id_name(ProtobufCBinaryData id)
@@ -64,7 +64,7 @@ static void purpose_note(
     (void)from;
     published += strcmp(publish->recipient, "dan") == 0;
     if (sealed->purpose != WP__PURPOSE__PURPOSE_UNSTATED) {
-        purposes[strlen(purposes)] = sealed->purpose == WP__PURPOSE__PURPOSE_PAGE ? 'P' : 'O';
+        purposes[strlen(purposes)] = " POC"[sealed->purpose];
     }
 }
 
@@ -182,11 +182,11 @@ TEST(only_the_first_sending_of_a_page_is_awaited)
     page_to("bob", "urgent", "bed 2");
     rig_write(ann, "%cardio", "routine", "bed 3");
     rig_write(ann, "#nurses", "urgent", "bed 4");
-    assert_string_equal(purposes, "PPP");
+    assert_string_equal(purposes, "CPPP");
     type(ann, "bed 2", "BP now 70");
     type(ann, "bed 3", "still there?");
     forward(bob, "bed 2", "dan"); /* The page, its follow-up and the note. */
-    assert_string_equal(purposes, "PPPOOOOO");
+    assert_string_equal(purposes, "CPPPOOOOO");
 }
 
 TEST(a_resend_after_a_restore_is_not_awaited)

@@ -1,0 +1,10 @@
+/* The requests `react` and `preference` (docs/integrator/agent.md). */
+#ifndef WP_CORE_CHAT_REQUESTS_H
+#define WP_CORE_CHAT_REQUESTS_H
+
+#include "client/core/state/request.h"
+
+int wp_react_request(struct wp_core *core, struct wp_request *request);
+int wp_preference_request(struct wp_core *core, struct wp_request *request);
+
+#endif
