@@ -61,8 +61,9 @@ test-web: build ## the web app in Chromium against real playgrounds (ONLY=NAME: 
 	@tools/setup test
 	@tools/test-web "$(ONLY)"
 
-bench-web: build ## the web app's download size, and its opening time with 100 and 10,000 messages
+bench-web: build ## the web app's download size and opening time against 0.4.0, and a search of 10,000 messages
 	@tools/setup test
+	@tools/build-released 0.4.0-web
 	@node client/web/test/benchmark.mjs
 
 bench-console: build ## whether the console's lists open within 2 s with 50,000 users

@@ -4,6 +4,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 
+import { Camera } from "./camera.mjs";
+import { ecgPhoto, linesIn, MM_PER_WIDTH } from "./ecg.mjs";
 import { CRAMPED, Phone, PHONE } from "./phone.mjs";
 import { eventually, filesWith, Ward } from "./ward.mjs";
 
@@ -11,6 +13,8 @@ const CANARY = "canary-7f3a-biopsy";
 const PLACE = "GPS-51.4991N-0.1187W";
 const ward = new Ward();
 let ann, ben, cy, saved;
+
+const picture = (phone, name) => process.env.WP_WEB_PICTURES && new Camera(phone).single(`photo-${name}`);
 
 /** A 12-megapixel JPEG with noise, red on the left, whose Exif block has a place and turns it a quarter clockwise. */
 async function cameraFile(page) {
@@ -99,15 +103,78 @@ test("a broken or oversized picture gets a clear message and keeps the caption",
   await ann.audit();
 });
 
-test("a second photo is refused, and the first stays", async () => {
-  await ann.attach(saved);
-  const first = await ann.page.getByRole("img", { name: "Photo to send" }).elementHandle();
-  await ann.attach(await ann.page.screenshot());
-  const refusal = ann.page.getByRole("alert").getByText("The second photo was not added");
-  await refusal.waitFor();
-  assert.ok(await first.isVisible());
-  await ann.tap("Remove photo");
-  await refusal.waitFor({ state: "detached" });
+test("an ECG's small squares can be counted after a double tap, and a pinch zooms further", async () => {
+  const file = join(ward.folder, "ecg.jpg");
+  writeFileSync(file, await ecgPhoto(ann.page));
+  await sendPhoto(file, "ECG of bed 4");
+  await ben.message("ECG of bed 4").locator(".photo").click();
+  const canvas = ben.page.locator("dialog canvas[data-drawn]");
+  const width = async () => Math.round((await canvas.boundingBox()).width);
+  assert.deepEqual(await ben.page.getByRole("dialog").boundingBox(), { x: 0, y: 0, ...PHONE.viewport });
+  await picture(ben, "whole");
+
+  // The touches carry their own times, so that a busy machine does not stretch a double tap.
+  const devtools = await ben.context.newCDPSession(ben.page);
+  let timestamp = Date.now() / 1000;
+  async function gesture(...steps) {
+    timestamp += 1;
+    for (const [type, ...xs] of steps) {
+      const touchPoints = xs.map((x, id) => ({ id, x, y: 390 }));
+      await devtools.send("Input.dispatchTouchEvent", { type: `touch${type}`, touchPoints, timestamp: (timestamp += 0.05) });
+    }
+  }
+  const doubleTap = () => gesture(["Start", 180], ["End"], ["Start", 180], ["End"]);
+  const pixels = 1600;
+  await doubleTap();
+  await eventually(async () => assert.equal(await width(), pixels));
+  await eventually(async () => assert.equal(await canvas.getAttribute("width"), String(pixels)));
+  await picture(ben, "zoomed");
+  const lines = await linesIn(ben.page, { x: 10, y: 265, width: Math.round((50 * pixels) / MM_PER_WIDTH), height: 12 });
+  assert.ok(Math.abs(lines - 50) <= 1, `${lines} lines in 50 mm`);
+  await gesture(["Start", 130, 230], ["Move", 100, 260], ["Move", 80, 280], ["End"]);
+  await eventually(async () => assert.equal(await width(), 2 * pixels));
+  await gesture(["Start", 50], ["Move", 150], ["Move", 300], ["End"]);
+  await doubleTap();
+  await eventually(async () => assert.equal(await width(), PHONE.viewport.width));
+  assert.equal(await ben.page.locator(".composer .quotation").count(), 0, "dragging the photo is no reply");
+});
+
+test("chosen, pasted and dropped photos outlast a restart, and make one STAT", async () => {
+  const buffer = await ann.page.screenshot();
+  const files = (length) => Array.from({ length }, (_, at) => ({ name: `${at}.png`, mimeType: "image/png", buffer }));
+  const attached = (count) =>
+    eventually(async () => assert.equal(await ann.page.getByRole("img", { name: "Photo to send" }).count(), count));
+  await ann.find("Ben");
+  await ann.attach(files(7));
+  await ann.sees("You can send up to 6 photos at once");
+  await ann.attach(files(2));
+  await ann.field.evaluate(
+    (field, bytes) => {
+      const data = () => {
+        const transfer = new DataTransfer();
+        transfer.items.add(new File([Uint8Array.from(bytes)], "screen.png", { type: "image/png" }));
+        return transfer;
+      };
+      field.dispatchEvent(new ClipboardEvent("paste", { clipboardData: data(), bubbles: true }));
+      document.querySelector(".timeline").dispatchEvent(new DragEvent("drop", { dataTransfer: data(), bubbles: true }));
+    },
+    [...buffer],
+  );
+  await attached(4);
+  await picture(ann, "several");
+  await ann.button("Remove photo").first().click();
+  // The device answers in order, so the draft is stored once a later request has its answer.
+  await ann.page.evaluate(() => ["pagehide", "pageshow"].forEach((type) => dispatchEvent(new Event(type))));
+  await ann.open("#icu");
+  await ann.page.reload();
+  await ann.unlock();
+  await ann.row("Ben").press("Enter");
+  await attached(3);
+  await ann.send("Bed 9 rash", "STAT");
+  await ben.page.getByRole("dialog").waitFor({ state: "detached" }); // The open photo makes way.
+  await ben.openPage("Bed 9 rash");
+  await eventually(async () => assert.equal(await ben.page.locator(".page .photo").count(), 3));
+  await ben.lists(["Photo: Bed 9 rash"]);
 });
 
 test("the canary text and photo are in no file of a browser's profile or of the cluster", async () => {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
 
+import { Camera } from "./camera.mjs";
 import { Phone } from "./phone.mjs";
 import { BIN, eventually, ROOT, run, Ward } from "./ward.mjs";
 
@@ -63,6 +64,12 @@ const changeSubscription = () =>
     .evaluate(() => self.dispatchEvent(Object.assign(new Event("pushsubscriptionchange"), { waitUntil() {} })));
 const displayed = (title) => eventually(() => assert.ok(titles.includes(title), `${title} is not in ${titles}`));
 
+async function closeDialogs() {
+  await ann.choose("Close");
+  await ann.button("Test again").waitFor({ state: "detached" });
+  await ann.choose("Close");
+}
+
 before(async () => {
   const { host } = await service();
   await ward.start();
@@ -117,10 +124,12 @@ test("notifications are turned on and tested in the settings", async () => {
   await ann.page.exposeFunction("agree", () => permit("granted"));
   await ann.page.evaluate(() => void (Notification.requestPermission = () => window.agree().then(() => "granted")));
   await ann.tap("Turn on notifications");
-  await ann.tap("Test my notifications");
+  await ann.tap("Test my ring");
   await inject(await wakeUp("test"));
   await ann.sees("The test arrived");
   await displayed("Test notification");
+  await ann.sees("Notification cooldown");
+  if (process.env.WP_WEB_PICTURES) await new Camera(ann).single("ring-test");
   assert.equal(await ann.page.getByText(WARNING).count(), 0);
   await ann.audit();
 });
@@ -128,7 +137,7 @@ test("notifications are turned on and tested in the settings", async () => {
 // Only CI runs the tests below.
 
 test("a changed subscription reaches the cluster", async () => {
-  await ann.tap("Close");
+  await closeDialogs();
   const old = subscription;
   await ann.page.evaluate(() => localStorage.removeItem("push"));
   await hide(true);
@@ -136,10 +145,47 @@ test("a changed subscription reaches the cluster", async () => {
   await eventually(() => assert.notEqual(subscription, old));
   await hide(false);
   await ann.tap("Settings");
-  await ann.tap("Test my notifications");
+  await ann.tap("Test my ring");
   await inject(await wakeUp("test"));
   await ann.sees("The test arrived");
-  await ann.tap("Close");
+  await closeDialogs();
+});
+
+test("an open app notifies although its tone plays, which ignores an iPhone's silent switch", async () => {
+  await ann.page.evaluate(() => {
+    window.sessions = [];
+    navigator.audioSession = Object.defineProperty({}, "type", {
+      set(type) {
+        window.sessions.push(type);
+      },
+    });
+  });
+  await lab("ann", "lactate 4", "urgent");
+  await displayed("Urgent message");
+  await ann.page.waitForFunction(() => window.sessions.join() === "playback,auto");
+  await lab("ann", "analyser is back");
+  await displayed("New message");
+  await ann.openPage("lactate 4");
+  await ann.status("lactate 4", "Done");
+  await ann.toList();
+});
+
+test("a muted chat is silent in an open app, but its sender's page is not", async () => {
+  await ann.row("lab").dispatchEvent("contextmenu");
+  await ann.choose("Mute");
+  await ann.choose("Always");
+  await ann.page.getByRole("img", { name: "Muted" }).waitFor();
+  titles.length = 0;
+  await hide(true);
+  await lab("ann", "analyser is down");
+  await ann.sees("analyser is down");
+  await lab("ann", "lactate 6", "urgent");
+  await displayed("Urgent message");
+  assert.equal(times("New message"), 0);
+  await hide(false);
+  await ann.openPage("lactate 6");
+  await ann.status("lactate 6", "Done");
+  await ann.toList();
 });
 
 test("a page whose sound has stopped says so, and notifies instead", async () => {

@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
 
 import type { Callers } from "../device/api";
+import { deviceKind } from "../platform/kind";
 import { ask, useLoaded } from "../session";
 import { Problem, useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
@@ -42,10 +43,27 @@ export function CallersSetting({ callers, onOpen }: { callers: Callers; onOpen: 
   );
 }
 
-export function CallersDialog({ numbers, onClose }: { numbers: string[]; onClose: () => void }): VNode {
-  const card = contactCard(numbers);
-  const url = useMemo(() => URL.createObjectURL(new Blob([card], { type: "text/vcard" })), [card]);
+/** In an installed iPhone app, a download can open a preview with no way back. The share sheet can always be closed. */
+function SaveContact({ card }: { card: string }): VNode | null {
+  const file = useMemo(() => new File([card], "wardpost-stat.vcf", { type: "text/vcard" }), [card]);
+  const url = useMemo(() => URL.createObjectURL(file), [file]);
   useEffect(() => () => URL.revokeObjectURL(url), [url]);
+  if (deviceKind() !== "iphone") {
+    return (
+      <a class="button primary download" href={url} download={file.name}>
+        Download the contact
+      </a>
+    );
+  }
+  if (!navigator.canShare?.({ files: [file] })) return null;
+  return (
+    <button type="button" class="button primary" onClick={() => void navigator.share({ files: [file] }).catch(() => undefined)}>
+      Save the contact
+    </button>
+  );
+}
+
+export function CallersDialog({ numbers, onClose }: { numbers: string[]; onClose: () => void }): VNode {
   const action = useAction();
   return (
     <Dialog title={TITLE} onClose={onClose}>
@@ -53,9 +71,7 @@ export function CallersDialog({ numbers, onClose }: { numbers: string[]; onClose
         If you miss a STAT for you or your role, Wardpost calls you from <b>{numbers.join(" or ")}</b>. On the phone that gets the calls,
         save this as the contact “{CONTACT_NAME}”.
       </p>
-      <a class="button primary download" href={url} download="wardpost-stat.vcf">
-        Download the contact
-      </a>
+      <SaveContact card={contactCard(numbers)} />
       <p>
         <b>iPhone:</b> in the contact, tap Edit, then Ringtone, and turn on Emergency Bypass.
       </p>

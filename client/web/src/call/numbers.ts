@@ -17,7 +17,7 @@ const TIMES = /^(([01]\d|2[0-4])[ .]?[0-5]\d([ /-]|$))+$/;
 const DECIMAL = /^[^.]*\.\d\d?(?!\d|\.)/;
 
 const FILLER = String.raw`(?:[ .:#]+(?:me|us|back|on|at|is|no|number))*[ .:#]*$`;
-const CUE = new RegExp(String.raw`\b(?:(tel|ext|extension|dial)|(?<!on[ -])call|ring|phone|telephone|mobile)${FILLER}`, "i");
+const CUE = new RegExp(String.raw`\b(?:(tel|extn?|extension|dial)|(?<!on[ -])call|ring|phone|telephone|mobile)${FILLER}`, "i");
 const RECORDS = "mrn|urn|nhs|chi|ssn|ndc|id|record|hospital no|hospital number|case|accession|ref|order|lot|batch|serial|dob";
 /** A series of their values can have the form of a telephone number. */
 const MEASURES = "balance|i/o|plts?|platelets|ck|trop|troponin|bnp|ldh|ast|alp|crp|creatinine|wbc|hb|na|inr|glucose";
@@ -37,8 +37,7 @@ function isTelephone(number: string, before: string, after: string): boolean {
   return FORMS.some(([form, fewest, most]) => length >= fewest && length <= most && form.test(number));
 }
 
-/** Splits a text into pieces that make it up again. Those at odd positions are telephone numbers. */
-export function splitAtNumbers(text: string): string[] {
+function splitAtDigits(text: string): string[] {
   const pieces: string[] = [];
   let done = 0;
   for (const { index, 0: match, 1: digits = "" } of text.matchAll(CANDIDATE)) {
@@ -55,6 +54,29 @@ export function splitAtNumbers(text: string): string[] {
   }
   return [...pieces, text.slice(done)];
 }
+
+/** Fewer digits are a count, as in "vomited x3". */
+const EXTENSION = /(?<![\p{L}\p{N}_+#=@])((?:x|extn?)\d{4,5})(?!\d)/iu;
+
+function isExtension(extension: string, before: string, after: string): boolean {
+  const isFactor = /^x\d+000$/i.test(extension) && /\d $/.test(before);
+  return !isFactor && !GOES_ON.test(after) && !/^\/\p{L}/iu.test(after) && !LABEL.test(before);
+}
+
+function splitAtExtensions(text: string): string[] {
+  const [first = "", ...rest] = text.split(EXTENSION);
+  const pieces = [first];
+  for (let at = 0; at < rest.length; at += 2) {
+    const [extension = "", after = ""] = rest.slice(at, at + 2);
+    if (isExtension(extension, (rest[at - 1] ?? first).slice(-CONTEXT), after)) pieces.push(extension, after);
+    else pieces.push(`${pieces.pop()}${extension}${after}`);
+  }
+  return pieces;
+}
+
+/** Splits a text into pieces that make it up again. Those at odd positions are telephone numbers or extensions. */
+export const splitAtNumbers = (text: string): string[] =>
+  splitAtDigits(text).flatMap((piece, at) => (at % 2 ? piece : splitAtExtensions(piece)));
 
 /**
  * The tel: address (RFC 3966) of a number from the directory or from a text. An extension follows a comma, at which a phone

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { parseAddress, userChat } from "../address";
-import type { Contact, Peer } from "../device/api";
+import type { Chat, Contact, Peer } from "../device/api";
 import { Members } from "../groups/Members";
 import { type Holding, RoleFacts } from "../roles/Holder";
 import { ask, refresh, useLoaded } from "../session";
@@ -11,6 +11,7 @@ import { job, peerName } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
 import { Dialog } from "../ui/Dialog";
+import { ChatActions } from "./ChatActions";
 import { EMPTY } from "./compose";
 import { changeDraft, saveDrafts } from "./drafts";
 
@@ -37,12 +38,13 @@ function Safety({ contact }: { contact: Contact }): VNode {
 interface Props {
   peer: Peer;
   role?: Holding;
+  row?: Chat;
   stored: boolean;
   onClose: () => void;
   onDeleted: () => void;
 }
 
-export function About({ peer, role, stored, onClose, onDeleted }: Props): VNode {
+export function About({ peer, role, row, stored, onClose, onDeleted }: Props): VNode {
   const { value } = useLoaded(() => ask("contacts", {}), []);
   const address = parseAddress(peer.chat);
   const contact = value?.contacts.find(({ user, safety }) => userChat(user) === peer.chat && safety);
@@ -66,6 +68,7 @@ export function About({ peer, role, stored, onClose, onDeleted }: Props): VNode 
         {job(peer) && " · "}
         {address.kind === "team" ? "A message here goes to every member of the team." : address.name}
       </p>
+      {row && <ChatActions row={row} onDone={onClose} />}
       {role && <RoleFacts role={role} />}
       {peer.group && <Members id={peer.group.id} />}
       {contact && <Safety contact={contact} />}

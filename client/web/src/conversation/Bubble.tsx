@@ -1,4 +1,4 @@
-// A chat message, or a reply to a page. A tap opens its details and actions.
+// A chat message, or a reply to a page. A tap or right click opens its menu.
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 
@@ -9,6 +9,7 @@ import { clock, personName, senderName } from "../text";
 import { isBareForward, isQuotable, labelsOf, noticeSender } from "./message";
 import { Photo } from "./Photo";
 import { Quotation } from "./Quotation";
+import { Reactions } from "./Reactions";
 import { usePreviewed } from "./reading";
 import { SenderIdentity } from "./Sender";
 import { Caution, Status } from "./Status";
@@ -39,12 +40,14 @@ export function Bubble({ message, found, follows, namesake, writable, act }: Pro
   const classes = ["message", mine ? "mine" : "theirs", found && "found", follows && "follows", recalled && "recalled"];
   const forwarding = forwarded_to && `Forwarded to ${forwarded_to.map(personName).join(", ")}`;
   const caller = noticeSender(message);
-  function onTap({ target }: Event): void {
-    if (!(target as Element).closest("a, button, dialog") && !getSelection()?.toString()) act("details", message);
+  function onTap(event: Event): void {
+    if ((event.target as Element).closest("a, button, dialog") ?? getSelection()?.toString()) return;
+    event.preventDefault();
+    act("details", message);
   }
   return (
     <li ref={item} class={classes.filter(Boolean).join(" ")} data-key={message.key}>
-      <div class="bubble" onClick={onTap}>
+      <div class="bubble" onClick={onTap} onContextMenu={onTap}>
         <bdi class={named ? "sender" : "reader-only"}>{mine ? "You" : senderName(message)}</bdi>
         {named && namesake && <SenderIdentity user={message.from} />}
         {forwarding && !isBareForward(message) && <p class="detail">{forwarding}</p>}
@@ -58,6 +61,7 @@ export function Bubble({ message, found, follows, namesake, writable, act }: Pro
             <Status of={message} />
           </button>
         </div>
+        <Reactions of={message} />
       </div>
       {mine && message.status?.failed && (
         <p class="reader-only" role="alert">

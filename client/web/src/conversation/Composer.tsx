@@ -3,15 +3,14 @@ import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import type { Lane, Message } from "../device/api";
-import { explain } from "../errors";
-import { pictureOf } from "../platform/picture";
 import { ask } from "../session";
-import { LANES, type Phrase } from "../text";
+import { count, LANES, type Phrase } from "../text";
 import { Problem } from "../ui/action";
 import { hasKeyboard, useFocus } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
 import { Named } from "../ui/Named";
-import { afterFailure, type Destination, type Draft, EMPTY, isEmpty, isWorthKeeping, QUICK_REPLIES } from "./compose";
+import { attach, useDroppedFiles } from "./attachments";
+import { afterFailure, type Destination, type Draft, EMPTY, isEmpty, isWorthKeeping, QUICK_REPLIES, sequelOf } from "./compose";
 import { changeDraft, draftOf, releaseDraft, type Slot, useDraft } from "./drafts";
 import { quoteOf } from "./message";
 import { Canvas } from "./Photo";
@@ -23,12 +22,10 @@ const TEXT_BYTES_MAX = 65_536;
 // suggestions, unless only the form has it, which is enough there.
 const FIELD_AUTOCOMPLETE = /Android.*Chrome/.test(navigator.userAgent) ? undefined : "off";
 
-const ONE_PHOTO = "The second photo was not added. A message holds one photo, so send or remove this one first.";
-
 /** Keeps the focus, and so the phone's keyboard, in the text field. */
 const keepFocus = (event: Event): void => event.preventDefault();
 
-function Picker({ camera, onFile }: { camera?: boolean; onFile: (file: File) => void }): VNode {
+function Picker({ camera, onFiles }: { camera?: boolean; onFiles: (files: File[]) => void }): VNode {
   const label = camera ? "Take a photo" : "Choose a photo";
   return (
     <label class={`icon-button ${camera ? "camera" : "gallery"}`} title={label}>
@@ -37,10 +34,11 @@ function Picker({ camera, onFile }: { camera?: boolean; onFile: (file: File) => 
         class="reader-only"
         type="file"
         accept="image/*"
+        multiple={!camera}
         capture={camera ? "environment" : undefined}
         aria-label={label}
         onChange={({ currentTarget }) => {
-          if (currentTarget.files?.[0]) onFile(currentTarget.files[0]);
+          onFiles([...(currentTarget.files ?? [])]);
           currentTarget.value = "";
         }}
       />
@@ -83,6 +81,7 @@ export function Composer({
   const change = (members: Partial<Draft>): void => changeDraft(slot, members);
   const [options, setOptions] = useState(false);
   const field = useFocus<HTMLTextAreaElement>(focused || hasKeyboard());
+  useDroppedFiles(field, slot);
   const quoting = useRef(draft.quote);
 
   useLayoutEffect(() => {
@@ -103,33 +102,38 @@ export function Composer({
   /** The field empties at once, so that a second tap sends nothing, and fills again if the message was not stored. */
   function send(then?: () => void): void {
     const written = draftOf(slot);
-    const { text, lane, picture, quote } = written;
+    const { text, lane, pictures, quote } = written;
     if (!destination || isEmpty(written) || written.scaling) return;
     if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) return change({ problem: "This message is too long. Send it in parts." });
     change(EMPTY);
     releaseDraft(slot);
     setOptions(false);
-    const content = { text: text.trim(), photo: picture, reply_to: quote, lane: destination.page ? undefined : lane };
+    const content = { text: text.trim(), photo: pictures[0], reply_to: quote, lane: destination.page ? undefined : lane };
     ask("send", { ...destination, ...content, ends_draft: typeof slot !== "symbol" || undefined }).then(
-      ({ message }) => {
+      async ({ message }) => {
         then?.();
-        if (field.current) onSent(message);
+        if ((await sendPhotos(sequelOf(destination, message), pictures.slice(1))) && field.current) onSent(message);
       },
       (error: unknown) => change(afterFailure(written, draftOf(slot), error)),
     );
   }
 
-  function attach(file: File): void {
-    const finish = (result: Partial<Draft>): void => {
-      if (draftOf(slot).scaling === file) change({ ...result, scaling: undefined });
-    };
+  /** Resolves to whether all were stored. The others return to the field. */
+  async function sendPhotos(to: Destination, pictures: string[]): Promise<boolean> {
+    for (const [place, photo] of pictures.entries()) {
+      try {
+        await ask("send", { ...to, text: "", photo });
+      } catch (error) {
+        change(afterFailure({ ...EMPTY, pictures: pictures.slice(place) }, draftOf(slot), error));
+        return false;
+      }
+    }
+    return true;
+  }
+
+  function onFiles(files: File[]): void {
     setOptions(false);
-    if (draftOf(slot).picture ?? draftOf(slot).scaling) return change({ problem: ONE_PHOTO });
-    change({ scaling: file, problem: "" });
-    pictureOf(file).then(
-      (picture) => finish({ picture }),
-      (error: unknown) => finish({ problem: explain(error) }),
-    );
+    attach(slot, files);
   }
 
   function onKeyDown(event: KeyboardEvent): void {
@@ -148,7 +152,7 @@ export function Composer({
     );
   }
 
-  const { picture } = draft;
+  const { pictures } = draft;
   const hasLanes = typeof slot === "string";
   const extras = hasLanes ? "Urgent or photo" : "Photo";
   const quoted = messages?.find(({ key }) => key === draft.quote);
@@ -173,11 +177,24 @@ export function Composer({
             <IconButton name="close" label="Remove quotation" onClick={() => change({ quote: undefined })} />
           </div>
         )}
-        {picture && (
-          <div class="attachment">
-            <Canvas key={picture} load={() => Promise.resolve(picture)} side={320} label="Photo to send" />
-            <IconButton name="close" label="Remove photo" onClick={() => change({ picture: undefined, problem: "" })} />
+        {pictures.length > 0 && (
+          <div class="attachments">
+            {pictures.map((picture, place) => (
+              <div key={place} class="attachment">
+                <Canvas key={picture} load={() => Promise.resolve(picture)} side={320} label="Photo to send" />
+                <IconButton
+                  name="close"
+                  label="Remove photo"
+                  onClick={() => change({ pictures: pictures.filter((_, other) => other !== place), problem: "" })}
+                />
+              </div>
+            ))}
           </div>
+        )}
+        {draft.scaling && (
+          <p class="hint" role="status">
+            Preparing {count(draft.scaling.length, "photo")}…
+          </p>
         )}
       </div>
       {/* A quick reply only fills the field, so that a slip sends nothing. */}
@@ -197,8 +214,8 @@ export function Composer({
       )}
       <div class="options" hidden={!options}>
         {hasLanes && !urgent && laneToggle("urgent")}
-        <Picker camera onFile={attach} />
-        <Picker onFile={attach} />
+        <Picker camera onFiles={onFiles} />
+        <Picker onFiles={onFiles} />
       </div>
       <form class="entry" autocomplete="off">
         <button
@@ -218,7 +235,7 @@ export function Composer({
           rows={1}
           dir="auto"
           aria-label="Message"
-          placeholder={picture ? "Caption" : placeholder}
+          placeholder={pictures.length > 0 ? "Caption" : placeholder}
           autocomplete={FIELD_AUTOCOMPLETE}
           spellcheck={!hasKeyboard()} // Some desktop browsers check spelling on their maker's servers.
           value={draft.text}

@@ -32,6 +32,8 @@ interface Props {
   peer: Peer;
   /** Absent until the first message. */
   chat?: Chat;
+  /** Its entry in the list, if it has any chat. */
+  row?: Chat;
   at?: number;
   /** The pages on the list, whose cards show what is unread. */
   pages: Page[];
@@ -44,7 +46,7 @@ interface Props {
   badge?: VNode;
 }
 
-export function Conversation({ peer, chat, at, pages, open, show, enter, onBack, badge }: Props): VNode {
+export function Conversation({ peer, chat, row, at, pages, open, show, enter, onBack, badge }: Props): VNode {
   const history = useHistory(peer.chat, chat?.unread ?? 0, chat?.last.key ?? 0, at);
   const messages = useMemo(() => history.messages && inOrder(history.messages), [history.messages]);
   const [about, setAbout] = useState(false);
@@ -96,6 +98,7 @@ export function Conversation({ peer, chat, at, pages, open, show, enter, onBack,
         <IconButton name="info" label="Details" onClick={() => setAbout(true)} />
       </header>
       <Timeline
+        skippable
         reused={chat?.reused}
         chat={peer.chat}
         messages={messages}
@@ -149,7 +152,7 @@ export function Conversation({ peer, chat, at, pages, open, show, enter, onBack,
           )}
         </Composer>
       )}
-      {about && <About peer={peer} role={role} stored={chat !== undefined} onClose={() => setAbout(false)} onDeleted={onBack} />}
+      {about && <About peer={peer} role={role} row={row} stored={chat !== undefined} onClose={() => setAbout(false)} onDeleted={onBack} />}
     </section>
   );
 }

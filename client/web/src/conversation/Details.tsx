@@ -10,6 +10,7 @@ import { Confirm } from "../ui/Confirm";
 import { Dialog } from "../ui/Dialog";
 import { quoteOf } from "./message";
 import { Quotation } from "./Quotation";
+import { Reactions } from "./Reactions";
 import { Caution, Status } from "./Status";
 
 /** `children` are actions. They come last, where the sheet does not move them as it grows. */
@@ -24,6 +25,7 @@ export function Details({ message, onClose, children }: { message: Message; onCl
         <Status of={message} />
         <Caution of={message} />
       </p>
+      <Reactions of={message} whole />
       <Problem text={error ? explain(error) : ""} />
       {value?.reasons.map((reason) => (
         <p key={reason}>{visible(reason)}</p>

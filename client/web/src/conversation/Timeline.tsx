@@ -8,11 +8,13 @@ import { clock, count, moment, senderName, visible } from "../text";
 import { Problem } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import { type Act, Bubble } from "./Bubble";
+import { Copy } from "./Copy";
 import { Details } from "./Details";
 import { entriesOf } from "./entries";
 import type { History } from "./history";
 import { isForwardable, isQuotable } from "./message";
-import { useReading } from "./reading";
+import { ThumbsUp } from "./Reactions";
+import { skipUnread, useReading } from "./reading";
 import { Recall } from "./Recall";
 import { useNamesakes } from "./Sender";
 
@@ -21,6 +23,8 @@ const NEAR_PX = 60;
 /** `messages` are in the order to show. */
 interface Props extends History {
   chat: string;
+  /** Jumping to the end clears the count. The replies to a page must each be seen. */
+  skippable?: boolean;
   /** When the username passed to another person. */
   reused?: number;
   /** The key of a message that a search found. */
@@ -117,6 +121,13 @@ export function Timeline(props: Props): VNode {
     return () => observer.disconnect();
   }, []);
 
+  function jump(): void {
+    show(missed);
+    if (missed || !props.skippable || !list.current || !messages?.length) return;
+    // After a failure the count stays, which is safe.
+    skipUnread(list.current, chat, unread, Math.max(...messages.map(({ key }) => key))).catch(() => undefined);
+  }
+
   function onScroll(): void {
     if (list.current?.clientHeight !== place.room) follow(); // A scroll event can come before the observer's call.
     measure();
@@ -167,7 +178,7 @@ export function Timeline(props: Props): VNode {
         </ol>
       </div>
       {(showNewest ?? missed ?? !atEnd) && (
-        <button type="button" class="jump" onClick={showNewest ?? (() => show(missed))}>
+        <button type="button" class="jump" onClick={showNewest ?? jump}>
           <Icon name={missed && !showNewest ? "send" : "down"} />
           {unread.length > 0 ? count(unread.length, "unread message") : "Newest"}
         </button>
@@ -175,20 +186,22 @@ export function Timeline(props: Props): VNode {
       {chosen && dialog?.action === "forward" && <Forward message={chosen} onClose={close} />}
       {chosen && dialog?.action === "details" && (
         <Details message={chosen} onClose={close}>
-          {onReply && isQuotable(chosen) && (
-            <div class="actions">
+          <div class="actions menu">
+            <ThumbsUp message={chosen} onDone={close} />
+            {onReply && isQuotable(chosen) && (
               <button type="button" class="button" onClick={() => onAction("reply", chosen)}>
                 <Icon name="reply" />
                 Reply
               </button>
-              {isForwardable(chosen) && (
-                <button type="button" class="button" onClick={() => onAction("forward", chosen)}>
-                  <Icon name="forward" />
-                  Forward
-                </button>
-              )}
-            </div>
-          )}
+            )}
+            <Copy message={chosen} onDone={close} />
+            {onReply && isForwardable(chosen) && (
+              <button type="button" class="button" onClick={() => onAction("forward", chosen)}>
+                <Icon name="forward" />
+                Forward
+              </button>
+            )}
+          </div>
           {chosen.mine && !chosen.recalled && <Recall message={chosen} onDone={close} />}
         </Details>
       )}

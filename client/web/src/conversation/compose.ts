@@ -1,6 +1,6 @@
 // A draft, and who gets one that is written in a conversation. A draft belongs to the screen on which it was typed.
 import { formatAddress, isRole, parseAddress } from "../address";
-import type { Lane, Pager, Peer, Requests } from "../device/api";
+import type { Lane, Message, Pager, Peer, Requests } from "../device/api";
 import { explain, slugOf } from "../errors";
 import { peerName, type Phrase } from "../text";
 
@@ -13,27 +13,27 @@ export interface Draft {
   lane: Lane;
   /** The key of the message that it quotes. */
   quote?: number;
-  /** A JPEG in base64. */
-  picture?: string;
-  /** The picture that is being prepared. Until it is ready, its caption must not leave. */
-  scaling?: File;
+  /** JPEGs in base64. Each becomes a message, and the first has the text. */
+  pictures: string[];
+  /** The files that are being prepared. Until they are ready, their caption must not leave. */
+  scaling?: File[];
   problem: string;
 }
 
 export type Destination = Pick<Requests["send"][0], "to" | "team" | "also" | "page" | "quiet">;
 
-export const EMPTY: Draft = { text: "", lane: "routine", quote: undefined, picture: undefined, problem: "" };
+export const EMPTY: Draft = { text: "", lane: "routine", quote: undefined, pictures: [], scaling: undefined, problem: "" };
 
-export const isEmpty = ({ text, picture, scaling }: Draft): boolean => !text.trim() && !picture && !scaling;
+export const isEmpty = ({ text, pictures, scaling }: Draft): boolean => !text.trim() && pictures.length === 0 && !scaling;
 
 /** A quick reply may have been chosen by a slip, and costs one tap to choose again. */
-export const isWorthKeeping = ({ text, picture }: Draft): boolean =>
-  picture !== undefined || (text.trim() !== "" && !QUICK_REPLIES.includes(text));
+export const isWorthKeeping = ({ text, pictures }: Draft): boolean =>
+  pictures.length > 0 || (text.trim() !== "" && !QUICK_REPLIES.includes(text));
 
 /** Only a draft of release 0.4.0 or earlier has `teamOnly`. Its quotation is dropped, because the app may have chosen it. */
-export function restored(stored: Partial<Draft> = {}, picture?: string): Draft {
+export function restored(stored: Partial<Draft> = {}, photo?: string): Draft {
   const { text = "", lane = "routine", quote } = stored;
-  return { ...EMPTY, text, lane, picture, quote: "teamOnly" in stored ? undefined : quote };
+  return { ...EMPTY, text, lane, pictures: photo?.split(",") ?? [], quote: "teamOnly" in stored ? undefined : quote };
 }
 
 /** The change that puts a message back into the field after it was not stored. `since` is what has been written meanwhile. */
@@ -42,9 +42,16 @@ export function afterFailure(unsent: Draft, since: Draft, error: unknown): Parti
     text: [unsent.text, since.text].filter(Boolean).join("\n"),
     lane: unsent.lane,
     quote: unsent.quote,
-    picture: since.picture ?? unsent.picture,
+    pictures: [...unsent.pictures, ...since.pictures],
+    scaling: since.scaling,
     problem: slugOf(error) === "closed" ? UNCERTAIN : `Not sent. ${explain(error)}`,
   };
+}
+
+/** Where a draft's further photos go. If the first was a page, they join it without ringing: four photos are not four STATs. */
+export function sequelOf(destination: Destination, first: Message): Destination {
+  const page = first.work ? first.key : first.page_key;
+  return page ? { page, quiet: true } : destination;
 }
 
 const peopleAmong = (pagers: Pager[] = []): Pager[] => pagers.filter(({ automated }) => !automated);

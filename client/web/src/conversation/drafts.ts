@@ -38,8 +38,8 @@ export function saveDrafts(): void {
     const keep = isWorthKeeping(draft);
     if (keep ? refused.has(slot) : !before) continue;
     refused.delete(slot);
-    const { text, lane, quote, picture = "" } = draft;
-    const photo = picture === before?.picture ? undefined : picture;
+    const { text, lane, quote, pictures } = draft;
+    const photo = before !== EMPTY && pictures === before?.pictures ? undefined : pictures.join();
     if (keep) stored.set(slot, draft);
     else stored.delete(slot);
     ask("draft", { ...nameOf(slot), draft: keep ? { text, lane, quote } : null, photo }).catch(() => {

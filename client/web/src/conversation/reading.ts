@@ -71,6 +71,14 @@ export function useReading(list: RefObject<HTMLElement | null>, unread: Message[
   }, []);
 }
 
+/** Clears a chat's count up to the key `until`. Only the senders of what is on screen are told that it was read. */
+export async function skipUnread(frame: HTMLElement, chat: string, unread: Message[], until: number): Promise<void> {
+  const box = frame.getBoundingClientRect();
+  const keys = unread.map(({ key }) => key).filter((key) => isShown(frame.querySelector(`[data-key="${key}"]`), box));
+  await ask("read", { chat, keys });
+  await ask("read", { chat, skipped: true, until });
+}
+
 /** Tells the device when any of an unread message comes on screen, so that a recall does not say "removed unread". */
 export function usePreviewed(element: RefObject<Element | null>, message: Message): void {
   useEffect(() => {

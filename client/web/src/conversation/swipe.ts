@@ -10,8 +10,8 @@ export function useSwipe(element: RefObject<HTMLElement | null>, act: () => void
     const target = element.current;
     if (!target || !enabled) return;
     let start: number | undefined;
-    function follow({ type, pointerType, isPrimary, clientX }: PointerEvent): void {
-      if (pointerType !== "touch" || !isPrimary) return;
+    function follow({ type, pointerType, isPrimary, clientX, target: touched }: PointerEvent): void {
+      if (pointerType !== "touch" || !isPrimary || (touched as Element).closest("dialog")) return;
       if (type === "pointerdown") start = clientX;
       const distance = Math.min(Math.max(clientX - (start ?? clientX), 0), SWIPE_PX);
       target?.style.setProperty("translate", type === "pointermove" ? `${distance}px` : "");

@@ -17,6 +17,7 @@ export interface State extends Profile {
   pin_required: boolean;
   pin_length_min: number;
   idle_lock_s: number;
+  keep_days?: number;
   /** The authenticator's credential, if a face or finger unlocks. */
   biometric?: string;
   refused: string;
@@ -146,6 +147,9 @@ export interface Message {
   replaced?: boolean;
   non_member?: boolean;
   quote?: Quote;
+  /** Who has given it a thumbs-up, and whether the user may. */
+  reactions?: (Person & { mine?: boolean })[];
+  reactable?: boolean;
   forwarded_to?: Person[];
   passed_by?: Person;
   /** It is an unproven copy in the place of the service's notice. */
@@ -201,6 +205,8 @@ export interface Chat extends Peer {
   pagers?: Pager[];
   changed?: boolean;
   reused?: number;
+  pinned?: boolean;
+  muted_until?: number;
   last: Message;
 }
 
@@ -266,7 +272,7 @@ export interface Requests {
   draft: [{ chat?: string; page?: number; draft?: object | null; photo?: string }, { draft?: object; photo?: string }];
   profile: [{ user: string }, Profile];
   callers: [{ dismiss?: true; refresh?: true }, Callers];
-  push: [{ subscription?: unknown; app?: string; denied?: boolean; test?: true }, PushStatus];
+  push: [{ subscription?: unknown; app?: string; denied?: boolean; test?: true; delay?: number }, PushStatus];
   messages: [{ chat: string; before?: number; count: number; replies?: false }, { messages: Message[] }];
   message: [{ id: string }, { message: Message }];
   send: [
@@ -288,7 +294,9 @@ export interface Requests {
   forward: [{ key: number; to: string; text?: string; instead?: boolean }, { message: Message }];
   plain: [{ id: string }, unknown];
   photo: [{ key: number }, { data: string }];
-  read: [{ chat: string; keys: number[] }, unknown];
+  read: [{ chat: string; keys: number[] } | { chat: string; skipped: true; until?: number }, unknown];
+  react: [{ key: number; remove: boolean }, unknown];
+  preference: [{ chat: string; pinned?: boolean; muted_until?: number }, unknown];
   delete: [{ chat: string; keep_open?: true }, { waiting: number; open?: boolean }];
   search: [{ text: string; count: number }, { messages: Message[] }];
   direct: [{ user?: string; device?: string; signal?: string; open?: boolean; frame?: string }, { devices?: number }];

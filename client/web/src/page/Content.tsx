@@ -5,6 +5,7 @@ import { useRef } from "preact/hooks";
 import { labelsOf } from "../conversation/message";
 import { Photo } from "../conversation/Photo";
 import { Quotation } from "../conversation/Quotation";
+import { Reactions } from "../conversation/Reactions";
 import { usePreviewed } from "../conversation/reading";
 import { Text } from "../conversation/Text";
 import type { Page } from "../device/api";
@@ -26,6 +27,7 @@ export function Content({ page, about }: { page: Page; about: string }): VNode {
         {page.photo && <Photo message={page} size={page.photo} />}
       </div>
       <p class="detail">{facts.filter(Boolean).join(" · ")}</p>
+      <Reactions of={page} />
     </>
   );
 }

@@ -1,8 +1,10 @@
 // The less common things to do with a page. Ending one's own is here, so that no stray tap stops an escalation.
 import type { VNode } from "preact";
 
+import { Copy } from "../conversation/Copy";
 import { quoteOf } from "../conversation/message";
 import { Quotation } from "../conversation/Quotation";
+import { ThumbsUp } from "../conversation/Reactions";
 import { Recall } from "../conversation/Recall";
 import { offers, type Page } from "../device/api";
 import { ask } from "../session";
@@ -50,6 +52,10 @@ export function Menu({ page, shown, choose, toChat, onHidden, onClose }: Props):
     <Dialog title="This page" onClose={onClose}>
       <Quotation quote={quoteOf(page)} />
       <Problem text={action.problem} />
+      <div class="actions">
+        <ThumbsUp message={page} onDone={onClose} />
+        <Copy message={page} onDone={onClose} />
+      </div>
       {canSendAsStat(page) && item("Send as STAT", () => choose("stat"))}
       {offers(page, "forward") && item("Forward", () => choose("forward"))}
       {item("Open the conversation", toChat)}

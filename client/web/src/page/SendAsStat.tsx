@@ -1,7 +1,8 @@
-// A new STAT that carries an earlier page's text, photo and follow-ups. It has a draft of its own, so it overwrites no other.
+// A new STAT that carries an earlier page's text, photos and follow-ups. It has a draft of its own, so it overwrites no other.
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
+import { PHOTOS_MAX } from "../conversation/attachments";
 import { audienceOf, destinationOf, EMPTY, isEmpty } from "../conversation/compose";
 import { Composer } from "../conversation/Composer";
 import { changeDraft, draftOf } from "../conversation/drafts";
@@ -25,14 +26,15 @@ export const canSendAsStat = (page: Page): boolean =>
 export function SendAsStat({ page, usual, show, onClose }: { page: Page; usual?: Peer; show: Show; onClose: () => void }): VNode {
   const [peer, setPeer] = useState<Peer>();
   async function begin(chosen: Peer): Promise<void> {
-    const picture = page.photo && (await ask("photo", { key: page.key })).data;
     // Old observations must not pass for new ones, nor a colleague's for the user's.
     const writer = page.mine ? "" : ` by ${senderName(page)}`;
     const { replies } = await ask("page", { key: page.key });
     const carried = [page, ...replies.filter((reply) => reply.from === page.from && reply.text && !isBareForward(reply))];
     const text = carried.map((each) => `${each.text} (written ${moment(each.written)}${writer})\n`).join("");
-    const ids = carried.map(({ id }) => id).join();
-    if (ids !== source || isEmpty(draftOf(SLOT))) changeDraft(SLOT, { ...EMPTY, scaling: undefined, lane: "stat", text, picture });
+    const photos = [page, ...replies].filter(({ from, photo }) => photo && from === page.from).slice(0, PHOTOS_MAX);
+    const pictures = await Promise.all(photos.map(async ({ key }) => (await ask("photo", { key })).data));
+    const ids = [...carried, ...photos].map(({ id }) => id).join();
+    if (ids !== source || isEmpty(draftOf(SLOT))) changeDraft(SLOT, { ...EMPTY, lane: "stat", text, pictures });
     source = ids;
     setPeer(chosen);
   }

@@ -3,8 +3,9 @@
 const FILE_BYTES_MAX = 40_000_000;
 const PIXELS_MAX = 120_000_000;
 const PHOTO_BYTES_MAX = 300_000;
+// Pixels come before quality: an ECG's small squares survive strong compression, but not fewer than about five pixels each.
 const SIDES = [1600, 1280, 1024, 800, 600];
-const QUALITIES = [0.85, 0.7, 0.55];
+const QUALITIES = [0.85, 0.7, 0.5, 0.35];
 const BROKEN = "This file is not a picture that this browser can open. Choose another one, or take a new photo";
 
 /** Loading reads only the picture's size. Drawing decodes it, and applies the camera's orientation. */
@@ -64,7 +65,10 @@ export async function paint(canvas: HTMLCanvasElement, base64: string, side: num
     const factor = Math.min(1, side / Math.max(image.naturalWidth, image.naturalHeight));
     canvas.width = Math.max(1, Math.round(image.naturalWidth * factor));
     canvas.height = Math.max(1, Math.round(image.naturalHeight * factor));
-    canvas.getContext("2d")?.drawImage(image, 0, 0, canvas.width, canvas.height);
+    const context = canvas.getContext("2d");
+    if (!context) throw new Error(BROKEN);
+    context.imageSmoothingQuality = "high";
+    context.drawImage(image, 0, 0, canvas.width, canvas.height);
   } finally {
     URL.revokeObjectURL(url);
   }

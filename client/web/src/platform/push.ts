@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 
 import type { PushStatus } from "../device/api";
 import { slugOf } from "../errors";
-import { ask } from "../session";
+import { ask, listen } from "../session";
 import { tapAddress } from "./tapped";
 
 /** The cluster's word for this device, or why the browser has no subscription that the cluster accepts. */
@@ -12,7 +12,9 @@ export type PushState = PushStatus["state"] | "unsupported" | "failed" | "not-al
 const CHECK_MS = 300_000;
 const RETRY_MS = 10_000;
 const BROWSER_WAIT_MS = 20_000;
-const TEST_WAIT_MS = 30_000;
+const TEST_WAIT_MS = 40_000;
+/** Time to lock the phone. The cluster keeps this delay, because a locked phone runs no timers. */
+export const TEST_DELAY_S = 6;
 
 const supported = "serviceWorker" in navigator && "PushManager" in window && "Notification" in window;
 const permission = (): Push["permission"] => ("Notification" in window ? Notification.permission : undefined);
@@ -51,7 +53,7 @@ async function sendTest(): Promise<boolean> {
   const channel = new BroadcastChannel("push-test");
   const arrived = new Promise<true>((resolve) => (channel.onmessage = () => resolve(true)));
   try {
-    await ask("push", { test: true });
+    await ask("push", { test: true, delay: TEST_DELAY_S });
     for (const end = performance.now() + TEST_WAIT_MS; performance.now() < end;) {
       if (await Promise.race([arrived, pause(1000)])) return true;
       const status = await ask("push", {}).catch(() => undefined);
@@ -88,8 +90,8 @@ function onSubscriptionChange(renew: (confirm: () => void) => void): () => void 
 }
 
 /**
- * Renews the subscription when the browser changes it, and in a restored cluster, which may lack it. This also runs behind
- * the lock screen and in the background. `epoch` is undefined while offline, and 0 without a restore.
+ * Renews the subscription when the browser changes it, in a restored cluster, which may lack it, and when the muted chats that
+ * go with it change. This also runs behind the lock screen and in the background. `epoch` is undefined while offline, and 0 without a restore.
  */
 export function usePushRenewal(epoch: number | undefined): void {
   useEffect(() => {
@@ -99,7 +101,8 @@ export function usePushRenewal(epoch: number | undefined): void {
         .then((state) => state === "on" && confirm?.())
         .catch(() => undefined);
     if (epoch) renew();
-    return onSubscriptionChange(renew);
+    const stops = [onSubscriptionChange(renew), listen(({ event }) => event === "preference" && renew())];
+    return () => stops.forEach((stop) => stop());
   }, [epoch]);
 }
 

@@ -58,6 +58,17 @@ export function useSilent(): boolean {
   return silent;
 }
 
+let sessionTimer: number | undefined;
+
+/** An iPhone's silent switch mutes every session but "playback". That one pauses other apps' sound, so it lasts only for the tone. */
+function overrideSilentSwitch(): void {
+  const { audioSession } = navigator as { audioSession?: { type: string } };
+  if (!audioSession) return;
+  audioSession.type = "playback";
+  clearTimeout(sessionTimer);
+  sessionTimer = setTimeout(() => (audioSession.type = "auto"), START_MS + GAP_MS);
+}
+
 function play(context: AudioContext, lane: Lane): void {
   for (const [index, frequency] of TONES[lane].entries()) {
     const start = context.currentTime + index * TONE_S;
@@ -70,18 +81,17 @@ function play(context: AudioContext, lane: Lane): void {
   }
 }
 
-/** Resolves to whether the tone played. A page cannot tell whether the device is muted. */
-export async function ring(lane: Lane): Promise<boolean> {
-  if (performance.now() - rung[lane] < GAP_MS) return isAudible();
+/** Nobody may hear it: a page cannot tell whether the device is muted, or its media volume is down. */
+export async function ring(lane: Lane): Promise<void> {
+  if (performance.now() - rung[lane] < GAP_MS) return;
   rung[lane] = performance.now();
   if ("vibrate" in navigator) navigator.vibrate(TONES[lane].flatMap(() => [200, 100]));
   const context = audio;
-  if (context?.state !== "running") return false; // The tones would all play when it resumes.
+  if (context?.state !== "running") return; // The tones would all play when it resumes.
   const began = context.currentTime;
+  if (lane !== "routine") overrideSilentSwitch();
   play(context, lane);
   await new Promise((resolve) => setTimeout(resolve, START_MS));
-  const played = context.currentTime > began;
-  if (context === audio) stalled = !played;
+  if (context === audio) stalled = context.currentTime <= began;
   changed();
-  return played;
 }

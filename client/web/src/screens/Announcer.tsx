@@ -5,17 +5,44 @@ import { isUnread, type Lane, type Message, type Overview, type State } from "..
 import { clearNotifications, type Kind, notify, withdraw } from "../platform/notify";
 import { ring } from "../platform/ring";
 import { heldRoles } from "../roles/own";
-import { ask, useEvents } from "../session";
-import { alerting } from "./alerts";
-import { type Alarm, alarmsOf, type Burst, burstWith, isTakenBack, occasionOf, settledLanes, spokenText, toneOf } from "./announcements";
+import { ask, listen, useEvents } from "../session";
+import { alerting, hasUrgent } from "./alerts";
+import {
+  type Alarm,
+  alarmsOf,
+  type Burst,
+  burstWith,
+  isTakenBack,
+  occasionOf,
+  settledLanes,
+  spokenText,
+  toneOf,
+  unreadCount,
+} from "./announcements";
 
 const REMEMBERED_MAX = 1000;
+const READING_MS = 1500;
 
-/** A hidden page that still runs takes its messages, so the cluster sends no wake-up for them. */
+/**
+ * A running app takes its messages, so the cluster sends no wake-up. A tone that plays can still be inaudible, so the app also
+ * shows the notification that a closed one would get.
+ */
 function announce(lane: Lane, kind: Kind, key: number): void {
-  const { hidden } = document;
-  if (hidden) notify(kind, key);
-  void ring(lane).then((played) => played || hidden || notify(kind, key));
+  notify(kind, key);
+  void ring(lane);
+}
+
+/** A routine message needs no notification if the user reads it as it arrives. */
+function announceUnlessRead({ key, page_key }: Message): void {
+  void ring("routine");
+  const end = new AbortController();
+  const show = (): void => void (end.signal.aborted || (end.abort(), notify("routine", page_key ?? key)));
+  end.signal.onabort = listen((event) => {
+    const changed = event.message as Message | undefined;
+    if (changed?.key === key && !isUnread(changed)) end.abort();
+  });
+  document.addEventListener("visibilitychange", show, { signal: end.signal });
+  setTimeout(show, READING_MS);
 }
 
 /** Closes the notifications of a kind when their reason ends. `holds` is undefined while that is unknown. */
@@ -73,7 +100,8 @@ export function Announcer({ state, lists, discreet }: { state: State; lists?: Ov
     const [rings, after] = burstWith(burst.current, message, state.user, { at: Date.now(), tone });
     burst.current = after;
     if (!rings) return;
-    announce(tone, tone, page_key ?? key);
+    if (tone === "routine" && !document.hidden) announceUnlessRead(message);
+    else announce(tone, tone, page_key ?? key);
     setLatest(message);
   }
 
@@ -83,24 +111,26 @@ export function Announcer({ state, lists, discreet }: { state: State; lists?: Ov
     if (event.event !== "message" || event.quiet) return;
     const message = event.message as Message;
     if (isTakenBack(message) && !(message.recalled && message.state === "new")) withdrawFor(message.key).catch(() => undefined);
-    void hear(message);
+    if (!event.muted) void hear(message);
   });
   useUnsentWarning(state.waiting_stat > 0);
   useWithdrawal("unsent", state.locked ? undefined : state.waiting_stat > 0);
   useWithdrawal("stat", lists && alerting(lists, "answer").length > 0);
+  useWithdrawal("urgent", lists && hasUrgent(lists));
   useAlarms(lists);
   useWithdrawal("reopen", state.locked);
   // A tab that takes over in the background receives nothing until the PIN is entered.
   useEffect(() => {
     if (state.locked && document.hidden) notify("reopen");
   }, [state.locked]);
+  const unread = unreadCount(state, lists);
   useEffect(() => {
-    document.title = state.unread ? `(${state.unread}) Wardpost` : "Wardpost";
-    if ("setAppBadge" in navigator && !state.locked) navigator.setAppBadge(state.unread).catch(() => undefined);
-  }, [state.unread, state.locked]);
+    document.title = unread ? `(${unread}) Wardpost` : "Wardpost";
+    if ("setAppBadge" in navigator && !state.locked) navigator.setAppBadge(unread).catch(() => undefined);
+  }, [unread, state.locked]);
   useEffect(() => {
-    if (!discreet && !state.unread && !document.hidden) void clearNotifications();
-  }, [state.unread, discreet]);
+    if (!discreet && !unread && !document.hidden) void clearNotifications();
+  }, [unread, discreet]);
 
   return (
     <div class="reader-only" aria-live={latest?.lane === "stat" ? "assertive" : "polite"}>

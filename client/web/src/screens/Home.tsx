@@ -6,7 +6,7 @@ import { CallPeer } from "../call/Call";
 import { CallersBanner, CallersDialog, CallersSetting, useCallers } from "../call/Callers";
 import { Conversation } from "../conversation/Conversation";
 import { hasUnsavedDrafts, useDrafts } from "../conversation/drafts";
-import type { State } from "../device/api";
+import type { Message, State } from "../device/api";
 import { useDirect } from "../direct/direct";
 import { Finished } from "../page/Finished";
 import { Undo, useFinishes } from "../page/finishing";
@@ -19,40 +19,18 @@ import { useOwnRoles } from "../roles/own";
 import { RoleBar } from "../roles/OwnRoles";
 import { Banners } from "../ui/Banners";
 import { Icon, IconButton } from "../ui/Icon";
-import type { Open, Show, View } from "../view";
+import { type Open, parentOf, type Show, type View } from "../view";
 import { type Alert, alerting } from "./alerts";
 import { OwnOffDuty } from "./Duty";
 import { List } from "./List";
 import type { Lists } from "./lists";
+import { useView } from "./navigation";
 import { SoundWarning, WakeWarning } from "./Notifications";
 import { useNotified } from "./notified";
 import { Outage } from "./Outage";
 import { Another, Awaiting, Troubled, Unsent } from "./PageBanners";
 import { Search } from "./Search";
 import { Settings } from "./Settings";
-
-// It outlives the lock screen, so that unlocking returns to the same place.
-let lastView: View = {};
-
-/** Any view but the list has one history entry, so that the phone's Back returns to the list. The entry names nobody. */
-function useView(): [View, (view: View) => void, () => void] {
-  const [view, setView] = useState(lastView);
-  lastView = view;
-  useEffect(() => {
-    const toList = (): void => setView({});
-    addEventListener("popstate", toList);
-    return () => removeEventListener("popstate", toList);
-  }, []);
-  function go(next: View): void {
-    if (history.state !== "inside") history.pushState("inside", "");
-    setView(next);
-  }
-  function back(): void {
-    if (history.state === "inside") history.back();
-    setView({});
-  }
-  return [view, go, back];
-}
 
 const TWO_PANES = matchMedia("(min-width: 720px)"); // As in style/screens.css.
 
@@ -68,7 +46,9 @@ function useTwoPanes(): boolean {
 
 export function Home({ state, lists, update, onLock }: { state: State; lists?: Lists; update?: () => void; onLock: () => void }): VNode {
   const { pages = [], chats = [], peers = [] } = lists ?? {};
-  const [view, go, back] = useView();
+  const { view, go, backTo } = useView();
+  const back = (): void => backTo(parentOf(view));
+  const home = (): void => backTo({});
   const drafts = useDrafts();
   const twoPanes = useTwoPanes();
   const searching = view.list === "search";
@@ -83,10 +63,11 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
   const callers = useCallers();
   const [showsCallers, setShowsCallers] = useState(false);
   const open: Open = ({ chat, name, title, department, group }, at) => go({ peer: { chat, name, title, department, group }, at });
-  const show: Show = ({ key, chat, work, page_key }) => {
-    if (work ?? page_key) go({ page: { key: page_key ?? key, chat }, at: page_key && searching ? key : undefined });
-    else open({ chat }, searching ? key : undefined);
-  };
+  const screenOf = ({ key, chat, work, page_key }: Message): View =>
+    (work ?? page_key) ? { page: { key: page_key ?? key, chat } } : { peer: { chat } };
+  const show: Show = (message) => go(screenOf(message));
+  const showHit = (hit: Message, query: string): void =>
+    go({ ...screenOf(hit), list: "search", query, at: hit.work ? undefined : hit.key });
   const enter =
     (from: View): Show =>
     ({ key, chat }) =>
@@ -98,7 +79,7 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
   }
   useNotified(lists, state.clock_offset, { toList, show });
   const search = (): void => go({ ...view, list: "search" });
-  const covered = searching && !twoPanes;
+  const covered = searching && !twoPanes && view.query === undefined;
   const current = covered ? undefined : view.page?.key;
   const listed = !view.list && (!inside || twoPanes);
 
@@ -113,8 +94,8 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
   const callee = !current && (answer ?? changed) ? alerting(lists, "call")[0]?.work?.call : undefined;
 
   function listPane(): VNode {
-    const ways = { peers, show: enter({ list: view.list }), onBack: back };
-    if (searching) return <Search user={state.user} chats={peers} open={open} show={show} onBack={back} />;
+    const ways = { peers, show: enter({ list: view.list }), onBack: home };
+    if (searching) return <Search user={state.user} chats={peers} query={view.query} open={open} showHit={showHit} onBack={home} />;
     if (view.list === "finished") return <Finished current={current} {...ways} />;
     if (view.list === "forwarded") return <Forwarded pages={forwardedIn(pages)} {...ways} />;
     return (
@@ -137,28 +118,24 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
 
   function mainPane(): VNode {
     if (!inside || !lists || !drafts) return <p class="conversation empty">Choose a page or a chat, or start a new one.</p>;
-    const { page, peer, list, at } = view;
+    const { page, peer, list, query, at } = view;
+    const results = query === undefined ? {} : { list, query };
+    const reopen: Open = (other, key) => (other.chat === peer?.chat ? go({ ...results, peer, at: key }) : open(other, key));
     const here = page ? pages.find(({ key }) => key === page.key) : chats.find(({ chat }) => chat === inside.chat);
-    const unread = [...pages, ...chats].reduce((sum, row) => sum + (row === here ? 0 : (row.unread ?? 0)), 0);
+    const unread = [...pages, ...chats.filter((chat) => !chat.muted_until)].reduce(
+      (sum, row) => sum + (row === here ? 0 : (row.unread ?? 0)),
+      0,
+    );
     const badge = (
       <span class="count elsewhere">
         {unread > 99 ? "99+" : unread}
         <span class="reader-only"> unread elsewhere</span>
       </span>
     );
-    const ways = { at, open, show, badge: twoPanes || unread === 0 ? undefined : badge };
+    const ways = { at, open: reopen, show, badge: twoPanes || unread === 0 ? undefined : badge };
     if (page) {
       const finish = finishes.find(({ key }) => key === page.key);
-      return (
-        <PageScreen
-          key={`${page.key} ${at}`}
-          pageKey={page.key}
-          peers={peers}
-          finish={finish}
-          onBack={(peer ?? list) ? () => go({ peer, list }) : back}
-          {...ways}
-        />
-      );
+      return <PageScreen key={`${page.key} ${at}`} pageKey={page.key} peers={peers} finish={finish} onBack={back} {...ways} />;
     }
     const known = peers.find(({ chat }) => chat === inside.chat);
     const chat = known && { ...known, pagers: chats.find((row) => row === here)?.pagers };
@@ -167,8 +144,9 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
         key={`${inside.chat} ${at}`}
         peer={chat ?? inside}
         chat={chat}
+        row={chats.find((row) => row === here)}
         pages={pages}
-        enter={enter({ peer })}
+        enter={enter({ ...results, peer })}
         onBack={back}
         {...ways}
       />
@@ -176,7 +154,7 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
   }
 
   return (
-    <div class={`home${inside && !searching ? " in-conversation" : ""}${(inside ?? view.list) ? " working" : ""}`}>
+    <div class={`home${inside && !covered ? " in-conversation" : ""}${(inside ?? view.list) ? " working" : ""}`}>
       <aside aria-label="Alerts">
         <Banners place={view} beside={callee?.phone && <CallPeer peer={callee} />}>
           {answer}

@@ -1,14 +1,15 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
+import { deviceKind } from "../platform/kind";
 import { Problem, useAction } from "../ui/action";
 import { Panel } from "../ui/Panel";
 
 /** On iOS, a browser tab and the Home Screen app have separate storage, so enrolling in a tab would waste the link. */
 export function isIosTab(): boolean {
-  const agent = navigator.userAgent;
-  const ios = /iPhone|iPad|iPod/.test(agent) || (agent.includes("Macintosh") && navigator.maxTouchPoints > 1);
-  return ios && !matchMedia("(display-mode: standalone)").matches && !("standalone" in navigator && navigator.standalone);
+  return (
+    deviceKind() === "iphone" && !matchMedia("(display-mode: standalone)").matches && !("standalone" in navigator && navigator.standalone)
+  );
 }
 
 export function InstallFirst(): VNode {

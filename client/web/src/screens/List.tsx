@@ -1,8 +1,9 @@
 // The main list: open pages in the device's order, and then the chats.
 import type { VNode } from "preact";
-import { useRef } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 
 import { formatAddress, parseAddress, userChat } from "../address";
+import { ChatActions, ChatMarks } from "../conversation/ChatActions";
 import { draftOf, type Slot } from "../conversation/drafts";
 import { usePreviewed } from "../conversation/reading";
 import { Caution, Status } from "../conversation/Status";
@@ -10,7 +11,8 @@ import type { Message, Peer } from "../device/api";
 import { PageRow } from "../page/PageRow";
 import { forwardedIn } from "../roles/handover";
 import { ask, useLoaded } from "../session";
-import { namesakesAmong, preview, senderName } from "../text";
+import { namesakesAmong, peerName, preview, senderName } from "../text";
+import { Dialog } from "../ui/Dialog";
 import { Icon } from "../ui/Icon";
 import { Identity } from "../ui/Identity";
 import { Named } from "../ui/Named";
@@ -64,6 +66,9 @@ interface Props {
 }
 
 export function List({ lists: { pages, more, chats, peers }, drafts, view, go, open, show }: Props): VNode {
+  const [menu, setMenu] = useState<string>();
+  const chosen = chats.find(({ chat }) => chat === menu);
+  const closeMenu = (): void => setMenu(undefined);
   const unbegun = drafts.filter((slot) => typeof slot === "string").filter((slot) => !chats.some(({ chat }) => chat === slot));
   if (peers.length + unbegun.length === 0)
     return <p class="scroll empty">No messages yet. Find a colleague or a team by name to write the first.</p>;
@@ -91,15 +96,17 @@ export function List({ lists: { pages, more, chats, peers }, drafts, view, go, o
       </button>
       {chats.length + unbegun.length > 0 && <h2 class="group">Chats</h2>}
       <ul aria-label="Chats">
-        {chats.map((chat) => (
+        {[...chats.filter(({ pinned }) => pinned), ...chats.filter(({ pinned }) => !pinned)].map((chat) => (
           <Row
             key={chat.chat}
             peer={chat}
-            style={chat.unread ? "unread" : ""}
+            style={chat.muted_until ? "muted" : chat.unread ? "unread" : ""}
             time={chat.last.written}
             current={chat.chat === current}
             namesake={hasNamesake(chat)}
+            marks={<ChatMarks chat={chat} />}
             onClick={() => open(chat)}
+            onMenu={() => setMenu(chat.chat)}
           >
             <Preview message={chat.last} />
             {drafts.includes(chat.chat) && <DraftTag chat={chat.chat} />}
@@ -110,6 +117,11 @@ export function List({ lists: { pages, more, chats, peers }, drafts, view, go, o
           <DraftRow key={chat} chat={chat} known={peers.find((peer) => peer.chat === chat)} current={chat === current} open={open} />
         ))}
       </ul>
+      {chosen && (
+        <Dialog title={peerName(chosen)} onClose={closeMenu}>
+          <ChatActions row={chosen} onDone={closeMenu} />
+        </Dialog>
+      )}
     </div>
   );
 }

@@ -5,6 +5,7 @@ import type { Push, PushState } from "../platform/push";
 import { useSilent } from "../platform/ring";
 import { Problem, useAction } from "../ui/action";
 import { canEnable, cannotWake } from "./alerts";
+import { RingTest } from "./RingTest";
 
 const ADVICE: Record<PushState, string> = {
   on: "Notifications are on. They show no names or text, and do not ring on a muted phone.",
@@ -51,19 +52,9 @@ export function SoundWarning(): VNode | null {
 }
 
 export function Notifications({ push }: { push: Push }): VNode | null {
-  const { state, enable, test } = push;
+  const { state, enable } = push;
   const { busy, problem, run } = useAction();
-  const [result, setResult] = useState("");
-  async function tryOut(): Promise<void> {
-    setResult("Sending a test. A notification should appear within a few seconds.");
-    try {
-      // Safari displays the test without telling the app, so silence proves nothing.
-      setResult((await test()) ? "The test arrived." : "If no notification appeared, do not rely on this device to ring.");
-    } catch (error) {
-      setResult("");
-      throw error;
-    }
-  }
+  const [testing, setTesting] = useState(false);
   if (!state) return null;
   return (
     <>
@@ -74,11 +65,11 @@ export function Notifications({ push }: { push: Push }): VNode | null {
         </button>
       )}
       {["on", "refused", "unreachable"].includes(state) && (
-        <button type="button" class="button" aria-busy={busy} onClick={() => run(tryOut)}>
-          Test my notifications
+        <button type="button" class="button" onClick={() => setTesting(true)}>
+          Test my ring
         </button>
       )}
-      {result && <p role="status">{result}</p>}
+      {testing && <RingTest push={push} onClose={() => setTesting(false)} />}
       <Problem text={problem} />
     </>
   );

@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { SERVICE_CHAT, teamChat, userChat } from "../address";
-import { type Chat, type Directory, isPage } from "../device/api";
+import { type Chat, type Directory, isPage, type Message } from "../device/api";
 import { explain } from "../errors";
 import { groupSize } from "../groups/Members";
 import { NewGroup, useGroups } from "../groups/NewGroup";
@@ -39,8 +39,10 @@ function Group({ title, children }: { title: string; children: ComponentChildren
 interface Props {
   user: string;
   chats: Chat[];
+  /** What was typed before the screen was locked. */
+  query?: string;
   open: Open;
-  show: Show;
+  showHit: (message: Message, query: string) => void;
   onBack: () => void;
 }
 
@@ -49,8 +51,10 @@ export function Search(props: Props): VNode {
   return onCall ? <OnCall open={props.open} onBack={props.onBack} /> : <Results {...props} showOnCall={() => setOnCall(true)} />;
 }
 
-function Results({ user, chats, open, show, onBack, showOnCall }: Props & { showOnCall: () => void }): VNode {
-  const [typed, setTyped] = useState("");
+function Results({ user, chats, query = "", open, showHit, onBack, showOnCall }: Props & { showOnCall: () => void }): VNode {
+  const [typed, setTyped] = useState(query);
+  const show: Show = (message) => showHit(message, typed);
+  const [wanted, setWanted] = useState(RESULTS);
   const text = typed.trim();
   const directory = useLoaded(
     async () => {
@@ -63,10 +67,14 @@ function Results({ user, chats, open, show, onBack, showOnCall }: Props & { show
     (event) => event.event === "state",
   );
   const found = useLoaded(
-    async () => (text ? (await ask("search", { text, count: RESULTS })).messages : []),
-    [text],
-    (event) => event.event === "delete",
+    async () => (text ? (await ask("search", { text, count: wanted })).messages : []),
+    [text, wanted],
+    // The results stay while one of them is open, where it can be taken, finished or recalled.
+    ({ event, message }) => ["delete", "remove", "expired"].includes(event) || isListed(message as Message | undefined),
   );
+  function isListed(changed?: Message): boolean {
+    return found.value?.some(({ key }) => key === changed?.key) === true;
+  }
   const people = directory.value?.people.filter((person) => person.user !== user && userChat(person.user) !== SERVICE_CHAT) ?? [];
   const teams = directory.value?.teams ?? [];
   const roles = directory.value?.roles ?? [];
@@ -105,7 +113,7 @@ function Results({ user, chats, open, show, onBack, showOnCall }: Props & { show
         <IconButton name="back" label="Back" onClick={onBack} />
         <h1 class="reader-only">Search</h1>
         <input
-          ref={useFocus<HTMLInputElement>()}
+          ref={useFocus<HTMLInputElement>(!query)}
           type="search"
           dir="auto"
           aria-label="Search people, teams and messages"
@@ -113,7 +121,8 @@ function Results({ user, chats, open, show, onBack, showOnCall }: Props & { show
           autocomplete="off"
           spellcheck={false}
           maxlength={60}
-          onInput={(event) => setTyped(event.currentTarget.value)}
+          value={typed}
+          onInput={(event) => (setTyped(event.currentTarget.value), setWanted(RESULTS))}
           onKeyDown={(event) => event.key === "Escape" && onBack()}
         />
       </header>
@@ -166,10 +175,15 @@ function Results({ user, chats, open, show, onBack, showOnCall }: Props & { show
             );
           })}
         </Group>
+        {messages.length === wanted && (
+          <button type="button" class="link-row" onClick={() => setWanted(2 * wanted)}>
+            Show earlier messages
+          </button>
+        )}
         <p class="empty" role="status">
           {settled && total === 0 && (text ? "Nothing found. " : "Type a colleague's name, role or department. ")}
           {settled && text && directory.value?.partial && "The staff directory is not available now, so some people may be missing. "}
-          {settled && text && (directory.value?.more || messages.length === RESULTS) && "There are more results. Type more to narrow them."}
+          {settled && text && directory.value?.more && "There are more results. Type more to narrow them."}
         </p>
       </div>
     </>

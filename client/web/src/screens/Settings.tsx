@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 
 import type { Role, State } from "../device/api";
 import type { Push } from "../platform/push";
@@ -25,6 +25,7 @@ interface Props {
 
 export function Settings({ state, held, push, onClose, children }: Props): VNode {
   const [step, setStep] = useState<"" | "choosing" | "saved" | "duty">("");
+  useEffect(refresh, []); // The device does not announce every policy.
   const { value: persistent } = useLoaded(
     () => navigator.storage.persist(),
     [],
@@ -52,6 +53,8 @@ export function Settings({ state, held, push, onClose, children }: Props): VNode
         <dd>{state.online ? "Connected" : "Not connected"}</dd>
         <dt>Lock</dt>
         <dd>{state.pin ? `After ${duration(state.idle_lock_s)} without use` : "Off: no PIN is set"}</dd>
+        <dt>Messages</dt>
+        <dd>Kept here for {count(state.keep_days ?? 0, "day")}</dd>
       </dl>
       <Notifications push={push} />
       {children}

@@ -10,7 +10,7 @@ type Listener = Pick<State, "user" | "off_duty"> & { roles?: Role[] };
 
 export interface Alarm {
   tone: Lane;
-  /** The notification that appears if the app is hidden or cannot play the tone. */
+  /** The notification that accompanies the tone. */
   kind: Kind;
   key: number;
 }
@@ -85,11 +85,17 @@ export function spokenText(message: Message, discreet: boolean): string {
 
 export const isTakenBack = ({ mine, recalled, withdrawn }: Message): boolean => !mine && (recalled ?? withdrawn) !== undefined;
 
+/** The number in the title and on the icon, which leaves out muted chats. */
+export function unreadCount({ unread }: Pick<State, "unread">, overview?: Overview): number {
+  const muted = overview?.chats.reduce((sum, chat) => sum + (chat.muted_until ? chat.unread : 0), 0) ?? 0;
+  return Math.max(unread - muted, 0);
+}
+
 /** The lanes whose notification no longer stands for any message. */
 export function settledLanes(overview: Overview): Lane[] {
   const lanes: Lane[] = [];
   if (alerting(overview, "answer").length === 0) lanes.push("stat");
   if (!hasUrgent(overview)) lanes.push("urgent");
-  if (![...overview.pages, ...overview.chats].some(({ unread }) => unread)) lanes.push("routine");
+  if (![...overview.pages, ...overview.chats.filter((chat) => !chat.muted_until)].some(({ unread }) => unread)) lanes.push("routine");
   return lanes;
 }

@@ -16,7 +16,11 @@ export interface Target {
  */
 export function targetOf({ kind, at, key, clockOffset = 0 }: Tapped, overview: Overview): Target {
   const { pages, chats, delayed = [] } = overview;
-  const all = [...pages.flatMap((page) => [page, page.last_reply ?? page]), ...delayed, ...chats.map(({ last }) => last)];
+  const all = [
+    ...pages.flatMap((page) => [page, page.last_reply ?? page]),
+    ...delayed,
+    ...chats.filter((chat) => !chat.muted_until).map(({ last }) => last),
+  ];
   const handedOver = forwardedIn(pages).map((page) => page.key);
   // A hand-over is taken from the list, which is also where a new role is shown.
   const found = (message: Message): Target => {

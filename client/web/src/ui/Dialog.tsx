@@ -6,12 +6,14 @@ import { IconButton } from "./Icon";
 interface Props {
   title: string;
   wide?: boolean;
+  /** It fills the screen. */
+  full?: boolean;
   onClose: () => void;
   children: ComponentChildren;
 }
 
 /** A modal dialog: a sheet at the bottom of a phone's screen. Escape, Back and a tap beside it close it. */
-export function Dialog({ title, wide, onClose, children }: Props): VNode {
+export function Dialog({ title, wide, full, onClose, children }: Props): VNode {
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();
   useLayoutEffect(() => {
@@ -22,7 +24,7 @@ export function Dialog({ title, wide, onClose, children }: Props): VNode {
   return (
     <dialog
       ref={element}
-      class={wide ? "wide" : undefined}
+      class={full ? "full" : wide ? "wide" : undefined}
       aria-labelledby={id}
       onClose={onClose}
       onClick={(event) => event.target === element.current && onClose()}

@@ -26,6 +26,11 @@ const PATHS = {
   forward: "M15 5l5 5-5 5M20 10h-9a7 7 0 0 0-7 7v2",
   more: "M4 12a1 1 0 1 0 2 0a1 1 0 1 0-2 0M11 12a1 1 0 1 0 2 0a1 1 0 1 0-2 0M18 12a1 1 0 1 0 2 0a1 1 0 1 0-2 0",
   recall: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13M10 11v5M14 11v5",
+  copy: "M9 9h11v11H9zM5 15H4V4h11v1",
+  thumb: "M3 11h4v9H3zM7 11l4-8c2 0 3 1 2.5 3.5L13 9h6c1.5 0 2 1 1.8 2.2L19.3 18c-.3 1.3-1 2-2.3 2H7",
+  pin: "M8 4h8M9.5 4v6L6 14h12l-3.5-4V4M12 14v7",
+  muted: "M5 17h14l-2-3v-4a5 5 0 0 0-10 0v4zM10 20h4M4 4l16 16",
+  minus: "M5 12h14",
   sent: "M5 13l4 4L19 7",
   delivered: "M2 13l4 4L16 7M12 16l1 1L23 7",
 };

@@ -5,6 +5,7 @@ import type { Peer } from "../device/api";
 import { brief, peerName } from "../text";
 import { Avatar } from "./Avatar";
 import { Identity } from "./Identity";
+import { useLongPress } from "./press";
 
 interface RowProps {
   peer: Peer;
@@ -13,18 +14,23 @@ interface RowProps {
   current?: boolean;
   /** Somebody else in the list has the same name. */
   namesake?: boolean;
+  /** Icons beside the name. */
+  marks?: ComponentChildren;
   onClick: () => void;
+  onMenu?: () => void;
   children?: ComponentChildren;
 }
 
-export function Row({ peer, style = "", time, current, namesake, onClick, children }: RowProps): VNode {
+export function Row({ peer, style = "", time, current, namesake, marks, onClick, onMenu, children }: RowProps): VNode {
+  const press = useLongPress(onMenu);
   return (
     <li>
-      <button type="button" class={`row ${style}`} aria-current={current ? "true" : undefined} onClick={onClick}>
+      <button type="button" class={`row ${style}`} aria-current={current ? "true" : undefined} onClick={onClick} {...press}>
         <Avatar peer={peer} />
         <span class="lines">
           <span class="line">
             <bdi class="name">{peerName(peer)}</bdi>
+            {marks}
             {time !== undefined && <time>{brief(time)}</time>}
           </span>
           {namesake && (

@@ -27,19 +27,26 @@ test("a team's message goes to a quoted outsider, but to no other and to no syst
 
 test("a draft of 0.4.0 keeps its text, priority and photo, and loses what that release guessed", () => {
   const old = { text: "Yes", lane: "urgent", subject: { until: 9, pagers: [], answers: 7 }, teamOnly: false, quote: 7 };
-  assert.deepEqual(app.restored(old, "jpeg"), draft({ text: "Yes", lane: "urgent", picture: "jpeg" }));
+  assert.deepEqual(app.restored(old, "jpeg"), draft({ text: "Yes", lane: "urgent", pictures: ["jpeg"] }));
   assert.equal(app.restored({ text: "Yes", lane: "routine", quote: 7 }).quote, 7);
 });
 
 test("a message that was not stored returns to the field, and after a restart the app does not claim that it was not sent", () => {
-  const unsent = draft({ text: "one", lane: "stat", quote: 3, picture: "jpeg" });
+  const unsent = draft({ text: "one", lane: "stat", quote: 3, pictures: ["jpeg"] });
   const after = (slug) => app.afterFailure(unsent, draft({ text: "two" }), new app.DeviceError(slug, "it failed"));
   assert.deepEqual(after("full"), { ...unsent, text: "one\ntwo", problem: "Not sent. It failed." });
   assert.match(after("closed").problem, /only if it is not shown above/);
 });
 
 test("text and photos are kept as a draft, but a quick reply is not", () => {
-  const drafts = [{ text: "Bed 4" }, { picture: "jpeg" }, { text: "On my way" }, { text: " " }].map(draft);
+  const drafts = [{ text: "Bed 4" }, { pictures: ["jpeg"] }, { text: "On my way" }, { text: " " }].map(draft);
   assert.deepEqual(drafts.map(app.isWorthKeeping), [true, true, false, false]);
   assert.deepEqual(drafts.map(app.isEmpty), [false, false, false, true]);
+});
+
+test("further photos join the page that the first began or answered, without ringing", () => {
+  const to = { to: "%cardio" };
+  assert.deepEqual(app.sequelOf(to, { key: 7, work: {} }), { page: 7, quiet: true });
+  assert.deepEqual(app.sequelOf({ page: 7 }, { key: 8, page_key: 7 }), { page: 7, quiet: true });
+  assert.deepEqual(app.sequelOf({ to: "ben" }, { key: 9 }), { to: "ben" });
 });

@@ -1,0 +1,41 @@
+// Keeps a history entry for each step into the app, so that the phone's Back does what the app's does. An entry holds only
+// its depth, and names nobody.
+import { useEffect, useState } from "preact/hooks";
+
+import { depthOf, parentOf, type View } from "../view";
+
+// It outlives the lock screen, so that unlocking returns to the same place.
+let current: View = {};
+let redraw: ((view: View) => void) | undefined;
+/** The app has asked the browser to go back, which takes effect later. */
+let unwinding = false;
+
+const level = (): number => Number(history.state) || 0;
+
+function go(view: View): void {
+  current = view;
+  redraw?.(view);
+  if (unwinding) return;
+  for (let depth = level() + 1; depth <= depthOf(view); depth++) history.pushState(depth, "");
+}
+
+function backTo(view: View): void {
+  go(view);
+  if (unwinding || level() <= depthOf(view)) return;
+  unwinding = true;
+  history.go(depthOf(view) - level());
+}
+
+addEventListener("popstate", () => {
+  const ours = unwinding;
+  unwinding = false;
+  if (ours) backTo(current);
+  else if (redraw) backTo(level() > 0 ? parentOf(current) : {});
+});
+
+export function useView(): { view: View; go: (view: View) => void; backTo: (view: View) => void } {
+  const [view, setView] = useState(current);
+  redraw = setView;
+  useEffect(() => () => void (redraw === setView && (redraw = undefined)), []);
+  return { view, go, backTo };
+}

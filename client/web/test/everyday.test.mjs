@@ -1,0 +1,110 @@
+// What any messenger has: a message's menu, links, search with Back, and a busy list.
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+
+import { Camera } from "./camera.mjs";
+import { Phone } from "./phone.mjs";
+import { eventually, Ward } from "./ward.mjs";
+
+const NOTE = "Rota at https://ward.example/rota, or ask x4413";
+const ward = new Ward();
+let ann, cy, rota;
+
+const picture = (name) => process.env.WP_WEB_PICTURES && new Camera(ann).single(`everyday-${name}`);
+const titled = (title) => eventually(async () => assert.equal(await ann.page.title(), title));
+
+before(async () => {
+  await ward.start();
+  await ward.ctl("policy", "set", "device_keep_days", "30");
+  await ward.staff(["ann", "Ann Öberg", "Nurse", "ICU", "icu"], ["cy", "Cy Lindqvist", "Consultant", "ICU", "icu"]);
+  ann = await Phone.enrolled(ward, "ann", { pin: "" });
+  cy = await ward.terminal("cy");
+  rota = await ward.integration("rota");
+});
+after(() => ward.stop());
+
+// Only CI runs the tests below.
+
+test("a message has links, and its menu copies it and gives a thumbs-up", async () => {
+  await cy.wardpost("send", "#icu", NOTE);
+  await ann.open("#icu");
+  const links = await ann
+    .message(NOTE)
+    .getByRole("link")
+    .evaluateAll((all) => all.map(({ href }) => href));
+  assert.deepEqual(links, ["https://ward.example/rota", "tel:4413"]);
+  await ann.context.grantPermissions(["clipboard-read", "clipboard-write"]);
+  await ann.details(NOTE);
+  await picture("menu");
+  await ann.choose("Copy");
+  await ann.page.getByRole("dialog").waitFor({ state: "detached" });
+  assert.equal(await ann.page.evaluate(() => navigator.clipboard.readText()), NOTE);
+  await ann.details(NOTE);
+  await ann.choose("Thumbs-up");
+  await eventually(async () => assert.match(await cy.wardpost("history", "#icu"), /thumbs-up from ann/));
+  assert.deepEqual(await cy.texts("#icu"), [NOTE]);
+  await picture("thumb");
+  await ann.audit();
+});
+
+test("a hit opens its page with the replies, and either Back returns to the results", async () => {
+  await cy.wardpost("send", "ann", "Quill, Tess, bed 1: pulse 38", "--lane", "urgent");
+  await cy.wardpost("send", "ann", "Quill, Tess moves to bed 12");
+  await ann.openPage("pulse 38");
+  await ann.button("More actions").press("Enter");
+  await ann.button("Copy").waitFor();
+  assert.equal(await ann.button("Thumbs-up").count(), 0, "nobody has taken the page");
+  await ann.tap("Close");
+  await ann.send("Atropine given", undefined, "Send and take it");
+  await ann.open("Cy Lindqvist");
+  await titled("Wardpost");
+  await ann.toList();
+  await ann.tap("Search");
+  await ann.page.getByRole("searchbox").fill("tess quill bed 1");
+  const hits = ann.page.getByRole("list", { name: "Messages" }).getByRole("button");
+  for (const back of [() => ann.tap("Back"), () => ann.page.goBack()]) {
+    await hits.press("Enter");
+    await ann.shows(["Quill, Tess, bed 1: pulse 38", "Atropine given"]);
+    await ann.page.waitForFunction(() => history.state === 2);
+    await back();
+    assert.equal(await ann.page.getByRole("searchbox").inputValue(), "tess quill bed 1");
+  }
+  await ann.page.goBack();
+  await ann.button("New message").waitFor();
+});
+
+test("jumping to the end clears a count, and so does the list's menu, which also pins and mutes", async () => {
+  await rota(
+    "ann",
+    Array.from({ length: 40 }, (_, at) => `Note ${at}`),
+  );
+  await titled("(40) Wardpost");
+  await ann.open("rota");
+  await ann.page.locator(".jump").click();
+  await titled("Wardpost");
+  await ann.toList();
+
+  const menu = (name) => ann.row(name).dispatchEvent("touchstart");
+  await menu("#icu");
+  await ann.choose("Pin");
+  await ann.page.locator(".row").first().getByRole("img", { name: "Pinned" }).waitFor();
+  await rota("ann", ["Swap?", "Anyone?"]);
+  await rota("ann", "No cover tonight", "urgent");
+  await titled("(3) Wardpost");
+  await menu("rota");
+  await ann.choose("Mute");
+  await picture("mute");
+  await ann.choose("8 hours");
+  await titled("(1) Wardpost");
+  await picture("list");
+  await ann.audit();
+  await menu("rota");
+  await ann.choose("Mark as read");
+  await ann.row("rota").locator(".count").waitFor({ state: "detached" });
+  await ann.pageRow("No cover tonight").getByText("1 unread").waitFor();
+});
+
+test("the settings show the hospital's period for keeping messages", async () => {
+  await ann.tap("Settings");
+  await ann.sees("Kept here for 30 days");
+});
