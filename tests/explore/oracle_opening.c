@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "tests/explore/oracle.h"
 
-#define URGENT_WAIT_MS (URGENT_WAIT_S * 1000)
+#define URGENT_WAIT_MS (URGENT_WAIT_S * UINT64_C(1000))
 
 static void opening_observe(struct world *world)
 {
