@@ -262,6 +262,8 @@ void wp_chat_event(struct wp_chat *chat, const json_t *event)
     } else if (wp_json_is(event, "event", "expired") && chat->mode == WP_CHAT_TALK && !chat->place.page_key) {
         json_array_clear(chat->messages);
         wp_chat_newest(chat);
+    } else if (wp_json_is(event, "event", "reaction") && is_open_chat(chat, event)) {
+        wp_chat_newest(chat);
     } else if (wp_json_is(event, "event", "remove")) {
         message_drop(chat, wp_json_number(event, "key"));
     } else if (wp_json_is(event, "event", "names") && wp_group_id_of_chat(chat->place.name)) {

@@ -63,17 +63,62 @@ static size_t word_end(struct wp_slice query, size_t at)
     return at;
 }
 
+static struct wp_slice word_at(struct wp_slice text, size_t at)
+{
+    while (is_digit(text, at + 1) && text.data[at] == '0') {
+        at++;
+    }
+    return wp_slice(text.data + at, word_end(text, at) - at);
+}
+
+static bool is_place(struct wp_slice word)
+{
+    static const char *const places[] = {"bay", "bed", "cot", "cubicle", "room", "theatre", "ward"};
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+        if (wp_slice_equal(word, wp_slice(places[i], strlen(places[i])))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the text gives the place only other numbers, as "bed 12, give 1 g" does for "bed" and "1". */
+static bool is_elsewhere(struct wp_slice text, struct wp_slice place, struct wp_slice number)
+{
+    bool has_other = false;
+    size_t at = 0;
+    for (const uint8_t *found; (found = memmem(text.data + at, text.size - at, place.data, place.size));) {
+        at = (size_t)(found - text.data) + place.size;
+        while (at < text.size && strchr(" :#", text.data[at])) {
+            at++;
+        }
+        if (is_digit(text, at)) {
+            struct wp_slice own = word_at(text, at);
+            if (contains(own, number, true)) {
+                return false;
+            }
+            has_other = true;
+            at = word_end(text, at);
+        }
+    }
+    return has_other;
+}
+
 static bool contains_words(struct wp_slice text, struct wp_slice query)
 {
     unsigned count = 0;
+    struct wp_slice previous = wp_slice("", 0);
     for (size_t at = 0; at < query.size; at++) {
         size_t end = word_end(query, at);
         if (end == at) {
             continue;
         }
-        if (++count > WORDS_MAX || !contains(text, wp_slice(query.data + at, end - at), true)) {
+        struct wp_slice word = word_at(query, at);
+        if (++count > WORDS_MAX || !contains(text, word, true) ||
+            (is_digit(word, 0) && is_place(previous) && is_elsewhere(text, previous, word))) {
             return false;
         }
+        previous = word;
         at = end;
     }
     return count > 0;

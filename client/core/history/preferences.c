@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
+#include "client/core/keys/contacts.h"
 #include "client/core/state/effects.h"
 #include "client/core/status/assignment.h"
 #include "client/core/status/thread_status.h"
@@ -121,13 +122,30 @@ bool wp_message_is_chat(const Wp__HomeMessage *message)
            !message->report && !message->service;
 }
 
+/* Such a client may answer a page without naming it, so the cluster wakes a closed app too. */
+static bool is_from_older_client(struct wp_core *core, const Wp__HomeMessage *message)
+{
+    Wp__HomeContact *contact;
+    if (!core->policy.is_level_5 || wp_contact_load(core, message->from, &contact) != WP_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < contact->n_devices; i++) {
+        const Wp__HomeDevice *device = contact->devices[i];
+        if (strcmp(device->device, message->from_device) == 0) {
+            return device->prekey && !device->prekey->reports_pages;
+        }
+    }
+    return false;
+}
+
 bool wp_message_is_muted(struct wp_core *core, const Wp__HomeMessage *message)
 {
     if (!wp_message_is_chat(message)) {
         return false;
     }
     const struct wp_arena outer = wp_scope_begin(core);
-    bool is_muted = wp_preference_get(core, message->chat).muted_until_ms > core->now_ms;
+    bool is_muted = wp_preference_get(core, message->chat).muted_until_ms > core->now_ms &&
+                    !is_from_older_client(core, message);
     wp_scope_end(core, outer);
     return is_muted;
 }

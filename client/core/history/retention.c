@@ -24,8 +24,10 @@ uint32_t wp_keep_days(const struct wp_core *core)
 
 static bool is_old(const struct wp_row *row, const Wp__HomeMessage *message, uint64_t before_ms)
 {
-    return row->state != WP__HOME_STATE__HOME_WAITING && row->time_ms < before_ms &&
-           message->received_ms < before_ms;
+    /* If its reader replaces their phone, only this device can send an undelivered message again. */
+    bool is_under_way = row->state == WP__HOME_STATE__HOME_WAITING ||
+                        (row->state == WP__HOME_STATE__HOME_SENT && !message->recall);
+    return !is_under_way && row->time_ms < before_ms && message->received_ms < before_ms;
 }
 
 /* Resets the arena. */

@@ -257,6 +257,12 @@ static bool admits(struct wp_core *core, const struct wp_thread *thread, const W
     if (message->mine || wp_page_can_travel(thread->page)) {
         return true;
     }
+    /* Any member may forward a team's chat, and only its writer's device is sure to know the members. */
+    if (message->thread && message->thread->n_newcomers > 0 &&
+        wp_message_address(thread->page).kind == WP_ADDRESS_TEAM &&
+        (!thread->page->mine || wp_message_had(thread->page, message->from))) {
+        return true;
+    }
     wp_thread_people(core, thread, &people);
     return wp_names_have(
         people.names, people.count, message->passed_by[0] ? message->passed_by : message->from);

@@ -6,6 +6,7 @@
 #include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
+#include "client/core/state/effects.h"
 #include "proto/address.h"
 
 #define REACTIONS_MAX 256U
@@ -32,12 +33,14 @@ static Wp__HomeReaction *entry_get(struct wp_core *core, Wp__HomeMessage *messag
     return entry;
 }
 
-static int letter_queue(struct wp_core *core, Wp__Reaction *reaction, const char *name, bool to_team)
+static int letter_queue(
+    struct wp_core *core, Wp__Reaction *reaction, const char *name, bool to_team, int64_t awaited_by)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
     Wp__Letter letter = WP__LETTER__INIT;
     outgoing.to = wp_lend_text(name);
     outgoing.to_team = to_team;
+    outgoing.answers = awaited_by;
     letter.kind = WP__LETTER__KIND__REACTION;
     letter.reaction = reaction;
     letter.read = &reaction->message->id; /* This keeps the letter from a later holder of the name. */
@@ -63,18 +66,18 @@ int wp_reaction_send(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *
     reaction.clock = entry->clock = entry->clock < core->now_ms ? core->now_ms : entry->clock + 1;
 
     /* The writer may be outside the team, and gets a copy that is repeated if their devices have changed. */
-    WP_TRY(letter_queue(core, &reaction, message->from, false));
+    WP_TRY(letter_queue(core, &reaction, message->from, false, row->key));
     struct wp_address address = wp_message_address(message);
     if (address.kind == WP_ADDRESS_TEAM) {
-        WP_TRY(letter_queue(core, &reaction, address.name, true));
+        WP_TRY(letter_queue(core, &reaction, address.name, true, 0));
     }
     for (size_t i = 0; i < listed; i++) {
         const char *person = message->thread->people[i];
         if (strcmp(person, user) != 0 && strcmp(person, message->from) != 0) {
-            WP_TRY(letter_queue(core, &reaction, person, false));
+            WP_TRY(letter_queue(core, &reaction, person, false, 0));
         }
     }
-    WP_TRY(letter_queue(core, &reaction, user, false));
+    WP_TRY(letter_queue(core, &reaction, user, false, 0));
     return wp_message_change_quietly(core, row, message);
 }
 
@@ -90,6 +93,10 @@ void wp_reaction_take(struct wp_core *core, const char *person, const Wp__Reacti
     if (entry && reaction->clock > entry->clock) {
         entry->clock = reaction->clock;
         entry->is_removed = reaction->is_removed;
-        wp_message_change_quietly(core, &row, message);
+        wp_row_save(core, WP_TABLE_MESSAGES, &row, &message->base, wp_slice(NULL, 0));
+        /* A program of an earlier release would take the event `message` for a second arrival. */
+        wp_effect_tell(core, 0,
+            json_pack(
+                "{s:s, s:s, s:I}", "event", "reaction", "chat", message->chat, "key", (json_int_t)row.key));
     }
 }

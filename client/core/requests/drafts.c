@@ -125,12 +125,13 @@ static json_t *drafts_list(struct wp_core *core, bool of_pages)
     json_t *list = json_array();
     struct wp_scan scan = {.table = WP_TABLE_VALUES, .by_group = true, .group = drafts_group(core, of_pages)};
     struct wp_row row, page;
+    uint32_t days = of_pages ? wp_keep_days_max(core) : wp_keep_days(core);
     int error;
     while ((error = wp_store_next(core->store, &scan, &row)) == WP_OK) {
         const char *name = (const char *)row.head.data;
         json_t *entry =
             of_pages ? json_integer(strtoll(name, NULL, 10)) : json_stringn(name, chat_size(&row));
-        if ((core->time_known && row.time_ms + wp_keep_days(core) * DAY_MS < core->now_ms) ||
+        if ((core->time_known && row.time_ms + days * DAY_MS < core->now_ms) ||
             (of_pages && wp_store_get(core->store, WP_TABLE_MESSAGES, json_integer_value(entry), &page) ==
                              WP_E_NOT_FOUND)) {
             wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_VALUES, row.key));

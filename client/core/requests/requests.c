@@ -112,9 +112,9 @@ static int send_read(struct wp_core *core, struct wp_request *request, Wp__HomeO
 
 /* Decodes and checks the member "photo", if there is one. */
 static int photo_read(
-    struct wp_core *core, struct wp_request *request, struct wp_slice *ret_jpeg, Wp__HomePhoto **ret_photo)
+    struct wp_core *core, struct wp_request *request, const json_t *photo, struct wp_slice *ret_jpeg,
+    Wp__HomePhoto **ret_photo)
 {
-    const json_t *photo = json_object_get(request->in, "photo");
     size_t length = json_string_length(photo), size = 0;
     if (!photo || json_is_null(photo)) {
         return WP_OK;
@@ -156,7 +156,7 @@ static int message_send(struct wp_core *core, struct wp_request *request)
             WP_PAGERS_MAX);
     }
     int error = send_read(core, request, &outgoing);
-    error = error ? error : photo_read(core, request, &jpeg, &message.photo);
+    error = error ? error : photo_read(core, request, json_object_get(request->in, "photo"), &jpeg, &message.photo);
     if (error) {
         return error;
     }
@@ -245,6 +245,50 @@ static int do_send(struct wp_core *core, struct wp_request *request)
         return send_as(core, request, wp_page_reply_read, message_send);
     }
     return message_send(core, request);
+}
+
+/* Sends a photo after the message `first`, and on its page if it has one: four photos are not four STATs. */
+static int sequel_send(struct wp_core *core, const json_t *in, const json_t *first, json_t *photo)
+{
+    json_t *page = json_object_get(first, json_object_get(first, "work") ? "key" : "page_key");
+    struct wp_request sequel = {.out = json_object()};
+    if (page) {
+        sequel.in = json_pack("{s:O, s:O, s:b}", "photo", photo, "page", page, "quiet", true);
+    } else {
+        sequel.in = json_pack("{s:O, s:O*, s:O*, s:O*}", "photo", photo, "to", json_object_get(in, "to"), "team",
+            json_object_get(in, "team"), "also", json_object_get(in, "also"));
+    }
+    json_object_set(sequel.in, "ttl", json_object_get(in, "ttl"));
+    wp_arena_reset(&core->arena);
+    int error = do_send(core, &sequel);
+    json_decref(sequel.in);
+    json_decref(sequel.out);
+    return error;
+}
+
+/* The message and its `more_photos` are stored in one commit, or not at all. */
+static int do_send_all(struct wp_core *core, struct wp_request *request)
+{
+    const json_t *more = json_object_get(request->in, "more_photos");
+    if (more && (!json_is_array(more) || json_array_size(more) >= WP_DRAFT_PHOTOS_MAX ||
+                    json_object_get(request->in, "people"))) {
+        return WP_REFUSE(request, WP_E_INVALID, "\"more_photos\" must list at most %u photos, without \"people\"",
+            WP_DRAFT_PHOTOS_MAX - 1);
+    }
+    for (size_t i = 0; i < json_array_size(more); i++) {
+        struct wp_slice jpeg;
+        Wp__HomePhoto *photo = NULL;
+        WP_TRY(photo_read(core, request, json_array_get(more, i), &jpeg, &photo));
+        if (!photo) {
+            return WP_REFUSE(request, WP_E_INVALID, "\"more_photos\" must list JPEG images in base64");
+        }
+    }
+    WP_TRY(do_send(core, request));
+    for (size_t i = 0; i < json_array_size(more); i++) {
+        const json_t *first = json_object_get(request->out, "message");
+        WP_TRY(wp_core_fail(core, sequel_send(core, request->in, first, json_array_get(more, i))));
+    }
+    return WP_OK;
 }
 
 static int do_forward(struct wp_core *core, struct wp_request *request)
@@ -800,7 +844,7 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
     static const struct {
         const char *name;
         int (*run)(struct wp_core *core, struct wp_request *request);
-    } verbs[] = {{"send", do_send}, {"push", wp_push_request}, {"draft", do_draft},
+    } verbs[] = {{"send", do_send_all}, {"push", wp_push_request}, {"draft", do_draft},
         {"drafts", wp_drafts_request}, {"plain", do_plain}, {"chats", do_chats}, {"messages", do_messages},
         {"message", do_message}, {"read", do_read}, {"delete", do_delete}, {"search", do_search},
         {"contacts", do_contacts}, {"verify", do_verify}, {"photo", do_photo}, {"direct", wp_direct_request},

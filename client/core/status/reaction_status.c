@@ -37,6 +37,16 @@ bool wp_reaction_is_possible(
            shows_reactions(core, row, message);
 }
 
+static bool is_sending(const struct wp_core *core, int64_t key)
+{
+    for (size_t i = 0; i < core->outgoing_count; i++) {
+        if (core->outgoing[i].answers == key) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void wp_reactions_json_add(
     struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, json_t *out)
 {
@@ -52,6 +62,9 @@ void wp_reactions_json_add(
         json_t *person = wp_person_json(core, reaction->person);
         if (strcmp(reaction->person, core->identity.user) == 0) {
             json_object_set_new(person, "mine", json_true());
+            if (is_sending(core, row->key)) {
+                json_object_set_new(person, "sending", json_true());
+            }
         }
         json_array_append_new(people, person);
     }

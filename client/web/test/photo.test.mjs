@@ -139,7 +139,7 @@ test("an ECG's small squares can be counted after a double tap, and a pinch zoom
   assert.equal(await ben.page.locator(".composer .quotation").count(), 0, "dragging the photo is no reply");
 });
 
-test("chosen, pasted and dropped photos outlast a restart, and make one STAT", async () => {
+test("chosen, pasted and dropped photos outlast a restart, make one STAT, and are recalled together", async () => {
   const buffer = await ann.page.screenshot();
   const files = (length) => Array.from({ length }, (_, at) => ({ name: `${at}.png`, mimeType: "image/png", buffer }));
   const attached = (count) =>
@@ -175,6 +175,12 @@ test("chosen, pasted and dropped photos outlast a restart, and make one STAT", a
   await ben.openPage("Bed 9 rash");
   await eventually(async () => assert.equal(await ben.page.locator(".page .photo").count(), 3));
   await ben.lists(["Photo: Bed 9 rash"]);
+  await ann.menu("Recall");
+  await ann.choose("Recall the STAT");
+  await ben.find("Ann");
+  await ben.pageRow("recalled").press("Enter");
+  await eventually(async () => assert.equal(await ben.page.locator(".page .message.recalled").count(), 2));
+  assert.equal(await ben.page.locator(".photo").count(), 0);
 });
 
 test("the canary text and photo are in no file of a browser's profile or of the cluster", async () => {

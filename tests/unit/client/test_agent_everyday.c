@@ -126,7 +126,7 @@ TEST(a_mute_holds_on_both_devices_and_silences_only_chat)
     rig_down(desk);
     ask(desk, json_pack("{s:s, s:s, s:b}", "do", "preference", "chat", "@ann", "pinned", true));
     ask(bob, json_pack("{s:s, s:s, s:I}", "do", "preference", "chat", "@ann", "muted_until",
-                 (json_int_t)(rig->now_ms + HOUR_MS)));
+                 (json_int_t)rig->now_ms + (json_int_t)HOUR_MS));
     agent_reconnect(desk);
     all_restart();
     rig_write(ann, "bob", "routine", "lunch");
@@ -215,4 +215,38 @@ TEST(a_page_expires_with_its_replies_once_it_is_finished)
     assert_non_null(at(found(bob, "give oxygen"), "page_key"));
     hours_pass(2);
     assert_string_equal(rig_chat(bob, "@ann"), "");
+}
+
+TEST(an_undelivered_message_stays_so_that_it_can_be_resent)
+{
+    policy_set(1);
+    rig_down(ann);
+    rig_write(bob, "ann", "routine", "stop the warfarin");
+    hours_pass(48);
+    assert_non_null(found(bob, "warfarin"));
+    agent_reconnect(ann);
+    hours_pass(1);
+    assert_null(found(bob, "warfarin"));
+}
+
+TEST(a_thumbs_up_is_marked_until_it_leaves_and_repeats_no_message_for_programs)
+{
+    rig_write(ann, "#" RIG_TEAM, "routine", "ping");
+    json_array_clear(dan->events);
+    rig_down(bob);
+    ask(bob, thumb(bob, "ping", false));
+    assert_non_null(at(json_array_get(at(found(bob, "ping"), "reactions"), 0), "sending"));
+    agent_reconnect(bob);
+    assert_null(at(json_array_get(at(found(bob, "ping"), "reactions"), 0), "sending"));
+    assert_non_null(strstr(joined(dan->events, "event"), "reaction"));
+    assert_null(strstr(joined(dan->events, "event"), "message"));
+}
+
+TEST(a_teams_chat_message_that_is_forwarded_to_a_member_is_one_page)
+{
+    rig_write(ann, "#" RIG_TEAM, "routine", "bed 4");
+    forward(bob, "bed 4", "dan");
+    act(dan, "take", "bed 4");
+    assert_string_equal(text_at(at(found(bob, "bed 4"), "status"), "code"), "taken");
+    assert_non_null(at(found(ann, "bed 4"), "work"));
 }

@@ -39,7 +39,9 @@ TEST(a_number_matches_whole)
     assert_true(finds("5521", "MRN 005521"));
     assert_true(finds("6.8 k", "K=6.8mmol/l"));
     assert_true(finds("90", "BP 90/60"));
+    assert_true(finds("quill bed 04", "Bed 12 moves to bed: 4 (Quill)"));
     assert_false(finds("bed 1", "bed 12"));
+    assert_false(finds("bed 1", "Bed 12: give 1 g at 01:30"));
     assert_false(finds("bed 1", "bed 21, bed 101, K 6.1, INR 1.5, trop 0.01"));
     assert_false(finds("6.8", "bed 6, 8 units, Hb 16.8"));
 }

@@ -59,8 +59,10 @@ function splitAtDigits(text: string): string[] {
 const EXTENSION = /(?<![\p{L}\p{N}_+#=@])((?:x|extn?)\d{4,5})(?!\d)/iu;
 
 function isExtension(extension: string, before: string, after: string): boolean {
-  const isFactor = /^x\d+000$/i.test(extension) && /\d $/.test(before);
-  return !isFactor && !GOES_ON.test(after) && !/^\/\p{L}/iu.test(after) && !LABEL.test(before);
+  const isFactor = /^x10+$/i.test(extension) && /\d $/.test(before);
+  const isRecord = extension.startsWith("X") && LABEL.test(before);
+  const isAmount = GOES_ON.test(after.replace(/^\/\d.*|^ Unit\b/, "")) || /^\/\p{L}/u.test(after);
+  return !isFactor && !isRecord && !isAmount;
 }
 
 function splitAtExtensions(text: string): string[] {

@@ -2,6 +2,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
+import { isRole } from "../address";
 import type { Lane, Message } from "../device/api";
 import { ask } from "../session";
 import { count, LANES, type Phrase } from "../text";
@@ -9,8 +10,9 @@ import { Problem } from "../ui/action";
 import { hasKeyboard, useFocus } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
 import { Named } from "../ui/Named";
+import { fitOnPage } from "./album";
 import { attach, useDroppedFiles } from "./attachments";
-import { afterFailure, type Destination, type Draft, EMPTY, isEmpty, isWorthKeeping, QUICK_REPLIES, sequelOf } from "./compose";
+import { afterFailure, type Destination, type Draft, EMPTY, isEmpty, isWorthKeeping, QUICK_REPLIES } from "./compose";
 import { changeDraft, draftOf, releaseDraft, type Slot, useDraft } from "./drafts";
 import { quoteOf } from "./message";
 import { Canvas } from "./Photo";
@@ -105,30 +107,26 @@ export function Composer({
     const { text, lane, pictures, quote } = written;
     if (!destination || isEmpty(written) || written.scaling) return;
     if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) return change({ problem: "This message is too long. Send it in parts." });
+    const startsPage = !destination.page && (lane !== "routine" || (typeof slot === "string" && isRole(slot)));
+    if ((startsPage || destination.page) && !fitOnPage(pictures.slice(Number(startsPage))))
+      return change({ problem: "Not sent. A page has no room for so many photos. Remove some." });
     change(EMPTY);
     releaseDraft(slot);
     setOptions(false);
-    const content = { text: text.trim(), photo: pictures[0], reply_to: quote, lane: destination.page ? undefined : lane };
+    const content = {
+      text: text.trim(),
+      photo: pictures[0],
+      more_photos: pictures.slice(1),
+      reply_to: quote,
+      lane: destination.page ? undefined : lane,
+    };
     ask("send", { ...destination, ...content, ends_draft: typeof slot !== "symbol" || undefined }).then(
-      async ({ message }) => {
+      ({ message }) => {
         then?.();
-        if ((await sendPhotos(sequelOf(destination, message), pictures.slice(1))) && field.current) onSent(message);
+        if (field.current) onSent(message);
       },
       (error: unknown) => change(afterFailure(written, draftOf(slot), error)),
     );
-  }
-
-  /** Resolves to whether all were stored. The others return to the field. */
-  async function sendPhotos(to: Destination, pictures: string[]): Promise<boolean> {
-    for (const [place, photo] of pictures.entries()) {
-      try {
-        await ask("send", { ...to, text: "", photo });
-      } catch (error) {
-        change(afterFailure({ ...EMPTY, pictures: pictures.slice(place) }, draftOf(slot), error));
-        return false;
-      }
-    }
-    return true;
   }
 
   function onFiles(files: File[]): void {

@@ -5,12 +5,13 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { Message } from "../device/api";
 import { paint } from "../platform/picture";
 import { ask, useEvents } from "../session";
-import { senderName } from "../text";
+import { senderName, shortened, visible } from "../text";
 import { Dialog } from "../ui/Dialog";
 import type { Size } from "./zoom";
 import { Zoomable } from "./Zoomable";
 
 const SMALL_PX = 640;
+const CAPTION_MAX = 40;
 
 /** Holds pixels only while it is near the screen, so that a long conversation does not exhaust a phone's memory. */
 export function Canvas({ load, side, label }: { load: () => Promise<string>; side: number; label: string }): VNode {
@@ -53,7 +54,15 @@ function Viewer({
     if (other?.work?.alert === "answer" && other.key !== message.key && !event.quiet) onClose();
   });
   return (
-    <Dialog title={label} full onClose={onClose}>
+    <Dialog
+      title={
+        message.text
+          ? `${label}: ${visible(message.text.length > CAPTION_MAX ? shortened(message.text, CAPTION_MAX) : message.text)}`
+          : label
+      }
+      full
+      onClose={onClose}
+    >
       <Zoomable size={size}>{(side) => <Canvas load={load} side={side} label={label} />}</Zoomable>
     </Dialog>
   );

@@ -6,6 +6,7 @@ import { ask } from "../session";
 import { personName } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Icon } from "../ui/Icon";
+import { Status } from "./Status";
 
 const NAMED_MAX = 2;
 
@@ -18,6 +19,7 @@ export function Reactions({ of: { reactions }, whole }: { of: Message; whole?: b
       <Icon name="thumb" />
       <span class="reader-only">Thumbs-up from </span>
       <bdi>{whole || names.length <= NAMED_MAX ? names.join(", ") : names.length}</bdi>
+      {reactions.some(({ sending }) => sending) && <Status of={{ status: { code: "sending", text: "Sending" } }} />}
     </p>
   );
 }

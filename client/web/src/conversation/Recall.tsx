@@ -6,6 +6,15 @@ import { ask, useLoaded } from "../session";
 import { Problem, useAction } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
 import { Icon } from "../ui/Icon";
+import { sequelsOf } from "./album";
+
+const NEAR_KEYS = 50;
+
+async function furtherPhotos(message: Message): Promise<Message[]> {
+  if (!message.photo) return [];
+  const { messages } = await ask("messages", { chat: message.chat, before: message.key + NEAR_KEYS, count: 2 * NEAR_KEYS });
+  return sequelsOf(message, messages);
+}
 
 /** A message that is still queued is recalled on the device, which needs no connection. */
 export function Recall({ message, onDone }: { message: Message; onDone: () => void }): VNode {
@@ -15,9 +24,19 @@ export function Recall({ message, onDone }: { message: Message; onDone: () => vo
     [],
     ({ event }) => event === "state",
   ).value?.online;
-  const recall = (): Promise<void> => ask("recall", { key: message.key }).then(onDone);
+  const further =
+    useLoaded(
+      () => furtherPhotos(message),
+      [],
+      () => false,
+    ).value?.length ?? 0;
+  async function recall(): Promise<void> {
+    await Promise.all([message, ...(await furtherPhotos(message))].map(({ key }) => ask("recall", { key })));
+    onDone();
+  }
   const notes = (
     <>
+      {further > 0 && <p>Recall takes back all {further + 1} photos that you sent together.</p>}
       <p class="hint">Recalling removes it from their devices and yours, and a marker stays. You will see whether anybody had read it.</p>
       {online === false && message.state !== "waiting" && (
         <p class="problem">You are offline. They keep it until Wardpost is open and connected again. If it matters, call.</p>

@@ -7,6 +7,7 @@ import { Forward } from "../page/Forward";
 import { clock, count, moment, senderName, visible } from "../text";
 import { Problem } from "../ui/action";
 import { Icon } from "../ui/Icon";
+import { areTogether } from "./album";
 import { type Act, Bubble } from "./Bubble";
 import { Copy } from "./Copy";
 import { Details } from "./Details";
@@ -198,7 +199,7 @@ export function Timeline(props: Props): VNode {
             {onReply && isForwardable(chosen) && (
               <button type="button" class="button" onClick={() => onAction("forward", chosen)}>
                 <Icon name="forward" />
-                Forward
+                {messages?.some((other) => areTogether(chosen, other)) ? "Forward only this photo" : "Forward"}
               </button>
             )}
           </div>

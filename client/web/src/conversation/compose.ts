@@ -1,6 +1,6 @@
 // A draft, and who gets one that is written in a conversation. A draft belongs to the screen on which it was typed.
 import { formatAddress, isRole, parseAddress } from "../address";
-import type { Lane, Message, Pager, Peer, Requests } from "../device/api";
+import type { Lane, Pager, Peer, Requests } from "../device/api";
 import { explain, slugOf } from "../errors";
 import { peerName, type Phrase } from "../text";
 
@@ -46,12 +46,6 @@ export function afterFailure(unsent: Draft, since: Draft, error: unknown): Parti
     scaling: since.scaling,
     problem: slugOf(error) === "closed" ? UNCERTAIN : `Not sent. ${explain(error)}`,
   };
-}
-
-/** Where a draft's further photos go. If the first was a page, they join it without ringing: four photos are not four STATs. */
-export function sequelOf(destination: Destination, first: Message): Destination {
-  const page = first.work ? first.key : first.page_key;
-  return page ? { page, quiet: true } : destination;
 }
 
 const peopleAmong = (pagers: Pager[] = []): Pager[] => pagers.filter(({ automated }) => !automated);

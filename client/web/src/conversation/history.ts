@@ -75,7 +75,7 @@ export function useHistory(chat: string, unread: number, newest: number, at?: nu
         const inside = message.key >= (known?.[0]?.key ?? 0) && (!end || message.key < end);
         return known && inside ? merge(known, [message]) : known;
       });
-    } else if (event.event !== "state" && (!["delete", "remove"].includes(event.event) || event.chat === chat)) {
+    } else if (event.event !== "state" && (!["delete", "remove", "reaction"].includes(event.event) || event.chat === chat)) {
       reload();
     }
   });

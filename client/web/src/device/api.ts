@@ -148,7 +148,7 @@ export interface Message {
   non_member?: boolean;
   quote?: Quote;
   /** Who has given it a thumbs-up, and whether the user may. */
-  reactions?: (Person & { mine?: boolean })[];
+  reactions?: (Person & { mine?: boolean; sending?: boolean })[];
   reactable?: boolean;
   forwarded_to?: Person[];
   passed_by?: Person;
@@ -283,6 +283,7 @@ export interface Requests {
       text: string;
       lane?: Lane;
       photo?: string;
+      more_photos?: string[];
       page?: number;
       quiet?: boolean;
       ends_draft?: true;

@@ -1,4 +1,5 @@
 // What rings, what a screen reader says, and which notifications end.
+import { areTogether } from "../conversation/album";
 import { isUnread, type Lane, type Message, type Overview, type Role, type State } from "../device/api";
 import type { Kind } from "../platform/notify";
 import { LANES, senderName } from "../text";
@@ -38,6 +39,7 @@ export function toneOf(message: Message, listener: Listener, page?: Message): La
   if (!isUnread(message) || work?.alert === "changed") return undefined;
   if (work?.alert === "answer") return "stat";
   if (message.forwarded_to && page?.work?.forwarded_by && page.work.alert === "answer") return undefined; // The STAT itself rings.
+  if (page && lane === "routine" && areTogether(message, page)) return undefined; // The page itself rings.
   if (work && !work.open && !work.untaken) return undefined;
   // A forward rings for the page and the replies that it brings. Only those that follow a Take come alone.
   if (passed_by && (page?.work?.hand_over !== "forward" || page.passed_by)) return undefined;

@@ -43,10 +43,3 @@ test("text and photos are kept as a draft, but a quick reply is not", () => {
   assert.deepEqual(drafts.map(app.isWorthKeeping), [true, true, false, false]);
   assert.deepEqual(drafts.map(app.isEmpty), [false, false, false, true]);
 });
-
-test("further photos join the page that the first began or answered, without ringing", () => {
-  const to = { to: "%cardio" };
-  assert.deepEqual(app.sequelOf(to, { key: 7, work: {} }), { page: 7, quiet: true });
-  assert.deepEqual(app.sequelOf({ page: 7 }, { key: 8, page_key: 7 }), { page: 7, quiet: true });
-  assert.deepEqual(app.sequelOf({ to: "ben" }, { key: 9 }), { to: "ben" });
-});

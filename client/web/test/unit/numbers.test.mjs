@@ -63,6 +63,7 @@ test("lab values, dates, times, doses and record numbers stay text", () => {
 test("an extension is a link, but a count or a factor is not", () => {
   check([
     "[x4413]",
+    "call ID [x4413] about troponin [x4413]/4414, Ward 7 [x2000] Unit 5",
     "bed 4 [x4413], lab ([X2200]) or [ext44130]. Pharmacy [x4413]/[x4414]",
     "vomited x3, WBC 12 x109/L, plt 150 x1000, x1000/uL, 2x1000, saline x1500 ml, box4413, MRN X12345, x4413567",
   ]);
