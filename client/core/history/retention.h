@@ -5,7 +5,7 @@
  *
  * 1. The period begins when a message reaches this device.
  * 2. A page and its replies go together, when nothing has happened on the page for the period.
- * 3. A page stays while it is open or has something unread, and so does anything unsent.
+ * 3. A page stays while it is open or has something unread, and so does anything still under way.
  *
  * wp_messages_tidy still applies the device's own limits, also to pages that stay. */
 #ifndef WP_CORE_RETENTION_H

@@ -172,18 +172,17 @@ test("chosen, pasted and dropped photos outlast a restart, make one STAT, and ar
   await attached(3);
   await ann.send("Bed 9 rash", "STAT");
   await ben.page.getByRole("dialog").waitFor({ state: "detached" }); // The open photo makes way.
+  await ben.lists(["Photo: Bed 9 rash"]);
   await ben.openPage("Bed 9 rash");
   await eventually(async () => assert.equal(await ben.page.locator(".page .photo").count(), 3));
-  await ben.lists(["Photo: Bed 9 rash"]);
   await ann.menu("Recall");
   await ann.choose("Recall the STAT");
-  await ben.find("Ann");
-  await ben.pageRow("recalled").press("Enter");
   await eventually(async () => assert.equal(await ben.page.locator(".page .message.recalled").count(), 2));
   assert.equal(await ben.page.locator(".photo").count(), 0);
 });
 
 test("the canary text and photo are in no file of a browser's profile or of the cluster", async () => {
+  await ann.open("#icu");
   await ann.field.fill(`${CANARY} as a draft`);
   await ann.page.getByText("Draft", { exact: true }).waitFor({ state: "attached" });
   for (const phone of [ann, ben]) await phone.close();
