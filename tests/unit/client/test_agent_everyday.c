@@ -250,3 +250,14 @@ TEST(a_teams_chat_message_that_is_forwarded_to_a_member_is_one_page)
     assert_string_equal(text_at(at(found(bob, "bed 4"), "status"), "code"), "taken");
     assert_non_null(at(found(ann, "bed 4"), "work"));
 }
+
+TEST(an_older_clients_chat_is_not_muted_because_it_may_answer_a_page)
+{
+    rig->feature_level = 4;
+    struct rig_device *eve = rig_add(rig, "eve", "phone");
+    ask(bob, json_pack("{s:s, s:s, s:I}", "do", "preference", "chat", "@eve", "muted_until",
+                 (json_int_t)INT64_MAX));
+    rig_write(bob, "eve", "urgent", "sats 85");
+    rig_write(eve, "bob", "routine", "give oxygen");
+    assert_false(arrived_muted(bob, "give oxygen"));
+}
