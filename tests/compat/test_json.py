@@ -158,6 +158,8 @@ def verbs_of_0_4(cluster, ctl):
     ctl("ring list")
     ctl("ring set", "dee", "--call", "none", "--text", "none")  # Without a bridge, they raise an alarm.
     open_stat(cluster, "vacant")
+    wait_until(lambda: cluster.ctl_json("message", "close", "--to", "#vacant", "--dry-run")["messages"],
+               30, "the STAT is overdue")
     ctl("message close", "--to", "#vacant", "--dry-run", label="message close --dry-run")
     ctl("report")
     ctl("message close", "--to", "#vacant", "--reason", "called", "--count", "1", label="message close --to")
