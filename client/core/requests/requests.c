@@ -155,8 +155,8 @@ static int message_send(struct wp_core *core, struct wp_request *request)
         return WP_REFUSE(request, WP_E_INVALID, "\"also\" needs \"team\", and must list at most %u usernames",
             WP_PAGERS_MAX);
     }
-    int error = send_read(core, request, &outgoing);
-    error = error ? error : photo_read(core, request, json_object_get(request->in, "photo"), &jpeg, &message.photo);
+    WP_TRY(send_read(core, request, &outgoing));
+    int error = photo_read(core, request, json_object_get(request->in, "photo"), &jpeg, &message.photo);
     if (error) {
         return error;
     }
