@@ -653,7 +653,8 @@ static void remainder_page(struct results *results)
     struct result *first = NULL;
     results->link.is_conditional = true;
     results->link.earlier_lane = WP__LANE__URGENT;
-    for (struct result *at = results->items; at < results->items + results->count; at++) {
+    for (uint32_t i = 0; i < results->count; i++) {
+        struct result *at = &results->items[i];
         bool remains = at->shown.size == 0 && !at->route.is_withheld;
         if (remains && !at->route.pages) {
             results->link.earlier_lane = WP__LANE__ROUTINE;
