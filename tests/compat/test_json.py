@@ -15,7 +15,7 @@ import time
 
 import pytest
 
-from conftest import AdminConnection, wait_until
+from conftest import admin_exchange, wait_until
 from crowd import crowd
 from disasters import empty
 from enrolled import await_plan
@@ -370,7 +370,7 @@ def admin_scenario(cluster, release, tmp_path, unused_address):
         """Each * in the pattern is replaced by the next name."""
         path = pattern.replace("*", "{}").format(*names) + query
         label = f"{method} {pattern}" + (f" refused with {check}" if check else "")
-        status, answer = exchange(cluster.dir / node / "admin.sock", method, path, body)
+        status, answer = admin_exchange(cluster.dir / node / "admin.sock", method, path, body, check)
         assert status == check if check else status // 100 == 2, (cluster.version.name, label, status, answer)
         shapes.add_fact(label, f"status {status}")
         if check:
@@ -425,7 +425,8 @@ def admin_scenario(cluster, release, tmp_path, unused_address):
         request("GET", "/v1/audit/*/*", shard, 1)
         request("GET", "/v1/shards/*/digest", shard)
     request("DELETE", "/v1/teams/*", "icu")
-    shapes.add("gateway status", exchange(cluster.dir / "gateway-1/admin.sock", "GET", "/v1/status")[1])
+    _, status = admin_exchange(cluster.dir / "gateway-1/admin.sock", "GET", "/v1/status")
+    shapes.add("gateway status", status)
 
     shard, leader, follower = a_transfer(cluster)
     request("POST", "/v1/shards/*/transfer", shard, body={"to": follower}, node=follower, check=421)
@@ -446,17 +447,6 @@ def admin_scenario(cluster, release, tmp_path, unused_address):
         shapes.add(f"alarms of {route}", alarms)
     request("POST", "/v1/nodes/*/replace", "router-5", body={})
     return shapes
-
-
-def exchange(path, method, route, body=None):
-    """Returns (status, answer) of one request to an admin socket."""
-    connection = AdminConnection(str(path), timeout=60)
-    try:
-        connection.request(method, route, None if body is None else json.dumps(body))
-        answer = connection.getresponse()
-        return answer.status, json.loads(answer.read())
-    finally:
-        connection.close()
 
 
 def test_admin_routes_answer_with_every_released_member(release, make_cluster, tmp_path, unused_address):

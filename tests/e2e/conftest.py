@@ -180,6 +180,27 @@ class AdminConnection(http.client.HTTPConnection):
         self.sock.connect(self.path)
 
 
+def admin_exchange(socket_path, method, path, body=None, expected=None):
+    """Returns (status, answer) of a request to an admin socket.
+
+    Leadership moves at any time. A router that is just handing it over changes nothing, and answers 421 without
+    naming a leader. As wardpostctl does, this repeats such a request for 5 s, unless that status is `expected`.
+    """
+    data = None if body is None else json.dumps(body)
+    deadline = time.monotonic() + 5 * SLOW
+    while True:
+        connection = AdminConnection(str(socket_path), timeout=60 * SLOW)
+        try:
+            connection.request(method, path, data, {"Content-Type": "application/json"} if data else {})
+            response = connection.getresponse()
+            status, answer = response.status, json.loads(response.read() or "null")
+        finally:
+            connection.close()
+        if status != 421 or status == expected or answer.get("leader") or time.monotonic() >= deadline:
+            return status, answer
+        time.sleep(0.1)
+
+
 class Playground:
     """One playground. `info` is what `playground up` printed; endpoints are ("127.0.0.1", port) pairs."""
 
@@ -260,16 +281,9 @@ class Playground:
 
     def admin(self, method, path, body=None, check=None, node="router-1"):
         """One request to a router's admin socket, as JSON; `check` is the expected status (None: any 2xx)."""
-        connection = AdminConnection(self.node(node)["socket"], timeout=60 * SLOW)
-        try:
-            data = None if body is None else json.dumps(body)
-            connection.request(method, path, data, {"Content-Type": "application/json"} if data else {})
-            answer = connection.getresponse()
-            text = answer.read().decode()
-        finally:
-            connection.close()
-        assert answer.status // 100 == 2 if check is None else answer.status == check, (answer.status, text)
-        return json.loads(text) if text else None
+        status, answer = admin_exchange(self.node(node)["socket"], method, path, body, check)
+        assert status // 100 == 2 if check is None else status == check, (status, answer)
+        return answer
 
     # -- nodes
 
