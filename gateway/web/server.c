@@ -37,7 +37,8 @@ static enum MHD_Result respond(const char *policy, struct MHD_Connection *connec
         {"Strict-Transport-Security", tls ? "max-age=31536000" : NULL}, {"X-Content-Type-Options", "nosniff"},
         {"X-Frame-Options", "DENY"}, {"Referrer-Policy", "no-referrer"},
         {"Cross-Origin-Opener-Policy", "same-origin"}, {"Cross-Origin-Resource-Policy", "same-origin"},
-        {"Permissions-Policy", "camera=(self), microphone=(), geolocation=(), payment=(), usb=()"}, {0}};
+        /* WebKit ignores navigator.audioSession, which overrides Silent Mode, if the microphone is barred. */
+        {"Permissions-Policy", "camera=(self), microphone=(self), geolocation=(), payment=(), usb=()"}, {0}};
     return wp_http_respond(connection, status, wp_http_headers_add(response, own), security);
 }
 

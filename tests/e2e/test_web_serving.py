@@ -70,7 +70,7 @@ def test_every_gateway_of_a_playground_serves_the_app(app, make_playground):
                 **dict.fromkeys(["style-src", "worker-src", "manifest-src"], ["'self'"]),
                 "script-src": ["'self'", "'wasm-unsafe-eval'"], "img-src": ["'self'", "blob:"]}
             assert headers["X-Content-Type-Options"] == "nosniff"
-            assert "camera=(self)" in headers["Permissions-Policy"]
+            assert "camera=(self), microphone=(self)" in headers["Permissions-Policy"]
             assert "Strict-Transport-Security" not in headers
             config = json.loads(fetch(url, "/config.json")[2])
             assert sorted(config["gateways"]) == sorted(f"{one}/mqtt" for one in sockets)
