@@ -451,6 +451,7 @@ static int letter_fill(
         wp_charset_decode(&text, wp_slice(header->content_type, strlen(header->content_type)), arena);
     letter->text = (ProtobufCBinaryData){text.size, (uint8_t *)(uintptr_t)text.data};
     letter->written_ms = header->received_ms;
+    letter->has_alert_key = header->lane == WP__LANE__ROUTINE && header->alert.len > 0;
     letter->link_key = header->link_key;
     letter->link_report = header->link_report;
     letter->link_time_s = header->link_time_s;

@@ -119,7 +119,7 @@ bool wp_message_is_chat(const Wp__HomeMessage *message)
     bool names_page = thread && thread->page && (thread->is_chosen || !thread->quote);
     return message->lane == WP__LANE__ROUTINE && !wp_message_is_page(message) && message->page_key == 0 &&
            !(names_page && message->lacks_page) && !wp_message_is_listed(message) && !message->reply &&
-           !message->report && !message->service;
+           !message->report && !message->has_alert_key && !message->service;
 }
 
 /* Such a client may answer a page without naming it, so the cluster wakes a closed app too. */

@@ -319,6 +319,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_original_keep(core, &in->unsealed, in->address, in->id, text, &message);
     }
     wp_report_read(core, letter, &message);
+    message.has_alert_key = letter->has_alert_key && in->sealing == WP__SEALING__GATEWAY;
     wp_stat_prepare(core, &message, in->message);
     wp_following_prepare(core, in->message, letter, &message);
     if (message.stat && in->released) {

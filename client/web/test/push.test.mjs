@@ -182,6 +182,8 @@ test("a muted chat is silent in an open app, but its sender's page is not", asyn
   await lab("ann", "lactate 6", "urgent");
   await displayed("Urgent message");
   assert.equal(times("New message"), 0);
+  await lab("ann", "fridge is warm", "routine", "fridge"); // With an alert key, it would wake a closed app.
+  await displayed("New message");
   await hide(false);
   await ann.openPage("lactate 6");
   await ann.status("lactate 6", "Done");
