@@ -139,6 +139,13 @@ test("an ECG's small squares can be counted after a double tap, and a pinch zoom
   assert.equal(await ben.page.locator(".composer .quotation").count(), 0, "dragging the photo is no reply");
 });
 
+test("the browser's Back closes a photo, and stays in its chat", async () => {
+  await ben.page.goBack();
+  await ben.page.getByRole("dialog").waitFor({ state: "detached" });
+  await ben.message("ECG of bed 4").locator(".photo").click();
+  await ben.page.locator("dialog canvas[data-drawn]").waitFor();
+});
+
 test("chosen, pasted and dropped photos outlast a restart, make one STAT, and are recalled together", async () => {
   const buffer = await ann.page.screenshot();
   const files = (length) => Array.from({ length }, (_, at) => ({ name: `${at}.png`, mimeType: "image/png", buffer }));

@@ -29,8 +29,13 @@ function backTo(view: View): void {
 addEventListener("popstate", () => {
   const ours = unwinding;
   unwinding = false;
+  const dialog = [...document.querySelectorAll<HTMLDialogElement>("dialog[open]")].at(-1);
   if (ours) backTo(current);
-  else if (redraw) backTo(level() > 0 ? parentOf(current) : {});
+  else if (dialog) {
+    // Android's Back closes a dialog by itself. A swipe on an iPhone and a desktop's Back button only move in the history.
+    dialog.close();
+    backTo(current);
+  } else if (redraw) backTo(level() > 0 ? parentOf(current) : {});
 });
 
 export function useView(): { view: View; go: (view: View) => void; backTo: (view: View) => void } {
