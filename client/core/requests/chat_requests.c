@@ -8,7 +8,9 @@
 #include "client/core/outbox/outbox.h"
 #include "client/core/outbox/reactions.h"
 #include "client/core/people/groups.h"
+#include "client/core/people/names.h"
 #include "client/core/requests/reply.h"
+#include "proto/address.h"
 #include "proto/group_id.h"
 #include "proto/push.h"
 
@@ -76,4 +78,38 @@ int wp_preference_request(struct wp_core *core, struct wp_request *request)
         wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the choice stays on this device. */
     }
     return core->failed;
+}
+
+static bool is_listed(const json_t *chats, const char *chat)
+{
+    for (size_t i = 0; i < json_array_size(chats); i++) {
+        if (wp_json_is(json_array_get(chats, i), "chat", chat)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void wp_empty_pinned_add(struct wp_core *core, json_t *overview)
+{
+    const Wp__HomePreferences all = wp_preferences_load(core);
+    json_t *rows = json_array();
+    for (size_t i = 0; i < all.n_chats; i++) {
+        const char *chat = all.chats[i]->chat;
+        if (!all.chats[i]->is_pinned || is_listed(json_object_get(overview, "chats"), chat)) {
+            continue;
+        }
+        const struct wp_arena outer = wp_scope_begin(core);
+        json_t *row = json_pack("{s:s, s:i}", "chat", chat, "unread", 0);
+        const char *group = wp_group_id_of_chat(chat);
+        if (group) {
+            json_object_set_new(row, "group", wp_groups_json(core, group, false));
+        } else {
+            wp_name_add_profile(core, row, wp_address_of_chat(chat));
+        }
+        json_array_append_new(rows, row);
+        wp_scope_end(core, outer);
+    }
+    wp_preferences_json_add(core, rows);
+    json_object_set_new(overview, "empty_pinned", rows);
 }

@@ -568,6 +568,7 @@ static int do_overview(struct wp_core *core, struct wp_request *request)
     json_t *in_pages = wp_active_pages_add(core, request->out);
     int error = chats_list(core, request, in_pages);
     json_decref(in_pages);
+    wp_empty_pinned_add(core, request->out);
     wp_stat_delayed_add(core, request->out);
     return error;
 }

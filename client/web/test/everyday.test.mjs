@@ -104,6 +104,17 @@ test("jumping to the end clears a count, and so does the list's menu, which also
   await ann.pageRow("No cover tonight").getByText("1 unread").waitFor();
 });
 
+test("a chat that another device has pinned is listed without any message", async () => {
+  const second = await Phone.enrolled(ward, "ann", { pin: "" });
+  await ann.row("rota").dispatchEvent("contextmenu");
+  await ann.choose("Pin");
+  await second.row("rota").getByText("No messages").waitFor();
+  if (process.env.WP_WEB_PICTURES) await new Camera(second).single("everyday-pinned");
+  await second.row("rota").dispatchEvent("contextmenu");
+  await second.choose("Unpin");
+  await second.row("rota").waitFor({ state: "detached" });
+});
+
 test("the settings show the hospital's period for keeping messages", async () => {
   await ann.tap("Settings");
   await ann.sees("Kept here for 30 days");

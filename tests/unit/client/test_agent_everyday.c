@@ -186,6 +186,18 @@ TEST(without_a_policy_nothing_expires_and_one_can_extend_the_default)
     assert_int_equal(wp_keep_days(bob->core), 7);
 }
 
+TEST(a_pinned_chat_outlasts_its_messages)
+{
+    policy_set(1);
+    rig_write(ann, "bob", "routine", "rota");
+    ask(bob, json_pack("{s:s, s:s, s:b}", "do", "preference", "chat", "@ann", "pinned", true));
+    assert_int_equal(json_array_size(at(ask(bob, json_pack("{s:s}", "do", "overview")), "empty_pinned")), 0);
+    hours_pass(25);
+    assert_null(first_chat(bob));
+    assert_string_equal(
+        joined(at(ask(bob, json_pack("{s:s}", "do", "overview")), "empty_pinned"), "chat"), "@ann");
+}
+
 TEST(the_period_begins_at_arrival)
 {
     policy_set(1);

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { parseAddress, userChat } from "../address";
-import type { Chat, Contact, Peer } from "../device/api";
+import type { ChatRow, Contact, Peer } from "../device/api";
 import { Members } from "../groups/Members";
 import { type Holding, RoleFacts } from "../roles/Holder";
 import { ask, refresh, useLoaded } from "../session";
@@ -38,7 +38,7 @@ function Safety({ contact }: { contact: Contact }): VNode {
 interface Props {
   peer: Peer;
   role?: Holding;
-  row?: Chat;
+  row?: ChatRow;
   stored: boolean;
   onClose: () => void;
   onDeleted: () => void;
@@ -51,6 +51,7 @@ export function About({ peer, role, row, stored, onClose, onDeleted }: Props): V
   const [kept, setKept] = useState(false);
   async function remove(): Promise<void> {
     const { open } = await ask("delete", { chat: peer.chat, keep_open: true });
+    if (row?.pinned) await ask("preference", { chat: peer.chat, pinned: false });
     changeDraft(peer.chat, EMPTY);
     saveDrafts();
     if (open) setKept(true);

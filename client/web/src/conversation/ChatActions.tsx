@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { isRole, SERVICE_CHAT } from "../address";
-import type { Chat, Requests } from "../device/api";
+import type { ChatRow, Requests } from "../device/api";
 import { ask } from "../session";
 import { ending, now } from "../text";
 import { Problem, useAction } from "../ui/action";
@@ -13,7 +13,7 @@ const HOUR_MS = 3_600_000;
 const ALWAYS = Number.MAX_SAFE_INTEGER;
 const MUTE_HOURS = { "1 hour": 1, "8 hours": 8, "1 day": 24, "7 days": 168, Always: Infinity };
 
-export function ChatMarks({ chat }: { chat: Chat }): VNode {
+export function ChatMarks({ chat }: { chat: ChatRow }): VNode {
   const mark = (name: IconName, label: string): VNode => (
     <span class="mark" role="img" aria-label={label} title={label}>
       <Icon name={name} />
@@ -28,7 +28,7 @@ export function ChatMarks({ chat }: { chat: Chat }): VNode {
 }
 
 /** `row` is from the overview, whose count leaves out pages. */
-export function ChatActions({ row: { chat, pinned, muted_until, unread }, onDone }: { row: Chat; onDone: () => void }): VNode {
+export function ChatActions({ row: { chat, pinned, muted_until, unread }, onDone }: { row: ChatRow; onDone: () => void }): VNode {
   const action = useAction();
   const [muting, setMuting] = useState(false);
   const prefer = (choice: Omit<Requests["preference"][0], "chat">): void =>

@@ -4,7 +4,7 @@ import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 
 import { isRole, isTeam, parseAddress, SERVICE_CHAT } from "../address";
 import { CallIcon } from "../call/Call";
-import type { Chat, Page, Peer } from "../device/api";
+import type { Chat, ChatRow, Page, Peer } from "../device/api";
 import { useDirectChat } from "../direct/direct";
 import { groupSize } from "../groups/Members";
 import { PageRow } from "../page/PageRow";
@@ -33,7 +33,7 @@ interface Props {
   /** Absent until the first message. */
   chat?: Chat;
   /** Its entry in the list, if it has any chat. */
-  row?: Chat;
+  row?: ChatRow;
   at?: number;
   /** The pages on the list, whose cards show what is unread. */
   pages: Page[];

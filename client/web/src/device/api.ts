@@ -210,10 +210,14 @@ export interface Chat extends Peer {
   last: Message;
 }
 
+/** A chat in the list. A pinned one stays there without any message. */
+export type ChatRow = Omit<Chat, "last"> & { last?: Message };
+
 export interface Overview {
   pages: Page[];
   more?: boolean;
   chats: Chat[];
+  empty_pinned: ChatRow[];
   delayed?: Message[];
 }
 

@@ -144,7 +144,7 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
         key={`${inside.chat} ${at}`}
         peer={chat ?? inside}
         chat={chat}
-        row={chats.find((row) => row === here)}
+        row={[...chats, ...lists.empty_pinned].find(({ chat }) => chat === inside.chat)}
         pages={pages}
         enter={enter({ ...results, peer })}
         onBack={back}

@@ -65,14 +65,16 @@ interface Props {
   show: Show;
 }
 
-export function List({ lists: { pages, more, chats, peers }, drafts, view, go, open, show }: Props): VNode {
+export function List({ lists, drafts, view, go, open, show }: Props): VNode {
+  const { pages, more, peers } = lists;
+  const chats = [...lists.chats, ...lists.empty_pinned];
   const [menu, setMenu] = useState<string>();
   const chosen = chats.find(({ chat }) => chat === menu);
   const closeMenu = (): void => setMenu(undefined);
   const unbegun = drafts.filter((slot) => typeof slot === "string").filter((slot) => !chats.some(({ chat }) => chat === slot));
-  if (peers.length + unbegun.length === 0)
+  if (peers.length + chats.length + unbegun.length === 0)
     return <p class="scroll empty">No messages yet. Find a colleague or a team by name to write the first.</p>;
-  const hasNamesake = namesakesAmong(peers);
+  const hasNamesake = namesakesAmong([...peers, ...lists.empty_pinned.filter((row) => !peers.some(({ chat }) => chat === row.chat))]);
   const forwarded = forwardedIn(pages).length;
   const current = view.page ? undefined : view.peer?.chat;
   return (
@@ -101,14 +103,14 @@ export function List({ lists: { pages, more, chats, peers }, drafts, view, go, o
             key={chat.chat}
             peer={chat}
             style={chat.muted_until ? "muted" : chat.unread ? "unread" : ""}
-            time={chat.last.written}
+            time={chat.last?.written}
             current={chat.chat === current}
             namesake={hasNamesake(chat)}
             marks={<ChatMarks chat={chat} />}
             onClick={() => open(chat)}
             onMenu={() => setMenu(chat.chat)}
           >
-            <Preview message={chat.last} />
+            {chat.last ? <Preview message={chat.last} /> : <span class="preview">No messages</span>}
             {drafts.includes(chat.chat) && <DraftTag chat={chat.chat} />}
             <Count unread={chat.unread} />
           </Row>
