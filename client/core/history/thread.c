@@ -308,6 +308,14 @@ static bool has_other_page(struct wp_core *core, int64_t page, const Wp__HomeMes
     return found;
 }
 
+/* A team is not told when one of its chat messages is forwarded, so members go on replying in its chat. On
+ * the page's screen, such a reply would seem to have reached the new reader. */
+static bool is_team_chat(const Wp__HomeMessage *page, const Wp__HomeMessage *reply)
+{
+    return page->is_page && page->lane == WP__LANE__ROUTINE && reply->lane == WP__LANE__ROUTINE &&
+           wp_message_address(reply).kind == WP_ADDRESS_TEAM && strcmp(reply->from, page->from) != 0;
+}
+
 /* Returns the key of the first message of the thread that `message` joins, or 0. If that is a page, the
  * message stands on its screen. */
 static int64_t page_join(struct wp_core *core, bool stays, Wp__HomeMessage *message)
@@ -321,7 +329,8 @@ static int64_t page_join(struct wp_core *core, bool stays, Wp__HomeMessage *mess
     if (is_itself || thread.page->page_key != 0 || thread.page->change) {
         return 0;
     }
-    if (strcmp(message->chat, thread.page->chat) != 0) {
+    bool was_to_chat = strcmp(message->chat, thread.page->chat) == 0;
+    if (!was_to_chat) {
         if (stays || !admits(core, &thread, message)) {
             return 0;
         }
@@ -329,6 +338,9 @@ static int64_t page_join(struct wp_core *core, bool stays, Wp__HomeMessage *mess
     }
     message->lacks_page = false;
     bool is_chosen = said && (said->is_chosen || said->n_newcomers > 0);
+    if (!is_chosen && was_to_chat && is_team_chat(thread.page, message)) {
+        return 0;
+    }
     if (message->lane != WP__LANE__STAT && (is_chosen || wp_message_is_page(thread.page))) {
         message->page_key = thread.key;
         bool may_be_new_page = said && !said->quote && strcmp(message->from, thread.page->from) == 0;

@@ -263,6 +263,21 @@ TEST(a_teams_chat_message_that_is_forwarded_to_a_member_is_one_page)
     assert_non_null(at(found(ann, "bed 4"), "work"));
 }
 
+TEST(a_reply_in_a_teams_chat_does_not_pass_for_part_of_a_forward)
+{
+    rig_write(ann, "#" RIG_TEAM, "routine", "bed 4");
+    forward(bob, "bed 4", "cat");
+    ask(dan, json_pack("{s:s, s:s, s:s, s:I}", "do", "send", "team", RIG_TEAM, "text", "allergy", "reply_to",
+                 key_of(dan, "bed 4")));
+    assert_string_equal(text_at(found(bob, "allergy"), "state"), "new");
+    assert_null(at(found(bob, "allergy"), "page_key"));
+    assert_null(at(found(bob, "allergy"), "caution"));
+    act(cat, "take", "bed 4");
+    type(ann, "bed 4", "febrile");
+    assert_non_null(at(found(cat, "febrile"), "page_key"));
+    assert_null(at(found(dan, "bed 4"), "work"));
+}
+
 TEST(an_older_clients_chat_is_not_muted_because_it_may_answer_a_page)
 {
     rig->feature_level = 4;

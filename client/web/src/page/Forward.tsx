@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { isRole, parseAddress, userChat } from "../address";
+import { isRole, isTeam, parseAddress, userChat } from "../address";
 import { quoteOf } from "../conversation/message";
 import { Quotation } from "../conversation/Quotation";
 import type { Message, Peer, Person } from "../device/api";
@@ -42,11 +42,12 @@ function Confirmation({ message, target, onDone }: { message: Message; target: T
       {label}
     </button>
   );
+  const isTeamChat = isTeam(message.chat) && message.lane === "routine" && !message.page_key;
   return (
     <>
       <p>
-        {name} gets it with its replies. {!message.mine && "It stays yours until they take it. "}Everybody who takes part is told, and can
-        read your note.
+        {name} gets it {isTeamChat ? <b>without what others reply in the team&apos;s chat</b> : "with its replies"}.{" "}
+        {!message.mine && "It stays yours until they take it. "}Everybody who takes part is told, and can read your note.
       </p>
       {target.obstacle && (
         <p class="banner warning" role="alert">
