@@ -119,3 +119,9 @@ test("the settings show the hospital's period for keeping messages", async () =>
   await ann.tap("Settings");
   await ann.sees("Kept here for 30 days");
 });
+
+test("the browser's Back closes the settings, and stays in the app", async () => {
+  await ann.page.goBack();
+  await ann.page.getByRole("dialog").waitFor({ state: "detached" });
+  await ann.row("#icu").waitFor();
+});

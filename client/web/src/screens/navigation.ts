@@ -2,6 +2,7 @@
 // its depth, and names nobody.
 import { useEffect, useState } from "preact/hooks";
 
+import { DIALOG_OPENED } from "../ui/Dialog";
 import { depthOf, parentOf, type View } from "../view";
 
 // It outlives the lock screen, so that unlocking returns to the same place.
@@ -26,16 +27,25 @@ function backTo(view: View): void {
   history.go(depthOf(view) - level());
 }
 
+const topDialog = (): HTMLDialogElement | undefined => [...document.querySelectorAll<HTMLDialogElement>("dialog[open]")].at(-1);
+
+/** A dialog over the list needs an entry, or Back would leave the app, and messages would stop. The next step reuses that entry. */
+function guardDialog(): void {
+  if (!unwinding && level() === 0 && topDialog()) history.pushState(1, "");
+}
+
+addEventListener(DIALOG_OPENED, guardDialog);
 addEventListener("popstate", () => {
   const ours = unwinding;
   unwinding = false;
-  const dialog = [...document.querySelectorAll<HTMLDialogElement>("dialog[open]")].at(-1);
+  const dialog = topDialog();
   if (ours) backTo(current);
   else if (dialog) {
     // Android's Back closes a dialog by itself. A swipe on an iPhone and a desktop's Back button only move in the history.
     dialog.close();
     backTo(current);
   } else if (redraw) backTo(level() > 0 ? parentOf(current) : {});
+  guardDialog();
 });
 
 export function useView(): { view: View; go: (view: View) => void; backTo: (view: View) => void } {

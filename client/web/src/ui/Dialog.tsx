@@ -3,6 +3,9 @@ import { useId, useLayoutEffect, useRef } from "preact/hooks";
 
 import { IconButton } from "./Icon";
 
+/** An event of the window. */
+export const DIALOG_OPENED = "dialog-opened";
+
 interface Props {
   title: string;
   wide?: boolean;
@@ -19,6 +22,7 @@ export function Dialog({ title, wide, full, onClose, children }: Props): VNode {
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
+    dispatchEvent(new Event(DIALOG_OPENED));
     return () => dialog?.close(); // Returns the focus to the control that opened it.
   }, []);
   return (
