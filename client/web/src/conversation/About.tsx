@@ -82,6 +82,7 @@ export function About({ peer, role, row, stored, onClose, onDeleted }: Props): V
       {stored && (
         <Confirm label="Delete conversation" title="Delete this conversation?" verb="Delete" act={remove}>
           <p>Its messages, photos and draft are deleted from this device only. Open pages stay, and queued messages are still sent.</p>
+          {row?.pinned && <p>It is unpinned on all your devices.</p>}
           {peer.group?.member && <p>You stay in the group.</p>}
         </Confirm>
       )}
