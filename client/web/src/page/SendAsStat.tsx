@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
+import { newestThatFit } from "../conversation/album";
 import { PHOTOS_MAX } from "../conversation/attachments";
 import { audienceOf, destinationOf, EMPTY, isEmpty } from "../conversation/compose";
 import { Composer } from "../conversation/Composer";
@@ -10,7 +11,7 @@ import { isBareForward, noticeSender } from "../conversation/message";
 import { MayReach } from "../conversation/Reach";
 import type { Page, Peer } from "../device/api";
 import { ask } from "../session";
-import { moment, senderName } from "../text";
+import { count, moment, senderName } from "../text";
 import { Dialog } from "../ui/Dialog";
 import type { Show } from "../view";
 import { Choose } from "./Choose";
@@ -31,10 +32,12 @@ export function SendAsStat({ page, usual, show, onClose }: { page: Page; usual?:
     const { replies } = await ask("page", { key: page.key });
     const carried = [page, ...replies.filter((reply) => reply.from === page.from && reply.text && !isBareForward(reply))];
     const text = carried.map((each) => `${each.text} (written ${moment(each.written)}${writer})\n`).join("");
-    const photos = [page, ...replies].filter(({ from, photo }) => photo && from === page.from).slice(0, PHOTOS_MAX);
-    const pictures = await Promise.all(photos.map(async ({ key }) => (await ask("photo", { key })).data));
+    const photos = [page, ...replies].filter(({ from, photo }) => photo && from === page.from);
+    const pictures = newestThatFit(await Promise.all(photos.slice(-PHOTOS_MAX).map(async ({ key }) => (await ask("photo", { key })).data)));
+    const problem =
+      pictures.length < photos.length ? `There is room for only the newest ${count(pictures.length, "photo")} of ${photos.length}.` : "";
     const ids = [...carried, ...photos].map(({ id }) => id).join();
-    if (ids !== source || isEmpty(draftOf(SLOT))) changeDraft(SLOT, { ...EMPTY, lane: "stat", text, pictures });
+    if (ids !== source || isEmpty(draftOf(SLOT))) changeDraft(SLOT, { ...EMPTY, lane: "stat", text, pictures, problem });
     source = ids;
     setPeer(chosen);
   }

@@ -4,7 +4,7 @@ import { test } from "node:test";
 
 import { load } from "./load.mjs";
 
-const { fitOnPage, sequelsOf } = await load("conversation/album");
+const { fitOnPage, newestThatFit, sequelsOf } = await load("conversation/album");
 const { toneOf } = await load("screens/announcements");
 const photo = (key, more) => ({ key, from: "ann", photo: {}, text: "", written: 5000, lane: "routine", state: "new", ...more });
 
@@ -12,6 +12,25 @@ test("the first photo stands for those that were sent with it, and for no others
   const all = [photo(1, { text: "Bed 4" }), photo(2), photo(3), photo(4, { from: "ben" }), photo(5, { written: 7000 })];
   assert.deepEqual(sequelsOf(all[0], all), [all[1], all[2]]);
   assert.deepEqual(sequelsOf(all[1], all), []);
+});
+
+test("forwarding a later photo does not make it the first", () => {
+  for (const text of ["Bed 4", ""]) {
+    const all = [photo(1, { text }), photo(2), photo(3, { work: {} })];
+    assert.deepEqual(sequelsOf(all[0], all), [all[1], all[2]]);
+    assert.deepEqual(sequelsOf(all[2], all), []);
+  }
+});
+
+test("a page is the first even where a later photo has overtaken it", () => {
+  const all = [photo(1, { page_key: 2 }), photo(2, { work: {} })];
+  assert.deepEqual([sequelsOf(all[0], all), sequelsOf(all[1], all)], [[], [all[0]]]);
+});
+
+test("a new page takes as many of the newest photos as fit", () => {
+  const kept = newestThatFit([..."ABCDE"].map((letter) => letter.repeat(400_000)));
+  assert.equal(kept.map(([letter]) => letter).join(""), "BCDE");
+  assert.deepEqual(newestThatFit([]), []);
 });
 
 test("a page's further photos do not ring, but a later one does", () => {
