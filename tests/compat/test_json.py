@@ -69,6 +69,19 @@ def settle(cluster):
     wait_until(settled, 60, "a settled cluster")
 
 
+def pin_leaders(cluster):
+    """A new cluster rebalances its leaders after 10 s, and no router lists a shard that is changing hands."""
+    def is_pinned(shard):
+        path, leader = f"/v1/shards/{shard['shard']}/transfer", shard["leader"]
+        if not leader:
+            return False
+        status, _ = admin_exchange(cluster.dir / leader / "admin.sock", "POST", path, {"to": leader}, 421)
+        return status // 100 == 2
+
+    wait_until(lambda: all(map(is_pinned, cluster.admin("GET", "/v1/cluster")["shards"][1:])), 60,
+               "leaders that stay")
+
+
 def a_move(cluster):
     """Returns (shard, a router that has it, the router that does not) in a cluster of four."""
     shard = cluster.admin("GET", "/v1/cluster")["shards"][1]
@@ -193,6 +206,7 @@ def operator_scenario(cluster, release, tmp_path, unused_address):
 
     ctl("playground up")
     ctl("cluster await-safe")
+    pin_leaders(cluster)
     for user in ("pump", "lab", "leaver"):
         ctl("user add", user)
         ctl("device add", f"{user}/one")
@@ -378,6 +392,7 @@ def admin_scenario(cluster, release, tmp_path, unused_address):
         return shapes.add(label, without_alarms(answer))
 
     cluster.ctl("cluster", "await-safe")
+    pin_leaders(cluster)
     request("POST", "/v1/users", body={"user": "pump"})
     request("POST", "/v1/users", body={"user": "pump"}, check=409)
     request("POST", "/v1/users", body={}, check=400)
