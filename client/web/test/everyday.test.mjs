@@ -110,6 +110,8 @@ test("a chat that another device has pinned is listed without any message", asyn
   await ann.choose("Pin");
   await second.row("rota").getByText("No messages").waitFor();
   if (process.env.WP_WEB_PICTURES) await new Camera(second).single("everyday-pinned");
+  await rota("ann", "No cover tomorrow", "urgent");
+  await second.sees("Only pages");
   await second.row("rota").dispatchEvent("contextmenu");
   await second.choose("Unpin");
   await second.row("rota").waitFor({ state: "detached" });
@@ -124,4 +126,11 @@ test("the browser's Back closes the settings, and stays in the app", async () =>
   await ann.page.goBack();
   await ann.page.getByRole("dialog").waitFor({ state: "detached" });
   await ann.row("#icu").waitFor();
+});
+
+test("a closed dialog leaves no step for Back", async () => {
+  await ann.tap("Settings");
+  await ann.page.waitForFunction(() => history.state === 1);
+  await ann.tap("Close");
+  await ann.page.waitForFunction(() => history.state === null);
 });

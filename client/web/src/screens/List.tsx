@@ -75,6 +75,7 @@ export function List({ lists, drafts, view, go, open, show }: Props): VNode {
   if (peers.length + chats.length + unbegun.length === 0)
     return <p class="scroll empty">No messages yet. Find a colleague or a team by name to write the first.</p>;
   const hasNamesake = namesakesAmong([...peers, ...lists.empty_pinned.filter((row) => !peers.some(({ chat }) => chat === row.chat))]);
+  const hasPages = (name: string): boolean => peers.some(({ chat }) => chat === name);
   const forwarded = forwardedIn(pages).length;
   const current = view.page ? undefined : view.peer?.chat;
   return (
@@ -110,7 +111,11 @@ export function List({ lists, drafts, view, go, open, show }: Props): VNode {
             onClick={() => open(chat)}
             onMenu={() => setMenu(chat.chat)}
           >
-            {chat.last ? <Preview message={chat.last} /> : <span class="preview">No messages</span>}
+            {chat.last ? (
+              <Preview message={chat.last} />
+            ) : (
+              <span class="preview">{hasPages(chat.chat) ? "Only pages" : "No messages"}</span>
+            )}
             {drafts.includes(chat.chat) && <DraftTag chat={chat.chat} />}
             <Count unread={chat.unread} />
           </Row>

@@ -2,7 +2,7 @@
 // its depth, and names nobody.
 import { useEffect, useState } from "preact/hooks";
 
-import { DIALOG_OPENED } from "../ui/Dialog";
+import { DIALOG_TOGGLED } from "../ui/Dialog";
 import { depthOf, parentOf, type View } from "../view";
 
 // It outlives the lock screen, so that unlocking returns to the same place.
@@ -13,28 +13,27 @@ let unwinding = false;
 
 const level = (): number => Number(history.state) || 0;
 
+const topDialog = (): HTMLDialogElement | undefined => [...document.querySelectorAll<HTMLDialogElement>("dialog[open]")].at(-1);
+
+/** A dialog over the list needs an entry, or Back would leave the app, and messages would stop. */
+const wantedLevel = (): number => Math.max(depthOf(current), redraw && topDialog() ? 1 : 0);
+
 function go(view: View): void {
   current = view;
   redraw?.(view);
   if (unwinding) return;
-  for (let depth = level() + 1; depth <= depthOf(view); depth++) history.pushState(depth, "");
+  for (let depth = level() + 1; depth <= wantedLevel(); depth++) history.pushState(depth, "");
 }
 
 function backTo(view: View): void {
   go(view);
-  if (unwinding || level() <= depthOf(view)) return;
+  if (unwinding || level() <= wantedLevel()) return;
   unwinding = true;
-  history.go(depthOf(view) - level());
+  history.go(wantedLevel() - level());
 }
 
-const topDialog = (): HTMLDialogElement | undefined => [...document.querySelectorAll<HTMLDialogElement>("dialog[open]")].at(-1);
-
-/** A dialog over the list needs an entry, or Back would leave the app, and messages would stop. The next step reuses that entry. */
-function guardDialog(): void {
-  if (!unwinding && level() === 0 && topDialog()) history.pushState(1, "");
-}
-
-addEventListener(DIALOG_OPENED, guardDialog);
+// One dialog can replace another, so this waits until both are drawn.
+addEventListener(DIALOG_TOGGLED, () => queueMicrotask(() => depthOf(current) === 0 && backTo(current)));
 addEventListener("popstate", () => {
   const ours = unwinding;
   unwinding = false;
@@ -45,7 +44,6 @@ addEventListener("popstate", () => {
     dialog.close();
     backTo(current);
   } else if (redraw) backTo(level() > 0 ? parentOf(current) : {});
-  guardDialog();
 });
 
 export function useView(): { view: View; go: (view: View) => void; backTo: (view: View) => void } {

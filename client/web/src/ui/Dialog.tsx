@@ -4,7 +4,7 @@ import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { IconButton } from "./Icon";
 
 /** An event of the window. */
-export const DIALOG_OPENED = "dialog-opened";
+export const DIALOG_TOGGLED = "dialog-toggled";
 
 interface Props {
   title: string;
@@ -22,8 +22,11 @@ export function Dialog({ title, wide, full, onClose, children }: Props): VNode {
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
-    dispatchEvent(new Event(DIALOG_OPENED));
-    return () => dialog?.close(); // Returns the focus to the control that opened it.
+    dispatchEvent(new Event(DIALOG_TOGGLED));
+    return () => {
+      dialog?.close(); // Returns the focus to the control that opened it.
+      dispatchEvent(new Event(DIALOG_TOGGLED));
+    };
   }, []);
   return (
     <dialog
