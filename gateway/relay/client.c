@@ -594,7 +594,7 @@ size_t wp_client_input(struct wp_client *client, struct wp_slice input)
     if (client->session.state == WP_SESSION_LIVE && !client->session.person &&
         wp_routing_level(client->gateway->routing) >= 4) {
         client->session.passes_on = true;
-        wp_sealing_onward_enable(client->gateway->sealing);
+        wp_sealing_level_set(client->gateway->sealing, wp_routing_level(client->gateway->routing));
     }
     while (consumed > 0 && taken < input.size && client->session.state != WP_SESSION_CLOSED &&
            !wp_client_blocked(client)) {

@@ -54,7 +54,7 @@ struct wp_sealing {
     TAILQ_HEAD(, wp_recipient) order; /* by `told` */
     uint64_t told;
     struct wp_plans *plans;
-    bool onward;
+    uint32_t level;
     struct wp_buffer held;          /* the held key parts of one envelope */
     struct wp_arena arena;          /* of what is decoded */
     struct wp_arena text_arena;     /* of a text that is converted to UTF-8 */
@@ -100,7 +100,7 @@ int wp_sealing_create(struct wp_sealing **ret_sealing)
 void wp_sealing_clear(struct wp_sealing *sealing)
 {
     wp_plans_clear(sealing->plans);
-    sealing->onward = false;
+    sealing->level = 0;
     while (!TAILQ_EMPTY(&sealing->order)) {
         recipient_forget(sealing, TAILQ_FIRST(&sealing->order));
     }
@@ -295,14 +295,14 @@ struct wp_plans *wp_sealing_plans(struct wp_sealing *sealing)
     return sealing->plans;
 }
 
-void wp_sealing_onward_enable(struct wp_sealing *sealing)
+void wp_sealing_level_set(struct wp_sealing *sealing, uint32_t level)
 {
-    sealing->onward = true;
+    sealing->level = level;
 }
 
 const Wp__Header *wp_sealing_onward(const struct wp_sealing *sealing, const Wp__Header *header)
 {
-    return sealing->onward && !header->from_person ? header : NULL;
+    return sealing->level >= 4 && !header->from_person ? header : NULL;
 }
 
 static bool plans_for_user(const struct wp_sealing *sealing, const Wp__Header *header)
@@ -451,7 +451,6 @@ static int letter_fill(
         wp_charset_decode(&text, wp_slice(header->content_type, strlen(header->content_type)), arena);
     letter->text = (ProtobufCBinaryData){text.size, (uint8_t *)(uintptr_t)text.data};
     letter->written_ms = header->received_ms;
-    letter->has_alert_key = header->lane == WP__LANE__ROUTINE && header->alert.len > 0;
     letter->link_key = header->link_key;
     letter->link_report = header->link_report;
     letter->link_time_s = header->link_time_s;
@@ -503,6 +502,7 @@ int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelo
     sodium_memzero(random, sizeof *random);
     wp_arena_reset(&sealing->text_arena);
     letter->refusal = letter_fill(&content, envelope, allow_binary, &sealing->text_arena);
+    content.has_alert_key = sealing->level >= 5 && header->lane == WP__LANE__ROUTINE && header->alert.len > 0;
     letter->body.size = 0;
     return wp_letter_seal_with_key(&letter->bound, &content, letter->key, &letter->body);
 }

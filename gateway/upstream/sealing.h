@@ -33,8 +33,8 @@ void wp_sealing_member_told(struct wp_sealing *sealing, const Wp__MemberKeys *me
 
 /* The plans that decide who gets held key parts. They last as long as `sealing`. */
 struct wp_plans *wp_sealing_plans(struct wp_sealing *sealing);
-/* From now until it is cleared, messages can go onward, as from feature level 4. */
-void wp_sealing_onward_enable(struct wp_sealing *sealing);
+/* The cluster's feature level, which is forgotten when it is cleared. Messages go onward from level 4. */
+void wp_sealing_level_set(struct wp_sealing *sealing, uint32_t level);
 /* The value of wp_plan_walk.reroute for a message. */
 const Wp__Header *wp_sealing_onward(const struct wp_sealing *sealing, const Wp__Header *header);
 /* Whether a message with this header may get held key parts. If so, writes its address. Below STAT, a user

@@ -140,7 +140,9 @@ static bool is_from_older_client(struct wp_core *core, const Wp__HomeMessage *me
 
 bool wp_message_is_muted(struct wp_core *core, const Wp__HomeMessage *message)
 {
-    if (!wp_message_is_chat(message)) {
+    /* Below level 5, a gateway does not say which messages have an alert key. */
+    bool may_correct = !core->policy.is_level_5 && message->sealing == WP__SEALING__GATEWAY;
+    if (may_correct || !wp_message_is_chat(message)) {
         return false;
     }
     const struct wp_arena outer = wp_scope_begin(core);

@@ -1,5 +1,6 @@
 /* Thumbs-up, pinned and muted chats, clearing a count, and the hospital's retention policy. */
 #include "base/error.h"
+#include "client/core/history/preferences.h"
 #include "client/core/history/retention.h"
 #include "tests/unit/client/page_steps.h"
 
@@ -287,4 +288,25 @@ TEST(an_older_clients_chat_is_not_muted_because_it_may_answer_a_page)
     rig_write(bob, "eve", "urgent", "sats 85");
     rig_write(eve, "bob", "routine", "give oxygen");
     assert_false(arrived_muted(bob, "give oxygen"));
+}
+
+static bool can_mute_system(struct rig_device *device, bool has_alert_key)
+{
+    Wp__HomeMessage message = WP__HOME_MESSAGE__INIT;
+    message.chat = wp_lend_text("@lab");
+    message.from = wp_lend_text("lab");
+    message.lane = WP__LANE__ROUTINE;
+    message.sealing = WP__SEALING__GATEWAY;
+    message.has_alert_key = has_alert_key;
+    ask(device, json_pack("{s:s, s:s, s:I}", "do", "preference", "chat", "@lab", "muted_until",
+                    (json_int_t)INT64_MAX));
+    return wp_message_is_muted(device->core, &message);
+}
+
+TEST(a_system_is_muted_only_if_its_message_is_known_to_have_no_alert_key)
+{
+    assert_true(can_mute_system(bob, false));
+    assert_false(can_mute_system(bob, true));
+    rig->feature_level = 4;
+    assert_false(can_mute_system(rig_add(rig, "eve", "phone"), false));
 }

@@ -173,7 +173,8 @@ static Wp__Envelope *sealed(void)
     return (Wp__Envelope *)envelope;
 }
 
-static void assert_opens(const Wp__Envelope *envelope, size_t index, int person, const char *address)
+static const Wp__Letter *assert_opens(
+    const Wp__Envelope *envelope, size_t index, int person, const char *address)
 {
     const Wp__KeyPart *part = envelope->held->parts[index];
     struct wp_letter_bound bound = {
@@ -194,6 +195,7 @@ static void assert_opens(const Wp__Envelope *envelope, size_t index, int person,
         WP_OK);
     assert_memory_equal(letter->text.data, "K 6.8", 5);
     wp_buffer_free(&data);
+    return letter;
 }
 
 static int setup(void **state)
@@ -377,7 +379,7 @@ TEST(test_only_a_device_with_a_part_is_given_the_released_text)
 static void reroute_begin(void)
 {
     struct wp_buffer packed = WP_BUFFER_INIT;
-    wp_sealing_onward_enable(fixture.sealing);
+    wp_sealing_level_set(fixture.sealing, 4);
     fixture.fallback = "cat";
     devices_pack("bob", &packed);
     wp_sealing_planned_told(fixture.sealing, "bob", wp_slice(packed.data, packed.size));
@@ -400,6 +402,17 @@ TEST(test_a_routine_message_to_a_person_is_held_for_the_fallback)
         run();
     }
     assert_null(sealed()->held);
+}
+
+TEST(test_a_letter_tells_of_its_alert_key_only_from_level_5)
+{
+    reroute_begin();
+    assert_true(hold("bob", WP__LANE__ROUTINE));
+    run();
+    fixture.header.alert = wp_lend_bytes("0123456789abcdef", 16);
+    assert_false(assert_opens(sealed(), 0, CAT, "bob")->has_alert_key);
+    wp_sealing_level_set(fixture.sealing, 5);
+    assert_true(assert_opens(sealed(), 0, CAT, "bob")->has_alert_key);
 }
 
 TEST(test_a_message_to_an_unknown_user_asks_nothing)
