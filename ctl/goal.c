@@ -21,6 +21,11 @@ const json_t *ctl_row_of(const json_t *rows, const char *key, const json_t *valu
     return found;
 }
 
+bool ctl_may_be_moving(const json_t *shard)
+{
+    return json_is_true(json_object_get(shard, "moving")) || json_is_null(json_object_get(shard, "leader"));
+}
+
 unsigned ctl_moving_count(const json_t *view)
 {
     unsigned count = 0;
@@ -28,7 +33,7 @@ unsigned ctl_moving_count(const json_t *view)
     const json_t *shard;
     json_array_foreach(json_object_get(view, "shards"), i, shard)
     {
-        count += json_is_true(json_object_get(shard, "moving"));
+        count += ctl_may_be_moving(shard);
     }
     return count;
 }

@@ -30,7 +30,10 @@ int ctl_change(const struct ctl_arguments *arguments, const char *path, json_t *
 const json_t *ctl_row_of(const json_t *rows, const char *key, const json_t *value);
 /* A policy's value in an answer to GET /v1/policies, or "" if there is none. */
 const char *ctl_policy_of(const json_t *answer, const char *name);
-/* Shards of a view whose replicas are not those that are wanted. */
+/* Whether a shard of a view may have other replicas than the wanted ones. Only its leader knows, and a move
+ * can change the leader. Without one, the view lists the wanted replicas in place of the real ones. */
+bool ctl_may_be_moving(const json_t *shard);
+/* The number of such shards. */
 unsigned ctl_moving_count(const json_t *view);
 
 #endif

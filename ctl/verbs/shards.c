@@ -115,7 +115,7 @@ static bool moved_reached(const struct ctl_goal *goal, const json_t *view, char 
     const json_t *shard = ctl_row_of(json_object_get(view, "shards"), "shard", number);
     json_decref(number);
     snprintf(ret_line, line_size, "shard %u is moving to %s", goal->number, goal->node);
-    if (!shard || json_is_true(json_object_get(shard, "moving"))) {
+    if (!shard || ctl_may_be_moving(shard)) {
         return false;
     }
     /* A view from before the move does not want it there. */

@@ -38,13 +38,16 @@ def replicas(cluster):
 
 
 def wait_even(cluster, names):
-    """Until these routers hold every copy, counts one apart at most, and all replicas are in step."""
+    """Until these routers hold every copy, counts one apart at most, and all replicas are in step.
+
+    Returns those counts. A second reading can differ: it may come from a router that still lists a departing replica."""
     def even():
         counts = replicas(cluster)
         held = [counts.get(name, 0) for name in names]
-        return sum(held) == SHARDS * COPIES and max(held) - min(held) <= 1
-    wait_until(even, PATIENCE_S, "an even spread of replicas")
+        return sum(held) == SHARDS * COPIES and max(held) - min(held) <= 1 and counts
+    spread = wait_until(even, PATIENCE_S, "an even spread of replicas")
     cluster.ctl("cluster", "await-safe", "--timeout", PATIENCE_S, timeout_s=PATIENCE_S + 10)
+    return spread
 
 
 def moves_planned(cluster, routers):
@@ -60,14 +63,14 @@ def test_a_cluster_that_changed_starts_again_as_it_was(cluster):
     """The configuration lists the first routers only; the meta group knows the rest."""
     senders, receiving = load(cluster)
     added = add_router(cluster)
-    wait_even(cluster, FIRST + [added])
-    before, planned = replicas(cluster), moves_planned(cluster, FIRST + [added])
+    before = wait_even(cluster, FIRST + [added])
+    planned = moves_planned(cluster, FIRST + [added])
     for router in FIRST + [added]:
         cluster.kill(router)
     cluster.up()
     await_progress(senders, "load")
     # For a moment a router may tell of a group what its own replica last knew; nothing moves because of that.
-    wait_until(lambda: replicas(cluster) == before, 20, "replicas as they were")
+    wait_until(lambda: replicas(cluster) == before, 20, f"replicas as they were, {before},")
     assert moves_planned(cluster, FIRST + [added]) == planned
     finish_and_compare(cluster, senders, receiving)
 
