@@ -13,6 +13,9 @@ let unwinding = false;
 
 const level = (): number => Number(history.state) || 0;
 
+// A reload keeps the entry, but starts at the list.
+if (level() > 0) history.replaceState(null, "");
+
 const topDialog = (): HTMLDialogElement | undefined => [...document.querySelectorAll<HTMLDialogElement>("dialog[open]")].at(-1);
 
 /** A dialog over the list needs an entry, or Back would leave the app, and messages would stop. */
