@@ -16,7 +16,7 @@ export interface View {
 
 /** Where Back leads. */
 export function parentOf({ list, query, peer, page }: View): View {
-  if (list === "search" && query === undefined) return {};
+  if (list === "search" && query === undefined) return { peer, page };
   if (page) return { list, query, peer };
   return peer ? { list, query } : {};
 }

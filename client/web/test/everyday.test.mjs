@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
 import { Camera } from "./camera.mjs";
-import { Phone } from "./phone.mjs";
+import { DESKTOP, Phone } from "./phone.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
 const NOTE = "Rota at https://ward.example/rota, or ask x4413";
@@ -11,6 +11,7 @@ const ward = new Ward();
 let ann, cy, rota;
 
 const picture = (name) => process.env.WP_WEB_PICTURES && new Camera(ann).single(`everyday-${name}`);
+const atDepth = (depth) => ann.page.waitForFunction((wanted) => (history.state ?? 0) === wanted, depth);
 const titled = (title) => eventually(async () => assert.equal(await ann.page.title(), title));
 
 before(async () => {
@@ -128,9 +129,45 @@ test("the browser's Back closes the settings, and stays in the app", async () =>
   await ann.row("#icu").waitFor();
 });
 
-test("a closed dialog leaves no step for Back", async () => {
+test("each dialog is one step for Back, until it is closed", async () => {
   await ann.tap("Settings");
-  await ann.page.waitForFunction(() => history.state === 1);
+  await ann.tap("Go off duty");
+  await atDepth(2);
+  await ann.page.goBack();
+  await ann.page.getByText("Who covers for you?").waitFor({ state: "detached" });
+  await atDepth(1);
   await ann.tap("Close");
-  await ann.page.waitForFunction(() => history.state === null);
+  await atDepth(0);
+});
+
+test("Back keeps a forward's note, for that page only", async () => {
+  const note = ann.page.getByLabel("Note (optional)");
+  async function forward(text) {
+    await ann.openPage(text);
+    await ann.menu("Forward");
+    await ann.page.getByRole("searchbox").fill("Lindqvist");
+    await ann.page.getByRole("dialog").locator(".row", { hasText: "Cy Lindqvist" }).press("Enter");
+    await note.waitFor();
+  }
+  for (const [text, kept] of [
+    ["No cover tonight", ""],
+    ["No cover tomorrow", ""],
+    ["No cover tonight", "About No cover tonight"],
+  ]) {
+    await forward(text);
+    assert.equal(await note.inputValue(), kept);
+    await note.fill(`About ${text}`);
+    await atDepth(2);
+    await ann.page.goBack();
+    await note.waitFor({ state: "detached" });
+  }
+});
+
+test("Back closes a search, but not the page beside it", async () => {
+  await ann.layout(DESKTOP);
+  await ann.tap("Search");
+  await atDepth(2);
+  await ann.page.goBack();
+  await ann.button("New message").waitFor();
+  await ann.shows(["No cover tonight"]);
 });

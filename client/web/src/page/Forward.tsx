@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { isRole, isTeam, parseAddress, userChat } from "../address";
+import { changeDraft, useDraft } from "../conversation/drafts";
 import { quoteOf } from "../conversation/message";
 import { Quotation } from "../conversation/Quotation";
 import type { Message, Peer, Person } from "../device/api";
@@ -30,13 +31,20 @@ async function personOf(peer: Peer): Promise<Person> {
 const targetOf = async (person: Person): Promise<Target> => ({ ...person, obstacle: await checkObstacle(person.person) });
 
 function Confirmation({ message, target, onDone }: { message: Message; target: Target; onDone: () => void }): VNode {
-  const [note, setNote] = useState("");
+  // A note outlasts its dialog, but only for the same message and reader.
+  const slot = Symbol.for(`forward ${message.from} ${message.id} ${target.person}`);
+  const note = useDraft(slot, ({ text }) => text);
+  const setNote = (text: string): void => changeDraft(slot, { text });
   const action = useAction();
   const name = <bdi>{personName(target)}</bdi>;
   // A sender may want another doctor, or only to inform the next nurse.
   const asks = message.mine && message.work !== undefined && !message.work.finished;
   const forward = (instead: boolean): void =>
-    action.run(() => ask("forward", { key: message.key, to: target.person, text: note.trim(), instead }).then(onDone));
+    action.run(async () => {
+      await ask("forward", { key: message.key, to: target.person, text: note.trim(), instead });
+      setNote("");
+      onDone();
+    });
   const button = (instead: boolean, label: VNode): VNode => (
     <button type="button" class={asks ? "button" : "button primary"} aria-disabled={action.busy} onClick={() => forward(instead)}>
       {label}
@@ -59,7 +67,7 @@ function Confirmation({ message, target, onDone }: { message: Message; target: T
       <form autocomplete="off" onSubmit={(event) => event.preventDefault()}>
         <label>
           Note (optional)
-          <input dir="auto" autocomplete="off" spellcheck={false} onInput={(event) => setNote(event.currentTarget.value)} />
+          <input dir="auto" autocomplete="off" spellcheck={false} value={note} onInput={(event) => setNote(event.currentTarget.value)} />
         </label>
       </form>
       <Problem text={action.problem} />

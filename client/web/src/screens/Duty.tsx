@@ -93,7 +93,8 @@ export function OwnOffDuty({ profile }: { profile: Profile }): VNode {
   );
 }
 
-export function GoOffDuty({ user, held, until, onClose }: { user: string; held: Role[]; until?: number; onClose: () => void }): VNode {
+export function GoOffDuty(props: { user: string; held: Role[]; until?: number; onDone: () => void; onClose: () => void }): VNode {
+  const { user, held, until, onDone, onClose } = props;
   const end = useRef<HTMLInputElement>(null);
   const [text, setText] = useState("");
   const action = useAction();
@@ -103,7 +104,7 @@ export function GoOffDuty({ user, held, until, onClose }: { user: string; held: 
     ({ event }) => event === "state",
   );
   const choose = (cover: string): void =>
-    action.run(async () => ask("duty", { off_duty: true, cover, until: untilOf(end.current) }).then(onClose));
+    action.run(async () => ask("duty", { off_duty: true, cover, until: untilOf(end.current) }).then(onDone));
   const people = value?.people.filter((person) => person.user !== user && person.reachable) ?? [];
   const peers: (Peer & { similar?: boolean })[] = [
     ...people.map((person) => ({ ...person, chat: userChat(person.user) })),

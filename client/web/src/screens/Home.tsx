@@ -46,9 +46,9 @@ function useTwoPanes(): boolean {
 
 export function Home({ state, lists, update, onLock }: { state: State; lists?: Lists; update?: () => void; onLock: () => void }): VNode {
   const { pages = [], chats = [], peers = [] } = lists ?? {};
-  const { view, go, backTo } = useView();
-  const back = (): void => backTo(parentOf(view));
-  const home = (): void => backTo({});
+  const { view, go } = useView();
+  const back = (): void => go(parentOf(view));
+  const home = (): void => go({});
   const drafts = useDrafts();
   const twoPanes = useTwoPanes();
   const searching = view.list === "search";
@@ -95,7 +95,17 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
 
   function listPane(): VNode {
     const ways = { peers, show: enter({ list: view.list }), onBack: home };
-    if (searching) return <Search user={state.user} chats={peers} query={view.query} open={open} showHit={showHit} onBack={home} />;
+    if (searching)
+      return (
+        <Search
+          user={state.user}
+          chats={peers}
+          query={view.query}
+          open={open}
+          showHit={showHit}
+          onBack={view.query === undefined ? back : home}
+        />
+      );
     if (view.list === "finished") return <Finished current={current} {...ways} />;
     if (view.list === "forwarded") return <Forwarded pages={forwardedIn(pages)} {...ways} />;
     return (

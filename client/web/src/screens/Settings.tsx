@@ -78,7 +78,9 @@ export function Settings({ state, held, push, onClose, children }: Props): VNode
           <StartAgain label="Erase this device" />
         </>
       )}
-      {step === "duty" && <GoOffDuty user={state.user} held={held} until={state.off_duty_until} onClose={onClose} />}
+      {step === "duty" && (
+        <GoOffDuty user={state.user} held={held} until={state.off_duty_until} onDone={onClose} onClose={() => setStep("")} />
+      )}
     </Dialog>
   );
 }

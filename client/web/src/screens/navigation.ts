@@ -1,6 +1,6 @@
-// Keeps a history entry for each step into the app, so that the phone's Back does what the app's does. An entry holds only
-// its depth, and names nobody.
-import { useEffect, useState } from "preact/hooks";
+// Keeps a history entry for each step into the app and each open dialog, so that the phone's Back does what the app's does. An
+// entry holds only its depth, and names nobody. Back must never add one: Chromium would then skip them all, and leave the app.
+import { useLayoutEffect, useState } from "preact/hooks";
 
 import { DIALOG_TOGGLED } from "../ui/Dialog";
 import { depthOf, parentOf, type View } from "../view";
@@ -12,46 +12,43 @@ let redraw: ((view: View) => void) | undefined;
 let unwinding = false;
 
 const level = (): number => Number(history.state) || 0;
+const openDialogs = (): HTMLDialogElement[] => [...document.querySelectorAll<HTMLDialogElement>("dialog[open]")];
+const wantedLevel = (): number => depthOf(current) + openDialogs().length;
 
 // A reload keeps the entry, but starts at the list.
 if (level() > 0) history.replaceState(null, "");
 
-const topDialog = (): HTMLDialogElement | undefined => [...document.querySelectorAll<HTMLDialogElement>("dialog[open]")].at(-1);
-
-/** A dialog over the list needs an entry, or Back would leave the app, and messages would stop. */
-const wantedLevel = (): number => Math.max(depthOf(current), redraw && topDialog() ? 1 : 0);
+function syncHistory(): void {
+  if (unwinding || !redraw) return;
+  const wanted = wantedLevel();
+  for (let depth = level() + 1; depth <= wanted; depth++) history.pushState(depth, "");
+  unwinding = level() > wanted;
+  if (unwinding) history.go(wanted - level());
+}
 
 function go(view: View): void {
   current = view;
   redraw?.(view);
-  if (unwinding) return;
-  for (let depth = level() + 1; depth <= wantedLevel(); depth++) history.pushState(depth, "");
 }
 
-function backTo(view: View): void {
-  go(view);
-  if (unwinding || level() <= wantedLevel()) return;
-  unwinding = true;
-  history.go(wantedLevel() - level());
+/** Android's Back closes a dialog by itself. A swipe on an iPhone and a desktop's Back button only move in the history. */
+function followBack(): void {
+  for (const dialog of openDialogs().reverse()) if (level() < wantedLevel()) dialog.close();
+  while (level() < depthOf(current)) go(parentOf(current));
 }
 
 // One dialog can replace another, so this waits until both are drawn.
-addEventListener(DIALOG_TOGGLED, () => queueMicrotask(() => depthOf(current) === 0 && backTo(current)));
+addEventListener(DIALOG_TOGGLED, () => queueMicrotask(syncHistory));
 addEventListener("popstate", () => {
-  const ours = unwinding;
+  if (!unwinding && redraw) followBack();
   unwinding = false;
-  const dialog = topDialog();
-  if (ours) backTo(current);
-  else if (dialog) {
-    // Android's Back closes a dialog by itself. A swipe on an iPhone and a desktop's Back button only move in the history.
-    dialog.close();
-    backTo(current);
-  } else if (redraw) backTo(level() > 0 ? parentOf(current) : {});
+  syncHistory();
 });
 
-export function useView(): { view: View; go: (view: View) => void; backTo: (view: View) => void } {
+export function useView(): { view: View; go: (view: View) => void } {
   const [view, setView] = useState(current);
   redraw = setView;
-  useEffect(() => () => void (redraw === setView && (redraw = undefined)), []);
-  return { view, go, backTo };
+  useLayoutEffect(() => () => void (redraw === setView && (redraw = undefined)), []);
+  useLayoutEffect(syncHistory, [view]);
+  return { view, go };
 }
