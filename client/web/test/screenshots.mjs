@@ -168,6 +168,8 @@ try {
   await maya.tap("Go off duty");
   await shoot("cover");
   await maya.page.keyboard.press("Escape");
+  await maya.page.getByRole("searchbox").waitFor({ state: "detached" });
+  await maya.tap("Close");
 
   await ward.ctl("policy", "set", "stat_deadline_s", "10");
   const namesake = await ward.terminal("omar2");
