@@ -210,7 +210,9 @@ def whole(messages, count):
     """What was sent as "0", "1", ... is there once and in order."""
     if messages != [str(number) for number in range(count)]:
         lost = sorted(set(map(str, range(count))) - set(messages), key=int)
-        raise Breach(f"lost {lost[:10]}, {len(messages) - len(set(messages))} twice, or out of order: {messages[:20]} ...")
+        place = next((i for i, text in enumerate(messages) if text != str(i)), len(messages))
+        raise Breach(f"lost {lost[:10]}, {len(messages) - len(set(messages))} twice, or out of order from place {place}: "
+                     f"{messages[place:place + 20]} ...")
 
 
 def effort(name, standard):

@@ -91,9 +91,10 @@ def test_a_conversation_is_whole_over_cuts_and_kills(playground, people, tmp_pat
         wait_until(lambda: all(len(side.stored()) >= 2 * each for side in sides), 60, "everything arrived")
         for side in sides:
             shown = side.stored(lambda message: (message["order"], message["from"], message["key"]))
-            for said in (side.stored(), shown):
-                for who in ("you", side.other):
-                    whole([text for name, text in said if name == who], each)
+            arrived = side.stored()
+            for who in ("you", side.other):
+                whole([text for name, text in arrived if name == who], each)
+                whole([text for name, text in shown if name == who], each)
             side.check_screen(shown)
         counted("connections of agents cut", sum(side.way.cuts for side in sides))
     finally:

@@ -18,11 +18,25 @@ struct newest {
     Wp__Lane lane;
 };
 
-static void newest_update(struct newest *newest, const struct wp_row *row, const Wp__HomeMessage *message)
+static bool is_time_estimated(const struct wp_core *core, const struct wp_row *row)
 {
-    /* The time of a queued message may be an estimate, which the outbox corrects. */
-    bool is_queued = row->state == WP__HOME_STATE__HOME_WAITING;
-    uint64_t order_us = is_queued ? message->floor_us : wp_message_order(message);
+    if (core->time_known || row->state != WP__HOME_STATE__HOME_WAITING) {
+        return false;
+    }
+    for (size_t i = core->outgoing_count; i-- > 0;) {
+        if (core->outgoing[i].message == row->key && core->outgoing[i].is_time_estimated) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void newest_update(const struct wp_core *core, struct newest *newest, const struct wp_row *row,
+    const Wp__HomeMessage *message)
+{
+    /* An estimate may be hours ahead, and the outbox corrects times but not floors. Any other time must
+     * count, because the clock can step back at each connection. */
+    uint64_t order_us = is_time_estimated(core, row) ? message->floor_us : wp_message_order(message);
     if (order_us > newest->order_us) {
         *newest = (struct newest){row->key, order_us, message->lane};
     }
@@ -37,9 +51,9 @@ static struct newest newest_find(struct wp_core *core, const char *chat, unsigne
     Wp__HomeMessage *message;
     const struct wp_arena outer = wp_scope_begin(core);
     for (unsigned i = 0; i < count && wp_message_next(core, &scan, &row, &message); i++) {
-        newest_update(&newest, &row, message);
+        newest_update(core, &newest, &row, message);
         if (message->overtaken_by && wp_message_get(core, message->overtaken_by, &row, &message) == WP_OK) {
-            newest_update(&newest, &row, message);
+            newest_update(core, &newest, &row, message);
         }
     }
     wp_scope_end(core, outer);
@@ -61,7 +75,8 @@ void wp_sequence_receive(
         uint64_t floor_us = MIN(letter->floor_us, MAX(limit_ms * 1000, newest.order_us + 1));
         message->floor_us = MAX(floor_us, MIN(letter->written_ms, limit_ms) * 1000);
     }
-    if (newest.order_us / 1000 > wp_message_order(message) / 1000) {
+    uint64_t precision_us = letter->floor_us != 0 ? 1 : 1000;
+    if (newest.order_us / precision_us > wp_message_order(message) / precision_us) {
         message->overtaken_by = newest.key;
         message->overtaken_lane = newest.lane;
     }

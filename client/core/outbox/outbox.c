@@ -33,6 +33,7 @@ static int entry_add(struct wp_core *core, int64_t key, const Wp__HomeOutgoing *
     entry->recalls = outgoing->recalls;
     entry->answers = outgoing->answers;
     entry->cancelled = outgoing->cancelled;
+    entry->is_time_estimated = outgoing->clock.len > 0;
     snprintf(entry->to, sizeof entry->to, "%s", outgoing->to);
     return WP_OK;
 }

@@ -112,8 +112,7 @@ static int entry_redate(
     struct wp_core *core, struct wp_row *row, Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
 {
     struct wp_time_sample then;
-    if (!core->time_known || !core->sample ||
-        !wp_time_sample_decode(wp_binary_slice(outgoing->clock), &then)) {
+    if (!core->sample || !wp_time_sample_decode(wp_binary_slice(outgoing->clock), &then)) {
         return WP_OK;
     }
     struct wp_time_sample now = core->sample(core->port.context);
@@ -137,7 +136,23 @@ static int entry_load(struct wp_core *core, const struct wp_outgoing *entry, str
         error = wp_schema_decode(
             &wp__letter__descriptor, row->body, &core->arena, (ProtobufCMessage **)ret_letter);
     }
-    return error ? wp_core_fail(core, error) : entry_redate(core, row, *ret_outgoing, *ret_letter);
+    return wp_core_fail(core, error);
+}
+
+void wp_outbox_redate(struct wp_core *core)
+{
+    WP_ASSERT(core->time_known);
+    for (size_t i = 0; i < core->outgoing_count && !core->failed; i++) {
+        struct wp_outgoing *entry = &core->outgoing[i];
+        struct wp_row row;
+        Wp__HomeOutgoing *outgoing;
+        Wp__Letter *letter;
+        if (entry->is_time_estimated && entry_load(core, entry, &row, &outgoing, &letter) == WP_OK) {
+            entry_redate(core, &row, outgoing, letter);
+            entry->is_time_estimated = false;
+            wp_arena_reset(&core->arena);
+        }
+    }
 }
 
 /* How the letter ended, for the message that it is. */

@@ -5,6 +5,9 @@
 
 #include "client/core/state/core.h"
 
+/* Corrects the times of the entries that were queued before the cluster's time was known. All are corrected
+ * at once, so that they keep their order. Resets the arena. */
+void wp_outbox_redate(struct wp_core *core);
 /* Publishes every entry that is ready. */
 void wp_outbox_pump(struct wp_core *core);
 /* Sends queued messages for the peer on the direct channel, which must be usable. They stay queued. */

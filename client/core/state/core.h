@@ -107,6 +107,7 @@ struct wp_outgoing {
     bool cancelled;  /* HomeOutgoing.cancelled */
     bool direct;     /* it was sent on the present direct channel */
     bool unknown;    /* Its recipient is no user now. It is a STAT, and leaves all the same. */
+    bool is_time_estimated; /* It has HomeOutgoing.clock. */
     uint8_t tries;
     uint8_t stale;     /* refusals in a row because of devices */
     uint64_t later_ms; /* not before */

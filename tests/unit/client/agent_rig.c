@@ -591,7 +591,7 @@ static void core_open(struct rig_device *device)
         .store_key = device->store_key,
         .settings = {.keep_days = 90, .keep_messages = 200000, .keep_mib = 1024},
         .port = {device, port_publish, port_ask, port_acknowledge, port_tell, NULL},
-        .now_ms = device->rig->now_ms};
+        .now_ms = device->rig->now_ms - device->lag_ms};
     assert_int_equal(wp_core_open(&config, &device->core), WP_OK);
     device->core->parts_max = device->rig->parts_max ? device->rig->parts_max : device->core->parts_max;
 }
@@ -688,7 +688,7 @@ void rig_take(struct rig_device *device)
         device->first = event->next;
         device->last = device->first ? device->last : &device->first;
         slices_set(event);
-        wp_core_event(device->core, &event->event, device->rig->now_ms);
+        wp_core_event(device->core, &event->event, device->rig->now_ms - device->lag_ms);
         event_free(event);
     }
 }
@@ -696,7 +696,7 @@ void rig_take(struct rig_device *device)
 bool rig_step(struct rig_device *device)
 {
     bool had = device->first != NULL;
-    wp_core_tick(device->core, device->rig->now_ms);
+    wp_core_tick(device->core, device->rig->now_ms - device->lag_ms);
     rig_take(device);
     assert_int_equal(wp_core_turn(device->core), WP_OK);
     if (device->say_left == 0) {
@@ -724,7 +724,7 @@ json_t *rig_ask(struct rig_device *device, json_t *request, int *ret_error)
     json_decref(kept.in);
     json_decref(kept.out);
     kept = (struct wp_request){.in = request, .out = json_object()};
-    device->core->now_ms = device->rig->now_ms;
+    device->core->now_ms = device->rig->now_ms - device->lag_ms;
     int error;
     while ((error = wp_request_do(device->core, &kept)) == WP_E_BUSY) {
         assert_int_equal(wp_core_turn(device->core), WP_OK);

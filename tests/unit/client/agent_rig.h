@@ -49,6 +49,7 @@ struct rig_device {
     int say_left;   /* killed when it said so much more; -1: never */
     json_t *events; /* what it told those who watch */
     unsigned publishes;
+    uint64_t lag_ms; /* Its clock is so far behind the cluster's. */
 };
 
 struct rig {
