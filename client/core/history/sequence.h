@@ -9,7 +9,7 @@
 
 #include "client/core/state/core.h"
 
-/* Sets the floor of a message that this user is about to send. */
+/* Sets the floor of a message that this user is about to send, and raises a reply's clock to its order. */
 void wp_sequence_stamp(struct wp_core *core, Wp__HomeMessage *message);
 /* Sets the floor of a received message from its letter, and notes a newer message that arrived first. A
  * writer cannot place a message below those that the cluster accepts later. */

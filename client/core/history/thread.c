@@ -234,6 +234,7 @@ static Wp__Thread *thread_copy(struct wp_core *core, const Wp__Thread *said)
     thread.page = reference_copy(core, said->page);
     thread.is_chosen = said->is_chosen;
     thread.effect = said->effect;
+    thread.clock = said->clock;
     thread.is_escalating = said->is_escalating;
     thread.quote = reference_copy(core, said->quote);
     if (thread.page && names_valid(said->people, said->n_people) &&
@@ -360,6 +361,16 @@ int64_t wp_thread_file(struct wp_core *core, const Wp__Thread *said, bool stays,
     return page_join(core, stays, message);
 }
 
+static uint64_t clock_of(const struct wp_core *core, const Wp__HomeMessage *reply)
+{
+    uint64_t clock = reply->thread->clock;
+    bool is_local = reply->mine && strcmp(reply->from_device, core->identity.device) == 0;
+    if ((is_local && clock != 0) || wp_event_clock_is_plausible(core, clock)) {
+        return clock;
+    }
+    return wp_message_order(reply);
+}
+
 /* Records in its page what the stored reply `key` does to that page. */
 static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
 {
@@ -376,7 +387,7 @@ static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMess
     page->is_page = page->is_page || changed;
     event.kind = WP_EVENT(FORWARDED);
     event.person = reply->from;
-    event.clock = wp_message_order(reply);
+    event.clock = clock_of(core, reply);
     event.time_ms = wp_message_written_ms(reply);
     event.reply = key;
     event.effect = thread->effect;

@@ -12,7 +12,6 @@
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 
-#define CLOCK_LEAD_MS 5000U /* A clock further ahead would outrank the events that follow it. */
 #define NOTICE(name) WP__HOME_NOTICE__KIND__##name
 
 Wp__Reference wp_stat_reference(const Wp__HomeMessage *message)
@@ -102,6 +101,7 @@ void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *pag
     WP_ASSERT(answer.kind != WP__ANSWER__KIND__TAKEN); /* The other events travel as replies. */
     answer.page = &reference;
     answer.clock = event->clock;
+    answer.unseen_from = event->unseen_from;
     outgoing.to = wp_lend_text(person);
     outgoing.answers = strcmp(person, core->identity.user) != 0 ? key : 0;
     letter.kind = WP__LETTER__KIND__ANSWER;
@@ -120,7 +120,8 @@ static Wp__HomeEvent *event_read(
     event.person = wp_lend_text(person);
     event.time_ms = time_ms;
     event.clock = answer->clock;
-    if (event.clock == 0 || event.clock / 1000 > core->now_ms + CLOCK_LEAD_MS) {
+    event.unseen_from = answer->unseen_from;
+    if (!wp_event_clock_is_plausible(core, event.clock)) {
         event.clock = time_ms * 1000;
     }
     for (size_t i = 0; i < sizeof event_kinds / sizeof event_kinds[0]; i++) {

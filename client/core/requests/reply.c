@@ -303,7 +303,7 @@ static int page_attach(struct wp_core *core, const json_t *send, int64_t key, Wp
     WP_TRY(wp_message_get(core, key, &row, &page));
     wp_work_get(core, &row, page, &work);
     message->page_key = key;
-    message->floor_us = wp_event_clock_next(page);
+    thread->clock = wp_event_clock_next(page);
     thread->is_chosen = true;
     thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;
     if (page->mine && wp_json_true(send, "instead")) {

@@ -8,6 +8,7 @@
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 
+#define CLOCK_LEAD_MS 5000U
 #define EVENTS_MAX 128U
 #define ALIKE_MAX 8U /* Events of one kind by one person. The oldest then gives way. */
 
@@ -121,6 +122,11 @@ bool wp_events_revoke(
 uint64_t wp_event_clock_next(const Wp__HomeMessage *page)
 {
     return page->n_events > 0 ? page->events[page->n_events - 1]->clock + 1 : 1;
+}
+
+bool wp_event_clock_is_plausible(const struct wp_core *core, uint64_t clock)
+{
+    return clock != 0 && clock / 1000 <= core->now_ms + CLOCK_LEAD_MS;
 }
 
 /* Finds or adds the person. NULL if there is no room. */
@@ -265,6 +271,19 @@ static bool is_successor(
            actor->state == WP_ASSIGNEE_NONE && has_copy(page, actor->person);
 }
 
+/* Whether a follow-up sorts before the statement, although the statement's writer did not have it. */
+static bool has_crossed_follow_up(const struct wp_assignment *assignment, const Wp__HomeEvent *statement)
+{
+    return statement->unseen_from != 0 && assignment->follow_up_clock >= statement->unseen_from;
+}
+
+/* No device offers Can't on a page that its user has taken, so the two came from different devices. */
+static bool was_taken_later(const struct wp_assignee *actor, const Wp__HomeEvent *decline)
+{
+    return (actor->state == WP_ASSIGNEE_TAKEN || actor->state == WP_ASSIGNEE_DONE) &&
+           actor->taken_ms > decline->time_ms;
+}
+
 static void event_apply(
     struct wp_assignment *assignment, const Wp__HomeMessage *page, const Wp__HomeEvent *event)
 {
@@ -277,7 +296,7 @@ static void event_apply(
     const char *user = assignment->people[0].person;
     if (is_own || is_same(event->to, user) || event->kind == WP_EVENT(FOLLOWED_UP) ||
         (event->kind == WP_EVENT(DECLINED) && is_same(actor->forwarder, user))) {
-        assignment->is_hidden = event->kind == WP_EVENT(HIDDEN);
+        assignment->is_hidden = event->kind == WP_EVENT(HIDDEN) && !has_crossed_follow_up(assignment, event);
     }
     bool is_addressee = page->mine ? wp_message_had(page, event->person) : actor->state == WP_ASSIGNEE_NONE;
     if (is_addressee && !is_same(event->person, page->from)) {
@@ -290,13 +309,19 @@ static void event_apply(
     switch (event->kind) {
     case WP_EVENT(TAKEN):
         take_apply(assignment, actor);
+        actor->taken_ms = event->time_ms;
         break;
     case WP_EVENT(DECLINED):
-        state_set(actor, WP_ASSIGNEE_DECLINED);
+        if (!was_taken_later(actor, event)) {
+            state_set(actor, WP_ASSIGNEE_DECLINED);
+        }
         break;
     case WP_EVENT(DONE):
         take_apply(assignment, actor);
         actor->state = WP_ASSIGNEE_DONE;
+        if (has_crossed_follow_up(assignment, event) && !wp_assignment_find(assignment, WP_ASSIGNEE_TAKEN)) {
+            actor->state = WP_ASSIGNEE_ASKED;
+        }
         break;
     case WP_EVENT(FORWARDED):
         forward_apply(assignment, page, actor, event);
@@ -306,6 +331,7 @@ static void event_apply(
         states_replace(assignment, WP_ASSIGNEE_TAKEN, WP_ASSIGNEE_DONE);
         break;
     case WP_EVENT(FOLLOWED_UP):
+        assignment->follow_up_clock = event->clock;
         assignment->is_ended = false;
         if (event->effect == WP__THREAD__EFFECT__REOPENS) { /* A team's other members do not hear of Done. */
             states_replace(assignment, WP_ASSIGNEE_TAKEN, WP_ASSIGNEE_DONE);

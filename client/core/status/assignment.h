@@ -5,9 +5,10 @@
  * keeps a log of events, sorted by a Lamport clock, and each device replays that log. Devices with the same
  * events agree.
  *
- * A statement's clock is just above the last event that its writer had, and a reply's is the reply's order
- * (sequence.h). A Done that crosses the follow-up "BP now 70" therefore sorts before the follow-up, which
- * reopens the page.
+ * A statement's clock is just above the last event that its writer had. A reply's is also at least the
+ * reply's order (sequence.h), and stays when the outbox corrects the reply's time, because later events build
+ * on it. Clocks cannot tell whether two events crossed, so a statement also says which follow-ups its writer
+ * had. A Done that crosses the follow-up "BP now 70" leaves the page open, wherever it sorts.
  *
  * Nothing here uses the store. */
 #ifndef WP_CORE_ASSIGNMENT_H
@@ -33,6 +34,7 @@ struct wp_assignee {
     enum wp_assignee_state state;
     const char *forwarder;        /* Who awaits this person's Take, or NULL. */
     const Wp__HomeEvent *forward; /* With `forwarder`: the last forward to this person. */
+    uint64_t taken_ms;            /* The time of the person's last Take in the log, or 0. */
     bool replaces_all;            /* The sender has asked this person instead of the others. */
 };
 
@@ -40,6 +42,7 @@ struct wp_assignee {
 struct wp_assignment {
     size_t count;
     struct wp_assignee people[WP_ASSIGNEES_MAX]; /* The first is this user. */
+    uint64_t follow_up_clock;                    /* Of the last follow-up, or 0. */
     bool was_taken;
     bool awaits_addressee; /* The sender has only added somebody, such as the next nurse. */
     bool is_ended;         /* By its sender. */
@@ -57,6 +60,8 @@ bool wp_events_revoke(
     const struct wp_core *core, Wp__HomeMessage *page, int64_t key, const Wp__HomeMessage *reply);
 /* The clock for an event that follows all known ones. */
 uint64_t wp_event_clock_next(const Wp__HomeMessage *page);
+/* Whether another device has given a clock, and not one that would outrank the events that follow it. */
+bool wp_event_clock_is_plausible(const struct wp_core *core, uint64_t clock);
 
 void wp_assignment_get(
     const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment);

@@ -240,12 +240,7 @@ void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp_
         work.warning = wp_warning_get(row, page, &work.assignment);
     }
     actions_decide(core, row, page, &work);
-    for (size_t i = 0; i < page->n_events; i++) {
-        if (page->events[i]->kind == WP_EVENT(FOLLOWED_UP)) {
-            work.version = 2 * page->events[i]->clock;
-        }
-    }
-    work.version += work.is_withdrawn;
+    work.version = 2 * work.assignment.follow_up_clock + work.is_withdrawn;
     *ret_work = work;
 }
 

@@ -706,6 +706,28 @@ bool rig_step(struct rig_device *device)
     return had || device->first != NULL;
 }
 
+static struct wp_time_sample clocks_read(void *context)
+{
+    const struct rig_device *device = context;
+    uint64_t now_ms = device->rig->now_ms;
+    return (struct wp_time_sample){1, now_ms, now_ms, now_ms - device->lag_ms};
+}
+
+void rig_restart_offline(struct rig_device *device)
+{
+    rig_kill(device);
+    rig_down(device);
+    device->core->sample = clocks_read;
+}
+
+void rig_reconnect(struct rig_device *device, uint64_t lag_ms)
+{
+    rig_down(device);
+    device->lag_ms = lag_ms;
+    rig_up(device);
+    rig_step(device);
+}
+
 void rig_run(struct rig *rig)
 {
     bool busy = true;

@@ -119,6 +119,10 @@ void rig_up(struct rig_device *device);
 void rig_down(struct rig_device *device);
 /* The process ends without a word and starts again. */
 void rig_kill(struct rig_device *device);
+/* The same without a connection, so that the device has to estimate the time. */
+void rig_restart_offline(struct rig_device *device);
+/* A new connection leaves its clock `lag_ms` behind. What is queued has no answer yet. */
+void rig_reconnect(struct rig_device *device, uint64_t lag_ms);
 
 /* The cluster tells all devices of a sender what became of a message. */
 void rig_receipt(struct rig *rig, const char *sender, const uint8_t *id, const char *state,

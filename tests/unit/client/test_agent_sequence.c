@@ -22,28 +22,6 @@ static void ward_create(void)
     rig->now_ms += 60000;
 }
 
-static struct wp_time_sample clocks_read(void *context)
-{
-    const struct rig_device *device = context;
-    return (struct wp_time_sample){1, rig->now_ms, rig->now_ms, rig->now_ms - device->lag_ms};
-}
-
-static void restart_offline(struct rig_device *device)
-{
-    rig_kill(device);
-    rig_down(device);
-    device->core->sample = clocks_read;
-}
-
-/* What is queued has not been accepted when this returns. */
-static void reconnect(struct rig_device *device, uint64_t lag_ms)
-{
-    rig_down(device);
-    device->lag_ms = lag_ms;
-    rig_up(device);
-    rig_step(device);
-}
-
 static int message_compare(const void *first, const void *second)
 {
     const json_t *a = *(const json_t *const *)first, *b = *(const json_t *const *)second;
@@ -93,11 +71,11 @@ TEST(a_message_stays_below_those_queued_before_the_clock_stepped_back)
             rig_down(ann);
             for (unsigned number = 0; number < 3; number++) {
                 if (number == restart_at) {
-                    restart_offline(ann);
+                    rig_restart_offline(ann);
                 }
                 number_send(ann, number);
             }
-            reconnect(ann, lags_ms[i]);
+            rig_reconnect(ann, lags_ms[i]);
             number_send(ann, 3);
             rig_run(rig);
             order_check("ann", 4);
@@ -110,11 +88,11 @@ TEST(a_fast_clock_does_not_place_queued_messages_in_the_future)
 {
     ward_create();
     ann->lag_ms = (uint64_t)-3600000;
-    restart_offline(ann);
+    rig_restart_offline(ann);
     for (unsigned number = 0; number < 3; number++) {
         number_send(ann, number);
     }
-    reconnect(ann, 0);
+    rig_reconnect(ann, 0);
     number_send(ann, 3);
     rig_run(rig);
     order_check("ann", 4);
@@ -128,8 +106,8 @@ TEST(messages_that_cross_within_a_millisecond_keep_their_order)
     ward_create();
     number_send(ann, 0);
     rig_run(rig);
-    reconnect(ann, 900);
-    reconnect(bob, 900);
+    rig_reconnect(ann, 900);
+    rig_reconnect(bob, 900);
     for (unsigned number = 1; number < 10; number++) {
         number_send(ann, number);
     }
@@ -152,9 +130,9 @@ TEST(each_writers_order_survives_random_cuts_and_restarts)
             unsigned side = (unsigned)rand_r(&dice) % 2, roll = (unsigned)rand_r(&dice) % 20;
             struct rig_device *device = side ? bob : ann;
             if (roll == 0) {
-                restart_offline(device);
+                rig_restart_offline(device);
             } else if (roll <= 2) {
-                reconnect(device, (unsigned)rand_r(&dice) % (seed % 2 ? 30 : 5000));
+                rig_reconnect(device, (unsigned)rand_r(&dice) % (seed % 2 ? 30 : 5000));
             } else if (roll == 3) {
                 rig_run(rig);
             } else if (roll <= 10) {
@@ -163,8 +141,8 @@ TEST(each_writers_order_survives_random_cuts_and_restarts)
                 number_send(device, written[side]++);
             }
         }
-        reconnect(ann, 0);
-        reconnect(bob, 0);
+        rig_reconnect(ann, 0);
+        rig_reconnect(bob, 0);
         rig_run(rig);
         order_check("ann", written[0]);
         order_check("bob", written[1]);

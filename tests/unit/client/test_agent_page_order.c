@@ -1,0 +1,179 @@
+/* A page's state follows what people did and knew, also when their actions wait in a queue or cross. */
+#include "tests/support/test.h"
+#include "tests/unit/client/page_steps.h"
+
+#define PAGE "bed 5"
+#define SHOWS(device, words) assert_string_equal(text_at(found(device, PAGE), "status.text"), words)
+#define SLOW_MS 1200U /* Enough for the outbox to correct a time. */
+
+static void time_pass(void)
+{
+    rig_run(rig);
+    rig->now_ms += 10000;
+}
+
+static void page_send(const char *to)
+{
+    rig_write(ann, to, "urgent", PAGE);
+    time_pass();
+}
+
+static void tap(struct rig_device *device, const char *verb)
+{
+    ask(device, json_pack("{s:s, s:s}", "do", "read", "chat", text_at(found(device, PAGE), "chat")));
+    act(device, verb, PAGE);
+    time_pass();
+}
+
+static void say(struct rig_device *device, const char *text)
+{
+    type(device, PAGE, text);
+    time_pass();
+}
+
+static void start_offline(struct rig_device *device, int64_t lag_ms)
+{
+    device->lag_ms = (uint64_t)lag_ms;
+    rig_restart_offline(device);
+}
+
+static void come_online(struct rig_device *device, uint64_t lag_ms)
+{
+    rig_reconnect(device, lag_ms);
+    time_pass();
+}
+
+TEST_FIXTURE(setup, page_teardown);
+
+static void follow_up_cross(struct rig_device *offline)
+{
+    page_send("#" RIG_TEAM);
+    rig_down(offline);
+    say(ann, "BP now 70");
+    tap(bob, "take");
+    tap(bob, "finish");
+    come_online(offline, 0);
+    SHOWS(ann, "Waiting for bob");
+    SHOWS(bob, "Waiting for you");
+    assert_null(at(found(ann, PAGE), "done"));
+    tap(bob, "finish");
+    SHOWS(ann, "Done");
+    SHOWS(bob, "Done");
+}
+
+TEST(a_team_page_stays_open_if_its_taker_was_offline_for_the_follow_up)
+{
+    follow_up_cross(bob);
+}
+
+TEST(a_team_page_stays_open_if_its_follow_up_was_still_queued)
+{
+    follow_up_cross(ann);
+}
+
+TEST(a_forwarded_page_stays_open_if_its_follow_up_was_still_queued)
+{
+    page_send("bob");
+    rig_down(ann);
+    say(ann, "BP now 70");
+    forward(bob, PAGE, "dan");
+    tap(dan, "finish");
+    come_online(ann, 0);
+    SHOWS(ann, "Waiting for dan");
+}
+
+TEST(a_follow_up_that_came_with_the_forward_does_not_keep_the_page_open)
+{
+    page_send("bob");
+    say(ann, "BP now 70");
+    forward(bob, PAGE, "dan");
+    tap(dan, "finish");
+    SHOWS(ann, "Done");
+    SHOWS(bob, "Done");
+}
+
+TEST(a_follow_up_brings_back_a_page_that_was_hidden_without_it)
+{
+    page_send("#" RIG_TEAM);
+    rig_down(ann);
+    say(ann, "BP now 70");
+    tap(dan, "cant");
+    tap(bob, "hide");
+    come_online(ann, 0);
+    assert_non_null(at(found(bob, PAGE), "work.open"));
+}
+
+TEST(done_counts_after_a_follow_up_whose_time_was_corrected)
+{
+    page_send("bob");
+    start_offline(ann, 0);
+    say(ann, "BP now 70");
+    come_online(ann, SLOW_MS);
+    tap(bob, "finish");
+    SHOWS(ann, "Done");
+}
+
+TEST(done_counts_after_a_forward_whose_time_was_corrected)
+{
+    page_send("bob");
+    start_offline(bob, 0);
+    forward(bob, PAGE, "dan");
+    come_online(bob, SLOW_MS);
+    tap(dan, "finish");
+    SHOWS(bob, "Done");
+}
+
+TEST(a_queued_take_stays_after_a_cant_whose_time_was_corrected)
+{
+    page_send("bob");
+    start_offline(bob, SLOW_MS);
+    tap(bob, "cant");
+    tap(bob, "take");
+    come_online(bob, 0);
+    SHOWS(ann, "Taken by bob");
+}
+
+TEST(a_follow_up_reopens_a_page_that_was_taken_with_a_fast_clock)
+{
+    page_send("#" RIG_TEAM);
+    start_offline(bob, -120000);
+    tap(bob, "take");
+    come_online(bob, 0);
+    tap(bob, "finish");
+    say(ann, "BP now 70");
+    SHOWS(bob, "Waiting for you");
+}
+
+TEST(an_answer_stays_below_its_question_after_a_follow_up_with_a_fast_clock)
+{
+    page_send("bob");
+    start_offline(ann, -120000);
+    say(ann, "hurry");
+    come_online(ann, 0);
+    say(ann, "fluids?");
+    say(bob, "yes");
+    assert_string_equal(joined(at(screen(ann, PAGE), "replies"), "text"), "hurry fluids? yes");
+}
+
+static void answers_cross(const char *queued, const char *later)
+{
+    struct rig_device *desk = rig_add(rig, "bob", "desk");
+    page_send("bob");
+    rig_down(bob);
+    tap(bob, queued);
+    tap(desk, later);
+    come_online(bob, 0);
+}
+
+TEST(a_take_at_the_desk_outranks_a_cant_that_the_phone_had_queued)
+{
+    answers_cross("cant", "take");
+    SHOWS(ann, "Taken by bob");
+    SHOWS(bob, "Taken by you");
+}
+
+TEST(a_cant_at_the_desk_outranks_a_take_that_the_phone_had_queued)
+{
+    answers_cross("take", "cant");
+    SHOWS(ann, "No answer: call");
+}
