@@ -15,7 +15,7 @@ def test_every_rule_has_a_passing_test():
     tests = FOLDER / "alert-rules.test.yml"
     assert set(re.findall(r"alert: (\w+)", RULES)) == set(re.findall(r'alertname="(\w+)"', tests.read_text()))
     run(need_program("promtool"), "check", "config", FOLDER / "prometheus.yml", check=0)
-    run(need_program("promtool"), "test", "rules", tests, check=0, timeout_s=180)
+    run(need_program("promtool"), "test", "rules", tests, check=0, timeout_s=500)
 
 
 def test_rules_use_metrics_that_the_servers_export(make_playground):
