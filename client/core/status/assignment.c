@@ -195,6 +195,18 @@ static bool has_lapsed(const Wp__HomeMessage *page, const Wp__HomeEvent *forward
            !wp_stat_has_taker(page->stat, forward->to);
 }
 
+static bool is_sole_addressee(
+    const struct wp_assignment *assignment, const Wp__HomeMessage *page, const struct wp_assignee *assignee)
+{
+    if (wp_message_address(page).kind == WP_ADDRESS_TEAM) {
+        return false;
+    }
+    if (page->mine) {
+        return wp_message_had(page, assignee->person);
+    }
+    return assignee == assignment->people && !page->passed_by[0];
+}
+
 static void forward_apply(struct wp_assignment *assignment, const Wp__HomeMessage *page,
     struct wp_assignee *forwarder, const Wp__HomeEvent *event)
 {
@@ -217,9 +229,14 @@ static void forward_apply(struct wp_assignment *assignment, const Wp__HomeMessag
     }
     if (is_same(forwarder->person, sender)) {
         target->replaces_all = event->effect == WP__THREAD__EFFECT__REASSIGNS;
-        assignment->awaits_addressee =
-            assignment->awaits_addressee || (!assignment->was_taken && target != assignment->people &&
-                                                !wp_assignment_find(assignment, WP_ASSIGNEE_DECLINED));
+        bool is_unanswered = !assignment->was_taken && !assignment->is_addressee_in_log &&
+                             !wp_assignment_find(assignment, WP_ASSIGNEE_DECLINED);
+        if (is_sole_addressee(assignment, page, target)) { /* They now count like anybody who is asked. */
+            assignment->is_addressee_in_log = true;
+            assignment->awaits_addressee = false;
+        } else if (is_unanswered && target != assignment->people) {
+            assignment->awaits_addressee = true;
+        }
     } else if (forwarder->state != WP_ASSIGNEE_TAKEN) {
         forwarder->state = WP_ASSIGNEE_ASKED;
     }
@@ -277,6 +294,13 @@ static bool has_crossed_follow_up(const struct wp_assignment *assignment, const 
     return statement->unseen_from != 0 && assignment->follow_up_clock >= statement->unseen_from;
 }
 
+/* The result must not depend on other takers, because a team's members do not hear of each other's Done. */
+static void done_apply(struct wp_assignment *assignment, struct wp_assignee *actor, const Wp__HomeEvent *done)
+{
+    take_apply(assignment, actor);
+    actor->state = has_crossed_follow_up(assignment, done) ? WP_ASSIGNEE_ASKED : WP_ASSIGNEE_DONE;
+}
+
 /* No device offers Can't on a page that its user has taken, so the two came from different devices. */
 static bool was_taken_later(const struct wp_assignee *actor, const Wp__HomeEvent *decline)
 {
@@ -300,6 +324,7 @@ static void event_apply(
     }
     bool is_addressee = page->mine ? wp_message_had(page, event->person) : actor->state == WP_ASSIGNEE_NONE;
     if (is_addressee && !is_same(event->person, page->from)) {
+        assignment->is_addressee_in_log = true;
         assignment->awaits_addressee = false;
     }
     if (is_answer && is_successor(assignment, page, actor)) {
@@ -317,11 +342,7 @@ static void event_apply(
         }
         break;
     case WP_EVENT(DONE):
-        take_apply(assignment, actor);
-        actor->state = WP_ASSIGNEE_DONE;
-        if (has_crossed_follow_up(assignment, event) && !wp_assignment_find(assignment, WP_ASSIGNEE_TAKEN)) {
-            actor->state = WP_ASSIGNEE_ASKED;
-        }
+        done_apply(assignment, actor, event);
         break;
     case WP_EVENT(FORWARDED):
         forward_apply(assignment, page, actor, event);

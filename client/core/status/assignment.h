@@ -44,6 +44,7 @@ struct wp_assignment {
     struct wp_assignee people[WP_ASSIGNEES_MAX]; /* The first is this user. */
     uint64_t follow_up_clock;                    /* Of the last follow-up, or 0. */
     bool was_taken;
+    bool is_addressee_in_log;
     bool awaits_addressee; /* The sender has only added somebody, such as the next nurse. */
     bool is_ended;         /* By its sender. */
     bool is_hidden;        /* By this user. */

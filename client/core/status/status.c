@@ -142,7 +142,10 @@ static bool is_finished(const struct wp_row *row, const Wp__HomeMessage *page, c
         wp_assignment_find(assignment, WP_ASSIGNEE_TAKEN)) {
         return false;
     }
-    return wp_assignment_find(assignment, WP_ASSIGNEE_DONE) || ends_by_delivery(row, page) ||
+    /* Somebody whom the sender has only added does not finish the addressee's part. */
+    bool is_awaited =
+        assignment->awaits_addressee && (page->mine || assignment->people[0].state == WP_ASSIGNEE_NONE);
+    return (wp_assignment_find(assignment, WP_ASSIGNEE_DONE) && !is_awaited) || ends_by_delivery(row, page) ||
            (work->ends_by_opening && !wp_row_is_unread(row));
 }
 

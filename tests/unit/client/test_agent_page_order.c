@@ -71,6 +71,54 @@ TEST(a_team_page_stays_open_if_its_follow_up_was_still_queued)
     follow_up_cross(ann);
 }
 
+TEST(a_second_taker_who_missed_the_follow_up_is_asked_on_every_device)
+{
+    page_send("#" RIG_TEAM);
+    rig_down(dan);
+    say(ann, "BP now 70");
+    tap(bob, "finish");
+    tap(dan, "finish");
+    come_online(dan, 0);
+    SHOWS(ann, "Waiting for dan");
+    assert_non_null(at(found(dan, PAGE), "work.open"));
+    tap(dan, "finish");
+    SHOWS(ann, "Done");
+}
+
+TEST(an_added_person_does_not_finish_the_page_of_a_sleeping_addressee)
+{
+    rig_down(bob);
+    page_send("bob");
+    forward(ann, PAGE, "cat");
+    tap(cat, "finish");
+    come_online(bob, 0);
+    assert_null(at(found(cat, PAGE), "work.open"));
+    SHOWS(ann, "Waiting for bob");
+    SHOWS(bob, "Waiting for you");
+    tap(bob, "finish");
+    SHOWS(ann, "Done");
+}
+
+TEST(an_addressee_who_has_forwarded_is_not_awaited_after_somebody_is_added)
+{
+    page_send("bob");
+    forward(bob, PAGE, "dan");
+    forward(ann, PAGE, "cat");
+    tap(dan, "finish");
+    tap(cat, "finish");
+    SHOWS(ann, "Done");
+}
+
+TEST(an_addressee_who_was_asked_again_is_relieved_like_the_others)
+{
+    page_send("bob");
+    forward(ann, PAGE, "bob");
+    forward(ann, PAGE, "cat");
+    tap(cat, "finish");
+    SHOWS(ann, "Done");
+    SHOWS(bob, "Done");
+}
+
 TEST(a_forwarded_page_stays_open_if_its_follow_up_was_still_queued)
 {
     page_send("bob");
