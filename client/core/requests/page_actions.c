@@ -76,7 +76,9 @@ static int event_state(struct wp_core *core, struct page *page, Wp__HomeEvent__K
     event.kind = kind;
     event.person = wp_lend_text(core->identity.user);
     event.clock = wp_event_clock_next(page->message);
-    event.unseen_from = page->work.assignment.follow_up_clock + 1;
+    if (core->policy.is_level_5) {
+        event.unseen_from = page->work.assignment.follow_up_clock + 1;
+    }
     event.time_ms = core->now_ms;
     if (kind != WP_EVENT(HIDDEN) && !page->message->recall) {
         people_notify(core, page, &event);

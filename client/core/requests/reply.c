@@ -303,7 +303,11 @@ static int page_attach(struct wp_core *core, const json_t *send, int64_t key, Wp
     WP_TRY(wp_message_get(core, key, &row, &page));
     wp_work_get(core, &row, page, &work);
     message->page_key = key;
-    thread->clock = wp_event_clock_next(page);
+    if (core->policy.is_level_5) {
+        thread->clock = wp_event_clock_next(page);
+    } else { /* The reply's order is its clock. */
+        message->floor_us = wp_event_clock_next(page);
+    }
     thread->is_chosen = true;
     thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;
     if (page->mine && wp_json_true(send, "instead")) {
