@@ -101,6 +101,7 @@ struct ctl_arguments {
     bool reuse;
     bool all;
     bool replace;
+    bool shift, self_service;
     const char *device; /* that is replaced */
     const char *lost, *survivors, *journal; /* lists with commas */
     const char *backup, *config;

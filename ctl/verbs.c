@@ -289,5 +289,9 @@ const struct ctl_option ctl_options[] = {
         "remove the user's old device when the link is used", FOR_SUCCESSOR | FOR_INVITE},
     {{"device", required_argument, NULL, OPTION_MEMBER(device)}, "NAME",
         "the device to replace, if the user has several", FOR_SUCCESSOR},
+    {{"shift", no_argument, NULL, OPTION_MEMBER(shift)}, NULL,
+        "for a shared phone or workstation: the device ends after the policy shift_hours", FOR_SUCCESSOR},
+    {{"self-service", no_argument, NULL, OPTION_MEMBER(self_service)}, NULL,
+        "the user has asked for it by signing in, so refuse it after a theft", FOR_SUCCESSOR},
     {{NULL, 0, NULL, 0}, NULL, NULL, 0},
 };
