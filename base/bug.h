@@ -152,6 +152,10 @@
     X(RECALL_LEAVES_GAP, 153, "the next message reports a recalled one as missing")                          \
     /* Pages of integrations. */                                                                             \
     X(REPEAT_PER_DEVICE_AT_GATEWAY, 170, "a gateway recognises only one device's repeats")                   \
+    /* History. */                                                                                           \
+    X(REPLAY_TAKES_UNREADABLE, 400, "a new device is given a waiting message that it cannot decrypt")        \
+    X(HISTORY_NOT_KEPT, 401, "a delivered message leaves the mailbox despite the policy history_hours")      \
+    X(MAILBOX_PART_NOT_STORED, 402, "it is not stored that a row has a mailbox part")                        \
     /* Pages that reach nobody. */                                                                           \
     X(FALLBACK_SKIPPED, 180, "a page that reaches nobody skips the fallback")                                \
     X(DEFERRED_PAGE_NEVER_STARTS, 232, "a deferred page does not start when its copy is lost")               \

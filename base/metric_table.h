@@ -169,6 +169,8 @@
         "team copies that expired between shards")                                                           \
     X(MESSAGES_TRIMMED, counter, "router", "wardpost_router_messages_trimmed_total",                         \
         "messages dropped for a lagging device after another received them")                                 \
+    X(HISTORY_DROPPED, counter, "router", "wardpost_router_history_dropped_total",                           \
+        "delivered messages and receipts that left the history early, for lack of disk or memory")           \
     X(IDLE_DEVICES, counter, "router", "wardpost_router_idle_devices_total", "idle-device warnings issued")  \
     X(ATTACH_CREDENTIALS, counter, "router", "wardpost_router_attaches_refused_credentials_total",           \
         "connections refused: invalid credentials")                                                          \

@@ -74,4 +74,7 @@ int wp_address_split(const char *text, size_t size, char user[WP_NAME_SIZE_MAX +
 /* Shard (1..shard_count) of `user`: SipHash-2-4 under the cluster's 16-byte key. shard_count is a power of two. */
 uint32_t wp_shard_of(const uint8_t key[16], uint32_t shard_count, const char *user);
 
+/* In a key part, this stands in place of a device's name for its person's mailbox key. It is no valid name. */
+#define WP_MAILBOX_DEVICE "+"
+
 #endif

@@ -148,7 +148,12 @@ enum wp_frame_type {
     X(RING_CLAIM, 67, command_ring_claim) \
     X(RING_RESULT, 68, command_ring_result) \
     X(UNOPENED, 69, command_unopened) \
-    X(LINK, 70, command_link)
+    X(LINK, 70, command_link) \
+    X(GRANT_TERMS, 71, command_grant_terms) \
+    X(MAILBOX_KEY, 72, command_mailbox_key) \
+    X(HISTORY_TRIM, 73, command_history_trim) \
+    X(SHIFT_END, 74, command_shift_end) \
+    X(USER_UNBAR, 75, command_user_unbar)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

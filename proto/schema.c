@@ -93,6 +93,13 @@ int wp_schema_append_measured(struct wp_buffer *out, uint8_t type, const Protobu
 #define PROPERTY_BYTES_MAX 4096u
 #define KEY_PART_SIZE_MAX 512u
 
+static bool part_name_valid(const char *name)
+{
+    const char *slash = strchr(name, '/');
+    return slash && wp_address_valid_n(name, (size_t)(slash - name)) &&
+           (wp_address_valid(slash + 1) || strcmp(slash + 1, WP_MAILBOX_DEVICE) == 0);
+}
+
 int wp_envelope_check(const Wp__Envelope *envelope)
 {
     const Wp__Header *header = envelope->header;
@@ -117,10 +124,8 @@ int wp_envelope_check(const Wp__Envelope *envelope)
         bytes += strlen(header->properties[i]->name) + strlen(header->properties[i]->value);
     }
     for (size_t i = 0; i < envelope->n_key_parts; i++) {
-        const char *device = envelope->key_parts[i]->device;
-        char user_name[WP_NAME_SIZE_MAX + 1], device_name[WP_NAME_SIZE_MAX + 1];
         if (envelope->key_parts[i]->part.len > KEY_PART_SIZE_MAX ||
-            wp_address_split(device, strlen(device), user_name, device_name)) {
+            !part_name_valid(envelope->key_parts[i]->device)) {
             return WP_E_MALFORMED;
         }
     }

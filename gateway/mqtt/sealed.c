@@ -68,13 +68,20 @@ int wp_sealed_take(struct wp_slice payload, uint32_t body_bytes_max, struct wp_a
 static Wp__KeyPart *part_find(const Wp__Envelope *envelope, const char *user, const char *device)
 {
     size_t size = strlen(user);
+    Wp__KeyPart *mailbox_part = NULL; /* The router sends one only to a device that has its key. */
     for (size_t i = 0; i < envelope->n_key_parts; i++) {
         const char *name = envelope->key_parts[i]->device;
-        if (strncmp(name, user, size) == 0 && name[size] == '/' && strcmp(name + size + 1, device) == 0) {
+        if (strncmp(name, user, size) != 0 || name[size] != '/') {
+            continue;
+        }
+        if (strcmp(name + size + 1, device) == 0) {
             return envelope->key_parts[i];
         }
+        if (strcmp(name + size + 1, WP_MAILBOX_DEVICE) == 0) {
+            mailbox_part = envelope->key_parts[i];
+        }
     }
-    return NULL;
+    return mailbox_part;
 }
 
 static size_t varint_write(size_t value, uint8_t *out)

@@ -20,6 +20,7 @@
 #include "proto/address.h"
 #include "proto/crypto/signed.h"
 #include "proto/frame.h"
+#include "proto/mailbox_key.h"
 #include "proto/wire.h"
 
 #define PLANNED "+"
@@ -164,7 +165,8 @@ static void recipient_add(struct wp_sealing *sealing, struct wp_recipient *recip
 static bool device_fill(struct known_device *device, const char *user, const char *name, uint64_t key_id,
     ProtobufCBinaryData agree_key)
 {
-    if (!wp_address_valid(name) || agree_key.len != sizeof device->agree_key) {
+    bool is_named = wp_address_valid(name) || strcmp(name, WP_MAILBOX_DEVICE) == 0;
+    if (!is_named || agree_key.len != sizeof device->agree_key) {
         return false;
     }
     snprintf(device->name, sizeof device->name, "%s/%s", user, name);
@@ -187,6 +189,17 @@ static bool device_read(
                                                        wp_certificate_key_id(body), certificate->agree_key);
 }
 
+/* The person's mailbox key gets a part as a device does. `recipient` has room for it. */
+static void mailbox_key_add(
+    struct wp_recipient *recipient, const char *user, const Wp__Devices *devices, struct wp_arena *arena)
+{
+    const Wp__MailboxKey *key = wp_mailbox_key_claim(devices->mailbox_key, arena);
+    if (key && device_fill(&recipient->devices[recipient->count], user, WP_MAILBOX_DEVICE,
+                   wp_mailbox_key_id(key->key.data), key->key)) {
+        recipient->count++;
+    }
+}
+
 static bool opens_held(const Wp__DeviceKeys *keys, struct wp_arena *arena)
 {
     Wp__Prekey *prekey;
@@ -201,10 +214,11 @@ static bool opens_held(const Wp__DeviceKeys *keys, struct wp_arena *arena)
  * refuse it without having the text. */
 static void devices_learn(struct wp_sealing *sealing, const char *user, const Wp__Devices *devices)
 {
-    struct wp_recipient *person = recipient_make(user, devices->n_devices);
+    struct wp_recipient *person = recipient_make(user, devices->n_devices + (devices->mailbox_key != NULL));
     if (!person) {
         return;
     }
+    person->count = (uint32_t)devices->n_devices;
     person->takes_fine_padding = true;
     for (uint32_t i = 0; i < person->count; i++) {
         if (!device_read(devices->devices[i], user, &sealing->arena, &person->devices[i])) {
@@ -215,6 +229,7 @@ static void devices_learn(struct wp_sealing *sealing, const char *user, const Wp
             person->takes_fine_padding = false;
         }
     }
+    mailbox_key_add(person, user, devices, &sealing->arena);
     recipient_add(sealing, person);
 }
 
@@ -263,7 +278,7 @@ void wp_sealing_planned_told(struct wp_sealing *sealing, const char *user, struc
     wp_arena_reset(&sealing->arena);
     if (packed.size > 0 && wp_schema_decode(&wp__devices__descriptor, packed, &sealing->arena,
                                (ProtobufCMessage **)&devices) == WP_OK) {
-        planned = recipient_make(user, devices->n_devices);
+        planned = recipient_make(user, devices->n_devices + (devices->mailbox_key != NULL));
     }
     if (!planned) {
         recipient_forget(sealing, old);
@@ -282,6 +297,11 @@ void wp_sealing_planned_told(struct wp_sealing *sealing, const char *user, struc
             planned->count++;
         }
     }
+    mailbox_key_add(planned, user, devices, &sealing->arena);
+    if (planned->count > 0) {
+        agreed_keep(&planned->devices[planned->count - 1], old);
+    }
+    planned->unusable = planned->unusable && !devices->mailbox_key; /* The message can wait for a device. */
     bool reachable = devices->person && !planned->unusable;
     recipient_forget(sealing, old);
     recipient_add(sealing, planned);

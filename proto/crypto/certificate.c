@@ -56,14 +56,20 @@ int wp_grant_sign(const struct wp_sign_key *issuer, uint64_t cluster_id, const c
 int wp_grant_sign_for(const struct wp_sign_key *issuer, uint64_t cluster_id, const char *user,
     const uint8_t grant[WP_KEY_SIZE], uint64_t now_ms, uint64_t life_ms, struct wp_buffer *out)
 {
-    WP_ASSERT(wp_address_valid(user));
     Wp__Grant body = WP__GRANT__INIT;
+    body.created_ms = now_ms;
+    body.expires_ms = now_ms + life_ms;
+    return wp_grant_sign_body(issuer, cluster_id, user, grant, body, out);
+}
+
+int wp_grant_sign_body(const struct wp_sign_key *issuer, uint64_t cluster_id, const char *user,
+    const uint8_t grant[WP_KEY_SIZE], Wp__Grant body, struct wp_buffer *out)
+{
+    WP_ASSERT(wp_address_valid(user));
     body.version = VERSION;
     body.cluster_id = cluster_id;
     body.user = wp_lend_text(user);
     body.key = wp_lend_bytes(grant, WP_KEY_SIZE);
-    body.created_ms = now_ms;
-    body.expires_ms = now_ms + life_ms;
     return wp_signed_append(issuer, WP_SIGNED_GRANT, &body.base, out);
 }
 
@@ -114,7 +120,7 @@ int wp_device_certificate_check(const Wp__Signed *device, const uint8_t grant_ke
 }
 
 /* The clocks of administrators and devices may differ as much as those that connect. */
-static bool made_within(uint64_t made_ms, uint64_t from_ms, uint64_t until_ms)
+bool wp_made_within(uint64_t made_ms, uint64_t from_ms, uint64_t until_ms)
 {
     return from_ms < until_ms && (made_ms >= from_ms || from_ms - made_ms <= WP_TOKEN_WINDOW_MS) &&
            (made_ms <= until_ms || made_ms - until_ms <= WP_TOKEN_WINDOW_MS);
@@ -157,11 +163,12 @@ int wp_chain_check(const Wp__Chain *chain, const uint8_t root_key[WP_KEY_SIZE], 
         return chain_error(error);
     }
     const Wp__Grant *grant = (const Wp__Grant *)message;
-    if (grant->version != VERSION || grant->key.len != WP_KEY_SIZE || !wp_address_valid(grant->user)) {
+    if (grant->version != VERSION || grant->key.len != WP_KEY_SIZE || !wp_address_valid(grant->user) ||
+        grant->shift_ms > WP_SHIFT_MAX_MS) {
         return WP_E_MALFORMED;
     }
     if (grant->cluster_id != cluster_id || (user && strcmp(grant->user, user) != 0) ||
-        !made_within(grant->created_ms, issuer->created_ms, issuer->expires_ms)) {
+        !wp_made_within(grant->created_ms, issuer->created_ms, issuer->expires_ms)) {
         return WP_E_UNTRUSTED;
     }
     Wp__DeviceCertificate *device;
@@ -170,11 +177,29 @@ int wp_chain_check(const Wp__Chain *chain, const uint8_t root_key[WP_KEY_SIZE], 
     if (error) {
         return chain_error(error);
     }
-    if (!made_within(device->created_ms, grant->created_ms, grant->expires_ms)) {
+    if (!wp_made_within(device->created_ms, grant->created_ms, grant->expires_ms)) {
         return WP_E_UNTRUSTED;
     }
     *ret_certificate = device;
     return WP_OK;
+}
+
+const Wp__Grant *wp_chain_grant(const Wp__Chain *chain, struct wp_arena *arena)
+{
+    ProtobufCMessage *grant;
+    struct wp_slice body = wp_slice(chain->grant->body.data, chain->grant->body.len);
+    if (wp_schema_decode(&wp__grant__descriptor, body, arena, &grant) != WP_OK) {
+        return NULL;
+    }
+    return (const Wp__Grant *)grant;
+}
+
+uint64_t wp_shift_end_ms(const Wp__Grant *grant, const Wp__DeviceCertificate *certificate)
+{
+    if (!grant || grant->shift_ms == 0) {
+        return 0;
+    }
+    return certificate->created_ms + grant->shift_ms;
 }
 
 uint64_t wp_certificate_key_id(struct wp_slice certificate_body)

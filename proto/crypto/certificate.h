@@ -20,6 +20,7 @@
 #define WP_GRANT_LIFE_MS (10ull * 60 * 1000) /* unless another is asked for */
 #define WP_TOKEN_WINDOW_MS (5ull * 60 * 1000)
 #define WP_ISSUER_LIFE_MS (5ull * 365 * 24 * 3600 * 1000)
+#define WP_SHIFT_MAX_MS (16ull * 3600 * 1000)
 #define WP_PASSWORD_SIZE_MAX 2048u /* of a Token or an Enrol, as text */
 
 struct wp_sign_key {
@@ -47,6 +48,9 @@ int wp_grant_sign(const struct wp_sign_key *issuer, uint64_t cluster_id, const c
     const uint8_t grant[WP_KEY_SIZE], uint64_t now_ms, struct wp_buffer *out);
 int wp_grant_sign_for(const struct wp_sign_key *issuer, uint64_t cluster_id, const char *user,
     const uint8_t grant[WP_KEY_SIZE], uint64_t now_ms, uint64_t life_ms, struct wp_buffer *out);
+/* The same with the fields of `body` from `created_ms` on; it fills in the others. */
+int wp_grant_sign_body(const struct wp_sign_key *issuer, uint64_t cluster_id, const char *user,
+    const uint8_t grant[WP_KEY_SIZE], Wp__Grant body, struct wp_buffer *out);
 int wp_device_sign(const struct wp_sign_key *grant, uint64_t cluster_id, const char *user, const char *device,
     const struct wp_device_keys *keys, uint64_t now_ms, struct wp_buffer *out);
 
@@ -68,6 +72,13 @@ int wp_issuer_check(const Wp__Signed *certificate, const uint8_t root_key[WP_KEY
 int wp_chain_check(const Wp__Chain *chain, const uint8_t root_key[WP_KEY_SIZE], uint64_t cluster_id,
     const char *user, const char *name, struct wp_arena *arena, Wp__DeviceCertificate **ret_certificate);
 
+/* The grant of a chain that has been checked, in `arena`; NULL if that is full. */
+const Wp__Grant *wp_chain_grant(const Wp__Chain *chain, struct wp_arena *arena);
+/* When the device of this grant and certificate ends; 0: it is a personal device. */
+uint64_t wp_shift_end_ms(const Wp__Grant *grant, const Wp__DeviceCertificate *certificate);
+/* Whether something was made during its signer's validity, give or take WP_TOKEN_WINDOW_MS. */
+bool wp_made_within(uint64_t made_ms, uint64_t from_ms, uint64_t until_ms);
+
 /* KeyPart.key_id of a packed DeviceCertificate (Signed.body). */
 uint64_t wp_certificate_key_id(struct wp_slice certificate_body);
 
@@ -78,6 +89,10 @@ int wp_token_write(const struct wp_sign_key *device, uint64_t cluster_id, const 
 int wp_enrol_write(const struct wp_device_keys *keys, const struct wp_sign_key *grant,
     const uint8_t root_key[WP_KEY_SIZE], uint64_t cluster_id, const char *user, const char *name,
     uint64_t time_ms, struct wp_buffer *out);
+/* The same, with Enrol.is_shared. */
+int wp_enrol_write_for(const struct wp_device_keys *keys, const struct wp_sign_key *grant,
+    const uint8_t root_key[WP_KEY_SIZE], uint64_t cluster_id, const char *user, const char *name,
+    uint64_t time_ms, bool is_shared, struct wp_buffer *out);
 
 enum wp_password_kind { WP_PASSWORD_SECRET, WP_PASSWORD_TOKEN, WP_PASSWORD_ENROL };
 /* What a password is; TOKEN and ENROL are decoded into `arena`, with all their parts there and of the right

@@ -79,6 +79,13 @@ int wp_enrol_write(const struct wp_device_keys *keys, const struct wp_sign_key *
     const uint8_t root_key[WP_KEY_SIZE], uint64_t cluster_id, const char *user, const char *name,
     uint64_t time_ms, struct wp_buffer *out)
 {
+    return wp_enrol_write_for(keys, grant, root_key, cluster_id, user, name, time_ms, false, out);
+}
+
+int wp_enrol_write_for(const struct wp_device_keys *keys, const struct wp_sign_key *grant,
+    const uint8_t root_key[WP_KEY_SIZE], uint64_t cluster_id, const char *user, const char *name,
+    uint64_t time_ms, bool is_shared, struct wp_buffer *out)
+{
     struct wp_buffer certificate = WP_BUFFER_INIT;
     struct wp_arena arena;
     wp_arena_init(&arena, 4096);
@@ -98,6 +105,7 @@ int wp_enrol_write(const struct wp_device_keys *keys, const struct wp_sign_key *
         enrol.device = (Wp__Signed *)device;
         enrol.grant_key = (ProtobufCBinaryData){.len = sizeof grant_key, .data = grant_key};
         enrol.token = &token;
+        enrol.is_shared = is_shared;
         enrol.root_key = (ProtobufCBinaryData){.len = sizeof root, .data = root};
         error = text_append(enrol_prefix, &enrol.base, out);
     }
