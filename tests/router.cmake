@@ -150,3 +150,8 @@ wp_with_bugs(test_machine_people wp_machine)
 foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST)
   wp_bug_test(test_machine_people_bug_${bug} ${bug} COMMAND test_machine_people_bugs)
 endforeach()
+
+wp_with_bugs(test_machine_history wp_machine)
+foreach(bug REPLAY_TAKES_UNREADABLE HISTORY_NOT_KEPT MAILBOX_PART_NOT_STORED)
+  wp_bug_test(test_machine_history_bug_${bug} ${bug} COMMAND test_machine_history_bugs)
+endforeach()

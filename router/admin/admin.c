@@ -13,6 +13,7 @@
 #include "router/admin/admin_state.h"
 #include "router/admin/export.h"
 #include "router/admin/helpdesk.h"
+#include "router/admin/history.h"
 
 extern const struct admin_route admin_directory_routes[], admin_intake_routes[], admin_role_routes[],
     admin_ring_routes[], admin_report_routes[];
@@ -28,7 +29,7 @@ static const struct admin_route *const route_tables[] = {admin_audit_routes, adm
     admin_digest_routes, admin_node_routes, admin_policy_routes, admin_time_routes, admin_profile_routes, admin_read_routes,
     admin_status_routes, admin_team_routes, admin_wipe_routes, admin_write_routes, admin_cover_routes,
     admin_message_routes, admin_role_routes, admin_gateway_list_routes, admin_traffic_routes,
-    admin_withdraw_routes, admin_ring_routes, admin_report_routes};
+    admin_withdraw_routes, admin_ring_routes, admin_report_routes, admin_history_routes};
 
 int wp_admin_create(const struct wp_admin_config *config, struct wp_admin **ret_admin)
 {

@@ -10,6 +10,7 @@
 #include "proto/crypto/certificate.h"
 #include "proto/frame.h"
 #include "router/admin/admin_state.h"
+#include "router/admin/history.h"
 #include "router/admin/meta.h"
 #include "router/admin/withdraw.h"
 
@@ -119,7 +120,7 @@ static bool bytes_read(const json_t *body, const char *member, ProtobufCBinaryDa
 }
 
 /* Whether the grant says what the request says: a link that no device could use is noticed here. */
-static bool grant_fits(const struct wp_admin *admin, const Wp__CommandGrantAdd *order)
+static bool grant_fits(const struct wp_admin *admin, const Wp__CommandGrantAdd *order, uint64_t *ret_shift_ms)
 {
     struct wp_arena arena;
     Wp__Signed *packed;
@@ -132,6 +133,7 @@ static bool grant_fits(const struct wp_admin *admin, const Wp__CommandGrantAdd *
                 grant->cluster_id == strtoull(admin->config.cluster_id, NULL, 16) &&
                 !strcmp(grant->user, order->user) && grant->expires_ms == order->expires_ms &&
                 grant->key.len == order->key.len && !memcmp(grant->key.data, order->key.data, grant->key.len);
+    *ret_shift_ms = fits ? grant->shift_ms : 0;
     wp_arena_fini(&arena);
     return fits;
 }
@@ -155,6 +157,11 @@ static struct admin_answer grant_refusal(const char *user, int error)
         return admin_refusal(error, ADMIN_ISSUER_REVOKED);
     case WP_E_LOCKED:
         return admin_refusal(WP_E_DENIED, "\"%s\" is disabled or gone in the staff directory", user);
+    case WP_E_WIPED:
+        return admin_refusal(WP_E_DENIED,
+            "a device of \"%s\" was locked as lost or stolen, so they cannot set one up themselves; the help desk "
+            "can allow that again with wardpostctl user unbar %s",
+            user, user);
     case WP_E_LINK_EXPIRED:
         return admin_refusal(error,
             "the grant has already expired according to the cluster's clock; check this machine's clock");
@@ -180,7 +187,8 @@ static struct admin_answer grant_add(struct wp_admin *admin, const struct admin_
         return admin_refusal(WP_E_INVALID, "the body must be {\"issuer\", \"grant\", \"key\", \"expires\"}: "
                                            "three base64url values and a Unix time in milliseconds");
     }
-    if (!grant_fits(admin, &command)) {
+    uint64_t shift_ms;
+    if (!grant_fits(admin, &command, &shift_ms)) {
         return admin_refusal(WP_E_INVALID,
             "the grant does not match the request's user, key, expiry time or cluster (this cluster is %s)",
             admin->config.cluster_id);
@@ -204,15 +212,22 @@ static struct admin_answer grant_add(struct wp_admin *admin, const struct admin_
     Wp__CommandGrantReplace replace = WP__COMMAND_GRANT_REPLACE__INIT;
     replace.grant = &command;
     replace.device = wp_lend_text(device ? device : "");
-    error = device ? admin_propose(admin, request->shard, WP_COMMAND_GRANT_REPLACE, &replace.base)
-                   : admin_propose(admin, request->shard, WP_COMMAND_GRANT_ADD, &command.base);
+    bool has_terms = shift_ms > 0 || json_object_get(body, "terms");
+    if (has_terms) {
+        error = admin_grant_terms_propose(admin, request, &replace, shift_ms);
+    } else if (device) {
+        error = admin_propose(admin, request->shard, WP_COMMAND_GRANT_REPLACE, &replace.base);
+    } else {
+        error = admin_propose(admin, request->shard, WP_COMMAND_GRANT_ADD, &command.base);
+    }
     if (device && error == WP_E_NOT_FOUND) {
         return admin_refusal(error, "user \"%s\" has no device \"%s\"; see wardpostctl device list %s",
             request->name, device, request->name);
     }
     return error ? grant_refusal(request->name, error)
-                 : admin_ok(201, json_pack("{s:s, s:I, s:s*}", "user", request->name, "expires",
-                                     (json_int_t)command.expires_ms, "replaces", device));
+                 : admin_ok(201, json_pack("{s:s, s:I, s:s*, s:o*}", "user", request->name, "expires",
+                                     (json_int_t)command.expires_ms, "replaces", device, "terms",
+                                     has_terms ? json_true() : NULL));
 }
 
 const struct admin_route admin_device_routes[] = {

@@ -60,6 +60,7 @@ static bool tag_exported(enum wp_key_tag tag)
     case WP_KEY_JOURNAL:
     case WP_KEY_ISSUERS:
     case WP_KEY_CORRECTION:
+    case WP_KEY_SIGN_INS:
         return true;
     case WP_KEY_CURSOR:
     case WP_KEY_INDEX:
@@ -83,6 +84,7 @@ static bool tag_exported(enum wp_key_tag tag)
     case WP_KEY_ALERT:
     case WP_KEY_REPORTS:
     case WP_KEY_FLOOD:
+    case WP_KEY_HISTORY: /* By the time of a restore, a phone may hold the secret of the current key. */
     case WP_KEY_END:
         break;
     }

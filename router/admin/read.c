@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "cluster/raft/group.h"
 #include "proto/push.h"
+#include "router/admin/history.h"
 #include "router/admin/page.h"
 #include "router/delivery/dispatch.h"
 #include "router/state/directory.h"
@@ -245,7 +246,9 @@ static bool filter_read(const char *state, enum wp_user_filter *ret_filter)
         [WP_USERS_HELD] = "held",
         [WP_USERS_SHARE_LOST] = "share-lost",
         [WP_USERS_NO_DEVICE] = "no-device",
-        [WP_USERS_DEACTIVATED] = "deactivated"};
+        [WP_USERS_DEACTIVATED] = "deactivated",
+        [WP_USERS_HISTORY] = "history",
+        [WP_USERS_NO_HISTORY] = "no-history"};
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
         if (strcmp(names[i], state ? state : "") == 0) {
             *ret_filter = (enum wp_user_filter)i;
@@ -261,7 +264,8 @@ static struct admin_answer user_list(struct wp_admin *admin, const struct admin_
     struct admin_answer refusal;
     enum wp_user_filter filter;
     if (!filter_read(admin_argument(request, "state"), &filter)) {
-        return admin_refusal(WP_E_INVALID, "a user's state is held, share-lost, no-device or deactivated");
+        return admin_refusal(
+            WP_E_INVALID, "a user's state is held, share-lost, no-device, deactivated, history or no-history");
     }
     if (!admin_page_read(admin, request, USERS_LIMIT_DEFAULT, &page, &refusal)) {
         return refusal;
@@ -311,6 +315,7 @@ struct device_row {
     uint32_t one_time_left;
     Wp__PushState push;
     uint32_t push_status;
+    uint64_t until_ms;
 };
 
 struct devices_data {
@@ -323,6 +328,8 @@ struct devices_data {
     bool active;
     bool left;      /* the staff directory */
     uint32_t links; /* that can still be used */
+    uint64_t barred_ms;
+    struct wp_history_view history;
     uint32_t silence_max_s;
     int error;
     struct wp_buffer rules;   /* packed */
@@ -354,6 +361,7 @@ static void device_each(void *context, const struct wp_device_detail *detail)
     row->receipts = detail->receipts_subscribed;
     row->active_ms = detail->active_ms;
     row->set_aside = detail->set_aside;
+    row->until_ms = detail->until_ms;
     row->enrolled = detail->enrolled;
     row->of_bridge = detail->of_bridge;
     row->locked_ms = detail->locked_ms;
@@ -382,7 +390,9 @@ static void devices_run(struct admin_task *task, struct wp_reactor *reactor, uin
     if (!wp_machine_user_find(machine, data->user, &user)) {
         data->profile = user.profile ? wp_bytes_retain(user.profile) : NULL;
         data->left = user.left_ms != 0;
+        data->barred_ms = user.barred_ms;
     }
+    wp_machine_history_view(machine, data->user, &data->history);
     data->links = wp_machine_links_open(machine, data->user, wp_clock_wall_ms());
     data->silence_max_s = wp_machine_silence_max_s(machine, data->user);
     struct wp_slice rules = wp_machine_rules(machine, data->user);
@@ -430,6 +440,9 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
         json_object_set_new(json_array_get(devices, i), "wiped", json_boolean(row->wiped));
         json_object_set_new(json_array_get(devices, i), "held", json_boolean(row->held));
         json_object_set_new(json_array_get(devices, i), "share_lost", json_boolean(row->share_lost));
+        if (row->until_ms) {
+            json_object_set_new(json_array_get(devices, i), "until_ms", json_integer((json_int_t)row->until_ms));
+        }
         if (row->of_bridge) {
             json_object_set_new(json_array_get(devices, i), "of_bridge", json_true());
         }
@@ -440,7 +453,9 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
     json_t *profile = json_object();
     profile_put(profile, data->profile);
     return admin_ok(200,
-        json_pack("{s:o*, s:o*, s:o*, s:i, s:o, s:s, s:s, s:s, s:o, s:s, s:i, s:s, s:o}", "had_secret",
+        json_pack("{s:o*, s:o*, s:o*, s:o*, s:o*, s:i, s:o, s:s, s:s, s:s, s:o, s:s, s:i, s:s, s:o}", "barred_ms",
+            data->barred_ms ? json_integer((json_int_t)data->barred_ms) : NULL, "history",
+            admin_history_pack(admin, &data->history), "had_secret",
             data->had_secret ? json_true() : NULL, "silence_max_s",
             data->silence_max_s ? json_integer(data->silence_max_s) : NULL, "left",
             data->left ? json_true() : NULL, "links", (int)data->links, "profile", profile, "user",

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/clock.h"
+#include "router/reactor/replicas/space.h"
 #include "router/reactor/shard.h"
 #include "router/state/epoch.h"
 #include "router/state/groups.h"
@@ -102,11 +103,27 @@ static int groups_propose(struct shard *shard, const struct waiter *waiter)
     return due ? wp_shard_command(shard, WP_COMMAND_GROUPS_EXPIRE, &command.base, waiter) : WP_E_NOT_FOUND;
 }
 
+static int history_propose(struct shard *shard, const struct waiter *waiter)
+{
+    Wp__CommandHistoryTrim command = WP__COMMAND_HISTORY_TRIM__INIT;
+    command.is_space_short = wp_shard_space_short(shard);
+    bool due = wp_machine_history_trim_due(shard->machine, command.is_space_short, shard->reactor->leader_ms);
+    return due ? wp_shard_command(shard, WP_COMMAND_HISTORY_TRIM, &command.base, waiter) : WP_E_NOT_FOUND;
+}
+
+static int shifts_propose(struct shard *shard, const struct waiter *waiter)
+{
+    Wp__CommandShiftEnd command = WP__COMMAND_SHIFT_END__INIT;
+    bool due = wp_machine_shift_due(shard->machine, shard->reactor->leader_ms);
+    return due ? wp_shard_command(shard, WP_COMMAND_SHIFT_END, &command.base, waiter) : WP_E_NOT_FOUND;
+}
+
 static const struct deadline deadlines[] = {
     {level_propose, .at_election = true}, {limits_propose, .at_election = true},
     {idle_propose, .interval_ms = 3600u * 1000}, {groups_propose, .settle_ms = 3000, .interval_ms = 60000},
     {stat_propose, .settle_ms = 600, .interval_ms = 100}, /* Acknowledgements that were held up go first. */
     {time_lost_propose, .settle_ms = 600, .interval_ms = 100},
+    {history_propose, .settle_ms = 3000, .interval_ms = 5000}, {shifts_propose, .interval_ms = 1000},
     {expire_propose,
         .settle_ms = 3000}, /* Devices first repeat what they acknowledged to the previous leader. */
 };

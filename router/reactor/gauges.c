@@ -43,6 +43,7 @@ static void memory_check(struct wp_reactor *reactor)
             (unsigned long long)config->queue_memory_bytes);
     }
     __atomic_store_n(&reactor->memory_full, full, __ATOMIC_RELAXED);
+    __atomic_store_n(&reactor->memory_short, bytes > config->queue_memory_bytes / 4 * 3, __ATOMIC_RELAXED);
     wp_metric_set(WP_M_MEMORY_FULL, full);
 }
 

@@ -148,11 +148,14 @@ static void space_refresh(struct wp_reactor *reactor)
     const struct wp_reactor_config *config = &reactor->config;
     if (config->queue_memory_bytes > 0 && config->index > 0) {
         reactor->memory_full = __atomic_load_n(&config->reactors[0]->memory_full, __ATOMIC_RELAXED);
+        reactor->memory_short = __atomic_load_n(&config->reactors[0]->memory_short, __ATOMIC_RELAXED);
     }
     struct wp_store_disk disk;
     wp_store_disk(config->store, &disk);
     reactor->disk_full = disk.full;
     reactor->full = disk.full || reactor->memory_full;
+    bool is_measured = disk.free_bytes > 0 || disk.full;
+    reactor->space_short = reactor->memory_short || (is_measured && disk.free_bytes < 2 * disk.reserve_bytes);
     if (!disk.stalled) {
         reactor->stalled_ms = 0;
     } else if (reactor->stalled_ms == 0) {

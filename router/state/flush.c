@@ -6,7 +6,10 @@
  */
 #include "router/state/machine_inner.h"
 
+#include <stdlib.h>
+
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "proto/wire.h"
 #include "router/state/outbox.h"
@@ -68,6 +71,7 @@ struct wp_slice wp_machine_index_pack(
     p = wp_wire_put_u64(p, 130, row->for_role);
     p = wp_wire_put_u64(p, 131, row->deferred_ms);
     p = wp_wire_put_u64(p, 132, row->has_deferred_record);
+    p = wp_wire_put_u64(p, 133, row->has_mailbox_part && !WP_BUG_IS(MAILBOX_PART_NOT_STORED));
     if (row->sender) {
         p = wp_wire_put_slice(p, 4, wp_slice(row->id, WP_UUID_SIZE));
         p = wp_wire_put_slice(p, 5, wp_intern_name(&machine->intern, row->sender));
@@ -96,6 +100,7 @@ int wp_machine_index_read(
         .for_role = record->for_role,
         .deferred_ms = record->deferred_ms,
         .has_deferred_record = record->has_deferred_record,
+        .has_mailbox_part = record->has_mailbox_part,
         .receipt_state = (uint8_t)record->receipt_state,
         .receipt_error = (int16_t)record->receipt_error,
         .sealing = record->sealing & WP_ROW_SEALING_MAX,
@@ -216,6 +221,18 @@ void wp_machine_delete_message(
     run_flush(machine);
     *run = (struct wp_delete_run){
         .mailbox = mailbox, .lane = lane, .records = records, .from = row->sequence, .to = row->sequence};
+}
+
+void *wp_record_copy(const ProtobufCMessage *record)
+{
+    uint8_t *packed = malloc(protobuf_c_message_get_packed_size(record) + 1);
+    if (!packed) {
+        return NULL;
+    }
+    size_t size = protobuf_c_message_pack(record, packed);
+    void *copy = protobuf_c_message_unpack(record->descriptor, NULL, size, packed);
+    free(packed);
+    return copy;
 }
 
 int wp_machine_put_packed(

@@ -6,12 +6,16 @@
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/issuer.h"
+#include "proto/wire.h"
 
 void wp_grant_clear(struct wp_grant *grant)
 {
     wp_bytes_release(&grant->issuer);
     wp_bytes_release(&grant->grant);
+    wp_bytes_release(&grant->terms);
+    grant->kinds = 0;
 }
 
 void wp_grants_destroy(struct wp_mailbox *mailbox)
@@ -51,6 +55,7 @@ int wp_grant_put(struct wp_machine *machine, const struct wp_mailbox *mailbox, s
     record.key = (ProtobufCBinaryData){sizeof grant->key, grant->key};
     record.issuer = bytes_of(grant->issuer);
     record.grant = bytes_of(grant->grant);
+    record.terms = bytes_of(grant->terms);
     record.expires_ms = grant->expires_ms;
     record.used = grant->used;
     record.voided = grant->voided;
@@ -81,6 +86,16 @@ int wp_grants_spare(struct wp_machine *machine, struct wp_mailbox *mailbox, cons
         }
     }
     return error;
+}
+
+int wp_grants_void_kind(struct wp_machine *machine, struct wp_mailbox *mailbox, enum wp_grant_kind kind)
+{
+    for (uint32_t i = 0; i < mailbox->grant_count; i++) {
+        if (mailbox->grants[i].kinds & kind) {
+            WP_TRY(wp_grant_void(machine, mailbox, &mailbox->grants[i]));
+        }
+    }
+    return WP_OK;
 }
 
 int wp_issuer_admit(const struct wp_machine *machine, struct wp_slice certificate)
@@ -121,6 +136,26 @@ void wp_grants_drop(struct wp_machine *machine, struct wp_mailbox *mailbox)
     }
 }
 
+static int terms_take(struct wp_grant *grant, struct wp_slice terms)
+{
+    enum { IS_SELF_SERVICE = 1, IS_SHIFT }; /* The fields of GrantTerms. */
+    struct wp_wire_field fields[IS_SHIFT];
+    if (terms.size == 0) {
+        return WP_OK;
+    }
+    if (wp_wire_fields(terms, fields, IS_SHIFT) != WP_OK) {
+        return WP_E_CORRUPT;
+    }
+    if (fields[IS_SELF_SERVICE - 1].value) {
+        grant->kinds |= WP_GRANT_SELF_SERVICE;
+    }
+    if (fields[IS_SHIFT - 1].value) {
+        grant->kinds |= WP_GRANT_SHIFT;
+    }
+    grant->terms = wp_bytes_copy(terms.data, terms.size);
+    return grant->terms ? WP_OK : WP_E_NOMEM;
+}
+
 int wp_grant_append(struct wp_mailbox *mailbox, const Wp__RecordGrant *record)
 {
     WP_ASSERT(mailbox->grant_count < UINT8_MAX);
@@ -138,9 +173,13 @@ int wp_grant_append(struct wp_mailbox *mailbox, const Wp__RecordGrant *record)
     if (!record->used) {
         grant->issuer = wp_bytes_copy(record->issuer.data, record->issuer.len);
         grant->grant = wp_bytes_copy(record->grant.data, record->grant.len);
-        if (!grant->issuer || !grant->grant) {
+        int error = WP_E_NOMEM;
+        if (grant->issuer && grant->grant) {
+            error = terms_take(grant, wp_slice(record->terms.data, record->terms.len));
+        }
+        if (error) {
             wp_grant_clear(grant);
-            return WP_E_NOMEM;
+            return error;
         }
     }
     mailbox->grant_count++;

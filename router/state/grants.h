@@ -20,6 +20,8 @@ void wp_grant_clear(struct wp_grant *grant);
 int wp_grant_void(struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_grant *grant);
 /* Withdraws the unused grants that would replace a device that has become usable again. */
 int wp_grants_spare(struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device);
+/* Withdraws the unused grants of this kind. */
+int wp_grants_void_kind(struct wp_machine *machine, struct wp_mailbox *mailbox, enum wp_grant_kind kind);
 /* Also returns WP_E_UNTRUSTED, if the issuer with this packed certificate is revoked. */
 int wp_issuer_admit(const struct wp_machine *machine, struct wp_slice certificate);
 /* Removes a grant from memory and from the store. */

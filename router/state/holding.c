@@ -4,11 +4,17 @@
  * it expires. Setting aside and inactivity let go of a message but never delete it: the acknowledgement does.
  *    Exception: a mailbox over WP_MAILBOX_KEPT_FACTOR times its bounds lets go of the oldest acknowledged
  * messages, so that a phone in a drawer neither makes senders see "full" nor fills the memory.
- * 2. Between commands no kept message is free to go by the devices' state as of the mailbox's last touch. */
+ * 2. Between commands no kept message is free to go by the devices' state as of the mailbox's last touch,
+ * except a person's history (history.h), which never counts against the bounds. */
 #include "router/state/machine_inner.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
+#include "base/try.h"
+#include "router/state/history.h"
 #include "router/state/users.h"
 
 #define SWEEP_DEAD_MIN 4096u /* dead entries in the expiry heap before it is swept */
@@ -23,14 +29,38 @@ static bool reserve_has_room(
            bytes + 4 * size <= limits->mailbox_bytes_max + limits->mailbox_bytes_max / 4;
 }
 
+/* Lowers a backlog to the messages that no device has had. */
+static void history_discount(const struct wp_mailbox *mailbox, uint64_t *messages, uint64_t *bytes)
+{
+    uint64_t waiting = 0, waiting_bytes = 0;
+    for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
+        for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            if (!row->acknowledged) {
+                waiting++;
+                waiting_bytes += row->size;
+            }
+        }
+    }
+    *messages = MIN(*messages, waiting);
+    *bytes = MIN(*bytes, waiting_bytes);
+}
+
+static bool has_room(const struct wp_machine_limits *limits, uint64_t messages, uint64_t bytes, uint64_t size)
+{
+    return messages < limits->mailbox_messages_max && bytes + size <= limits->mailbox_bytes_max;
+}
+
 int wp_mailbox_room(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint64_t size)
 {
     wp_mailbox_touch(machine, mailbox);
     const struct wp_lane *rows = &mailbox->lanes[lane];
     uint64_t messages, bytes;
     wp_mailbox_backlog(mailbox, &messages, &bytes);
-    bool room =
-        messages < machine->limits.mailbox_messages_max && bytes + size <= machine->limits.mailbox_bytes_max;
+    if (mailbox->history && !has_room(&machine->limits, messages, bytes, size)) {
+        history_discount(mailbox, &messages, &bytes);
+    }
+    bool room = has_room(&machine->limits, messages, bytes, size);
     if (lane == WP__LANE__STAT && machine->level >= 2 && WP_BUG != 74) { /* 74: STAT has no reserve */
         room = room || reserve_has_room(&machine->limits, messages, bytes, size);
     }
@@ -201,38 +231,47 @@ static bool mailbox_over(const struct wp_machine *machine, const struct wp_mailb
            mailbox->bytes > WP_MAILBOX_KEPT_FACTOR * machine->limits.mailbox_bytes_max;
 }
 
-/* First message that somebody has, routine before urgent before stat. */
-static bool delivered_first(const struct wp_mailbox *mailbox, uint32_t *ret_lane, uint32_t *ret_index)
+/* First message that somebody has, routine before urgent before stat. Of a history it is the oldest in any lane,
+ * or a STAT would stay without the routine message that finishes it. */
+static bool delivered_first(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    uint32_t *ret_lane, uint32_t *ret_index)
 {
+    uint64_t oldest_ms = UINT64_MAX;
     for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
-        for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
-            if (wp_lane_row(&mailbox->lanes[lane], index)->acknowledged) {
-                *ret_lane = lane;
-                *ret_index = index;
-                return true;
-            }
+        const struct wp_lane *rows = &mailbox->lanes[lane];
+        uint32_t index = 0;
+        while (index < rows->count && !wp_lane_row(rows, index)->acknowledged) {
+            index++;
+        }
+        if (index == rows->count || wp_row_time_ms(machine, lane, wp_lane_row(rows, index)) > oldest_ms) {
+            continue;
+        }
+        oldest_ms = wp_row_time_ms(machine, lane, wp_lane_row(rows, index));
+        *ret_lane = lane;
+        *ret_index = index;
+        if (!mailbox->history) {
+            return true;
         }
     }
-    return false;
+    return oldest_ms != UINT64_MAX;
 }
 
 int wp_mailbox_trim(struct wp_machine *machine, struct wp_mailbox *mailbox)
 {
-    uint32_t lane, index;
-    while (mailbox_over(machine, mailbox) && delivered_first(mailbox, &lane, &index)) {
+    uint32_t lane = 0, index = 0;
+    while (mailbox_over(machine, mailbox) && delivered_first(machine, mailbox, &lane, &index)) {
+        bool is_history = wp_mailbox_row_is_free(mailbox, lane, wp_lane_row(&mailbox->lanes[lane], index));
         int error = wp_mailbox_remove(machine, mailbox, lane, index);
         if (error) {
             return error;
         }
-        machine->drops[WP_DROP_MESSAGE_TRIMMED]++;
+        machine->drops[is_history && mailbox->history ? WP_DROP_HISTORY : WP_DROP_MESSAGE_TRIMMED]++;
     }
     return WP_OK;
 }
 
-bool wp_mailbox_drop_if_free(
-    struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index)
+bool wp_mailbox_row_is_free(const struct wp_mailbox *mailbox, uint32_t lane, const struct wp_row *row)
 {
-    const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
     if (!row->acknowledged && WP_BUG != 39) { /* 39: setting aside deletes */
         return false;
     }
@@ -244,8 +283,34 @@ bool wp_mailbox_drop_if_free(
             return false;
         }
     }
+    return true;
+}
+
+bool wp_mailbox_drop_if_free(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index)
+{
+    const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+    if (!wp_mailbox_row_is_free(mailbox, lane, row) ||
+        (wp_history_keeps(machine, mailbox, lane, row) && !WP_BUG_IS(HISTORY_NOT_KEPT))) {
+        return false;
+    }
     wp_mailbox_drop(machine, mailbox, lane, index);
     return true;
+}
+
+int wp_mailbox_row_acknowledge(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row)
+{
+    row->acknowledged = true;
+    if (!mailbox->history || wp_history_until_ms(machine, mailbox, lane, row) <= row->expires_ms) {
+        return WP_OK;
+    }
+    WP_ASSERT(lane != WP__LANE__RECEIPT); /* Their life is longer than any history. */
+    row->expires_ms = wp_history_until_ms(machine, mailbox, lane, row);
+    const struct wp_expiry_entry entry = {.expires_ms = row->expires_ms,
+        .place = mailbox->number << 2 | lane,
+        .sequence_low = (uint32_t)row->sequence};
+    return wp_expiry_push(&machine->expiry, &entry);
 }
 
 int wp_mailbox_own_settle(
@@ -274,7 +339,7 @@ int wp_mailbox_own_settle(
     }
     appended->own = true;
     struct wp_row *row = wp_lane_row(rows, rows->count - 1);
-    row->acknowledged = true;
+    WP_TRY(wp_mailbox_row_acknowledge(machine, mailbox, lane, row));
     if (!wp_mailbox_drop_if_free(machine, mailbox, lane, rows->count - 1)) {
         wp_mailbox_row_changed(machine, mailbox, lane, row);
     }

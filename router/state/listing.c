@@ -8,6 +8,7 @@
 #include "proto/bridge.h"
 #include "router/state/directory.h"
 #include "router/state/paging/paging.h"
+#include "router/state/sign_ins.h"
 #include "router/state/users.h"
 
 static bool device_held(const struct wp_device *device)
@@ -43,9 +44,17 @@ static struct wp_user_view user_view(const struct wp_machine *machine, const str
         .usable = devices_count(mailbox, wp_device_usable),
         .held = devices_count(mailbox, device_held),
         .shares_lost = devices_count(mailbox, wp_device_share_lost),
+        .barred_ms = wp_mailbox_barred_ms(mailbox),
     };
     for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
         view.queued[lane] = mailbox->lanes[lane].count;
+        for (uint32_t index = 0; mailbox->history && index < mailbox->lanes[lane].count; index++) {
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            if (wp_mailbox_row_is_free(mailbox, lane, row)) { /* It is only history. */
+                view.queued[lane]--;
+                view.queued_bytes -= row->size;
+            }
+        }
     }
     return view;
 }
@@ -80,6 +89,10 @@ static bool filter_passes(const struct wp_mailbox *mailbox, enum wp_user_filter 
         return devices_count(mailbox, wp_device_share_lost) > 0;
     case WP_USERS_NO_DEVICE:
         return !mailbox->deactivated_ms && devices_count(mailbox, wp_device_usable) == 0;
+    case WP_USERS_HISTORY:
+        return mailbox->history != NULL;
+    case WP_USERS_NO_HISTORY:
+        return mailbox->kind == WP_USER_PERSON && !mailbox->deactivated_ms && !mailbox->history;
     case WP_USERS_DEACTIVATED:
         return mailbox->deactivated_ms != 0;
     default:

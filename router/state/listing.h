@@ -11,6 +11,8 @@ enum wp_user_filter {
     WP_USERS_SHARE_LOST, /* A device has lost its share. */
     WP_USERS_NO_DEVICE,  /* Active, and no device is usable. */
     WP_USERS_DEACTIVATED,
+    WP_USERS_HISTORY,    /* Has a mailbox key. */
+    WP_USERS_NO_HISTORY, /* An active person without one. */
 };
 
 struct wp_user_page {

@@ -17,6 +17,8 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "proto/address.h"
+#include "proto/key_parts.h"
+#include "proto/mailbox_key.h"
 #include "proto/policy.h"
 #include "proto/schema.h"
 #include "proto/uuid.h"
@@ -24,6 +26,7 @@
 
 #define WP_LANE_COUNT 3u         /* of messages */
 #define WP_SEQUENCE_COUNT 4u     /* of a mailbox: the lanes and the receipts (WP__LANE__RECEIPT) */
+#define WP_PROOFS_WRONG_MAX 10u  /* wrong PINs that lock a device */
 #define WP_DEVICES_MAX 16u       /* active devices per user */
 #define WP_SET_ASIDE_ATTEMPTS 5u /* deliveries on so many connections, then set aside */
 #define WP_WINDOW_MAX 1024u      /* deliveries open per device and lane */
@@ -251,6 +254,7 @@ struct wp_device_view {
     uint64_t connection;     /* that it opened */
     uint32_t one_time_left;  /* one-time keys of an enrolled device */
     uint32_t one_time_last;  /* highest id of one that ever came */
+    uint64_t until_ms;       /* when a shift device ends; 0: it is none */
 };
 
 /* Why a device cannot get its share, from feature level 3. Such a device is not usable, but it may connect,
@@ -335,6 +339,28 @@ uint64_t wp_machine_converted_ms(const struct wp_machine *machine);
  * WP_E_NOT_FOUND or WP_E_NOMEM. */
 int wp_machine_devices_pack(const struct wp_machine *machine, const char *user,
     const struct wp_taken_key *taken, uint32_t taken_count, struct wp_buffer *out);
+/* Appends to a user's packed Devices what only this new device of theirs is told. WP_OK or WP_E_NOMEM. */
+int wp_machine_secrets_pack(
+    const struct wp_machine *machine, uint64_t mailbox, uint32_t device, struct wp_buffer *out);
+/* The key part that is delivered to a device: its own, or else one for a mailbox key that it has. NULL: none. */
+const struct wp_key_part *wp_machine_key_part(
+    const struct wp_machine *machine, const struct wp_key_parts *parts, uint64_t number, const char *name);
+/* A person's mailbox keys, the current one first. There are none unless the policy history_hours is set. */
+struct wp_history_view {
+    uint64_t created_ms; /* of the current one */
+    uint32_t count;
+    struct {
+        uint64_t id;
+        uint8_t salt[WP_MAILBOX_SALT_SIZE];
+    } keys[WP_MAILBOX_KEYS_MAX];
+};
+void wp_machine_history_view(
+    const struct wp_machine *machine, const char *user, struct wp_history_view *ret_view);
+/* Of a device that exists. It borrows from the machine until the next apply. */
+Wp__HistoryState wp_machine_history_state(const struct wp_machine *machine, uint64_t number, uint32_t device);
+/* Whether the leader is to propose HISTORY_TRIM, or SHIFT_END for all devices. */
+bool wp_machine_history_trim_due(const struct wp_machine *machine, bool is_space_short, uint64_t now_ms);
+bool wp_machine_shift_due(const struct wp_machine *machine, uint64_t now_ms);
 /* Whether a message with this id was accepted from the device, as far as is applied here and known still. */
 bool wp_machine_accepted(
     const struct wp_machine *machine, struct wp_slice user, struct wp_slice device, const Wp__Header *header);
@@ -401,6 +427,7 @@ enum wp_drop {
     WP_DROP_COPY_EXPIRED,      /* a member's copy that came after its expiry */
     WP_DROP_MESSAGE_TRIMMED,   /* a message that one device has, for those that lag behind */
     WP_DROP_STAT_FORGOTTEN,    /* the trace of an unacknowledged STAT: the shard had too many */
+    WP_DROP_HISTORY,           /* a row of history before its time: space was short */
     WP_DROP_COUNT
 };
 
@@ -435,6 +462,7 @@ struct wp_user_view {
     uint64_t left_ms;             /* since when its account there is disabled or gone; 0: it is not */
     bool off_duty;
     uint32_t usable, held, shares_lost; /* of its devices */
+    uint64_t barred_ms;                 /* since when self-service is refused; 0: it is not */
 };
 void wp_machine_users_each(const struct wp_machine *machine,
     void (*each)(void *context, const struct wp_user_view *view), void *context);
@@ -456,6 +484,7 @@ struct wp_device_detail {
     uint32_t one_time_left;
     uint64_t pending[WP_SEQUENCE_COUNT];
     uint64_t set_aside;
+    uint64_t until_ms; /* when a shift device ends; 0: it is none */
 };
 int wp_machine_devices_each(const struct wp_machine *machine, const char *user,
     void (*each)(void *context, const struct wp_device_detail *detail), void *context);

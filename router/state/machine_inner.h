@@ -26,7 +26,7 @@
 #include "router/state/tables/stream.h"
 
 #define WP_INDEX_SIZE_MAX                                                                                    \
-    (11u * 12u + 18u + 2u + WP_NAME_SIZE_MAX) /* RecordIndex: eleven numbers, id, sender */
+    (12u * 12u + 18u + 2u + WP_NAME_SIZE_MAX) /* RecordIndex: twelve numbers, id, sender */
 #define WP_DEVICE_DIRTY_RECORD 1u
 #define WP_DEVICE_DIRTY_CURSOR(lane) (2u << (lane))
 
@@ -63,6 +63,10 @@ struct wp_enrolled {
     bool reports_pages;           /* As its prekey says. */
     struct wp_share share;
     struct wp_device_push *push; /* NULL: it has never reported a subscription (push.h) */
+    uint64_t until_ms;           /* When a shift device ends; 0: it is a personal device. */
+    bool has_history;            /* It was given the earlier mailbox keys (history.h). */
+    uint64_t replay_tails[WP_SEQUENCE_COUNT]; /* With history, the last positions when it enrolled; else 0. */
+    struct wp_bytes *secrets;                 /* GrantTerms.secrets, until it has a prekey; NULL: none. */
 };
 
 /* Permission to enrol one device. Used ones are remembered for a while, so that nobody wonders. */
@@ -74,7 +78,10 @@ struct wp_grant {
     uint32_t replaces;       /* number of the device that its use removes; 0: none */
     struct wp_bytes *issuer; /* packed Signed; NULL once used */
     struct wp_bytes *grant;
+    struct wp_bytes *terms; /* packed GrantTerms; NULL: it has none, or is used */
+    uint8_t kinds;          /* enum wp_grant_kind, as the terms say */
 };
+enum wp_grant_kind { WP_GRANT_SELF_SERVICE = 1, WP_GRANT_SHIFT = 2 };
 
 struct wp_device {
     uint32_t number;
@@ -133,6 +140,8 @@ struct wp_mailbox {
     struct wp_bytes *rules;      /* packed Rules of an integration; NULL: none */
     struct wp_bytes *tombstones; /* see tombstones.h; NULL: none */
     struct wp_bytes *profile;    /* Name, title and so on (commands/profile.c); NULL: none. */
+    Wp__RecordHistory *history;  /* See history.h; NULL: the person has no mailbox key. */
+    Wp__RecordSignIns *sign_ins; /* See sign_ins.h; NULL: none. */
     uint8_t grant_count;
     uint32_t number;
     uint32_t next_device;
@@ -274,6 +283,9 @@ struct wp_machine {
     struct wp_names rings[WP_RING_CHANNELS]; /* Wp__RecordRing by address */
     uint64_t roles_due_ms;         /* A lower bound of the next change of a holder; not replicated. */
     uint64_t duty_due_ms;          /* A lower bound of every end of off duty; not replicated. */
+    uint64_t shift_due_ms;         /* A lower bound of the end of every shift device, or 0; not replicated. */
+    uint64_t history_trim_ms;      /* When HISTORY_TRIM is next due; not replicated. */
+    uint32_t histories;            /* Mailboxes that have a key. */
     uint64_t receipts;             /* rows kept */
     uint64_t drops[WP_DROP_COUNT]; /* not replicated: for the operator */
     uint64_t messages;
@@ -314,6 +326,13 @@ struct wp_machine {
     struct wp_key_parts key_parts; /* of the message being looked at */
 };
 
+static inline void wp_machine_shift_note(struct wp_machine *machine, uint64_t until_ms)
+{
+    if (until_ms != 0 && (machine->shift_due_ms == 0 || until_ms < machine->shift_due_ms)) {
+        machine->shift_due_ms = until_ms;
+    }
+}
+
 /* When a message id was made. One that is still in use from before the time was set back is dated anew: some
  * of its copies may have been accepted, so the others must not be refused. */
 static inline uint64_t wp_machine_id_time_ms(const struct wp_machine *machine, const uint8_t id[WP_UUID_SIZE])
@@ -337,6 +356,8 @@ void wp_machine_device_dirty(
 /* RecordMessage, under the key of a message or of a shared body. */
 int wp_machine_put_record(struct wp_machine *machine, const struct wp_key *key, uint64_t accepted_ms,
     uint64_t expires_ms, struct wp_slice envelope);
+/* A deep copy, to be freed with protobuf_c_message_free_unpacked. NULL: out of memory. */
+void *wp_record_copy(const ProtobufCMessage *record);
 /* Packs `message` into the scratch buffer and puts it. WP_OK or WP_E_NOMEM. */
 int wp_machine_put_packed(
     struct wp_machine *machine, const struct wp_key *key, const ProtobufCMessage *message);
@@ -377,7 +398,12 @@ void wp_mailbox_drop(struct wp_machine *machine, struct wp_mailbox *mailbox, uin
 int wp_mailbox_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index);
 /* Keeps what slow devices hold within WP_MAILBOX_KEPT_FACTOR times the bounds. WP_OK or WP_E_NOMEM. */
 int wp_mailbox_trim(struct wp_machine *machine, struct wp_mailbox *mailbox);
-/* Drops the message when a device acknowledged it and no other holds it. */
+/* Whether a device acknowledged the row and no other holds it. */
+bool wp_mailbox_row_is_free(const struct wp_mailbox *mailbox, uint32_t lane, const struct wp_row *row);
+/* Marks the row as acknowledged, and lets it outlive its time to live as history. WP_OK or WP_E_NOMEM. */
+int wp_mailbox_row_acknowledge(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row);
+/* Drops the row when it is free, unless it is history. */
 bool wp_mailbox_drop_if_free(
     struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index);
 /* The same for every message kept. */
@@ -525,6 +551,9 @@ struct wp_device *wp_mailbox_device_new(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const char *name);
 /* Removes and frees the device. wp_mailbox_orphans_take must follow. WP_OK or WP_E_NOMEM. */
 int wp_mailbox_device_remove(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
+/* The same for a shift device that has ended in the ordinary way. */
+int wp_mailbox_device_retire(
     struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
 /* Decides about what only removed devices were to get; see wp_mailbox_reroute. WP_OK or WP_E_NOMEM. */
 int wp_mailbox_orphans_take(struct wp_machine *machine, struct wp_mailbox *mailbox, bool was_unreachable);

@@ -98,6 +98,7 @@ static int load_enrolled(struct wp_machine *machine, struct wp_slice key, const 
         device && record->share_loss <= WP_LOSS_PROOF ? wp_enrolled_load(device, record) : WP_E_CORRUPT;
     if (!error) {
         wp_device_loss_set(machine, device, (enum wp_share_loss)record->share_loss);
+        wp_machine_shift_note(machine, record->until_ms);
     }
     return error;
 }
@@ -333,6 +334,11 @@ static void hash_enrolled(XXH3_state_t *state, const struct wp_enrolled *enrolle
     hash_shared(state, enrolled->prekey);
     wp_hash_u64(state, enrolled->one_time_last);
     hash_share(state, &enrolled->share);
+    if (enrolled->until_ms || enrolled->has_history) { /* Otherwise the hash is that of level 4. */
+        wp_hash_u64(state, enrolled->until_ms << 1 | enrolled->has_history);
+        wp_hash_bytes(state, wp_slice(enrolled->replay_tails, sizeof enrolled->replay_tails));
+        hash_shared(state, enrolled->secrets);
+    }
     for (uint32_t i = 0; i < enrolled->one_time_count; i++) {
         wp_hash_u64(state, enrolled->one_time[i].id);
         wp_hash_bytes(state, wp_slice(enrolled->one_time[i].key, sizeof enrolled->one_time[i].key));
@@ -347,8 +353,8 @@ static uint64_t grants_sum(const struct wp_mailbox *mailbox)
         const struct wp_grant *grant = &mailbox->grants[i];
         uint64_t hash = XXH3_64bits_withSeed(
             grant->key, sizeof grant->key, grant->expires_ms + grant->used + grant->voided);
-        const struct wp_bytes *const parts[] = {grant->issuer, grant->grant};
-        for (uint32_t k = 0; k < 2 && parts[k]; k++) {
+        const struct wp_bytes *const parts[] = {grant->issuer, grant->grant, grant->terms};
+        for (uint32_t k = 0; k < 3 && parts[k]; k++) {
             hash = XXH3_64bits_withSeed(parts[k]->data, parts[k]->size, hash);
         }
         sum += hash + grant->replaces;
@@ -390,7 +396,7 @@ static void hash_lane(XXH3_state_t *state, const struct wp_intern *intern, const
         wp_hash_u64(state, row->body);
         wp_hash_u64(state, row->acknowledged);
         wp_hash_u64(state, row->receipt_state | (uint64_t)row->sealing << 8 | (uint64_t)row->quiet << 32 |
-                               (uint64_t)row->for_role << 33);
+                               (uint64_t)row->for_role << 33 | (uint64_t)row->has_mailbox_part << 34);
         if (row->deferred_ms) { /* Otherwise the hash is that of level 3. */
             wp_hash_u64(state, row->deferred_ms << 1 | row->has_deferred_record);
         }

@@ -3,12 +3,13 @@
 
 #include "base/assert.h"
 #include "proto/wire.h"
+#include "router/state/history.h"
 #include "router/state/users.h"
 
 struct listed_member {
     Wp__MemberKeys keys;
     char user[WP_NAME_SIZE_MAX + 1];
-    Wp__MemberDevice *list[WP_DEVICES_MAX];
+    Wp__MemberDevice *list[WP_DEVICES_MAX + 1];
     Wp__MemberDevice devices[];
 };
 
@@ -36,7 +37,9 @@ Wp__MemberKeys *wp_machine_member_keys(
     const struct wp_mailbox *mailbox = wp_machine_user(machine, member);
     uint32_t count = mailbox ? mailbox->device_count : 0;
     WP_ASSERT(member.size <= WP_NAME_SIZE_MAX && count <= WP_DEVICES_MAX);
-    struct listed_member *listed = wp_arena_alloc(arena, sizeof *listed + count * sizeof listed->devices[0]);
+    bool has_key = mailbox && wp_history_is_on(machine, mailbox);
+    struct listed_member *listed =
+        wp_arena_alloc(arena, sizeof *listed + (count + has_key) * sizeof listed->devices[0]);
     if (!listed) {
         return NULL;
     }
@@ -57,6 +60,18 @@ Wp__MemberKeys *wp_machine_member_keys(
             row->agree_key = wp_lend_bytes(key.data, key.size);
             listed->list[listed->keys.n_devices++] = row;
         }
+    }
+    if (has_key) {
+        const Wp__MailboxKey *key = wp_mailbox_key_claim(mailbox->history->current, arena);
+        if (!key) {
+            return NULL;
+        }
+        Wp__MemberDevice *row = &listed->devices[count];
+        wp__member_device__init(row);
+        row->device = wp_lend_text(WP_MAILBOX_DEVICE);
+        row->key_id = wp_history_current_id(machine, mailbox);
+        row->agree_key = key->key;
+        listed->list[listed->keys.n_devices++] = row;
     }
     return &listed->keys;
 }

@@ -42,6 +42,7 @@ static struct wp_device_view view_of(const struct wp_mailbox *mailbox, const str
         .connection = device->connection,
         .one_time_left = device->enrolled ? device->enrolled->one_time_count : 0,
         .one_time_last = device->enrolled ? device->enrolled->one_time_last : 0,
+        .until_ms = device->enrolled ? device->enrolled->until_ms : 0,
     };
 }
 
@@ -207,6 +208,7 @@ int wp_machine_devices_each(const struct wp_machine *machine, const char *user,
             .confirmed_ms = device->confirmed_ms,
             .one_time_left = device->enrolled ? device->enrolled->one_time_count : 0,
             .set_aside = set_aside_count(device),
+            .until_ms = device->enrolled ? device->enrolled->until_ms : 0,
         };
         for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
             detail.pending[lane] = device->cursors[lane].pending;

@@ -11,6 +11,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/history.h"
 #include "router/state/machine_inner.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"
@@ -63,6 +64,7 @@ static int row_overwrite(struct wp_machine *machine, struct wp_mailbox *mailbox,
     row->body = recall->body;
     row->size = recall->size;
     row->sealing = recall->sealing;
+    row->has_mailbox_part = recall->has_mailbox_part;
     row->quiet = true;
     row->receipt_state = WP__RECEIPT_STATE__RECALLED; /* The recall's own row makes its receipts. */
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
@@ -136,6 +138,21 @@ int wp_recall_refused(struct wp_machine *machine, struct wp_mailbox *mailbox, co
                                                      : WP_OK;
 }
 
+/* A cancelled or replaced page stays on the devices that have it, and so in the history. */
+static int row_settle(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint64_t sequence)
+{
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        struct wp_device *device = mailbox->devices[i];
+        struct wp_cursor *cursor = &device->cursors[lane];
+        uint64_t sent = cursor->sent;
+        bool settled;
+        WP_TRY(wp_cursor_acknowledge(cursor, &mailbox->lanes[lane], sequence, &settled));
+        cursor->sent = sent;
+        wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_CURSOR(lane));
+    }
+    return WP_OK;
+}
+
 int wp_recall_rows_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *sender,
     const uint8_t *id, Wp__Lane lane, bool spare_text)
 {
@@ -146,7 +163,12 @@ int wp_recall_rows_remove(struct wp_machine *machine, struct wp_mailbox *mailbox
     const struct wp_lane *rows = &mailbox->lanes[lane];
     for (uint32_t index = rows->count; index-- > 0;) {
         const struct wp_row *row = wp_lane_row(rows, index);
-        if (row_is(row, interned, id) && !(spare_text && !row->receipt_state)) {
+        if (!row_is(row, interned, id) || (spare_text && !row->receipt_state)) {
+            continue;
+        }
+        if (!spare_text && row->acknowledged && wp_history_keeps(machine, mailbox, lane, row)) {
+            WP_TRY(row_settle(machine, mailbox, lane, row->sequence));
+        } else {
             WP_TRY(row_end(machine, mailbox, row));
             WP_TRY(wp_mailbox_remove(machine, mailbox, lane, index));
         }

@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/wire.h"
+#include "router/state/history.h"
 #include "router/state/intake/intake.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/paging.h"
@@ -145,12 +146,16 @@ static bool receipts_wanted(const struct wp_mailbox *mailbox, uint32_t state)
 
 /* The receipt that gives way in a full lane. Without a failure or a notice, a sender would go on reading
  * "sent" and would not send again. So from feature level 3, those that no device has had go last. A group's
- * notices do not: any member can cause many, and devices also list their groups. */
-static uint32_t displaced_find(const struct wp_machine *machine, const struct wp_lane *rows)
+ * notices do not: any member can cause many, and devices also list their groups. A notice that is history may
+ * be all that tells the next device that a page has ended. */
+static uint32_t displaced_find(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
+    const struct wp_lane *rows = &mailbox->lanes[WP__LANE__RECEIPT];
     for (uint32_t i = 0; machine->level >= 3 && i < rows->count && i <= SPARED_MAX; i++) {
         const struct wp_row *row = wp_lane_row(rows, i);
-        if (row->acknowledged || row->receipt_state == WP__RECEIPT_STATE__DELIVERED ||
+        bool is_needed = !row->acknowledged || (wp_receipt_is_notice(row->receipt_state) &&
+                                                   wp_history_keeps(machine, mailbox, WP__LANE__RECEIPT, row));
+        if (!is_needed || row->receipt_state == WP__RECEIPT_STATE__DELIVERED ||
             row->receipt_state == WP__RECEIPT_STATE__GROUP) {
             return i;
         }
@@ -166,7 +171,7 @@ int wp_machine_receipt_append(struct wp_machine *machine, const struct wp_ended 
         return failure;
     }
     struct wp_mailbox *mailbox = wp_machine_user(machine, ended->sender);
-    if (!mailbox || !receipts_wanted(mailbox, ended->state)) {
+    if (!mailbox || !(receipts_wanted(mailbox, ended->state) || wp_history_is_on(machine, mailbox))) {
         return WP_OK;
     }
     if (ended->state != WP__RECEIPT_STATE__IDLE &&
@@ -175,7 +180,7 @@ int wp_machine_receipt_append(struct wp_machine *machine, const struct wp_ended 
     }
     wp_mailbox_touch(machine, mailbox);
     while (mailbox->lanes[WP__LANE__RECEIPT].count >= WP_RECEIPTS_MAX) {
-        uint32_t index = displaced_find(machine, &mailbox->lanes[WP__LANE__RECEIPT]);
+        uint32_t index = displaced_find(machine, mailbox);
         bool taken = wp_lane_row(&mailbox->lanes[WP__LANE__RECEIPT], index)->acknowledged;
         machine->drops[WP_DROP_RECEIPT_DISPLACED] += !taken;
         int error = wp_mailbox_remove(machine, mailbox, WP__LANE__RECEIPT, index);

@@ -16,7 +16,7 @@
     X(shared_index) X(cursor) X(alias) X(ledger) X(watch) X(alert) X(linked_page) X(fallback) X(flood) \
     X(stream) X(seen) X(rate) X(team) X(team_group) X(member) X(outbox) X(item) X(taken) X(audit_head) \
     X(profile) X(refusal) X(trace) X(held) X(link) X(cover) X(role) X(holding) X(epoch) X(journal) X(issuers) \
-    X(removed_role) X(ring) X(correction) X(machine)
+    X(removed_role) X(ring) X(history) X(sign_in) X(correction) X(machine)
 // clang-format on
 
 struct wp_record_kind {

@@ -12,6 +12,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/history.h"
 #include "router/state/users.h"
 
 /* The best device that is owed a message. */
@@ -44,9 +45,15 @@ bool wp_mailbox_unreachable(const struct wp_mailbox *mailbox)
     return mailbox->kind == WP_USER_PERSON && reader_best(mailbox, 0, NULL) != READER_USABLE;
 }
 
-bool wp_mailbox_wiped(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
+bool wp_mailbox_lacks_devices(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
-    return wp_mailbox_reroutes(machine, mailbox) && reader_best(mailbox, 0, NULL) == READER_NONE;
+    return mailbox->device_count == 0 ||
+           (wp_mailbox_reroutes(machine, mailbox) && reader_best(mailbox, 0, NULL) == READER_NONE);
+}
+
+bool wp_mailbox_takes_messages(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
+{
+    return wp_history_is_on(machine, mailbox) || !wp_mailbox_lacks_devices(machine, mailbox);
 }
 
 bool wp_mailbox_reroutes(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
@@ -73,6 +80,7 @@ int wp_mailbox_queue(struct wp_machine *machine, struct wp_mailbox *mailbox, uin
     struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope, Wp__Sealing sealing)
 {
     row->sealing = wp_mailbox_reroutes(machine, mailbox) ? (1 + sealing) & WP_ROW_SEALING_MAX : 0;
+    row->has_mailbox_part = wp_history_covers(machine, mailbox, envelope);
     int error = wp_mailbox_append(machine, mailbox, lane, row, accepted_ms, envelope);
     if (!error && sealed_as(row, WP__SEALING__DEVICE) && wp_mailbox_unreachable(mailbox)) {
         error = sender_tell(machine, mailbox, row, WP__RECEIPT_STATE__QUEUED, WP_E_LOCKED);

@@ -8,7 +8,9 @@
 /* Whether the mailbox is a person's and has no usable device. */
 bool wp_mailbox_unreachable(const struct wp_mailbox *mailbox);
 /* Whether it has no device that could ever connect again. */
-bool wp_mailbox_wiped(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
+bool wp_mailbox_lacks_devices(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
+/* Whether it has such a device, or a mailbox key under which messages wait for the next one. */
+bool wp_mailbox_takes_messages(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
 
 /* Queues a message as wp_mailbox_append does, and warns a person who sent it if it cannot be delivered now.
  */

@@ -49,6 +49,7 @@ static const struct {
     {&wp__record_machine__descriptor, "time_ms", PRESENT},
     {&wp__record_machine__descriptor, "stat_dropped_ms", BOUND},
     {&wp__record_grant__descriptor, "expires_ms", CALENDAR},
+    {&wp__record_enrolled__descriptor, "until_ms", CALENDAR},
     {&wp__command_issuers_revoke__descriptor, "before_ms", CALENDAR},
     {&wp__role_entry__descriptor, "from_ms", CALENDAR},
     {&wp__role_entry__descriptor, "until_ms", CALENDAR},

@@ -3,11 +3,14 @@
  * 1. To a person only sealed bodies, with a part for each enrolled device, as it is now, and for no other
  * device of that person.
  * 2. To an integration only plain ones: its devices have no keys.
- * 3. Nothing to a user whose kind is undecided. */
+ * 3. Nothing to a user whose kind is undecided.
+ * 4. A part for a mailbox key is for the current one, because phones hold the earlier ones. A device may leave
+ * it out if the person has a device. A gateway may not: only a refusal makes it learn of the key. */
 #include "router/state/machine_inner.h"
 
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/history.h"
 #include "router/state/outbox.h"
 #include "router/state/reroute.h"
 #include "router/state/roles.h"
@@ -53,7 +56,7 @@ int wp_mailbox_sealed_check(
     if (is_integration(machine, mailbox)) {
         return sealed->sealing == WP__SEALING__PLAIN ? WP_OK : WP_E_STALE_DEVICES;
     }
-    if (mailbox->device_count == 0 || wp_mailbox_wiped(machine, mailbox)) {
+    if (!wp_mailbox_takes_messages(machine, mailbox)) {
         return WP_E_NO_DEVICE;
     }
     if (sealed->sealing == WP__SEALING__PLAIN) {
@@ -68,7 +71,14 @@ int wp_mailbox_sealed_check(
             lacking &= ~(1u << i);
         }
     }
+    uint64_t current_id = wp_history_current_id(machine, mailbox);
+    bool has_mailbox_part = false, is_outdated = false;
     for (const struct wp_key_part *key = NULL; (key = wp_key_parts_of(parts, user, key));) {
+        if (wp_key_part_is_mailbox(key)) {
+            has_mailbox_part = true;
+            is_outdated = is_outdated || current_id == 0 || key->key_id != current_id;
+            continue;
+        }
         uint32_t device = device_of(mailbox, key);
         if (device == mailbox->device_count) {
             sealed->removed = true;
@@ -76,7 +86,16 @@ int wp_mailbox_sealed_check(
         }
         lacking &= ~(1u << device);
     }
-    return lacking ? WP_E_STALE_DEVICES : WP_OK;
+    if (lacking || is_outdated) {
+        return WP_E_STALE_DEVICES;
+    }
+    if (has_mailbox_part || current_id == 0) {
+        return WP_OK;
+    }
+    if (sealed->sealing == WP__SEALING__GATEWAY) {
+        return WP_E_STALE_DEVICES;
+    }
+    return wp_mailbox_lacks_devices(machine, mailbox) ? WP_E_NO_DEVICE : WP_OK;
 }
 
 /* Whether a device has the message or will get it. */
@@ -219,7 +238,7 @@ int wp_machine_plain_check(const struct wp_machine *machine, const Wp__Header *h
         return WP_OK;
     }
     /* A copy that nobody can read is sealed all the same: the log tells the sender, and has no text. */
-    if (header->team[0] || (mailbox && mailbox->device_count > 0 && !wp_mailbox_wiped(machine, mailbox))) {
+    if (header->team[0] || (mailbox && wp_mailbox_takes_messages(machine, mailbox))) {
         return WP_E_NOT_SEALED;
     }
     return mailbox ? WP_E_NO_DEVICE : WP_E_NOT_FOUND;

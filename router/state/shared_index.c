@@ -212,7 +212,7 @@ static bool row_fits(const struct wp_shared_index *index, uint32_t lane, const s
            row->receipt_state == common->receipt_state && row->receipt_error == common->receipt_error &&
            row->sealing == common->sealing && row->acknowledged == common->acknowledged &&
            row->quiet == common->quiet && row->for_role == common->for_role &&
-           row->deferred_ms == common->deferred_ms;
+           row->deferred_ms == common->deferred_ms && row->has_mailbox_part == common->has_mailbox_part;
 }
 
 int wp_shared_index_add(

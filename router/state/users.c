@@ -136,6 +136,7 @@ static void device_destroy(struct wp_device *device)
     if (device->enrolled) {
         wp_bytes_release(&device->enrolled->chain);
         wp_bytes_release(&device->enrolled->prekey);
+        wp_bytes_release(&device->enrolled->secrets);
         free(device->enrolled->one_time);
         free(device->enrolled->push);
         free(device->enrolled);
@@ -152,6 +153,8 @@ void wp_mailbox_destroy(struct wp_mailbox *mailbox)
     wp_bytes_release(&mailbox->profile);
     wp_bytes_release(&mailbox->rules);
     wp_bytes_release(&mailbox->tombstones);
+    wp__record_history__free_unpacked(mailbox->history, NULL);
+    wp__record_sign_ins__free_unpacked(mailbox->sign_ins, NULL);
     wp_grants_destroy(mailbox);
     for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
         wp_lane_fini(&mailbox->lanes[lane]);

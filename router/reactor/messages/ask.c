@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/frame.h"
 #include "proto/intake.h"
 #include "router/reactor/devices/push.h"
@@ -44,7 +45,11 @@ static int ask_devices(struct shard *shard, const struct asker *asker, const Pro
         return WP_E_UNKNOWN_RECIPIENT;
     }
     if (!ask->start) {
-        return wp_machine_devices_pack(shard->machine, ask->user, NULL, 0, out);
+        WP_TRY(wp_machine_devices_pack(shard->machine, ask->user, NULL, 0, out));
+        if (!asker->own || strcmp(asker->user, ask->user) != 0) {
+            return WP_OK;
+        }
+        return wp_machine_secrets_pack(shard->machine, asker->view.mailbox, asker->view.device, out);
     }
     Wp__CommandPrekeyTake command = WP__COMMAND_PREKEY_TAKE__INIT;
     command.user = ask->user;
@@ -53,6 +58,17 @@ static int ask_devices(struct shard *shard, const struct asker *asker, const Pro
     strcpy(wait->user, ask->user); /* a valid name */
     *waits = true;
     return wp_ask_propose(shard, WP_COMMAND_PREKEY_TAKE, &command.base, wait);
+}
+
+static int ask_history(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)question, (void)wait, (void)waits;
+    if (!asker->own || !asker->view.sign_key) {
+        return WP_E_DENIED;
+    }
+    Wp__HistoryState state = wp_machine_history_state(shard->machine, asker->view.mailbox, asker->view.device);
+    return wp_ask_pack(&state.base, out);
 }
 
 static int ask_team(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
@@ -391,6 +407,7 @@ static const struct ask_method methods[] = {
     {"close", &wp__recall_ask__descriptor, ask_close},
     {"alert", &wp__alert_ask__descriptor, ask_alert},
     {"duty", &wp__duty_ask__descriptor, ask_duty},
+    {"history", &wp__history_ask__descriptor, ask_history},
     {"prekeys", &wp__prekeys_put__descriptor, ask_prekeys},
     {"push", &wp__push_ask__descriptor, wp_push_asked},
     {WP_RING_METHOD, &wp__ring_ask__descriptor, wp_ring_asked},

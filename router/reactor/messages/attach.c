@@ -36,6 +36,7 @@ struct proof {
     struct wp_device_view view;   /* of a device that is known */
     int heard;                    /* it is barred, and knows: WP_E_LOCKED, WP_E_WIPED; else WP_OK */
     bool replayed;                /* the token is the device's, and was taken before */
+    bool signs_out;               /* the token retires a shift device, and opens no connection */
 };
 
 static void refusal_count(int error)
@@ -157,6 +158,10 @@ static int token_prove(
         wp_token_check(token, view->sign_key, reactor->config.cluster_id, attach->user, attach->device)) {
         return WP_E_AUTH;
     }
+    if (token->heard == WP_E_REMOVED) {
+        proof->signs_out = view->until_ms != 0;
+        return proof->signs_out ? WP_OK : WP_E_AUTH;
+    }
     if (view->barred) { /* what it said before this lock is of another one */
         bool fresh = token->time_ms > view->barred_ms && token_time_check(reactor, token->time_ms) == WP_OK;
         proof->heard = fresh ? token->heard : WP_OK;
@@ -171,8 +176,10 @@ static int token_prove(
 
 /* Whether everybody will believe that the certificate was made while the grant was good: else the device is
  * to set its clock and sign anew, before the grant is used up. */
-static int grant_time_check(struct wp_reactor *reactor, struct wp_slice packed, uint64_t made_ms)
+static int grant_check(struct wp_reactor *reactor, struct wp_slice packed, const Wp__Enrol *enrol,
+    const Wp__DeviceCertificate *certificate, struct proof *proof)
 {
+    uint64_t made_ms = certificate->created_ms;
     Wp__Signed *signed_grant;
     Wp__Grant *grant;
     if (wp_schema_decode(
@@ -180,6 +187,10 @@ static int grant_time_check(struct wp_reactor *reactor, struct wp_slice packed, 
         wp_schema_decode(&wp__grant__descriptor, wp_slice(signed_grant->body.data, signed_grant->body.len),
             &reactor->frame_arena, (ProtobufCMessage **)&grant)) {
         return WP_E_AUTH;
+    }
+    proof->enrol.until_ms = wp_shift_end_ms(grant, certificate);
+    if (enrol->is_shared && proof->enrol.until_ms == 0) {
+        return WP_E_DENIED; /* A personal device would never end. */
     }
     return made_ms + WP_TOKEN_WINDOW_MS >= grant->created_ms &&
                    made_ms <= grant->expires_ms + WP_TOKEN_WINDOW_MS
@@ -255,7 +266,7 @@ static int enrol_prove(
         if (error == WP_E_AUTH) {
             error = wp_machine_absence(shard->machine, attach->user, certificate->sign_key.data);
         }
-        error = error ? error : grant_time_check(reactor, grant, certificate->created_ms);
+        error = error ? error : grant_check(reactor, grant, enrol, certificate, proof);
         error = error ? error : chain_check(reactor, issuer, grant, enrol);
     }
     proof->enrol.grant_key = enrol->grant_key;
@@ -273,7 +284,7 @@ static int prove(
     wp__command_attach__init(&proof->attach);
     wp__command_device_enrol__init(&proof->enrol);
     proof->view = (struct wp_device_view){0};
-    proof->replayed = false;
+    proof->replayed = proof->signs_out = false;
     proof->heard = WP_OK;
     proof->attach.user = attach->user;
     proof->attach.device = attach->device;
@@ -455,6 +466,23 @@ static int attach_propose(
     return WP_OK;
 }
 
+/* The refusal `denied` confirms a sign-out. A gateway would count `removed` as a wrong password. */
+static void sign_out_answer(struct shard *shard, const struct waiter *waiter, const struct wp_result *result)
+{
+    bool is_gone = result->error == WP_OK || result->error == WP_E_NOT_FOUND;
+    wp_attach_refuse(shard->reactor, waiter->peer, waiter->number, is_gone ? WP_E_DENIED : WP_E_UNAVAILABLE, 0);
+}
+
+static int sign_out_propose(
+    struct shard *shard, const struct peer *peer, const Wp__Attach *attach, const struct proof *proof)
+{
+    Wp__CommandShiftEnd command = WP__COMMAND_SHIFT_END__INIT;
+    command.user = attach->user;
+    command.number = proof->view.device;
+    const struct waiter waiter = {.answer = sign_out_answer, .peer = peer->number, .number = attach->session};
+    return wp_shard_command(shard, WP_COMMAND_SHIFT_END, &command.base, &waiter) ? WP_E_UNAVAILABLE : WP_OK;
+}
+
 /* What the audit chain is told of a refusal: nothing of devices that may come again. */
 static void refusal_audit(struct shard *shard, const struct peer *peer, const Wp__Attach *attach,
     const struct proof *proof, int error)
@@ -493,6 +521,9 @@ static int attach_take(
         refusal_audit(shard, peer, attach, &proof, error);
         wp_lock_heard(shard, attach, &proof.view, proof.heard);
         return error;
+    }
+    if (proof.signs_out) {
+        return sign_out_propose(shard, peer, attach, &proof);
     }
     uint64_t retry_ms = wp_dispatch_retry_after_ms(shard->dispatch, proof.view.mailbox, proof.view.device);
     if (retry_ms > 0) {

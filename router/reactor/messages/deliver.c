@@ -156,8 +156,8 @@ static uint32_t sealed_send(
     fit = wp_link_level_max(peer->link) < 3 && fit > TARGETS_OLD_MAX ? TARGETS_OLD_MAX : fit;
     const struct wp_key_part *chosen[TARGETS_MAX];
     for (; found < count && found < fit; found++) {
-        const char *user = wp_machine_mailbox_user(shard->machine, effects[found].deliver.mailbox);
-        chosen[found] = user ? wp_key_parts_find(parts, user, effects[found].deliver.device_name) : NULL;
+        chosen[found] = wp_machine_key_part(
+            shard->machine, parts, effects[found].deliver.mailbox, effects[found].deliver.device_name);
         if (!chosen[found]) {
             break;
         }

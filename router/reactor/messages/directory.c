@@ -20,7 +20,7 @@ struct directory_service {
 static Wp__DirectoryEntry__Obstacle obstacle_of(const struct shard *shard, const Wp__DirectoryEntry *person)
 {
     const struct wp_mailbox *mailbox = wp_machine_user(shard->machine, wp_text_slice(person->id));
-    if (!person->reachable || mailbox->kind != WP_USER_PERSON) {
+    if (!person->reachable || mailbox->device_count == 0 || mailbox->kind != WP_USER_PERSON) {
         return WP__DIRECTORY_ENTRY__OBSTACLE__NO_DEVICE;
     }
     if (wp_mailbox_unreachable(mailbox)) {

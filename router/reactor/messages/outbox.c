@@ -117,6 +117,7 @@ static void drops_count(struct shard *shard, const struct wp_machine_totals *tot
         [WP_DROP_COPY_EXPIRED] = WP_M_COPIES_EXPIRED,
         [WP_DROP_MESSAGE_TRIMMED] = WP_M_MESSAGES_TRIMMED,
         [WP_DROP_STAT_FORGOTTEN] = WP_M_STAT_FORGOTTEN,
+        [WP_DROP_HISTORY] = WP_M_HISTORY_DROPPED,
     };
     for (int i = 0; i < WP_DROP_COUNT; i++) {
         if (totals->drops[i] > sends_of(shard)->drops[i]) {

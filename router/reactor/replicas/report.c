@@ -199,6 +199,7 @@ static Wp__NodeState state_of(const struct wp_reactor *reactor, const struct sta
     wp_clock_report(reactor, &state);
     state.full = reactor->full;
     state.disk_full = reactor->disk_full;
+    state.space_short = reactor->space_short;
     state.memory_full = reactor->memory_full;
     state.yields = reactor->stopping || reactor->clock_off || reactor->stalled_ms > 0;
     state.storage_lag = wp_store_lag(reactor->config.store);
@@ -412,6 +413,7 @@ static void report_take(struct wp_reactor *reactor, uint32_t node, const Wp__Nod
     report->correction = state->correction;
     report->full = state->full;
     report->disk_full = state->disk_full;
+    report->space_short = state->space_short;
     report->memory_full = state->memory_full;
     report->yields = state->yields;
     report->storage_lag = state->storage_lag;

@@ -47,6 +47,7 @@ struct node_report {
     bool full;
     bool disk_full;         /* which is why, or */
     bool memory_full;       /* this, or both */
+    bool space_short;
     bool yields;            /* nothing is to be given to it */
     bool contacts_outdated; /* wp_roster_contacts_outdated there */
     uint32_t storage_lag;   /* wp_store_lag there */

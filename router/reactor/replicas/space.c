@@ -41,6 +41,18 @@ bool wp_shard_full(const struct shard *shard)
     return shard->reactor->full || !wp_shard_space(shard);
 }
 
+bool wp_shard_space_short(const struct shard *shard)
+{
+    const struct wp_membership *membership = wp_replica_membership(wp_group_replica(shard->group));
+    for (uint32_t i = 0; i < membership->count; i++) {
+        const struct node_report *report = wp_report_of(shard->reactor, wp_raft_id_node(membership->members[i].id));
+        if (membership->members[i].id != shard->replica && report && report->space_short) {
+            return true;
+        }
+    }
+    return shard->reactor->space_short;
+}
+
 /* As in a mailbox, one message may take a quarter of what remains, so photos leave room for text. */
 static bool reserve_has_room(const struct shard *shard, enum wp_reserve reserve, uint64_t bytes)
 {

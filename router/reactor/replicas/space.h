@@ -10,6 +10,8 @@
 bool wp_shard_space(const struct shard *shard);
 /* Whether a shard that is led here refuses new messages, for lack of space here or at its voters. */
 bool wp_shard_full(const struct shard *shard);
+/* Whether a replica's router is close to that, so that history has to give way before anything is refused. */
+bool wp_shard_space_short(const struct shard *shard);
 
 /* Transfers have their own, because they also carry the routine items that wait before a STAT. */
 enum wp_reserve { WP_RESERVE_SUBMITS, WP_RESERVE_TRANSFERS };

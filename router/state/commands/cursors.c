@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/history.h"
 #include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"
@@ -46,14 +47,22 @@ static int acknowledge(struct wp_machine *machine, struct wp_mailbox *mailbox, s
         return row_reject(machine, mailbox, lane, index);
     }
     struct wp_row *row = wp_lane_row(rows, index);
+    bool is_replayed = wp_device_replays(device, lane, row);
+    if (is_replayed && row->acknowledged && !wp_row_outlives_devices(lane, row)) {
+        /* The device shows only that there was a message. */
+        wp_mailbox_drop_if_free(machine, mailbox, lane, index);
+        return WP_OK;
+    }
     /* A device that can show only a notice does not make it delivered. */
     bool news = !row->acknowledged && (lane == WP__LANE__RECEIPT || machine->traces.in_lane[lane] == 0 ||
-                                          !wp_stat_lacks_text(machine, mailbox, device, row));
+                                          is_replayed || !wp_stat_lacks_text(machine, mailbox, device, row));
     bool took_notice = !row->acknowledged && !news;
     if (news && row->deferred_ms) {
         WP_TRY(wp_page_deferred_delivered(machine, mailbox, row));
     }
-    row->acknowledged = row->acknowledged || news;
+    if (news) {
+        WP_TRY(wp_mailbox_row_acknowledge(machine, mailbox, lane, row));
+    }
     if ((news || WP_BUG == 43) && lane != WP__LANE__RECEIPT) { /* 43: each device makes a receipt */
         error = wp_machine_row_ended(machine, mailbox, row, WP__RECEIPT_STATE__DELIVERED);
     }

@@ -1,5 +1,5 @@
-/* GRANT_ADD, GRANT_REPLACE, DEVICE_ENROL, DEVICE_LOCK: how a person gets a device, and how one is locked
- * (docs/developer/device.md).
+/* GRANT_ADD, GRANT_REPLACE, GRANT_TERMS, DEVICE_ENROL, DEVICE_LOCK: how a person gets a device, and how one is
+ * locked (docs/developer/device.md).
  *
  * 1. A grant adds one device. Once used it stays used; when it is forgotten, a day after it expired, it is
  * too old to be added again.
@@ -15,8 +15,10 @@
 #include "base/try.h"
 #include "proto/wire.h"
 #include "router/state/grants.h"
+#include "router/state/history.h"
 #include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
+#include "router/state/sign_ins.h"
 #include "router/state/users.h"
 
 #define GRANT_KEPT_MS (24ull * 3600 * 1000) /* after it expired */
@@ -25,20 +27,17 @@
 /* --- grants ------------------------------------------------------------------------------------------------
  */
 
-/* Those that nobody will ask for go. How many can still be used. */
-static uint32_t grants_tidy(struct wp_machine *machine, struct wp_mailbox *mailbox)
+/* Those that nobody will ask for go. */
+static void grants_tidy(struct wp_machine *machine, struct wp_mailbox *mailbox)
 {
-    uint32_t open = 0;
     for (uint32_t i = 0; i < mailbox->grant_count;) {
         const struct wp_grant *grant = &mailbox->grants[i];
         if (machine->time_ms >= grant->expires_ms + GRANT_KEPT_MS) {
             wp_grant_remove(machine, mailbox, i);
             continue;
         }
-        open += !grant->used && machine->time_ms < grant->expires_ms;
         i++;
     }
-    return open;
 }
 
 static int grant_check(
@@ -71,9 +70,30 @@ static int grant_check(
     return wp_issuer_admit(machine, wp_slice(command->issuer.data, command->issuer.len));
 }
 
-/* `replaced` names the device that the grant replaces, or is NULL. */
+static bool shifts_allowed(const struct wp_machine *machine)
+{
+    return machine->limits.history_hours > 0 && machine->limits.shift_hours > 0;
+}
+
+static int terms_check(struct wp_machine *machine, const struct wp_mailbox *mailbox, const Wp__GrantTerms *terms)
+{
+    const Wp__MailboxKey *next = wp_mailbox_key_claim(terms->next_key, &machine->arena);
+    if (terms->secrets.len > WP_MAILBOX_SECRETS_SIZE_MAX || (terms->is_shift && !next) ||
+        (terms->next_key && (!next || strcmp(next->user, mailbox->user) != 0))) {
+        return WP_E_INVALID;
+    }
+    if (terms->is_self_service && wp_mailbox_barred_ms(mailbox)) {
+        return WP_E_WIPED;
+    }
+    if (terms->is_shift && terms->current_id != wp_history_current_id(machine, mailbox)) {
+        return WP_E_UNAVAILABLE; /* Another enrolment has overtaken the request. */
+    }
+    return WP_OK;
+}
+
+/* `replaced` names the device that the grant replaces, or is NULL. So may `terms` be. */
 static int grant_add(struct wp_machine *machine, const Wp__CommandGrantAdd *command, const char *replaced,
-    struct wp_result *result)
+    const Wp__GrantTerms *terms, struct wp_result *result)
 {
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
     const struct wp_device *old = mailbox && replaced ? wp_mailbox_device_named(mailbox, replaced) : NULL;
@@ -82,12 +102,19 @@ static int grant_add(struct wp_machine *machine, const Wp__CommandGrantAdd *comm
         return WP_OK;
     }
     result->admin.mailbox = mailbox->number;
-    uint32_t open = grants_tidy(machine, mailbox);
+    grants_tidy(machine, mailbox);
     const struct wp_grant *same = command->key.len == 32 ? wp_grant_find(mailbox, command->key.data) : NULL;
     if (same && !same->used && same->expires_ms == command->expires_ms) {
         return WP_OK; /* it came again: its answer was lost */
     }
     result->error = grant_check(machine, mailbox, command);
+    if (!result->error && terms) {
+        result->error = terms_check(machine, mailbox, terms);
+    }
+    if (!result->error && terms && terms->is_self_service) {
+        WP_TRY(wp_grants_void_kind(machine, mailbox, WP_GRANT_SELF_SERVICE));
+    }
+    uint32_t open = wp_machine_links_open(machine, mailbox->user, machine->time_ms);
     if (!result->error && (open >= WP_GRANTS_MAX || mailbox->grant_count == UINT8_MAX)) {
         result->error = WP_E_FULL;
     }
@@ -100,6 +127,13 @@ static int grant_add(struct wp_machine *machine, const Wp__CommandGrantAdd *comm
     record.grant = command->grant;
     record.expires_ms = command->expires_ms;
     record.replaces = old ? old->number : 0;
+    if (terms) {
+        record.terms.data = wp_arena_alloc(&machine->arena, wp__grant_terms__get_packed_size(terms) + 1);
+        if (!record.terms.data) {
+            return WP_E_NOMEM;
+        }
+        record.terms.len = wp__grant_terms__pack(terms, record.terms.data);
+    }
     int error = wp_grant_append(mailbox, &record);
     if (!error && mailbox->kind == WP_USER_INTEGRATION) {
         machine->converted_ms = mailbox->next_device > 1 ? machine->time_ms : machine->converted_ms;
@@ -113,7 +147,7 @@ static int grant_add(struct wp_machine *machine, const Wp__CommandGrantAdd *comm
 
 static int apply_grant_add(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
-    return grant_add(machine, message, NULL, result);
+    return grant_add(machine, message, NULL, NULL, result);
 }
 
 static int apply_grant_replace(struct wp_machine *machine, const void *message, struct wp_result *result)
@@ -123,8 +157,22 @@ static int apply_grant_replace(struct wp_machine *machine, const void *message, 
         result->error = WP_E_INVALID;
         return WP_OK;
     }
-    return grant_add(machine, command->grant, command->device, result);
+    return grant_add(machine, command->grant, command->device, NULL, result);
 }
+
+static int apply_grant_terms(struct wp_machine *machine, const void *message, struct wp_result *result)
+{
+    const Wp__CommandGrantTerms *command = message;
+    if (!command->grant || !command->terms) {
+        result->error = WP_E_INVALID;
+        return WP_OK;
+    }
+    const char *replaced = command->replaces[0] ? command->replaces : NULL;
+    return grant_add(machine, command->grant, replaced, command->terms, result);
+}
+
+const struct wp_command_kind wp_command_grant_terms = {
+    &wp__command_grant_terms__descriptor, apply_grant_terms, 5, WP_CMD_OPERATOR};
 
 const struct wp_command_kind wp_command_grant_replace = {
     &wp__command_grant_replace__descriptor, apply_grant_replace, 2, WP_CMD_OPERATOR};
@@ -158,14 +206,14 @@ static bool is_same(const struct wp_device *device, const Wp__CommandDeviceEnrol
 }
 
 /* WP_OK with the grant to use, or the refusal. */
-static int enrol_check(const struct wp_mailbox *mailbox, const char *device, const uint8_t key[32],
-    uint64_t now_ms, struct wp_grant **ret_grant)
+static int enrol_check(const struct wp_machine *machine, const struct wp_mailbox *mailbox, const char *device,
+    const uint8_t key[32], uint64_t now_ms, struct wp_grant **ret_grant)
 {
     struct wp_grant *grant = mailbox->left_ms ? NULL : wp_grant_find(mailbox, key); /* A leaver has none. */
     if (!grant || grant->used) {
         return !grant ? WP_E_AUTH : grant->voided ? WP_E_LINK_EXPIRED : WP_E_LINK_USED;
     }
-    if (now_ms >= grant->expires_ms) {
+    if (now_ms >= grant->expires_ms || ((grant->kinds & WP_GRANT_SHIFT) && !shifts_allowed(machine))) {
         return WP_E_LINK_EXPIRED;
     }
     const struct wp_device *old = wp_mailbox_device(mailbox, grant->replaces);
@@ -183,7 +231,7 @@ int wp_machine_grant_find(const struct wp_machine *machine, const char *user, co
 {
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(user));
     struct wp_grant *grant;
-    int error = mailbox ? enrol_check(mailbox, device, key, now_ms, &grant) : WP_E_AUTH;
+    int error = mailbox ? enrol_check(machine, mailbox, device, key, now_ms, &grant) : WP_E_AUTH;
     if (!error) {
         *ret_issuer = wp_slice(grant->issuer->data, grant->issuer->size);
         *ret_grant = wp_slice(grant->grant->data, grant->grant->size);
@@ -211,6 +259,7 @@ static int enrolled_create(
     }
     memcpy(enrolled->sign_key, command->sign_key.data, sizeof enrolled->sign_key);
     enrolled->key_id = command->key_id;
+    enrolled->until_ms = command->until_ms;
     enrolled->chain = chain_pack(grant, wp_slice(command->certificate.data, command->certificate.len));
     return enrolled->chain ? WP_OK : WP_E_NOMEM;
 }
@@ -225,6 +274,33 @@ static void device_enter(struct wp_mailbox *mailbox, struct wp_device *device)
     }
     mailbox->kind = WP_USER_PERSON;
     mailbox->dirty_user = true;
+}
+
+/* Gives the new device the history, unless another enrolment has brought a key that its secrets lack, and makes
+ * the grant's key the person's. */
+static int history_enter(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device, const Wp__GrantTerms *terms)
+{
+    if (terms->current_id != 0 && terms->current_id == wp_history_current_id(machine, mailbox)) {
+        device->enrolled->secrets = wp_bytes_copy(terms->secrets.data, terms->secrets.len);
+        if (!device->enrolled->secrets) {
+            return WP_E_NOMEM;
+        }
+        WP_TRY(wp_history_replay_begin(machine, mailbox, device));
+    }
+    /* Their secrets lack the new key, and a shift device must be able to read what has waited for it. */
+    WP_TRY(wp_grants_void_kind(machine, mailbox, WP_GRANT_SHIFT));
+    return wp_history_key_set(machine, mailbox, terms->next_key, device->number);
+}
+
+/* Decodes into the command's arena. A grant without terms has empty ones. */
+static int terms_read(struct wp_machine *machine, const struct wp_grant *grant, Wp__GrantTerms **ret_terms)
+{
+    struct wp_slice packed = wp_slice(NULL, 0);
+    if (grant->terms) {
+        packed = wp_slice(grant->terms->data, grant->terms->size);
+    }
+    return wp_schema_decode(&wp__grant_terms__descriptor, packed, &machine->arena, (ProtobufCMessage **)ret_terms);
 }
 
 /* Removes the device that a grant replaces. The audit record names the new device as the actor. */
@@ -247,6 +323,11 @@ static int device_enrol(struct wp_machine *machine, struct wp_mailbox *mailbox, 
     if (replaces && replaced_remove(machine, mailbox, old, command->attach->device)) {
         return WP_E_NOMEM;
     }
+    Wp__GrantTerms *terms;
+    WP_TRY(terms_read(machine, grant, &terms));
+    if (wp_history_is_on(machine, mailbox) && mailbox->device_count > 0) {
+        WP_TRY(wp_notice_new_device(machine, mailbox, command->attach->device, terms->is_shift));
+    }
     struct wp_device *device = wp_mailbox_device_new(machine, mailbox, command->attach->device);
     if (!device || enrolled_create(device, grant, command)) {
         return WP_E_NOMEM;
@@ -255,12 +336,17 @@ static int device_enrol(struct wp_machine *machine, struct wp_mailbox *mailbox, 
     wp_grant_clear(grant);
     /* 54: its use is not persisted */
     int error = WP_BUG == 54 ? WP_OK : wp_grant_put(machine, mailbox, grant);
-    error = error ? error : wp_enrolled_put(machine, mailbox, device);
-    if (error) {
-        return error;
-    }
+    WP_TRY(error);
     bool first = mailbox->kind != WP_USER_PERSON;
     device_enter(mailbox, device);
+    if (terms->next_key && machine->limits.history_hours > 0) {
+        WP_TRY(history_enter(machine, mailbox, device, terms));
+    }
+    if (wp_history_is_on(machine, mailbox)) {
+        WP_TRY(wp_sign_in_begin(machine, mailbox, device));
+    }
+    wp_machine_shift_note(machine, command->until_ms);
+    WP_TRY(wp_enrolled_put(machine, mailbox, device));
     if (first && wp_staff_changed(machine, mailbox)) {
         return WP_E_NOMEM;
     }
@@ -303,8 +389,8 @@ static int apply_device_enrol(struct wp_machine *machine, const void *message, s
     struct wp_device *device = wp_mailbox_device_named(mailbox, command->attach->device);
     if (!device || !is_same(device, command)) {
         struct wp_grant *grant;
-        result->error =
-            enrol_check(mailbox, command->attach->device, command->grant_key.data, machine->time_ms, &grant);
+        result->error = enrol_check(
+            machine, mailbox, command->attach->device, command->grant_key.data, machine->time_ms, &grant);
         int error = result->error ? WP_OK : device_enrol(machine, mailbox, grant, command);
         error = error ? error : enrol_audit(machine, command->attach, result->error);
         if (error || result->error) {
@@ -337,6 +423,9 @@ static int apply_device_lock(struct wp_machine *machine, const void *message, st
     if (!command->locked && device->held) {
         result->error = WP_E_HELD;
         return WP_OK;
+    }
+    if (command->locked) {
+        WP_TRY(wp_mailbox_bar_set(machine, mailbox, true));
     }
     bool unreachable = wp_mailbox_unreachable(mailbox);
     if (command->locked || device->locked_ms) {

@@ -8,8 +8,10 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "router/state/grants.h"
+#include "router/state/history.h"
 #include "router/state/paging/paging.h"
 #include "router/state/ring/table.h"
+#include "router/state/sign_ins.h"
 #include "router/state/users.h"
 
 /* An acknowledged message has had its receipt. */
@@ -62,6 +64,7 @@ static int apply_user_deactivate(struct wp_machine *machine, const void *message
     }
     user_changed(machine, mailbox, result);
     wp_grants_drop(machine, mailbox);
+    wp_history_keys_drop(machine, mailbox);
     if (wp_ring_targets_clear(machine, WP_ADDRESS_USER, mailbox->user)) {
         return WP_E_NOMEM;
     }
@@ -92,6 +95,7 @@ static int apply_user_reuse(struct wp_machine *machine, const void *message, str
     mailbox->directory_key = (struct wp_directory_key){0};
     mailbox->left_ms = 0;
     wp_mailbox_profile_drop(machine, mailbox);
+    wp_sign_ins_drop(machine, mailbox);
     wp_machine_covers_drop(machine, mailbox->user);
     user_changed(machine, mailbox, result);
     int error = wp_staff_changed(machine, mailbox);

@@ -27,7 +27,8 @@ static bool limits_valid(const Wp__CommandLimits *command)
 #define CHECK(field) valid &= number_valid(command->field);
 #define CHECK_TEXT(field) valid &= !command->field[0] || wp_address_well_formed(command->field);
     WP_POLICY_SHARD_FIELDS(CHECK, CHECK_TEXT)
-    return valid && command->seen_ids_max >= 1 && command->seen_ids_max <= WP_SEEN_IDS_MAX;
+    return valid && command->history_hours * UINT64_C(3600000) < WP_RECEIPT_LIFE_MS &&
+           command->seen_ids_max >= 1 && command->seen_ids_max <= WP_SEEN_IDS_MAX;
 }
 
 static int apply_limits(struct wp_machine *machine, const void *message, struct wp_result *result)

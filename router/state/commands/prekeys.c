@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/wire.h"
+#include "router/state/history.h"
 #include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"
@@ -90,6 +91,14 @@ int wp_enrolled_load(struct wp_device *device, const Wp__RecordEnrolled *record)
     enrolled->key_id = record->key_id;
     enrolled->one_time_last = record->one_time_last;
     enrolled->reports_pages = reports_pages(&record->prekey);
+    enrolled->until_ms = record->until_ms;
+    enrolled->has_history = record->n_replay_tails == WP_SEQUENCE_COUNT;
+    if (enrolled->has_history) {
+        memcpy(enrolled->replay_tails, record->replay_tails, sizeof enrolled->replay_tails);
+    }
+    if (record->secrets.len > 0 && !(enrolled->secrets = wp_bytes_copy(record->secrets.data, record->secrets.len))) {
+        return WP_E_NOMEM;
+    }
     enrolled->chain = wp_bytes_copy(record->chain.data, record->chain.len);
     enrolled->prekey = record->prekey.len ? wp_bytes_copy(record->prekey.data, record->prekey.len) : NULL;
     return enrolled->chain && !enrolled->prekey == !record->prekey.len ? share_load(&enrolled->share, record)
@@ -130,6 +139,14 @@ int wp_enrolled_put(
         record.prekey = (ProtobufCBinaryData){enrolled->prekey->size, enrolled->prekey->data};
     }
     record.one_time_last = enrolled->one_time_last;
+    record.until_ms = enrolled->until_ms;
+    if (enrolled->has_history) {
+        record.replay_tails = enrolled->replay_tails;
+        record.n_replay_tails = WP_SEQUENCE_COUNT;
+    }
+    if (enrolled->secrets) {
+        record.secrets = wp_lend_bytes(enrolled->secrets->data, enrolled->secrets->size);
+    }
     share_put(&enrolled->share, &record);
     struct wp_key key;
     wp_key_pair(&key, machine->shard, WP_KEY_ENROLLED, mailbox->number, device->number);
@@ -225,6 +242,7 @@ static int apply_prekeys_put(struct wp_machine *machine, const void *message, st
     bool first = !device->enrolled->prekey && command->prekey.len > 0;
     int error = prekey_replace(device->enrolled, &command->prekey);
     if (!error && first) {
+        wp_bytes_release(&device->enrolled->secrets); /* The device has stored them. */
         WP_TRY(wp_lost_device_review(machine, mailbox));
         error = wp_mailbox_reroute(machine, mailbox, wp_mailbox_unreachable(mailbox));
     }
@@ -321,6 +339,43 @@ static int device_pack(
     return WP_OK;
 }
 
+/* Packed messages merge, so these fields can follow any others of a Devices. */
+static int devices_append(const Wp__Devices *more, struct wp_buffer *out)
+{
+    uint8_t *to = wp_buffer_reserve(out, wp__devices__get_packed_size(more) + 1);
+    if (!to) {
+        return WP_E_NOMEM;
+    }
+    out->size += wp__devices__pack(more, to);
+    return WP_OK;
+}
+
+static int person_pack(const struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_buffer *out)
+{
+    Wp__Devices more = WP__DEVICES__INIT;
+    if (wp_history_is_on(machine, mailbox)) {
+        more.mailbox_key = mailbox->history->current;
+    }
+    if (mailbox->sign_ins) {
+        more.revoked = mailbox->sign_ins->revoked;
+        more.n_revoked = mailbox->sign_ins->n_revoked;
+    }
+    return devices_append(&more, out);
+}
+
+int wp_machine_secrets_pack(
+    const struct wp_machine *machine, uint64_t mailbox, uint32_t device, struct wp_buffer *out)
+{
+    const struct wp_device *found = wp_mailbox_device(wp_machine_mailbox(machine, mailbox), device);
+    if (!found->enrolled || !found->enrolled->secrets) {
+        return WP_OK;
+    }
+    Wp__Devices more = WP__DEVICES__INIT;
+    more.secrets = wp_lend_bytes(found->enrolled->secrets->data, found->enrolled->secrets->size);
+    more.enrolled_ms = found->created_ms;
+    return devices_append(&more, out);
+}
+
 int wp_machine_devices_pack(const struct wp_machine *machine, const char *user,
     const struct wp_taken_key *taken, uint32_t taken_count, struct wp_buffer *out)
 {
@@ -341,5 +396,6 @@ int wp_machine_devices_pack(const struct wp_machine *machine, const char *user,
         }
         error = device->enrolled ? device_pack(device, own, out) : WP_OK;
     }
-    return error;
+    WP_TRY(error);
+    return person_pack(machine, mailbox, out);
 }

@@ -4,6 +4,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "router/state/directory.h"
+#include "router/state/history.h"
 #include "router/state/machine_inner.h"
 #include "router/state/paging/paging.h"
 #include "router/state/roles.h"
@@ -201,7 +202,7 @@ static void user_offer(const struct wp_machine *machine, const struct wp_mailbox
     entry.title = wp_lend_text(fields[WP_PROFILE_TITLE]);
     entry.department = wp_lend_text(fields[WP_PROFILE_DEPARTMENT]);
     entry.phone = wp_lend_text(fields[WP_PROFILE_PHONE]);
-    entry.reachable = mailbox->device_count > 0 && !mailbox->left_ms;
+    entry.reachable = (mailbox->device_count > 0 || wp_history_is_on(machine, mailbox)) && !mailbox->left_ms;
     entry.deactivated = mailbox->deactivated_ms != 0;
     Wp__Duty duty = wp_machine_duty(machine, mailbox->user);
     entry.off_duty = duty.off_duty;

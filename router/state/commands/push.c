@@ -1,6 +1,7 @@
 /* The commands PUSH_SET and PUSH_RESULT, and their record.
  *
  * `woken` never decreases, so a row is reported as notified at most once for each device. */
+#include "router/state/history.h"
 #include "router/state/push.h"
 
 #include <stdlib.h>
@@ -128,6 +129,9 @@ static struct wp_row *ringing_find(const struct wp_machine *machine, const struc
                        wp_machine_duty(machine, mailbox->user).off_duty;
     for (uint32_t i = wp_lane_lower_bound(rows, first.sequence); i < rows->count; i++) {
         struct wp_row *row = wp_lane_row(rows, i);
+        if (row->acknowledged && wp_device_replays(device, lane, row)) {
+            continue;
+        }
         if (is_off_duty && !wakes_off_duty(row) && !WP_BUG_IS(OFF_DUTY_WOKEN)) {
             continue;
         }

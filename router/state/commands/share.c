@@ -17,9 +17,9 @@
 #include "router/state/grants.h"
 #include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
+#include "router/state/sign_ins.h"
 #include "router/state/users.h"
 
-#define PROOFS_WRONG_MAX 10u
 #define WIPE_CONFIRM_MS (10ull * 60 * 1000)
 
 static struct wp_device *device_named(struct wp_machine *machine, const char *user, const char *device,
@@ -82,7 +82,7 @@ static int proof_check(struct wp_share *share, const Wp__CommandShareAsk *comman
                   sodium_memcmp(share->proof_before, command->proof.data, sizeof share->proof_before) == 0;
     if (!now && !before) {
         share->wrong++;
-        return share->wrong >= PROOFS_WRONG_MAX ? WP_E_LOCKED : WP_E_PIN;
+        return share->wrong >= WP_PROOFS_WRONG_MAX ? WP_E_LOCKED : WP_E_PIN;
     }
     share->wrong = 0;
     if (now) {
@@ -191,6 +191,7 @@ static int apply_device_wipe(struct wp_machine *machine, const void *message, st
         sodium_memzero(share->proof, sizeof share->proof);
         sodium_memzero(share->proof_before, sizeof share->proof_before);
         share->changed = false;
+        WP_TRY(wp_mailbox_bar_set(machine, mailbox, true));
         error = device_lock(machine, mailbox, device);
         wp_device_loss_set(machine, device, WP_LOSS_NONE);
     } else {

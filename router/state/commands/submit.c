@@ -338,7 +338,7 @@ static bool is_duplicate(struct wp_machine *machine, const struct submit *submit
     const struct wp_mailbox *mailbox = header->to_team || header->to_role
                                            ? NULL
                                            : wp_machine_user(machine, wp_text_slice(header->recipient));
-    result->submit.locked = mailbox && mailbox->device_count > 0 && wp_mailbox_unreachable(mailbox);
+    result->submit.locked = mailbox && (mailbox->device_count > 0 || mailbox->history) && wp_mailbox_unreachable(mailbox);
     result->submit.duplicate = true;
     result->submit.first_ms =
         submit->keyed ? wp_seen_made_ms(machine->seen, submit->sender, submit->timeless) : 0;

@@ -14,6 +14,7 @@
 #include "router/state/grants.h"
 #include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
+#include "router/state/sign_ins.h"
 #include "router/state/tombstones.h"
 #include "router/state/users.h"
 
@@ -193,17 +194,11 @@ static void device_delete_rows(
     wp_enrolled_delete(machine, mailbox, device);
 }
 
-int wp_mailbox_device_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+static int device_delete(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     uint32_t number = device->number;
-    if (wp_machine_journal_device(machine, WP_JOURNAL_REMOVE, mailbox, device) ||
-        wp_stat_devices_changed(machine, mailbox)) {
-        return WP_E_NOMEM;
-    }
+    WP_TRY(wp_stat_devices_changed(machine, mailbox));
     wp_device_held_set(machine, device, false);
-    if (machine->level >= 2 && device->enrolled && wp_tombstone_add(mailbox, device->enrolled->sign_key)) {
-        return WP_E_NOMEM;
-    }
     /* 36: epochs begin anew with a new device */
     if (device->epoch > 0 && device->epoch >= mailbox->epoch_floor && WP_BUG != 36) {
         mailbox->epoch_floor = device->epoch + 1;
@@ -218,6 +213,22 @@ int wp_mailbox_device_remove(struct wp_machine *machine, struct wp_mailbox *mail
     device_delete_rows(machine, mailbox, device);
     wp_machine_device_drop(machine, mailbox, device);
     return wp_machine_emit(machine, WP_EVENT_DEVICE_REMOVED, mailbox->number, number);
+}
+
+int wp_mailbox_device_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+{
+    WP_TRY(wp_machine_journal_device(machine, WP_JOURNAL_REMOVE, mailbox, device));
+    if (machine->level >= 2 && device->enrolled) {
+        WP_TRY(wp_tombstone_add(mailbox, device->enrolled->sign_key));
+    }
+    WP_TRY(wp_sign_in_end(machine, mailbox, device, true));
+    return device_delete(machine, mailbox, device);
+}
+
+int wp_mailbox_device_retire(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+{
+    WP_TRY(wp_sign_in_end(machine, mailbox, device, false));
+    return device_delete(machine, mailbox, device);
 }
 
 static int apply_device_remove(struct wp_machine *machine, const void *message, struct wp_result *result)

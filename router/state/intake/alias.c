@@ -163,7 +163,7 @@ static bool user_judge(
         target->last_resort = mailbox->deactivated_ms != 0; /* The other would only be queued. */
     } else if (wp_mailbox_sender_check(mailbox, wp_text_slice(sender))) {
         target->obstacle = WP_E_DENIED;
-    } else if (mailbox->device_count == 0 || wp_mailbox_wiped(machine, mailbox)) {
+    } else if (!wp_mailbox_takes_messages(machine, mailbox)) {
         target->obstacle = WP_E_NO_DEVICE;
         target->last_resort = true;
     } else if (wp_mailbox_unreachable(mailbox)) {

@@ -13,6 +13,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/history.h"
 #include "router/state/machine_inner.h"
 
 #define CLUSTER_BYTES_MAX (UINT64_C(128) << 20)
@@ -206,10 +207,11 @@ const struct wp_key_part *wp_held_part(
         return NULL;
     }
     const struct wp_key_part *part = wp_key_parts_find(parts, mailbox->user, device->name);
-    if (part && part->key_id != device->enrolled->key_id && !WP_BUG_IS(PART_GOES_TO_NEW_DEVICE)) {
-        return NULL; /* It was made for an earlier device of the same name. */
+    /* One with another key was made for an earlier device of the same name. */
+    if (part && (part->key_id == device->enrolled->key_id || WP_BUG_IS(PART_GOES_TO_NEW_DEVICE))) {
+        return part;
     }
-    return part;
+    return wp_history_part_for(parts, mailbox, device);
 }
 
 /* Records come in the order of their traces, so the search goes on from the one that was loaded last. */

@@ -29,7 +29,7 @@ void wp_held_trim(struct wp_machine *machine);
 /* Indexes the trace's held parts. Returns false if it has none that have not expired. */
 bool wp_held_read(
     const struct wp_machine *machine, const struct wp_trace *trace, struct wp_key_parts *ret_parts);
-/* The part that was made for this very device, or NULL. */
+/* The part that was made for this very device or for a mailbox key that it has, or NULL. */
 const struct wp_key_part *wp_held_part(
     const struct wp_key_parts *parts, const struct wp_mailbox *mailbox, const struct wp_device *device);
 

@@ -10,9 +10,11 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/history.h"
 #include "router/state/paging/notice.h"
 #include "router/state/paging/trace.h"
 #include "router/state/roles.h"
+#include "router/state/sign_ins.h"
 #include "router/state/users.h"
 
 #define AGE_MAX_MS (UINT64_C(72) * 3600 * 1000) /* A replacement can take a weekend. */
@@ -51,13 +53,30 @@ static bool is_on_lost_device(
     return is_lost;
 }
 
+/* Whether the history gives the page to `successor`. A shift device is not expected to have any more than that. */
+static bool is_covered_by_history(
+    const struct wp_page *page, const struct wp_mailbox *mailbox, const struct wp_device *successor)
+{
+    if (!successor->enrolled->has_history) {
+        return false;
+    }
+    const struct wp_lane *rows = &mailbox->lanes[WP__LANE__URGENT];
+    for (uint32_t index = rows->count; index-- > 0;) {
+        const struct wp_row *row = wp_lane_row(rows, index);
+        if (memcmp(row->id, page->head.id, WP_UUID_SIZE) == 0) {
+            return row->has_mailbox_part || row->receipt_state == WP_ROW_NOTICE;
+        }
+    }
+    return wp_device_is_shift(successor);
+}
+
 static bool needs_report(const struct wp_machine *machine, const struct wp_trace *trace,
     const struct wp_mailbox *mailbox, const struct wp_device *successor)
 {
     const struct wp_page *page = &trace->page;
     if (page->head.lane != WP__LANE__URGENT || page->head.time_ms + AGE_MAX_MS < machine->time_ms ||
         page->head.time_ms > successor->created_ms || wp_page_has(page, WP_STEP_RECALLED) ||
-        !is_on_lost_device(page, mailbox, successor)) {
+        !is_on_lost_device(page, mailbox, successor) || is_covered_by_history(page, mailbox, successor)) {
         return false;
     }
     const struct wp_step *reported = wp_trace_step(trace, WP_STEP_DEVICE_LOST, mailbox->user);

@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/wire.h"
+#include "router/state/history.h"
 #include "router/state/paging/held.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"
@@ -238,6 +239,24 @@ struct release {
     size_t size; /* Of what release_append writes, at most. */
 };
 
+/* The part for the mailbox key goes along only if a present device gets the text. Otherwise the notice would
+ * count as having it. */
+static void person_choose(const struct wp_mailbox *mailbox, struct release *release)
+{
+    bool has_text = false;
+    for (uint32_t k = 0; k < mailbox->device_count && release->count < WP_KEY_PARTS_MAX; k++) {
+        const struct wp_key_part *part = wp_held_part(&release->held, mailbox, mailbox->devices[k]);
+        has_text = has_text || part;
+        if (part && !wp_key_part_is_mailbox(part)) {
+            release->parts[release->count++] = part;
+        }
+    }
+    const struct wp_key_part *part = wp_history_part(&release->held, mailbox);
+    if (part && has_text && release->count < WP_KEY_PARTS_MAX) {
+        release->parts[release->count++] = part;
+    }
+}
+
 /* The caller has read `release->held`, unless `has_text` is false. */
 static void release_choose(const struct wp_machine *machine, bool has_text, char *const *people, size_t count,
     struct release *release)
@@ -249,11 +268,8 @@ static void release_choose(const struct wp_machine *machine, bool has_text, char
     }
     for (size_t i = 0; i < count; i++) {
         const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(people[i]));
-        for (uint32_t k = 0; mailbox && k < mailbox->device_count && release->count < WP_KEY_PARTS_MAX; k++) {
-            const struct wp_key_part *part = wp_held_part(&release->held, mailbox, mailbox->devices[k]);
-            if (part) {
-                release->parts[release->count++] = part;
-            }
+        if (mailbox) {
+            person_choose(mailbox, release);
         }
     }
     for (uint32_t i = 0; WP_BUG_IS(LATER_PARTS_RELEASED) && release->count > 0 && i < release->held.count;
@@ -498,6 +514,18 @@ int wp_notice_lost_device(struct wp_machine *machine, struct wp_mailbox *mailbox
         "Automatic notice: recent urgent messages from %s are on a device that you no longer have. Not all "
         "can be resent. Ask the senders whether you have missed any.",
         senders);
+    wp_notice_id_make(machine, wp_text_slice(message.text), mailbox->lanes[message.lane].tail, message.id);
+    return message_queue(machine, mailbox, &message, machine->time_ms + machine->limits.ttl_max_ms, false);
+}
+
+int wp_notice_new_device(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *device, bool is_shift)
+{
+    struct own_message message = {.to = mailbox->user, .lane = WP__LANE__ROUTINE};
+    snprintf(message.text, sizeof message.text,
+        "Automatic notice: %s (%s). It can read your messages of the last %u hours. If that was not you, call "
+        "the help desk now.",
+        is_shift ? "you have signed in on a shared device" : "a new device was set up for you", device,
+        machine->limits.history_hours);
     wp_notice_id_make(machine, wp_text_slice(message.text), mailbox->lanes[message.lane].tail, message.id);
     return message_queue(machine, mailbox, &message, machine->time_ms + machine->limits.ttl_max_ms, false);
 }

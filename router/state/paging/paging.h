@@ -296,6 +296,9 @@ int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox 
  * device was locked, unlocked, wiped or removed, or has got its first prekey. It reads all of the shard's
  * traces, and does nothing below feature level 4. Returns WP_OK or WP_E_NOMEM. */
 int wp_lost_device_review(struct wp_machine *machine, struct wp_mailbox *mailbox);
+/* Tells the person's devices that another one, which gets their history, is being enrolled. */
+int wp_notice_new_device(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const char *device, bool is_shift);
 /* These users have joined or left the team. */
 int wp_stat_team_changed(
     struct wp_machine *machine, const struct wp_team *team, char *const *users, size_t count, bool joined);

@@ -61,7 +61,9 @@ enum wp_key_tag {
     WP_KEY_CORRECTION = 47, /* number:u64                   CommandTimeSet (command.proto) */
     WP_KEY_LINK = 48,       /* number of a trace:u64 index:u64  RecordLink (trace.proto) */
     WP_KEY_REPORTS = 49,    /* number:u64                   RecordLinkedPage (trace.proto) */
-    WP_KEY_END = 50,        /* above every tag in use */
+    WP_KEY_HISTORY = 50,    /* mailbox:u64                  RecordHistory */
+    WP_KEY_SIGN_INS = 51,   /* mailbox:u64                  RecordSignIns */
+    WP_KEY_END = 52,        /* above every tag in use */
 };
 
 #define WP_KEY_SIZE_MAX (5u + 2u * WP_NAME_SIZE_MAX + 1u)

@@ -13,7 +13,7 @@
 /* --- lane: the messages kept, ascending
  * ---------------------------------------------------------------------- */
 
-#define WP_ROW_SEALING_MAX 15u /* what wp_row.sealing holds */
+#define WP_ROW_SEALING_MAX 7u /* what wp_row.sealing holds */
 
 struct wp_row {
     uint64_t sequence;
@@ -26,11 +26,12 @@ struct wp_row {
     uint32_t shared; /* Its place in a shared index record (shared_index.h); 0 if it has its own record. */
     int16_t receipt_error;
     uint8_t receipt_state; /* Wp__ReceiptState of a receipt, or of a message that has ended and stays */
-    uint8_t sealing : 4;   /* of a message to a person: 1 + Wp__Sealing; 0: not known */
+    uint8_t sealing : 3;   /* of a message to a person: 1 + Wp__Sealing; 0: not known */
     bool acknowledged : 1; /* by at least one device */
     bool quiet : 1;        /* it wakes no phone, and no device shows it */
     bool for_role : 1;     /* It was written to a role that the user holds. */
     bool has_deferred_record : 1;
+    bool has_mailbox_part : 1; /* A later device of the person can decrypt it (history.h). */
 };
 
 struct wp_lane {
