@@ -14,13 +14,13 @@ extern const struct ctl_verb ctl_backup_create_verbs[], ctl_backup_verify_verbs[
 extern const struct ctl_verb ctl_traffic_verbs[], ctl_console_verbs[];
 extern const struct ctl_verb ctl_audit_search_verbs[], ctl_bridge_verbs[], ctl_bridge_list_verbs[];
 extern const struct ctl_verb ctl_alias_verbs[], ctl_watch_verbs[], ctl_report_verbs[];
-extern const struct ctl_verb ctl_links_verbs[], ctl_revoke_verbs[], ctl_ring_verbs[];
+extern const struct ctl_verb ctl_links_verbs[], ctl_history_verbs[], ctl_revoke_verbs[], ctl_ring_verbs[];
 extern const struct ctl_verb ctl_cover_verbs[], ctl_role_verbs[], ctl_schedule_verbs[], ctl_message_verbs[];
 
 const struct ctl_verb *const ctl_verb_tables[] = {ctl_playground_verbs, ctl_router_add_verbs,
     ctl_directory_verbs, ctl_profile_verbs, ctl_import_verbs, ctl_sync_verbs, ctl_integration_verbs, ctl_bridge_verbs,
     ctl_bridge_list_verbs, ctl_lock_verbs, ctl_watch_verbs, ctl_alias_verbs,
-    ctl_release_verbs, ctl_wipe_verbs, ctl_enrol_verbs, ctl_links_verbs, ctl_team_verbs, ctl_list_verbs,
+    ctl_release_verbs, ctl_wipe_verbs, ctl_enrol_verbs, ctl_links_verbs, ctl_history_verbs, ctl_team_verbs, ctl_list_verbs,
     ctl_cover_verbs, ctl_role_verbs, ctl_schedule_verbs, ctl_ring_verbs,
     ctl_message_verbs, ctl_report_verbs, ctl_status_verbs, ctl_cluster_verbs, ctl_recover_verbs,
     ctl_init_verbs, ctl_install_verbs, ctl_backup_create_verbs, ctl_backup_verify_verbs, ctl_restore_verbs,
@@ -157,7 +157,8 @@ const struct ctl_option ctl_options[] = {
         FOR_MESSAGES | FOR_CLOSE},
     {{"state", required_argument, NULL, OPTION_MEMBER(state)}, "STATE",
         "of a message: accepted, pushed, delivered, acknowledged, overdue, closed, recalled, expired, refused, "
-        "or unacknowledged (STAT only); of a user: held, share-lost, no-device or deactivated",
+        "or unacknowledged (STAT only); of a user: held, share-lost, no-device, deactivated, history or "
+        "no-history",
         FOR_MESSAGES | FOR_USERS},
     {{"state", required_argument, NULL, OPTION_MEMBER(state)}, "STATE",
         "overdue (the default), or unacknowledged for every open STAT", FOR_CLOSE},

@@ -20,6 +20,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/input.h"
+#include "base/try.h"
 #include "ctl/file.h"
 
 #define PATH_SIZE (WP_PLAYGROUND_PATH_SIZE + 32)
@@ -300,6 +301,26 @@ void ctl_authority_fini(struct ctl_authority *authority)
 {
     wp_buffer_free(&authority->certificate);
     sodium_memzero(authority, sizeof *authority);
+}
+
+int ctl_authority_history_key(const char *dir, bool create, uint8_t ret_key[32], char *ret_text, size_t text_size)
+{
+    char path[PATH_SIZE];
+    WP_TRY(path_make(dir, "history.key", path, ret_text, text_size));
+    if (create) {
+        randombytes_buf(ret_key, 32);
+        return json_save(
+            path, 0600, json_pack("{s:o}", "secret", bytes_json(ret_key, 32)), ctl_file_create, ret_text, text_size);
+    }
+    json_t *root;
+    WP_TRY(json_read(path, true, &root, ret_text, text_size));
+    size_t size = bytes_read(root, "secret", ret_key, 32);
+    json_decref(root);
+    if (size != 32) {
+        snprintf(ret_text, text_size, "\"%s\" is corrupt; restore it from a backup", path);
+        return WP_E_CONFIG;
+    }
+    return WP_OK;
 }
 
 bool ctl_authority_root_here(const char *dir)

@@ -2,8 +2,9 @@
  *
  *     root.key       secret half of the root key, 0600: to be taken offline; only a new issuer needs it
  *     issuer.key     the issuer's keys and certificate, and the public half of the root key, 0600
+ *     history.key    the secret from which mailbox keys are derived, 0600; only with the policy history_hours
  *
- * Both are JSON, keys in base64url. Single-threaded. */
+ * All are JSON, keys in base64url. Single-threaded. */
 #ifndef WP_CTL_AUTHORITY_H
 #define WP_CTL_AUTHORITY_H
 
@@ -35,6 +36,10 @@ int ctl_authority_rotate(const char *dir, const char *root, char *ret_text, size
 int ctl_authority_load(
     const char *dir, struct ctl_authority *ret_authority, char *ret_text, size_t text_size);
 void ctl_authority_fini(struct ctl_authority *authority);
+
+/* Reads history.key or, with `create`, makes it. WP_E_NOT_FOUND, WP_E_EXISTS, WP_E_CONFIG, WP_E_IO or WP_E_NOMEM,
+ * each with a sentence. The caller wipes the key. */
+int ctl_authority_history_key(const char *dir, bool create, uint8_t ret_key[32], char *ret_text, size_t text_size);
 
 /* Whether the root key still lies beside the issuer's. */
 bool ctl_authority_root_here(const char *dir);

@@ -15,6 +15,7 @@
 #include "ctl/access.h"
 #include "ctl/list.h"
 #include "ctl/pki/authority.h"
+#include "ctl/pki/history_key.h"
 #include "ctl/pki/way.h"
 #include "ctl/pki/web_link.h"
 #include "ctl/qr.h"
@@ -34,6 +35,7 @@ struct enrolment {
     struct wp_enrol_link link;
     struct wp_sign_key key; /* of the grant: what the code stands for */
     struct wp_buffer grant; /* packed Signed */
+    struct ctl_grant_terms terms;
     uint64_t life_ms, expires_ms;
     char text[WP_LINK_SIZE_MAX];
     char replaces[WP_NAME_SIZE_MAX + 1];                         /* device; empty: none */
@@ -76,8 +78,10 @@ static int authority_open(
 }
 
 /* Draws the code and makes grant and link of it. */
-static int link_make(const char *user, struct enrolment *enrolment)
+static int link_make(
+    const struct ctl_arguments *arguments, struct ctl_access *access, const char *user, struct enrolment *enrolment)
 {
+    char room[TEXT_SIZE];
     struct wp_enrol_link *link = &enrolment->link;
     const struct ctl_authority *authority = &enrolment->authority;
     uint64_t now_ms = wp_clock_wall_ms();
@@ -88,24 +92,24 @@ static int link_make(const char *user, struct enrolment *enrolment)
     wp_grant_key_derive(link->code, &enrolment->key);
     enrolment->expires_ms = now_ms + enrolment->life_ms;
     enrolment->grant.size = 0;
-    int error = wp_grant_sign_for(&authority->issuer, authority->cluster_id, user, enrolment->key.public_key,
-        now_ms, enrolment->life_ms, &enrolment->grant);
+    int status = ctl_grant_terms_make(
+        arguments, access, ctl_ca_dir(arguments, room, sizeof room), authority, link, &enrolment->terms);
+    if (status) {
+        return status;
+    }
+    Wp__Grant body = WP__GRANT__INIT;
+    body.created_ms = now_ms;
+    body.expires_ms = enrolment->expires_ms;
+    body.shift_ms = enrolment->terms.shift_ms;
+    body.mailbox_key_ms = enrolment->terms.mailbox_key_ms;
+    int error = wp_grant_sign_body(
+        &authority->issuer, authority->cluster_id, user, enrolment->key.public_key, body, &enrolment->grant);
     error = error ? error : wp_enrol_link_write(link, enrolment->text);
     if (!error) {
         ctl_web_link_write(enrolment->web_url, enrolment->text, enrolment->web_link);
     }
     return error ? ctl_fail(ctl_exit_of(error), "cannot create the enrolment link: %s", wp_error_text(error))
                  : CTL_OK;
-}
-
-static json_t *packed_json(const void *data, size_t size)
-{
-    char text[2048];
-    if (sodium_base64_ENCODED_LEN(size, sodium_base64_VARIANT_URLSAFE_NO_PADDING) > sizeof text) {
-        return NULL;
-    }
-    return json_string(
-        sodium_bin2base64(text, sizeof text, data, size, sodium_base64_VARIANT_URLSAFE_NO_PADDING));
 }
 
 /* Leaves the grant with the user's shard. */
@@ -115,13 +119,17 @@ static int grant_leave(struct ctl_access *access, const char *user, const struct
     const struct wp_buffer *issuer = &enrolment->authority.certificate, *grant = &enrolment->grant;
     snprintf(path, sizeof path, "/v1/users/%s/grants", user);
     const char *replaces = enrolment->replaces[0] ? enrolment->replaces : NULL;
+    const struct ctl_grant_terms *terms = &enrolment->terms;
     json_t *answer = NULL;
     int status = ctl_call(access, "POST", path,
-        json_pack("{s:o, s:o, s:o, s:I, s:s*}", "issuer", packed_json(issuer->data, issuer->size), "grant",
-            packed_json(grant->data, grant->size), "key", packed_json(enrolment->key.public_key, WP_KEY_SIZE),
-            "expires", (json_int_t)enrolment->expires_ms, "replaces", replaces),
+        json_pack("{s:o, s:o, s:o, s:I, s:s*, s:o*}", "issuer", ctl_base64_json(issuer->data, issuer->size), "grant",
+            ctl_base64_json(grant->data, grant->size), "key", ctl_base64_json(enrolment->key.public_key, WP_KEY_SIZE),
+            "expires", (json_int_t)enrolment->expires_ms, "replaces", replaces, "terms",
+            terms->has_terms ? ctl_base64_json(terms->terms.data, terms->terms.size) : NULL),
         &answer);
-    if (!status && replaces && !json_object_get(answer, "replaces")) { /* A router of 0.1.0 ignores it. */
+    /* A router of 0.1.0 ignores the first, and one of 0.4.0 the second. */
+    if (!status && ((replaces && !json_object_get(answer, "replaces")) ||
+                       (terms->has_terms && !json_object_get(answer, "terms")))) {
         status = ctl_fail(ctl_exit_of(WP_E_FEATURE_LEVEL), "%s", wp_error_text(WP_E_FEATURE_LEVEL));
     }
     json_decref(answer);
@@ -153,9 +161,16 @@ static void enrolment_print(const struct ctl_arguments *arguments, const struct 
     if (enrolment->replaces[0]) {
         printf("Using it removes %s/%s. If that device is lost, lock it now: wardpostctl device lock %s/%s\n",
             user, enrolment->replaces, user, enrolment->replaces);
+    }
+    if (enrolment->terms.history_hours) {
+        printf("The device will show the messages of the last %u hours.\n", enrolment->terms.history_hours);
+    } else if (enrolment->replaces[0]) {
         printf("Messages that it has already received do not move. To find unanswered STATs:\n"
                "wardpostctl message list --user %s --state unacknowledged\n",
             user);
+    }
+    if (enrolment->terms.shift_ms) {
+        printf("It is for one shift, and ends by itself after the policy shift_hours.\n");
     }
     if (arguments->qr && ctl_qr_print(web ? web : enrolment->text, why, sizeof why) != WP_OK) {
         fflush(stdout);
@@ -178,14 +193,18 @@ static int ctl_enrol(const struct ctl_arguments *arguments)
     }
     status = authority_open(arguments, access, &enrolment);
     status = status ? status : ctl_replaced_find(arguments, access, enrolment.replaces);
-    status = status ? status : link_make(arguments->name, &enrolment);
+    if (!status && arguments->self_service) {
+        status = ctl_fail(CTL_USAGE, "--self-service never adds a user, so it needs wardpostctl user cards");
+    }
     status = status || arguments->replace ? status : ctl_user_create(arguments, true);
+    status = status ? status : link_make(arguments, access, arguments->name, &enrolment);
     status = status ? status : grant_leave(access, arguments->name, &enrolment);
     if (!status) {
         enrolment_print(arguments, &enrolment);
     }
     ctl_authority_fini(&enrolment.authority);
     wp_buffer_free(&enrolment.grant);
+    wp_buffer_free(&enrolment.terms.terms);
     sodium_memzero(&enrolment, sizeof enrolment);
     ctl_access_close(&access);
     return status;
@@ -238,7 +257,7 @@ static int card_make(struct sheet *sheet, json_t *person, json_t *replaced)
     const char *user = json_string_value(json_object_get(person, "user"));
     snprintf(enrolment->replaces, sizeof enrolment->replaces, "%s", json_string_value(replaced));
     json_object_set(person, "replaces", enrolment->replaces[0] ? replaced : json_null());
-    int status = link_make(user, enrolment);
+    int status = link_make(sheet->arguments, sheet->access, user, enrolment);
     status = status ? status : grant_leave(sheet->access, user, enrolment);
     const char *web = enrolment->web_link[0] ? enrolment->web_link : NULL;
     if (!status && !sheet->out) {
@@ -373,6 +392,7 @@ static int ctl_user_invite(const struct ctl_arguments *arguments)
     }
     json_decref(people);
     wp_buffer_free(&enrolment.grant);
+    wp_buffer_free(&enrolment.terms.terms);
     sodium_memzero(&enrolment, sizeof enrolment);
     return status;
 }
@@ -399,6 +419,7 @@ static int ctl_user_cards(const struct ctl_arguments *arguments)
     }
     json_decref(people);
     wp_buffer_free(&enrolment.grant);
+    wp_buffer_free(&enrolment.terms.terms);
     sodium_memzero(&enrolment, sizeof enrolment);
     return status;
 }

@@ -6,6 +6,7 @@
 #include "proto/address.h"
 #include "proto/policy.h"
 #include "ctl/verbs/cover.h"
+#include "ctl/verbs/history.h"
 
 static int ctl_policy_list(const struct ctl_arguments *arguments)
 {
@@ -41,7 +42,8 @@ static int ctl_policy_set(const struct ctl_arguments *arguments)
     }
     snprintf(path, sizeof path, "/v1/policies/%s", arguments->name);
     snprintf(done, sizeof done, "%s set to %s on all routers", arguments->name, value);
-    return ctl_change(arguments, path, json_pack("{s:s}", "value", value), NULL, done);
+    int status = ctl_change(arguments, path, json_pack("{s:s}", "value", value), NULL, done);
+    return status ? status : ctl_history_policy_follow(arguments, arguments->name, value);
 }
 
 const struct ctl_verb ctl_policy_verbs[] = {
