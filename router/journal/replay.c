@@ -43,7 +43,7 @@ static int device_redo(struct wp_machine *machine, struct wp_journal_entry *entr
     const Wp__CommandDeviceLock command = {
         .user = entry->name, .device = entry->part, .locked = entry->action == WP_JOURNAL_LOCK};
     /* The journal does not say who locked, so a leaver's return must not undo a repeated lock. */
-    return command.locked == (device->locked_ms != 0) && !device->leaver_lock
+    return command.locked == (device->locked_ms != 0) && !device->leaver_lock && !device->pin_lock
                ? WP_E_NOT_FOUND
                : command_run(machine, &wp_command_device_lock, &command);
 }

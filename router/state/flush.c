@@ -293,6 +293,7 @@ static int put_device(struct wp_machine *machine, const struct wp_mailbox *mailb
     record.held = device->held;
     record.of_bridge = device->of_bridge;
     record.leaver_lock = device->leaver_lock;
+    record.pin_lock = device->pin_lock;
     record.confirmed_ms = device->confirmed_ms;
     record.token_ms = device->token_ms;
     record.connection = device->connection;

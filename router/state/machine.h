@@ -26,7 +26,6 @@
 
 #define WP_LANE_COUNT 3u         /* of messages */
 #define WP_SEQUENCE_COUNT 4u     /* of a mailbox: the lanes and the receipts (WP__LANE__RECEIPT) */
-#define WP_PROOFS_WRONG_MAX 10u  /* wrong PINs that lock a device */
 #define WP_DEVICES_MAX 16u       /* active devices per user */
 #define WP_SET_ASIDE_ATTEMPTS 5u /* deliveries on so many connections, then set aside */
 #define WP_WINDOW_MAX 1024u      /* deliveries open per device and lane */

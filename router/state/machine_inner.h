@@ -92,6 +92,7 @@ struct wp_device {
     bool acknowledges; /* its user can acknowledge a STAT on it */
     bool held;         /* refused until it is released (commands/hold.c) */
     bool leaver_lock;  /* it is locked only because its owner left (commands/directory.c) */
+    bool pin_lock;     /* From feature level 5: it is locked only because of wrong PINs. */
     bool of_bridge;    /* it was one of a bridge's two devices when the other was removed */
     bool warned;       /* its owner was told that it is idle */
     bool inactive;     /* holds no records; kept current by wp_mailbox_touch */

@@ -72,6 +72,7 @@ static int load_device(struct wp_machine *machine, struct wp_slice key, const vo
     device->locked_ms = record->locked_ms;
     wp_device_held_set(machine, device, record->held);
     device->leaver_lock = record->leaver_lock;
+    device->pin_lock = record->pin_lock;
     device->of_bridge = record->of_bridge;
     if (device->of_bridge && wp_machine_bridge_user_index(machine, mailbox)) {
         return WP_E_NOMEM;
@@ -373,7 +374,7 @@ static void hash_device(XXH3_state_t *state, const struct wp_device *device)
     wp_hash_u64(state, device->inbox_subscribed);
     wp_hash_u64(
         state, device->receipts_subscribed | device->notices_subscribed << 1 | device->acknowledges << 2);
-    wp_hash_u64(state, device->warned | device->leaver_lock << 1 | device->of_bridge << 2);
+    wp_hash_u64(state, device->warned | device->leaver_lock << 1 | device->of_bridge << 2 | device->pin_lock << 3);
     wp_hash_u64(state, device->locked_ms);
     wp_hash_u64(state, device->confirmed_ms);
     wp_hash_u64(state, device->token_ms);

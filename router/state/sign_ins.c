@@ -83,10 +83,10 @@ int wp_sign_in_end(
 
 bool wp_device_is_reported_lost(const struct wp_device *device)
 {
-    if (!device->enrolled || !device->locked_ms || device->leaver_lock) {
+    if (!device->enrolled || !device->locked_ms) {
         return false;
     }
-    return device->enrolled->share.wiped_ms || device->enrolled->share.wrong < WP_PROOFS_WRONG_MAX;
+    return device->enrolled->share.wiped_ms || !(device->leaver_lock || device->pin_lock);
 }
 
 uint64_t wp_mailbox_barred_ms(const struct wp_mailbox *mailbox)

@@ -437,6 +437,7 @@ static int apply_device_lock(struct wp_machine *machine, const void *message, st
     }
     /* 111: the help desk's lock is taken for a leaver's */
     device->leaver_lock = device->leaver_lock && command->locked && WP_BUG == 111;
+    device->pin_lock = false;
     if (!command->locked || !device->locked_ms) {
         device->locked_ms = command->locked ? machine->time_ms : 0;
         device->confirmed_ms = 0;

@@ -21,8 +21,8 @@ static int mailbox_hold(
             wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
             changed = true;
         }
-        if (held && device->leaver_lock) { /* The help desk may have locked it too. */
-            device->leaver_lock = false;
+        if (held && (device->leaver_lock || device->pin_lock)) { /* The help desk may have locked it too. */
+            device->leaver_lock = device->pin_lock = false;
             wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
         }
         if (WP_BUG_IS(RELEASE_UNLOCKS) && !held) {

@@ -20,6 +20,7 @@
 #include "router/state/sign_ins.h"
 #include "router/state/users.h"
 
+#define PROOFS_WRONG_MAX 10u
 #define WIPE_CONFIRM_MS (10ull * 60 * 1000)
 
 static struct wp_device *device_named(struct wp_machine *machine, const char *user, const char *device,
@@ -43,6 +44,7 @@ static int device_lock(struct wp_machine *machine, struct wp_mailbox *mailbox, s
     }
     wp_device_held_set(machine, device, false);
     device->locked_ms = device->locked_ms ? device->locked_ms : machine->time_ms;
+    device->pin_lock = !wiped && machine->level >= 5;
     device->confirmed_ms = 0; /* it has to hear of this too */
     wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
     WP_TRY(wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number));
@@ -82,7 +84,7 @@ static int proof_check(struct wp_share *share, const Wp__CommandShareAsk *comman
                   sodium_memcmp(share->proof_before, command->proof.data, sizeof share->proof_before) == 0;
     if (!now && !before) {
         share->wrong++;
-        return share->wrong >= WP_PROOFS_WRONG_MAX ? WP_E_LOCKED : WP_E_PIN;
+        return share->wrong >= PROOFS_WRONG_MAX ? WP_E_LOCKED : WP_E_PIN;
     }
     share->wrong = 0;
     if (now) {

@@ -18,7 +18,7 @@ static int device_retire(
     (void)snprintf(name, sizeof name, "%s/%s", mailbox->user, device->name);
     wp_mailbox_touch(machine, mailbox);
     bool was_unreachable = wp_mailbox_unreachable(mailbox);
-    if (device->locked_ms && (wp_mailbox_barred_ms(mailbox) || wp_device_is_reported_lost(device))) {
+    if (wp_device_is_reported_lost(device)) {
         WP_TRY(wp_mailbox_device_remove(machine, mailbox, device));
     } else {
         WP_TRY(wp_mailbox_device_retire(machine, mailbox, device));
