@@ -377,7 +377,9 @@ void wp_mailbox_touch(struct wp_machine *machine, struct wp_mailbox *mailbox)
             mailbox->inactive_due_ms = due_ms;
         }
     }
-    if (turned) {
+    /* After a restart, devices turn inactive once more. A sweep would then drop history that has aged since, on
+     * this replica alone. HISTORY_TRIM drops what the devices have let go of. */
+    if (turned && !mailbox->history) {
         wp_mailbox_sweep(machine, mailbox);
     }
 }

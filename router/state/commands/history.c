@@ -101,6 +101,11 @@ static int apply_history_trim(struct wp_machine *machine, const void *message, s
     const Wp__CommandHistoryTrim *command = message;
     struct trim trim = {.machine = machine, .rows_left = TRIM_ROWS_MAX};
     (void)result;
+    for (uint32_t i = 0; i < machine->mailbox_count; i++) {
+        if (machine->mailboxes[i]->history) {
+            wp_mailbox_touch(machine, machine->mailboxes[i]);
+        }
+    }
     if (command->is_space_short) {
         uint64_t from_ms = oldest_ms(machine);
         trim.before_ms = from_ms + (machine->time_ms - from_ms) / 4 + 1;
