@@ -38,6 +38,17 @@ static uint32_t device_of(const struct wp_mailbox *mailbox, const struct wp_key_
     return i;
 }
 
+int wp_machine_envelope_check(const struct wp_machine *machine, const Wp__Envelope *envelope)
+{
+    WP_TRY(wp_envelope_check(envelope));
+    for (size_t i = 0; machine->level < 5 && i < envelope->n_key_parts; i++) {
+        if (strcmp(strchr(envelope->key_parts[i]->device, '/') + 1, WP_MAILBOX_DEVICE) == 0) {
+            return WP_E_MALFORMED;
+        }
+    }
+    return WP_OK;
+}
+
 bool wp_mailbox_undecided(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     uint32_t first_device = mailbox->reused_ms ? mailbox->reused_device : 1;
@@ -74,7 +85,7 @@ int wp_mailbox_sealed_check(
     uint64_t current_id = wp_history_current_id(machine, mailbox);
     bool has_mailbox_part = false, is_outdated = false;
     for (const struct wp_key_part *key = NULL; (key = wp_key_parts_of(parts, user, key));) {
-        if (wp_key_part_is_mailbox(key)) {
+        if (wp_key_part_is_mailbox(key) && machine->level >= 5) {
             has_mailbox_part = true;
             is_outdated = is_outdated || current_id == 0 || key->key_id != current_id;
             continue;

@@ -259,7 +259,6 @@ static int enrolled_create(
     }
     memcpy(enrolled->sign_key, command->sign_key.data, sizeof enrolled->sign_key);
     enrolled->key_id = command->key_id;
-    enrolled->until_ms = command->until_ms;
     enrolled->chain = chain_pack(grant, wp_slice(command->certificate.data, command->certificate.len));
     return enrolled->chain ? WP_OK : WP_E_NOMEM;
 }
@@ -332,6 +331,10 @@ static int device_enrol(struct wp_machine *machine, struct wp_mailbox *mailbox, 
     if (!device || enrolled_create(device, grant, command)) {
         return WP_E_NOMEM;
     }
+    if (machine->level >= 5) {
+        device->enrolled->until_ms = command->until_ms;
+        wp_machine_shift_note(machine, command->until_ms);
+    }
     grant->used = true;
     wp_grant_clear(grant);
     /* 54: its use is not persisted */
@@ -345,7 +348,6 @@ static int device_enrol(struct wp_machine *machine, struct wp_mailbox *mailbox, 
     if (wp_history_is_on(machine, mailbox)) {
         WP_TRY(wp_sign_in_begin(machine, mailbox, device));
     }
-    wp_machine_shift_note(machine, command->until_ms);
     WP_TRY(wp_enrolled_put(machine, mailbox, device));
     if (first && wp_staff_changed(machine, mailbox)) {
         return WP_E_NOMEM;

@@ -209,7 +209,7 @@ static int envelope_read(struct wp_machine *machine, struct submit *submit)
     if (envelope->header && machine->level < 3) {
         envelope->header->to_role = false; /* as for a replica of an earlier release; no leader proposes it */
     }
-    return more ? WP_E_MALFORMED : wp_envelope_check(envelope);
+    return more ? WP_E_MALFORMED : wp_machine_envelope_check(machine, envelope);
 }
 
 static void envelope_open(struct wp_machine *machine, struct submit *submit)

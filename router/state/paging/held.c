@@ -36,7 +36,8 @@ int wp_held_make(struct wp_machine *machine, const Wp__Header *header, struct wp
     addition.key_parts = held->parts;
     addition.n_key_parts = held->n_parts;
     struct wp_key_parts ordinary;
-    if (held->n_parts == 0 || wp_envelope_check(&addition) || wp_key_parts_read(&ordinary, envelope)) {
+    if (held->n_parts == 0 || wp_machine_envelope_check(machine, &addition) ||
+        wp_key_parts_read(&ordinary, envelope)) {
         return WP_OK;
     }
     addition.header = NULL;
