@@ -275,12 +275,14 @@ static void device_enter(struct wp_mailbox *mailbox, struct wp_device *device)
     mailbox->dirty_user = true;
 }
 
-/* Gives the new device the history, unless another enrolment has brought a key that its secrets lack, and makes
- * the grant's key the person's. */
+/* Makes the grant's key the person's, and gives the new device the history. It gets none if another enrolment has
+ * brought a key that its secrets lack, or if they would open future mail because the grant's key is too old. */
 static int history_enter(
     struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device, const Wp__GrantTerms *terms)
 {
-    if (terms->current_id != 0 && terms->current_id == wp_history_current_id(machine, mailbox)) {
+    uint64_t old_id = wp_history_current_id(machine, mailbox);
+    WP_TRY(wp_history_key_set(machine, mailbox, terms->next_key, device->number));
+    if (old_id != 0 && terms->current_id == old_id && wp_history_current_id(machine, mailbox) != old_id) {
         device->enrolled->secrets = wp_bytes_copy(terms->secrets.data, terms->secrets.len);
         if (!device->enrolled->secrets) {
             return WP_E_NOMEM;
@@ -288,8 +290,7 @@ static int history_enter(
         WP_TRY(wp_history_replay_begin(machine, mailbox, device));
     }
     /* Their secrets lack the new key, and a shift device must be able to read what has waited for it. */
-    WP_TRY(wp_grants_void_kind(machine, mailbox, WP_GRANT_SHIFT));
-    return wp_history_key_set(machine, mailbox, terms->next_key, device->number);
+    return wp_grants_void_kind(machine, mailbox, WP_GRANT_SHIFT);
 }
 
 /* Decodes into the command's arena. A grant without terms has empty ones. */
