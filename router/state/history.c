@@ -50,6 +50,20 @@ static uint64_t keys_needed_from_ms(const struct wp_machine *machine, const stru
     return from_ms - MIN(from_ms, KEY_GRACE_MS);
 }
 
+/* No later device can read the rows that were written until then, so a waiting one must be sent again. */
+static void parts_forget(struct wp_machine *machine, struct wp_mailbox *mailbox, uint64_t until_ms)
+{
+    for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
+        for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
+            struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            if (row->has_mailbox_part && wp_row_time_ms(machine, lane, row) <= until_ms) {
+                row->has_mailbox_part = false;
+                wp_mailbox_row_changed(machine, mailbox, lane, row);
+            }
+        }
+    }
+}
+
 static int history_take(struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__RecordHistory *record)
 {
     Wp__RecordHistory *copy = wp_record_copy(&record->base);
@@ -91,9 +105,11 @@ int wp_history_key_set(
         retired.retired_ms = machine->time_ms;
         keys[record.n_keys++] = &retired;
         uint64_t from_ms = keys_needed_from_ms(machine, mailbox);
-        for (size_t i = 1; i < old->n_keys && record.n_keys < WP_MAILBOX_KEYS_MAX; i++) {
-            if (old->keys[i]->retired_ms >= from_ms) {
+        for (size_t i = 1; i < old->n_keys && old->keys[i]->retired_ms >= from_ms; i++) {
+            if (record.n_keys < WP_MAILBOX_KEYS_MAX) {
                 keys[record.n_keys++] = old->keys[i];
+            } else {
+                parts_forget(machine, mailbox, old->keys[i]->retired_ms + WP_SEEN_AHEAD_MAX_MS);
             }
         }
     }
@@ -111,6 +127,7 @@ void wp_history_keys_drop(struct wp_machine *machine, struct wp_mailbox *mailbox
     struct wp_key place;
     wp_key_mailbox(&place, machine->shard, WP_KEY_HISTORY, mailbox->number);
     wp_state_delete(machine->batch, wp_key_slice(&place));
+    parts_forget(machine, mailbox, UINT64_MAX);
     wp__record_history__free_unpacked(mailbox->history, NULL);
     mailbox->history = NULL;
     WP_ASSERT(machine->histories > 0);
