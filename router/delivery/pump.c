@@ -277,8 +277,11 @@ static int deliver(struct wp_dispatch *dispatch, struct attachment *at, Wp__Lane
     effect->deliver.dup = pending->sent_before;
     effect->deliver.body = *body;
     if (pending->expires_ms != body->expires_ms && lane != WP__LANE__RECEIPT) {
-        /* The shard's time was corrected, which leaves bodies as they are. */
+        /* The shard's time was corrected, or the row stays as history. Both leave bodies as they are. */
         uint64_t moved_ms = body->accepted_ms + pending->expires_ms - body->expires_ms;
+        if (moved_ms > dispatch->leader_ms) {
+            moved_ms = dispatch->leader_ms;
+        }
         effect->deliver.body.expires_ms = pending->expires_ms;
         effect->deliver.body.accepted_ms =
             body->accepted_ms > dispatch->leader_ms ? moved_ms : body->accepted_ms;

@@ -192,6 +192,38 @@ uint64_t wp_history_until_ms(const struct wp_machine *machine, const struct wp_m
     return wp_row_time_ms(machine, lane, row) + machine->limits.history_hours * HOUR_MS;
 }
 
+int wp_history_row_prolong(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row)
+{
+    uint64_t until_ms = wp_history_until_ms(machine, mailbox, lane, row);
+    WP_ASSERT(row->acknowledged && until_ms > machine->time_ms);
+    if (until_ms <= row->expires_ms) {
+        return WP_OK;
+    }
+    WP_ASSERT(lane != WP__LANE__RECEIPT); /* Their life is longer than any history. */
+    for (uint32_t i = 0; row->expires_ms <= machine->time_ms && i < mailbox->device_count; i++) {
+        WP_TRY(wp_device_row_settle(machine, mailbox, mailbox->devices[i], lane, row->sequence));
+    }
+    row->expires_ms = until_ms;
+    wp_mailbox_row_changed(machine, mailbox, lane, row);
+    const struct wp_expiry_entry entry = {.expires_ms = until_ms,
+        .place = mailbox->number << 2 | lane,
+        .sequence_low = (uint32_t)row->sequence};
+    return wp_expiry_push(&machine->expiry, &entry);
+}
+
+/* The history must not expire while a new device is being replayed it. */
+static int lane_prolong(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane)
+{
+    for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
+        struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+        if (row->acknowledged && wp_history_keeps(machine, mailbox, lane, row)) {
+            WP_TRY(wp_history_row_prolong(machine, mailbox, lane, row));
+        }
+    }
+    return WP_OK;
+}
+
 /* A waiting message that the device cannot read is left to reroute.c, which has it sent again. */
 static bool is_replayed(const struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane,
     const struct wp_row *row)
@@ -226,12 +258,12 @@ static int lane_replay_begin(const struct wp_machine *machine, const struct wp_m
     return WP_OK;
 }
 
-int wp_history_replay_begin(
-    const struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_device *device)
+int wp_history_replay_begin(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     WP_ASSERT(wp_history_is_on(machine, mailbox) && device->enrolled);
     device->enrolled->has_history = true;
     for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
+        WP_TRY(lane_prolong(machine, mailbox, lane));
         WP_TRY(lane_replay_begin(machine, mailbox, device, lane));
     }
     return WP_OK;

@@ -53,9 +53,13 @@ static inline bool wp_history_keeps(const struct wp_machine *machine, const stru
     return mailbox->history && wp_history_until_ms(machine, mailbox, lane, row) > machine->time_ms;
 }
 
+/* Lets an acknowledged row that the history keeps outlive its time to live. If that has passed, the devices that
+ * have missed the row no longer get it. */
+int wp_history_row_prolong(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row);
+
 /* Starts a new device's cursors at the history, and at the waiting messages that it can read. */
-int wp_history_replay_begin(
-    const struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_device *device);
+int wp_history_replay_begin(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
 
 /* Whether the row was in the mailbox when the device was enrolled with history. */
 static inline bool wp_device_replays(const struct wp_device *device, uint32_t lane, const struct wp_row *row)

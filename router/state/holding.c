@@ -298,19 +298,16 @@ bool wp_mailbox_drop_if_free(
     return true;
 }
 
-int wp_mailbox_row_acknowledge(
-    struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row)
+int wp_device_row_settle(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,
+    uint32_t lane, uint64_t sequence)
 {
-    row->acknowledged = true;
-    if (!mailbox->history || wp_history_until_ms(machine, mailbox, lane, row) <= row->expires_ms) {
-        return WP_OK;
-    }
-    WP_ASSERT(lane != WP__LANE__RECEIPT); /* Their life is longer than any history. */
-    row->expires_ms = wp_history_until_ms(machine, mailbox, lane, row);
-    const struct wp_expiry_entry entry = {.expires_ms = row->expires_ms,
-        .place = mailbox->number << 2 | lane,
-        .sequence_low = (uint32_t)row->sequence};
-    return wp_expiry_push(&machine->expiry, &entry);
+    struct wp_cursor *cursor = &device->cursors[lane];
+    uint64_t sent = cursor->sent;
+    bool settled;
+    WP_TRY(wp_cursor_acknowledge(cursor, &mailbox->lanes[lane], sequence, &settled));
+    cursor->sent = sent; /* What waits before it must not go out as a repeat. */
+    wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_CURSOR(lane));
+    return WP_OK;
 }
 
 int wp_mailbox_own_settle(
@@ -325,21 +322,14 @@ int wp_mailbox_own_settle(
     }
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
         struct wp_device *device = mailbox->devices[i];
-        struct wp_cursor *cursor = &device->cursors[lane];
-        uint64_t sent = cursor->sent;
-        bool settled;
         if (device != author && WP_BUG != 120) { /* 120: it is settled for the other devices too */
             continue;
         }
-        if (wp_cursor_acknowledge(cursor, rows, rows->tail, &settled)) {
-            return WP_E_NOMEM;
-        }
-        cursor->sent = sent; /* What waits before it must not go out as a repeat. */
-        wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_CURSOR(lane));
+        WP_TRY(wp_device_row_settle(machine, mailbox, device, lane, rows->tail));
     }
     appended->own = true;
     struct wp_row *row = wp_lane_row(rows, rows->count - 1);
-    WP_TRY(wp_mailbox_row_acknowledge(machine, mailbox, lane, row));
+    row->acknowledged = true;
     if (!wp_mailbox_drop_if_free(machine, mailbox, lane, rows->count - 1)) {
         wp_mailbox_row_changed(machine, mailbox, lane, row);
     }

@@ -401,9 +401,9 @@ int wp_mailbox_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, ui
 int wp_mailbox_trim(struct wp_machine *machine, struct wp_mailbox *mailbox);
 /* Whether a device acknowledged the row and no other holds it. */
 bool wp_mailbox_row_is_free(const struct wp_mailbox *mailbox, uint32_t lane, const struct wp_row *row);
-/* Marks the row as acknowledged, and lets it outlive its time to live as history. WP_OK or WP_E_NOMEM. */
-int wp_mailbox_row_acknowledge(
-    struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row);
+/* The device is no longer owed the row, although it has not acknowledged it. WP_OK or WP_E_NOMEM. */
+int wp_device_row_settle(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,
+    uint32_t lane, uint64_t sequence);
 /* Drops the row when it is free, unless it is history. */
 bool wp_mailbox_drop_if_free(
     struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index);

@@ -142,13 +142,7 @@ int wp_recall_refused(struct wp_machine *machine, struct wp_mailbox *mailbox, co
 static int row_settle(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint64_t sequence)
 {
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
-        struct wp_device *device = mailbox->devices[i];
-        struct wp_cursor *cursor = &device->cursors[lane];
-        uint64_t sent = cursor->sent;
-        bool settled;
-        WP_TRY(wp_cursor_acknowledge(cursor, &mailbox->lanes[lane], sequence, &settled));
-        cursor->sent = sent;
-        wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_CURSOR(lane));
+        WP_TRY(wp_device_row_settle(machine, mailbox, mailbox->devices[i], lane, sequence));
     }
     return WP_OK;
 }

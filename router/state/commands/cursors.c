@@ -60,9 +60,7 @@ static int acknowledge(struct wp_machine *machine, struct wp_mailbox *mailbox, s
     if (news && row->deferred_ms) {
         WP_TRY(wp_page_deferred_delivered(machine, mailbox, row));
     }
-    if (news) {
-        WP_TRY(wp_mailbox_row_acknowledge(machine, mailbox, lane, row));
-    }
+    row->acknowledged = row->acknowledged || news;
     if ((news || WP_BUG == 43) && lane != WP__LANE__RECEIPT) { /* 43: each device makes a receipt */
         error = wp_machine_row_ended(machine, mailbox, row, WP__RECEIPT_STATE__DELIVERED);
     }
@@ -184,7 +182,12 @@ static int apply_expire(struct wp_machine *machine, const void *message, struct 
             result->expire.more = true;
             break;
         }
-        const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+        struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+        if (row->acknowledged && wp_history_keeps(machine, mailbox, lane, row)) {
+            wp_expiry_pop(&machine->expiry);
+            WP_TRY(wp_history_row_prolong(machine, mailbox, lane, row));
+            continue;
+        }
         int error = WP_OK;
         /* Acknowledged means delivered: that is how it ended, whoever else was still to get it. */
         if (lane != WP__LANE__RECEIPT && !row->acknowledged) {
