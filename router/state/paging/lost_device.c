@@ -54,8 +54,8 @@ static bool is_on_lost_device(
 }
 
 /* Whether the history gives the page to `successor`. A shift device is not expected to have any more than that. */
-static bool is_covered_by_history(
-    const struct wp_page *page, const struct wp_mailbox *mailbox, const struct wp_device *successor)
+static bool is_covered_by_history(const struct wp_machine *machine, const struct wp_page *page,
+    const struct wp_mailbox *mailbox, const struct wp_device *successor)
 {
     if (!successor->enrolled->has_history) {
         return false;
@@ -63,7 +63,8 @@ static bool is_covered_by_history(
     const struct wp_lane *rows = &mailbox->lanes[WP__LANE__URGENT];
     for (uint32_t index = rows->count; index-- > 0;) {
         const struct wp_row *row = wp_lane_row(rows, index);
-        if (memcmp(row->id, page->head.id, WP_UUID_SIZE) == 0) {
+        bool is_too_old = row->acknowledged && !wp_history_keeps(machine, mailbox, WP__LANE__URGENT, row);
+        if (!is_too_old && memcmp(row->id, page->head.id, WP_UUID_SIZE) == 0) {
             return row->has_mailbox_part || row->receipt_state == WP_ROW_NOTICE;
         }
     }
@@ -76,7 +77,8 @@ static bool needs_report(const struct wp_machine *machine, const struct wp_trace
     const struct wp_page *page = &trace->page;
     if (page->head.lane != WP__LANE__URGENT || page->head.time_ms + AGE_MAX_MS < machine->time_ms ||
         page->head.time_ms > successor->created_ms || wp_page_has(page, WP_STEP_RECALLED) ||
-        !is_on_lost_device(page, mailbox, successor) || is_covered_by_history(page, mailbox, successor)) {
+        !is_on_lost_device(page, mailbox, successor) ||
+        is_covered_by_history(machine, page, mailbox, successor)) {
         return false;
     }
     const struct wp_step *reported = wp_trace_step(trace, WP_STEP_DEVICE_LOST, mailbox->user);

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "router/state/history.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/flood.h"
 #include "router/state/paging/held.h"
@@ -183,7 +184,9 @@ static bool is_queued(void *context, const char *person)
     const struct wp_lane *rows = &mailbox->lanes[lane];
     for (uint32_t index = rows->count; device && index-- > 0;) {
         const struct wp_row *row = wp_lane_row(rows, index);
-        if (row_carries(view->machine, &view->trace->page, row) &&
+        bool is_placeholder = row->acknowledged && wp_device_replays(device, lane, row) &&
+                              !wp_row_outlives_devices(lane, row);
+        if (!is_placeholder && row_carries(view->machine, &view->trace->page, row) &&
             wp_cursor_owing(&device->cursors[lane], row->sequence) != WP_SETTLED) {
             return true;
         }
