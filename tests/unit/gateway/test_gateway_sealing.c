@@ -10,8 +10,10 @@
 #include <sodium.h>
 
 #include "base/error.h"
+#include "gateway/mqtt/sealed.h"
 #include "gateway/upstream/sealing.h"
 #include "proto/crypto/letter.h"
+#include "proto/crypto/mailbox.h"
 #include "proto/frame.h"
 #include "tests/support/secure_fixture.h"
 
@@ -22,6 +24,7 @@ struct fixture {
     struct device devices[2]; /* berta's phone and tablet */
     struct wp_buffer plain, told, sealed;
     const char *team; /* what is packed is the copy for a member of it */
+    Wp__SignedMailboxKey *mailbox_key; /* Berta's; NULL: she has none. */
 };
 
 static const uint8_t id[WP_UUID_SIZE] = {1, 2, 3, 4, 5, 6, 0x70, 8, 0x80, 10, 11, 12, 13, 14, 15, 16};
@@ -65,9 +68,10 @@ static void tell(struct fixture *fixture, int error, size_t count)
     devices.person = true;
     devices.devices = rows;
     devices.n_devices = count;
+    devices.mailbox_key = fixture->mailbox_key;
     message_pack(&devices.base, &fixture->told);
     reply.error = error;
-    reply.devices = (ProtobufCBinaryData){count ? fixture->told.size : 0, fixture->told.data};
+    reply.devices = (ProtobufCBinaryData){count || fixture->mailbox_key ? fixture->told.size : 0, fixture->told.data};
     wp_sealing_told(fixture->sealing, wp_slice(fixture->plain.data, fixture->plain.size), &reply);
 }
 
@@ -291,6 +295,60 @@ static void test_agreed_keys_are_wiped_after_an_hour(void **state)
     }
 }
 
+/* The part that the gateway delivers to this device of Berta's. */
+static const Wp__KeyPart *part_given(struct fixture *fixture, const char *device)
+{
+    struct wp_slice payload;
+    ProtobufCMessage *message;
+    assert_int_equal(wp_schema_decode(&wp__envelope__descriptor,
+                         wp_slice(fixture->sealed.data, fixture->sealed.size), &fixture->arena, &message),
+        WP_OK);
+    assert_int_equal(wp_envelope_check((Wp__Envelope *)message), WP_OK);
+    assert_int_equal(wp_sealed_give((Wp__Envelope *)message, "berta", device, &fixture->arena, &payload), WP_OK);
+    assert_int_equal(wp_schema_decode(&wp__sealed__descriptor, payload, &fixture->arena, &message), WP_OK);
+    assert_int_equal(((Wp__Sealed *)message)->n_parts, 1);
+    return ((Wp__Sealed *)message)->parts[0];
+}
+
+/* With her phone, and then between two shifts. */
+static void test_a_mailbox_key_gets_a_part_that_a_later_device_opens(void **state)
+{
+    static const uint8_t history_key[WP_HISTORY_KEY_SIZE] = {7};
+    struct fixture *fixture = *state;
+    struct wp_buffer bytes = WP_BUFFER_INIT;
+    struct wp_mailbox_pair pair;
+    struct wp_device_keys keys = {0};
+    struct wp_letter_bound bound = wp_letter_bound_to("nurse-call", "bed-4", "berta", id);
+    const struct wp_mailbox_issuer issuer = {
+        &fixture->hospital.issuer, wp_slice("\n\001i", 3), history_key, CLUSTER_ID};
+    assert_int_equal(wp_mailbox_key_make(&issuer, "berta", NOW_MS, &bytes), WP_OK);
+    fixture->mailbox_key =
+        (Wp__SignedMailboxKey *)message_take(&bytes, &wp__signed_mailbox_key__descriptor, &fixture->arena);
+    const Wp__MailboxKey *claim = wp_mailbox_key_claim(fixture->mailbox_key, &fixture->arena);
+    wp_mailbox_pair_derive(history_key, CLUSTER_ID, "berta", claim->salt.data, &pair);
+    memcpy(keys.agree_secret, pair.secret, WP_KEY_SIZE);
+    memcpy(keys.agree_public, pair.public_key, WP_KEY_SIZE);
+    assert_int_equal(wp_letter_bind(&bound, "berta/+", &bytes), WP_OK);
+
+    for (size_t count = 2; count-- > 0;) {
+        ProtobufCMessage *key;
+        uint8_t content_key[WP_CONTENT_KEY_SIZE];
+        plain_pack(fixture, "berta", "", wp_slice("text", 4), false);
+        tell(fixture, WP_E_NOT_SEALED, count);
+        assert_int_equal(seal(fixture), WP_OK);
+        assert_string_equal(part_given(fixture, "phone")->device, count ? "berta/phone" : "berta/+");
+        const Wp__KeyPart *part = part_given(fixture, "later");
+        assert_true(part->key_id == wp_mailbox_key_id(pair.public_key));
+        assert_int_equal(
+            wp_schema_decode(&wp__sealed_key__descriptor, wp_slice(part->part.data, part->part.len), &fixture->arena, &key),
+            WP_OK);
+        assert_int_equal(
+            wp_key_open_anonymous(&keys, wp_slice(bytes.data, bytes.size), (Wp__SealedKey *)key, content_key),
+            WP_OK);
+    }
+    wp_buffer_free(&bytes);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -301,6 +359,7 @@ int main(void)
         T(test_a_late_list_is_worth_having),
         T(test_only_what_can_be_sealed_is),
         T(test_agreed_keys_are_wiped_after_an_hour),
+        T(test_a_mailbox_key_gets_a_part_that_a_later_device_opens),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

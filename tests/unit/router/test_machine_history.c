@@ -1,435 +1,451 @@
-/* Messages for a person whose devices are locked, wiped, removed or replaced. Every step ends with a restart,
- * so all state that decides must be stored. */
-#include <stdio.h>
-#include <string.h>
+/* Mailbox keys, the rows that stay as history, and their replay to a new device, on one shard and in fake
+ * time. The steps restart the machine, so all state that decides must be stored. */
+#include "tests/unit/router/history_steps.h"
 
-#include "base/error.h"
-#include "proto/frame.h"
-#include "router/state/listing.h"
-#include "tests/support/test.h"
-#include "tests/unit/router/machine_steps.h"
+TEST_FIXTURE(history_set_up, restart_and_tear_down);
 
-#define ANN 1u /* Mailbox of the sender, a person or an integration according to the message's sealing. */
-#define BOB 2u
-
-static struct sender ann;
-static uint64_t receipts_seen;
-
-static struct wp_result entry_apply(void)
-{
-    struct wp_result result = *fixture_apply(&f);
-    fixture_restart(&f);
-    fixture_begin(&f);
-    return result;
-}
-
-static void done(void)
-{
-    assert_int_equal(entry_apply().error, WP_OK);
-}
-
-/* Bob's device `number` enrols with a grant of the same number. */
-static int enrol(const char *device, uint8_t number, const char *replaces)
-{
-    if (replaces) {
-        fixture_grant_replace(&f, "bob", number, replaces);
-    } else {
-        fixture_grant_add(&f, "bob", number, MINUTE_MS);
-    }
-    int error = entry_apply().error;
-    fixture_enrol(&f, "bob", device, number, number, f.time_ms);
-    int enrolled = entry_apply().error;
-    return error ? error : enrolled;
-}
-
-static void prekey(const char *device, uint32_t number)
-{
-    fixture_prekeys_put(&f, "bob", device, number, "\n\001p", 1, 1);
-    done();
-}
-
-static void lock(const char *device, bool locked)
-{
-    fixture_lock(&f, "bob", device, locked);
-    done();
-}
-
-static void revoke_device(const char *device)
-{
-    fixture_device_remove(&f, "bob", device);
-    done();
-}
-
-static struct wp_result send_to(const char *recipient, Wp__Sealing sealing)
-{
-    struct message message = {.recipient = recipient,
-        .to_team = strcmp(recipient, "ward") == 0,
-        .sealing = sealing,
-        .parts = {{sealing ? "bob/phone" : NULL, 1}},
-        .body_size = 10};
-    fixture_submit(&f, &ann, &message);
-    return entry_apply();
-}
-
-/* Ann's receipts since the last call. */
-static const char *receipts(void)
-{
-    static const char *const states[] = {"", "delivered", "expired", "refused", "idle", "queued"};
-    static char text[512];
-    struct wp_pending pending;
-    text[0] = '\0';
-    while (
-        wp_machine_next_pending(f.machine, ANN, 1, WP__LANE__RECEIPT, receipts_seen, f.time_ms, &pending)) {
-        struct wp_receipt_view view;
-        assert_int_equal(wp_machine_receipt(f.machine, ANN, pending.sequence, &view), WP_OK);
-        size_t size = strlen(text);
-        snprintf(text + size, sizeof text - size, "%s%s:%s", size ? " " : "", states[view.state],
-            wp_error_slug(view.error));
-        receipts_seen = pending.sequence;
-    }
-    return text;
-}
-
-static const char *pending_of(uint32_t device)
-{
-    return fixture_pending(&f, BOB, device, WP__LANE__ROUTINE);
-}
-
-static void acknowledge(uint32_t device, uint64_t position)
-{
-    fixture_acknowledge(&f, BOB, device, WP__LANE__ROUTINE, &position, 1);
-    done();
-}
-
-static int begin_at_level_1(void **state)
-{
-    (void)state;
-    static const char *const members[] = {"ann", "bob"};
-    fixture_init(&f);
-    fixture_user(&f, "ann", 1);
-    ann = (struct sender){.user = "ann", .device = "d1", .epoch = 1};
-    receipts_seen = 0;
-    fixture_attach_now(&f, "ann", "d1");
-    fixture_begin(&f);
-    fixture_subscribe_receipts(&f, "ann", "d1", 1, true, true);
-    fixture_user_add(&f, "bob");
-    fixture_team_add(&f, "ward");
-    fixture_members_add(&f, "ward", members, 2);
-    done();
-    assert_int_equal(enrol("phone", 1, NULL), WP_OK);
-    prekey("phone", 1);
-    return 0;
-}
-
-static int begin(void **state)
-{
-    begin_at_level_1(state);
-    fixture_level(&f, 2);
-    done();
-    return 0;
-}
-
-TEST_FIXTURE(begin, machine_tear_down);
-
-TEST(test_a_locked_phone_warns_and_may_turn_up)
-{
-    assert_false(send_to("bob", WP__SEALING__DEVICE).submit.locked);
-    lock("phone", true);
-    assert_string_equal(receipts(), "queued:locked");
-    assert_true(send_to("bob", WP__SEALING__GATEWAY).submit.locked);
-    assert_string_equal(receipts(), ""); /* An integration gets one receipt, at the end. */
-    assert_int_equal(send_to("ward", WP__SEALING__DEVICE).error, WP_OK);
-    assert_string_equal(receipts(), "queued:locked");
-    lock("phone", false);
-    assert_string_equal(receipts(), "queued:ok queued:ok");
-    assert_string_equal(pending_of(1), "1,2,3");
-    acknowledge(1, 2);
-    assert_string_equal(receipts(), "delivered:ok");
-}
-
-TEST(test_a_wiped_phone_refuses)
-{
-    fixture_wipe(&f, "bob", "phone", "root", true);
-    done();
-    assert_int_equal(send_to("bob", WP__SEALING__GATEWAY).error, WP_E_NO_DEVICE);
-    assert_int_equal(send_to("ward", WP__SEALING__DEVICE).error, WP_OK);
-    assert_string_equal(receipts(), "refused:no-device");
-    assert_int_equal(fixture_messages(&f), 0);
-}
-
-TEST(test_a_new_phone_beside_a_locked_one)
-{
-    send_to("bob", WP__SEALING__DEVICE);
-    send_to("bob", WP__SEALING__GATEWAY);
-    assert_int_equal(enrol("new", 2, NULL), WP_OK);
-    lock("phone", true);
-    assert_string_equal(receipts(), ""); /* Without a prekey, a resend would be unauthenticated. */
-    prekey("new", 2);
-    assert_string_equal(receipts(), "refused:stale-devices");
-    assert_string_equal(pending_of(1), "2");
-    assert_string_equal(pending_of(2), "");
-    revoke_device("phone");
-    assert_string_equal(receipts(), "refused:stale-devices");
-    assert_string_equal(pending_of(2), "2");
-    acknowledge(2, 2);
-    assert_string_equal(receipts(), "");
-    assert_int_equal(fixture_messages(&f), 0);
-}
-
-TEST(test_a_notice_waits_for_a_usable_device_and_ends_once)
-{
-    send_to("bob", WP__SEALING__GATEWAY);
-    assert_int_equal(enrol("tablet", 2, NULL), WP_OK);
-    lock("tablet", true);
-    revoke_device("phone");
-    assert_string_equal(pending_of(2), "");
-    assert_string_equal(receipts(), "");
-    lock("tablet", false);
-    assert_string_equal(pending_of(2), "1");
-    assert_int_equal(enrol("third", 3, "tablet"), WP_OK);
-    assert_string_equal(pending_of(3), "1");
-    f.time_ms += 8ull * DAY_MS;
-    fixture_begin(&f);
-    fixture_expire(&f, 10);
-    done();
-    assert_string_equal(receipts(), "refused:stale-devices");
-    assert_int_equal(fixture_messages(&f), 0);
-}
-
-TEST(test_a_plain_message_reaches_the_new_phone)
-{
-    send_to("ward", WP__SEALING__PLAIN);
-    assert_int_equal(enrol("new", 2, "phone"), WP_OK);
-    acknowledge(2, 1);
-    assert_string_equal(receipts(), "delivered:ok");
-}
-
-TEST(test_a_grant_replaces_only_its_device)
-{
-    struct wp_device_view view;
-    assert_int_equal(enrol("new", 9, "nothing"), WP_E_NOT_FOUND);
-    fixture_grant_replace(&f, "bob", 8, "phone");
-    done();
-    assert_int_equal(wp_machine_device_find(f.machine, "bob", "phone", &view), WP_OK);
-    uint64_t epoch = view.epoch;
-    assert_int_equal(enrol("phone", 2, "phone"), WP_OK);
-    assert_int_equal(wp_machine_device_find(f.machine, "bob", "phone", &view), WP_OK);
-    assert_int_equal(view.device, 2);
-    assert_true(view.epoch > epoch);
-    fixture_enrol(&f, "bob", "phone", 8, 8, f.time_ms); /* That grant was for the first phone. */
-    assert_int_equal(entry_apply().error, WP_E_EXISTS);
-}
-
-TEST_WITH(test_level_1_keeps_its_rules_and_its_messages_carry_over, begin_at_level_1, machine_tear_down)
-{
-    fixture_grant_replace(&f, "bob", 9, "phone");
-    assert_int_equal(entry_apply().error, WP_E_FEATURE_LEVEL);
-    fixture_wipe(&f, "bob", "phone", "root", true);
-    done();
-    assert_int_equal(send_to("bob", WP__SEALING__DEVICE).error, WP_OK);
-    assert_int_equal(enrol("new", 2, NULL), WP_OK);
-    prekey("new", 2);
-    assert_string_equal(receipts(), "");
-    fixture_level(&f, 2);
-    revoke_device("phone");
-    assert_string_equal(pending_of(2), "1");
-    acknowledge(2, 1);
-    assert_string_equal(receipts(), "refused:stale-devices");
-}
-
-/* Bob's phone has the share 3, and the proof 7. */
-static int begin_with_a_share(void **state)
-{
-    begin_at_level_1(state);
-    fixture_level(&f, 3);
-    fixture_share_ask(&f, "bob", "phone", 1, 7, 0, 3);
-    done();
-    return 0;
-}
-
-static void share_change(enum wp_share_loss loss)
-{
-    Wp__ShareChange change = WP__SHARE_CHANGE__INIT, *changes = &change;
-    Wp__CommandSharesLost command = WP__COMMAND_SHARES_LOST__INIT;
-    change.mailbox = BOB;
-    change.device = 1;
-    change.loss = loss;
-    command.changes = &changes;
-    command.n_changes = 1;
-    assert_int_equal(wp_schema_append(&f.entry, WP_COMMAND_SHARES_LOST, &command.base), WP_OK);
-    done();
-}
-
-static int deposit(uint8_t share, uint8_t proof)
-{
-    uint8_t id[16], hash[32];
-    Wp__CommandShareAsk command = WP__COMMAND_SHARE_ASK__INIT;
-    command.user = wp_lend_text("bob");
-    command.device = wp_lend_text("phone");
-    command.number = 1;
-    command.share = (ProtobufCBinaryData){sizeof id, memset(id, share, sizeof id)};
-    command.proof = (ProtobufCBinaryData){sizeof hash, memset(hash, proof, sizeof hash)};
-    command.deposit = true;
-    assert_int_equal(wp_schema_append(&f.entry, WP_COMMAND_SHARE_ASK, &command.base), WP_OK);
-    return entry_apply().error;
-}
-
-static int share_ask(uint8_t proof)
-{
-    fixture_share_ask(&f, "bob", "phone", 1, proof, 0, 0);
-    return entry_apply().error;
-}
-
-static uint64_t shares_lost(void)
+static uint64_t history_dropped(void)
 {
     struct wp_machine_totals totals;
-    struct wp_user_view bob;
     wp_machine_totals(f.machine, &totals);
-    assert_int_equal(wp_machine_user_find(f.machine, "bob", &bob), WP_OK);
-    assert_int_equal(bob.shares_lost, totals.shares_lost);
-    return totals.shares_lost;
+    return totals.drops[WP_DROP_HISTORY];
 }
 
-TEST_WITH(test_senders_are_warned_until_a_lost_share_is_deposited, begin_with_a_share, machine_tear_down)
+static bool is_replaying(const char *name)
 {
-    assert_false(send_to("bob", WP__SEALING__DEVICE).submit.locked);
-    share_change(WP_LOSS_SHARE);
-    assert_string_equal(receipts(), "queued:locked");
-    assert_true(send_to("bob", WP__SEALING__GATEWAY).submit.locked);
-    assert_int_equal(deposit(4, 9), WP_E_DENIED); /* Without the share, nobody replaces the proof. */
-    assert_int_equal(share_ask(9), WP_E_PIN);
-    assert_int_equal(shares_lost(), 1);
-
-    assert_int_equal(deposit(3, 9), WP_OK);
-    assert_int_equal(shares_lost(), 0);
-    assert_string_equal(receipts(), "queued:ok");
-    assert_false(send_to("bob", WP__SEALING__GATEWAY).submit.locked);
-    assert_int_equal(share_ask(7), WP_E_PIN);
-    assert_int_equal(share_ask(9), WP_OK);
+    return wp_machine_history_state(f.machine, mailbox("bob")->number, device(name)->number).is_replaying;
 }
 
-TEST_WITH(test_messages_leave_a_device_whose_share_is_lost, begin_with_a_share, machine_tear_down)
+static bool has_secrets(const char *name)
 {
-    share_change(WP_LOSS_SHARE);
-    send_to("bob", WP__SEALING__DEVICE);
-    assert_string_equal(receipts(), "queued:locked");
-    assert_int_equal(enrol("new", 2, NULL), WP_OK);
-    prekey("new", 2);
-    assert_string_equal(pending_of(1), "");
-    assert_non_null(strstr(receipts(), "refused:stale-devices"));
-    revoke_device("phone");
-    assert_int_equal(shares_lost(), 0);
+    struct wp_buffer out = WP_BUFFER_INIT;
+    assert_int_equal(
+        wp_machine_secrets_pack(f.machine, mailbox("bob")->number, device(name)->number, &out), WP_OK);
+    bool found = out.size > 0;
+    wp_buffer_free(&out);
+    return found;
 }
 
-static int card_use(uint8_t number)
+static void mailbox_limit_set(uint32_t messages, uint32_t bytes)
 {
-    fixture_enrol(&f, "bob", "new", number, number, f.time_ms);
-    return entry_apply().error;
+    f.limits.mailbox_messages_max = messages;
+    f.limits.mailbox_bytes_max = bytes;
+    policy_set(f.limits.history_hours, f.limits.shift_hours);
 }
 
-static void card_print(uint8_t number)
+TEST(a_new_phone_gets_messages_receipts_and_notices_again)
 {
-    share_change(WP_LOSS_SHARE);
-    fixture_grant_replace(&f, "bob", number, "phone");
-    done();
+    struct sender bob = attached("bob", "phone");
+    SEND("chat");
+    SEND("result", .from = &lab, .lane = URGENT);
+    const struct letter stat = SEND("stat", .lane = STAT);
+    const struct letter own = SEND("own", .from = &bob, .to = "cem", .lane = STAT);
+    taken_by("cem", "phone");
+    assert_int_equal(page_answer(WP_COMMAND_ACKNOWLEDGE, "cem", "bob", own.id, true), WP_OK);
+    assert_string_equal(taken("phone"), "chat result stat DELIVERED ACKNOWLEDGED");
+    assert_int_equal(page_answer(WP_COMMAND_ACKNOWLEDGE, "bob", "ann", stat.id, true), WP_OK);
+    assert_string_equal(taken("phone"), "ACKNOWLEDGED");
+    assert_string_equal(ann_hears(), "DELIVERED DELIVERED ACKNOWLEDGED");
+
+    wait_for(HISTORY_MS - MINUTE_MS);
+    phone_replace();
+    assert_true(is_replaying("phone"));
+    assert_string_equal(taken("phone"), "chat result stat DELIVERED ACKNOWLEDGED ACKNOWLEDGED");
+    assert_false(is_replaying("phone"));
+    assert_string_equal(ann_hears(), "");
+
+    wait_for(MINUTE_MS);
+    assert_int_equal(fixture_messages(&f), 0);
+    assert_int_equal(queued("bob", RECEIPTS), 0);
+    assert_int_equal(history_dropped(), 0);
 }
 
-TEST_WITH(test_a_card_does_not_replace_a_device_that_works_again, begin_with_a_share, machine_tear_down)
+TEST(history_outlives_a_time_to_live_but_only_for_later_devices)
 {
-    card_print(2);
-    assert_int_equal(deposit(3, 7), WP_OK);
-    assert_int_equal(card_use(2), WP_E_LINK_EXPIRED);
-    card_print(3);
-    share_change(WP_LOSS_NONE);
-    assert_int_equal(card_use(3), WP_E_LINK_EXPIRED);
-    card_print(4);
-    lock("phone", true);
-    share_change(WP_LOSS_NONE);
-    assert_int_equal(card_use(4), WP_OK);
+    device_add("tablet", (struct link){0});
+    taken("phone");
+    taken("tablet");
+    SEND("alarm", .ttl_ms = MINUTE_MS);
+    assert_string_equal(taken("phone"), "alarm");
+    SEND("missed", .ttl_ms = MINUTE_MS);
+    wait_for(HOUR_MS);
+    assert_string_equal(ann_hears(), "DELIVERED EXPIRED");
+    assert_string_equal(taken("tablet"), "");
+    device_add("laptop", (struct link){0});
+    assert_string_equal(taken("laptop"), "notice alarm notice");
 }
 
-TEST_WITH(test_a_deposit_gives_no_more_guesses, begin_with_a_share, machine_tear_down)
+TEST(history_does_not_expire_during_its_replay)
 {
-    for (int i = 0; i < 9; i++) {
-        assert_int_equal(share_ask(8), WP_E_PIN);
-    }
-    share_change(WP_LOSS_SHARE);
-    assert_int_equal(deposit(3, 7), WP_OK);
-    assert_int_equal(share_ask(8), WP_E_LOCKED);
+    SEND("expired", .ttl_ms = MINUTE_MS);
+    SEND("expiring", .ttl_ms = UINT64_C(3) * MINUTE_MS);
+    taken("phone");
+    f.time_ms += UINT64_C(2) * MINUTE_MS; /* No leader has proposed EXPIRE yet. */
+    phone_replace();
+    wait_for(HOUR_MS);
+    assert_string_equal(taken("phone"), "expired expiring");
 }
 
-TEST_WITH(test_a_deposit_undoes_no_lock_and_no_wipe, begin_with_a_share, machine_tear_down)
+TEST(a_new_phone_starts_exactly_at_the_limit_even_if_the_trim_is_late)
 {
-    share_change(WP_LOSS_SHARE);
-    lock("phone", true);
-    assert_int_equal(deposit(3, 7), WP_E_LOCKED);
-    assert_int_equal(shares_lost(), 1);
-    fixture_wipe(&f, "bob", "phone", "admin", true);
-    done();
-    assert_int_equal(deposit(3, 7), WP_E_WIPED);
-    share_change(WP_LOSS_SHARE);
-    assert_int_equal(shares_lost(), 0);
-    assert_int_equal(share_ask(7), WP_E_WIPED);
-}
-
-TEST_WITH(test_a_vault_that_turns_up_brings_back_a_share_but_no_proof, begin_with_a_share, machine_tear_down)
-{
-    share_change(WP_LOSS_SHARE);
-    share_change(WP_LOSS_NONE);
-    assert_int_equal(shares_lost(), 0);
-    share_change(WP_LOSS_PROOF);
-    share_change(WP_LOSS_NONE);
-    assert_int_equal(shares_lost(), 1);
-    assert_int_equal(deposit(3, 9), WP_OK);
-    assert_int_equal(shares_lost(), 0);
-}
-
-TEST(test_below_level_3_a_deposit_is_an_ordinary_proof)
-{
-    fixture_share_ask(&f, "bob", "phone", 1, 7, 0, 3);
-    done();
-    assert_int_equal(deposit(3, 9), WP_E_PIN);
-}
-
-static int begin_with_a_delivered_urgent_message(void **state)
-{
-    begin(state);
-    for (uint32_t level = 3; level <= 4; level++) {
-        fixture_level(&f, level);
-        done();
-    }
-    struct message message = {.recipient = "bob",
-        .lane = WP__LANE__URGENT,
-        .sealing = WP__SEALING__GATEWAY,
-        .parts = {{"bob/phone", 1}},
-        .body_size = 10};
+    SEND("old", .lane = URGENT, .from = &lab);
     f.time_ms += MINUTE_MS;
-    fixture_submit(&f, &ann, &message);
-    done();
-    fixture_acknowledge(&f, BOB, 1, WP__LANE__URGENT, &(uint64_t){1}, 1);
-    done();
-    f.time_ms += MINUTE_MS;
-    return 0;
+    SEND("recent");
+    taken("phone");
+    f.time_ms += HISTORY_MS - MINUTE_MS;
+    phone_replace();
+    assert_string_equal(taken("phone"), "recent");
 }
 
-TEST_WITH(test_a_new_phone_hears_once_of_urgent_messages_on_the_lost_one,
-    begin_with_a_delivered_urgent_message, machine_tear_down)
+TEST(a_phone_never_gets_the_part_for_the_current_key)
 {
-    assert_int_equal(enrol("new", 2, NULL), WP_OK);
-    prekey("new", 2);
-    assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "");
-    lock("phone", true);
-    assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "2");
-    revoke_device("phone");
-    assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "2");
-    assert_string_equal(receipts(), "delivered:ok");
+    static struct wp_key_parts index;
+    uint8_t packed[256];
+    struct parts parts = {0};
+    Wp__Envelope envelope = WP__ENVELOPE__INIT;
+    phone_replace();
+    part_add(&parts, "bob", WP_MAILBOX_DEVICE, current_key());
+    envelope.key_parts = parts.list;
+    envelope.n_key_parts = 1;
+    assert_int_equal(
+        wp_key_parts_read(&index, wp_slice(packed, wp__envelope__pack(&envelope, packed))), WP_OK);
+    assert_null(wp_machine_key_part(f.machine, &index, mailbox("bob")->number, "phone"));
+
+    device_add("tablet", (struct link){0});
+    restart();
+    assert_null(wp_machine_key_part(f.machine, &index, mailbox("bob")->number, "phone"));
+    assert_non_null(wp_machine_key_part(f.machine, &index, mailbox("bob")->number, "tablet"));
 }
 
-TEST_WITH(test_a_new_phone_does_not_hear_of_old_urgent_messages, begin_with_a_delivered_urgent_message,
-    machine_tear_down)
+TEST(the_secrets_are_offered_until_the_device_has_a_prekey)
 {
-    f.time_ms += UINT64_C(72) * 60 * MINUTE_MS;
-    assert_int_equal(enrol("phone", 2, "phone"), WP_OK);
-    prekey("phone", 2);
-    assert_string_equal(fixture_pending(&f, BOB, 2, WP__LANE__URGENT), "");
+    struct link link = {0};
+    assert_int_equal(link_add(&link), WP_OK);
+    restart();
+    assert_int_equal(link_use(&link, "tablet"), WP_OK);
+    restart();
+    assert_true(has_secrets("tablet"));
+    assert_false(has_secrets("phone"));
+    phone_start("bob");
+    restart();
+    assert_false(has_secrets("tablet"));
+    assert_string_equal(taken("phone"), "notice");
+}
+
+TEST(a_link_that_was_overtaken_brings_its_key_but_no_history)
+{
+    struct link first = {0};
+    struct link second = {0};
+    SEND("chat");
+    taken("phone");
+    assert_int_equal(link_add(&first), WP_OK);
+    assert_int_equal(link_add(&second), WP_OK);
+    assert_int_equal(link_use(&first, "first"), WP_OK);
+    uint64_t first_key = current_key();
+    assert_int_equal(link_use(&second, "second"), WP_OK);
+    assert_int_not_equal(current_key(), first_key);
+    assert_false(has_secrets("second"));
+    phone_start("bob");
+    assert_string_equal(taken("second"), "notice notice");
+}
+
+TEST(a_link_with_an_older_key_gets_no_secret_of_the_current_one)
+{
+    struct link link = {.key_ms = f.time_ms - MINUTE_MS};
+    uint64_t key = current_key();
+    assert_int_equal(link_add(&link), WP_OK);
+    assert_int_equal(link_use(&link, "tablet"), WP_OK);
+    assert_int_equal(current_key(), key);
+    assert_false(has_secrets("tablet"));
+}
+
+TEST(an_outdated_part_is_refused_and_only_a_device_may_leave_it_out)
+{
+    uint64_t old_key = current_key();
+    phone_replace();
+    assert_int_equal(REFUSAL("old", .key_id = old_key), WP_E_STALE_DEVICES);
+    assert_int_equal(REFUSAL("result", .from = &lab, .lacks_part = true), WP_E_STALE_DEVICES);
+    assert_int_equal(REFUSAL("chat", .lacks_part = true), WP_OK);
+    assert_int_equal(REFUSAL("keyless", .to = "cem", .key_id = old_key), WP_E_STALE_DEVICES);
+    phone_remove();
+    assert_int_equal(REFUSAL("chat", .lacks_part = true), WP_E_NO_DEVICE);
+}
+
+TEST(without_a_part_history_is_a_placeholder_and_waiting_mail_is_sent_again)
+{
+    SEND("read", .lacks_part = true);
+    SEND("quiet", .lacks_part = true, .is_quiet = true);
+    taken("phone");
+    SEND("covered");
+    SEND("waiting", .lacks_part = true);
+    SEND("last");
+    ann_hears();
+    phone_replace();
+    assert_string_equal(ann_hears(), "REFUSED:stale-devices RESEND");
+    assert_string_equal(taken("phone"), "unreadable covered last");
+    assert_string_equal(ann_hears(), "DELIVERED DELIVERED");
+}
+
+TEST(an_open_stat_that_is_only_a_placeholder_is_sent_again_or_rings_by_a_notice)
+{
+    SEND("stat", .from = &lab, .lane = STAT);
+    SEND("older", .lane = STAT, .lacks_part = true);
+    assert_string_equal(taken("phone"), "stat older");
+    phone_replace();
+    assert_string_equal(ann_hears(), "DELIVERED RESEND");
+    assert_string_equal(taken("phone"), "stat unreadable");
+    wait_for(MINUTE_MS);
+    assert_string_equal(taken("phone"), "notice WANTED");
+}
+
+TEST(mail_waits_for_a_person_without_a_device)
+{
+    phone_remove();
+    assert_true(SEND("chat").result.submit.locked);
+    assert_true(SEND("result", .from = &lab).result.submit.locked);
+    assert_string_equal(ann_hears(), "QUEUED:locked");
+    wait_for(HISTORY_MS + DAY_MS);
+    assert_string_equal(ann_hears(), "");
+    device_add("phone", (struct link){0});
+    assert_string_equal(ann_hears(), "QUEUED");
+    assert_string_equal(taken("phone"), "chat result");
+    assert_string_equal(ann_hears(), "DELIVERED");
+}
+
+TEST(a_key_alone_never_counts_as_delivered)
+{
+    phone_remove();
+    SEND("chat", .ttl_ms = HOUR_MS);
+    wait_for(HOUR_MS);
+    assert_string_equal(ann_hears(), "QUEUED:locked EXPIRED");
+    device_add("phone", (struct link){0});
+    assert_string_equal(taken("phone"), "");
+}
+
+TEST(without_a_device_a_stat_goes_to_the_cover_at_once)
+{
+    phone_remove();
+    SEND("stat", .lane = STAT);
+    wait_for(0);
+    assert_string_equal(ann_hears(), "QUEUED:locked OVERDUE WANTED COVERED");
+    assert_string_equal(taken_by("cem", "phone"), "notice");
+}
+
+TEST(without_a_device_an_urgent_page_is_reported_at_once)
+{
+    phone_remove();
+    SEND("urgent", .lane = URGENT);
+    wait_for(0);
+    assert_string_equal(ann_hears(), "QUEUED:locked"); /* Her phone shows "Not delivered: call". */
+    wait_for(UINT64_C(10) * MINUTE_MS);
+    assert_string_equal(ann_hears(), "DELAYED");
+}
+
+TEST(without_a_device_an_urgent_page_of_a_system_goes_on_at_once)
+{
+    phone_remove();
+    SEND("result", .from = &lab, .lane = URGENT);
+    wait_for(0);
+    assert_int_equal(queued("cem", URGENT) + queued("desk", URGENT), 1);
+}
+
+TEST(messages_to_a_team_and_to_a_role_are_history_too)
+{
+    assert_int_equal(APPLY(team_add, "icu"), WP_OK);
+    assert_int_equal(APPLY(members_add, "icu", NAMES("ann", "bob"), 2), WP_OK);
+    cardio_apply(WP__COMMAND_ROLE__ACTION__ADD, NULL);
+    cardio_apply(WP__COMMAND_ROLE__ACTION__OVERRIDE_ADD, "bob");
+    SEND("team", .to = "#icu");
+    SEND("role", .to = "%cardio");
+    assert_string_equal(taken("phone"), "team released notice");
+    phone_replace();
+    assert_string_equal(taken("phone"), "team released notice");
+}
+
+TEST(a_recalled_text_is_not_replayed)
+{
+    const struct letter wrong = SEND("wrong");
+    SEND("next");
+    taken("phone");
+    SEND("recall", .recalls = &wrong);
+    assert_string_equal(taken("phone"), "recall");
+    phone_replace();
+    assert_string_equal(taken("phone"), "recall next recall");
+}
+
+TEST(history_does_not_fill_a_mailbox)
+{
+    mailbox_limit_set(4, 10000);
+    for (int i = 0; i < 40; i++) {
+        SEND("chat", .size = 2000);
+        taken_by("bob", "phone");
+    }
+    assert_int_equal(queued("bob", ROUTINE), 4 * WP_MAILBOX_KEPT_FACTOR);
+    assert_int_equal(history_dropped(), 40 - 4 * WP_MAILBOX_KEPT_FACTOR);
+    struct wp_user_view view;
+    assert_int_equal(wp_machine_user_find(f.machine, "bob", &view), WP_OK);
+    assert_int_equal(view.queued[ROUTINE] + view.queued_bytes, 0);
+
+    phone_remove();
+    SEND("no-device", .size = 2000);
+    device_add("phone", (struct link){0});
+    for (int i = 0; i < 3; i++) {
+        SEND("replaying", .size = 2000);
+    }
+    assert_int_equal(REFUSAL("fifth"), WP_E_MAILBOX_FULL);
+}
+
+TEST(a_crowded_history_loses_its_oldest_rows_in_any_lane)
+{
+    mailbox_limit_set(1, 10000);
+    const char *const texts[] = {"a", "b", "c", "d", "e", "f"};
+    const Wp__Lane lanes[] = {URGENT, ROUTINE, URGENT, ROUTINE, ROUTINE, ROUTINE};
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        SEND(texts[i], .from = &lab, .lane = lanes[i]);
+        taken("phone");
+    }
+    assert_int_equal(queued("bob", ROUTINE), 3);
+    assert_int_equal(queued("bob", URGENT), 1);
+    assert_string_equal((const char *)envelope_at("bob", ROUTINE, 0)->body.data, "d");
+    assert_string_equal((const char *)envelope_at("bob", URGENT, 0)->body.data, "c");
+}
+
+TEST(history_gives_way_when_space_is_short_and_waiting_mail_does_not)
+{
+    const char *const texts[] = {"a", "b", "c", "d"};
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        SEND(texts[i], .from = &lab, .lane = i % 2 ? ROUTINE : URGENT);
+        taken("phone");
+        wait_for(HOUR_MS);
+    }
+    SEND("waiting");
+    assert_true(wp_machine_history_trim_due(f.machine, true, f.time_ms));
+    trim(true);
+    assert_int_equal(history_dropped(), 2);
+    assert_int_equal(queued("bob", URGENT), 1);
+    trim(true);
+    trim(true);
+    assert_int_equal(history_dropped(), 4);
+    phone_replace();
+    assert_string_equal(taken("phone"), "waiting notice"); /* The urgent pages are reported as lost. */
+}
+
+/* Whether a device is inactive is not stored, so only a replica that has restarted finds it out anew. */
+static uint64_t hash_with_a_tablet_in_a_drawer(bool restarts)
+{
+    machine_tear_down(NULL);
+    assert_int_equal(history_set_up(NULL), WP_OK);
+    device_add("tablet", (struct link){0});
+    for (int day = 0; day < 12; day++) {
+        SEND("chat");
+        taken_by("bob", "phone");
+        f.time_ms += DAY_MS;
+        if (restarts) {
+            restart();
+        }
+        if (day == 9) {
+            trim(false);
+        }
+    }
+    SEND("chat");
+    return fixture_hash(&f);
+}
+
+TEST(a_restart_does_not_change_what_is_trimmed)
+{
+    uint64_t hash = hash_with_a_tablet_in_a_drawer(false);
+    assert_int_equal(hash_with_a_tablet_in_a_drawer(true), hash);
+}
+
+TEST(a_power_cut_loses_nothing_of_a_replay)
+{
+    SEND("chat");
+    taken_by("bob", "phone");
+    phone_replace();
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        uint64_t hash = fixture_hash(&f);
+        fixture_crash(&f, seed);
+        assert_int_equal(fixture_hash(&f), hash);
+    }
+    assert_string_equal(taken("phone"), "chat");
+}
+
+static void user_skip(void *context, const struct wp_user_view *view)
+{
+    (void)context;
+    (void)view;
+}
+
+static uint32_t users_matching(enum wp_user_filter filter)
+{
+    const struct wp_user_page page = {.limit = 10, .filter = filter, .query.empty = true};
+    uint32_t matches;
+    assert_int_equal(wp_machine_users_page(f.machine, &page, user_skip, NULL, &matches), WP_OK);
+    return matches;
+}
+
+TEST(an_operator_can_list_the_people_who_lack_a_key)
+{
+    assert_int_equal(key_publish("lab"), WP_E_NOT_FOUND);
+    assert_int_equal(APPLY(deactivate, "cem"), WP_OK);
+    assert_int_equal(users_matching(WP_USERS_HISTORY), 1);
+    assert_int_equal(users_matching(WP_USERS_NO_HISTORY), 2);
+}
+
+TEST(the_next_holder_of_a_name_gets_nothing)
+{
+    SEND("chat");
+    taken("phone");
+    phone_replace();
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    assert_int_equal(fixture_messages(&f), 0);
+    assert_int_equal(fixture_rows(&f, WP_KEY_HISTORY), 0);
+    assert_int_equal(key_publish("bob"), WP_E_NOT_FOUND);
+    assert_int_equal(APPLY(reuse, "bob"), WP_OK);
+    assert_int_equal(fixture_rows(&f, WP_KEY_SIGN_INS), 0);
+    device_add("phone", (struct link){0});
+    assert_string_equal(taken("phone"), "");
+    assert_int_not_equal(current_key(), 0);
+}
+
+TEST(turning_the_policy_off_drops_history_and_keys)
+{
+    uint64_t key = current_key();
+    SEND("chat");
+    taken("phone");
+    SEND("waiting");
+    policy_set(0, 0);
+    assert_int_equal(REFUSAL("late", .key_id = key), WP_E_STALE_DEVICES);
+    assert_int_equal(key_publish("cem"), WP_E_UNAVAILABLE);
+    wait_for(0);
+    assert_int_equal(fixture_rows(&f, WP_KEY_HISTORY), 0);
+    assert_int_equal(fixture_messages(&f), 1);
+
+    policy_set(1, 0);
+    assert_int_equal(key_publish("bob"), WP_OK);
+    assert_int_equal(key_publish("bob"), WP_E_EXISTS);
+    ann_hears();
+    phone_replace();
+    assert_string_equal(ann_hears(), "REFUSED:stale-devices RESEND");
+    assert_string_equal(taken("phone"), "");
+}
+
+TEST(a_message_whose_key_was_displaced_is_sent_again)
+{
+    SEND("waiting");
+    f.time_ms += HOUR_MS;
+    for (uint32_t i = 1; i < WP_MAILBOX_KEYS_MAX; i++) {
+        phone_replace();
+    }
+    assert_string_equal(ann_hears(), "");
+    phone_replace();
+    assert_int_equal(mailbox("bob")->history->n_keys, WP_MAILBOX_KEYS_MAX);
+    assert_string_equal(ann_hears(), "REFUSED:stale-devices RESEND");
+}
+
+TEST(below_level_5_a_mailbox_part_is_malformed)
+{
+    machine_tear_down(NULL);
+    people_start(4);
+    assert_int_equal(REFUSAL("chat", .key_id = 1), WP_E_MALFORMED);
 }

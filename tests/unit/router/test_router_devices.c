@@ -12,6 +12,8 @@
 #include "base/error.h"
 #include "base/metric.h"
 #include "proto/crypto/certificate.h"
+#include "proto/crypto/mailbox.h"
+#include "proto/crypto/signed.h"
 
 struct rig {
     struct router router;
@@ -67,27 +69,35 @@ static void text_add(json_t *body, const char *member, const void *data, size_t 
     json_object_set_new(body, member, json_string(text));
 }
 
-/* POST grants, for a code that is `made_ms` old. */
-static void grant_add(struct rig *rig, struct person *person, int status, const char *user, uint64_t now_ms)
+/* POST grants, with the members of `body` too. It takes that reference. */
+static void grant_post(
+    struct rig *rig, struct person *person, int status, const char *user, Wp__Grant fields, json_t *body)
 {
     uint8_t code[WP_GRANT_CODE_SIZE];
     struct wp_buffer grant = WP_BUFFER_INIT;
     char path[128];
+    fields.expires_ms = fields.created_ms + WP_GRANT_LIFE_MS;
     randombytes_buf(code, sizeof(code));
     wp_grant_key_derive(code, &person->grant);
     assert_int_equal(
-        wp_grant_sign(&rig->issuer, CLUSTER_ID, user, person->grant.public_key, now_ms, &grant), WP_OK);
-    json_t *body = json_object();
+        wp_grant_sign_body(&rig->issuer, CLUSTER_ID, user, person->grant.public_key, fields, &grant), WP_OK);
     text_add(body, "issuer", rig->issuer_signed.data, rig->issuer_signed.size);
     text_add(body, "grant", grant.data, grant.size);
     text_add(body, "key", person->grant.public_key, WP_KEY_SIZE);
-    json_object_set_new(body, "expires", json_integer((json_int_t)(now_ms + WP_GRANT_LIFE_MS)));
+    json_object_set_new(body, "expires", json_integer((json_int_t)fields.expires_ms));
     char *text = json_dumps(body, 0);
     snprintf(path, sizeof(path), "/v1/users/%s/grants", person->user);
     json_decref(router_request(&rig->router, status, "POST", path, text));
     free(text);
     json_decref(body);
     wp_buffer_free(&grant);
+}
+
+static void grant_add(struct rig *rig, struct person *person, int status, const char *user, uint64_t now_ms)
+{
+    Wp__Grant fields = WP__GRANT__INIT;
+    fields.created_ms = now_ms;
+    grant_post(rig, person, status, user, fields, json_object());
 }
 
 static int attach_with(struct rig *rig, struct person *person, const struct wp_buffer *password)
@@ -773,6 +783,189 @@ static void test_a_wipe_needs_an_administrator(void **state)
     }
 }
 
+static void post(struct rig *rig, int status, const char *path, const char *body)
+{
+    json_decref(router_request(&rig->router, status, "POST", path, body));
+}
+
+/* Appends a packed SignedMailboxKey that is newer than all before it. */
+static void mailbox_key_make(struct rig *rig, const char *user, struct wp_buffer *out)
+{
+    static const uint8_t history_key[WP_HISTORY_KEY_SIZE] = {7};
+    const struct wp_mailbox_issuer issuer = {
+        &rig->issuer, wp_slice(rig->issuer_signed.data, rig->issuer_signed.size), history_key, CLUSTER_ID};
+    assert_int_equal(wp_mailbox_key_make(&issuer, user, wp_clock_wall_ms() + ++rig->session, out), WP_OK);
+}
+
+/* Posts a key that was made for `owner`. It waits while the policy has not reached the shard. */
+static int mailbox_key_post(struct rig *rig, const char *path, const char *owner)
+{
+    struct wp_buffer key = WP_BUFFER_INIT, out = WP_BUFFER_INIT;
+    json_t *body = json_object();
+    mailbox_key_make(rig, owner, &key);
+    text_add(body, "key", key.data, key.size);
+    char *text = json_dumps(body, 0);
+    const struct wp_management_request request = {.method = "POST",
+        .path = path,
+        .body = wp_text_slice(text),
+        .actor = "maria",
+        .role = WP_OPERATOR_HELPDESK};
+    uint64_t end_us = wp_clock_mono_us() + 10000000;
+    int status;
+    while ((status = wp_admin_handle(rig->router.admin, &request, &out)) == 503 && wp_clock_mono_us() < end_us) {
+        usleep(10000);
+    }
+    free(text);
+    json_decref(body);
+    wp_buffer_free(&key);
+    wp_buffer_free(&out);
+    return status;
+}
+
+/* Bob has a phone and a mailbox key. */
+static void history_up(struct rig *rig, struct person *bob)
+{
+    rig_up(rig);
+    user_add(rig, "bob");
+    person_make(rig, bob, "bob", "phone");
+    post(rig, 200, "/v1/policies/history_hours", "{\"value\":\"72\"}");
+    post(rig, 200, "/v1/policies/shift_hours", "{\"value\":\"12\"}");
+    assert_int_equal(mailbox_key_post(rig, "/v1/users/bob/mailbox-key", "bob"), 201);
+}
+
+static json_t *bobs_devices(struct rig *rig)
+{
+    return router_request(&rig->router, 200, "GET", "/v1/users/bob/devices", NULL);
+}
+
+/* Makes a link from self-service for a new device of Bob's, which is named "shared". */
+static void shift_link_add(struct rig *rig, struct person *person, int status, uint64_t hours)
+{
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    Wp__Grant fields = WP__GRANT__INIT;
+    Wp__GrantTerms terms = WP__GRANT_TERMS__INIT;
+    json_t *devices = bobs_devices(rig), *body = json_object();
+    const char *id;
+    assert_int_equal(json_unpack(devices, "{s:{s:[{s:s}]}}", "history", "keys", "id", &id), 0);
+    mailbox_key_make(rig, "bob", &packed);
+    terms.next_key = wp__signed_mailbox_key__unpack(NULL, packed.size, packed.data);
+    terms.current_id = strtoull(id, NULL, 16);
+    terms.is_self_service = true;
+    terms.secrets = wp_lend_bytes("secrets", 7);
+    packed.size = 0;
+    assert_int_equal(wp_message_append(&terms.base, &packed), WP_OK);
+    text_add(body, "terms", packed.data, packed.size);
+    fields.created_ms = wp_clock_wall_ms();
+    fields.shift_ms = hours * 3600 * 1000;
+    *person = (struct person){.user = "bob", .device = "shared"};
+    wp_device_keys_make(&person->keys);
+    grant_post(rig, person, status, "bob", fields, body);
+    wp__signed_mailbox_key__free_unpacked(terms.next_key, NULL);
+    wp_buffer_free(&packed);
+    json_decref(devices);
+}
+
+static void test_a_person_gets_one_first_mailbox_key(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct person bob, ann;
+    history_up(&rig, &bob);
+    user_add(&rig, "ann");
+    assert_int_equal(mailbox_key_post(&rig, "/v1/users/ann/mailbox-key", "ann"), 404);
+    person_make(&rig, &ann, "ann", "phone");
+    post(&rig, 400, "/v1/users/ann/mailbox-key", "{\"key\":\"!\"}");
+    post(&rig, 400, "/v1/users/ann/mailbox-key", "{\"key\":\"\"}");
+    assert_int_equal(mailbox_key_post(&rig, "/v1/users/ann/mailbox-key", "bob"), 400);
+    assert_int_equal(mailbox_key_post(&rig, "/v1/users/ann/mailbox-key", "ann"), 201);
+    assert_int_equal(mailbox_key_post(&rig, "/v1/users/ann/mailbox-key", "ann"), 409);
+    rig_down(&rig);
+}
+
+static size_t secrets_size(struct rig *rig, const struct person *asker)
+{
+    Wp__DevicesAsk ask = WP__DEVICES_ASK__INIT;
+    ask.user = wp_lend_text("bob");
+    const struct arrival *reply = gateway_ask(&rig->gateway, asker->user, asker->device, "bob", "devices", &ask.base);
+    assert_int_equal(reply->error, WP_OK);
+    Wp__Devices *devices = wp__devices__unpack(NULL, reply->envelope.size, reply->envelope.data);
+    assert_non_null(devices->mailbox_key);
+    size_t size = devices->secrets.len;
+    wp__devices__free_unpacked(devices, NULL);
+    return size;
+}
+
+static void test_a_shift_device_signs_in_and_out(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct person bob, first, second;
+    const Wp__HistoryAsk ask = WP__HISTORY_ASK__INIT;
+    history_up(&rig, &bob);
+    shift_link_add(&rig, &first, 400, 13);
+    shift_link_add(&rig, &first, 201, 12);
+    uint64_t now_ms = wp_clock_wall_ms();
+    assert_int_equal(enrol(&rig, &first, now_ms), WP_OK);
+    json_t *devices = bobs_devices(&rig);
+    json_int_t until_ms;
+    assert_int_equal(json_unpack(devices, "{s:[{}, {s:I}]}", "devices", "until_ms", &until_ms), 0);
+    assert_int_equal(until_ms, now_ms + UINT64_C(12) * 3600 * 1000);
+    json_decref(devices);
+    assert_int_equal(secrets_size(&rig, &first), 7);
+    assert_int_equal(secrets_size(&rig, &bob), 0);
+
+    assert_int_equal(token_heard(&rig, &bob, CLUSTER_ID, now_ms + 1, WP_E_REMOVED), WP_E_AUTH);
+    assert_int_equal(token_heard(&rig, &first, CLUSTER_ID, 1, WP_E_REMOVED), WP_E_DENIED);
+    devices = bobs_devices(&rig);
+    assert_int_equal(json_array_size(json_object_get(devices, "devices")), 1);
+    json_decref(devices);
+
+    shift_link_add(&rig, &second, 201, 12);
+    assert_int_equal(enrol(&rig, &second, wp_clock_wall_ms()), WP_OK);
+    assert_int_equal(token_heard(&rig, &first, CLUSTER_ID, 1, WP_E_REMOVED), WP_E_AUTH);
+    const struct arrival *reply = gateway_ask(&rig.gateway, "bob", "shared", "bob", "history", &ask.base);
+    assert_int_equal(reply->error, WP_OK);
+    Wp__HistoryState *history = wp__history_state__unpack(NULL, reply->envelope.size, reply->envelope.data);
+    assert_int_equal(history->n_sign_ins, 2);
+    assert_true(history->sign_ins[0]->ended_ms == 0 && history->sign_ins[1]->ended_ms > 0);
+    wp__history_state__free_unpacked(history, NULL);
+    rig_down(&rig);
+}
+
+static void test_a_shared_phone_does_not_use_a_personal_link(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct person bob, shared;
+    struct wp_buffer password = WP_BUFFER_INIT;
+    history_up(&rig, &bob);
+    shift_link_add(&rig, &shared, 201, 0);
+    assert_int_equal(wp_enrol_write_for(&shared.keys, &shared.grant, rig.root.public_key, CLUSTER_ID, "bob",
+                         "shared", wp_clock_wall_ms(), true, &password),
+        WP_OK);
+    assert_int_equal(attach_with(&rig, &shared, &password), WP_E_DENIED);
+    wp_buffer_free(&password);
+    assert_int_equal(enrol(&rig, &shared, wp_clock_wall_ms()), WP_OK);
+    rig_down(&rig);
+}
+
+static void test_self_service_is_refused_after_a_lock_until_the_bar_is_lifted(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct person bob, shared;
+    history_up(&rig, &bob);
+    post(&rig, 200, "/v1/users/bob/devices/phone/lock", NULL);
+    json_t *devices = bobs_devices(&rig);
+    assert_true(json_integer_value(json_object_get(devices, "barred_ms")) > 0);
+    json_decref(devices);
+    shift_link_add(&rig, &shared, 409, 12);
+    post(&rig, 404, "/v1/users/nobody/unbar", NULL);
+    post(&rig, 200, "/v1/users/bob/unbar", NULL);
+    shift_link_add(&rig, &shared, 201, 12);
+    rig_down(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -787,6 +980,10 @@ int main(void)
         cmocka_unit_test(test_a_device_says_that_it_heard_of_its_lock),
         cmocka_unit_test(test_a_wiped_device_hears_it),
         cmocka_unit_test(test_a_wipe_needs_an_administrator),
+        cmocka_unit_test(test_a_person_gets_one_first_mailbox_key),
+        cmocka_unit_test(test_a_shift_device_signs_in_and_out),
+        cmocka_unit_test(test_a_shared_phone_does_not_use_a_personal_link),
+        cmocka_unit_test(test_self_service_is_refused_after_a_lock_until_the_bar_is_lifted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
