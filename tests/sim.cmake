@@ -124,3 +124,8 @@ wp_test(test_sim_rings COMMAND wardpost-sim --level 5 --faults 4195327 --seed 1 
 foreach(bug RING_CLAIMED_TWICE LOST_RING_COUNTS RING_OUTLASTS_STAT)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 4195327 --seed 1 --count 40)
 endforeach()
+# The usual faults while a person with history replaces phones and works shifts.
+wp_test(test_sim_history COMMAND wardpost-sim --faults 8389631 --seed 1 --count ${role_seeds} TIMEOUT 600)
+foreach(bug REPLAY_TAKES_UNREADABLE HISTORY_NOT_KEPT MAILBOX_PART_NOT_STORED)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 8389631 --seed 1 --count 40)
+endforeach()

@@ -20,6 +20,7 @@
 #include "tests/sim/net.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/push.h"
+#include "tests/sim/replay.h"
 #include "tests/sim/rings.h"
 #include "tests/sim/stat.h"
 #include "tests/sim/uv.h"
@@ -116,6 +117,10 @@ static struct wp_roster *roster_form(struct sim_router *router, uint32_t *ret_se
     wp_policy_put(roster, WP_POLICY_URGENT_DEADLINE_S, SIM_URGENT_DEADLINE_S);
     if (sim_cluster.reroutes_unopened) {
         wp_policy_put(roster, WP_POLICY_REROUTE_UNOPENED, "all");
+    }
+    if (sim_replay_present()) {
+        wp_policy_put(roster, WP_POLICY_HISTORY_HOURS, "72");
+        wp_policy_put(roster, WP_POLICY_SHIFT_HOURS, "12");
     }
     if (sim_rings_present()) {
         wp_policy_put(roster, WP_POLICY_RINGER, SIM_RINGS_RINGER);

@@ -28,6 +28,7 @@ enum sim_fault {
     SIM_FAULT_GROUPS = 1048576, /* People start and change groups (groups.h). */
     SIM_FAULT_TIME = 2097152,   /* All clocks are stepped, and the operator sets the time (clocks.h). */
     SIM_FAULT_RINGS = 4194304,  /* Two bridges ring people about their STAT messages (rings.h). */
+    SIM_FAULT_HISTORY = 8388608, /* A person has history and shift devices (replay.h). */
 };
 
 struct sim_process;

@@ -13,6 +13,7 @@
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disk.h"
+#include "tests/sim/holder.h"
 #include "tests/sim/people.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/world.h"
@@ -211,9 +212,14 @@ void sim_history_receipt(const struct wp_connection_receipt *receipt)
     }
     receipt_once(message, receipt);
     bool delivered = wp_slice_equal(receipt->state, wp_slice("delivered", 9));
+    bool is_shown = message->surfaced != 0;
+    if (delivered && wp_slice_equal(receipt->person, wp_text_slice(SIM_HOLDER_NAME))) {
+        message->holder_delivered_ms = receipt->time_ms;
+        is_shown = message->is_on_holder_phone;
+    }
     if (delivered && message->unreported && !message->before_recovery) {
         sim_breach("I3", "quiet message %u is reported as delivered", message->place);
-    } else if (delivered && !message->surfaced) {
+    } else if (delivered && !is_shown) {
         sim_breach("I1", "message %u is said to be delivered, and no device has it", message->place);
     } else if (wp_slice_equal(receipt->state, wp_slice("expired", 7)) && has_expired_early(message, receipt->time_ms)) {
         sim_breach("I5", "message %u expired early", message->place);

@@ -42,6 +42,9 @@ struct sim_message {
     bool rerouted;                    /* that person's shard was at feature level 2 before it was sent */
     bool prompt;                      /* and at level 3, where nothing waits for a locked phone */
     uint64_t sealed_for;              /* that person's phones, if its sender encrypted it */
+    uint32_t holder_key;              /* That person's mailbox key, if it has a part for one (replay.c). */
+    bool is_on_holder_phone;          /* One of those phones has got it. */
+    uint64_t holder_delivered_ms;     /* The time in that person's receipt `delivered`, or 0. */
     bool quiet;                       /* See quiet.h. */
     bool unreported;                  /* It must get no `delivered` receipt. */
     bool unechoed;                    /* It must not reach the device that sent it. */

@@ -18,8 +18,8 @@
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/push.h"
+#include "tests/sim/replay.h"
 
-#define PHONES_MAX 64u /* In a whole run; a bit for each. */
 #define PHONES_AT_ONCE 3u
 #define STEP_US 20000u
 #define PAUSE_US_MAX 500000u
@@ -66,7 +66,7 @@ static struct {
     uint64_t indexes[SIM_SHARDS + 1];   /* Newest entry of each shard. */
     uint64_t outbox_us[SIM_SHARDS + 1]; /* When that entry left items in the outbox; 0 if it left none. */
     uint32_t phone_count;
-    struct phone phones[PHONES_MAX];
+    struct phone phones[SIM_PHONES_MAX];
     Wp__CommandUserAdd add;
     Wp__CommandUserDeactivate deactivate;
     Wp__CommandUserReuse reuse;
@@ -79,9 +79,14 @@ static struct {
     .deactivate = WP__COMMAND_USER_DEACTIVATE__INIT,
     .reuse = WP__COMMAND_USER_REUSE__INIT};
 
+static uint32_t number_of(const struct phone *phone)
+{
+    return (uint32_t)(phone - holder.phones);
+}
+
 static uint64_t bit_of(const struct phone *phone)
 {
-    return UINT64_C(1) << (phone - holder.phones);
+    return UINT64_C(1) << number_of(phone);
 }
 
 static void order(uint8_t command, const ProtobufCMessage *message, const struct phone *phone)
@@ -155,12 +160,16 @@ static struct phone *phone_create(void)
 
 static void grant(struct phone *replaces)
 {
-    if (holder.phone_count == PHONES_MAX) {
+    if (holder.phone_count == SIM_PHONES_MAX) {
         return;
     }
     struct phone *phone = holder.granted = phone_create();
     phone->replaces = replaces;
-    if (replaces) {
+    const Wp__CommandGrantTerms *link =
+        sim_replay_link(number_of(phone), &phone->grant, replaces ? replaces->name : NULL);
+    if (link) {
+        order(WP_COMMAND_GRANT_TERMS, &link->base, phone);
+    } else if (replaces) {
         phone->replace.device = replaces->name;
         order(WP_COMMAND_GRANT_REPLACE, &phone->replace.base, phone);
     } else {
@@ -195,7 +204,14 @@ static void phone_change(const struct view *view)
         phones &= phones - 1;
     }
     struct phone *phone = &holder.phones[__builtin_ctzll(phones)];
-    if (!(view->with_prekey & bit_of(phone)) && sim_chance(700)) {
+    uint8_t command = 0;
+    const ProtobufCMessage *own = NULL;
+    if (view->with_prekey & ~view->locked & bit_of(phone)) {
+        own = sim_replay_command(number_of(phone), &command);
+    }
+    if (own) {
+        order(command, own, phone);
+    } else if (!(view->with_prekey & bit_of(phone)) && sim_chance(700)) {
         order(WP_COMMAND_PREKEYS_PUT, &phone->prekeys.base, phone);
     } else if (sim_chance(300)) {
         bool locked = view->locked & bit_of(phone);
@@ -221,6 +237,7 @@ static void link_use(const struct view *view)
             order(WP_COMMAND_ISSUERS_REVOKE, &phone->revoke.base, phone);
         }
     } else {
+        phone->enrol.until_ms = sim_replay_shift_begin(number_of(phone));
         order(WP_COMMAND_DEVICE_ENROL, &phone->enrol.base, phone);
         holder.granted = NULL;
     }
@@ -242,7 +259,7 @@ static void command_choose(const struct view *view)
     if (!view->exists) {
         order(WP_COMMAND_USER_ADD, &holder.add.base, NULL);
     } else if (holder.leaving) {
-        if (view->upgraded && !view->deactivated) {
+        if (view->upgraded && !view->deactivated && !sim_replay_has_shift()) { /* That must end by itself. */
             order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
         }
     } else if (view->deactivated) {
@@ -259,7 +276,7 @@ static void command_choose(const struct view *view)
         holder.released = true;
         holder.release.all = true;
         order(WP_COMMAND_DEVICE_RELEASE, &holder.release.base, NULL);
-    } else if (view->upgraded && sim_chance(150)) {
+    } else if (view->upgraded && sim_chance(sim_replay_present() ? 20 : 150)) {
         order(WP_COMMAND_USER_DEACTIVATE, &holder.deactivate.base, NULL);
     } else {
         phone_change(view);
@@ -282,6 +299,10 @@ static bool transfer_stalled(void)
 static void step(void *context, uint64_t argument)
 {
     sim_after(STEP_US, NULL, step, context, argument);
+    if (holder.order && holder.order->command == WP_COMMAND_GRANT_TERMS &&
+        holder.order->error == WP_E_UNAVAILABLE) {
+        holder.order->answered = true; /* A late enrolment may have overtaken it for good. */
+    }
     if (holder.order && sim_order_pursue(holder.order)) {
         WP_ASSERT(holder.order->error != WP_E_INVALID);
         sim_trace("holder: %s", wp_error_slug(holder.order->error));
@@ -292,7 +313,9 @@ static void step(void *context, uint64_t argument)
         }
         holder.order = NULL;
         bool subscribes = holder.view.upgraded && (holder.view.phones & ~holder.view.with_push);
-        holder.next_us = sim_now_us() + (holder.view.phones && !subscribes ? sim_random(PAUSE_US_MAX) : 0);
+        uint64_t pause_us_max = sim_replay_present() ? PAUSE_US_MAX / 4 : PAUSE_US_MAX;
+        bool pauses = (holder.view.phones || sim_replay_present()) && !subscribes;
+        holder.next_us = sim_now_us() + (pauses ? sim_random(pause_us_max) : 0);
     }
     bool may_leave = sim_cluster.plain_to_teams && holder.view.upgraded && holder.view.phones;
     if (!holder.order && may_leave && transfer_stalled()) {
@@ -323,7 +346,7 @@ void sim_holder_address(struct sim_message *message)
 
 void sim_holder_seal(struct sim_message *message, struct wp_buffer *out)
 {
-    Wp__KeyPart parts[PHONES_MAX], *pointers[PHONES_MAX];
+    Wp__KeyPart parts[WP_DEVICES_MAX + 1], *pointers[WP_DEVICES_MAX + 1];
     Wp__Sealed sealed = WP__SEALED__INIT;
     sealed.parts = pointers;
     sealed.body = (ProtobufCBinaryData){sizeof any_signed, any_signed};
@@ -337,6 +360,10 @@ void sim_holder_seal(struct sim_message *message, struct wp_buffer *out)
         part->part = sealed.body;
         pointers[sealed.n_parts++] = part;
     }
+    Wp__KeyPart *for_key = pointers[sealed.n_parts] = &parts[sealed.n_parts];
+    wp__key_part__init(for_key);
+    for_key->part = sealed.body;
+    sealed.n_parts += sim_replay_seal(message, for_key);
     uint8_t *bytes = wp_buffer_reserve(out, wp__sealed__get_packed_size(&sealed));
     WP_ASSERT(bytes);
     out->size += wp__sealed__pack(&sealed, bytes);
@@ -356,7 +383,10 @@ static void row_look(
     const struct wp_mailbox *mailbox, const struct view *view, uint32_t lane, const struct wp_row *row)
 {
     const struct sim_message *message = sim_history_find(row->id);
-    WP_ASSERT(message);
+    if (!message) { /* The cluster has announced a new phone, or reported pages on a lost one. */
+        WP_ASSERT(sim_replay_present() && row->receipt_state == WP_ROW_NOTICE && !view->deactivated);
+        return;
+    }
     bool fanned_out = message->team && sim_cluster.plain_to_teams;
     bool is_older = wp_uuid7_time_ms(message->id) < mailbox->reused_ms;
     if (fanned_out) {
@@ -375,7 +405,11 @@ static void row_look(
     if (!message->rerouted || row->receipt_state == WP__RECEIPT_STATE__OVERDUE) { /* That is a notice. */
         return;
     }
-    if (message->sealed_for && (owed & ~message->sealed_for)) {
+    if (row->acknowledged && message->is_on_holder_phone) { /* It no longer waits. */
+        return;
+    }
+    uint64_t sealed_for = message->sealed_for | sim_replay_readers(message);
+    if ((message->sealed_for || message->holder_key) && (owed & ~sealed_for)) {
         sim_breach("I11", "a person's message %u waits for a phone that cannot decrypt it", message->place);
     }
     /* Only what a gateway encrypted may wait for a locked phone, and only below feature level 3. */
@@ -385,10 +419,11 @@ static void row_look(
     }
 }
 
-/* Each phone that was locked, unlocked or removed has an entry in the lock journal. */
-static void journal_look(const struct view *before, const struct view *after)
+/* Each phone that was locked, unlocked or removed has an entry in the lock journal. A retired one has none. */
+static void journal_look(const struct view *before, const struct view *after, uint64_t time_ms)
 {
     uint64_t changed = before->phones & (~after->phones | (before->locked ^ after->locked));
+    changed &= ~(sim_replay_retired(time_ms) & ~after->phones & ~before->locked);
     if (before->upgraded && before->epoch == after->epoch &&
         after->journalled < before->journalled + (uint64_t)__builtin_popcountll(changed)) {
         sim_breach("I11", "a lock, unlock or removal is not in the journal");
@@ -423,6 +458,7 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
         holder.reused_ms = sim_elapsed_ms(machine, machine->time_ms);
     }
     uint64_t replaced = 0;
+    uint32_t numbers[WP_DEVICES_MAX];
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
         const struct wp_device *device = mailbox->devices[i];
         struct phone *phone = phone_of(device);
@@ -431,11 +467,15 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
         }
         phone->prekeys.number = phone->push.device = device->number;
         phone->push.mailbox = mailbox->number;
+        numbers[i] = number_of(phone);
         view.with_push |= device->enrolled->push ? bit_of(phone) : 0;
         view.phones |= bit_of(phone);
         view.locked |= device->locked_ms ? bit_of(phone) : 0;
         view.with_prekey |= device->enrolled->prekey ? bit_of(phone) : 0;
         replaced |= phone->replaces ? bit_of(phone->replaces) : 0;
+    }
+    if (index > holder.view.index) {
+        sim_replay_look(machine, mailbox, numbers);
     }
     if (view.phones & (view.deactivated ? view.phones : replaced)) {
         sim_breach("I11", "a phone remains after its replacement or its user's deactivation");
@@ -446,7 +486,7 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
         }
     }
     if (index > holder.view.index) {
-        journal_look(&holder.view, &view);
+        journal_look(&holder.view, &view, machine->time_ms);
         holder.view = view;
     }
 }

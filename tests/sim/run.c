@@ -23,6 +23,7 @@
 #include "tests/sim/profiles.h"
 #include "tests/sim/recall.h"
 #include "tests/sim/record.h"
+#include "tests/sim/replay.h"
 #include "tests/sim/replicas.h"
 #include "tests/sim/rings.h"
 #include "tests/sim/role_notices.h"
@@ -239,7 +240,10 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     uint32_t users = 4 + (uint32_t)sim_random(5);
     sim_cluster.level = first_level_choose();
     sim_cluster.last_level = WP_FEATURE_LEVEL_MAX;
-    if (clocks) {
+    uint32_t rivals = SIM_FAULT_DISASTER | SIM_FAULT_ROLES | SIM_FAULT_GROUPS; /* They have no such person. */
+    sim_replay_begin(options->kinds & SIM_FAULT_HISTORY && !(options->kinds & rivals) &&
+                     (options->level == 0 || options->level >= 5));
+    if (clocks || sim_replay_present()) {
         sim_cluster.level = WP_FEATURE_LEVEL_MAX;
     }
     if (options->level) {
@@ -258,6 +262,8 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     bool groups = options->kinds & SIM_FAULT_GROUPS && !disaster && sim_cluster_supports(WP_COMMAND_GROUP);
     if (sim_rota_present()) {
         sim_ward_create(options->kinds & SIM_FAULT_RECALL);
+    } else if (sim_replay_present()) {
+        sim_holder_create();
     } else if (options->seed % 3 == 0 && !disaster && !groups && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE)) {
         sim_holder_create();
     } else if (options->seed % 3 == 1 && !disaster && !groups) {

@@ -17,6 +17,7 @@
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/history.h"
+#include "tests/sim/holder.h"
 #include "tests/sim/people.h"
 #include "tests/sim/quiet.h"
 #include "tests/sim/recall.h"
@@ -175,6 +176,9 @@ static bool is_shown_outside(const struct page *page, const char *person)
 {
     static const char prefix[] = "user-";
     const struct sim_message *message = sim_history_find(page->id);
+    if (message && strcmp(person, SIM_HOLDER_NAME) == 0) {
+        return message->is_on_holder_phone;
+    }
     return message && strncmp(person, prefix, strlen(prefix)) == 0 &&
            message->surfaced & sim_people_devices(1U << strtoul(person + strlen(prefix), NULL, 10));
 }
