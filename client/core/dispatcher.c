@@ -16,6 +16,7 @@
 #include "client/core/history/page_upgrade.h"
 #include "client/core/history/retention.h"
 #include "client/core/history/salvage.h"
+#include "client/core/keys/mailbox_keys.h"
 #include "client/core/keys/prekeys.h"
 #include "client/core/outbox/channel.h"
 #include "client/core/outbox/link_queue.h"
@@ -26,11 +27,10 @@
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
 #include "client/core/recall/recall.h"
-#include "client/core/recall/recall_outcome.h"
 #include "client/core/receiving/answers.h"
 #include "client/core/receiving/direct.h"
 #include "client/core/receiving/epoch.h"
-#include "client/core/receiving/inbox.h"
+#include "client/core/receiving/replay.h"
 #include "client/core/receiving/restore_check.h"
 #include "client/core/sending/link_pump.h"
 #include "client/core/sending/outbox_pump.h"
@@ -77,6 +77,7 @@ static void questions_turn(struct wp_core *core)
 int wp_core_turn(struct wp_core *core)
 {
     wp_outcomes_take(core);
+    wp_replay_turn(core);
     wp_recall_turn(core);
     wp_stat_turn(core);
     wp_groups_turn(core);
@@ -127,6 +128,9 @@ int wp_core_turn(struct wp_core *core)
         if (!loaded) {
             loaded = wp_link_queue_load(core);
         }
+        if (!loaded) {
+            loaded = wp_replay_load(core);
+        }
         loaded = loaded ? loaded : wp_device_epoch_load(core);
         loaded = loaded ? loaded : wp_name_cache_load(core);
         return loaded ? loaded : error;
@@ -176,6 +180,9 @@ int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core)
         error = wp_link_queue_load(core);
     }
     if (!error) {
+        error = wp_replay_load(core);
+    }
+    if (!error) {
         error = wp_pages_upgrade(core);
     }
     if (error) {
@@ -200,6 +207,7 @@ void wp_core_close(struct wp_core **core)
     wp_direct_close(taken);
     wp_outbox_free(taken);
     wp_link_queue_free(taken);
+    wp_replay_free(taken);
     wp_questions_free(taken);
     wp_directory_down(taken);
     wp_name_cache_free(taken);
@@ -232,12 +240,8 @@ void wp_core_event(struct wp_core *core, const struct wp_connection_event *event
         wp_outbox_published(core, event);
         break;
     case WP_CONNECTION_MESSAGE:
-        wp_inbox_take(core, &event->message);
-        break;
     case WP_CONNECTION_RECEIPT:
-        if (!wp_groups_notice(core, &event->receipt) && !wp_recall_notice(core, &event->receipt)) {
-            wp_receipt_take(core, &event->receipt);
-        }
+        wp_delivery_take(core, event);
         break;
     case WP_CONNECTION_ANSWER:
         if (!wp_channel_answer(core, event) && !wp_directory_answer(core, event)) {
@@ -259,6 +263,15 @@ void wp_core_down(struct wp_core *core, bool anew)
     wp_outbox_down(core, anew);
 }
 
+uint64_t wp_core_due_ms(const struct wp_core *core)
+{
+    uint64_t replay_ms = wp_replay_due_ms(core);
+    if (replay_ms != 0 && (core->plan_due_ms == 0 || replay_ms < core->plan_due_ms)) {
+        return replay_ms;
+    }
+    return core->plan_due_ms;
+}
+
 bool wp_core_busy(const struct wp_core *core)
 {
     bool busy = core->channel.open || core->now_ms >= core->tidy_due_ms;
@@ -273,7 +286,8 @@ void wp_core_tick(struct wp_core *core, uint64_t now_ms)
     core->now_ms = now_ms;
     wp_arena_reset(&core->arena);
     wp_stat_tick(core);
-    if (now_ms >= core->tidy_due_ms) {
+    if (now_ms >= core->tidy_due_ms && core->replay.until_ms == 0) { /* Staged rows must not age out. */
+        wp_mailbox_secrets_tidy(core);
         int more = wp_messages_tidy(core);
         more += wp_retention_apply(core);
         wp_groups_tidy(core);

@@ -30,6 +30,8 @@ void wp_core_close(struct wp_core **core);
 void wp_core_event(struct wp_core *core, const struct wp_connection_event *event, uint64_t now_ms);
 /* The connection is lost. With `anew`, the next one knows nothing of what was published on this one. */
 void wp_core_down(struct wp_core *core, bool anew);
+/* The cluster's time at which it needs a tick, besides the regular ones; 0: none. */
+uint64_t wp_core_due_ms(const struct wp_core *core);
 /* Whether work is pending or may need a retry. */
 bool wp_core_busy(const struct wp_core *core);
 /* Call it once a second while the core is busy, and less often otherwise. */

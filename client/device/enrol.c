@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "client/core/keys/prekeys.h"
+#include "client/core/receiving/replay.h"
 #include "client/core/state/questions.h"
 #include "client/device/service_internal.h"
 
@@ -40,6 +41,11 @@ struct wp_enrolment { /* From sodium_malloc. */
     int error; /* Of the last attempt to connect; its sentence is in the request. */
     uint64_t ask_ms, end_ms;
 };
+
+static bool is_shared(const struct wp_request *request)
+{
+    return json_is_true(json_object_get(request->in, "shared"));
+}
 
 static int link_read(struct wp_request *request, struct wp_enrol_link *ret_link)
 {
@@ -135,7 +141,7 @@ static void enrol_finish(struct wp_service *service, const uint8_t *share, bool 
             service->options.pin_advice);
     }
     json_object_update_new(request->out, json_pack("{s:s, s:s, s:b}", "user", identity->user, "device",
-                                             identity->device, "pin_required", service->policy.pin_required));
+                                             identity->device, "pin_required", wp_service_pin_required(service)));
     enrol_end(service, error);
 }
 
@@ -175,7 +181,7 @@ static void pin_settle(struct wp_service *service)
 
 /* Returns the chain that certifies this device's keys and leads to the root of the link, or NULL. */
 static const Wp__Chain *chain_find(
-    const struct wp_service *service, const Wp__Devices *devices, struct wp_arena *arena)
+    const struct wp_service *service, const Wp__Devices *devices, struct wp_arena *arena, uint64_t *ret_until_ms)
 {
     const struct wp_identity *identity = service->identity;
     const struct wp_device_keys *keys = &service->enrolment->keys;
@@ -187,6 +193,7 @@ static const Wp__Chain *chain_find(
                 identity->device, arena, &certificate) == WP_OK &&
             memcmp(certificate->sign_key.data, keys->sign.public_key, WP_KEY_SIZE) == 0 &&
             memcmp(certificate->agree_key.data, keys->agree_public, WP_KEY_SIZE) == 0) {
+            *ret_until_ms = wp_shift_end_ms(wp_chain_grant(chain, arena), certificate);
             return chain;
         }
     }
@@ -194,13 +201,16 @@ static const Wp__Chain *chain_find(
 }
 
 /* Saves the chain and starts the core, which publishes the first prekeys. */
-static void chain_handle(struct wp_service *service, const Wp__Chain *chain)
+static void chain_handle(struct wp_service *service, const Wp__Chain *chain, const Wp__Devices *devices)
 {
     struct wp_enrolment *enrolment = service->enrolment;
     struct wp_buffer packed = WP_BUFFER_INIT;
     int error = wp_pack(&chain->base, &packed);
     error =
         error ? error : wp_store_value_save(enrolment->store, "chain", wp_slice(packed.data, packed.size));
+    if (!error) {
+        error = wp_replay_prepare(enrolment->store, &service->identity->link, devices);
+    }
     error = error ? error : wp_store_commit(enrolment->store);
     wp_buffer_free(&packed);
     wp_store_close(&enrolment->store);
@@ -223,9 +233,9 @@ static void devices_handle(struct wp_service *service, struct wp_slice answer)
     Wp__Devices *devices;
     wp_arena_init(&arena, 8u << 20);
     if (wp_schema_decode(&wp__devices__descriptor, answer, &arena, (ProtobufCMessage **)&devices) == WP_OK) {
-        const Wp__Chain *chain = chain_find(service, devices, &arena);
+        const Wp__Chain *chain = chain_find(service, devices, &arena, &service->identity->until_ms);
         if (chain) {
-            chain_handle(service, chain);
+            chain_handle(service, chain, devices);
         } else {
             wp_request_refuse(&service->enrolment->running.request, WP_E_UNTRUSTED,
                 "the certificate issued for this device does not match the enrolment link; ask your "
@@ -266,6 +276,11 @@ static void show_begin(struct wp_service *service)
 
 static int refusal_explain(const struct wp_identity *identity, struct wp_request *request, int error)
 {
+    if (error == WP_E_DENIED && is_shared(request)) { /* The link has not been used up. */
+        return wp_request_refuse(request, error,
+            "this link is for a personal device and cannot be used on a shared one; sign in, or ask for a "
+            "shift card");
+    }
     switch (error) {
     case WP_E_EXISTS:
         return wp_request_refuse(request, error, "%s already has a device named \"%s\"; choose another name",
@@ -345,8 +360,9 @@ static int show_password(void *context, uint64_t time_ms, struct wp_buffer *out)
     struct wp_sign_key grant;
     wp_token_time_write(&service->host.files, time_ms);
     wp_grant_key_derive(identity->link.code, &grant);
-    int error = wp_enrol_write(&service->enrolment->keys, &grant, identity->link.root_key,
-        identity->link.cluster_id, identity->user, identity->device, time_ms, out);
+    int error = wp_enrol_write_for(&service->enrolment->keys, &grant, identity->link.root_key,
+        identity->link.cluster_id, identity->user, identity->device, time_ms,
+        is_shared(&service->enrolment->running.request), out);
     sodium_memzero(&grant, sizeof grant);
     return error;
 }
@@ -410,7 +426,7 @@ static int home_fill(struct wp_service *service)
         WP_FILE_IDENTITY, WP_FILE_REFUSED, "store.db", "store.db-wal", "store.db-shm"};
     struct wp_enrolment *enrolment = service->enrolment;
     struct wp_identity *identity = service->identity;
-    const char *name = service->options.device_name;
+    const char *name = is_shared(&enrolment->running.request) ? "shared" : service->options.device_name;
     randombytes_buf(enrolment->store_key, sizeof enrolment->store_key);
     /* Opening a store with any key reveals whether it is newer, and must therefore be kept. */
     int error = wp_store_open(service->options.folder, enrolment->store_key, &enrolment->store);
@@ -501,6 +517,9 @@ static int request_check(const struct wp_service *service, struct wp_request *re
     if (json_object_get(request->in, "pin") && !(pin && wp_pin_check(pin, least) == WP_OK)) {
         return wp_request_refuse(request, WP_E_INVALID,
             "the PIN must have at least %u characters and at most %u bytes", least, WP_PIN_SIZE_MAX);
+    }
+    if (is_shared(request) && !(pin && pin[0])) {
+        return wp_request_refuse(request, WP_E_PIN_REQUIRED, "a shared device needs a PIN");
     }
     return WP_OK;
 }

@@ -39,6 +39,8 @@ static int identity_decode(const Wp__HomeIdentity *from, struct wp_identity *to)
     struct wp_enrol_link *link = &to->link;
     memset(to, 0, sizeof *to);
     to->enrolled = from->code.len == 0;
+    to->until_ms = from->until_ms;
+    text_copy(from->name, to->name, sizeof to->name);
     link->cluster_id = from->cluster_id;
     link->tls = from->tls;
     link->gateway_count = (unsigned)from->n_gateways;
@@ -127,6 +129,8 @@ int wp_identity_write(const struct wp_files *files, const struct wp_identity *id
     out.sign_secret = wp_lend_bytes(identity->sign.secret_key, sizeof identity->sign.secret_key);
     out.code = wp_lend_bytes(link->code, identity->enrolled ? 0 : sizeof link->code);
     out.lock = &lock;
+    out.until_ms = identity->until_ms;
+    out.name = wp_lend_text(identity->name);
     uint8_t bytes[WP_FILE_SIZE_MAX];
     size_t size = wp__home_identity__get_packed_size(&out);
     int error = size <= sizeof bytes ? WP_OK : WP_E_TOO_LARGE;

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "client/core/state/core.h"
 #include "client/device/unlock.h"
+#include "proto/profile.h"
 
 /* Holds keys, so it belongs in memory that never reaches a disk (sodium_malloc). */
 struct wp_identity {
@@ -13,6 +14,8 @@ struct wp_identity {
     char device[WP_NAME_SIZE_MAX + 1];
     struct wp_enrol_link link; /* Cluster, root key and gateways; the code is zero once enrolled. */
     bool enrolled;
+    uint64_t until_ms;                   /* When a shift device ends; 0: it is a personal device. */
+    char name[WP_PROFILE_TEXT_MAX + 1]; /* Of a shift device's user; it may be empty. */
     struct wp_sign_key sign;
     struct wp_unlock unlock;
     uint8_t share[WP_SHARE_SIZE];
@@ -48,7 +51,8 @@ void wp_identity_profile(const struct wp_identity *identity, struct wp_profile *
 /* Writes the password for a connection, which is normally a token. A device that `doubts` whether the cluster
  * still has it repeats its enrolment with a made-up link instead: the cluster accepts that from an existing
  * device and refuses any other with WP_E_REMOVED, whereas a token may also be refused for its time. `heard`
- * is WP_E_LOCKED or WP_E_WIPED to confirm that the store is closed for that reason, and otherwise WP_OK. */
+ * is WP_E_LOCKED or WP_E_WIPED to confirm that the store is closed for that reason, WP_E_REMOVED to sign a
+ * shift device out, and otherwise WP_OK. */
 int wp_identity_password(
     const struct wp_identity *identity, bool doubts, int heard, uint64_t time_ms, struct wp_buffer *out);
 

@@ -325,7 +325,7 @@ int wp_pin_change(struct wp_service *service, uint64_t program, struct wp_reques
     if (!service->core) {
         return wp_request_refuse(request, WP_E_PIN, "unlock the device first, then change its PIN");
     }
-    if (!new_pin[0] && service->policy.pin_required) {
+    if (!new_pin[0] && wp_service_pin_required(service)) {
         return wp_request_refuse(
             request, WP_E_PIN_REQUIRED, "%s; nothing was changed", wp_error_text(WP_E_PIN_REQUIRED));
     }
@@ -341,6 +341,9 @@ int wp_pin_biometric(struct wp_service *service, uint64_t program, struct wp_req
     }
     if (!credential) {
         return wp_identity_biometric_set(&service->host.files, service->identity, &off);
+    }
+    if (service->identity->until_ms != 0) {
+        return wp_request_refuse(request, WP_E_DENIED, "a shared device unlocks only with its PIN");
     }
     if (json_string_length(credential) == 0 || json_string_length(credential) > WP_BIOMETRIC_CREDENTIAL_MAX) {
         return wp_request_refuse(request, WP_E_INVALID, "\"credential\" must be a text of 1 to %u bytes",

@@ -131,14 +131,26 @@ uint32_t wp_service_pin_length_min(const struct wp_service *service)
     return least > service->policy.pin_length_min ? least : service->policy.pin_length_min;
 }
 
+bool wp_service_pin_required(const struct wp_service *service)
+{
+    return service->policy.pin_required || service->identity->until_ms != 0;
+}
+
 bool wp_service_pin_missing(const struct wp_service *service)
 {
-    return service->policy.pin_required && !service->identity->unlock.pin;
+    return wp_service_pin_required(service) && !service->identity->unlock.pin;
 }
 
 static uint32_t idle_lock_s(const struct wp_service *service)
 {
     return service->policy.idle_lock_s ? service->policy.idle_lock_s : IDLE_LOCK_S;
+}
+
+static void number_add(json_t *out, const char *member, uint64_t number)
+{
+    if (number != 0) {
+        json_object_set_new(out, member, json_integer((json_int_t)number));
+    }
 }
 
 static json_t *state_json(const struct wp_service *service)
@@ -159,7 +171,7 @@ static json_t *state_json(const struct wp_service *service)
         service->refused ? wp_error_slug(service->refused) : "", "lease_ends", (json_int_t)lease_ms,
         "clock_offset", (json_int_t)(now_ms - clocks.wall_ms), "enrolled", identity->enrolled,
         "pin_length_min", (json_int_t)wp_service_pin_length_min(service), "pin_required",
-        service->policy.pin_required);
+        wp_service_pin_required(service));
     json_object_set_new(out, "waiting_stat", json_integer(core ? wp_outbox_stat_count(core) : 0));
     json_object_set_new(out, "idle_lock_s", json_integer(idle_lock_s(service)));
     if (wp_biometric_on(&identity->unlock.biometric)) {
@@ -175,6 +187,16 @@ static json_t *state_json(const struct wp_service *service)
     if (core && core->epoch) {
         json_object_set_new(out, "epoch", json_integer((json_int_t)core->epoch));
     }
+    number_add(out, "until", identity->until_ms);
+    number_add(out, "history_hours", service->policy.history_hours);
+    number_add(out, "shift_hours", service->policy.shift_hours);
+    if (identity->name[0]) {
+        json_object_set_new(out, "name", json_string(identity->name));
+    }
+    if (core && core->replay.until_ms != 0) {
+        json_object_set_new(out, "replaying", json_true());
+        number_add(out, "replay_until", core->replay.until_ms);
+    }
     if (core) {
         wp_name_add_profile(core, out, identity->user);
         json_object_set_new(out, "keep_days", json_integer(wp_keep_days(core)));
@@ -185,8 +207,10 @@ static json_t *state_json(const struct wp_service *service)
 /* Programs that watch get an event when this changes. */
 static uint64_t state_summary(const struct wp_service *service)
 {
-    const bool flags[] = {service->online, service->identity->enrolled,
-        service->identity->enrolled && !service->core, wp_service_pin_missing(service)};
+    const struct wp_core *core = service->core;
+    const bool flags[] = {service->online, service->identity->enrolled, service->identity->enrolled && !core,
+        wp_service_pin_missing(service), core && core->replay.until_ms != 0, core && core->replay.rounds % 2,
+        service->policy.history_hours != 0, service->policy.shift_hours != 0};
     unsigned summary = (unsigned)-(service->refused ? service->refused : service->obstacle);
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         summary = summary * 2 + flags[i];
@@ -306,7 +330,8 @@ static int request_run(struct wp_service *service, uint64_t program, struct wp_r
         bool needs_device;
     } verbs[] = {{"state", do_state, false}, {"watch", do_watch, false}, {"stop", do_stop, false},
         {"link", wp_enrol_link, false}, {"enrol", wp_enrol_begin, false}, {"unlock", wp_pin_unlock, true},
-        {"pin", wp_pin_change, true}, {"biometric", wp_pin_biometric, true}, {"lock", do_lock, true}};
+        {"pin", wp_pin_change, true}, {"biometric", wp_pin_biometric, true}, {"lock", do_lock, true},
+        {"sign-out", wp_shift_sign_out, true}};
     const char *name = wp_request_text(request, "do");
     bool enrolled = service->identity->enrolled;
     for (size_t i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {
@@ -331,7 +356,8 @@ static int request_run(struct wp_service *service, uint64_t program, struct wp_r
 void wp_service_request(struct wp_service *service, uint64_t program, json_t *request)
 {
     struct wp_request work = {.in = request, .out = json_object()};
-    wp_share_lease(service);         /* The machine may have slept. */
+    wp_share_lease(service); /* The machine may have slept. */
+    wp_shift_turn(service);
     if (program > service->newest) { /* It has just connected. */
         service->newest = program;
         wp_service_retry(service);
@@ -385,9 +411,10 @@ static uint64_t tick_due_ms(const struct wp_service *service)
         busy = busy || service->running[i].program;
     }
     uint64_t due_ms = service->ticked_ms + (busy ? TICK_MS : TICK_IDLE_MS);
-    if (service->core && service->core->plan_due_ms) {
-        uint64_t now_ms = wp_service_now_ms(service), plan_ms = service->core->plan_due_ms;
-        due_ms = wp_sooner_ms(due_ms, plan_ms > now_ms ? wp_service_boot_ms(service) + plan_ms - now_ms : 1);
+    uint64_t core_ms = service->core ? wp_core_due_ms(service->core) : 0;
+    if (core_ms) {
+        uint64_t now_ms = wp_service_now_ms(service);
+        due_ms = wp_sooner_ms(due_ms, core_ms > now_ms ? wp_service_boot_ms(service) + core_ms - now_ms : 1);
     }
     return due_ms;
 }
@@ -437,11 +464,12 @@ static uint64_t turn_run(struct wp_service *service)
     if (!service->stopping) {
         wp_way_turn(service);
     }
+    uint64_t shift_ms = wp_shift_turn(service);
     bool running = running_go(service);
     if (service->core) {
         core_turn(service);
     }
-    uint64_t due_ms = wp_enrol_turn(service);
+    uint64_t due_ms = wp_sooner_ms(shift_ms, wp_enrol_turn(service));
     due_ms = wp_sooner_ms(due_ms, wp_share_turn(service));
     if (service->online && service->dialer && service->use == WP_DIAL_MESSAGES) {
         due_ms =
@@ -505,6 +533,7 @@ static int home_load(struct wp_service *service, char *ret_text, size_t text_siz
         return error;
     }
     wp_share_restore(service);
+    wp_shift_restore(service);
     if (!service->identity->enrolled || service->identity->unlock.pin) {
         return WP_OK;
     }

@@ -63,6 +63,7 @@ struct wp_service {
     int heard;         /* The refusal that the device last confirmed to the cluster. */
     int obstacle;      /* See wp_refusal_hinders; it lasts until the cluster accepts or bars the device. */
     bool doubts;       /* The next connection asks whether the cluster still has this device. */
+    bool is_signed_out;
     unsigned backoff_ms;
     uint64_t again_ms; /* When to connect again, or WP_NEVER. */
     uint64_t ended_ms; /* When the last connection or attempt ended. */
@@ -119,7 +120,8 @@ void wp_service_hash(
     struct wp_service *service, const struct wp_unlock *unlock, const char *pin, wp_hash_done *done);
 /* The larger of the host's and the cluster's minimum. */
 uint32_t wp_service_pin_length_min(const struct wp_service *service);
-/* Whether the cluster requires a PIN that this device does not have. */
+/* Whether the cluster's policy or a shift requires a PIN, and whether this device lacks that. */
+bool wp_service_pin_required(const struct wp_service *service);
 bool wp_service_pin_missing(const struct wp_service *service);
 
 /* Sets the request's message and returns `error`. */
@@ -165,6 +167,14 @@ void wp_share_lease(struct wp_service *service);
 void wp_share_restore(struct wp_service *service);
 /* Writes or removes the kept share to match the state. */
 void wp_share_keep(struct wp_service *service);
+
+/* shift.c */
+
+/* Reads at the start whether the device has signed out. */
+void wp_shift_restore(struct wp_service *service);
+/* Closes the store when the shift has ended. Returns when it is due again. */
+uint64_t wp_shift_turn(struct wp_service *service);
+int wp_shift_sign_out(struct wp_service *service, uint64_t program, struct wp_request *request);
 
 /* pin.c and enrol.c: requests, which return WP_OK, WP_REPLY_LATER or an error. */
 

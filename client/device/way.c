@@ -129,6 +129,10 @@ static void list_take(struct wp_service *service, const struct wp_connection_eve
 static void way_up(struct wp_service *service, const struct wp_connection_event *event)
 {
     struct wp_connection *connection = wp_dialer_connection(service->dialer);
+    if (service->is_signed_out) { /* This connection began before. */
+        wp_service_disconnect(service, "signed out");
+        return;
+    }
     wp_timekeeper_sync(&service->timekeeper, wp_dialer_cluster_ms(service->dialer));
     if (service->refused) {
         wp_refusal_write(&service->host.files, WP_OK);
@@ -167,7 +171,7 @@ static void way_up(struct wp_service *service, const struct wp_connection_event 
 void wp_service_bar(struct wp_service *service, int error)
 {
     wp_log(WP_LOG_WARN, "refused", "reason=%s", wp_error_slug(error));
-    if (service->refused != error && !service->identity->unlock.pin) {
+    if (service->refused != error && !service->identity->unlock.pin && service->identity->until_ms == 0) {
         wp_refusal_write(&service->host.files, error); /* nothing else keeps the next start from opening */
     }
     service->refused = error;
@@ -276,6 +280,11 @@ static void way_ended(struct wp_service *service)
 static int way_password(void *context, uint64_t time_ms, struct wp_buffer *out)
 {
     struct wp_service *service = context;
+    if (service->is_signed_out) {
+        return wp_identity_password(service->identity, false, WP_E_REMOVED, time_ms, out);
+    }
+    /* A token that has heard WP_E_REMOVED would sign a shift device out. */
+    service->doubts = service->doubts || (service->refused == WP_E_REMOVED && service->identity->until_ms != 0);
     service->heard = service->refused;
     wp_token_time_write(&service->host.files, time_ms);
     return wp_identity_password(service->identity, service->doubts, service->heard, time_ms, out);

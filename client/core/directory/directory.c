@@ -224,6 +224,7 @@ void wp_directory_down(struct wp_core *core)
 static bool has_device(const Wp__HomeContact *contact)
 {
     bool found = !contact->person && !contact->undecided; /* An integration's devices are not listed. */
+    found = found || contact->mailbox_key.len > 0;
     for (size_t i = 0; i < contact->n_devices && !found; i++) {
         found = !contact->devices[i]->gone;
     }

@@ -49,6 +49,9 @@ void wp_message_mark(
 
 static int message_tell(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
+    if (core->is_replaying) {
+        return WP_OK;
+    }
     json_t *event = json_pack("{s:s, s:o}", "event", "message", "message", wp_message_json(core, row, message));
     if (wp_row_is_unread(row) && wp_message_is_muted(core, message)) {
         json_object_set_new(event, "muted", json_true());

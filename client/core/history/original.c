@@ -50,6 +50,7 @@ void wp_original_keep(struct wp_core *core, const struct wp_unsealed *unsealed, 
     }
     original->address = wp_text_copy(core, address);
     original->id = wp_binary(id);
+    original->chain = wp_binary(unsealed->chain);
     original->letter = wp_lend_bytes(letter, unsealed->packed.size);
     if (message->photo) {
         bool found =

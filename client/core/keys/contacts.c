@@ -8,14 +8,18 @@
  * are too close to have an order, the cluster's list decides; a device that only wrote to us replaces none
  * that is listed or later.
  *   4. Only what the cluster had listed can be missing from a later list: a device that wrote to us first is
- * newer than the list may be. */
+ * newer than the list may be.
+ *   5. Shift devices share a few names, so none of them replaces another device or is replaced by one. */
 #include "client/core/keys/contacts.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "client/core/keys/mailbox_keys.h"
+#include "client/core/keys/shift_devices.h"
 #include "client/core/people/names.h"
 #include "client/core/keys/sessions.h"
 
@@ -82,35 +86,51 @@ static Wp__HomeContact *contact_make(
     contact->told = old && old->told;
     contact->reused_ms = old ? old->reused_ms : 0;
     contact->warned_ms = old ? old->warned_ms : 0;
+    if (old) {
+        contact->mailbox_key = old->mailbox_key;
+        contact->mailbox_key_ms = old->mailbox_key_ms;
+        contact->revoked = old->revoked;
+        contact->n_revoked = old->n_revoked;
+    }
     return contact;
 }
 
-static Wp__HomeDevice *device_make(
-    struct wp_core *core, const Wp__DeviceCertificate *certificate, uint64_t key_id, struct wp_slice packed)
+/* `chain` has been checked. Raises the contact's floor for mailbox keys to the one that came with the device. */
+static Wp__HomeDevice *device_make(struct wp_core *core, Wp__HomeContact *contact, const Wp__Chain *chain,
+    const Wp__DeviceCertificate *certificate)
 {
+    const struct wp_slice packed = wp_binary_slice(chain->device->body);
+    const Wp__Grant *grant = wp_chain_grant(chain, &core->arena);
     Wp__HomeDevice *device = wp_arena_alloc(&core->arena, sizeof *device);
-    if (!device) {
+    if (!device || !grant) {
         wp_core_fail(core, WP_E_NOMEM);
         return NULL;
     }
     wp__home_device__init(device);
     device->device = wp_text_copy(core, certificate->device);
-    device->key_id = key_id;
+    device->key_id = wp_certificate_key_id(packed);
     device->certificate = wp_binary(packed);
     device->created_ms = certificate->created_ms;
+    device->until_ms = wp_shift_end_ms(grant, certificate);
+    contact->mailbox_key_ms = MAX(contact->mailbox_key_ms, grant->mailbox_key_ms);
+    if (device->until_ms != 0 && core->policy.shift_hours == 0) {
+        core->prekeys_due_ms = 0; /* The answer has the policies. */
+    }
     return device;
+}
+
+struct wp_slice wp_chain_pack(struct wp_core *core, const Wp__Chain *chain)
+{
+    size_t size = chain ? wp__chain__get_packed_size(chain) : 0;
+    uint8_t *packed = size > 0 && size <= WP_SENDER_CHAIN_MAX ? wp_arena_copy(core, NULL, 0, size) : NULL;
+    return wp_slice(packed, packed ? wp__chain__pack(chain, packed) : 0);
 }
 
 /* Keeps the chain, which a further reader of the device's messages needs. */
 static void chain_note(struct wp_core *core, const Wp__Chain *chain, Wp__HomeDevice *device)
 {
-    if (device->chain.len > 0) {
-        return;
-    }
-    size_t size = wp__chain__get_packed_size(chain);
-    uint8_t *packed = size <= WP_SENDER_CHAIN_MAX ? wp_arena_copy(core, NULL, 0, size) : NULL;
-    if (packed) {
-        device->chain = wp_lend_bytes(packed, wp__chain__pack(chain, packed));
+    if (device->chain.len == 0) {
+        device->chain = wp_binary(wp_chain_pack(core, chain));
     }
 }
 
@@ -124,14 +144,19 @@ static Wp__HomeDevice *device_find(const Wp__HomeContact *contact, uint64_t key_
     return NULL;
 }
 
+/* Whether at most one of the two can be its owner's. */
+static bool are_rivals(const Wp__HomeDevice *a, const Wp__HomeDevice *b)
+{
+    return a->until_ms == 0 && b->until_ms == 0 && strcmp(a->device, b->device) == 0;
+}
+
 /* Whether the device was enrolled again under its name after this certificate was made. Clocks differ, and a
  * grant may wait: certificates that are closer than that have no order. */
-static bool certificate_outdated(const Wp__HomeContact *contact, const Wp__DeviceCertificate *certificate)
+static bool certificate_outdated(const Wp__HomeContact *contact, const Wp__HomeDevice *device)
 {
-    for (size_t i = 0; contact && i < contact->n_devices; i++) {
+    for (size_t i = 0; i < contact->n_devices; i++) {
         const Wp__HomeDevice *other = contact->devices[i];
-        if (other->created_ms > certificate->created_ms + NEWER_MS &&
-            strcmp(other->device, certificate->device) == 0) {
+        if (other->created_ms > device->created_ms + NEWER_MS && are_rivals(other, device)) {
             wp_log(WP_LOG_WARN, "certificate_outdated", "user=%s device=%s", contact->name, other->device);
             return true;
         }
@@ -156,8 +181,7 @@ static int device_join(
     for (size_t i = 0; i < contact->n_devices; i++) {
         Wp__HomeDevice *other = contact->devices[i];
         bool replaces = other->listed ? listed : other->created_ms <= device->created_ms;
-        if (replaces && !other->gone && other->key_id != device->key_id &&
-            strcmp(other->device, device->device) == 0) {
+        if (replaces && !other->gone && other->key_id != device->key_id && are_rivals(other, device)) {
             int error = device_bury(core, contact->name, other);
             if (error) {
                 return error;
@@ -165,7 +189,7 @@ static int device_join(
         }
     }
     contact->devices[contact->n_devices++] = device;
-    if (!first) {
+    if (!first && !wp_device_is_exempt(core, device)) {
         contact->changed = true;
         contact->told = false;
         contact->verified = false;
@@ -228,17 +252,18 @@ static int entry_take(struct wp_core *core, Wp__HomeContact *contact, const Wp__
         wp_log(WP_LOG_WARN, "device_returned", "user=%s device=%s", contact->name, device->device);
         return WP_OK;
     }
-    if (!device && certificate_outdated(contact, certificate)) {
-        return WP_E_EXPIRED;
-    }
     if (!device) {
-        device = device_make(core, certificate, key_id, body);
-        int error = device ? device_join(core, contact, device, first, true) : WP_E_NOMEM;
-        if (error) {
-            return error;
+        device = device_make(core, contact, keys->chain, certificate);
+        if (!device) {
+            return WP_E_NOMEM;
         }
+        if (certificate_outdated(contact, device)) {
+            return WP_E_EXPIRED;
+        }
+        WP_TRY(device_join(core, contact, device, first, true));
     }
     device->listed = true;
+    device->gone_ms = 0;
     chain_note(core, keys->chain, device);
     prekey_note(core, certificate, keys, device);
     device->signs = device->signs || (device->prekey && device->prekey->signs);
@@ -291,8 +316,13 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
             return wp_core_fail(core, error);
         }
     }
+    contact->revoked = devices->revoked;
+    contact->n_revoked = MIN(devices->n_revoked, GONE_MAX);
     for (size_t i = 0; i < before; i++) {
         Wp__HomeDevice *device = contact->devices[i];
+        if (!device->gone && wp_contact_has_revoked(contact, device->key_id)) {
+            WP_TRY(device_bury(core, user, device));
+        }
         /* A forged or old list removes nobody. */
         bool there = !device->listed || device->gone || untrusted || outdated;
         for (size_t j = 0; j < devices->n_devices && !there; j++) {
@@ -300,10 +330,14 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
         }
         if (!there && (core->epoch < core->epoch_max || old->listed_ms / 1000 < core->epoch)) {
             device->listed = false; /* This epoch's data may predate the device. An epoch is a Unix time. */
+        } else if (!there && device->until_ms != 0) {
+            wp_device_retire(core, device);
         } else if (!there && device_bury(core, user, device) != WP_OK) {
             return core->failed;
         }
     }
+    wp_mailbox_key_take(core, contact, devices->mailbox_key);
+    wp_retired_devices_trim(core, contact);
     gone_bound(contact);
     error = wp_contact_save(core, contact);
     return !error && untrusted ? WP_E_UNTRUSTED : error;
@@ -314,8 +348,7 @@ static bool later_exists(const Wp__HomeContact *contact, const Wp__HomeDevice *d
     bool found = false;
     for (size_t i = 0; i < contact->n_devices && !found; i++) {
         const Wp__HomeDevice *other = contact->devices[i];
-        found = !other->gone && other->created_ms > device->created_ms &&
-                strcmp(other->device, device->device) == 0;
+        found = !other->gone && other->created_ms > device->created_ms && are_rivals(other, device);
     }
     return found;
 }
@@ -343,13 +376,16 @@ int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *use
     if (known) {
         return known->gone ? WP_E_UNTRUSTED : WP_OK;
     }
-    if (certificate_outdated(old, *ret_certificate)) {
-        return WP_E_UNTRUSTED;
-    }
     Wp__HomeContact *contact = contact_make(core, user, old, 1);
-    Wp__HomeDevice *entry = device_make(core, *ret_certificate, *ret_key_id, body);
-    if (!contact || !entry) {
+    if (!contact) {
         return WP_E_NOMEM;
+    }
+    Wp__HomeDevice *entry = device_make(core, contact, chain, *ret_certificate);
+    if (!entry) {
+        return WP_E_NOMEM;
+    }
+    if (certificate_outdated(contact, entry) || wp_contact_has_revoked(contact, entry->key_id)) {
+        return WP_E_UNTRUSTED;
     }
     chain_note(core, chain, entry);
     contact->person = true;
@@ -359,6 +395,7 @@ int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *use
     if (!later_exists(contact, entry)) {
         error = device_join(core, contact, entry, contact->n_devices == 0 || contact->listed_ms == 0, false);
     }
+    wp_retired_devices_trim(core, contact);
     return error ? error : wp_contact_save(core, contact);
 }
 
@@ -366,8 +403,17 @@ static struct wp_sender sender_of(
     const Wp__DeviceCertificate *certificate, uint64_t key_id, const Wp__HomeContact *contact)
 {
     const Wp__HomeDevice *device = device_find(contact, key_id);
-    return (struct wp_sender){
-        certificate->sign_key.data, key_id, device && device->signs, device && (!contact->changed || contact->told)};
+    struct wp_sender sender = {.sign_key = certificate->sign_key.data, .key_id = key_id};
+    if (!device) {
+        return sender;
+    }
+    sender.signs = device->signs || device->until_ms != 0;
+    sender.is_familiar = !contact->changed || contact->told;
+    sender.until_ms = device->until_ms;
+    if (device->until_ms != 0) {
+        sender.chain = wp_binary_slice(device->chain);
+    }
+    return sender;
 }
 
 int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
@@ -389,13 +435,21 @@ const Wp__HomeDevice *wp_contact_device(struct wp_core *core, const char *user, 
     return device_find(contact, key_id);
 }
 
+bool wp_contact_distrusts(struct wp_core *core, const char *user, uint64_t key_id)
+{
+    Wp__HomeContact *contact = NULL;
+    wp_contact_load(core, user, &contact);
+    const Wp__HomeDevice *device = device_find(contact, key_id);
+    return (device && device->gone) || wp_contact_has_revoked(contact, key_id);
+}
+
 Wp__Chain *wp_contact_chain(struct wp_core *core, const char *user, const char *device)
 {
     Wp__HomeContact *contact;
     size_t count = wp_contact_load(core, user, &contact) == WP_OK ? contact->n_devices : 0;
     for (size_t i = count; i-- > 0;) {
         const Wp__HomeDevice *known = contact->devices[i];
-        if (known->chain.len > 0 && strcmp(known->device, device) == 0) {
+        if (known->chain.len > 0 && known->until_ms == 0 && strcmp(known->device, device) == 0) {
             return wp_decoded(core, &wp__chain__descriptor, wp_binary_slice(known->chain));
         }
     }
@@ -424,11 +478,11 @@ int wp_contact_decrypt(struct wp_core *core, const char *user, const char *devic
     Wp__HomeContact *contact = NULL;
     Wp__DeviceCertificate *certificate;
     uint64_t key_id;
-    int error = wp_contact_load(core, user, &contact);
-    for (size_t i = 0; !error && i < contact->n_devices; i++) {
+    size_t count = wp_contact_load(core, user, &contact) == WP_OK ? contact->n_devices : 0;
+    for (size_t i = count; i-- > 0;) {
         const Wp__HomeDevice *known = contact->devices[i];
         if (!known->gone && strcmp(known->device, device) == 0) {
-            error = wp_session_open(core, user, device, known->key_id, NULL, bound, sealed, ret_key);
+            int error = wp_session_open(core, user, device, known->key_id, NULL, bound, sealed, ret_key);
             if (!error) {
                 certificate =
                     wp_decoded(core, &wp__device_certificate__descriptor, wp_binary_slice(known->certificate));
@@ -447,7 +501,10 @@ int wp_contact_decrypt(struct wp_core *core, const char *user, const char *devic
         wp_contact_met(core, chain, user, device, &certificate, &key_id) != WP_OK) {
         return WP_E_UNREADABLE;
     }
+    bool was_known = device_find(contact, key_id) != NULL;
+    WP_TRY(wp_contact_load(core, user, &contact));
     *ret_sender = sender_of(certificate, key_id, contact);
+    ret_sender->is_familiar = ret_sender->is_familiar && was_known;
     return wp_session_open(core, user, device, key_id, certificate, bound, sealed, ret_key);
 }
 
@@ -456,7 +513,7 @@ bool wp_device_counts(
 {
     bool own =
         strcmp(contact->name, core->identity.user) == 0 && strcmp(device->device, core->identity.device) == 0;
-    return !device->gone && !own;
+    return wp_device_is_present(core, device) && !own;
 }
 
 bool wp_contact_has_member(const Wp__HomeContact *team, const char *user)
@@ -485,20 +542,25 @@ json_t *wp_contact_others_json(struct wp_core *core)
 
 bool wp_contact_others(struct wp_core *core)
 {
+    Wp__HomeContact *own;
+    if (core->is_replaying ||
+        (wp_contact_load(core, core->identity.user, &own) == WP_OK && own->mailbox_key.len > 0)) {
+        return true;
+    }
     json_t *names = wp_contact_others_json(core);
     bool some = json_array_size(names) > 0;
     json_decref(names);
     return some;
 }
 
-/* Certificates of the devices that are there. */
+/* Certificates of the devices that make up a safety number. */
 static struct wp_slice *certificates(
     struct wp_core *core, const Wp__HomeContact *contact, unsigned *ret_count)
 {
     struct wp_slice *list = wp_arena_alloc(&core->arena, (contact->n_devices + 1) * sizeof *list);
     *ret_count = 0;
     for (size_t i = 0; list && i < contact->n_devices; i++) {
-        if (!contact->devices[i]->gone) {
+        if (wp_device_is_present(core, contact->devices[i]) && !wp_device_is_exempt(core, contact->devices[i])) {
             list[(*ret_count)++] = wp_binary_slice(contact->devices[i]->certificate);
         }
     }
@@ -519,7 +581,7 @@ json_t *wp_contact_json(struct wp_core *core, const Wp__HomeContact *contact)
     }
     json_t *devices = json_array();
     for (size_t i = 0; i < contact->n_devices; i++) {
-        if (!contact->devices[i]->gone) {
+        if (wp_device_is_present(core, contact->devices[i])) {
             json_array_append_new(devices, json_string(contact->devices[i]->device));
         }
     }

@@ -16,12 +16,17 @@ int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices 
 int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
     Wp__DeviceCertificate **ret_certificate, uint64_t *ret_key_id);
 
+/* Packs into the arena. The result is empty if the chain is NULL or too large. */
+struct wp_slice wp_chain_pack(struct wp_core *core, const Wp__Chain *chain);
+
 /* The device that a message is from. */
 struct wp_sender {
     const uint8_t *sign_key;
     uint64_t key_id;
     bool signs;       /* HomeDevice.signs */
     bool is_familiar; /* The user has been told of every change to its owner's keys. */
+    uint64_t until_ms;     /* HomeDevice.until_ms */
+    struct wp_slice chain; /* Packed. It is empty if wp_contact_chain will find it. */
 };
 
 /* As wp_contact_met, for a message that comes without a session. */
@@ -29,7 +34,9 @@ int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *
     struct wp_sender *ret_sender);
 /* A device that is or was the user's, or NULL. */
 const Wp__HomeDevice *wp_contact_device(struct wp_core *core, const char *user, uint64_t key_id);
-/* The certificates of a device that has not been removed, or NULL. */
+/* Whether the device is known to have been removed or revoked. */
+bool wp_contact_distrusts(struct wp_core *core, const char *user, uint64_t key_id);
+/* The certificates of a personal device that has not been removed, or NULL. */
 Wp__Chain *wp_contact_chain(struct wp_core *core, const char *user, const char *device);
 /* Records that a device has signed a letter. */
 void wp_contact_signs(struct wp_core *core, const char *user, uint64_t key_id);
@@ -38,12 +45,13 @@ void wp_contact_signs(struct wp_core *core, const char *user, uint64_t key_id);
 int wp_contact_decrypt(struct wp_core *core, const char *user, const char *device, const Wp__Chain *chain,
     struct wp_slice bound, const Wp__SealedKey *sealed, uint8_t ret_key[WP_CONTENT_KEY_SIZE],
     struct wp_sender *ret_sender);
-/* Whether the device is a recipient: it is known, not removed, and not this device. */
+/* Whether the device is a recipient: it is present, and not this device. */
 bool wp_device_counts(
     const struct wp_core *core, const Wp__HomeContact *contact, const Wp__HomeDevice *device);
 bool wp_contact_has_member(const Wp__HomeContact *team, const char *user);
-/* Whether this user has other devices, and their names. */
+/* Whether this user has other devices, or a mailbox key for later ones. */
 bool wp_contact_others(struct wp_core *core);
+/* The names of the other devices. */
 json_t *wp_contact_others_json(struct wp_core *core);
 json_t *wp_contact_json(struct wp_core *core, const Wp__HomeContact *contact);
 

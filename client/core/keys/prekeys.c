@@ -128,6 +128,8 @@ int wp_prekeys_tell(struct wp_core *core, uint32_t fresh)
 static const char length_value[] = "pin_length_min";
 static const char idle_value[] = "idle_lock_s";
 static const char keep_value[] = "keep_days";
+static const char history_value[] = "history_hours";
+static const char shift_value[] = "shift_hours";
 static const char flags_value[] = "device_policy";
 enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, CAN_DECLINE = 4, LEVEL_4 = 8, LEVEL_5 = 16 };
 
@@ -151,6 +153,8 @@ int wp_device_policy_load(struct wp_core *core)
 {
     uint32_t flags = 0;
     WP_TRY(number_load(core, keep_value, &core->policy.keep_days));
+    WP_TRY(number_load(core, history_value, &core->policy.history_hours));
+    WP_TRY(number_load(core, shift_value, &core->policy.shift_hours));
     int error = number_load(core, length_value, &core->policy.pin_length_min);
     error = error ? error : number_load(core, idle_value, &core->policy.idle_lock_s);
     error = error ? error : number_load(core, flags_value, &flags);
@@ -168,6 +172,8 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
     struct wp_device_policy now = {.pin_length_min = state->pin_length_min,
         .idle_lock_s = state->idle_lock_s,
         .keep_days = state->keep_days,
+        .history_hours = state->history_hours,
+        .shift_hours = state->shift_hours,
         .pin_required = state->pin_required,
         .offline_unlock = !state->online_unlock_only,
         .can_decline = state->feature_level >= 3,
@@ -176,13 +182,19 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
     if (now.pin_length_min == old.pin_length_min && now.pin_required == old.pin_required &&
         now.offline_unlock == old.offline_unlock && now.can_decline == old.can_decline &&
         now.idle_lock_s == old.idle_lock_s && now.is_level_4 == old.is_level_4 &&
-        now.is_level_5 == old.is_level_5 && now.keep_days == old.keep_days) {
+        now.is_level_5 == old.is_level_5 && now.keep_days == old.keep_days &&
+        now.history_hours == old.history_hours && now.shift_hours == old.shift_hours) {
         return WP_OK;
     }
     core->policy = now;
     if (now.keep_days != old.keep_days) {
         core->tidy_due_ms = 0;
         WP_TRY(number_save(core, keep_value, now.keep_days));
+    }
+    if (now.history_hours != old.history_hours || now.shift_hours != old.shift_hours) {
+        core->own_due_ms = 0; /* The list has the user's mailbox key. */
+        WP_TRY(number_save(core, history_value, now.history_hours));
+        WP_TRY(number_save(core, shift_value, now.shift_hours));
     }
     if (level_of(&now) > level_of(&old)) {
         core->prekeys_due_ms = 0; /* The next prekey says that this device signs, or reports pages. */

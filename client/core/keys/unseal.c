@@ -11,14 +11,17 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/try.h"
+#include "client/core/keys/mailbox_keys.h"
+#include "client/core/keys/past_senders.h"
 #include "client/core/keys/prekeys.h"
+#include "client/core/keys/shift_devices.h"
 #include "proto/crypto/held.h"
 #include "proto/crypto/letter_signature.h"
 
 /* One attempt to open a letter. */
 struct opening {
     const struct wp_letter_bound *bound;
-    char own[2 * WP_NAME_SIZE_MAX + 2]; /* "user/device" */
+    char own[2 * WP_NAME_SIZE_MAX + 2]; /* The part's name. */
     uint8_t key[WP_CONTENT_KEY_SIZE];
     struct wp_sender sender; /* Without a key, the part is anonymous. */
     const Wp__HeldKey *held; /* NULL: the key came in a session or an anonymous box. */
@@ -47,6 +50,9 @@ static enum wp_proof proof_find(
     const Wp__Letter *letter = unsealed->letter;
     if (!opening->sender.sign_key) {
         return WP_PROOF_NONE;
+    }
+    if (wp_shift_is_over(opening->sender.until_ms, letter->written_ms)) {
+        return WP_PROOF_BROKEN;
     }
     if (letter->signature.len > 0) {
         int error = wp_letter_verify(opening->sender.sign_key, bound, unsealed->packed);
@@ -83,6 +89,7 @@ static int body_open(struct wp_core *core, const struct opening *opening, struct
     core->arena.limit = limit;
     WP_TRY(error);
     unsealed.is_familiar = opening->sender.is_familiar;
+    unsealed.chain = opening->sender.chain;
     unsealed.proof = proof_find(core, opening, &unsealed);
     if (opening->held && !held_is_senders(opening->held, &unsealed)) {
         return WP_E_UNREADABLE;
@@ -97,15 +104,15 @@ static int body_open(struct wp_core *core, const struct opening *opening, struct
 }
 
 /* Opens a key part that is anonymous or, if `sealed` is given, in a session. */
-static int key_open(
-    struct wp_core *core, struct opening *opening, const Wp__SealedKey *box, const Wp__Sealed *sealed)
+static int key_open(struct wp_core *core, struct opening *opening, const struct wp_device_keys *keys,
+    const Wp__SealedKey *box, const Wp__Sealed *sealed)
 {
     const struct wp_letter_bound *bound = opening->bound;
     struct wp_buffer data = WP_BUFFER_INIT;
     int error = wp_core_fail(core, wp_letter_bind(bound, opening->own, &data));
     struct wp_slice place = wp_slice(data.data, data.size);
     if (!error && (box->anonymous.len > 0 || !sealed)) {
-        error = wp_key_open_anonymous(core->keys, place, box, opening->key);
+        error = wp_key_open_anonymous(keys, place, box, opening->key);
     } else if (!error) {
         error = wp_contact_decrypt(core, bound->sender, bound->sender_device, sealed->sender, place, box,
             opening->key, &opening->sender);
@@ -122,6 +129,64 @@ static bool part_inherited(struct wp_core *core, const Wp__KeyPart *part)
            wp_certificate_key_id(wp_binary_slice(chain->device->body)) != part->key_id;
 }
 
+/* Opens opening->held with the secret of a prekey or a mailbox key. */
+static int held_open(struct wp_core *core, struct opening *opening, const Wp__Chain *chain, struct wp_slice body,
+    const uint8_t secret[WP_KEY_SIZE])
+{
+    const struct wp_letter_bound *bound = opening->bound;
+    if (core->is_replaying) {
+        WP_TRY(wp_past_sender_check(core, chain, bound->sender, bound->sender_device, &opening->sender));
+    } else {
+        WP_TRY(wp_contact_sender(core, chain, bound->sender, bound->sender_device, &opening->sender));
+    }
+    const struct wp_held_opener opener = {opening->own, secret, opening->sender.sign_key};
+    return wp_held_open(&opener, bound, body, opening->held, opening->key);
+}
+
+static bool is_for_mailbox(const struct wp_core *core, const Wp__KeyPart *part)
+{
+    size_t size = strlen(core->identity.user);
+    return strncmp(part->device, core->identity.user, size) == 0 &&
+           strcmp(part->device + size, "/" WP_MAILBOX_DEVICE) == 0;
+}
+
+/* Opens a letter whose part is held or anonymous, and is for this device or for a mailbox key.
+ * WP_E_NOT_FOUND: this device lacks that mailbox key. */
+static int sessionless_open(struct wp_core *core, const struct wp_letter_bound *bound, const Wp__KeyPart *part,
+    const Wp__Chain *chain, struct wp_slice body, struct wp_unsealed *ret_unsealed)
+{
+    struct opening opening = opening_begin(core, bound);
+    const Wp__SealedKey *box = wp_decoded(core, &wp__sealed_key__descriptor, wp_binary_slice(part->part));
+    if (!box) {
+        return WP_E_UNREADABLE;
+    }
+    struct wp_device_keys keys = {0};
+    int error = WP_OK;
+    opening.held = box->held;
+    if (is_for_mailbox(core, part)) {
+        (void)snprintf(opening.own, sizeof opening.own, "%s", part->device);
+        WP_TRY(wp_mailbox_secret_find(core, part->key_id, keys.agree_secret));
+    } else if (box->held) {
+        error = wp_prekey_secret(core, box->held->prekey, false, keys.agree_secret);
+    } else {
+        memcpy(keys.agree_secret, core->keys->agree_secret, sizeof keys.agree_secret);
+    }
+    if (!error && box->held) {
+        error = held_open(core, &opening, chain, body, keys.agree_secret);
+    } else if (!error) {
+        error = key_open(core, &opening, &keys, box, NULL);
+    }
+    if (!error) {
+        error = body_open(core, &opening, body, ret_unsealed);
+    }
+    sodium_memzero(&keys, sizeof keys);
+    sodium_memzero(opening.key, sizeof opening.key);
+    if (error == WP_E_NOMEM) {
+        wp_core_fail(core, error);
+    }
+    return error ? WP_E_UNREADABLE : WP_OK;
+}
+
 int wp_unseal(struct wp_core *core, const struct wp_letter_bound *bound, struct wp_slice payload,
     struct wp_unsealed *ret_unsealed)
 {
@@ -130,11 +195,17 @@ int wp_unseal(struct wp_core *core, const struct wp_letter_bound *bound, struct 
     if (!sealed) {
         return WP_E_UNREADABLE;
     }
-    const Wp__KeyPart *part = NULL;
-    for (size_t i = 0; i < sealed->n_parts && !part; i++) {
-        if (strcmp(sealed->parts[i]->device, opening.own) == 0) {
+    const Wp__KeyPart *part = NULL, *mailbox_part = NULL;
+    for (size_t i = 0; i < sealed->n_parts; i++) {
+        if (!part && strcmp(sealed->parts[i]->device, opening.own) == 0) {
             part = sealed->parts[i];
+        } else if (is_for_mailbox(core, sealed->parts[i])) {
+            mailbox_part = sealed->parts[i];
         }
+    }
+    if (mailbox_part && (!part || part_inherited(core, part))) {
+        return sessionless_open(
+            core, bound, mailbox_part, sealed->sender, wp_binary_slice(sealed->body), ret_unsealed);
     }
     if (!part) {
         return WP_E_NOT_FOUND;
@@ -143,7 +214,7 @@ int wp_unseal(struct wp_core *core, const struct wp_letter_bound *bound, struct 
     if (!box) {
         return WP_E_UNREADABLE;
     }
-    int error = key_open(core, &opening, box, sealed);
+    int error = key_open(core, &opening, core->keys, box, sealed);
     if (!error) {
         error = body_open(core, &opening, wp_binary_slice(sealed->body), ret_unsealed);
     }
@@ -154,36 +225,10 @@ int wp_unseal(struct wp_core *core, const struct wp_letter_bound *bound, struct 
     return part_inherited(core, part) ? WP_E_NOT_FOUND : WP_E_UNREADABLE;
 }
 
-static int held_open(struct wp_core *core, struct opening *opening, const Wp__Envelope *original)
-{
-    const struct wp_letter_bound *bound = opening->bound;
-    const Wp__Chain *chain =
-        wp_decoded(core, &wp__chain__descriptor, wp_binary_slice(original->sender_chain));
-    uint8_t secret[WP_KEY_SIZE];
-    WP_TRY(wp_contact_sender(core, chain, bound->sender, bound->sender_device, &opening->sender));
-    WP_TRY(wp_prekey_secret(core, opening->held->prekey, false, secret));
-    const struct wp_held_opener opener = {opening->own, secret, opening->sender.sign_key};
-    int error = wp_held_open(&opener, bound, wp_binary_slice(original->body), opening->held, opening->key);
-    sodium_memzero(secret, sizeof secret);
-    return error;
-}
-
 int wp_unseal_held(struct wp_core *core, const struct wp_letter_bound *bound, const Wp__Envelope *original,
     const Wp__KeyPart *part, struct wp_unsealed *ret_unsealed)
 {
-    struct opening opening = opening_begin(core, bound);
-    const Wp__SealedKey *box = wp_decoded(core, &wp__sealed_key__descriptor, wp_binary_slice(part->part));
-    if (!box) {
-        return WP_E_UNREADABLE;
-    }
-    opening.held = box->held;
-    int error = box->held ? held_open(core, &opening, original) : key_open(core, &opening, box, NULL);
-    if (!error) {
-        error = body_open(core, &opening, wp_binary_slice(original->body), ret_unsealed);
-    }
-    sodium_memzero(opening.key, sizeof opening.key);
-    if (error == WP_E_NOMEM) {
-        wp_core_fail(core, error);
-    }
+    const Wp__Chain *chain = wp_decoded(core, &wp__chain__descriptor, wp_binary_slice(original->sender_chain));
+    int error = sessionless_open(core, bound, part, chain, wp_binary_slice(original->body), ret_unsealed);
     return error ? WP_E_UNREADABLE : WP_OK;
 }

@@ -18,7 +18,8 @@ struct wp_unsealed {
     Wp__Letter *letter;
     struct wp_slice packed; /* The letter as it came. */
     enum wp_proof proof;
-    bool is_familiar; /* As in wp_sender. */
+    bool is_familiar;      /* As in wp_sender. */
+    struct wp_slice chain; /* Likewise. */
 };
 
 /* Whether what only this release writes into a letter can be believed. */
@@ -32,7 +33,7 @@ static inline Wp__Sealing wp_proof_sealing(enum wp_proof proof)
     return proof >= WP_PROOF_SESSION ? WP__SEALING__DEVICE : WP__SEALING__GATEWAY;
 }
 
-/* Opens a packed Sealed. WP_OK; WP_E_NOT_FOUND: it has no part for this device; WP_E_UNREADABLE. */
+/* Opens a packed Sealed. WP_OK; WP_E_NOT_FOUND: it has no part for this device or its mailbox keys; WP_E_UNREADABLE. */
 int wp_unseal(struct wp_core *core, const struct wp_letter_bound *bound, struct wp_slice payload,
     struct wp_unsealed *ret_unsealed);
 /* Opens a message with a held key part. WP_OK or WP_E_UNREADABLE. */

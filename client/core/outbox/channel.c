@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "client/core/keys/contacts.h"
+#include "client/core/keys/shift_devices.h"
 #include "client/core/state/effects.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -27,7 +28,7 @@ static bool peer_load(
     struct wp_core *core, const char *user, const Wp__HomeDevice *device, struct wp_channel_peer *ret_peer)
 {
     Wp__DeviceCertificate *certificate;
-    if (device->gone || strcmp(user, core->identity.user) == 0 ||
+    if (!wp_device_is_present(core, device) || strcmp(user, core->identity.user) == 0 ||
         wp_schema_decode(&wp__device_certificate__descriptor, wp_binary_slice(device->certificate),
             &core->arena, (ProtobufCMessage **)&certificate) != WP_OK ||
         certificate->sign_key.len != WP_KEY_SIZE || certificate->agree_key.len != WP_KEY_SIZE) {

@@ -7,7 +7,7 @@
 
 int wp_outbox_load(struct wp_core *core);
 void wp_outbox_free(struct wp_core *core);
-/* WP_E_FULL: WP_OUTBOX_MAX entries are already queued. */
+/* WP_E_FULL: WP_OUTBOX_MAX entries are already queued, or the entry is a reaction to history. */
 int wp_outbox_add(struct wp_core *core, Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 /* Writes an entry to its row of the store. */
 int wp_outbox_save(

@@ -155,8 +155,8 @@ bool wp_copies_is_linked(struct wp_core *core, const Wp__HomeMessage *page, cons
     size_t count = wp_contact_load(core, message->from, &writer) == WP_OK ? writer->n_devices : 0;
     for (size_t i = 0; i < count && !links; i++) {
         const Wp__HomeDevice *device = writer->devices[i];
-        links = strcmp(device->device, message->from_device) == 0 && device->prekey &&
-                device->prekey->reports_pages;
+        links = strcmp(device->device, message->from_device) == 0 &&
+                (device->until_ms != 0 || (device->prekey && device->prekey->reports_pages));
     }
     return links;
 }
@@ -375,7 +375,11 @@ int wp_copy_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, bool fo
     passed->letter = wp_binary(packed);
     passed->address = message->original->address;
     passed->id = message->original->id;
-    passed->chain = wp_contact_chain(core, message->from, message->from_device);
+    if (message->original->chain.len > 0) {
+        passed->chain = wp_decoded(core, &wp__chain__descriptor, wp_binary_slice(message->original->chain));
+    } else {
+        passed->chain = wp_contact_chain(core, message->from, message->from_device);
+    }
     return core->failed;
 }
 

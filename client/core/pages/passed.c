@@ -13,6 +13,7 @@
 #include "client/core/history/sequence.h"
 #include "client/core/history/thread.h"
 #include "client/core/keys/contacts.h"
+#include "client/core/keys/shift_devices.h"
 #include "client/core/pages/following.h"
 #include "client/core/pages/forwards.h"
 #include "client/core/pages/merge.h"
@@ -32,10 +33,11 @@ static bool is_well_formed(const Wp__Passed *passed, const Wp__Letter *letter)
            wp_address_valid(passed->sender_device) && wp_address_well_formed(passed->address);
 }
 
-/* Returns the id of the key that has signed it, or 0. The device does not become a contact by this: it may
- * have been removed long ago. */
-static uint64_t signer_find(struct wp_core *core, const Wp__Passed *passed)
+/* The device that has signed it; its `key_id` is 0 if there is none. The device does not become a contact by
+ * this: it may have been removed long ago. */
+static struct wp_sender signer_find(struct wp_core *core, const Wp__Passed *passed, const Wp__Letter *letter)
 {
+    static const struct wp_sender nobody;
     const struct wp_enrol_link *link = core->identity.link;
     const struct wp_letter_bound bound =
         wp_letter_bound_to(passed->sender, passed->sender_device, passed->address, passed->id.data);
@@ -44,11 +46,18 @@ static uint64_t signer_find(struct wp_core *core, const Wp__Passed *passed)
         wp_chain_check(passed->chain, link->root_key, link->cluster_id, passed->sender, passed->sender_device,
             &core->arena, &certificate) != WP_OK ||
         wp_letter_verify(certificate->sign_key.data, &bound, wp_binary_slice(passed->letter)) != WP_OK) {
-        return 0;
+        return nobody;
     }
-    uint64_t key_id = wp_certificate_key_id(wp_binary_slice(passed->chain->device->body));
-    const Wp__HomeDevice *device = wp_contact_device(core, passed->sender, key_id);
-    return device && device->gone ? 0 : key_id;
+    struct wp_sender signer = {.key_id = wp_certificate_key_id(wp_binary_slice(passed->chain->device->body)),
+        .until_ms = wp_shift_end_ms(wp_chain_grant(passed->chain, &core->arena), certificate)};
+    if (wp_contact_distrusts(core, passed->sender, signer.key_id) ||
+        wp_shift_is_over(signer.until_ms, letter->written_ms)) {
+        return nobody;
+    }
+    if (signer.until_ms != 0 || core->is_replaying) {
+        signer.chain = wp_chain_pack(core, passed->chain);
+    }
+    return signer;
 }
 
 /* The rows of the table STATS that name the copies which await a user's device list. */
@@ -59,11 +68,14 @@ static int64_t check_group(const struct wp_core *core, const char *user)
 
 /* A certificate never expires, so only the cluster's list shows that the device is still its owner's.
  * The list also shows whether a supposed integration is a person. */
-static void check_queue(struct wp_core *core, int64_t key, const char *user, uint64_t key_id)
+static void check_queue(struct wp_core *core, int64_t key, const char *user, const struct wp_sender *signer)
 {
     Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
-    struct wp_row row = {.group = check_group(core, user), .state = (int64_t)key_id, .time_ms = core->now_ms};
+    struct wp_row row = {
+        .group = check_group(core, user), .state = (int64_t)signer->key_id, .time_ms = core->now_ms};
     reference.message = key;
+    /* Such a device may have been its owner's at the time, although it is no longer listed. */
+    reference.has_shift_signer = signer->until_ms != 0;
     wp_row_save(core, WP_TABLE_STATS, &row, &reference.base, wp_slice(NULL, 0));
     Wp__HomeContact *contact;
     if (wp_question_devices(core, user, NULL) != WP_OK && wp_contact_load(core, user, &contact) == WP_OK) {
@@ -103,6 +115,8 @@ static void signer_check(struct wp_core *core, const char *user, const struct wp
     if (entry->state == 0) {
         is_refuted = wp_copy_is_unproven(message) && wp_contact_load(core, user, &contact) == WP_OK &&
                      (contact->person || contact->n_devices > 0);
+    } else if (reference->has_shift_signer) {
+        is_refuted = wp_contact_distrusts(core, user, (uint64_t)entry->state);
     } else {
         const Wp__HomeDevice *device = wp_contact_device(core, user, (uint64_t)entry->state);
         is_refuted = !device || !device->listed || device->gone;
@@ -170,8 +184,8 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     if (strcmp(passed->sender, core->identity.user) == 0) {
         return true;
     }
-    uint64_t signer = signer_find(core, passed);
-    Wp__HomeMessage message = message_make(core, passed, letter, carrier, signer != 0);
+    const struct wp_sender signer = signer_find(core, passed, letter);
+    Wp__HomeMessage message = message_make(core, passed, letter, carrier, signer.key_id != 0);
     Wp__HomeStat stat = WP__HOME_STAT__INIT;
     int64_t page = wp_thread_file(core, letter->thread, false, &message);
     wp_sequence_receive(core, letter, carrier->time_ms, &message);
@@ -186,7 +200,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     struct wp_slice text = wp_letter_text(core, letter, &message);
     if (message.sealing == WP__SEALING__DEVICE) {
         const struct wp_unsealed unsealed = {
-            letter, wp_binary_slice(passed->letter), WP_PROOF_SIGNATURE, false};
+            letter, wp_binary_slice(passed->letter), WP_PROOF_SIGNATURE, false, signer.chain};
         wp_original_keep(core, &unsealed, passed->address, wp_binary_slice(passed->id), text, &message);
     }
     int64_t key;
@@ -198,7 +212,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
         return true;
     }
     if (!message.unverified) {
-        check_queue(core, key, passed->sender, signer);
+        check_queue(core, key, passed->sender, &signer);
     }
     if (wp_copy_is_unproven(&message) && message.announced) {
         page = 0; /* It stays where the cluster's delivery has put it. */

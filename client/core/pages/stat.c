@@ -933,6 +933,17 @@ void wp_stat_turn(struct wp_core *core)
     }
 }
 
+int64_t wp_stat_unsent_count(struct wp_store *store)
+{
+    static const int64_t lists[] = {
+        UNSENT, UNSENT_DECLINES, UNSENT_RECALLS, UNSENT_CLOSES, UNSENT_FORWARDS, UNSENT_UNOPENED, UNSENT_READS};
+    int64_t count = 0;
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        count += wp_store_count(store, WP_TABLE_STATS, 0, &lists[i]);
+    }
+    return count;
+}
+
 /* A STAT is closed once the cluster has taken that for each of its ids. The cluster sends no notice for one
  * that it has forgotten. */
 static void close_confirm(struct wp_core *core, int64_t key, Wp__HomeMessage *message)
@@ -1161,5 +1172,7 @@ static void reminder_send(struct wp_core *core)
 void wp_stat_tick(struct wp_core *core)
 {
     calls_expire(core);
-    reminder_send(core);
+    if (core->replay.until_ms == 0 || core->replay.rounds > 0) {
+        reminder_send(core);
+    }
 }

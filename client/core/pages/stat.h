@@ -85,6 +85,8 @@ void wp_stat_tick(struct wp_core *core);
 /* It is this user's turn for a STAT that was here before. Unless it needs no answer, it reminds at once, and
  * its reminders start again. */
 void wp_stat_ring_again(struct wp_core *core, int64_t key);
+/* The number of queued RPCs. It needs no key. */
+int64_t wp_stat_unsent_count(struct wp_store *store);
 /* Opens RPCs for all that is queued. */
 void wp_stat_turn(struct wp_core *core);
 /* Takes the answer to the RPC `name`. Returns false if it must be repeated. */

@@ -62,7 +62,7 @@ void wp_wanted_take(struct wp_core *core, const struct wp_connection_receipt *no
     wanted.page = wp_lend_bytes(notice->id, WP_UUID_SIZE);
     wanted.person = wp_address_copy(core, WP_ADDRESS_USER, notice->person);
     wp_effect_acknowledge(core, notice->packet_id);
-    if (!wanted.person || !notice->has_id) {
+    if (!wanted.person || !notice->has_id || core->is_replaying) {
         return;
     }
     struct wp_scan scan = requests_scan();

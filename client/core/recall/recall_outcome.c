@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "client/core/history/messages.h"
 #include "client/core/keys/contacts.h"
+#include "client/core/keys/shift_devices.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/state/effects.h"
 #include "client/core/status/recall_status.h"
@@ -77,7 +78,7 @@ static void reply_note(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeP
     const Wp__HomeDevice *device = NULL;
     size_t count = wp_contact_load(core, person->person, &contact) == WP_OK ? contact->n_devices : 0;
     for (size_t i = 0; i < count; i++) {
-        if (!contact->devices[i]->gone && strcmp(contact->devices[i]->device, name) == 0) {
+        if (wp_device_is_present(core, contact->devices[i]) && strcmp(contact->devices[i]->device, name) == 0) {
             if (device) {
                 return; /* Either could have sent it. */
             }
@@ -178,6 +179,16 @@ static bool has_answered(const Wp__HomeStat *stat, const char *person)
            strcmp(answer->name, person) == 0;
 }
 
+static bool could_decrypt(const struct wp_core *core, const Wp__HomeMessage *message, const Wp__HomeDevice *device)
+{
+    if (device->gone) {
+        return device->gone_ms >= message->time_ms;
+    }
+    uint64_t ended_ms = device->gone_ms != 0 ? device->gone_ms : device->until_ms;
+    return device->created_ms <= message->recall->time_ms &&
+           (wp_device_is_present(core, device) || ended_ms >= message->time_ms);
+}
+
 /* Whether every device that could decrypt the message has replied. */
 static bool all_replied(struct wp_core *core, const Wp__HomeMessage *message, const Wp__HomePerson *person)
 {
@@ -187,9 +198,7 @@ static bool all_replied(struct wp_core *core, const Wp__HomeMessage *message, co
     }
     for (size_t i = 0; i < contact->n_devices; i++) {
         const Wp__HomeDevice *device = contact->devices[i];
-        bool could = device->gone ? device->gone_ms >= message->time_ms
-                                  : device->created_ms <= message->recall->time_ms;
-        if (could && !has_replied(person, device->key_id) && !WP_BUG_IS(ONE_DEVICE_SPEAKS_FOR_ALL)) {
+        if (could_decrypt(core, message, device) && !has_replied(person, device->key_id) && !WP_BUG_IS(ONE_DEVICE_SPEAKS_FOR_ALL)) {
             return false;
         }
     }

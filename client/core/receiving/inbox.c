@@ -171,7 +171,7 @@ static bool contact_changed(struct wp_core *core, const char *user)
 static void gap_note(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message)
 {
     message->before = letter->before;
-    if (!wp_order_expects(core, letter) || !wp_order_misses(core, message)) {
+    if (core->is_replaying || !wp_order_expects(core, letter) || !wp_order_misses(core, message)) {
         message->before = wp_binary(wp_slice(NULL, 0));
         return;
     }
@@ -383,6 +383,9 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     struct wp_slice text = wp_photo_receive(core, letter, &message);
     message.id = letter->id;
     message.mine = true;
+    if (strcmp(in->device, core->identity.device) == 0) { /* An earlier device had this one's name. */
+        message.from_device = wp_lend_text("");
+    }
     message.chat = role ? letter->to : message.chat;
     message.people_known = role;
     if (letter->raised) {
@@ -443,7 +446,7 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
                    row.state == WP__HOME_STATE__HOME_NEW) {
             row.state = WP__HOME_STATE__HOME_SEEN;
             wp_message_change(core, &row, message, wp_slice(NULL, 0));
-            if (core->policy.is_level_5 && !letter->was_skipped) { /* A device of release 0.4.0 does not report it. */
+            if (core->policy.is_level_5 && !letter->was_skipped && !core->is_replaying) { /* A device of release 0.4.0 does not report it. */
                 wp_track_opened(core, &row, message);
             }
         }
@@ -514,8 +517,8 @@ static void unreadable_take(struct wp_core *core, struct incoming *in)
     session_mend(core, in);
 }
 
-/* An integration's message that only a removed device could decrypt. It has not arrived, so the integration
- * can still send it under the same id. */
+/* A message that only a removed device could decrypt, and that nobody will resend unasked: an integration's, or
+ * one in the history. It has not arrived, so it can still be sent under the same id. */
 static void lost_take(struct wp_core *core, struct incoming *in)
 {
     char text[2 * WP_NAME_SIZE_MAX + 160];
@@ -580,7 +583,7 @@ static bool released_take(
         if (header->to_role && header->sealing == WP__SEALING__DEVICE) { /* Its sender reads "delivered". */
             resend_ask(core, in.sender, header->message_id, "");
         }
-        if (notice->lane == WP__LANE__STAT && core->policy.is_level_4) {
+        if (notice->lane == WP__LANE__STAT && core->policy.is_level_4 && !core->is_replaying) {
             wp_stat_unopened_queue(core, header);
         }
         return false;
@@ -677,7 +680,8 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         letter_take(core, &in, in.unsealed.letter);
     } else if (error == WP_E_UNREADABLE) {
         unreadable_take(core, &in);
-    } else if (error == WP_E_NOT_FOUND && message->sealing == WP__SEALING__GATEWAY) {
+    } else if (error == WP_E_NOT_FOUND && (message->sealing == WP__SEALING__GATEWAY || core->is_replaying) &&
+               strcmp(in.sender, core->identity.user) != 0) {
         lost_take(core, &in);
     }
 }

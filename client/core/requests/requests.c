@@ -18,6 +18,7 @@
 #include "client/core/directory/directory.h"
 #include "client/core/requests/drafts.h"
 #include "client/core/requests/duty.h"
+#include "client/core/requests/sign_ins.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/fold.h"
 #include "client/core/pages/forwards.h"
@@ -859,7 +860,8 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"done", do_page_action}, {"details", wp_details_request}, {"callers", wp_ring_callers_request},
         {"recall", wp_recall_request}, {"previewed", wp_recall_previewed_request},
         {"react", wp_react_request}, {"preference", wp_preference_request},
-        {"close", wp_recall_close_request}, {"directory", wp_directory_request}};
+        {"close", wp_recall_close_request}, {"directory", wp_directory_request},
+        {"sign-ins", wp_sign_ins_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verbs[i].name, name) == 0) {

@@ -11,8 +11,10 @@
 #include "client/core/history/messages.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/keys/prekeys.h"
+#include "client/core/keys/shift_devices.h"
 #include "client/core/state/questions.h"
 #include "proto/group_id.h"
+#include "proto/mailbox_key.h"
 
 #define MARK '+'
 #define QUESTIONS_MAX 12U       /* The other places are for a message's own recipients. */
@@ -148,27 +150,28 @@ static const Wp__HomeContact *contact_get(struct wp_core *core, const char *user
                : NULL;
 }
 
-static bool gets_part(const Wp__HomeDevice *device)
+static bool gets_part(const struct wp_core *core, const Wp__HomeDevice *device)
 {
-    return device->listed && !device->gone && device->prekey;
+    return device->listed && wp_device_is_present(core, device) && device->prekey;
 }
 
-static size_t parts_count(const Wp__HomeContact *contact)
+static size_t parts_count(const struct wp_core *core, const Wp__HomeContact *contact)
 {
-    size_t count = 0;
+    size_t count = contact && contact->mailbox_key.len > 0;
     for (size_t i = 0; contact && i < contact->n_devices; i++) {
-        count += gets_part(contact->devices[i]);
+        count += gets_part(core, contact->devices[i]);
     }
     return count;
 }
 
 bool wp_held_parts_reach(struct wp_core *core, const char *user)
 {
-    return parts_count(contact_get(core, user)) > 0;
+    return parts_count(core, contact_get(core, user)) > 0;
 }
 
-static void part_add(struct wp_core *core, struct wp_held_sealer *sealer, const char *user,
-    const Wp__HomeDevice *device, const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed)
+/* A part for `device`, which needs only a name, a key id and a prekey. NULL after a failure or for a weak key. */
+static Wp__KeyPart *part_make(struct wp_core *core, struct wp_held_sealer *sealer, const char *user,
+    const Wp__HomeDevice *device, const uint8_t key[WP_CONTENT_KEY_SIZE])
 {
     char peer[2 * WP_NAME_SIZE_MAX + 2];
     struct wp_buffer packed = WP_BUFFER_INIT;
@@ -176,16 +179,39 @@ static void part_add(struct wp_core *core, struct wp_held_sealer *sealer, const 
     int error = wp_held_seal(sealer, peer, device->prekey, key, &packed);
     Wp__KeyPart *part = error ? NULL : wp_arena_alloc(&core->arena, sizeof *part + packed.size);
     if (part) {
-        WP_ASSERT(sealed->n_held < WP_KEY_PARTS_MAX);
         wp__key_part__init(part);
         part->device = wp_text_copy(core, peer);
         part->key_id = device->key_id;
         part->part = wp_lend_bytes(memcpy(part + 1, packed.data, packed.size), packed.size);
-        sealed->held[sealed->n_held++] = part;
     } else if (error != WP_E_UNTRUSTED) { /* A weak prekey costs only that device its part. */
         wp_core_fail(core, WP_E_NOMEM);
     }
     wp_buffer_free(&packed);
+    return part;
+}
+
+Wp__KeyPart *wp_mailbox_part_make(struct wp_core *core, struct wp_held_sealer *sealer,
+    const Wp__HomeContact *contact, const uint8_t key[WP_CONTENT_KEY_SIZE])
+{
+    if (contact->mailbox_key.len != WP_MAILBOX_KEY_SIZE) {
+        return NULL;
+    }
+    Wp__Prekey prekey = WP__PREKEY__INIT;
+    Wp__HomeDevice mailbox = WP__HOME_DEVICE__INIT;
+    prekey.key = contact->mailbox_key;
+    prekey.signs = true;
+    mailbox.device = wp_lend_text(WP_MAILBOX_DEVICE);
+    mailbox.key_id = wp_mailbox_key_id(contact->mailbox_key.data);
+    mailbox.prekey = &prekey;
+    return part_make(core, sealer, contact->name, &mailbox, key);
+}
+
+static void held_add(Wp__Sealed *sealed, Wp__KeyPart *part)
+{
+    if (part) {
+        WP_ASSERT(sealed->n_held < WP_KEY_PARTS_MAX);
+        sealed->held[sealed->n_held++] = part;
+    }
 }
 
 /* An earlier try may have been accepted, so its people stay listed. */
@@ -227,14 +253,15 @@ size_t wp_held_parts_make(struct wp_core *core, const char **people, size_t coun
     for (size_t i = 0; i < count && sealed->held && !core->failed; i++) {
         const Wp__HomeContact *contact = contact_get(core, people[i]);
         size_t before = sealed->n_held;
-        if (!contact || before + parts_count(contact) > WP_KEY_PARTS_MAX) {
+        if (!contact || before + parts_count(core, contact) > WP_KEY_PARTS_MAX) {
             continue;
         }
         for (size_t j = 0; j < contact->n_devices; j++) {
-            if (gets_part(contact->devices[j])) {
-                part_add(core, sealer, contact->name, contact->devices[j], key, sealed);
+            if (gets_part(core, contact->devices[j])) {
+                held_add(sealed, part_make(core, sealer, contact->name, contact->devices[j], key));
             }
         }
+        held_add(sealed, wp_mailbox_part_make(core, sealer, contact, key));
         if (sealed->n_held > before) {
             people[reached++] = people[i];
         }

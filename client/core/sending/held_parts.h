@@ -19,9 +19,12 @@ bool wp_held_parts_wanted(
 bool wp_held_parts_ready(struct wp_core *core, struct wp_outgoing *entry);
 /* The same for any address. The caller sets `address`, `lane`, `since_ms` and `began_ms`. */
 bool wp_held_parts_walk(struct wp_core *core, struct wp_plan_walk *walk);
-/* Whether a part can be made for some device of this user. */
+/* Whether a part can be made for some device of this user, or for their mailbox key. */
 bool wp_held_parts_reach(struct wp_core *core, const char *user);
 
+/* The part for the contact's mailbox key, in the arena. NULL: it has none, or the turn has failed. */
+Wp__KeyPart *wp_mailbox_part_make(struct wp_core *core, struct wp_held_sealer *sealer,
+    const Wp__HomeContact *contact, const uint8_t key[WP_CONTENT_KEY_SIZE]);
 /* Sets sealed->held for these people. Moves those who have got a part to the front, and returns their number.
  */
 size_t wp_held_parts_make(struct wp_core *core, const char **people, size_t count,

@@ -19,6 +19,7 @@
 
 #define TEAM_LIFE_MS (5u * 60 * 1000)
 #define MUTE_LIFE_MS 60000u  /* a device without prekeys may have some by now */
+#define KEYLESS_LIFE_MS 60000u /* who had no mailbox key may have one by now */
 #define PLAIN_LIFE_MS 10000u /* who had no keys may be a person by now, and gets nothing plain then */
 
 /* Whether letters are sealed for the device: the cluster takes none with a part for one that it does not
@@ -27,6 +28,13 @@ static bool device_reads(
     const struct wp_core *core, const Wp__HomeContact *contact, const Wp__HomeDevice *device)
 {
     return device->listed && wp_device_counts(core, contact, device);
+}
+
+/* The cluster accepts a letter without a mailbox part, so no refusal would bring the key. */
+static bool may_have_new_key(const struct wp_core *core, const Wp__HomeContact *contact)
+{
+    return core->policy.history_hours > 0 && contact->person && contact->mailbox_key.len == 0 &&
+           core->now_ms - contact->listed_ms >= KEYLESS_LIFE_MS;
 }
 
 /* A person's devices, with sessions for all that can have one. WP_E_UNAVAILABLE: they have to be asked for.
@@ -38,6 +46,7 @@ static int person_find(struct wp_core *core, const char *user, bool team, Wp__Ho
         return error;
     }
     bool ready = !error && (*ret_contact)->listed_ms > 0 && !(*ret_contact)->stale &&
+                 !may_have_new_key(core, *ret_contact) &&
                  (team || (*ret_contact)->person || core->now_ms - (*ret_contact)->listed_ms < PLAIN_LIFE_MS);
     for (size_t i = 0; ready && i < (*ret_contact)->n_devices; i++) {
         const Wp__HomeDevice *device = (*ret_contact)->devices[i];
@@ -71,9 +80,9 @@ static int team_get(struct wp_core *core, const char *team, Wp__HomeContact **re
     return error == WP_E_NOMEM ? error : WP_E_UNAVAILABLE;
 }
 
-static size_t devices_count(const struct wp_core *core, const Wp__HomeContact *contact)
+static size_t parts_count(const struct wp_core *core, const Wp__HomeContact *contact)
 {
-    size_t count = 0;
+    size_t count = contact->mailbox_key.len > 0;
     for (size_t i = 0; i < contact->n_devices; i++) {
         count += device_reads(core, contact, contact->devices[i]);
     }
@@ -147,7 +156,7 @@ int wp_recipients_get(struct wp_core *core, struct wp_outgoing *entry, struct wp
         }
         Wp__HomeContact *contact = NULL;
         int got = person_get(core, names[i], team, &contact);
-        size_t more = got ? 1 : devices_count(core, contact);
+        size_t more = got ? 1 : parts_count(core, contact);
         if (got && (got != WP_E_UNAVAILABLE || wp_questions_count(core) == WP_QUESTIONS_MAX)) {
             return got;
         }
@@ -249,8 +258,17 @@ static bool has_older(const struct wp_core *core, const struct wp_recipients *re
     return found;
 }
 
-/* A letter to this user's own devices is not signed, because nobody else gets its key. A link to a page
- * for this user has the same address, but is for others. */
+static bool has_mailbox_key(const struct wp_recipients *recipients)
+{
+    bool found = false;
+    for (size_t i = 0; i < recipients->count && !found; i++) {
+        found = recipients->contacts[i]->mailbox_key.len > 0;
+    }
+    return found;
+}
+
+/* A letter to this user's own devices is not signed, because nobody else gets its key. That does not hold if it
+ * has held parts, as a link or for the mailbox key, because anybody can make those. */
 static int body_seal(struct wp_core *core, const struct wp_letter_bound *bound, const Wp__Letter *letter,
     struct wp_signature_cache *cache, uint8_t ret_key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
 {
@@ -312,8 +330,9 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     if (letter->thread && has_older(core, recipients)) {
         wp_quotation_fill(core, outgoing, &sent);
     }
-    struct wp_held_sealer sealer;
-    if (recipients->held) {
+    struct wp_held_sealer sealer = {0};
+    bool for_history = has_mailbox_key(recipients);
+    if (recipients->held || for_history) {
         wp_held_begin(&core->keys->sign, &bound, &sealer);
         memcpy(signing->held_key, sealer.ephemeral, WP_KEY_SIZE);
         signing->has_held_key = true;
@@ -333,12 +352,18 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
         }
     }
     sealed.body = wp_binary(wp_slice(body.data, body.size));
+    sealer.body = wp_binary_slice(sealed.body);
+    for (size_t i = 0; i < recipients->count && !error && sealed.n_parts < WP_KEY_PARTS_MAX; i++) {
+        Wp__KeyPart *part = wp_mailbox_part_make(core, &sealer, recipients->contacts[i], key);
+        if (part) {
+            parts[sealed.n_parts++] = part;
+        }
+    }
     if (!error && recipients->held) {
-        sealer.body = wp_binary_slice(sealed.body);
         error = wp_held_parts_add(core, outgoing, &sealer, key, &sealed);
     }
     sodium_memzero(&sealer, sizeof sealer);
-    if (!error && (!all_know || sealed.n_held > 0)) {
+    if (!error && (!all_know || sealed.n_held > 0 || for_history)) {
         sealed.sender = wp_own_chain(core);
         if (!sealed.sender) {
             error = WP_E_CORRUPT;

@@ -37,6 +37,8 @@ struct wp_device_policy {
     uint32_t pin_length_min;
     uint32_t idle_lock_s;
     uint32_t keep_days; /* 0: the hospital has set none. */
+    uint32_t history_hours;
+    uint32_t shift_hours;
     bool pin_required;
     bool offline_unlock;
     bool can_decline; /* Its feature level is at least 3. */
@@ -225,6 +227,17 @@ struct wp_links {
     } open;
 };
 
+/* The state of replay.c. */
+struct wp_replay {
+    uint64_t until_ms;       /* What the cluster accepted before this is history; 0: no replay is running. */
+    bool is_delivered;       /* The cluster has no more of it. */
+    unsigned rounds;         /* That have ended. */
+    uint64_t ask_ms;         /* When the cluster is next asked. */
+    uint64_t apply_ms;       /* When the next round begins at the latest; 0: nothing is staged. */
+    struct wp_buffer round;  /* The rows of this round that are left, the oldest last. */
+    struct wp_buffer chains; /* Of past_senders.c. */
+};
+
 struct wp_core_effect;
 struct wp_plans;
 
@@ -240,6 +253,7 @@ struct wp_core {
     wp_time_sampler *sample;
     bool up;
     bool is_upgrading; /* Stored messages are being filed (page_upgrade.h). */
+    bool is_replaying; /* The delivery at hand is history, and `now_ms` is its time (replay.h). */
     int failed; /* the transaction is to be given up */
     struct wp_core_effect *effects;
     uint32_t effect_count, effect_capacity;
@@ -273,6 +287,7 @@ struct wp_core {
     struct wp_groups groups;
     struct wp_role_change role_change;
     struct wp_links links;
+    struct wp_replay replay;
     bool wanted_served; /* No stored notice `wanted` needs a look now. */
     struct wp_plans *plans;
     uint64_t plan_due_ms;      /* A letter or a link stops waiting then; 0: none waits. */

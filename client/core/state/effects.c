@@ -31,6 +31,10 @@ static struct wp_core_effect *effect_add(
 
 int wp_effect_tell(struct wp_core *core, uint64_t program, json_t *line)
 {
+    if (core->is_replaying) {
+        json_decref(line);
+        return WP_OK;
+    }
     struct wp_core_effect *effect = line ? effect_add(core, WP_CORE_EFFECT_TELL, wp_slice(NULL, 0)) : NULL;
     if (!effect) {
         json_decref(line);

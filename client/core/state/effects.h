@@ -27,7 +27,8 @@ struct wp_core_effect {
     size_t size;
 };
 
-/* Each queues one effect, and returns WP_OK or WP_E_NOMEM, which fails the turn. `line` is taken. */
+/* Each queues one effect, and returns WP_OK or WP_E_NOMEM, which fails the turn. `line` is taken, and is
+ * dropped if it is about history. */
 int wp_effect_tell(struct wp_core *core, uint64_t program, json_t *line);
 int wp_effect_acknowledge(struct wp_core *core, uint16_t packet_id);
 /* `publish` has at most one property, whose name is a constant. */

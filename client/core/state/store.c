@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/try.h"
 
 #define NONCE_SIZE crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
 #define TAG_SIZE crypto_aead_xchacha20poly1305_ietf_ABYTES
@@ -200,7 +201,7 @@ static int key_check(struct wp_store *store)
     return error ? error : wp_store_commit(store);
 }
 
-int wp_store_open(const char *folder, const uint8_t key[WP_STORE_KEY_SIZE], struct wp_store **ret_store)
+static int store_open(const char *folder, const uint8_t key[WP_STORE_KEY_SIZE], struct wp_store **ret_store)
 {
     char path[1200];
     struct wp_store *store = calloc(1, sizeof *store);
@@ -232,13 +233,31 @@ int wp_store_open(const char *folder, const uint8_t key[WP_STORE_KEY_SIZE], stru
         snprintf(text, sizeof text, "SELECT max(key) FROM %s", table_names[i]);
         error = number_read(store, text, &store->last[i]);
     }
-    error = error ? error : key_check(store);
     if (error) {
         wp_store_close(&store);
         return error;
     }
     *ret_store = store;
     return WP_OK;
+}
+
+int wp_store_open(const char *folder, const uint8_t key[WP_STORE_KEY_SIZE], struct wp_store **ret_store)
+{
+    struct wp_store *store = NULL;
+    WP_TRY(store_open(folder, key, &store));
+    int error = key_check(store);
+    if (error) {
+        wp_store_close(&store);
+        return error;
+    }
+    *ret_store = store;
+    return WP_OK;
+}
+
+int wp_store_open_keyless(const char *folder, struct wp_store **ret_store)
+{
+    static const uint8_t no_key[WP_STORE_KEY_SIZE];
+    return store_open(folder, no_key, ret_store);
 }
 
 const char *wp_store_error_text(int error)

@@ -58,6 +58,8 @@ struct wp_store;
 /* Opens or creates FOLDER/store.db. WP_OK; WP_E_CORRUPT (also: another key); WP_E_IO, WP_E_NO_SPACE,
  * WP_E_NOMEM. An older schema is upgraded. WP_E_VERSION: the schema is newer; the store is left unchanged. */
 int wp_store_open(const char *folder, const uint8_t key[WP_STORE_KEY_SIZE], struct wp_store **ret_store);
+/* Opens it without its key. Only wp_store_count and scans with `no_values` work then. */
+int wp_store_open_keyless(const char *folder, struct wp_store **ret_store);
 /* The message for the user about an error of wp_store_open. */
 const char *wp_store_error_text(int error);
 void wp_store_close(struct wp_store **store); /* what was not committed is gone; wipes the keys */

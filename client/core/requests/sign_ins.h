@@ -1,0 +1,9 @@
+/* The request `sign-ins` (docs/integrator/agent.md). */
+#ifndef WP_CORE_SIGN_INS_H
+#define WP_CORE_SIGN_INS_H
+
+#include "client/core/state/request.h"
+
+int wp_sign_ins_request(struct wp_core *core, struct wp_request *request);
+
+#endif
