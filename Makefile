@@ -117,10 +117,10 @@ chaos: ## inject random faults into a cluster under load for MINUTES=10; totals 
 	@WP_BUILD="$(CURDIR)/build/release" /usr/bin/python3 tests/chaos/chaos.py --minutes $(MINUTES) --totals build/soak/totals.json
 
 ward-day: MINUTES = 20
-ward-day: build ## one day in a hospital for MINUTES=20, checked by what its people see (SEED=N: repeat a day's choices; CALM=1: no faults, and the last resort must get nothing)
+ward-day: build ## one day in a hospital for MINUTES=20, checked by what its people see (SEED=N: repeat a day's choices; CALM=1: no faults, and the last resort must get nothing; HISTORY=1: a calm day that new phones must then show)
 	@tools/setup test
-	@$(if $(CALM),true,tools/build-released 0.4.0 0.4.0-web)
-	@WP_BUILD=build/release /usr/bin/python3 tests/day/day.py --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(CALM),--calm)
+	@$(if $(CALM)$(HISTORY),true,tools/build-released 0.4.0 0.4.0-web)
+	@WP_BUILD=build/release /usr/bin/python3 tests/day/day.py --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(CALM),--calm) $(if $(HISTORY),--history)
 
 asan: ## all unit and end-to-end tests under AddressSanitizer and UBSan
 	@tools/setup test

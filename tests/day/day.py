@@ -25,8 +25,10 @@ from compat.versions import CURRENT, LATEST  # noqa: E402
 from conftest import folder_for_playgrounds, wait_until  # noqa: E402
 from faults import FAULTS as ALL_FAULTS  # noqa: E402
 from hospital import AT_DESKS, IN_BROWSERS, SHIFT_S, Hospital  # noqa: E402
+from phones import Terminal  # noqa: E402
 from push_service import PushService  # noqa: E402
 from records import ACT_S, DEADLINE_S, SLACK_S, URGENT_DEADLINE_S, Step  # noqa: E402
+from screens import differences, screens_of  # noqa: E402
 from servers import Servers  # noqa: E402
 from service import Probe  # noqa: E402
 from slapd import Slapd  # noqa: E402
@@ -44,8 +46,9 @@ CALM_EVIDENCE = ("correction at an earlier reader", "reply owed to a taker", "pa
 
 
 class Day:
-    def __init__(self, servers, directory, push_service, folder, seed, is_calm):
+    def __init__(self, servers, directory, push_service, folder, seed, is_calm, has_history):
         self.servers, self.folder, self.seed, self.is_calm = servers, folder, seed, is_calm
+        self.has_history, self.compared = has_history, 0
         self.level_5_since = 0 if is_calm else math.inf
         self.evening, self.night = threading.Event(), threading.Event()
         self.hospital = Hospital(servers, directory, push_service, folder, seed, self.evening.wait, is_calm)
@@ -167,6 +170,8 @@ class Day:
         """Starts what happens all day."""
         hospital, servers, partial = self.hospital, self.servers, functools.partial
         servers.open(hospital.push_service)
+        if self.has_history:
+            servers.insist("policy", "set", "history_hours", 72)
         hospital.open()
         servers.add_bridges()
         if self.is_calm:
@@ -316,6 +321,25 @@ class Day:
         self.collect()
         return check(self.messages, self.copies, self.notices, self.hospital.roster, self.calls, self.is_calm)
 
+    def compare_new_phone(self, old):
+        """Returns how a new device of the same person differs from `old`, and what it rings for."""
+        link = self.servers.insist("enrol", old.user)["link"]
+        new = Terminal(self.folder / f"{old.device}-new", CURRENT, old.user, link, self.seed, None)
+        with contextlib.closing(new):
+            wait_until(lambda: "replaying" not in new.insist("state"), SETTLE_S, "the end of the replay")
+            end = time.monotonic() + SETTLE_S / 4  # Names and groups are fetched afterwards.
+            while True:
+                had, has = screens_of(old.insist), screens_of(new.insist)
+                if not (found := differences(had, has)) or time.monotonic() >= end:
+                    break
+                time.sleep(1)
+            self.compared += sum(map(len, had.values()))
+            ringing = [[row["id"] for row in phone.insist("chats").get("unacknowledged", [])]
+                       for phone in (old, new)]
+            if ringing[0] != ringing[1]:
+                found.append(f"it rings for {ringing[1]}, not {ringing[0]}")
+        return [f"new phone of {old.user}: {each}" for each in found]
+
     def judge(self):
         """All phones wake, and what is still on its way has SETTLE_S to arrive. Returns all that is wrong."""
         self.end(self.night)
@@ -326,6 +350,8 @@ class Day:
                 break
             print(f"{time.strftime('%T')} waiting for {len(found)} to settle, such as {found[0]}", flush=True)
             time.sleep(SETTLE_S / 4)
+        for phone in self.hospital.terminals() if self.has_history else ():
+            found += self.compare_new_phone(phone)
         check_digests(self.servers)
         for phone in map(self.hospital.phones.get, self.hospital.in_browsers):
             found += [f"{phone.device}: {fault}" for fault in phone.insist("faults")]
@@ -355,7 +381,8 @@ class Day:
                 "failures told": sum(message.refused or bool(message.missed) for message in self.messages),
                 "by writer": collections.Counter(message.token.split("-")[1] for message in accepted),
                 "STAT": stats, "events": self.hospital.counts + self.chaos.counts,
-                "calls": len(self.calls), "evidence": self.evidence(),
+                "calls": len(self.calls), "rows compared on new phones": self.compared,
+                "evidence": self.evidence(),
                 "seconds asleep": {each.device: round(each.asleep_s) for each in self.hospital.terminals()},
                 "longest stall in s": round(max((stall_s for _, stall_s in self.stalls), default=0), 1)}
 
@@ -366,7 +393,10 @@ def main():
     parser.add_argument("--seed", type=int, default=time.time_ns() % 1_000_000)
     parser.add_argument("--calm", action="store_true",
                         help="no upgrade or faults, and everybody answers: the last resort must get nothing")
+    parser.add_argument("--history", action="store_true",
+                        help="a calm day, after which everybody's new phone must show what the old one shows")
     options = parser.parse_args()
+    options.calm |= options.history
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the servers are stopped.
     folder = folder_for_playgrounds()
     folder.mkdir(parents=True)
@@ -377,7 +407,7 @@ def main():
         stack.callback(directory.stop)
         push_service = stack.enter_context(contextlib.closing(PushService(folder)))
         stack.callback(servers.destroy, keep=True)
-        day = Day(servers, directory, push_service, folder, options.seed, options.calm)
+        day = Day(servers, directory, push_service, folder, options.seed, options.calm, options.history)
         stack.callback(day.save)  # However the day ends, once its threads have stopped.
         stack.callback(day.close)
         day.run(60 * options.minutes)

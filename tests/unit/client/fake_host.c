@@ -36,6 +36,9 @@ static int login(struct fake_cluster *cluster, struct wp_slice password, struct 
     if (cluster->certificate.size == 0) {
         Wp__DeviceCertificate *certificate;
         assert_int_equal(kind, WP_PASSWORD_ENROL);
+        if (enrol->is_shared && cluster->shift_ms == 0) {
+            return WP_E_DENIED;
+        }
         assert_int_equal(wp_device_certificate_check(enrol->device, cluster->grant.public_key, CLUSTER, "ann",
                              "phone", arena, &certificate),
             WP_OK);
@@ -355,7 +358,7 @@ json_t *fake_state(struct fake *fake, const char *member)
     return value;
 }
 
-static void link_issue(struct fake *fake)
+void fake_link_issue(struct fake *fake, uint64_t shift_ms)
 {
     struct fake_cluster *cluster = &fake->cluster;
     struct wp_enrol_link link = {
@@ -363,6 +366,11 @@ static void link_issue(struct fake *fake)
     struct wp_sign_key issuer;
     char text[WP_LINK_SIZE_MAX];
     uint64_t now_ms = fake->clocks.wall_ms;
+    Wp__Grant body = WP__GRANT__INIT;
+    body.created_ms = now_ms;
+    body.expires_ms = now_ms + WP_GRANT_LIFE_MS;
+    body.shift_ms = cluster->shift_ms = shift_ms;
+    cluster->issuer.size = cluster->granted.size = 0;
     wp_sign_key_make(&cluster->root);
     wp_sign_key_make(&issuer);
     randombytes_buf(link.code, sizeof link.code);
@@ -371,7 +379,7 @@ static void link_issue(struct fake *fake)
     assert_int_equal(
         wp_issuer_sign(&cluster->root, CLUSTER, issuer.public_key, now_ms, &cluster->issuer), WP_OK);
     assert_int_equal(
-        wp_grant_sign(&issuer, CLUSTER, "ann", cluster->grant.public_key, now_ms, &cluster->granted), WP_OK);
+        wp_grant_sign_body(&issuer, CLUSTER, "ann", cluster->grant.public_key, body, &cluster->granted), WP_OK);
     assert_int_equal(wp_enrol_link_write(&link, text), WP_OK);
     snprintf(fake->link, sizeof fake->link, "https://ward.example/#%.900s", strrchr(text, '/') + 1);
 }
@@ -396,7 +404,7 @@ int fake_setup(void **state)
     wp__prekeys_state__init(&fake->cluster.policy);
     fake->cluster.policy.one_time_left = 100;
     randombytes_buf(fake->cluster.share, sizeof fake->cluster.share);
-    link_issue(fake);
+    fake_link_issue(fake, 0);
     fake_restart(fake, 0);
     *state = fake;
     return 0;

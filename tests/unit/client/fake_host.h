@@ -19,6 +19,7 @@ struct fake_file {
 struct fake_cluster {
     struct wp_sign_key root, grant;
     struct wp_buffer issuer, granted, certificate; /* Packed; the last is empty until the link is used. */
+    uint64_t shift_ms;                             /* Of the link. */
     uint8_t sign_key[WP_KEY_SIZE];
     uint8_t share[WP_SHARE_SIZE], proof[WP_PROOF_SIZE];
     bool proved;
@@ -55,6 +56,8 @@ struct fake {
 int fake_setup(void **state);
 int fake_teardown(void **state);
 
+/* Replaces the link, before it is used. With 0, it is for a personal device. */
+void fake_link_issue(struct fake *fake, uint64_t shift_ms);
 /* The process is killed, and starts again after `pause_ms`. */
 void fake_restart(struct fake *fake, uint64_t pause_ms);
 /* Runs a turn and gives the device one input. Returns false if there is nothing to do. */

@@ -1,0 +1,44 @@
+"""What a device shows, in a form that another device of the same person can be compared with."""
+
+SHOWN = ("id", "from", "mine", "text", "lane", "status", "caution", "reactions", "photo", "signed", "notice")
+WORK = ("open", "finished", "untaken", "actions", "alert", "forwarded_by", "hand_over")
+
+
+def row_of(message, ids):
+    row = {member: message[member] for member in SHOWN if member in message}
+    row["unread"] = message["state"] == "new"
+    row["page"] = ids.get(message.get("page_key"))
+    row["work"] = {member: value for member, value in message.get("work", {}).items() if member in WORK}
+    return row
+
+
+def screens_of(ask):
+    """`ask(do, **members)` returns an agent's reply. Each value is a list in the order of its screen."""
+    chats = {}
+    for chat in ask("chats")["chats"]:
+        found, before = [], {}
+        while messages := ask("messages", chat=chat["chat"], count=1000, **before)["messages"]:
+            found, before = messages + found, {"before": messages[0]["key"]}
+        chats[chat["chat"]] = sorted(found, key=lambda row: (row["order"], row["from"], row["key"]))
+    ids = {row["key"]: row["id"] for rows in chats.values() for row in rows}
+    screens = {chat: [row_of(row, ids) for row in rows] for chat, rows in chats.items()}
+    overview = ask("overview")
+    screens["open pages"] = [{"id": page["id"], "unread": page["unread"]} for page in overview["pages"]]
+    screens["chats"] = [{"id": chat["chat"], "unread": chat["unread"]} for chat in overview["chats"]]
+    return screens
+
+
+def differences(old, new):
+    """A sentence for each way in which two results of screens_of differ."""
+    found = []
+    for screen in sorted(old.keys() | new.keys()):
+        had, has = ({row["id"]: row for row in each.get(screen, [])} for each in (old, new))
+        found += [f"{screen} lacks {had[name]}" for name in had if name not in has]
+        found += [f"{screen} also has {has[name]}" for name in has if name not in had]
+        for name in (name for name in had if name in has):
+            found += [f"{screen}: {member} of {had[name].get('text', name)!r} is {has[name].get(member)}, "
+                      f"not {had[name].get(member)}" for member in sorted(had[name].keys() | has[name].keys())
+                      if had[name].get(member) != has[name].get(member)]
+        if [name for name in had if name in has] != [name for name in has if name in had]:
+            found.append(f"{screen} is in another order")
+    return found

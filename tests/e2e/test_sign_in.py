@@ -1,0 +1,224 @@
+"""A new device finds its owner's recent work, and a shift device leaves none behind."""
+import base64
+import contextlib
+import os
+import socket
+
+import pytest
+
+from conftest import SLOW, run, wait_until
+from enrolled import Agent, await_plan, found_in
+from paging import Pager
+from persons import Person
+from screens import differences, screens_of
+
+pytestmark = pytest.mark.slow
+
+PIN = "482913"
+NOT_AUTHORIZED = 0x87
+
+
+def operate(playground, *commands):
+    for command in commands:
+        playground.ctl(*command.split())
+
+
+def row(agent, text):
+    """Searching opens nothing."""
+    found = [each for each in agent.ask("search", text=text, count=1000)["messages"] if each["text"] == text]
+    return found[0] if found else {}
+
+
+def await_row(agent, text, holds=bool):
+    def reached():
+        found = row(agent, text)
+        return found and holds(found) and found
+    return wait_until(reached, 30, f"{text!r} on {agent.home.name}")
+
+
+def await_status(agent, text, code):
+    return await_row(agent, text, lambda found: found.get("status", {}).get("code") == code)
+
+
+def read(agent, text):
+    found = await_row(agent, text)
+    agent.ask("read", chat=found["chat"], keys=[found["key"]])
+    return found
+
+
+def await_replay(agent):
+    agent.online()
+    wait_until(lambda: "replaying" not in agent.ask("state"), 30, "the end of the replay")
+
+
+def await_same(old, new):
+    await_replay(new)
+    with contextlib.suppress(AssertionError):
+        wait_until(lambda: not differences(screens_of(old.ask), screens_of(new.ask)), 20)
+    assert differences(screens_of(old.ask), screens_of(new.ask)) == []
+
+
+def contact(agent, user):
+    return next(each for each in agent.ask("contacts")["contacts"] if each["user"] == user)
+
+
+@pytest.fixture
+def sign_in(playground, tmp_path):
+    operate(playground, "policy set history_hours 72", "policy set shift_hours 13")
+    agents = []
+
+    def make(user, **environment):
+        link = playground.ctl_json("enrol", user, "--shift", env={**os.environ, **environment})["link"]
+        person = Person(tmp_path / f"shared-{len(agents)}")
+        person.wardpost("enrol", link, "--device", "shared", "--pin", pins=[PIN])
+        person.wardpost("stop")
+        agents.append(Agent(person.path))
+        agents[-1].ask("unlock", pin=PIN)
+        await_replay(agents[-1])
+        return agents[-1]
+
+    yield make
+    for agent in agents:
+        agent.stop()
+
+
+def devices(playground, user):
+    return [each["device"] for each in playground.admin("GET", f"/v1/users/{user}/devices")["devices"]]
+
+
+def sign_out(playground, agent):
+    """Returns the packet that reports it."""
+    user = agent.ask("state")["user"]
+    packet = wait_until(lambda: agent.ask("sign-out").get("connect"), 30, "an empty outbox")
+    wait_until(lambda: "shared" not in devices(playground, user), 30, "the end of the shift")
+    return base64.b64decode(packet)
+
+
+def connack(playground, packet):
+    with socket.create_connection(playground.endpoint(), 30 * SLOW) as line:
+        line.sendall(packet)
+        return line.makefile("rb").read(4)[3]
+
+
+def test_a_new_phone_shows_what_the_old_one_shows(playground, people):
+    omar = people("omar")  # He is enrolled before the policy, and the others after it.
+    operate(playground, "policy set history_hours 72", "policy set stat_deadline_s 600")
+    omar.restart()
+    noor, ida = people("noor"), people("ida")
+    operate(playground, "team add ward", "team member add ward omar noor ida", "role add cardio",
+            "role eligible cardio omar", "role assign cardio omar --until 2h")
+    await_plan(noor, "%cardio", "omar")
+    for number in range(10):
+        noor.send("omar", f"canary question {number}")
+        read(omar, f"canary question {number}")
+        omar.send("noor", f"canary answer {number}")
+    noor.send("%cardio", "canary bed 4", lane="stat")
+    noor.send("#ward", "canary bed 7", lane="stat")
+    noor.send("omar", "canary bed 9", lane="urgent")
+    omar.send("ida", "canary own page", lane="stat")
+    recalled = noor.send("omar", "canary wrong patient")
+    with Pager(playground, *playground.add_person("lab")) as lab:
+        assert lab.page("canary potassium", "omar", lane="stat").code == 0
+    ida.ask("take", key=read(ida, "canary bed 7")["key"])
+    ida.ask("take", key=read(ida, "canary own page")["key"])
+    omar.ask("take", key=read(omar, "canary potassium")["key"])
+    page = read(omar, "canary bed 4")
+    omar.ask("send", page=page["key"], text="canary atropine")
+    omar.ask("finish", key=page["key"])
+    await_row(omar, "canary wrong patient")
+    noor.ask("recall", id=recalled["id"])
+    noor.send("omar", "canary still open", lane="stat")
+    await_status(noor, "canary bed 4", "done")
+    await_status(omar, "canary own page", "taken")
+    await_row(omar, "canary still open")
+    for agent in noor, ida:
+        agent.stop()
+
+    new = people("omar", "new")
+    await_same(omar, new)
+    assert row(new, "canary answer 9")["mine"] and row(new, "canary bed 4")["signed"]
+    assert row(new, "canary own page")["status"]["text"] == "Taken by ida"
+    assert not row(new, "canary wrong patient")
+    assert [page["text"] for page in new.ask("chats")["unacknowledged"]] == ["canary still open"]
+    assert any("a new device was set up for you (new)" in text for text in omar.texts("@wardpost"))
+    assert new.ask("state")["history_hours"] == 72
+    playground.down()
+    assert found_in(playground.dir, "canary") == []
+
+
+def test_without_the_policy_a_new_phone_starts_empty(playground, people):
+    omar, noor = people("omar"), people("noor")
+    noor.send("omar", "before")
+    await_row(omar, "before")
+    new = people("omar", "new")
+    noor.send("omar", "after")
+    await_row(new, "after")
+    assert new.texts("@noor") == ["after"] and omar.texts("@wardpost") == []
+    assert not {"history_hours", "shift_hours", "replaying", "until"} & new.ask("state").keys()
+    new.ask("sign-out", error="invalid")
+    assert "shared devices are off" in playground.ctl("enrol", "omar", "--shift", check=None).stderr
+
+
+def test_between_two_shifts(playground, people, sign_in):
+    omar, cover, priya = people("omar"), people("cover"), people("priya")
+    noor = sign_in("noor")
+    operate(playground, "user cover noor cover", "policy set stat_deadline_s 600",
+            "policy set urgent_deadline_s 600")
+    await_plan(omar, "@noor", "cover")
+    omar.send("noor", "first shift")
+    read(noor, "first shift")
+    omar.stop()
+    noor.send("omar", "her page", lane="urgent")
+    late_packet = sign_out(playground, noor)
+    assert noor.ask("state")["refused"] == "removed"
+    noor.restart()
+    noor.ask("unlock", pin=PIN, error="removed")
+
+    omar.start()
+    page = await_row(omar, "her page")
+    omar.send("noor", "chat waits")
+    omar.send("noor", "urgent between", lane="urgent")
+    omar.send("noor", "stat between", lane="stat")
+    await_row(cover, "stat between")
+    assert await_status(omar, "urgent between", "undelivered")["status"]["text"] == "Not delivered: call"
+    assert await_row(omar, "chat waits", lambda found: found["state"] == "sent")
+    omar.ask("forward", key=page["key"], to="priya", text="yours")
+    priya.send("noor", "so that she has the device list")
+    await_row(priya, "so that she has the device list", lambda found: found["state"] == "sent")
+    for reader in omar, priya:
+        copy = await_row(reader, "her page")
+        assert copy["signed"] and "unauthenticated" not in copy
+
+    noor = sign_in("noor")
+    assert noor.ask("state")["device"] == "shared"
+    assert row(noor, "first shift")["state"] == "read" and row(noor, "chat waits")["state"] == "new"
+    assert row(noor, "her page")["mine"]
+    await_status(omar, "chat waits", "delivered")
+    assert connack(playground, late_packet) != 0 and devices(playground, "noor") == ["shared"]
+    noor.send("omar", "second shift")
+    assert "changed" not in await_row(omar, "second shift") and not contact(omar, "noor")["changed"]
+    listed = noor.ask("sign-ins")["sign_ins"]
+    assert [(each["current"], "ended" in each) for each in listed] == [(True, False), (False, True)]
+
+
+def test_a_shift_ends_without_the_phones_help(playground, people, sign_in):
+    people("omar")
+    noor = sign_in("noor")
+    playground.kill("gateway-1")
+    wait_until(lambda: not noor.ask("state")["online"], 30, "the lost connection")
+    noor.send("omar", "unsent")
+    noor.ask("lock")
+    answer = noor.ask("sign-out")
+    assert answer["unsent"] == 1 and "connect" not in answer
+    packet = base64.b64decode(noor.ask("sign-out", discard=True)["connect"])
+    noor.stop()
+    playground.start("gateway-1")
+    playground.await_ready()
+    assert devices(playground, "noor") == ["shared"]
+    assert connack(playground, packet) == NOT_AUTHORIZED
+    wait_until(lambda: not devices(playground, "noor"), 30, "the end of the shift")
+
+    forgotten = sign_in("noor", WARDPOST_TEST_SHIFT_S=str(round(10 * SLOW)))
+    wait_until(lambda: forgotten.ask("state")["refused"] == "removed", 30, "the end on the phone")
+    wait_until(lambda: not devices(playground, "noor"), 30, "the end in the cluster")
+    assert run("wardpost", "inbox", "--home", forgotten.home).returncode != 0
