@@ -194,7 +194,7 @@ def test_between_two_shifts(playground, people, sign_in):
     assert row(noor, "first shift")["state"] == "read" and row(noor, "chat waits")["state"] == "new"
     assert row(noor, "her page")["mine"]
     await_status(omar, "chat waits", "delivered")
-    assert connack(playground, late_packet) != 0 and devices(playground, "noor") == ["shared"]
+    assert connack(playground, late_packet) == NOT_AUTHORIZED and devices(playground, "noor") == ["shared"]
     noor.send("omar", "second shift")
     assert "changed" not in await_row(omar, "second shift") and not contact(omar, "noor")["changed"]
     listed = noor.ask("sign-ins")["sign_ins"]

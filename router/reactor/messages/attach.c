@@ -156,7 +156,8 @@ static int token_prove(
     if (wp_machine_device_find(shard->machine, attach->user, attach->device, &proof->view) ||
         !view->sign_key ||
         wp_token_check(token, view->sign_key, reactor->config.cluster_id, attach->user, attach->device)) {
-        return WP_E_AUTH;
+        /* A sign-out that comes late or twice is confirmed too, and is no wrong password. */
+        return token->heard == WP_E_REMOVED ? WP_E_DENIED : WP_E_AUTH;
     }
     if (token->heard == WP_E_REMOVED) {
         proof->signs_out = view->until_ms != 0;
