@@ -1,4 +1,4 @@
-/* A device for one shift on a shared phone (docs/developer/device.md, "Shift devices"): its end, and the request
+/* A device for one shift on a shared phone (docs/developer/history.md, "Shift devices"): its end, and the request
  * `sign-out`.
  *
  * Invariant: after a sign-out the file of the refusal exists, and the device connects only to report it. */
