@@ -1,4 +1,7 @@
-"""What a device shows, in a form that another device of the same person can be compared with."""
+"""What a device shows, in a form that another device of the same person can be compared with.
+
+It leaves out only what docs/operator/history.md says that a new device does not get.
+"""
 
 SHOWN = ("id", "from", "mine", "text", "lane", "status", "caution", "reactions", "photo", "signed", "notice")
 WORK = ("open", "finished", "untaken", "actions", "alert", "forwarded_by", "hand_over")
@@ -9,7 +12,27 @@ def row_of(message, ids):
     row["unread"] = message["state"] == "new"
     row["page"] = ids.get(message.get("page_key"))
     row["work"] = {member: value for member, value in message.get("work", {}).items() if member in WORK}
+    if "change" in message:  # Each device makes its own line for a group's change.
+        row["id"] = (message["time"], message["text"])
+    if "recalled" in message:  # A marker is a page only where somebody may have acted on it.
+        row["lane"] = row["page"] = None
+        row["work"] = row["work"].get("open") and row["work"]
+    if row.get("status", {}).get("note", "").startswith("read by"):
+        row["status"] = {member: value for member, value in row["status"].items() if member != "note"}
     return row
+
+
+def role_of(message):
+    service = message.get("service", {})
+    return service.get("kind") in ("role", "role-ended") and service["role"]
+
+
+def is_kept(message, chat, rows):
+    if role := role_of(message):
+        return message is [row for row in rows if role_of(row) == role][-1]
+    if "change" in message:
+        return chat["group"].get("member")
+    return message.get("recalled", {}).get("outcome") != "cancelled"
 
 
 def screens_of(ask):
@@ -19,12 +42,14 @@ def screens_of(ask):
         found, before = [], {}
         while messages := ask("messages", chat=chat["chat"], count=1000, **before)["messages"]:
             found, before = messages + found, {"before": messages[0]["key"]}
-        chats[chat["chat"]] = sorted(found, key=lambda row: (row["order"], row["from"], row["key"]))
+        found.sort(key=lambda row: (row["order"], row["from"], row["key"]))
+        chats[chat["chat"]] = [row for row in found if is_kept(row, chat, found)]
     ids = {row["key"]: row["id"] for rows in chats.values() for row in rows}
     screens = {chat: [row_of(row, ids) for row in rows] for chat, rows in chats.items()}
     overview = ask("overview")
     screens["open pages"] = [{"id": page["id"], "unread": page["unread"]} for page in overview["pages"]]
-    screens["chats"] = [{"id": chat["chat"], "unread": chat["unread"]} for chat in overview["chats"]]
+    screens["chats"] = [{"id": chat["chat"], "unread": chat["unread"]} for chat in overview["chats"]
+                        if chat.get("group", {}).get("member", True)]
     return screens
 
 

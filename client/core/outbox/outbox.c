@@ -123,9 +123,7 @@ int wp_outbox_save(
 
 int wp_outbox_add(struct wp_core *core, Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
 {
-    /* An earlier device has reacted to the history. But a recall may have waited for this one. */
-    bool is_repeat = core->is_replaying && letter->kind != WP__LETTER__KIND__RECALL_REPLY;
-    if (core->outgoing_count >= WP_OUTBOX_MAX || is_repeat) {
+    if (core->outgoing_count >= WP_OUTBOX_MAX || core->is_replaying) {
         return WP_E_FULL;
     }
     uint8_t id[WP_UUID_SIZE], clock[WP_TIME_SAMPLE_SIZE];

@@ -348,6 +348,20 @@ int wp_skip_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryDa
     return marks_send(core, core->identity.user, from, ids, count, true);
 }
 
+int wp_unproven_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count)
+{
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    outgoing.to = wp_lend_text(core->identity.user);
+    letter.kind = WP__LETTER__KIND__READ;
+    letter.written_ms = core->now_ms;
+    letter.to = wp_lend_text(from);
+    letter.read_unproven = ids;
+    letter.n_read_unproven = count;
+    int error = wp_outbox_add(core, &outgoing, &letter);
+    return error == WP_E_FULL ? WP_OK : error;
+}
+
 static bool page_find(struct wp_core *core, const struct wp_connection_receipt *notice, struct wp_row *ret_row,
     Wp__HomeMessage **ret_page)
 {

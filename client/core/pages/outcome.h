@@ -11,6 +11,8 @@ void wp_receipt_take(struct wp_core *core, const struct wp_connection_receipt *r
 int wp_read_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count);
 /* Tells only this user's other devices, because the messages were not shown. */
 int wp_skip_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count);
+/* Tells only this user's devices, of placeholders and unproven texts. */
+int wp_unproven_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count);
 /* Buffers an outcome until wp_outcomes_take, which writes each affected message once per turn. The
  * state SENT sets the warning `locked` if `error` is WP_E_LOCKED, `unreachable` if it is WP_E_UNAVAILABLE,
  * and otherwise clears both. With WP_E_RESEND it asks for an open STAT or an unread message to be resent,

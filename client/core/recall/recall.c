@@ -116,6 +116,22 @@ static bool is_cover(const Wp__HomeMessage *message, const char *person)
     return found;
 }
 
+/* Letter.outline. It borrows from `message`. */
+static Wp__Letter outline_make(const Wp__HomeMessage *message, ProtobufCBinaryData id)
+{
+    Wp__Letter outline = WP__LETTER__INIT;
+    struct wp_address to = wp_message_address(message);
+    outline.id = id;
+    outline.lane = message->lane;
+    outline.written_ms = message->time_ms;
+    outline.time_corrected = message->time_corrected;
+    outline.floor_us = message->floor_us;
+    outline.thread = message->thread;
+    outline.to_team = to.kind == WP_ADDRESS_TEAM;
+    outline.to = wp_lend_text(outline.to_team ? to.name : wp_address_of_chat(message->chat));
+    return outline;
+}
+
 /* Queues a recall for one person or, with NULL, for the message's team. Returns false if the queue is full.
  */
 static bool letter_queue(
@@ -148,6 +164,10 @@ static bool letter_queue(
     if (person && wp_message_introduces(message, person->person)) {
         thread.page = message->thread->page;
         letter.thread = &thread;
+    }
+    Wp__Letter outline = outline_make(message, letter.id);
+    if (core->policy.history_hours > 0 && !letter.thread && (message->page_key != 0 || wp_message_is_page(message))) {
+        letter.outline = &outline;
     }
     Wp__Answer taken = WP__ANSWER__INIT;
     struct wp_assignment assignment;

@@ -53,6 +53,8 @@
 #include "proto/address.h"
 
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
+/* No user has this name. The ids under it were read on an earlier device, and their messages are not here. */
+#define READ_EARLIER "/read"
 
 struct incoming {
     const struct wp_connection_message *message;
@@ -217,6 +219,35 @@ static void direct_recorded(
     wp_stat_received(core, row.key, id);
 }
 
+static void text_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter);
+
+/* History has a recall in the place of its message. If the user had read that, it is rebuilt without its text, so
+ * that it has its replies and answers, and the user learns that a page which they took no longer stands. */
+static void outline_take(struct wp_core *core, const struct incoming *recall, const Wp__Letter *letter)
+{
+    const struct wp_slice id = wp_binary_slice(letter->id);
+    if (!core->is_replaying || !letter->outline || letter->outline->recall || id.size != WP_UUID_SIZE ||
+        (unsigned)letter->outline->lane > WP__LANE__STAT || wp_order_arrival(core, READ_EARLIER, id) == WP_ARRIVAL_NONE ||
+        wp_order_arrival(core, recall->sender, id) != WP_ARRIVAL_NONE) {
+        return;
+    }
+    struct wp_connection_message delivery = *recall->message;
+    struct incoming in = *recall;
+    delivery.accepted_ms = written_of(letter->outline, delivery.accepted_ms);
+    in.message = &delivery;
+    in.id = id;
+    in.lane = letter->outline->lane;
+    in.unsealed.proof = WP_PROOF_OWN; /* There is no signed original to keep. */
+    text_take(core, &in, letter->outline);
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    char person[WP_NAME_SIZE_MAX + 1];
+    if (wp_message_find(core, in.sender, id, &row, &message, person) == WP_OK) {
+        row.state = WP__HOME_STATE__HOME_SEEN;
+        wp_message_change(core, &row, message, wp_slice(NULL, 0));
+    }
+}
+
 /* From another of this user's devices, `letter->to` is the chat. */
 static void recall_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
@@ -230,6 +261,9 @@ static void recall_take(struct wp_core *core, const struct incoming *in, const W
     struct wp_address chat = wp_address_parse_chat(letter->to);
     marker.mine = own;
     marker.chat = own ? letter->to : marker.chat;
+    if (!own && in->unsealed.proof == WP_PROOF_SIGNATURE) {
+        outline_take(core, in, letter);
+    }
     if (!own || (chat.kind != WP_ADDRESS_NONE && wp_address_valid(chat.name))) {
         wp_recall_take(core, letter, &marker);
     }
@@ -370,6 +404,21 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
 }
 
+static void members_take(struct wp_core *core, const Wp__Letter *copy, Wp__HomeMessage *message)
+{
+    size_t room = 0;
+    for (size_t i = 0; copy->to_team && i < copy->n_members && i < WP_PEOPLE_SHOWN; i++) {
+        Wp__HomePerson *member = NULL;
+        if (wp_address_valid(copy->members[i])) {
+            member = wp_message_person(core, message, copy->members[i], &room);
+        }
+        if (member) {
+            member->state = WP__HOME_STATE__HOME_SENT;
+            message->people_known = true;
+        }
+    }
+}
+
 static void copy_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     int64_t key;
@@ -397,6 +446,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     bool has_list = letter->thread && letter->thread->n_people > 0;
     int64_t page = wp_thread_file(core, letter->thread, !has_list, &message);
     message.people_known = message.people_known || has_list;
+    members_take(core, letter, &message);
     message.planned = letter->planned;
     message.n_planned = letter->n_planned;
     uint64_t accepted_ms = message.time_ms;
@@ -426,10 +476,29 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
 }
 
+/* Another device has shown a placeholder or an unproven text. The real message with its id stays unread. */
+static void unproven_read_take(struct wp_core *core, const Wp__Letter *letter)
+{
+    for (size_t i = 0; i < letter->n_read_unproven && i < WP_READ_MAX; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        char person[WP_NAME_SIZE_MAX + 1];
+        struct wp_slice id = wp_binary_slice(letter->read_unproven[i]);
+        if (id.size == WP_UUID_SIZE && wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
+            row.state == WP__HOME_STATE__HOME_NEW && (message->lost || wp_message_unauthenticated(core, message))) {
+            row.state = WP__HOME_STATE__HOME_SEEN;
+            wp_message_change(core, &row, message, wp_slice(NULL, 0));
+        }
+    }
+}
+
 /* From a recipient: it read ours. From an own device: it showed what `to` had sent. */
 static void read_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     bool own = strcmp(in->sender, core->identity.user) == 0;
+    if (own) {
+        unproven_read_take(core, letter);
+    }
     for (size_t i = 0; i < letter->n_read && i < WP_READ_MAX; i++) {
         struct wp_row row;
         Wp__HomeMessage *message;
@@ -449,6 +518,8 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
             if (core->policy.is_level_5 && !letter->was_skipped && !core->is_replaying) { /* A device of release 0.4.0 does not report it. */
                 wp_track_opened(core, &row, message);
             }
+        } else if (id.size == WP_UUID_SIZE && core->is_replaying) {
+            wp_order_arrived(core, READ_EARLIER, id, WP__SEALING__DEVICE);
         }
     }
 }

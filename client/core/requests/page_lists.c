@@ -144,12 +144,17 @@ int64_t wp_chat_last_plain(struct wp_core *core, struct wp_row *row, Wp__HomeCha
     struct wp_row other;
     Wp__HomeMessage *message;
     int64_t found = 0, first = 0;
+    int64_t line = 0; /* A new device learns of a group's changes after it has the messages that follow them. */
+    uint64_t line_ms = 0;
     unsigned skipped = 0;
     const struct wp_arena outer = wp_scope_begin(core);
     while (found == 0 && wp_message_next(core, &scan, &other, &message)) {
         first = first ? first : other.key;
-        if (wp_message_is_plain(core, message)) {
-            found = other.key;
+        if (message->change) {
+            line_ms = line ? line_ms : message->time_ms;
+            line = line ? line : other.key;
+        } else if (wp_message_is_plain(core, message)) {
+            found = line && line_ms >= message->time_ms ? line : other.key;
         } else if (other.key <= chat->pages_until && other.key > chat->pages_after) {
             scan.from = chat->pages_after + 1;
         } else {
@@ -157,7 +162,8 @@ int64_t wp_chat_last_plain(struct wp_core *core, struct wp_row *row, Wp__HomeCha
         }
         wp_arena_reset(&core->arena);
     }
-    if (skipped >= SKIPPED_MIN) {
+    found = found ? found : line;
+    if (skipped >= SKIPPED_MIN && line == 0) {
         chat->pages_after = found;
         chat->pages_until = first;
         wp_row_save(core, WP_TABLE_CHATS, row, &chat->base, wp_slice(NULL, 0));

@@ -645,9 +645,9 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         .state = WP__HOME_STATE__HOME_NEW,
         .from = number_get(request, "from", 1, INT64_MAX) - 1};
     int64_t until = number_get(request, "until", INT64_MAX, INT64_MAX);
-    ProtobufCBinaryData ids[WP_READ_MAX];
+    ProtobufCBinaryData ids[WP_READ_MAX], unproven[WP_READ_MAX];
     const char *from = NULL;
-    size_t count = 0, marked = 0;
+    size_t count = 0, unproven_count = 0, marked = 0;
     bool more = false;
     struct wp_row row;
     const json_t *keys = json_object_get(request->in, "keys");
@@ -682,6 +682,8 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         if (!message->lost && !message->change && !message->unrecorded && !row.is_damaged &&
             !wp_message_unauthenticated(core, message)) {
             ids[count++] = message->id;
+        } else if (!message->change && !message->unrecorded && !row.is_damaged) {
+            unproven[unproven_count++] = message->id;
         }
         if (!is_skipped) {
             wp_track_opened(core, &row, message);
@@ -699,6 +701,9 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         return error;
     }
     more = more || error == WP_OK;
+    if (unproven_count > 0 && core->policy.history_hours > 0) {
+        WP_TRY(wp_unproven_marks_send(core, from, unproven, unproven_count));
+    }
     if (count > 0 && is_skipped) {
         WP_TRY(wp_skip_marks_send(core, from, ids, count));
     } else if (count > 0) {

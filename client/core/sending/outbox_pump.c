@@ -191,6 +191,23 @@ static int message_note(struct wp_core *core, const Wp__HomeOutgoing *outgoing, 
     return wp_stat_outcome_save(core, &row, message);
 }
 
+/* Without them, a later device could not tell when everybody has read the message. */
+static void members_add(struct wp_core *core, int64_t key, Wp__Letter *copy)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    if (core->policy.history_hours == 0 || wp_message_get(core, key, &row, &message) != WP_OK ||
+        message->n_people > WP_PEOPLE_SHOWN) {
+        return;
+    }
+    copy->members = (char **)wp_arena_copy(core, NULL, 0, (message->n_people + 1) * sizeof(char *));
+    for (size_t i = 0; copy->members && i < message->n_people; i++) {
+        if (!message->people[i]->outsider) {
+            copy->members[copy->n_members++] = message->people[i]->person;
+        }
+    }
+}
+
 /* The person's other devices show what was sent here. Whether there are any is decided by own_ready. */
 static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
 {
@@ -228,6 +245,9 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
         letter->to = outgoing->to;
         letter->to_team = outgoing->to_team;
         letter->id = outgoing->id;
+        if (outgoing->to_team) {
+            members_add(core, outgoing->message, letter);
+        }
     }
     int error = wp_outbox_add(core, &copy, letter);
     return error == WP_E_FULL ? WP_OK : error;
