@@ -92,6 +92,7 @@ struct wp_device {
     bool acknowledges; /* its user can acknowledge a STAT on it */
     bool held;         /* refused until it is released (commands/hold.c) */
     bool leaver_lock;  /* it is locked only because its owner left (commands/directory.c) */
+    bool pin_lock;     /* From feature level 5: it is locked only because of wrong PINs. */
     bool of_bridge;    /* it was one of a bridge's two devices when the other was removed */
     bool warned;       /* its owner was told that it is idle */
     bool inactive;     /* holds no records; kept current by wp_mailbox_touch */
@@ -400,9 +401,9 @@ int wp_mailbox_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, ui
 int wp_mailbox_trim(struct wp_machine *machine, struct wp_mailbox *mailbox);
 /* Whether a device acknowledged the row and no other holds it. */
 bool wp_mailbox_row_is_free(const struct wp_mailbox *mailbox, uint32_t lane, const struct wp_row *row);
-/* Marks the row as acknowledged, and lets it outlive its time to live as history. WP_OK or WP_E_NOMEM. */
-int wp_mailbox_row_acknowledge(
-    struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row);
+/* The device is no longer owed the row, although it has not acknowledged it. WP_OK or WP_E_NOMEM. */
+int wp_device_row_settle(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device,
+    uint32_t lane, uint64_t sequence);
 /* Drops the row when it is free, unless it is history. */
 bool wp_mailbox_drop_if_free(
     struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index);
@@ -488,6 +489,8 @@ struct wp_sealed {
  * WP_E_STALE_DEVICES or WP_E_NO_DEVICE. One message at a time. */
 int wp_mailbox_sealed_check(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_sealed *sealed);
+/* As wp_envelope_check, but a part for a mailbox key is malformed below feature level 5. */
+int wp_machine_envelope_check(const struct wp_machine *machine, const Wp__Envelope *envelope);
 /* Whether the user has never had a device or a grant. Always false below feature level 2. */
 bool wp_mailbox_undecided(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
 /* The envelope with the key parts for users of `shard` alone. Its size; written to `to` unless that is NULL.

@@ -259,7 +259,6 @@ static int enrolled_create(
     }
     memcpy(enrolled->sign_key, command->sign_key.data, sizeof enrolled->sign_key);
     enrolled->key_id = command->key_id;
-    enrolled->until_ms = command->until_ms;
     enrolled->chain = chain_pack(grant, wp_slice(command->certificate.data, command->certificate.len));
     return enrolled->chain ? WP_OK : WP_E_NOMEM;
 }
@@ -276,12 +275,14 @@ static void device_enter(struct wp_mailbox *mailbox, struct wp_device *device)
     mailbox->dirty_user = true;
 }
 
-/* Gives the new device the history, unless another enrolment has brought a key that its secrets lack, and makes
- * the grant's key the person's. */
+/* Makes the grant's key the person's, and gives the new device the history. It gets none if another enrolment has
+ * brought a key that its secrets lack, or if they would open future mail because the grant's key is too old. */
 static int history_enter(
     struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device, const Wp__GrantTerms *terms)
 {
-    if (terms->current_id != 0 && terms->current_id == wp_history_current_id(machine, mailbox)) {
+    uint64_t old_id = wp_history_current_id(machine, mailbox);
+    WP_TRY(wp_history_key_set(machine, mailbox, terms->next_key, device->number));
+    if (old_id != 0 && terms->current_id == old_id && wp_history_current_id(machine, mailbox) != old_id) {
         device->enrolled->secrets = wp_bytes_copy(terms->secrets.data, terms->secrets.len);
         if (!device->enrolled->secrets) {
             return WP_E_NOMEM;
@@ -289,8 +290,7 @@ static int history_enter(
         WP_TRY(wp_history_replay_begin(machine, mailbox, device));
     }
     /* Their secrets lack the new key, and a shift device must be able to read what has waited for it. */
-    WP_TRY(wp_grants_void_kind(machine, mailbox, WP_GRANT_SHIFT));
-    return wp_history_key_set(machine, mailbox, terms->next_key, device->number);
+    return wp_grants_void_kind(machine, mailbox, WP_GRANT_SHIFT);
 }
 
 /* Decodes into the command's arena. A grant without terms has empty ones. */
@@ -332,6 +332,10 @@ static int device_enrol(struct wp_machine *machine, struct wp_mailbox *mailbox, 
     if (!device || enrolled_create(device, grant, command)) {
         return WP_E_NOMEM;
     }
+    if (machine->level >= 5) {
+        device->enrolled->until_ms = command->until_ms;
+        wp_machine_shift_note(machine, command->until_ms);
+    }
     grant->used = true;
     wp_grant_clear(grant);
     /* 54: its use is not persisted */
@@ -345,7 +349,6 @@ static int device_enrol(struct wp_machine *machine, struct wp_mailbox *mailbox, 
     if (wp_history_is_on(machine, mailbox)) {
         WP_TRY(wp_sign_in_begin(machine, mailbox, device));
     }
-    wp_machine_shift_note(machine, command->until_ms);
     WP_TRY(wp_enrolled_put(machine, mailbox, device));
     if (first && wp_staff_changed(machine, mailbox)) {
         return WP_E_NOMEM;
@@ -437,6 +440,7 @@ static int apply_device_lock(struct wp_machine *machine, const void *message, st
     }
     /* 111: the help desk's lock is taken for a leaver's */
     device->leaver_lock = device->leaver_lock && command->locked && WP_BUG == 111;
+    device->pin_lock = false;
     if (!command->locked || !device->locked_ms) {
         device->locked_ms = command->locked ? machine->time_ms : 0;
         device->confirmed_ms = 0;
