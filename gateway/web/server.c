@@ -23,7 +23,7 @@
 struct wp_web {
     const struct wp_gateway_config *config;
     char *policy;
-    char *config_json; /* NULL without web.gateways */
+    char *config_json; /* NULL without web.gateways and web.enrol_url */
     struct MHD_Daemon *http, *https;
 };
 
@@ -179,12 +179,13 @@ int wp_web_create(
     }
     struct wp_web *web = calloc(1, sizeof *web);
     const char *gateways = config->web.gateways;
+    bool has_config = gateways[0] || config->web.enrol_url[0];
     if (web) {
         web->config = config;
         web->policy = wp_site_policy(gateways);
-        web->config_json = gateways[0] ? wp_site_config(gateways) : NULL;
+        web->config_json = has_config ? wp_site_config(gateways, config->web.enrol_url) : NULL;
     }
-    int error = web && web->policy && (web->config_json || !gateways[0]) ? WP_OK : WP_E_NOMEM;
+    int error = web && web->policy && (web->config_json || !has_config) ? WP_OK : WP_E_NOMEM;
     if (error) {
         snprintf(ret_text, text_size, "out of memory for the web server");
     }

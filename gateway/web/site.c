@@ -135,9 +135,9 @@ const char *wp_site_own_policy(const char *path)
     return worker && strcmp(type_of(path), type_of(".js")) == 0 ? policy : NULL;
 }
 
-char *wp_site_config(const char *gateways)
+char *wp_site_config(const char *gateways, const char *enrol_url)
 {
-    json_t *root = json_pack("{s:[]}", "gateways");
+    json_t *root = json_pack("{s:[], s:s*}", "gateways", "enrol_url", enrol_url[0] ? enrol_url : NULL);
     bool good = root != NULL;
     for (struct wp_slice url; good && (url = wp_origin_list_next(&gateways)).size > 0;) {
         json_t *item = json_stringn((const char *)url.data, url.size);

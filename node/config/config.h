@@ -105,6 +105,7 @@ struct wp_gateway_config {
         char *root;
         char *http, *https; /* HOST:PORT; empty = off */
         char *gateways;     /* WebSocket URLs, a list as in proto/origin.h */
+        char *enrol_url;    /* of the self-service page; empty = none */
         uint32_t connections_max;
     } web;
     struct {

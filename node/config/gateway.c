@@ -153,6 +153,11 @@ static int web_check(struct wp_config_guard *guard, const GATEWAY *config)
         return wp_config_guard_fail(guard, wp_config_guard_line(guard, "web", "https"),
             "\"https\" needs web.gateways, such as wss://ward.example:8443/mqtt");
     }
+    const char *enrol_url = config->web.enrol_url;
+    if (enrol_url[0] && wp_origin_of_secure_url(wp_text_slice(enrol_url), "http").size == 0) {
+        return wp_config_guard_fail(guard, wp_config_guard_line(guard, "web", "enrol_url"),
+            "\"enrol_url\" must be a URL such as https://sign-in.ward.example/, not \"%s\"", enrol_url);
+    }
     const char *list = config->web.gateways;
     for (struct wp_slice url; (url = wp_origin_list_next(&list)).size > 0;) {
         if (wp_origin_of_secure_url(url, "ws").size == 0) {

@@ -121,6 +121,7 @@
     X(T, TEXT, https, "", 0, 64, "HOST:PORT of the web app over TLS; empty = off")                           \
     X(T, TEXT, gateways, "", 0, 4000,                                                                        \
         "WebSocket URLs that the app connects to, separated by commas; empty = /mqtt of its own origin")     \
+    X(T, TEXT, enrol_url, "", 0, 300, "URL of the self-service page; empty = the app offers no sign-in")     \
     X(T, U32, connections_max, "1024", 1, 16384, "open connections per web listener")
 
 #define WP_CONFIG_GATEWAY_PUSH(X, T)                                                                         \
