@@ -244,6 +244,8 @@ const struct ctl_option ctl_options[] = {
         "serve a help desk on this Unix socket, behind a web server that signs people in", FOR_CONSOLE},
     {{"url", required_argument, NULL, OPTION_MEMBER(url)}, "URL",
         "with --listen: the address that browsers open, https://NAME", FOR_CONSOLE},
+    {{"self-service", no_argument, NULL, OPTION_MEMBER(self_service)}, NULL,
+        "with --listen: serve the page on which staff set up and lock their own devices", FOR_CONSOLE},
     {{"secret-key", required_argument, NULL, OPTION_MEMBER(secret_key)}, "FILE",
         "secret key of an encrypted backup", FOR_SECRET_KEY},
     {{"csr", required_argument, NULL, OPTION_MEMBER(csr)}, "FILE",

@@ -24,7 +24,8 @@ static const char *const options[] = {"--action", "--actor", "--after", "--count
     "--from", "--limit", "--name", "--object", "--outcome", "--phone", "--reason", "--search", "--sender",
     "--since", "--state", "--team", "--timeout", "--title", "--to", "--until", "--user", "--valid", "--call",
     "--text", "--by", NULL};
-static const char *const switches[] = {"--all", "--dry-run", "--no-wait", "--replace", NULL};
+static const char *const switches[] = {
+    "--all", "--dry-run", "--no-wait", "--replace", "--self-service", "--shift", NULL};
 
 struct command_line {
     char verb[32];

@@ -8,25 +8,23 @@
  * 4. Each connection has a thread. Only `token_used` changes after the start.
  * 5. A shared console believes X-Remote-User, so only the web server may reach its socket. A browser sends
  * its sign-in with any site's request, so a POST must also name our origin. */
-#include <arpa/inet.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <microhttpd.h>
 #include <qrencode.h>
-#include <signal.h>
 #include <sodium.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/try.h"
+#include "ctl/console/listener.h"
 #include "ctl/console/run.h"
+#include "ctl/console/self_service.h"
 #include "ctl/verbs/cluster.h"
 #include "node/http/respond.h"
 #include "proto/audit.h"
@@ -34,8 +32,6 @@
 #define SECRET_BYTES 24u
 #define SECRET_SIZE (2 * SECRET_BYTES + 1)
 #define BODY_SIZE_MAX 65536u
-#define CONNECTIONS_MAX 64u
-#define IDLE_TIMEOUT_S 300u
 #define TYPE_TEXT "text/plain; charset=utf-8"
 #define COUNT(rows) (sizeof(rows) / sizeof(rows)[0])
 
@@ -44,7 +40,7 @@ struct console {
     char folder[PATH_MAX];
     char token[SECRET_SIZE], session[SECRET_SIZE];
     atomic_bool token_used;
-    char origin[320]; /* Of a shared console: "https://NAME". Otherwise empty. */
+    char origin[CTL_ORIGIN_SIZE]; /* Of a shared console: "https://NAME". Otherwise empty. */
 };
 
 static const struct console_file {
@@ -139,26 +135,6 @@ static enum MHD_Result qr_respond(struct MHD_Connection *connection, const struc
     return respond(connection, MHD_HTTP_OK, TYPE_TEXT, response);
 }
 
-static unsigned port_of(struct MHD_Daemon *daemon)
-{
-    return MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
-}
-
-static bool origin_is_ours(const struct console *console, struct MHD_Connection *connection, bool is_post)
-{
-    char local[32];
-    const char *ours = console->origin;
-    if (!ours[0]) {
-        snprintf(local, sizeof local, "http://127.0.0.1:%u",
-            port_of(MHD_get_connection_info(connection, MHD_CONNECTION_INFO_DAEMON)->daemon));
-        ours = local;
-    }
-    const char *host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Host");
-    const char *origin = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Origin");
-    return host && strcasecmp(host, strrchr(ours, '/') + 1) == 0 &&
-           (origin ? strcasecmp(origin, ours) == 0 : !(is_post && console->origin[0]));
-}
-
 static bool presents(struct MHD_Connection *connection, const char *secret)
 {
     char expected[sizeof "Bearer " + SECRET_SIZE];
@@ -174,7 +150,7 @@ static enum MHD_Result request_begin(struct console *console, struct MHD_Connect
     bool is_post = strcmp(method, "POST") == 0;
     bool signs_in = is_post && strcmp(path, "/api/session") == 0;
     const char *person = person_of(console, connection);
-    if (!origin_is_ours(console, connection, is_post)) {
+    if (!ctl_listener_is_same_origin(console->origin, connection, is_post)) {
         return text_respond(connection, MHD_HTTP_FORBIDDEN, "requests from another origin are refused");
     }
     if (console->origin[0] && !(person && wp_audit_person_valid(person))) {
@@ -257,110 +233,55 @@ static void secret_draw(char ret_text[SECRET_SIZE])
     sodium_bin2hex(ret_text, SECRET_SIZE, bytes, sizeof bytes);
 }
 
-/* Nothing needs saving, and an orderly stop would wait for verbs that are still running. */
-static void on_stop(int signal_number)
-{
-    (void)signal_number;
-    _exit(CTL_OK);
-}
-
-/* Plain HTTP would expose passwords and enrolment links, except on loopback. */
-static int origin_read(const char *url, struct console *console)
-{
-    bool secure = strncmp(url, "https://", 8) == 0;
-    const char *host = secure ? url + 8 : strncmp(url, "http://127.0.0.1:", 17) == 0 ? url + 7 : "";
-    size_t size = strspn(host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-:[]");
-    if (size == 0 || size > 300 || (host[size] && strcmp(host + size, "/") != 0)) {
-        return ctl_fail(CTL_USAGE, "--url must be https://NAME or https://NAME:PORT, without a path");
-    }
-    size -= secure && size > 4 && strncmp(host + size - 4, ":443", 4) == 0 ? 4 : 0; /* A browser omits it. */
-    snprintf(console->origin, sizeof console->origin, "%.*s", (int)((size_t)(host - url) + size), url);
-    return CTL_OK;
-}
-
-/* Binds a socket that only this process's user and group can use. It replaces one that nobody listens on. */
-static int socket_listen(const char *path, int *ret_fd)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    struct stat info;
-    if (strlen(path) >= sizeof address.sun_path) {
-        return ctl_fail(CTL_USAGE, "the path of --listen is too long");
-    }
-    memcpy(address.sun_path, path, strlen(path));
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (lstat(path, &info) == 0 && S_ISSOCK(info.st_mode) &&
-        connect(fd, (struct sockaddr *)&address, sizeof address) != 0 && errno == ECONNREFUSED) {
-        unlink(path);
-    }
-    mode_t mask = umask(0117);
-    bool listens = bind(fd, (struct sockaddr *)&address, sizeof address) == 0 && listen(fd, SOMAXCONN) == 0;
-    umask(mask);
-    *ret_fd = fd;
-    return listens ? CTL_OK : ctl_fail(CTL_UNAVAILABLE, "cannot listen on \"%s\": %s", path, strerror(errno));
-}
-
 /* A shared console starts even while the cluster is down, and its page says so. */
-static int console_prepare(struct console *console, int *ret_fd)
+static int console_prepare(struct console *console)
 {
     const struct ctl_arguments *arguments = console->arguments;
-    if (!arguments->listen != !arguments->url) {
-        return ctl_fail(CTL_USAGE, "--listen and --url must be given together");
+    if (arguments->url) {
+        WP_TRY(ctl_listener_origin_read(arguments->url, console->origin));
+    } else {
+        json_t *view = NULL;
+        /* A wrong socket or a missing role is reported here. */
+        int status = ctl_view_once(arguments, &view);
+        json_decref(view);
+        WP_TRY(status);
     }
-    json_t *view = NULL;
-    /* A wrong socket or a missing role is reported here. */
-    int status = arguments->url ? origin_read(arguments->url, console) : ctl_view_once(arguments, &view);
-    json_decref(view);
-    status = status ? status : folder_find(console);
-    return status || !arguments->listen ? status : socket_listen(arguments->listen, ret_fd);
+    return folder_find(console);
 }
 
 static int ctl_console(const struct ctl_arguments *arguments)
 {
-    struct console console = {.arguments = arguments};
-    int fd = MHD_INVALID_SOCKET;
-    int status = console_prepare(&console, &fd);
-    if (status) {
-        return status;
+    if (!arguments->listen != !arguments->url) {
+        return ctl_fail(CTL_USAGE, "--listen and --url must be given together");
     }
+    if (arguments->self_service) {
+        return ctl_self_service_run(arguments);
+    }
+    struct console console = {.arguments = arguments};
+    WP_TRY(console_prepare(&console));
     secret_draw(console.token);
     secret_draw(console.session);
-    (void)signal(SIGINT, on_stop);
-    (void)signal(SIGTERM, on_stop);
-    (void)signal(SIGPIPE, SIG_IGN);
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    struct MHD_OptionItem place[] = {{MHD_OPTION_SOCK_ADDR, 0, &address}, {MHD_OPTION_END, 0, NULL}};
-    if (arguments->listen) {
-        place[0] = (struct MHD_OptionItem){MHD_OPTION_LISTEN_SOCKET, fd, NULL};
-    }
-    struct MHD_Daemon *daemon = MHD_start_daemon(
-        MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC, 0, NULL,
-        NULL, on_request, &console, MHD_OPTION_ARRAY, place, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
-        MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S, MHD_OPTION_NOTIFY_COMPLETED, on_request_end, NULL,
-        MHD_OPTION_END);
-    if (!daemon) {
-        return ctl_fail(
-            CTL_UNAVAILABLE, "cannot listen on %s", arguments->listen ? arguments->listen : "127.0.0.1");
-    }
+    unsigned port;
+    WP_TRY(ctl_listener_start(arguments->listen, on_request, on_request_end, &console, &port));
     char url[128];
-    snprintf(url, sizeof url, "http://127.0.0.1:%u/#token=%s", port_of(daemon), console.token);
-    if (arguments->json) {
-        ctl_print_json_new(json_pack("{s:s}", "url", arguments->listen ? console.origin : url));
-    } else if (arguments->listen) {
-        printf("Serving %s to the web server on %s.\n", console.origin, arguments->listen);
+    snprintf(url, sizeof url, "http://127.0.0.1:%u/#token=%s", port, console.token);
+    if (arguments->listen) {
+        ctl_listener_announce(arguments, console.origin);
+    } else if (arguments->json) {
+        ctl_print_json_new(json_pack("{s:s}", "url", url));
     } else {
         printf("Open this link in a browser on this machine. It works once.\n\n    %s\n\n"
                "Press Ctrl-C to stop the console.\n",
             url);
     }
-    (void)fflush(stdout);
-    for (;;) {
-        pause();
-    }
+    ctl_listener_wait();
 }
 
 const struct ctl_verb ctl_console_verbs[] = {
     {"console", NULL,
-        "manage the cluster in a browser: on this machine with your own role, or as a help desk",
-        "wardpostctl console", FOR_CLUSTER | FOR_CA | FOR_CONSOLE, .run = ctl_console},
+        "manage the cluster in a browser: on this machine with your own role, or as a help desk; with "
+        "--self-service, let staff set up their own devices",
+        "wardpostctl console", FOR_CLUSTER | FOR_CA | FOR_CONSOLE, .run = ctl_console,
+        .audit = {{"POST /v1/sign-in/refusals", "sign-in refused"}}},
     {0},
 };
