@@ -11,7 +11,7 @@ install(DIRECTORY ${CMAKE_BINARY_DIR}/lib/wardpost/audio DESTINATION lib/wardpos
 install(CODE "
   set(WP_BINDIR \"\${CMAKE_INSTALL_PREFIX}/bin\")
   set(WP_DOCDIR \"\${CMAKE_INSTALL_PREFIX}/${WP_DOC_FOLDER}\")
-  foreach(role router gateway bridge journal@ console console-tunnel clock-wait backup directory schedules agent)
+  foreach(role router gateway bridge journal@ console console-tunnel sign-in sign-in-tunnel clock-wait backup directory schedules agent)
     set(manager system)
     if(role STREQUAL agent)
       set(manager user)
@@ -25,7 +25,9 @@ install(FILES systemd/wardpost-backup.timer systemd/wardpost-directory.timer sys
   DESTINATION lib/systemd/system)
 install(DIRECTORY ansible DESTINATION share/wardpost PATTERN __pycache__ EXCLUDE)
 install(PROGRAMS wardpost-journal DESTINATION bin)
-install(FILES examples/nginx-console.conf DESTINATION ${WP_DOC_FOLDER}/examples)
+install(FILES examples/nginx-console.conf examples/apache-sign-in.conf DESTINATION ${WP_DOC_FOLDER}/examples)
+# The playbook reads this copy, because a machine may be set up to omit documentation.
+install(FILES examples/apache-sign-in.conf DESTINATION share/wardpost)
 install(FILES systemd/wardpost.sysusers.conf DESTINATION lib/sysusers.d RENAME wardpost.conf)
 install(FILES systemd/wardpost.tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME wardpost.conf)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/build/web/ DESTINATION share/wardpost/web OPTIONAL)

@@ -51,6 +51,15 @@ char *ctl_hosts_format(
             WP_VERSION, "feature_level", (int)WP_FEATURE_LEVEL_MAX, "initial_routers", initial, "outgrown",
             ctl_bootstrap_outgrown(bootstrap, inventory), "last_resort", inventory->last_resort, "collector",
             inventory->journal_collector, "haproxy", balancers, "sources", sources_pack(inventory, path));
+    const __typeof__(inventory->sign_in) *sign_in = &inventory->sign_in;
+    if (sign_in->name[0]) {
+        const char *address = sign_in->address[0] ? sign_in->address : sign_in->name;
+        json_array_append_new(others, json_string(address));
+        json_object_set_new(site, "sign_in",
+            json_pack("{s:s, s:{s:s, s:s, s:s, s:s, s:s}}", "address", address, "settings", "name",
+                sign_in->name, "provider", sign_in->provider, "client_id", sign_in->client_id, "claim",
+                sign_in->claim, "scope", sign_in->scope));
+    }
     json_t *root = json_pack("{s:{s:{s:o, s:o}}, s:{s:o}}", "all", "vars", "wardpost_site", site,
         "wardpost_other_hosts", others, "wardpost_machines", "hosts", machines);
     char *text = json_dumps(root, JSON_INDENT(2));

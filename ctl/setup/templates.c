@@ -90,6 +90,9 @@ static void management_write(
     if (machine->router) {
         fprintf(out, "  admin_group: '%s'\n", inventory->admin_group);
     }
+    if (machine->router && inventory->sign_in.name[0]) {
+        fprintf(out, "  console_group: wardpost-console\n");
+    }
 }
 
 /* `address` is NULL for a peer without an endpoint. */
@@ -188,6 +191,9 @@ static void gateway_write(FILE *out, const struct wp_inventory *inventory,
         "  https: '%s:%u'\n"
         "  gateways: 'wss://%s:%u/mqtt'\n",
         any, HTTPS_PORT, ctl_url_host(inventory->public_name).text, WSS_PORT);
+    if (inventory->sign_in.name[0]) {
+        fprintf(out, "  enrol_url: 'https://%s/'\n", inventory->sign_in.name);
+    }
     if (inventory->push_contact[0]) {
         fprintf(out, "push:\n  key_file: " CTL_ETC_DIR "/push.key\n  contact: '%s'\n  proxy: '%s'\n",
             inventory->push_contact, inventory->push_proxy);

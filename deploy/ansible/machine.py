@@ -8,12 +8,15 @@ has {"changed", "value"}, where the value may be a secret for the next step.
 3. Ansible passes this text as an argument and expands variables in it, so it must contain no dollar sign.
 """
 import base64
+import contextlib
 import fcntl
 import http.client
 import json
 import os
+import pwd
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -26,6 +29,9 @@ ETC = Path("/etc/wardpost")
 CREDENTIALS = ETC / "bridge"
 JOURNAL = Path("/var/lib/wardpost-journal")
 HAPROXY_LOADED = Path("/etc/haproxy/haproxy.cfg.loaded")
+SIGN_IN = Path("/var/lib/wardpost-sign-in")
+SIGN_IN_ETC = ETC / "sign-in"
+SIGN_IN_SITE = Path("/etc/apache2/sites-available/wardpost-sign-in.conf")
 ROLES = ("router", "gateway", "bridge")
 NOT_FOUND = 66
 
@@ -120,17 +126,56 @@ def needs_restart(role: str) -> bool:
     return marker(role, "restart").exists() or os.readlink(f"/proc/{pid}/exe").endswith(" (deleted)")
 
 
-def credential_write(name: str, content: bytes) -> None:
+def private_write(path: Path, content: bytes, owner: str) -> None:
     """The file has no name until it is complete."""
-    folder = os.open(CREDENTIALS, os.O_RDONLY)
-    with open(os.open(CREDENTIALS, os.O_TMPFILE | os.O_WRONLY, 0o600), "wb", buffering=0) as file:
+    folder = os.open(path.parent, os.O_RDONLY)
+    with open(os.open(path.parent, os.O_TMPFILE | os.O_WRONLY, 0o600), "wb", buffering=0) as file:
         unnamed = f"/proc/self/fd/{file.fileno()}"
         file.write(content)
-        shutil.chown(unnamed, "wardpost-bridge", "wardpost-bridge")
+        shutil.chown(unnamed, owner, owner)
         os.fsync(file.fileno())
-        (CREDENTIALS / name).unlink(missing_ok=True)
-        os.link(unnamed, name, dst_dir_fd=folder)
+        path.unlink(missing_ok=True)
+        os.link(unnamed, path.name, dst_dir_fd=folder)
     os.close(folder)
+
+
+def credential_write(name: str, content: bytes) -> None:
+    private_write(CREDENTIALS / name, content, "wardpost-bridge")
+
+
+def apt_install(*packages: str) -> None:
+    os.environ.update(DEBIAN_FRONTEND="noninteractive", NEEDRESTART_SUSPEND="1")
+    install = ("apt-get", "install", "--yes", "--no-remove", "-o", "DPkg::Lock::Timeout=300", *packages)
+    if attempt(*install).returncode != 0:
+        attempt("dpkg", "--configure", "--pending")
+        attempt("apt-get", "update")
+        run(*install)
+
+
+def is_outdated(unit: str, *paths: Path) -> bool:
+    """Whether a unit is stopped, or was started before the last change of one of these files."""
+    if not is_running(unit):
+        return True
+    started = run("systemctl", "show", "--value", "--timestamp=us+utc", "-p", "InactiveExitTimestamp", unit)
+    return float(run("date", "+%s.%N", "--date", started)) < max(path.stat().st_ctime for path in paths)
+
+
+def sign_in_site(settings: dict[str, str]) -> str:
+    """The shipped Apache site, with the inventory's values."""
+    text = Path("/usr/share/wardpost/apache-sign-in.conf").read_text()
+    for key, value in settings.items():
+        text = re.sub(f"(?m)^(Define WARDPOST_{key.upper()}) .*", rf'\1 "{value}"', text)
+    return text
+
+
+def sign_in_secrets(client_secret: bytes) -> str:
+    """The passphrase is created once."""
+    secret = client_secret.decode("utf-8-sig", errors="replace").strip()
+    if not re.fullmatch("[!-~]+", secret) or re.search(r'["\\]|\x24[{]|^exec:', secret):
+        raise Failure("secrets/sign-in/client-secret must be one line of ASCII, without blanks, double "
+                      "quotes and backslashes.")
+    kept = re.search(r"OIDCCryptoPassphrase (\w+)", read(SIGN_IN_ETC / "secrets.conf"))
+    return f'OIDCClientSecret "{secret}"\nOIDCCryptoPassphrase {kept[1] if kept else os.urandom(32).hex()}\n'
 
 
 def survey() -> dict[str, Any]:
@@ -148,6 +193,8 @@ def survey() -> dict[str, Any]:
         "credentials_folder": setting("bridge", "credentials"),
         "haproxy": read(HAPROXY_LOADED) if is_running("haproxy") else "",
         "host_key": read(Path("/etc/ssh/ssh_host_ed25519_key.pub")).split()[:2],
+        "sign_in_key": " ".join(read(SIGN_IN / "key.pub").split()[:2]),
+        "sign_in_allowed": read(SIGN_IN / ".ssh/authorized_keys"),
         "journal_key": read(JOURNAL / "key.pub").split()[:2],
         "journal_allowed": read(JOURNAL / ".ssh/authorized_keys"),
         "journal_known": [line.split() for line in read(JOURNAL / "known_hosts").splitlines()],
@@ -176,13 +223,8 @@ class Step:
         return not self.check
 
     def do_packages(self, names: list[str]) -> None:
-        os.environ.update(DEBIAN_FRONTEND="noninteractive", NEEDRESTART_SUSPEND="1")
         paths = [f"/var/cache/wardpost/{name}" for name in names]
-        install = ("apt-get", "install", "--yes", "--no-remove", "-o", "DPkg::Lock::Timeout=300", *paths)
-        if attempt(*install).returncode != 0:
-            attempt("dpkg", "--configure", "--pending")
-            attempt("apt-get", "update")
-            run(*install)
+        apt_install(*paths)
         for path in paths:
             os.unlink(path)
 
@@ -240,6 +282,82 @@ class Step:
         run("systemctl", "enable", "haproxy")
         run("systemctl", "reload-or-restart", "haproxy")
         new.rename(HAPROXY_LOADED)
+
+    def do_sign_in_key(self) -> str:
+        run("install", "-d", "-m", "755", str(SIGN_IN))
+        if not (SIGN_IN / "key.pub").exists():
+            (SIGN_IN / "key").unlink(missing_ok=True)
+            run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(SIGN_IN / "key"))
+        shutil.chown(SIGN_IN / "key", "wardpost-sign-in")
+        return " ".join(read(SIGN_IN / "key.pub").split()[:2])
+
+    def do_sign_in_allow(self) -> None:
+        """The key replaces that of an earlier server."""
+        if not re.fullmatch("ssh-ed25519 [A-Za-z0-9+/]{68}", self.previous):
+            raise Failure("The self-service page's machine did not return an ssh-ed25519 public key.")
+        self.do_sign_in_revoke()
+        run("install", "-d", "-m", "755", str(SIGN_IN), str(SIGN_IN / ".ssh"))
+        (SIGN_IN / ".ssh/authorized_keys").write_text(f"restrict,port-forwarding {self.previous}\n")
+        (SIGN_IN / ".ssh/authorized_keys").chmod(0o644)
+
+    def do_sign_in_revoke(self) -> None:
+        """An open tunnel would outlive its key."""
+        (SIGN_IN / ".ssh/authorized_keys").unlink(missing_ok=True)
+        uid = pwd.getpwnam("wardpost-sign-in").pw_uid
+        for status in Path("/proc").glob("[0-9]*/status"):
+            with contextlib.suppress(OSError):
+                if f"\nUid:\t{uid}\t" in read(status):
+                    os.kill(int(status.parent.name), signal.SIGTERM)
+
+    def provide(self, path: Path, content: bytes | str, owner: str = "root") -> None:
+        if isinstance(content, str):
+            content = content.encode()
+        if (not path.exists() or path.read_bytes() != content) and self.change(f"install {path}"):
+            run("install", "-d", "-m", "755", str(path.parent))
+            private_write(path, content, owner)
+
+    def serve(self, unit: str, *paths: Path) -> None:
+        if attempt("systemctl", "is-enabled", unit).returncode != 0 and self.change(f"enable {unit}"):
+            run("systemctl", "enable", unit)
+        if is_outdated(unit, *paths) and self.change(f"restart {unit}"):
+            run("systemctl", "daemon-reload")
+            run("systemctl", "restart", unit)
+
+    def provide_apache(self, settings: dict[str, str]) -> None:
+        modules = ("auth_openidc", "headers", "proxy_http", "rewrite", "ssl")
+        secrets = sign_in_secrets(self.files["client-secret"])
+        if not all(Path(f"/etc/apache2/mods-enabled/{name}.load").exists() for name in modules):
+            if self.change("install Apache and mod_auth_openidc"):
+                apt_install("apache2", "libapache2-mod-auth-openidc")
+                run("a2enmod", *modules)
+        self.provide(SIGN_IN_ETC / "secrets.conf", secrets)
+        for name in "tls.pem", "tls.key":
+            self.provide(SIGN_IN_ETC / name, self.files[name])
+        self.provide(SIGN_IN_SITE, sign_in_site(settings))
+        enabled = Path("/etc/apache2/sites-enabled", SIGN_IN_SITE.name)
+        if not enabled.exists() and self.change("enable the site"):
+            run("a2ensite", SIGN_IN_SITE.stem)
+
+    def do_sign_in(self, settings: dict[str, str], routers: dict[str, str]) -> None:
+        """`routers` has each router's ssh host key, or an empty one if it was not reached."""
+        for name, content in self.files.items():
+            if name.startswith("ca/"):
+                self.provide(SIGN_IN / name, content, "wardpost-sign-in")
+        known = dict(line.split(" ", 1) for line in read(SIGN_IN / "known_hosts").splitlines())
+        keys = {address: key or known.get(address) for address, key in routers.items()}
+        self.provide(SIGN_IN / "known_hosts", "".join(f"{name} {key}\n" for name, key in keys.items() if key),
+                     "wardpost-sign-in")
+        defaults = Path("/etc/default/wardpost-sign-in")
+        self.provide(defaults, f'SIGN_IN_URL=https://{settings["name"]}\n'
+                               f'SIGN_IN_ROUTERS="{" ".join(routers)}"\n')
+        self.provide_apache(settings)
+        if self.check and self.changed:
+            return
+        run("apache2ctl", "configtest")
+        if is_outdated("wardpost-sign-in-tunnel", defaults) and self.change("restart the tunnel"):
+            run("systemctl", "restart", "wardpost-sign-in-tunnel")
+        self.serve("wardpost-sign-in", defaults, Path("/usr/bin/wardpostctl"))
+        self.serve("apache2", SIGN_IN_SITE, *SIGN_IN_ETC.iterdir())
 
     def do_retire(self, role: str, name: str) -> None:
         """The address may belong to another node by now. The configuration is deleted last."""

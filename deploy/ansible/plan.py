@@ -170,6 +170,8 @@ class Planner:
         for path in filter(Path.exists, sources + list(self.folder.glob("settings/[!.]*"))):
             if self.hosts_file.stat().st_ctime < path.stat().st_ctime <= time.time():
                 raise Refusal(f"{path} has changed. Run wardpostctl cluster init again.")
+        if "sign_in" in self.site:
+            self.sign_in_files()
         for node in self.nodes:
             if node.name in self.remove:
                 raise Refusal(f"To remove {node.name}, delete it from the inventory and run cluster init.")
@@ -217,6 +219,8 @@ class Planner:
         """All packages of a machine are installed together, because they depend on each other's version."""
         machines = {self.site["collector"]: self.site["collector"]}
         machines.pop("localhost", None)
+        if sign_in := self.site.get("sign_in"):
+            machines[sign_in["address"]] = sign_in["address"]
         machines.update({node.address: node.name for node in self.nodes})
         for address, host in machines.items():
             if not (facts := self.facts.get(host)):
@@ -406,6 +410,39 @@ class Planner:
             if name in self.lead.facts["bridges"]:
                 self.add_verb("bridge forget", name, "--yes")
 
+    def sign_in_files(self) -> dict[str, Path]:
+        """The root key stays here."""
+        authority = self.folder / "wardpost-ca"
+        files = {f"ca/{name}": authority / name for name in ("issuer.key", "gateways.json", "web-url")}
+        files.update({name: self.folder / "secrets/sign-in" / name
+                      for name in ("client-secret", "tls.pem", "tls.key")})
+        if missing := [str(path) for path in files.values() if not path.is_file()]:
+            raise Refusal(f"Single sign-on needs {', '.join(missing)}. See docs/operator/sign-in.md.")
+        if (authority / "history.key").exists():
+            files["ca/history.key"] = authority / "history.key"
+        return files
+
+    def plan_sign_in(self) -> None:
+        routers = self.reached("router")
+        if not (sign_in := self.site.get("sign_in")):
+            admitting = [node for node in routers if node.facts["sign_in_allowed"]]
+            for node in admitting:
+                self.add(node.name, "shut out the self-service page", "sign_in_revoke")
+            if admitting:
+                self.notes.append("Switch the self-service page's machine off and erase its disks, which "
+                                  "hold the issuer key.")
+            return
+        host, files = sign_in["address"], self.sign_in_files()
+        if not (server := self.facts.get(host)):
+            return
+        for node in routers:
+            if not server["sign_in_key"] or server["sign_in_key"] not in node.facts["sign_in_allowed"]:
+                self.add(host, "provide the self-service page's key", "sign_in_key")
+                self.add(node.name, "admit the self-service page", "sign_in_allow", chained=True)
+        host_keys = {node.address: " ".join(node.facts.get("host_key", [])) for node in self.routers}
+        self.add(host, "install the self-service page", "sign_in", files=files, routers=host_keys,
+                 settings=sign_in["settings"], changes=self.request["check"] and host in self.outdated)
+
     def plan_feature_level(self) -> bool:
         """Returns whether the cluster ends at the highest level."""
         level, highest = self.cluster["feature_level"], self.site["feature_level"]
@@ -444,6 +481,7 @@ class Planner:
             for role in ("router", "gateway", "bridge"):
                 self.plan_updates(role)
             self.plan_bridge_removal()
+            self.plan_sign_in()
             ringer = next((node.ringer for node in self.reached("bridge") if node.ringer), None)
             policies = self.lead.facts["policies"]
             if self.plan_feature_level() and ringer and policies.get("ringer", "none") == "none":

@@ -29,6 +29,10 @@ struct wp_inventory {
     struct {
         char *certificate, *key;
     } tls;
+    struct {
+        char *name; /* Empty without single sign-on. */
+        char *address, *provider, *client_id, *claim, *scope;
+    } sign_in;
 };
 
 struct wp_inventory_alertmanager {
