@@ -10,7 +10,7 @@
  * 4. A browser sends its cookie with any site's request, so a POST must name our origin. /shift is a GET,
  *    but another site cannot read the link that it redirects to.
  * 5. The routers decide who gets a link. The checks here only choose the message and audit the refusal.
- * 6. Each connection has a thread. Only `used` changes after the start. */
+ * 6. Each connection has a thread. Only `used` and `audited` change after the start. */
 #include "ctl/console/self_service.h"
 
 #include <sodium.h>
@@ -41,6 +41,7 @@ struct server {
     const struct ctl_arguments *arguments;
     char origin[CTL_ORIGIN_SIZE];
     struct ctl_sign_ins_used used;
+    struct ctl_sign_ins_used audited; /* Of barred people, whose reloads must not fill the audit log. */
 };
 
 /* One request. */
@@ -175,13 +176,12 @@ static enum outcome person_identify(struct visit *visit)
             visit->detail, "the provider's claim with objectGUID or entryUUID is missing or invalid");
         return NO_IDENTITY;
     }
-    int time_error = ctl_sign_in_time_parse(
-        header_of(visit, "X-Auth-Time"), header_of(visit, "X-Token-Time"), &visit->sign_in.authenticated_s);
-    if (time_error == WP_E_INVALID) {
+    if (ctl_sign_in_time_parse(
+            header_of(visit, "X-Auth-Time"), header_of(visit, "X-Token-Time"), &visit->sign_in)) {
         (void)strcpy(visit->detail, "the provider's ID token lacks the claim auth_time");
         return NO_IDENTITY;
     }
-    if (!time_error && ctl_sign_in_is_used(&visit->server->used, &visit->sign_in)) {
+    if (ctl_sign_in_is_used(&visit->server->used, &visit->sign_in)) {
         return USED;
     }
     wp_uuid_format(visit->sign_in.key, visit->key);
@@ -195,7 +195,7 @@ static enum outcome person_identify(struct visit *visit)
     if (header_of(visit, "X-Forged")) {
         return FORGED;
     }
-    if (time_error) {
+    if (visit->sign_in.is_stale) {
         return STALE;
     }
     if (outcome != PROCEED) {
@@ -284,7 +284,7 @@ static enum outcome link_redirect(struct visit *visit)
 /* A barred person keeps the session, because a second device may have to be locked. */
 static enum outcome devices_show(struct visit *visit)
 {
-    if (is_barred(visit)) {
+    if (is_barred(visit) && ctl_sign_in_use(&visit->server->audited, &visit->sign_in)) {
         refusal_audit(visit, notices[BARRED].reason);
     }
     ctl_pages_devices(visit->page, visit->person);
@@ -378,10 +378,8 @@ static unsigned visit_conclude(struct visit *visit, enum outcome outcome)
     const struct notice *notice = &notices[outcome];
     WP_ASSERT(notice->title && !visit->location[0]);
     visit->ends_session = true;
-    if (visit->sign_in.authenticated_s) {
-        (void)ctl_sign_in_use(&visit->server->used, &visit->sign_in);
-    }
-    if (notice->reason) {
+    bool is_first = visit->sign_in.authenticated_s && ctl_sign_in_use(&visit->server->used, &visit->sign_in);
+    if (is_first && notice->reason) {
         refusal_audit(visit, notice->reason);
     }
     ctl_pages_notice(
@@ -452,11 +450,13 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 /* Like the help desk, the page starts even while the cluster is down. */
 int ctl_self_service_run(const struct ctl_arguments *arguments)
 {
-    static struct server server = {.used.guard = PTHREAD_MUTEX_INITIALIZER};
+    static struct server server;
     if (!arguments->listen) {
         return ctl_fail(CTL_USAGE, "--self-service needs --listen and --url");
     }
     server.arguments = arguments;
+    pthread_mutex_init(&server.used.guard, NULL);
+    pthread_mutex_init(&server.audited.guard, NULL);
     tzset();
     WP_TRY(ctl_listener_origin_read(arguments->url, server.origin));
     unsigned port;

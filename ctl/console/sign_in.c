@@ -64,16 +64,14 @@ static int seconds_parse(const char *text, uint64_t *ret_s)
 }
 
 /* Both times are from the provider's clock, so this machine's clock does not matter. */
-int ctl_sign_in_time_parse(const char *auth_time, const char *iat, uint64_t *ret_authenticated_s)
+int ctl_sign_in_time_parse(const char *auth_time, const char *iat, struct ctl_sign_in *sign_in)
 {
     uint64_t authenticated_s;
     uint64_t issued_s;
     WP_TRY(seconds_parse(auth_time, &authenticated_s));
     WP_TRY(seconds_parse(iat, &issued_s));
-    if (issued_s > authenticated_s + CTL_SIGN_IN_AGE_MAX_S) {
-        return WP_E_EXPIRED;
-    }
-    *ret_authenticated_s = authenticated_s;
+    sign_in->authenticated_s = authenticated_s;
+    sign_in->is_stale = issued_s > authenticated_s + CTL_SIGN_IN_AGE_MAX_S;
     return WP_OK;
 }
 

@@ -17,16 +17,16 @@
 struct ctl_sign_in {
     uint8_t key[WP_UUID_SIZE]; /* The directory key, in the byte order of `directory sync`. */
     uint64_t authenticated_s;  /* On the provider's clock. */
+    bool is_stale; /* The provider has reused an older session instead of asking for credentials. */
 };
 
 /* Reads a claim that holds objectGUID or entryUUID: a UUID in either case, with or without braces, or the 16
  * bytes of objectGUID in base64 or base64url. `claim` may be NULL. WP_OK or WP_E_INVALID. */
 int ctl_sign_in_key_parse(const char *claim, uint8_t ret_key[WP_UUID_SIZE]);
 
-/* Reads the claims auth_time and iat (OpenID Connect Core section 2), either of which may be NULL.
- * WP_E_INVALID: one is not a number of seconds. WP_E_EXPIRED: the provider has reused an older session
- * instead of asking for credentials. */
-int ctl_sign_in_time_parse(const char *auth_time, const char *iat, uint64_t *ret_authenticated_s);
+/* Sets `authenticated_s` and `is_stale` from the claims auth_time and iat (OpenID Connect Core section 2),
+ * either of which may be NULL. WP_OK, or WP_E_INVALID if one is not a number of seconds. */
+int ctl_sign_in_time_parse(const char *auth_time, const char *iat, struct ctl_sign_in *sign_in);
 
 /* The latest sign-ins that have been used. Zero it and initialise `guard`. Any thread. */
 struct ctl_sign_ins_used {
