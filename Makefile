@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages test-samba demo demo-stop test test-superseded test-web bench-web bench-console bench-report bench-deadlines bench-backup bench-bridge bench-direct bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages test-samba demo demo-sign-in demo-stop test test-superseded test-web bench-web bench-console bench-report bench-deadlines bench-backup bench-bridge bench-direct bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= short
 AREA ?=
@@ -42,6 +42,13 @@ demo: ## start a playground, send to someone who is offline, kill the router, se
 	@tools/build release $(DEMO_PROGRAMS)
 	@tools/build-web
 	@ROUTERS=$(ROUTERS) tools/demo
+
+demo-sign-in: ## start a playground with single sign-on, history and shared phones, and a test provider
+	@tools/demo estimate
+	@tools/setup sign-in
+	@tools/build release $(DEMO_PROGRAMS)
+	@tools/build-web
+	@tools/demo sign-in
 
 demo-stop: ## stop the demo cluster
 	@tools/demo stop
