@@ -36,6 +36,8 @@ interface Device {
   in_effect: boolean | null;
   confirmed_ms: number | null;
   seen_ms: number;
+  /** When a shared device's shift ends. */
+  until_ms?: number;
   pending: Lanes;
 }
 
@@ -129,7 +131,7 @@ interface DevicesProps {
 }
 
 export function Devices({ user, changed, printCard }: DevicesProps): VNode {
-  const list = useVerb<{ devices: Device[]; links?: number }>("device list", [user], { everyMs: 2000 });
+  const list = useVerb<{ devices: Device[]; links?: number; barred_ms?: number }>("device list", [user], { everyMs: 2000 });
   const links = list.data?.links ?? 0;
   const [invitation, setInvitation] = useState<Invitation>();
   const [wiping, setWiping] = useState<{ done: boolean; text: string }>();
@@ -156,8 +158,9 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
     setWiping({ done: !status, text: status ? message : `${name} is wiped` });
     list.reload();
   }
-  function actions({ device, keys, locked, held, wiped }: Device): VNode {
+  function actions({ device, keys, locked, held, wiped, until_ms }: Device): VNode {
     const name = `${user}/${device}`;
+    const replaceable = keys && !until_ms;
     const toggle = (): void => action.run(() => change(locked ? "device unlock" : "device lock", device));
     return (
       <div class="tools">
@@ -166,8 +169,8 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
             {locked ? "Unlock" : "Lock"}
           </button>
         )}
-        {keys && <Button label="Replace" onClick={() => action.run(() => enrol(device))} />}
-        {keys && <Button label="Replacement card" onClick={() => printCard(device)} />}
+        {replaceable && <Button label="Replace" onClick={() => action.run(() => enrol(device))} />}
+        {replaceable && <Button label="Replacement card" onClick={() => printCard(device)} />}
         {held && !locked && <Release name={name} done={list.reload} />}
         <Confirm label="Wipe" title={`Wipe ${name}?`} verb="Wipe permanently" act={() => wipe(name)}>
           <p>
@@ -200,6 +203,19 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
           </Confirm>
         </div>
       )}
+      {list.data?.barred_ms !== undefined && (
+        <div class="heading">
+          <p>Self-service sign-in has been barred since a lock or wipe at {when(list.data.barred_ms)}.</p>
+          <Confirm
+            label="Allow sign-in"
+            title={`Let ${user} sign in again?`}
+            verb="Allow sign-in again"
+            act={() => run("user unbar", [user]).then(list.reload)}
+          >
+            <p>Whoever has their hospital password can then set up a device. First check who is asking, and have the password changed.</p>
+          </Confirm>
+        </div>
+      )}
       {list.data?.devices.some(({ share_lost, locked }) => share_lost && !locked) && (
         <p class="banner warning">
           Ask them to open the app and enter their PIN. If it opens, the device works again. Otherwise replace it.
@@ -218,7 +234,7 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
             id={(row) => row.device}
             empty="No devices."
             columns={{
-              Device: (row) => row.device,
+              Device: ({ device, until_ms }) => (until_ms ? `${device} (shared, until ${when(until_ms)})` : device),
               State: state,
               Push: pushState,
               "Last seen": (row) => (row.attached ? "Now" : when(row.seen_ms)),
