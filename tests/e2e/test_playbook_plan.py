@@ -18,6 +18,7 @@ class Site:
     def __init__(self, folder, names=FIRST, copies=3):
         self.folder, self.installed = folder, names.split()
         self.hosts = folder / "wardpost-cluster/hosts.json"
+        self.more, self.allowed, self.others = "", "", []
         self.init(names)
         site = json.loads(self.hosts.read_text())["all"]["vars"]["wardpost_site"]
         self.version, self.credentials, self.last_resort = f"{site['version']}+1+deb12", [], "desk"
@@ -33,14 +34,16 @@ class Site:
         rows = [{"name": name, "role": name[:-2], "address": f"10.20.{ord(name[0])}.{name[-1]}"}
                 for name in self.names]
         inventory = self.folder / "inventory.yaml"
-        inventory.write_text(f"public_name: localhost\nlast_resort: '#Desk'\nmachines: {json.dumps(rows)}\n")
+        inventory.write_text(f"public_name: localhost\nlast_resort: '#Desk'\nmachines: {json.dumps(rows)}\n"
+                             + self.more)
         return run("wardpostctl", "cluster", "init", inventory, check=0).stdout
 
     def survey(self, name):
         role, old = name[:-2], name in self.installed
         facts = {"debian": "12", "packages": {f"wardpost-{part}": self.version for part in ("tools", role)},
                  "nodes": {role: name if old else None}, "running": [role] if old else [],
-                 "credentials": self.credentials if old else [], "credentials_folder": None}
+                 "credentials": self.credentials if old else [], "credentials_folder": None,
+                 "sign_in_allowed": self.allowed}
         if old and role == "router":
             facts.update(cluster=self.cluster, policies={"default_cover": self.last_resort},
                          bridges=[name for name in self.installed if "bridge" in name])
@@ -51,10 +54,12 @@ class Site:
         for row in self.cluster["nodes"] + self.cluster["gateways"]:
             row["reachable"] = row["up"] = row["node"] not in down
         survey = [{"item": name, "msg": "down"} if name in down else self.survey(name) for name in self.names]
+        survey += self.others
         request = {"hosts_file": str(self.hosts), "survey": survey, "check": False, "packages": "",
                    "remove": "", "copies": "", "feature_level": "", **variables}
         plan = json.loads(check_output([sys.executable, ROOT / "deploy/ansible/plan.py"],
                                        input=json.dumps(request).encode()))
+        self.steps = plan.get("steps")
         return plan.get("refusal") or "\n".join(step["title"] for step in plan["steps"])
 
 
@@ -148,3 +153,53 @@ def test_tokens_are_created_only_where_they_lock_nobody_out(tmp_path):
     site.plan()
     (token,) = tmp_path.glob("secrets/bridge/*")
     assert token.name == "lab.token" and token.stat().st_mode & 0o777 == 0o600
+
+
+SIGN_IN = "sign_in: {name: Sign-In.example, provider: 'https://login.example/.well-known/x'}\n"
+
+
+def test_sign_in_is_installed_only_while_the_inventory_has_it(tmp_path):
+    def config(name):
+        files = json.loads((site.hosts.parent / f"{name}.bundle").read_text())["files"]
+        return files[f"{name[:-2]}.yaml"]
+
+    site = Site(tmp_path)
+    assert "self-service" not in site.plan()
+    assert "enrol_url" not in config("gateway-1") and "console_group" not in config("router-1")
+
+    site.more = SIGN_IN
+    site.init(FIRST)
+    assert "enrol_url: 'https://sign-in.example/'" in config("gateway-1")
+    assert "console_group: wardpost-console" in config("router-1")
+    assert "secrets/sign-in/client-secret" in site.plan()
+
+    (tmp_path / "secrets/sign-in").mkdir(parents=True)
+    for name in "client-secret", "tls.pem", "tls.key":
+        (tmp_path / "secrets/sign-in" / name).touch()
+    (tmp_path / "wardpost-ca/history.key").touch()
+    facts = {"debian": "12", "packages": {}, "sign_in_key": "ssh-ed25519 AAAA"}
+    site.others = [{"item": "sign-in.example", "rc": 0, "stdout": json.dumps(facts)}]
+    steps = site.plan()
+    assert "sign-in.example: install the packages" in steps and steps.count("admit the self-service") == 3
+    (files,) = (step["files"] for step in site.steps if step["action"] == "sign_in")
+    assert {"ca/issuer.key", "ca/history.key"} < set(files) and "ca/root.key" not in files
+    site.allowed = "restrict,port-forwarding ssh-ed25519 AAAA\n"
+    assert "admit the self-service" not in site.plan()
+
+    site.more = ""
+    site.init(FIRST)
+    assert site.plan().count("shut out the self-service page") == 3
+
+
+@pytest.mark.parametrize("old, new, told", [
+    ("https:", "http:", "starts with https://"),
+    ("name:", "address:", 'needs a "name"'),
+    ("Sign-In.example", "10.20.114.1", "a machine of its own"),
+    ("/x'", "/{{x}}'", "may contain only"),
+    ("}", ", claim: 'a b'}", "may contain only"),
+])
+def test_wrong_sign_in_settings(tmp_path, old, new, told):
+    Site(tmp_path)
+    with open(tmp_path / "inventory.yaml", "a") as inventory:
+        inventory.write(SIGN_IN.replace(old, new))
+    assert told in run("wardpostctl", "cluster", "init", inventory.name, check=65).stderr

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from conftest import ROOT, run, wait_until
 
 from .hospital import (AWAIT, BALANCE, FORWARD, INIT, ON_GATEWAY, ON_ROUTER, PLAY, PREPARE, TEST_PAGE, TOOLS,
-                       await_output, blocks_of, new_hospital)
+                       await_output, blocks_of, new_hospital, yaml_of)
 
 
 @contextlib.contextmanager
@@ -222,3 +222,48 @@ def test_upgrade(tmp_path):
         pid = bridge.unit("wardpost-bridge", "MainPID")
         assert version in bridge.run(f"/proc/{pid}/exe --version").stdout
         assert bridge.run("cksum /etc/wardpost/bridge/*").stdout == credentials
+
+
+def test_sign_in():
+    key, name = "3f2504e0-4f89-41d3-9a0c-0305e82c3301", "sign-in.ward.example"
+    with new_hospital() as hospital:
+        hospital.names = ["router-1", "gateway-1"]
+        hospital.prepare()
+        admin, server = hospital.admin, hospital.machines["services"]
+        hospital.pki.issue("sign-in", "root", f"subjectAltName=DNS:{name}")
+        for suffix in "pem", "key":
+            shutil.copy(hospital.folder / f"sign-in.{suffix}", admin.home)
+        admin.run(f"echo 10.20.0.30 {name} >>/etc/hosts; echo 'Secret~of.the_client' >client-secret")
+        with open(admin.home / "inventory.yaml", "a") as inventory:
+            inventory.write(yaml_of("sign-in"))
+        (secrets,) = blocks_of("sign-in", "**3.", "**4.")
+        admin.run("\n".join([TOOLS, *secrets]))
+        told = hospital.apply("-vvv --diff")
+        assert "Secret~of" not in told
+        assert " changed=0 " in assert_no_change(hospital)
+        copied = server.run("ls /var/lib/wardpost-sign-in/ca").stdout.split()
+        keys = {path.name for path in admin.home.glob("wardpost-ca/*.key")}
+        assert keys - set(copied) == {"root.key"}
+
+        browse = f"curl -si --cacert root.pem https://{name}"
+        assert "text/css" in admin.run(f"{browse}/style.css").stdout
+        assert f"Location: https://{name}/shift" in admin.run(f"{browse}/?shared=1").stdout
+        assert name in admin.run("curl -s --cacert root.pem https://ward.example/config.json").stdout
+
+        admin.run(FORWARD)
+        admin.run(f"curl -sf --unix-socket admin.sock http://-/v1/users/switchboard/directory "
+                  f"""-d '{{"key": "{key}"}}'""")
+        as_apache = ("runuser -u www-data -- curl -si --unix-socket /run/wardpost-sign-in/sign-in.sock "
+                     f"-X POST http://{name}/add -H 'Origin: https://{name}' -H 'X-Directory-Key: {key}' "
+                     "-H X-Auth-Time:$EPOCHSECONDS -H X-Token-Time:$EPOCHSECONDS")
+        await_output(server, as_apache, "Location: https://ward.example/#")
+        assert hospital.ask("audit search --actor 'switchboard(wardpost-sign-in)'")["records"]
+        assert server.run(as_apache.replace("www-data", "nobody"), check=None).returncode == 7
+
+        admin.run("echo Another >secrets/sign-in/client-secret")
+        assert "would install /etc/wardpost/sign-in/secrets.conf" in assert_no_change(hospital, "--check")
+        assert "restart apache2" in hospital.play()
+
+        hospital.write_inventory()
+        assert "erase its disks" in hospital.apply()
+        await_output(server, as_apache, "Service unavailable")
