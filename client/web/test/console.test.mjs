@@ -155,6 +155,12 @@ test("the console enrols a device by QR code, then locks, unlocks and wipes it",
   await admin.tap("Unlock");
   await admin.button("Lock").waitFor();
   assert.deepEqual(await locks(), [false]);
+  await admin.sees("Barred from single sign-on");
+  await inspect("barred");
+  await admin.tap("Allow sign-in");
+  await admin.tap("Allow sign-in again");
+  await admin.button("Allow sign-in").waitFor({ state: "detached" });
+  assert.equal((await ward.ctl("device", "list", "cy")).barred_ms, undefined);
   await admin.tap("Wipe");
   await admin.tap("Wipe permanently");
   await admin.sees("is not wiped yet: a second administrator");

@@ -205,7 +205,7 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
       )}
       {list.data?.barred_ms !== undefined && (
         <div class="heading">
-          <p>Self-service sign-in has been barred since a lock or wipe at {when(list.data.barred_ms)}.</p>
+          <p>Barred from single sign-on, if this site uses it, by a lock or wipe at {when(list.data.barred_ms)}.</p>
           <Confirm
             label="Allow sign-in"
             title={`Let ${user} sign in again?`}
