@@ -343,6 +343,9 @@ class Step:
         for name, content in self.files.items():
             if name.startswith("ca/"):
                 self.provide(SIGN_IN / name, content, "wardpost-sign-in")
+        history_key = SIGN_IN / "ca/history.key"
+        if "ca/history.key" not in self.files and history_key.exists() and self.change("delete history.key"):
+            history_key.unlink()
         known = dict(line.split(" ", 1) for line in read(SIGN_IN / "known_hosts").splitlines())
         keys = {address: key or known.get(address) for address, key in routers.items()}
         self.provide(SIGN_IN / "known_hosts", "".join(f"{name} {key}\n" for name, key in keys.items() if key),

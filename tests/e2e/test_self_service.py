@@ -86,6 +86,7 @@ def page(make_playground):
         yield served
 
 
+@pytest.mark.slow
 def test_a_person_manages_only_their_own_devices(page):
     ann, ben = page.person("ann"), page.person("ben")
     page.playground.admin("POST", "/v1/users/ann/profile", {"name": "<script>Ann & 'Co'"})

@@ -242,8 +242,7 @@ def test_sign_in():
         assert "Secret~of" not in told
         assert " changed=0 " in assert_no_change(hospital)
         copied = server.run("ls /var/lib/wardpost-sign-in/ca").stdout.split()
-        keys = {path.name for path in admin.home.glob("wardpost-ca/*.key")}
-        assert keys - set(copied) == {"root.key"}
+        assert "issuer.key" in copied and "root.key" not in copied
 
         browse = f"curl -si --cacert root.pem https://{name}"
         assert "text/css" in admin.run(f"{browse}/style.css").stdout
@@ -253,6 +252,8 @@ def test_sign_in():
         admin.run(FORWARD)
         admin.run(f"curl -sf --unix-socket admin.sock http://-/v1/users/switchboard/directory "
                   f"""-d '{{"key": "{key}"}}'""")
+        admin.run("wardpostctl --socket admin.sock policy set history_hours 72")
+        assert "install /var/lib/wardpost-sign-in/ca/history.key" in hospital.play()
         as_apache = ("runuser -u www-data -- curl -si --unix-socket /run/wardpost-sign-in/sign-in.sock "
                      f"-X POST http://{name}/add -H 'Origin: https://{name}' -H 'X-Directory-Key: {key}' "
                      "-H X-Auth-Time:$EPOCHSECONDS -H X-Token-Time:$EPOCHSECONDS")
@@ -260,9 +261,10 @@ def test_sign_in():
         assert hospital.ask("audit search --actor 'switchboard(wardpost-sign-in)'")["records"]
         assert server.run(as_apache.replace("www-data", "nobody"), check=None).returncode == 7
 
-        admin.run("echo Another >secrets/sign-in/client-secret")
+        admin.run("echo Another >secrets/sign-in/client-secret; rm wardpost-ca/history.key")
         assert "would install /etc/wardpost/sign-in/secrets.conf" in assert_no_change(hospital, "--check")
         assert "restart apache2" in hospital.play()
+        server.run("test ! -e /var/lib/wardpost-sign-in/ca/history.key")
 
         hospital.write_inventory()
         assert "erase its disks" in hospital.apply()
