@@ -3,11 +3,16 @@ import { render } from "preact";
 import { App } from "./screens/App";
 import { veilWhileHidden } from "./platform/veil";
 import { followViewport } from "./platform/viewport";
+import { takeSharedMark } from "./shift/kept";
+import { sendRetirements } from "./shift/retirement";
 import { ignoreCompositionKeys } from "./ui/composition";
 
 followViewport();
 ignoreCompositionKeys();
 veilWhileHidden();
+takeSharedMark();
+void sendRetirements();
+addEventListener("online", () => void sendRetirements());
 
 const root = document.getElementById("app");
 if (root) {

@@ -2,9 +2,10 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 
 import { userChat } from "./address";
-import type { Peer, Person, Requests } from "./device/api";
+import type { Overview, Peer, Person, Requests } from "./device/api";
 import { type Device, DeviceError, type DeviceEvent, type DeviceOptions } from "./device/device";
 import { openDevice } from "./device/open";
+import { withoutReplay } from "./device/replay";
 import { unsubscribe } from "./platform/notify";
 
 const REFRESH_GAP_MS = 100;
@@ -30,6 +31,12 @@ export async function start(options: Omit<DeviceOptions, "onEvent">): Promise<vo
 export function ask<Name extends keyof Requests>(name: Name, members: Requests[Name][0]): Promise<Requests[Name][1]> {
   if (!device) return Promise.reject(new DeviceError("closed", "the device is not open"));
   return device.ask({ do: name, ...members });
+}
+
+/** The overview, without a history that is still loading. */
+export async function askOverview(): Promise<Overview> {
+  const [state, overview] = await Promise.all([ask("state", {}), ask("overview", {})]);
+  return withoutReplay(overview, state);
 }
 
 /** Reloads everything on screen, after a change that the device does not announce. */

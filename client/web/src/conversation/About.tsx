@@ -18,6 +18,12 @@ import { changeDraft, saveDrafts } from "./drafts";
 function Safety({ contact }: { contact: Contact }): VNode {
   const { user, safety, verified, changed } = contact;
   const action = useAction();
+  const { value: state } = useLoaded(
+    () => ask("state", {}),
+    [],
+    () => false,
+  );
+  const limited = state?.history_hours ?? state?.shift_hours;
   const toggle = (): void => action.run(() => ask("verify", { user, safety, verified: !verified }).finally(refresh));
   return (
     <>
@@ -26,7 +32,12 @@ function Safety({ contact }: { contact: Contact }): VNode {
         <p class="banner warning">This number has changed. The person has a new device, or someone is impersonating them.</p>
       )}
       <p class="safety">{safety.replace(/\D/g, "").replace(/\d{5}(?!$)/g, "$& ")}</p>
-      <p class="hint">Compare it in person or by phone. If you both see the same number, nobody else can read your messages.</p>
+      <p class="hint">
+        Compare it in person or by phone.{" "}
+        {limited
+          ? "It covers only your personal devices. Settings says who else could read your messages."
+          : "If you both see the same number, nobody else can read your messages."}
+      </p>
       <Problem text={action.problem} />
       <button type="button" class="button" onClick={toggle}>
         {verified ? "Remove verification" : "The numbers match"}

@@ -24,6 +24,28 @@ export interface State extends Profile {
   obstacle?: "unknown-device" | "held" | "share-lost";
   epoch?: number;
   clock_offset: number;
+  /** When this shift device ends. A personal device has none. */
+  until?: number;
+  /** The site's policies. Each is absent while it is off. */
+  history_hours?: number;
+  shift_hours?: number;
+  /** A new device is loading its history, which ends at `replay_until`. */
+  replaying?: boolean;
+  replay_until?: number;
+}
+
+export interface SignIn {
+  device: string;
+  began: number;
+  ended?: number;
+  shared: boolean;
+  current: boolean;
+}
+
+/** What a device has yet to send: messages, and other things such as Takes and read marks. */
+export interface Unsent {
+  unsent: number;
+  unreported: number;
 }
 
 export interface Profile {
@@ -219,6 +241,8 @@ export interface Overview {
   chats: Chat[];
   empty_pinned: ChatRow[];
   delayed?: Message[];
+  /** The history is left out, because it is still loading (replay.ts). */
+  replaying?: boolean;
 }
 
 export interface PushStatus {
@@ -255,7 +279,9 @@ type Nothing = Record<string, never>;
 export interface Requests {
   state: [Nothing, State];
   link: [{ link: string }, { user: string }];
-  enrol: [{ link: string; pin?: string }, unknown];
+  enrol: [{ link: string; pin?: string; shared?: true }, unknown];
+  "sign-ins": [Nothing, { sign_ins: SignIn[] }];
+  "sign-out": [{ discard: boolean }, Unsent & { connect?: string }];
   unlock: [{ pin?: string; secret?: string; check: true }, unknown];
   biometric: [{ pin: string; credential: string; secret: string } | Nothing, unknown];
   pin: [{ old?: string; new: string }, unknown];

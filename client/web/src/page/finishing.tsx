@@ -38,12 +38,13 @@ function commit({ key, chat, version }: Finish): void {
   );
 }
 
-function commitAll(): void {
+/** Ends every wait for Undo. */
+export function commitFinishes(): void {
   for (const finish of [...finishes.values()]) if (finish.timer) commit(finish);
 }
 
-document.addEventListener("visibilitychange", () => document.hidden && commitAll());
-addEventListener("pagehide", commitAll);
+document.addEventListener("visibilitychange", () => document.hidden && commitFinishes());
+addEventListener("pagehide", commitFinishes);
 
 export function finishSoon({ key, chat, work: { version } }: Page): void {
   update(key, { key, chat, version, timer: setTimeout(() => commit({ key, chat, version }), UNDO_MS) });
@@ -56,7 +57,7 @@ export function useFinishes(): Finish[] {
     changes.addEventListener("change", redraw);
     return () => {
       changes.removeEventListener("change", redraw);
-      commitAll();
+      commitFinishes();
     };
   }, []);
   return [...finishes.values()];

@@ -2,7 +2,7 @@
 import type { Lane } from "../device/api";
 
 /** service-worker/notifications.ts has the words for each. */
-export type Kind = Lane | "overdue" | "delayed" | "unanswered" | "changed" | "unsent" | "failed" | "reopen";
+export type Kind = Lane | "overdue" | "delayed" | "unanswered" | "changed" | "unsent" | "failed" | "reopen" | "ending";
 
 const isAllowed = (): boolean => "serviceWorker" in navigator && "Notification" in window && Notification.permission === "granted";
 

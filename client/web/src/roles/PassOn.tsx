@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 
 import type { Message, Person, Role } from "../device/api";
 import { explain } from "../errors";
-import { ask, refresh, useLoaded, usePerson } from "../session";
+import { ask, askOverview, refresh, useLoaded, usePerson } from "../session";
 import { count, peerName, preview, senderName } from "../text";
 import { useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
@@ -49,7 +49,7 @@ function Excerpt({ page }: { page: Message }): VNode {
 
 /** Returns the chosen pages and their checkboxes. At first, those for the role are chosen that `role.holder` lacks. */
 export function usePageChoice(role: Pick<Role, "chat" | "holder">): [Message[], VNode | false] {
-  const offered = useLoaded(() => ask("overview", {}), []).value?.pages ?? [];
+  const offered = useLoaded(askOverview, []).value?.pages ?? [];
   const fixed = offered.filter(({ work }) => work.hand_over && work.hand_over !== "forward");
   const [changed, setChanged] = useState<Record<number, boolean>>({});
   const usual = leftOver(offered, role);
@@ -99,7 +99,7 @@ function Offer({ role, holder, onClose }: { role: Role; holder: Person; onClose:
 export function OpenPages({ role }: { role: Role }): VNode {
   const [offering, setOffering] = useState(false);
   const { value: [lists, tried] = [undefined, []] } = useLoaded(
-    () => Promise.all([ask("overview", {}), Promise.all((attempts.get(role.chat) ?? []).map(followUp))]),
+    () => Promise.all([askOverview(), Promise.all((attempts.get(role.chat) ?? []).map(followUp))]),
     [],
   );
   const left = leftOver(lists?.pages, role).length;

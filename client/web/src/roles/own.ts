@@ -2,7 +2,7 @@
 import { SERVICE_CHAT } from "../address";
 import type { Role, State } from "../device/api";
 import { useRecheck } from "../platform/recheck";
-import { ask, refresh, useLoaded } from "../session";
+import { ask, askOverview, refresh, useLoaded } from "../session";
 import { now } from "../text";
 import { afterAnswer, announcedIn, NONE, type OwnRoles, without } from "./held";
 import { endedWithPages } from "./handover";
@@ -19,13 +19,13 @@ let last = { user: "", own: NONE, partial: false, noticed: 0 };
 async function load(user: string): Promise<void> {
   const answer = await ask("roles", {}).catch(() => ({ roles: [], partial: true }));
   const first = last.user !== user;
-  const { pages } = await ask("overview", {});
+  const { pages, replaying } = await askOverview();
   const notices = (await ask("messages", { chat: SERVICE_CHAT, count: NOTICES_READ })).messages;
   // Each notice counts once, so that a dismissal lasts.
   const fresh = notices.filter(({ key }) => first || key > last.noticed);
   const own = afterAnswer(first ? NONE : last.own, answer, first ? announcedIn(notices) : [], now());
   own.ended.push(...without(endedWithPages(fresh, pages), [...own.held, ...own.ended]));
-  last = { user, own, partial: answer.partial, noticed: notices.at(-1)?.key ?? 0 };
+  last = { user, own, partial: answer.partial, noticed: replaying ? 0 : (notices.at(-1)?.key ?? 0) };
 }
 
 /** As `useOwnRoles` has last learned them. */

@@ -4,13 +4,16 @@ import { useEffect, useState } from "preact/hooks";
 
 import { forgetDrafts } from "../conversation/drafts";
 import { awaitOtherTab } from "../device/open";
+import { withLiveUnread } from "../device/replay";
 import { explain, slugOf } from "../errors";
 import { hasAuthenticator } from "../platform/authenticator";
 import { useIdle } from "../platform/idle";
 import { usePushRenewal } from "../platform/push";
 import { isTapInAddress, stampTap } from "../platform/tapped";
 import { useUpdate } from "../platform/update";
-import { ask, start, useLoaded } from "../session";
+import { ask, refresh, start, useLoaded } from "../session";
+import { useShift } from "../shift/end";
+import { ShiftBar, useEndWarning } from "../shift/ShiftBar";
 import { setClockOffset } from "../text";
 import { Panel } from "../ui/Panel";
 import { Announcer } from "./Announcer";
@@ -21,6 +24,7 @@ import { InstallFirst, isIosTab } from "./InstallFirst";
 import { useLists } from "./lists";
 import { Refused, RequirePin, Unlock } from "./Locked";
 import { isHidden, type Screen, screenOf } from "./screen";
+import { takeReturn } from "./SignIn";
 
 /** Takes an enrolment link out of the address bar. */
 function takeLink(): string {
@@ -44,16 +48,21 @@ function Stopped({ title, text, verb, act }: { title: string; text: string; verb
 const reload = (): void => location.reload();
 
 function Screens({ link, setLink }: { link: string; setLink: (link: string) => void }): VNode {
-  const { value: state, error } = useLoaded(() => ask("state", {}), []);
+  const { value: reported, error } = useLoaded(() => ask("state", {}), []);
   // Inactivity covers the screen but leaves the device connected, so that a STAT still rings and the outbox empties.
   const [covered, setCovered] = useState(false);
-  const open = state?.enrolled === true && !state.locked;
+  const open = reported?.enrolled === true && !reported.locked;
   const lists = useLists(open);
+  const state = reported && withLiveUnread(reported, lists);
+  // The device announces no replayed message.
+  useEffect(() => (state?.replaying ? refresh : undefined), [state?.replaying]);
+  const { phase, problem } = useShift(reported, link);
+  useEndWarning(phase);
   useEffect(() => void (open || forgetDrafts()), [open]);
   // The new PIN, for as long as unlocking with a face or finger is on offer.
   const [newPin, setNewPin] = useState("");
   const withdrawOffer = (): void => setNewPin("");
-  useIdle(open && state.pin && !covered, state?.idle_lock_s ?? 0, () => {
+  useIdle(open && reported.pin && !covered, state?.idle_lock_s ?? 0, () => {
     withdrawOffer();
     setCovered(true);
   });
@@ -62,9 +71,12 @@ function Screens({ link, setLink }: { link: string; setLink: (link: string) => v
     if (pin && (await hasAuthenticator())) setNewPin(pin);
   }
   usePushRenewal(state?.online ? (state.epoch ?? 0) : undefined);
-  const update = useUpdate(state !== undefined && !link && !(open && state.pin));
+  const update = useUpdate(state !== undefined && !link && !(open && reported.pin) && phase !== "over");
+  useEffect(() => void (link || takeReturn()), []); // A sign-in that brought no link has been abandoned.
   const clearLink = (): void => setLink("");
 
+  if (problem) return <Stopped title="Signing out has not finished" text={problem} verb="Try again" act={reload} />;
+  if (phase === "over") return <Panel title="Signing out…" />;
   // After `closed`, a new worker is already starting. With full storage, any request can fail once.
   if (error && !(state && ["closed", "no-space"].includes(slugOf(error)))) {
     const text = `${explain(error)} Messages cannot reach you. If it is urgent, call.`;
@@ -81,11 +93,13 @@ function Screens({ link, setLink }: { link: string; setLink: (link: string) => v
     unlock: <Unlock state={state} lists={lists} onUnlock={() => setCovered(false)} />,
     "require-pin": <RequirePin state={state} onDone={offerBiometric} />,
     "offer-biometric": <OfferBiometric state={state} pin={newPin} onDone={withdrawOffer} />,
-    home: <Home state={state} lists={lists} update={update} onLock={() => setCovered(true)} />,
+    home: <Home state={state} phase={phase} lists={lists} update={update} onLock={() => setCovered(true)} />,
   };
+  const screen = screenOf(state, { link: link !== "", covered, newPin: newPin !== "" });
   return (
     <>
-      {screens[screenOf(state, { link: link !== "", covered, newPin: newPin !== "" })]}
+      {screen !== "home" && <ShiftBar state={state} phase={phase} />}
+      {screens[screen]}
       <Announcer state={state} lists={lists} discreet={isHidden(state, covered)} />
     </>
   );

@@ -1,36 +1,58 @@
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 
 import { forgetDrafts } from "../conversation/drafts";
 import type { State } from "../device/api";
 import { explain, slugOf } from "../errors";
 import { discardCredential } from "../platform/authenticator";
+import { useIdle } from "../platform/idle";
 import { ask, eraseDevice, refresh, useLoaded } from "../session";
+import { LastSession, SharedSetting } from "../shift/Between";
+import { clearBrowser } from "../shift/end";
+import { keep, kept } from "../shift/kept";
 import { visible } from "../text";
-import { Problem } from "../ui/action";
+import { Problem, useAction } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
+import { Dialog } from "../ui/Dialog";
 import { Panel } from "../ui/Panel";
 import { ChoosePin } from "./Pin";
 import { Scanner } from "./Scanner";
+import { SignIn, takeReturn, useSignInAddress } from "./SignIn";
 
 // A cookie usually outlives a browser's eviction of the store, and so tells a lost store from a new device.
 const MARK = "wardpost-enrolled=1";
 const setMark = (days: number): string => (document.cookie = `${MARK}; max-age=${days * 86_400}; samesite=strict; secure`);
 const DEAD_LINK = ["link-used", "link-expired", "not-found", "malformed"];
+const ABANDONED_S = 60;
+
+/** The title and the first paragraph of the welcome page. */
+function greeting(shared: boolean, signsIn: boolean): [string, string] {
+  if (shared) {
+    return ["Shared device", `Nobody is signed in. ${signsIn ? "Sign in with your hospital account, or scan" : "Scan"} your shift card.`];
+  }
+  if (document.cookie.includes(MARK)) {
+    const remedy = `${signsIn ? "Sign in, or ask" : "Ask"} your administrator for a replacement link.`;
+    return ["Set up Wardpost again", `This browser has deleted Wardpost's data, so messages no longer reach you here. ${remedy}`];
+  }
+  const ways = `${signsIn ? "sign in with your hospital account, or " : ""}use the link or QR code from your administrator`;
+  return ["Welcome to Wardpost", `Secure messages for your hospital. To begin, ${ways}.`];
+}
 
 function Welcome({ problem, onLink }: { problem: string; onLink: (link: string) => void }): VNode {
   const [text, setText] = useState("");
   const [scanning, setScanning] = useState(false);
-  const lost = document.cookie.includes(MARK);
+  const [shared, setShared] = useState(() => kept("shared") === true);
+  const address = useSignInAddress(shared);
+  // A push that was under way at the last sign-out may have left a notification.
+  useEffect(() => void (shared && clearBrowser()), []);
+  const [title, advice] = greeting(shared, address !== undefined);
   return (
-    <Panel title={lost ? "Set up Wardpost again" : "Welcome to Wardpost"}>
-      <p>
-        {lost
-          ? "This browser has deleted Wardpost's data, so messages no longer reach you here. Ask your administrator for a replacement link."
-          : "Secure messages for your hospital. To begin, use the link or QR code from your administrator."}
-      </p>
+    <Panel title={title}>
+      <LastSession />
+      <p>{advice}</p>
       <Problem text={problem} />
-      <button type="button" class="button primary" onClick={() => setScanning(true)}>
+      {address && <SignIn address={address} />}
+      <button type="button" class={address ? "button" : "button primary"} onClick={() => setScanning(true)}>
         Scan QR code
       </button>
       <form
@@ -51,6 +73,7 @@ function Welcome({ problem, onLink }: { problem: string; onLink: (link: string) 
         </label>
         <button class="button">Continue</button>
       </form>
+      {(shared || address) && <SharedSetting shared={shared} onChange={setShared} />}
       {scanning && <Scanner onClose={() => setScanning(false)} onCode={onLink} />}
     </Panel>
   );
@@ -74,24 +97,43 @@ export function Enrol({ state, link, setLink, onDone }: Props): VNode {
     [link],
     () => false,
   );
+  const shared = kept("shared");
+  // Whoever picks up a shared device next must not find somebody else's link waiting for a PIN.
+  useIdle(shared === true && link !== "", ABANDONED_S, () => setLink(""));
 
   async function enrol(pin?: string): Promise<void> {
     try {
-      await ask("enrol", { link, pin });
+      await ask("enrol", { link, pin, shared });
     } catch (error) {
       if (DEAD_LINK.includes(slugOf(error))) return giveUp(error);
+      if (shared && slugOf(error) === "denied") return giveUp(new Error((error as Error).message));
       // The device can be enrolled although its PIN was refused. The next page then asks for another.
       if (!(await ask("state", {})).enrolled) throw error;
     }
-    setMark(400);
+    const personal = (await ask("state", {})).until === undefined;
+    setMark(personal ? 400 : 0);
+    keep("note", undefined);
     void navigator.storage.persist();
-    await onDone(pin);
+    await onDone(personal ? pin : undefined);
     setLink("");
     refresh();
   }
 
   if (!link) return <Welcome problem={problem} onLink={setLink} />;
   if (!owner) return <Panel title="Wardpost" />;
+  if (shared) {
+    return (
+      <Panel title="Choose a PIN">
+        <p>
+          You are signing in as <b>{owner.user}</b>. The PIN unlocks this device until you sign out.
+        </p>
+        <ChoosePin least={state.pin_length_min} verb="Start messaging" save={enrol} />
+        <button type="button" class="button quiet" onClick={() => setLink("")}>
+          Cancel
+        </button>
+      </Panel>
+    );
+  }
   return (
     <Panel title="Choose a PIN">
       <p>
@@ -103,21 +145,61 @@ export function Enrol({ state, link, setLink, onDone }: Props): VNode {
   );
 }
 
-export function StartAgain({ label, erase = eraseDevice }: { label: string; erase?: () => Promise<void> }): VNode {
-  function act(): Promise<void> {
-    setMark(0);
-    ask("state", {}).then(
-      ({ biometric }) => biometric && discardCredential(biometric),
-      () => undefined,
-    );
-    forgetDrafts();
-    return erase();
-  }
+function startAgain(erase = eraseDevice): Promise<void> {
+  setMark(0);
+  ask("state", {}).then(
+    ({ biometric }) => biometric && discardCredential(biometric),
+    () => undefined,
+  );
+  forgetDrafts();
+  return erase();
+}
+
+const ERASES = "This permanently deletes all messages on this device, including any that have not been sent.";
+
+export function StartAgain({ label, erase }: { label: string; erase?: () => Promise<void> }): VNode {
   return (
-    <Confirm label={label} title="Erase this device?" verb="Erase and start again" act={act}>
-      <p>This permanently deletes all messages on this device, including any that have not been sent.</p>
+    <Confirm label={label} title="Erase this device?" verb="Erase and start again" act={() => startAgain(erase)}>
+      <p>{ERASES}</p>
       <p>To use Wardpost here again, you need a replacement link from your administrator.</p>
     </Confirm>
+  );
+}
+
+/** For a device that cannot be unlocked. Signing in erases nothing, so a failed attempt loses nothing. */
+export function SetUpAgain({ label }: { label: string }): VNode {
+  const address = useSignInAddress(false);
+  const [open, setOpen] = useState(false);
+  if (!address) return <StartAgain label={label} />;
+  return (
+    <>
+      <button type="button" class="button quiet" onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {open && (
+        <Dialog title={label} onClose={() => setOpen(false)}>
+          <p>Sign in with your hospital account, and choose to replace this device. You then choose a new PIN.</p>
+          <SignIn address={address} replacing />
+          <StartAgain label="I have a replacement link" />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+function Replace({ onDismiss }: { onDismiss: () => void }): VNode {
+  const action = useAction();
+  return (
+    <Panel title="Set up Wardpost again">
+      <p>You have signed in. To choose a new PIN, erase this device first. {ERASES}</p>
+      <Problem text={action.problem} />
+      <button type="button" class="button danger" onClick={() => action.run(startAgain)}>
+        Erase and choose a new PIN
+      </button>
+      <button type="button" class="button" onClick={onDismiss}>
+        Cancel
+      </button>
+    </Panel>
   );
 }
 
@@ -128,6 +210,8 @@ export function AlreadyEnrolled({ state, link, onDismiss }: { state: State; link
     [link],
     () => false,
   );
+  const [returned] = useState(takeReturn);
+  if (returned && owner?.user === state.user) return <Replace onDismiss={onDismiss} />;
   return (
     <Panel title="Wardpost is already set up">
       <p>
@@ -137,7 +221,8 @@ export function AlreadyEnrolled({ state, link, onDismiss }: { state: State; link
       <button type="button" class="button primary" onClick={onDismiss}>
         Open messages
       </button>
-      {owner && <StartAgain label="Start again with this link" />}
+      {owner && state.until === undefined && <StartAgain label="Start again with this link" />}
+      {owner && state.until !== undefined && <p class="hint">To use this link, tap Sign out first.</p>}
     </Panel>
   );
 }

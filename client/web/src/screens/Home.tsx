@@ -17,6 +17,10 @@ import { usePush } from "../platform/push";
 import { forwardedIn } from "../roles/handover";
 import { useOwnRoles } from "../roles/own";
 import { RoleBar } from "../roles/OwnRoles";
+import { OpenWork } from "../shift/OpenWork";
+import type { Phase } from "../shift/rules";
+import { ShiftBar } from "../shift/ShiftBar";
+import { EarlierSignIns } from "../shift/SignIns";
 import { Banners } from "../ui/Banners";
 import { Icon, IconButton } from "../ui/Icon";
 import { type Open, parentOf, type Show, type View } from "../view";
@@ -44,7 +48,15 @@ function useTwoPanes(): boolean {
   return wide;
 }
 
-export function Home({ state, lists, update, onLock }: { state: State; lists?: Lists; update?: () => void; onLock: () => void }): VNode {
+interface Props {
+  state: State;
+  phase: Phase;
+  lists?: Lists;
+  update?: () => void;
+  onLock: () => void;
+}
+
+export function Home({ state, phase, lists, update, onLock }: Props): VNode {
   const { pages = [], chats = [], peers = [] } = lists ?? {};
   const { view, go } = useView();
   const back = (): void => go(parentOf(view));
@@ -117,7 +129,11 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
           <IconButton name="settings" label="Settings" onClick={() => setSettings(true)} />
         </header>
         <RoleBar own={roles} offDuty={state.off_duty} />
-        {lists && <List lists={lists} drafts={drafts ?? []} view={view} go={go} open={open} show={show} />}
+        {lists && (
+          <List lists={lists} drafts={drafts ?? []} view={view} go={go} open={open} show={show}>
+            {phase !== "personal" && <EarlierSignIns />}
+          </List>
+        )}
         <button type="button" class="button primary compose" onClick={search}>
           <Icon name="write" />
           New message
@@ -165,6 +181,9 @@ export function Home({ state, lists, update, onLock }: { state: State; lists?: L
 
   return (
     <div class={`home${inside && !covered ? " in-conversation" : ""}${(inside ?? view.list) ? " working" : ""}`}>
+      <ShiftBar state={state} phase={phase}>
+        <OpenWork lists={lists} roles={roles} drafts={drafts?.length ?? 0} />
+      </ShiftBar>
       <aside aria-label="Alerts">
         <Banners place={view} beside={callee?.phone && <CallPeer peer={callee} />}>
           {answer}

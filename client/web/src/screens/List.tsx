@@ -1,5 +1,5 @@
 // The main list: open pages in the device's order, and then the chats.
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
 
 import { formatAddress, parseAddress, userChat } from "../address";
@@ -63,24 +63,37 @@ interface Props {
   go: (view: View) => void;
   open: Open;
   show: Show;
+  /** It stands below the open pages, so that it never moves one. */
+  children?: ComponentChildren;
 }
 
-export function List({ lists, drafts, view, go, open, show }: Props): VNode {
-  const { pages, more, peers } = lists;
+export function List({ lists, drafts, view, go, open, show, children }: Props): VNode {
+  const { pages, more, peers, replaying } = lists;
   const chats = [...lists.chats, ...lists.empty_pinned];
   const [menu, setMenu] = useState<string>();
   const chosen = chats.find(({ chat }) => chat === menu);
   const closeMenu = (): void => setMenu(undefined);
   const unbegun = drafts.filter((slot) => typeof slot === "string").filter((slot) => !chats.some(({ chat }) => chat === slot));
-  if (peers.length + chats.length + unbegun.length === 0)
-    return <p class="scroll empty">No messages yet. Find a colleague or a team by name to write the first.</p>;
+  if (peers.length + chats.length + unbegun.length === 0 && !replaying) {
+    return (
+      <div class="scroll">
+        {children}
+        <p class="empty">No messages yet. Find a colleague or a team by name to write the first.</p>
+      </div>
+    );
+  }
   const hasNamesake = namesakesAmong([...peers, ...lists.empty_pinned.filter((row) => !peers.some(({ chat }) => chat === row.chat))]);
   const hasPages = (name: string): boolean => peers.some(({ chat }) => chat === name);
   const forwarded = forwardedIn(pages).length;
   const current = view.page ? undefined : view.peer?.chat;
   return (
     <div class="scroll rows">
-      <h2 class="group">{pages.length > 0 ? "Pages" : "No open pages"}</h2>
+      {replaying && (
+        <p class="banner calm" role="status">
+          Loading your recent messages…
+        </p>
+      )}
+      <h2 class="group">{pages.length > 0 || replaying ? "Pages" : "No open pages"}</h2>
       {forwarded > 1 && (
         <button type="button" class="link-row calm" onClick={() => go({ list: "forwarded" })}>
           Review and take {forwarded} forwarded pages
@@ -93,10 +106,13 @@ export function List({ lists, drafts, view, go, open, show }: Props): VNode {
         ))}
       </ul>
       {more && <p class="group">More pages appear as you finish these.</p>}
-      <button type="button" class="link-row" onClick={() => go({ list: "finished" })}>
-        Finished pages
-        <Icon name="next" />
-      </button>
+      {!replaying && (
+        <button type="button" class="link-row" onClick={() => go({ list: "finished" })}>
+          Finished pages
+          <Icon name="next" />
+        </button>
+      )}
+      {!replaying && children}
       {chats.length + unbegun.length > 0 && <h2 class="group">Chats</h2>}
       <ul aria-label="Chats">
         {[...chats.filter(({ pinned }) => pinned), ...chats.filter(({ pinned }) => !pinned)].map((chat) => (

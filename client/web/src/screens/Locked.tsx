@@ -15,7 +15,7 @@ import { Problem, useAction } from "../ui/action";
 import { hasKeyboard } from "../ui/focus";
 import { Panel } from "../ui/Panel";
 import { alerting, lockedAlertsOf } from "./alerts";
-import { StartAgain } from "./Enrol";
+import { SetUpAgain } from "./Enrol";
 import { SoundWarning } from "./Notifications";
 import { Outage } from "./Outage";
 import { Unsent } from "./PageBanners";
@@ -28,13 +28,14 @@ const NOT_CONFIRMED = "Your face or finger did not unlock Wardpost. Enter your P
 function Unread({ state, lists }: { state: State; lists?: Overview }): VNode {
   const { held } = useOwnRoles(state);
   const [overdue] = alerting(lists, "call");
+  const personal = state.until === undefined; // Anybody may pick up a shared device.
   return (
     <>
       <Outage state={state} />
       {overdue && (
         <div class="banner overdue unanswered" role="alert">
           <p>Your {overdue.lane === "stat" ? "STAT" : "page"} has no answer. Call the recipient.</p>
-          {overdue.work?.call?.phone && <CallPeer peer={overdue.work.call} discreet />}
+          {personal && overdue.work?.call?.phone && <CallPeer peer={overdue.work.call} discreet />}
         </div>
       )}
       {state.waiting_stat > 0 && <Unsent />}
@@ -43,11 +44,12 @@ function Unread({ state, lists }: { state: State; lists?: Overview }): VNode {
           {text}
         </p>
       ))}
-      {held.map((role) => (
-        <p key={role.chat}>
-          <Yours role={role} />
-        </p>
-      ))}
+      {personal &&
+        held.map((role) => (
+          <p key={role.chat}>
+            <Yours role={role} />
+          </p>
+        ))}
       <SoundWarning />
     </>
   );
@@ -94,7 +96,7 @@ export function Unlock({ state, lists, onUnlock }: { state: State; lists?: Overv
 
   return (
     <Panel title={biometric ? "Unlock Wardpost" : "Enter your PIN"}>
-      <p dir="auto">{visible(state.name || state.user)}</p>
+      {state.until === undefined && <p dir="auto">{visible(state.name || state.user)}</p>}
       {state.locked ? <p class="hint">Messages arrive once you unlock.</p> : <Unread state={state} lists={lists} />}
       {biometric && (
         <button type="button" class="button primary" aria-disabled={biometry.busy} onClick={prompt}>
@@ -114,7 +116,11 @@ export function Unlock({ state, lists, onUnlock }: { state: State; lists?: Overv
           My PIN has letters
         </button>
       )}
-      <StartAgain label={state.obstacle === "share-lost" || state.obstacle === "unknown-device" ? "Set up again" : "Forgot your PIN?"} />
+      {state.until === undefined ? (
+        <SetUpAgain label={state.obstacle === "share-lost" || state.obstacle === "unknown-device" ? "Set up again" : "Forgot your PIN?"} />
+      ) : (
+        <p class="hint">Not your session, or forgot your PIN? Tap Sign out, then sign in.</p>
+      )}
     </Panel>
   );
 }
@@ -130,7 +136,7 @@ export function Refused({ state }: { state: State }): VNode {
   return (
     <Panel title={locked ? "This device is locked" : `This device was ${state.refused}`}>
       <p role="alert">Messages cannot reach you here. Ask your administrator {locked ? "to unlock it" : "for a new link"}.</p>
-      <StartAgain label="Set up again" />
+      {state.until === undefined && <SetUpAgain label="Set up again" />}
     </Panel>
   );
 }

@@ -4,13 +4,14 @@ import { useEffect, useState } from "preact/hooks";
 import type { Role, State } from "../device/api";
 import type { Push } from "../platform/push";
 import { ask, refresh, useLoaded } from "../session";
-import { count, visible } from "../text";
+import { count, ending, visible } from "../text";
 import { Dialog } from "../ui/Dialog";
 import { BiometricSetting } from "./Biometric";
 import { GoOffDuty } from "./Duty";
 import { StartAgain } from "./Enrol";
 import { Notifications } from "./Notifications";
 import { ChoosePin } from "./Pin";
+import { Privacy } from "./Privacy";
 
 const duration = (seconds: number): string => (seconds % 60 ? count(seconds, "second") : count(seconds / 60, "minute"));
 
@@ -54,7 +55,11 @@ export function Settings({ state, held, push, onClose, children }: Props): VNode
         <dt>Lock</dt>
         <dd>{state.pin ? `After ${duration(state.idle_lock_s)} without use` : "Off: no PIN is set"}</dd>
         <dt>Messages</dt>
-        <dd>Kept here for {count(state.keep_days ?? 0, "day")}</dd>
+        <dd>
+          {state.until === undefined
+            ? `Kept here for ${count(state.keep_days ?? 0, "day")}`
+            : `Kept here until you sign out, or until ${ending(state.until)}`}
+        </dd>
       </dl>
       <Notifications push={push} />
       {children}
@@ -74,8 +79,9 @@ export function Settings({ state, held, push, onClose, children }: Props): VNode
           <button type="button" class="button" onClick={() => setStep("choosing")}>
             {state.pin ? "Change PIN" : "Set a PIN"}
           </button>
-          <BiometricSetting state={state} />
-          <StartAgain label="Erase this device" />
+          {state.until === undefined && <BiometricSetting state={state} />}
+          <Privacy state={state} />
+          {state.until === undefined && <StartAgain label="Erase this device" />}
         </>
       )}
       {step === "duty" && (

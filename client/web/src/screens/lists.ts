@@ -2,7 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 
 import type { Chat, Overview } from "../device/api";
-import { ask, useLoaded } from "../session";
+import { ask, askOverview, useLoaded } from "../session";
 
 const RECHECK_MS = 10_000;
 
@@ -12,7 +12,7 @@ export interface Lists extends Overview {
 }
 
 async function load(): Promise<Lists> {
-  const [overview, { chats }] = await Promise.all([ask("overview", {}), ask("chats", {})]);
+  const [overview, { chats }] = await Promise.all([askOverview(), ask("chats", {})]);
   return { ...overview, peers: chats };
 }
 

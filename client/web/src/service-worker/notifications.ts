@@ -8,7 +8,7 @@ declare const self: ServiceWorkerGlobalScope;
 const RENEWAL_WAIT_MS = 10_000;
 const BURST_MS = 15_000;
 
-// The gateway sends the same words for Safari to display by itself (gateway/push/request.c). Only the app uses the last five.
+// The gateway sends the same words for Safari to display by itself (gateway/push/request.c). Only the app uses the last six.
 const ROUTINE = { title: "New message", body: "Open Wardpost to read it." };
 const WORDS = new Map<string, { title: string; body: string; stays?: true }>([
   ["urgent", { ...ROUTINE, title: "Urgent message" }],
@@ -24,6 +24,7 @@ const WORDS = new Map<string, { title: string; body: string; stays?: true }>([
   ["unsent", { title: "STAT not sent yet", body: "Keep Wardpost open until it is sent, or call.", stays: true }],
   ["failed", { title: "STAT not delivered", body: "It will not arrive. Call now.", stays: true }],
   ["reopen", { title: "Open Wardpost", body: "Until you do, messages may not ring on this device.", stays: true }],
+  ["ending", { title: "Your session ends soon", body: "Open Wardpost to hand over, or to sign in again.", stays: true }],
 ]);
 
 interface Cause {

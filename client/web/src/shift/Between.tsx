@@ -1,0 +1,62 @@
+// The parts of the welcome page for a browser that is between two shifts.
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+import { Confirm } from "../ui/Confirm";
+import { keep, kept } from "./kept";
+import { hasRetirements } from "./retirement";
+import { noteText } from "./rules";
+
+const CHECK_MS = 1000;
+
+/** How the last session ended, if that needs saying. */
+export function LastSession(): VNode {
+  const [note, setNote] = useState(() => kept("note"));
+  const [unconfirmed, setUnconfirmed] = useState(false);
+  useEffect(() => {
+    if (!hasRetirements()) return;
+    const timer = setInterval(() => setUnconfirmed(hasRetirements()), CHECK_MS);
+    return () => clearInterval(timer);
+  }, []);
+  function dismiss(): void {
+    keep("note", undefined);
+    setNote(undefined);
+  }
+  return (
+    <>
+      {note && (
+        <div class={`banner note ${note.unsent === 0 ? "calm" : "warning"}`}>
+          <p role="alert">{noteText(note)}</p>
+          <button type="button" class="button" onClick={dismiss}>
+            Dismiss
+          </button>
+        </div>
+      )}
+      {unconfirmed && (
+        <p class="banner warning" role="status">
+          The last sign-out has not reached the hospital's servers yet. Leave Wardpost open.
+        </p>
+      )}
+    </>
+  );
+}
+
+export function SharedSetting({ shared, onChange }: { shared: boolean; onChange: (shared: boolean) => void }): VNode {
+  function toggle(): Promise<void> {
+    keep("shared", shared ? undefined : true);
+    onChange(kept("shared") === true);
+    return Promise.resolve();
+  }
+  if (shared) {
+    return (
+      <Confirm label="Stop sharing this device" title="Stop sharing this device?" verb="Make it a personal device" act={toggle}>
+        <p>The next person to sign in then stays signed in, and their messages stay here. Do this only if nobody else uses this device.</p>
+      </Confirm>
+    );
+  }
+  return (
+    <button type="button" class="button quiet" onClick={() => void toggle()}>
+      Several people share this device
+    </button>
+  );
+}

@@ -1,0 +1,54 @@
+// Stands above every screen of a shift device: who has it, Sign out, and the warning before the session ends.
+import type { ComponentChildren, VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+import type { State } from "../device/api";
+import { notify } from "../platform/notify";
+import { ring } from "../platform/ring";
+import { clock, visible } from "../text";
+import type { Phase } from "./rules";
+import { SignOut } from "./SignOut";
+
+/** Rings once when the warning begins, because the phone may be in a pocket. */
+export function useEndWarning(phase: Phase): void {
+  useEffect(() => {
+    if (phase !== "ending") return;
+    notify("ending");
+    void ring("urgent");
+  }, [phase]);
+}
+
+interface Props {
+  state: State;
+  phase: Phase;
+  /** The hand-over that signing out offers. Without it, the screen counts as locked, and signing out shows no names or text. */
+  children?: ComponentChildren;
+}
+
+export function ShiftBar({ state, phase, children }: Props): VNode | null {
+  const [leaving, setLeaving] = useState(false);
+  if (state.until === undefined) return null;
+  return (
+    <header class="shift">
+      <p class="holder">
+        <span class="reader-only">Signed in: </span>
+        <bdi>{visible(state.name || state.user)}</bdi>
+      </p>
+      <button type="button" class="button" aria-haspopup="dialog" onClick={() => setLeaving(true)}>
+        Sign out
+      </button>
+      {phase === "ending" && (
+        <p class="banner warning" role="alert">
+          <span>
+            <b>This session ends at {clock(state.until)}.</b> <span class="extra">To keep working, sign out and sign in again.</span>
+          </span>
+        </p>
+      )}
+      {leaving && (
+        <SignOut state={state} onClose={() => setLeaving(false)}>
+          {children}
+        </SignOut>
+      )}
+    </header>
+  );
+}

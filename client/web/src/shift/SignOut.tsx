@@ -1,0 +1,112 @@
+// The dialog that ends a session. It sends what is waiting, and erases something unsent only when the user says so.
+import type { ComponentChildren, VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+import type { Message, Peer, State, Unsent } from "../device/api";
+import { explain } from "../errors";
+import { ask, useLoaded } from "../session";
+import { count, LANES, peerName, preview } from "../text";
+import { Problem, useAction } from "../ui/action";
+import { Dialog } from "../ui/Dialog";
+import { signOut } from "./end";
+import { isUnsent, lossText, patienceMs } from "./rules";
+
+const RETRY_MS = 300;
+const SEARCHED_PER_CHAT = 200;
+
+async function findUnsent(): Promise<[Peer, Message][]> {
+  const found: [Peer, Message][] = [];
+  for (const peer of (await ask("chats", {})).chats) {
+    const { messages } = await ask("messages", { chat: peer.chat, count: SEARCHED_PER_CHAT });
+    for (const message of messages.filter(isUnsent)) found.push([peer, message]);
+  }
+  return found;
+}
+
+function UnsentList({ total }: { total: number }): VNode {
+  const { value: found = [] } = useLoaded(findUnsent, [total], () => false);
+  return (
+    <ul class="choices" aria-label="Messages not sent">
+      {found.map(([peer, message]) => (
+        <li key={message.key}>
+          <span class="lines">
+            <b>
+              To <bdi>{peerName(peer)}</bdi>{" "}
+              {message.lane !== "routine" && <span class={`tag ${message.lane}`}>{LANES[message.lane]}</span>}
+            </b>
+            <bdi>{preview(message)}</bdi>
+          </span>
+        </li>
+      ))}
+      {found.length > 0 && found.length < total && <li>And {count(total - found.length, "older message")}.</li>}
+    </ul>
+  );
+}
+
+/** Keeps trying for as long as it is on screen, so that the session ends as soon as everything is sent. */
+function Sending({ state, locked }: { state: State; locked: boolean }): VNode {
+  const [left, setLeft] = useState<Unsent>();
+  const [problem, setProblem] = useState("");
+  const action = useAction();
+  useEffect(() => {
+    const askAt = performance.now() + patienceMs(state);
+    let wanted = true;
+    async function repeat(): Promise<void> {
+      while (wanted) {
+        const rest = await signOut({ locked });
+        if (!rest) return;
+        if (performance.now() >= askAt) setLeft(rest);
+        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      }
+    }
+    repeat().catch((error: unknown) => setProblem(`${explain(error)} You are still signed in.`));
+    return () => void (wanted = false);
+  }, []);
+  if (problem) return <Problem text={problem} />;
+  if (!left) return <p role="status">Sending what is waiting…</p>;
+  return (
+    <>
+      <p class="banner overdue" role="alert">
+        <b>{lossText(left)}</b>
+      </p>
+      {!locked && left.unsent > 0 && <UnsentList total={left.unsent} />}
+      <p>
+        {state.locked ? "Nothing is sent until Wardpost is unlocked." : "Wardpost keeps trying, and signs out when everything is sent."} If
+        it is urgent, call.
+      </p>
+      <Problem text={action.problem} />
+      <button type="button" class="button danger" onClick={() => action.run(() => signOut({ discard: true, locked }))}>
+        {left.unsent > 0 ? `Erase ${count(left.unsent, "message")} and sign out` : "Sign out anyway"}
+      </button>
+    </>
+  );
+}
+
+/** `children` is the hand-over. Without it, the screen is locked. */
+export function SignOut({ state, onClose, children }: { state: State; onClose: () => void; children?: ComponentChildren }): VNode {
+  const [confirmed, setConfirmed] = useState(false);
+  return (
+    <Dialog title="Sign out?" onClose={onClose}>
+      {confirmed ? (
+        <Sending state={state} locked={!children} />
+      ) : (
+        <>
+          {children ?? (
+            <p>Signing out while locked hands over no role or page, and erases any draft. If this is your session, unlock first.</p>
+          )}
+          <p class="hint">
+            {state.online || state.locked
+              ? "Everything of this session is erased from this device."
+              : "There is no connection. Everything of this session is erased now, but colleagues learn of it only when the connection returns."}
+          </p>
+          <button type="button" class="button primary" onClick={() => setConfirmed(true)}>
+            Sign out now
+          </button>
+        </>
+      )}
+      <button type="button" class="button" onClick={onClose}>
+        Stay signed in
+      </button>
+    </Dialog>
+  );
+}

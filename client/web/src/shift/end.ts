@@ -1,0 +1,84 @@
+// Ends a shift device's session, on request or by itself, and removes its user from the browser.
+//
+// The store is erased last, so an interrupted end is repeated at the next start. The page then reloads, because its memory holds
+// drafts, names and pictures that must not reach the next user.
+import { useEffect, useMemo, useRef } from "preact/hooks";
+
+import type { State, Unsent } from "../device/api";
+import { explain } from "../errors";
+import { clearNotifications, unsubscribe } from "../platform/notify";
+import { ask, eraseDevice, refresh } from "../session";
+import { now } from "../text";
+import { keep } from "./kept";
+import { retire } from "./retirement";
+import { type EndNote, type Phase, phaseOf } from "./rules";
+
+const CHECK_MS = 1000;
+const BROWSER_WAIT_MS = 2000;
+
+let closed = false;
+let problem = "";
+/** An enrolment link with which the app was opened. It is the next user's, and so survives the reload. */
+let nextLink = "";
+
+function reload(address: string): void {
+  history.replaceState(null, "", address);
+  location.reload();
+}
+
+/** Removes what the browser holds outside the app. Any of it may be unsupported, denied or slow. */
+export function clearBrowser(): Promise<unknown> {
+  const steps = [unsubscribe, clearNotifications, () => navigator.clearAppBadge()];
+  return Promise.allSettled(steps.map(async (step) => step()));
+}
+
+async function erase(packet: string | undefined, note: EndNote | undefined): Promise<void> {
+  if (closed) return;
+  closed = true;
+  keep("note", note);
+  refresh();
+  const steps = Promise.allSettled([packet && retire(packet), clearBrowser(), navigator.clipboard.writeText("")]);
+  await Promise.race([steps, new Promise((resolve) => setTimeout(resolve, BROWSER_WAIT_MS))]);
+  try {
+    await eraseDevice();
+    reload(nextLink || location.pathname);
+  } catch (error) {
+    problem = explain(error);
+    refresh();
+  }
+}
+
+/**
+ * Ends the session if nothing is left to send, or with `discard`. Otherwise it changes nothing, and returns what is left.
+ * Whoever discards messages on a `locked` screen may not be their writer, so the welcome page then says how many there were.
+ */
+export async function signOut({ discard = false, locked = false }): Promise<Unsent | undefined> {
+  const { connect, ...left } = await ask("sign-out", { discard });
+  if (!connect) return left;
+  void erase(connect, locked && left.unsent > 0 ? { at: now(), automatic: false, unsent: left.unsent } : undefined);
+  return undefined;
+}
+
+async function expire(until: number): Promise<void> {
+  const reply = await ask("sign-out", { discard: true }).catch(() => undefined);
+  await erase(reply?.connect, { at: Math.min(until, now()), automatic: true, unsent: reply?.unsent });
+}
+
+/** Ends the session when it is over. `problem` says why erasing has failed. */
+export function useShift(state: State | undefined, link: string): { phase: Phase; problem: string } {
+  nextLink = link;
+  // The phase changes only with a fresh state, whose offset allows for a wall clock that has been set.
+  const phase = useMemo(() => (state ? phaseOf(state, Date.now() + state.clock_offset) : "personal"), [state]);
+  useEffect(() => {
+    if (state?.until === undefined || closed) return;
+    if (phase === "over") return void expire(state.until);
+    const timer = setInterval(() => phaseOf(state, now()) !== phase && refresh(), CHECK_MS);
+    return () => clearInterval(timer);
+  }, [state]);
+
+  // A tab that loses the device to another cannot see the session end, so it drops its memory at once.
+  const used = useRef(false);
+  used.current ||= phase !== "personal";
+  useEffect(() => () => void (used.current && setTimeout(reload, 0, location.pathname)), []);
+  return { phase: closed ? "over" : phase, problem };
+}
