@@ -47,7 +47,7 @@ export function OpenWork({ lists, roles, drafts }: { lists?: Lists; roles: OwnRo
   return (
     <>
       {lists?.replaying && <p class="banner warning">Your recent messages are still loading, so open pages may be missing here.</p>}
-      {roles.held.length > 0 && <p>Signing out does not end a role. Hand it over, or its pages will not reach you.</p>}
+      {roles.held.length > 0 && <p>Signing out does not end a role. Unless you hand it over, its pages are still sent to you.</p>}
       <RoleBar own={{ ...roles, others: [] }} />
       <Pages title="Your unfinished pages" hint="Each stays yours until somebody else takes it." pages={unfinished(pages)} />
       <Pages title="Your pages that nobody has taken" hint="This device will not warn you if nobody does." pages={unanswered(pages)} />

@@ -71,8 +71,10 @@ function Sending({ state, locked }: { state: State; locked: boolean }): VNode {
       </p>
       {!locked && left.unsent > 0 && <UnsentList total={left.unsent} />}
       <p>
-        {state.locked ? "Nothing is sent until Wardpost is unlocked." : "Wardpost keeps trying, and signs out when everything is sent."} If
-        it is urgent, call.
+        {state.locked
+          ? "Nothing is sent until Wardpost is unlocked."
+          : "While this is on screen, Wardpost keeps trying, and signs out once everything is sent."}{" "}
+        If it is urgent, call.
       </p>
       <Problem text={action.problem} />
       <button type="button" class="button danger" onClick={() => action.run(() => signOut({ discard: true, locked }))}>
@@ -96,8 +98,8 @@ export function SignOut({ state, onClose, children }: { state: State; onClose: (
           )}
           <p class="hint">
             {state.online || state.locked
-              ? "Everything of this session is erased from this device."
-              : "There is no connection. Everything of this session is erased now, but colleagues learn of it only when the connection returns."}
+              ? "Signing out erases your messages from this device."
+              : "There is no connection. Your messages are erased from this device now, but you count as signed in until the connection returns."}
           </p>
           <button type="button" class="button primary" onClick={() => setConfirmed(true)}>
             Sign out now
