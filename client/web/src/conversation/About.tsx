@@ -15,15 +15,10 @@ import { ChatActions } from "./ChatActions";
 import { EMPTY } from "./compose";
 import { changeDraft, saveDrafts } from "./drafts";
 
-function Safety({ contact }: { contact: Contact }): VNode {
+/** With `limited`, the site has history or shared devices, which the number does not cover. */
+function Safety({ contact, limited }: { contact: Contact; limited: boolean }): VNode {
   const { user, safety, verified, changed } = contact;
   const action = useAction();
-  const { value: state } = useLoaded(
-    () => ask("state", {}),
-    [],
-    () => false,
-  );
-  const limited = state?.history_hours ?? state?.shift_hours;
   const toggle = (): void => action.run(() => ask("verify", { user, safety, verified: !verified }).finally(refresh));
   return (
     <>
@@ -57,6 +52,11 @@ interface Props {
 
 export function About({ peer, role, row, stored, onClose, onDeleted }: Props): VNode {
   const { value } = useLoaded(() => ask("contacts", {}), []);
+  const { value: state } = useLoaded(
+    () => ask("state", {}),
+    [],
+    () => false,
+  );
   const address = parseAddress(peer.chat);
   const contact = value?.contacts.find(({ user, safety }) => userChat(user) === peer.chat && safety);
   const [kept, setKept] = useState(false);
@@ -83,7 +83,10 @@ export function About({ peer, role, row, stored, onClose, onDeleted }: Props): V
       {row && <ChatActions row={row} onDone={onClose} />}
       {role && <RoleFacts role={role} />}
       {peer.group && <Members id={peer.group.id} />}
-      {contact && <Safety contact={contact} />}
+      {contact && <Safety contact={contact} limited={(state?.history_hours ?? state?.shift_hours) !== undefined} />}
+      {stored && !contact && state?.shift_hours && value?.contacts.some(({ user }) => userChat(user) === peer.chat) && (
+        <p>There is no safety number, because one of you uses only shared devices.</p>
+      )}
       {value && !stored && address.kind === "user" && <p>The safety number appears after the first message.</p>}
       {kept && (
         <p class="banner calm" role="status">

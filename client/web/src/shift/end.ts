@@ -4,8 +4,8 @@
 // drafts, names and pictures that must not reach the next user.
 import { useEffect, useMemo, useRef } from "preact/hooks";
 
-import type { State, Unsent } from "../device/api";
-import { explain } from "../errors";
+import type { Requests, State, Unsent } from "../device/api";
+import { explain, slugOf } from "../errors";
 import { clearNotifications, unsubscribe } from "../platform/notify";
 import { ask, eraseDevice, refresh } from "../session";
 import { now } from "../text";
@@ -15,6 +15,7 @@ import { type EndNote, type Phase, phaseOf } from "./rules";
 
 const CHECK_MS = 1000;
 const BROWSER_WAIT_MS = 2000;
+const BUSY_RETRY_MS = 200;
 
 let closed = false;
 let problem = "";
@@ -24,6 +25,19 @@ let nextLink = "";
 function reload(address: string): void {
   history.replaceState(null, "", address);
   location.reload();
+}
+
+const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** The device is busy while it checks a PIN. */
+async function askSignOut(discard: boolean): Promise<Requests["sign-out"][1]> {
+  for (; ; await pause(BUSY_RETRY_MS)) {
+    try {
+      return await ask("sign-out", { discard });
+    } catch (error) {
+      if (slugOf(error) !== "busy") throw error;
+    }
+  }
 }
 
 /** Removes what the browser holds outside the app. Any of it may be unsupported, denied or slow. */
@@ -38,7 +52,7 @@ async function erase(packet: string | undefined, note: EndNote | undefined): Pro
   keep("note", note);
   refresh();
   const steps = Promise.allSettled([packet && retire(packet), clearBrowser(), navigator.clipboard.writeText("")]);
-  await Promise.race([steps, new Promise((resolve) => setTimeout(resolve, BROWSER_WAIT_MS))]);
+  await Promise.race([steps, pause(BROWSER_WAIT_MS)]);
   try {
     await eraseDevice();
     reload(nextLink || location.pathname);
@@ -53,14 +67,14 @@ async function erase(packet: string | undefined, note: EndNote | undefined): Pro
  * Whoever discards messages on a `locked` screen may not be their writer, so the welcome page then says how many there were.
  */
 export async function signOut({ discard = false, locked = false }): Promise<Unsent | undefined> {
-  const { connect, ...left } = await ask("sign-out", { discard });
+  const { connect, ...left } = await askSignOut(discard);
   if (!connect) return left;
   void erase(connect, locked && left.unsent > 0 ? { at: now(), automatic: false, unsent: left.unsent } : undefined);
   return undefined;
 }
 
 async function expire(until: number): Promise<void> {
-  const reply = await ask("sign-out", { discard: true }).catch(() => undefined);
+  const reply = await askSignOut(true).catch(() => undefined);
   await erase(reply?.connect, { at: Math.min(until, now()), automatic: true, unsent: reply?.unsent });
 }
 
