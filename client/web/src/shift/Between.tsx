@@ -14,7 +14,7 @@ export function LastSession(): VNode {
   const [note, setNote] = useState(() => kept("note"));
   const [unconfirmed, setUnconfirmed] = useState(false);
   useEffect(() => {
-    if (!hasRetirements()) return;
+    if (!hasRetirements() || note?.automatic) return; // The cluster ends such a session by itself.
     const timer = setInterval(() => setUnconfirmed(hasRetirements()), CHECK_MS);
     return () => clearInterval(timer);
   }, []);

@@ -6,12 +6,15 @@ import { Transport } from "../device/worker/transport";
 import { isRetired } from "./connack";
 import { keep, kept } from "./kept";
 
-const RETRY_MS = 5000;
+const RETRY_MS = 3000;
+const RETRY_MS_MAX = 300_000;
 const ANSWER_MS = 15_000;
 const PACKETS_MAX = 16;
 const LIFE_MS = 24 * 3_600_000; // By then the cluster has ended the longest shift by itself.
 
 let retry: number | undefined;
+/** A gateway may count a refusal as a failed login, so the pause grows with each. It stays short while none can be reached. */
+let retryMs = RETRY_MS;
 
 function send(packet: string): Promise<boolean> {
   return new Promise((resolve) => {
@@ -24,6 +27,7 @@ function send(packet: string): Promise<boolean> {
       },
       end() {
         clearTimeout(timer);
+        if (isRetired(answer) === false) retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
         resolve(isRetired(answer) === true);
       },
     });
@@ -43,7 +47,7 @@ export async function sendRetirements(): Promise<void> {
     keep("retirements", rest.length > 0 ? rest : undefined);
   }
   clearTimeout(retry);
-  if (hasRetirements()) retry = setTimeout(() => void sendRetirements(), RETRY_MS);
+  if (hasRetirements()) retry = setTimeout(() => void sendRetirements(), retryMs);
 }
 
 export function retire(packet: string): Promise<void> {
