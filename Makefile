@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages test-samba demo demo-stop test test-superseded test-web bench-web bench-console bench-report bench-deadlines bench-backup bench-bridge bench-direct bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages test-samba demo demo-sign-in demo-stop test test-superseded test-web bench-web bench-console bench-report bench-deadlines bench-backup bench-bridge bench-direct bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= short
 AREA ?=
@@ -42,6 +42,13 @@ demo: ## start a playground, send to someone who is offline, kill the router, se
 	@tools/build release $(DEMO_PROGRAMS)
 	@tools/build-web
 	@ROUTERS=$(ROUTERS) tools/demo
+
+demo-sign-in: ## start a playground with single sign-on, history and shared phones, and a test provider
+	@tools/demo estimate
+	@tools/setup sign-in
+	@tools/build release $(DEMO_PROGRAMS)
+	@tools/build-web
+	@tools/demo sign-in
 
 demo-stop: ## stop the demo cluster
 	@tools/demo stop
@@ -117,10 +124,10 @@ chaos: ## inject random faults into a cluster under load for MINUTES=10; totals 
 	@WP_BUILD="$(CURDIR)/build/release" /usr/bin/python3 tests/chaos/chaos.py --minutes $(MINUTES) --totals build/soak/totals.json
 
 ward-day: MINUTES = 20
-ward-day: build ## one day in a hospital for MINUTES=20, checked by what its people see (SEED=N: repeat a day's choices; CALM=1: no faults, and the last resort must get nothing)
+ward-day: build ## one day in a hospital for MINUTES=20, checked by what its people see (SEED=N: repeat a day's choices; CALM=1: no faults, and the last resort must get nothing; HISTORY=1: a calm day that new phones must then show)
 	@tools/setup test
-	@$(if $(CALM),true,tools/build-released 0.4.0 0.4.0-web)
-	@WP_BUILD=build/release /usr/bin/python3 tests/day/day.py --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(CALM),--calm)
+	@$(if $(CALM)$(HISTORY),true,tools/build-released 0.4.0 0.4.0-web)
+	@WP_BUILD=build/release /usr/bin/python3 tests/day/day.py --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(CALM),--calm) $(if $(HISTORY),--history)
 
 asan: ## all unit and end-to-end tests under AddressSanitizer and UBSan
 	@tools/setup test

@@ -123,7 +123,7 @@ int wp_outbox_save(
 
 int wp_outbox_add(struct wp_core *core, Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
 {
-    if (core->outgoing_count >= WP_OUTBOX_MAX) {
+    if (core->outgoing_count >= WP_OUTBOX_MAX || core->is_replaying) {
         return WP_E_FULL;
     }
     uint8_t id[WP_UUID_SIZE], clock[WP_TIME_SAMPLE_SIZE];

@@ -53,6 +53,8 @@
 #include "proto/address.h"
 
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
+/* No user has this name. The ids under it were read on an earlier device, and their messages are not here. */
+#define READ_EARLIER "/read"
 
 struct incoming {
     const struct wp_connection_message *message;
@@ -171,7 +173,7 @@ static bool contact_changed(struct wp_core *core, const char *user)
 static void gap_note(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message)
 {
     message->before = letter->before;
-    if (!wp_order_expects(core, letter) || !wp_order_misses(core, message)) {
+    if (core->is_replaying || !wp_order_expects(core, letter) || !wp_order_misses(core, message)) {
         message->before = wp_binary(wp_slice(NULL, 0));
         return;
     }
@@ -217,6 +219,35 @@ static void direct_recorded(
     wp_stat_received(core, row.key, id);
 }
 
+static void text_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter);
+
+/* History has a recall in the place of its message. If the user had read that, it is rebuilt without its text, so
+ * that it has its replies and answers, and the user learns that a page which they took no longer stands. */
+static void outline_take(struct wp_core *core, const struct incoming *recall, const Wp__Letter *letter)
+{
+    const struct wp_slice id = wp_binary_slice(letter->id);
+    if (!core->is_replaying || !letter->outline || letter->outline->recall || id.size != WP_UUID_SIZE ||
+        (unsigned)letter->outline->lane > WP__LANE__STAT || wp_order_arrival(core, READ_EARLIER, id) == WP_ARRIVAL_NONE ||
+        wp_order_arrival(core, recall->sender, id) != WP_ARRIVAL_NONE) {
+        return;
+    }
+    struct wp_connection_message delivery = *recall->message;
+    struct incoming in = *recall;
+    delivery.accepted_ms = written_of(letter->outline, delivery.accepted_ms);
+    in.message = &delivery;
+    in.id = id;
+    in.lane = letter->outline->lane;
+    in.unsealed.proof = WP_PROOF_OWN; /* There is no signed original to keep. */
+    text_take(core, &in, letter->outline);
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    char person[WP_NAME_SIZE_MAX + 1];
+    if (wp_message_find(core, in.sender, id, &row, &message, person) == WP_OK) {
+        row.state = WP__HOME_STATE__HOME_SEEN;
+        wp_message_change(core, &row, message, wp_slice(NULL, 0));
+    }
+}
+
 /* From another of this user's devices, `letter->to` is the chat. */
 static void recall_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
@@ -230,6 +261,9 @@ static void recall_take(struct wp_core *core, const struct incoming *in, const W
     struct wp_address chat = wp_address_parse_chat(letter->to);
     marker.mine = own;
     marker.chat = own ? letter->to : marker.chat;
+    if (!own && in->unsealed.proof == WP_PROOF_SIGNATURE) {
+        outline_take(core, in, letter);
+    }
     if (!own || (chat.kind != WP_ADDRESS_NONE && wp_address_valid(chat.name))) {
         wp_recall_take(core, letter, &marker);
     }
@@ -370,6 +404,21 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
 }
 
+static void members_take(struct wp_core *core, const Wp__Letter *copy, Wp__HomeMessage *message)
+{
+    size_t room = 0;
+    for (size_t i = 0; copy->to_team && i < copy->n_members && i < WP_PEOPLE_SHOWN; i++) {
+        Wp__HomePerson *member = NULL;
+        if (wp_address_valid(copy->members[i])) {
+            member = wp_message_person(core, message, copy->members[i], &room);
+        }
+        if (member) {
+            member->state = WP__HOME_STATE__HOME_SENT;
+            message->people_known = true;
+        }
+    }
+}
+
 static void copy_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     int64_t key;
@@ -383,6 +432,9 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     struct wp_slice text = wp_photo_receive(core, letter, &message);
     message.id = letter->id;
     message.mine = true;
+    if (strcmp(in->device, core->identity.device) == 0) { /* An earlier device had this one's name. */
+        message.from_device = wp_lend_text("");
+    }
     message.chat = role ? letter->to : message.chat;
     message.people_known = role;
     if (letter->raised) {
@@ -394,6 +446,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     bool has_list = letter->thread && letter->thread->n_people > 0;
     int64_t page = wp_thread_file(core, letter->thread, !has_list, &message);
     message.people_known = message.people_known || has_list;
+    members_take(core, letter, &message);
     message.planned = letter->planned;
     message.n_planned = letter->n_planned;
     uint64_t accepted_ms = message.time_ms;
@@ -423,10 +476,29 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
 }
 
+/* Another device has shown a placeholder or an unproven text. The real message with its id stays unread. */
+static void unproven_read_take(struct wp_core *core, const Wp__Letter *letter)
+{
+    for (size_t i = 0; i < letter->n_read_unproven && i < WP_READ_MAX; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *message;
+        char person[WP_NAME_SIZE_MAX + 1];
+        struct wp_slice id = wp_binary_slice(letter->read_unproven[i]);
+        if (id.size == WP_UUID_SIZE && wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
+            row.state == WP__HOME_STATE__HOME_NEW && (message->lost || wp_message_unauthenticated(core, message))) {
+            row.state = WP__HOME_STATE__HOME_SEEN;
+            wp_message_change(core, &row, message, wp_slice(NULL, 0));
+        }
+    }
+}
+
 /* From a recipient: it read ours. From an own device: it showed what `to` had sent. */
 static void read_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     bool own = strcmp(in->sender, core->identity.user) == 0;
+    if (own) {
+        unproven_read_take(core, letter);
+    }
     for (size_t i = 0; i < letter->n_read && i < WP_READ_MAX; i++) {
         struct wp_row row;
         Wp__HomeMessage *message;
@@ -443,9 +515,11 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
                    row.state == WP__HOME_STATE__HOME_NEW) {
             row.state = WP__HOME_STATE__HOME_SEEN;
             wp_message_change(core, &row, message, wp_slice(NULL, 0));
-            if (core->policy.is_level_5 && !letter->was_skipped) { /* A device of release 0.4.0 does not report it. */
+            if (core->policy.is_level_5 && !letter->was_skipped && !core->is_replaying) { /* A device of release 0.4.0 does not report it. */
                 wp_track_opened(core, &row, message);
             }
+        } else if (id.size == WP_UUID_SIZE && core->is_replaying) {
+            wp_order_arrived(core, READ_EARLIER, id, WP__SEALING__DEVICE);
         }
     }
 }
@@ -514,8 +588,8 @@ static void unreadable_take(struct wp_core *core, struct incoming *in)
     session_mend(core, in);
 }
 
-/* An integration's message that only a removed device could decrypt. It has not arrived, so the integration
- * can still send it under the same id. */
+/* A message that only a removed device could decrypt, and that nobody will resend unasked: an integration's, or
+ * one in the history. It has not arrived, so it can still be sent under the same id. */
 static void lost_take(struct wp_core *core, struct incoming *in)
 {
     char text[2 * WP_NAME_SIZE_MAX + 160];
@@ -580,7 +654,7 @@ static bool released_take(
         if (header->to_role && header->sealing == WP__SEALING__DEVICE) { /* Its sender reads "delivered". */
             resend_ask(core, in.sender, header->message_id, "");
         }
-        if (notice->lane == WP__LANE__STAT && core->policy.is_level_4) {
+        if (notice->lane == WP__LANE__STAT && core->policy.is_level_4 && !core->is_replaying) {
             wp_stat_unopened_queue(core, header);
         }
         return false;
@@ -677,7 +751,8 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         letter_take(core, &in, in.unsealed.letter);
     } else if (error == WP_E_UNREADABLE) {
         unreadable_take(core, &in);
-    } else if (error == WP_E_NOT_FOUND && message->sealing == WP__SEALING__GATEWAY) {
+    } else if (error == WP_E_NOT_FOUND && (message->sealing == WP__SEALING__GATEWAY || core->is_replaying) &&
+               strcmp(in.sender, core->identity.user) != 0) {
         lost_take(core, &in);
     }
 }

@@ -18,6 +18,7 @@
 #include "client/core/directory/directory.h"
 #include "client/core/requests/drafts.h"
 #include "client/core/requests/duty.h"
+#include "client/core/requests/sign_ins.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/fold.h"
 #include "client/core/pages/forwards.h"
@@ -644,9 +645,9 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         .state = WP__HOME_STATE__HOME_NEW,
         .from = number_get(request, "from", 1, INT64_MAX) - 1};
     int64_t until = number_get(request, "until", INT64_MAX, INT64_MAX);
-    ProtobufCBinaryData ids[WP_READ_MAX];
+    ProtobufCBinaryData ids[WP_READ_MAX], unproven[WP_READ_MAX];
     const char *from = NULL;
-    size_t count = 0, marked = 0;
+    size_t count = 0, unproven_count = 0, marked = 0;
     bool more = false;
     struct wp_row row;
     const json_t *keys = json_object_get(request->in, "keys");
@@ -681,6 +682,8 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         if (!message->lost && !message->change && !message->unrecorded && !row.is_damaged &&
             !wp_message_unauthenticated(core, message)) {
             ids[count++] = message->id;
+        } else if (!message->change && !message->unrecorded && !row.is_damaged) {
+            unproven[unproven_count++] = message->id;
         }
         if (!is_skipped) {
             wp_track_opened(core, &row, message);
@@ -698,6 +701,9 @@ static int do_read(struct wp_core *core, struct wp_request *request)
         return error;
     }
     more = more || error == WP_OK;
+    if (unproven_count > 0 && core->policy.history_hours > 0) {
+        WP_TRY(wp_unproven_marks_send(core, from, unproven, unproven_count));
+    }
     if (count > 0 && is_skipped) {
         WP_TRY(wp_skip_marks_send(core, from, ids, count));
     } else if (count > 0) {
@@ -859,7 +865,8 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"done", do_page_action}, {"details", wp_details_request}, {"callers", wp_ring_callers_request},
         {"recall", wp_recall_request}, {"previewed", wp_recall_previewed_request},
         {"react", wp_react_request}, {"preference", wp_preference_request},
-        {"close", wp_recall_close_request}, {"directory", wp_directory_request}};
+        {"close", wp_recall_close_request}, {"directory", wp_directory_request},
+        {"sign-ins", wp_sign_ins_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verbs[i].name, name) == 0) {

@@ -15,7 +15,8 @@ import { ChatActions } from "./ChatActions";
 import { EMPTY } from "./compose";
 import { changeDraft, saveDrafts } from "./drafts";
 
-function Safety({ contact }: { contact: Contact }): VNode {
+/** With `limited`, the site has history or shared devices, which the number does not cover. */
+function Safety({ contact, limited }: { contact: Contact; limited: boolean }): VNode {
   const { user, safety, verified, changed } = contact;
   const action = useAction();
   const toggle = (): void => action.run(() => ask("verify", { user, safety, verified: !verified }).finally(refresh));
@@ -26,7 +27,12 @@ function Safety({ contact }: { contact: Contact }): VNode {
         <p class="banner warning">This number has changed. The person has a new device, or someone is impersonating them.</p>
       )}
       <p class="safety">{safety.replace(/\D/g, "").replace(/\d{5}(?!$)/g, "$& ")}</p>
-      <p class="hint">Compare it in person or by phone. If you both see the same number, nobody else can read your messages.</p>
+      <p class="hint">
+        Compare it in person or by phone.{" "}
+        {limited
+          ? "It covers only your personal devices. Settings says who else could read your messages."
+          : "If you both see the same number, nobody else can read your messages."}
+      </p>
       <Problem text={action.problem} />
       <button type="button" class="button" onClick={toggle}>
         {verified ? "Remove verification" : "The numbers match"}
@@ -46,6 +52,11 @@ interface Props {
 
 export function About({ peer, role, row, stored, onClose, onDeleted }: Props): VNode {
   const { value } = useLoaded(() => ask("contacts", {}), []);
+  const { value: state } = useLoaded(
+    () => ask("state", {}),
+    [],
+    () => false,
+  );
   const address = parseAddress(peer.chat);
   const contact = value?.contacts.find(({ user, safety }) => userChat(user) === peer.chat && safety);
   const [kept, setKept] = useState(false);
@@ -72,7 +83,10 @@ export function About({ peer, role, row, stored, onClose, onDeleted }: Props): V
       {row && <ChatActions row={row} onDone={onClose} />}
       {role && <RoleFacts role={role} />}
       {peer.group && <Members id={peer.group.id} />}
-      {contact && <Safety contact={contact} />}
+      {contact && <Safety contact={contact} limited={(state?.history_hours ?? state?.shift_hours) !== undefined} />}
+      {stored && !contact && state?.shift_hours && value?.contacts.some(({ user }) => userChat(user) === peer.chat) && (
+        <p>There is no safety number, because one of you uses only shared devices.</p>
+      )}
       {value && !stored && address.kind === "user" && <p>The safety number appears after the first message.</p>}
       {kept && (
         <p class="banner calm" role="status">
