@@ -922,7 +922,7 @@ static void test_a_shift_device_signs_in_and_out(void **state)
 
     shift_link_add(&rig, &second, 201, 12);
     assert_int_equal(enrol(&rig, &second, wp_clock_wall_ms()), WP_OK);
-    assert_int_equal(token_heard(&rig, &first, CLUSTER_ID, 1, WP_E_REMOVED), WP_E_AUTH);
+    assert_int_equal(token_heard(&rig, &first, CLUSTER_ID, 1, WP_E_REMOVED), WP_E_DENIED); /* It ends nothing. */
     const struct arrival *reply = gateway_ask(&rig.gateway, "bob", "shared", "bob", "history", &ask.base);
     assert_int_equal(reply->error, WP_OK);
     Wp__HistoryState *history = wp__history_state__unpack(NULL, reply->envelope.size, reply->envelope.data);
