@@ -11,6 +11,8 @@ static const ProtobufCMessageDescriptor *const descriptors[] = {
     &wp__record_stream__descriptor,
     &wp__record_seen__descriptor,
     &wp__record_shared_index__descriptor,
+    &wp__record_history__descriptor,
+    &wp__record_sign_ins__descriptor,
 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -10,6 +10,7 @@
 #include "proto/crypto/held.h"
 #include "proto/crypto/letter.h"
 #include "proto/crypto/link.h"
+#include "proto/crypto/mailbox.h"
 #include "proto/crypto/sessions.h"
 #include "tests/support/secure_fixture.h"
 
@@ -22,6 +23,9 @@ static struct {
     struct prekeys prekeys;
     struct wp_buffer chain, message, sessions; /* packed; `sessions` are alice's */
     struct wp_buffer held;                     /* a packed Sealed with one held key part, for bob */
+    struct wp_enrol_link link;                 /* Bob's. */
+    struct wp_buffer mailbox_key, secrets;     /* His SignedMailboxKey, and one secret for that link. */
+    uint8_t mailbox_public[WP_KEY_SIZE];
     struct wp_arena arena;
 } real;
 
@@ -53,6 +57,24 @@ static void held_make(const uint8_t key[WP_CONTENT_KEY_SIZE])
     wp_buffer_free(&packed);
 }
 
+static void mailbox_make(const uint8_t secret[WP_KEY_SIZE])
+{
+    struct wp_buffer certificate = WP_BUFFER_INIT;
+    Wp__SignedMailboxKey *item;
+    real.link = (struct wp_enrol_link){.cluster_id = CLUSTER_ID, .user = "bob"};
+    memcpy(real.link.root_key, real.hospital.root.public_key, WP_KEY_SIZE);
+    message_append(&real.bob.chain.issuer->base, &certificate);
+    const struct wp_mailbox_issuer issuer = {
+        &real.hospital.issuer, wp_slice(certificate.data, certificate.size), secret, CLUSTER_ID};
+    WP_ASSERT(wp_mailbox_key_make(&issuer, "bob", NOW_MS, &real.mailbox_key) == WP_OK);
+    WP_ASSERT(wp_schema_decode(&wp__signed_mailbox_key__descriptor,
+                  wp_slice(real.mailbox_key.data, real.mailbox_key.size), &real.arena,
+                  (ProtobufCMessage **)&item) == WP_OK);
+    memcpy(real.mailbox_public, wp_mailbox_key_claim(item, &real.arena)->key.data, WP_KEY_SIZE);
+    WP_ASSERT(wp_mailbox_secrets_seal(&real.link, wp_slice(secret, WP_KEY_SIZE), &real.secrets) == WP_OK);
+    wp_buffer_free(&certificate);
+}
+
 static void real_make(void)
 {
     static const uint8_t key[WP_CONTENT_KEY_SIZE] = {1};
@@ -73,6 +95,7 @@ static void real_make(void)
     WP_ASSERT(wp_sessions_write(&sessions, &real.sessions) == WP_OK);
     wp_sessions_free(&sessions);
     held_make(key);
+    mailbox_make(key);
     real.made = true;
 }
 
@@ -217,6 +240,31 @@ static bool held(struct wp_slice input)
     return opened;
 }
 
+/* Returns whether a mailbox key was accepted, which must be the real one. */
+static bool mailbox_key(struct wp_slice input)
+{
+    Wp__SignedMailboxKey *item;
+    const Wp__MailboxKey *key;
+    if (wp_schema_decode(&wp__signed_mailbox_key__descriptor, input, &real.arena, (ProtobufCMessage **)&item) ||
+        wp_mailbox_key_check(item, &real.link, "bob", &real.arena, &key) != WP_OK) {
+        return false;
+    }
+    WP_ASSERT(memcmp(key->key.data, real.mailbox_public, WP_KEY_SIZE) == 0 && key->created_ms == NOW_MS);
+    return true;
+}
+
+/* Returns whether a link's secrets opened, which gives the real one. */
+static bool secrets(struct wp_slice input)
+{
+    uint8_t opened[WP_MAILBOX_KEYS_MAX * WP_KEY_SIZE];
+    size_t count;
+    if (wp_mailbox_secrets_open(&real.link, input, opened, &count) != WP_OK) {
+        return false;
+    }
+    WP_ASSERT(count == 1 && opened[0] == 1 && sodium_is_zero(opened + 1, WP_KEY_SIZE - 1));
+    return true;
+}
+
 /* What a damaged store could hold: what is read is written the same, and works or refuses. */
 static void stored(struct wp_slice input)
 {
@@ -267,6 +315,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         break;
     case 0x89:
         (void)held(input);
+        break;
+    case 0x8a:
+        WP_ASSERT(mailbox_key(changed(&real.mailbox_key, input)) || input.size > 0);
+        WP_ASSERT(secrets(changed(&real.secrets, input)) || input.size > 0);
+        break;
+    case 0x8b:
+        (void)mailbox_key(input);
+        (void)secrets(input);
         break;
     case 0x86:
         stored(changed(&real.sessions, input));

@@ -25,6 +25,7 @@ RECORD = base64.urlsafe_b64encode(LINK + hashlib.blake2b(LINK, digest_size=32).d
 TOKEN = field(1, 7) + field(2, b"s" * 64)
 SIGNED = field(1, b"body") + field(2, b"s" * 64)
 ENROL = field(1, SIGNED) + field(2, KEY) + field(3, TOKEN) + field(4, KEY)
+MAILBOX_KEY = field(1, 1) + field(3, b"bob") + field(4, KEY) + field(6, b"s" * 16)
 START = field(1, KEY) + field(2, 7) + field(3, 9)
 PART = field(1, KEY) + field(2, 1) + field(3, 1) + field(4, b"x" * 72) + field(5, START)
 SEALED = field(1, field(1, b"bob/phone") + field(2, field(6, b"a" * 112))) + field(2, b"\x01" + b"b" * 100)
@@ -56,6 +57,11 @@ if __name__ == "__main__":
         "held-key-changed": b"\x88" + change((20, 1)),
         "held-signature-changed": b"\x88" + change((150, 1)),
         "held-short": b"\x89" + field(15, field(2, field(7, field(1, KEY[1:]) + field(2, 7) + field(3, b"box")))),
+        "mailbox-real": b"\x8a",
+        "mailbox-changed": b"\x8a" + change((160, 1)),
+        "mailbox-cut": b"\x8a" + change((0xffff, 142)),
+        "mailbox-unsigned": b"\x8b" + field(1, SIGNED) + field(2, field(1, MAILBOX_KEY)),
+        "mailbox-many-secrets": b"\x8b" + b"n" * 24 + KEY * 65 + b"t" * 16,
         "stored-real": b"\x86",
         "stored-changed": b"\x86" + change((520, 7), (0xffff, 254)),
     })

@@ -15,6 +15,8 @@ from nacl.exceptions import CryptoError
 SKEW_MS = 5 * 60 * 1000
 SKIPPED_MAX = 1000
 STARTS_MAX = 64
+MAILBOX_KEYS_MAX = 64
+SHIFT_MAX_MS = 16 * 3600 * 1000
 SIGNATURE_TAG = b"\xfa\x7f\x40"
 GROUP_ALPHABET = "23456789bcdfghjkmnpqrstvwxz"
 
@@ -150,9 +152,30 @@ class Cluster:
         require((grant.text(3), body.text(3), body.text(4)) == (user, user, device), "names")
         require(issuer.number(4) - SKEW_MS <= grant.number(5) <= issuer.number(5) + SKEW_MS, "grant's time")
         require(grant.number(5) - SKEW_MS <= body.number(7) <= grant.number(6) + SKEW_MS, "device's time")
+        require(grant.number(7) <= SHIFT_MAX_MS, "length of the shift")
         dh(bytes(32), body.data(6))  # Every clamped scalar maps a point of low order to zero.
         key_id = int.from_bytes(h(32, chain.record(3).data(1))[:8], "little")
         return Certificate(user, device, body.data(5), body.data(6), key_id)
+
+    def validate_mailbox_key(self, item: Record, user: str) -> Record:
+        """Returns the MailboxKey of a SignedMailboxKey."""
+        issuer = open_signed(item.record(1), "issuer", self.root_key)
+        key = open_signed(item.record(2), "mailbox", issuer.data(3))
+        for link in (issuer, key):
+            require((link.number(1), link.number(2)) == (1, self.id), "version and cluster")
+        require(key.text(3) == user and len(key.data(6)) == 16, "name and salt")
+        require(issuer.number(4) - SKEW_MS <= key.number(5) <= issuer.number(5) + SKEW_MS, "key's time")
+        dh(bytes(32), key.data(4))
+        return key
+
+    def mailbox_secret(self, history_key: bytes, user: str, salt: bytes) -> bytes:
+        return hkdf(salt, history_key, z("wardpost/mailbox-key/v1") + u(64, self.id) + z(user))
+
+    def open_mailbox_secrets(self, code: bytes, user: str, sealed: bytes) -> list[bytes]:
+        key = hkdf(b"", code, b"wardpost/mailbox-secrets/v1")
+        plain = aead_open(key, sealed[:24], u(64, self.id) + z(user), sealed[24:])
+        require(len(plain) % 32 == 0 and len(plain) <= 32 * MAILBOX_KEYS_MAX, "number of secrets")
+        return [plain[at:at + 32] for at in range(0, len(plain), 32)]
 
     def token_verifies(self, password: str, owner: Certificate) -> bool:
         require(password.startswith("t1."), "token prefix")
@@ -167,6 +190,10 @@ class Cluster:
 
 def grant_key(code: bytes) -> bytes:
     return sodium.crypto_sign_seed_keypair(hkdf(b"", code, b"wardpost/grant-key/v1"))[0]
+
+
+def mailbox_key_id(secret: bytes) -> int:
+    return int.from_bytes(h(32, sodium.crypto_scalarmult_base(secret))[:8], "little")
 
 
 def safety_number(certificates: dict[str, list[bytes]]) -> str:
@@ -206,8 +233,8 @@ class Names:
     def b(self) -> bytes:
         return z("wardpost/letter/v1") + self._packed() + z("")
 
-    def p(self, reader: Certificate) -> bytes:
-        return z("wardpost/part/v1") + self._packed() + z(f"{reader.user}/{reader.device}")
+    def p(self, reader: str) -> bytes:
+        return z("wardpost/part/v1") + self._packed() + z(reader)
 
 
 def open_body(names: Names, content_key: bytes, body: bytes) -> bytes:
@@ -293,7 +320,7 @@ class Opened:
 
 @dataclass
 class Device:
-    """A reader: its X25519 secrets, of which the prekeys' are by id, and its sessions."""
+    """A reader: its X25519 secrets, of which those of prekeys and mailbox keys are by id, and its sessions."""
     cluster: Cluster
     own: Certificate
     identity: bytes
@@ -301,6 +328,7 @@ class Device:
     one_time: dict[int, bytes]
     sessions: dict[Certificate, Session] = field(default_factory=dict)
     starts: list[bytes] = field(default_factory=list)
+    mailbox: dict[int, bytes] = field(default_factory=dict)
 
     def initiate(self, peer: Certificate, prekey: bytes, one_time: bytes, ephemeral: bytes,
                  ratchet: bytes) -> None:
@@ -336,11 +364,17 @@ class Device:
 
     def _open(self, names: Names, lane: int, sealed: Record, known_to_sign: bool) -> Opened:
         part = sealed.record(1 if 1 in sealed else 15)
-        require(part.text(1) == f"{self.own.user}/{self.own.device}", "another device's part")
-        require(part.number(3) == self.own.key_id, "another certificate's part")
-        key, body, p = part.record(2), sealed.data(2), names.p(self.own)
+        key, body, p = part.record(2), sealed.data(2), names.p(part.text(1))
+        mailbox = b""
+        if part.text(1) == f"{self.own.user}/+":
+            require(part.number(3) in self.mailbox, "unknown mailbox key")
+            require(7 in key or key.data(6), "mailbox part in a session")
+            mailbox = self.mailbox[part.number(3)]
+        else:
+            require(part.text(1) == f"{self.own.user}/{self.own.device}", "another device's part")
+            require(part.number(3) == self.own.key_id, "another certificate's part")
         if box := key.data(6):
-            plain = sodium.crypto_box_open(box[56:], box[32:56], box[:32], self.identity)
+            plain = sodium.crypto_box_open(box[56:], box[32:56], box[:32], mailbox or self.identity)
             require(len(plain) == 64 and plain[:32] == h(32, p), "anonymous box of another message")
             return Opened("anonymous", plain[32:], open_body(names, plain[32:], body), lane)
 
@@ -353,7 +387,7 @@ class Device:
             require(sender in self.sessions, "no session")
             content_key = self.sessions[sender].open(key, p)
         else:
-            prekey = self._prekey(held.number(2))
+            prekey = mailbox or self._prekey(held.number(2))
             content_key = sodium.crypto_box_open(held.data(3), h(24, p), held.data(1), prekey)
         packed = open_body(names, content_key, body)
         letter, valid = Record(packed), letter_verifies(names, packed, sender.sign_key)

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 from nacl import bindings as sodium
+from nacl.exceptions import CryptoError
 
 import reference
 from reference import Certificate, Cluster, Device, Names, Record
@@ -144,3 +145,33 @@ def test_session(order: int) -> None:
 @pytest.mark.parametrize("vector", VECTORS["messages"], ids=lambda vector: str(vector["name"]))
 def test_message(vector: Vector) -> None:
     assert receive(device(vector["reader"]), vector) == vector
+
+
+@checks("mailbox")
+def test_mailbox() -> None:
+    """The link's secrets are those of all keys but the last, and open the messages for them."""
+    vector, reader = VECTORS["mailbox"], device("bob/phone")
+    assert set(vector) == {"history_key", "user", "keys", "code", "secrets", "messages"}
+    user, derived = vector["user"], []
+    for given in vector["keys"]:
+        key = CLUSTER.validate_mailbox_key(record(given["signed"]), user)
+        own = CLUSTER.mailbox_secret(bytes.fromhex(vector["history_key"]), user, key.data(6))
+        assert sodium.crypto_scalarmult_base(own) == key.data(4)
+        assert given == {"signed": given["signed"], "salt": key.data(6).hex(), "secret": own.hex(),
+                         "key": key.data(4).hex(), "id": f"{reference.mailbox_key_id(own):016x}"}
+        derived.append(own)
+    code, sealed = bytes.fromhex(vector["code"]), bytes.fromhex(vector["secrets"])
+    handed = CLUSTER.open_mailbox_secrets(code, user, sealed)
+    assert handed == derived[-2::-1]
+    with pytest.raises(CryptoError):
+        CLUSTER.open_mailbox_secrets(code, "ann", sealed)
+    reader.mailbox = {reference.mailbox_key_id(own): own for own in handed}
+    for message in vector["messages"]:
+        assert receive(reader, message) == message
+
+
+def test_every_byte_of_a_mailbox_key_counts() -> None:
+    item = bytes.fromhex(VECTORS["mailbox"]["keys"][0]["signed"])
+    for at in range(len(item)):
+        with pytest.raises(reference.Refused):
+            CLUSTER.validate_mailbox_key(Record(item[:at] + bytes([item[at] ^ 1]) + item[at + 1:]), "bob")

@@ -9,9 +9,11 @@
 
 #include "base/error.h"
 #include "client/core/dispatcher.h"
+#include "client/core/keys/mailbox_keys.h"
 #include "client/core/keys/unseal.h"
 #include "proto/crypto/held.h"
 #include "proto/crypto/letter_signature.h"
+#include "proto/crypto/mailbox.h"
 #include "proto/crypto/signed.h"
 #include "proto/group_id.h"
 #include "tests/support/secure_fixture.h"
@@ -40,6 +42,7 @@ struct message {
     struct wp_slice packed, body, part;
     bool held;
     bool known_to_sign;
+    const struct wp_mailbox_pair *mailbox; /* The part is for this key of the reader's user, unless NULL. */
 };
 
 static bool rewrite;
@@ -165,9 +168,19 @@ static void body_make(struct message *message)
     message->body = scratch_take();
 }
 
+static const char *part_name(const struct message *message)
+{
+    static char name[sizeof message->to->peer];
+    if (!message->mailbox) {
+        return message->to->peer;
+    }
+    (void)snprintf(name, sizeof name, "%s/" WP_MAILBOX_DEVICE, message->to->device.user);
+    return name;
+}
+
 static struct wp_slice part_bound(const struct message *message)
 {
-    OK(wp_letter_bind(&message->bound, message->to->peer, &scratch));
+    OK(wp_letter_bind(&message->bound, part_name(message), &scratch));
     return scratch_take();
 }
 
@@ -207,7 +220,11 @@ static void seal_anonymously(struct message *message)
 {
     body_make(message);
     struct wp_slice bound = part_bound(message);
-    OK(wp_key_seal_anonymous(message->to->device.certificate, bound, message->key, &scratch));
+    Wp__DeviceCertificate reader = *message->to->device.certificate;
+    if (message->mailbox) {
+        reader.agree_key = wp_lend_bytes(message->mailbox->public_key, WP_KEY_SIZE);
+    }
+    OK(wp_key_seal_anonymous(&reader, bound, message->key, &scratch));
     message->part = scratch_take();
 }
 
@@ -215,9 +232,9 @@ static void seal_held(struct message *message, struct wp_held_sealer *sealer, co
 {
     body_make(message);
     sealer->body = message->body;
-    OK(wp_held_seal(sealer, message->to->peer, prekey, message->key, &scratch));
+    OK(wp_held_seal(sealer, part_name(message), prekey, message->key, &scratch));
     message->part = scratch_take();
-    message->held = true;
+    message->held = !message->mailbox;
 }
 
 static json_t *add(json_t *list, const char *name, const struct message *message, const char *verdict)
@@ -225,9 +242,12 @@ static json_t *add(json_t *list, const char *name, const struct message *message
     Wp__KeyPart part = WP__KEY_PART__INIT;
     Wp__KeyPart *parts[] = {&part};
     Wp__Sealed sealed = WP__SEALED__INIT;
-    part.device = message->to->peer;
+    part.device = wp_lend_text(part_name(message));
     part.part = wp_binary(message->part);
     part.key_id = wp_certificate_key_id(wp_binary_slice(message->to->device.chain.device->body));
+    if (message->mailbox) {
+        part.key_id = wp_mailbox_key_id(message->mailbox->public_key);
+    }
     sealed.parts = sealed.held = parts;
     sealed.n_parts = !message->held;
     sealed.n_held = message->held;
@@ -462,6 +482,84 @@ static json_t *safety_make(void)
     return vector;
 }
 
+static json_t *mailbox_key_make(
+    const struct wp_mailbox_issuer *issuer, uint64_t ms, struct wp_mailbox_pair *pair)
+{
+    OK(wp_mailbox_key_make(issuer, "bob", ms, &scratch));
+    struct wp_slice item = scratch_take();
+    const Wp__MailboxKey *key =
+        wp_mailbox_key_claim(unpacked(&wp__signed_mailbox_key__descriptor, item), &arena);
+    wp_mailbox_pair_derive(issuer->history_key, CLUSTER_ID, "bob", key->salt.data, pair);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "signed", hex(item), "salt",
+        hex(wp_binary_slice(key->salt)), "secret", key_hex(pair->secret), "key", key_hex(pair->public_key),
+        "id", json_sprintf("%016llx", 0ULL + wp_mailbox_key_id(pair->public_key)));
+}
+
+/* Ann writes for one of Bob's mailbox keys. */
+static struct message mailbox_message_make(const struct wp_mailbox_pair *pair, struct wp_held_sealer *sealer)
+{
+    static struct message message; /* The sealer borrows its names. */
+    Wp__Prekey prekey = WP__PREKEY__INIT;
+    prekey.key = wp_lend_bytes(pair->public_key, WP_KEY_SIZE);
+    prekey.signs = true;
+    message = draft(&ann, "bob", &bob, WP__LANE__URGENT, "Give 10 mg.");
+    message.mailbox = pair;
+    wp_held_begin(&ann.device.keys.sign, &message.bound, sealer);
+    message.letter.held_key = wp_lend_bytes(sealer->ephemeral, WP_KEY_SIZE);
+    sign(&message);
+    seal_held(&message, sealer, &prekey);
+    return message;
+}
+
+/* Bob's phone has the secrets of the first two keys, and the third is current. */
+static json_t *mailbox_messages_make(const struct wp_mailbox_pair pairs[3])
+{
+    json_t *list = json_array();
+    struct wp_held_sealer sealer;
+    struct message message = mailbox_message_make(&pairs[0], &sealer);
+    add(list, "mailbox", &message, "signed");
+    message.letter.text = wp_binary(wp_text_slice("Give 90 mg."));
+    body_make(&message);
+    add(list, "mailbox_with_changed_text", &message, "unreadable");
+    message = mailbox_message_make(&pairs[2], &sealer);
+    add(list, "mailbox_for_the_current_key", &message, "unreadable");
+
+    message = draft(&ann, "bob", &bob, WP__LANE__URGENT, "Potassium 6.8");
+    message.mailbox = &pairs[1];
+    message.bound.sender = "lab";
+    message.bound.sender_device = "engine";
+    seal_anonymously(&message);
+    add(list, "mailbox_anonymous", &message, "anonymous");
+    address(&message, &bob, "bob");
+    seal_anonymously(&message);
+    add(list, "mailbox_anonymous_in_the_readers_name", &message, "anonymous");
+    return list;
+}
+
+static json_t *mailbox_make(void)
+{
+    uint8_t history_key[WP_HISTORY_KEY_SIZE];
+    uint8_t handed[2][WP_KEY_SIZE];
+    struct wp_mailbox_pair pairs[3];
+    struct wp_enrol_link link = {.cluster_id = CLUSTER_ID, .user = "bob"};
+    const struct wp_mailbox_issuer issuer = {
+        &hospital.issuer, packed(&bob.device.chain.issuer->base), history_key, CLUSTER_ID};
+    json_t *keys = json_array();
+    randombytes_buf(history_key, sizeof history_key);
+    randombytes_buf(link.code, sizeof link.code);
+    for (size_t i = 0; i < 3; i++) {
+        json_array_append_new(keys, mailbox_key_make(&issuer, NOW_MS + i, &pairs[i]));
+    }
+    memcpy(handed[0], pairs[1].secret, WP_KEY_SIZE);
+    memcpy(handed[1], pairs[0].secret, WP_KEY_SIZE);
+    OK(wp_mailbox_secrets_seal(&link, wp_slice(handed, sizeof handed), &scratch));
+    json_t *vector =
+        json_pack("{s:o, s:s, s:o, s:o, s:o}", "history_key", key_hex(history_key), "user", "bob", "keys",
+            keys, "code", hex(wp_slice(link.code, sizeof link.code)), "secrets", hex(scratch_take()));
+    json_object_set_new(vector, "messages", mailbox_messages_make(pairs));
+    return vector;
+}
+
 static json_t *vectors_make(void)
 {
     const char *const users[] = {"ann", "bob", "cat", "dan", "mal"};
@@ -480,6 +578,7 @@ static json_t *vectors_make(void)
     json_object_set_new(vectors, "safety", safety_make());
     json_object_set_new(vectors, "session", session_make());
     json_object_set_new(vectors, "messages", messages_make());
+    json_object_set_new(vectors, "mailbox", mailbox_make());
     json_object_set_new(vectors, "x25519_secrets", secrets);
     secrets = NULL;
     return vectors;
@@ -604,7 +703,7 @@ static void verdict_check(struct wp_core *core, const json_t *vector)
     } else {
         error = wp_unseal(core, &bound, bytes_at(vector, "sealed"), &unsealed);
     }
-    assert_true(error == WP_OK || error == WP_E_UNREADABLE);
+    assert_true(error == WP_OK || error == WP_E_UNREADABLE || error == WP_E_NOT_FOUND);
     const char *verdict = error ? "unreadable" : verdicts[unsealed.proof];
     if (strcmp(verdict, text_at(vector, "verdict")) != 0) {
         fail_msg("%s is %s", text_at(vector, "name"), verdict);
@@ -639,6 +738,25 @@ TEST(a_device_reads_the_first_messages_of_the_session)
     reader_open(&reader, at(*state, "session.0"));
     verdict_check(reader.core, at(*state, "session.0"));
     verdict_check(reader.core, at(*state, "session.1"));
+    reader_close(&reader);
+}
+
+TEST(a_device_opens_mailbox_parts_with_the_secrets_of_its_link)
+{
+    size_t index;
+    const json_t *vector;
+    struct reader reader;
+    Wp__Devices devices = WP__DEVICES__INIT;
+    reader_open(&reader, at(*state, "mailbox.messages.0"));
+    (void)snprintf(reader.link.user, sizeof reader.link.user, "bob");
+    memcpy(reader.link.code, bytes_at(*state, "mailbox.code").data, sizeof reader.link.code);
+    devices.secrets = wp_binary(bytes_at(*state, "mailbox.secrets"));
+    OK(wp_mailbox_secrets_save(reader.core->store, &reader.link, &devices));
+    json_array_foreach(at(*state, "mailbox.messages"), index, vector)
+    {
+        verdict_check(reader.core, vector);
+    }
+    assert_true(index > 0);
     reader_close(&reader);
 }
 
