@@ -70,7 +70,7 @@ static void targets_take(Wp__Lane lane, ProtobufCBinaryData packed, const uint64
 __typeof__(wp_link_send) __wrap_wp_link_send;
 __typeof__(wp_link_role) __wrap_wp_link_role;
 __typeof__(wp_link_level_max) __wrap_wp_link_level_max;
-__typeof__(wp_machine_mailbox_user) __wrap_wp_machine_mailbox_user;
+__typeof__(wp_machine_key_part) __wrap_wp_machine_key_part;
 __typeof__(wp_machine_expose) __wrap_wp_machine_expose;
 
 int __wrap_wp_link_send(
@@ -112,10 +112,11 @@ void __wrap_wp_machine_expose(struct wp_machine *machine, uint64_t mailbox, Wp__
     (void)machine, (void)mailbox, (void)lane, (void)sequence;
 }
 
-const char *__wrap_wp_machine_mailbox_user(const struct wp_machine *machine, uint64_t mailbox)
+const struct wp_key_part *__wrap_wp_machine_key_part(
+    const struct wp_machine *machine, const struct wp_key_parts *parts, uint64_t number, const char *name)
 {
     (void)machine;
-    return users[mailbox];
+    return wp_key_parts_find(parts, users[number], name);
 }
 
 static void pump(void)

@@ -189,6 +189,31 @@ static void fill_shared_index(struct fixture *f)
     fixture_apply(f);
 }
 
+/* Pat gets a mailbox key, and a record of sign-ins. */
+static void fill_history(struct fixture *f)
+{
+    static const uint8_t zeros[WP_MAILBOX_KEY_SIZE];
+    uint8_t packed[128];
+    Wp__MailboxKey body = WP__MAILBOX_KEY__INIT;
+    Wp__Signed item = WP__SIGNED__INIT;
+    Wp__SignedMailboxKey key = WP__SIGNED_MAILBOX_KEY__INIT;
+    Wp__CommandMailboxKey command = WP__COMMAND_MAILBOX_KEY__INIT;
+    Wp__CommandUserUnbar unbar = WP__COMMAND_USER_UNBAR__INIT;
+    body.version = 1;
+    body.user = command.user = unbar.user = wp_lend_text("pat");
+    body.key = wp_lend_bytes(zeros, sizeof zeros);
+    body.salt = wp_lend_bytes(zeros, WP_MAILBOX_SALT_SIZE);
+    item.body = wp_lend_bytes(packed, wp__mailbox_key__pack(&body, packed));
+    key.issuer = key.key = &item;
+    command.key = &key;
+    f->limits.history_hours = 72;
+    fixture_begin(f);
+    fixture_limits(f, 2, &f->limits);
+    assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_USER_UNBAR, &unbar.base), WP_OK);
+    assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_MAILBOX_KEY, &command.base), WP_OK);
+    assert_int_equal(fixture_apply(f)->error, WP_OK);
+}
+
 /* Something of everything. */
 static void fill(struct fixture *f)
 {
@@ -233,6 +258,7 @@ static void fill(struct fixture *f)
     struct message sealed = {
         .recipient = "pat", .sealing = WP__SEALING__DEVICE, .parts = {{"pat/phone", 1}}, .body_size = 9};
     assert_int_equal(fixture_send(f, &zoe, &sealed)->error, WP_OK);
+    fill_history(f);
     fixture_begin(f);
     fixture_audit(f, "root", "bob");
     fixture_name(f, "bob", "Bob Müller");
@@ -443,7 +469,7 @@ static void test_smaller_bounds_do_not_keep_a_shard_from_starting(void **state)
     f.limits.mailbox_messages_max = 1;
     f.limits.ttl_max_ms = 1000;
     fixture_begin(&f);
-    fixture_limits(&f, 2, &f.limits);
+    fixture_limits(&f, 3, &f.limits);
     fixture_apply(&f);
     fixture_restart(&f);
     struct sender ann = {.user = "ann", .device = "d1", .epoch = 2};
