@@ -1,5 +1,5 @@
-/* What servers read of a mailbox key (docs/developer/history.md). Nothing here checks a signature; devices use
- * proto/crypto/mailbox.h for that. Pure. */
+/* What servers read of a mailbox key (docs/developer/history.md). Nothing here checks a signature; devices
+ * use proto/crypto/mailbox.h for that. Pure. */
 #ifndef WP_PROTO_MAILBOX_KEY_H
 #define WP_PROTO_MAILBOX_KEY_H
 

@@ -1,6 +1,6 @@
-/* Mailbox keys: how the issuer makes them and hands their secrets to a new device, and how a sender checks one
- * (docs/developer/cryptography.md, "Mailbox keys"). Pure but for random numbers; any thread. The caller wipes
- * all secrets. */
+/* Mailbox keys: how the issuer makes them and hands their secrets to a new device, and how a sender checks
+ * one (docs/developer/cryptography.md, "Mailbox keys"). Pure but for random numbers; any thread. The caller
+ * wipes all secrets. */
 #ifndef WP_CRYPTO_MAILBOX_H
 #define WP_CRYPTO_MAILBOX_H
 
@@ -28,13 +28,13 @@ struct wp_mailbox_issuer {
 /* Draws a salt, and appends the packed SignedMailboxKey. WP_OK or WP_E_NOMEM. */
 int wp_mailbox_key_make(
     const struct wp_mailbox_issuer *issuer, const char *user, uint64_t created_ms, struct wp_buffer *out);
-/* Checks the key against the root key and the cluster of `link`. It lives in `arena`. WP_OK, WP_E_MALFORMED or
- * WP_E_UNTRUSTED. */
+/* Checks the key against the root key and the cluster of `link`. It lives in `arena`. WP_OK, WP_E_MALFORMED
+ * or WP_E_UNTRUSTED. */
 int wp_mailbox_key_check(const Wp__SignedMailboxKey *item, const struct wp_enrol_link *link, const char *user,
     struct wp_arena *arena, const Wp__MailboxKey **ret_key);
 
-/* Encrypts up to WP_MAILBOX_KEYS_MAX secrets, one after the other, for the code, cluster and user of `link`, and
- * appends the result. WP_OK or WP_E_NOMEM. */
+/* Encrypts up to WP_MAILBOX_KEYS_MAX secrets, one after the other, for the code, cluster and user of `link`,
+ * and appends the result. WP_OK or WP_E_NOMEM. */
 int wp_mailbox_secrets_seal(const struct wp_enrol_link *link, struct wp_slice secrets, struct wp_buffer *out);
 /* The reverse. WP_OK or WP_E_UNREADABLE. */
 int wp_mailbox_secrets_open(const struct wp_enrol_link *link, struct wp_slice sealed,

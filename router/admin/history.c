@@ -52,7 +52,8 @@ static int member_decode(const json_t *body, const char *member, const ProtobufC
     uint8_t packed[PACKED_SIZE_MAX];
     size_t size = 0;
     const char *text = wp_json_string(body, member);
-    if (!text || sodium_base642bin(packed, sizeof packed, text, strlen(text), NULL, &size, NULL, BASE64) != 0 ||
+    if (!text ||
+        sodium_base642bin(packed, sizeof packed, text, strlen(text), NULL, &size, NULL, BASE64) != 0 ||
         wp_schema_decode(type, wp_slice(packed, size), arena, ret_message) != WP_OK) {
         return WP_E_INVALID;
     }

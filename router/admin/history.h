@@ -4,8 +4,8 @@
 
 #include "router/admin/admin_state.h"
 
-/* The member `history` of a user's devices: the policies, and the person's mailbox keys. Returns a new reference,
- * or NULL unless the policy history_hours is set. */
+/* The member `history` of a user's devices: the policies, and the person's mailbox keys. Returns a new
+ * reference, or NULL unless the policy history_hours is set. */
 json_t *admin_history_pack(struct wp_admin *admin, const struct wp_history_view *view);
 
 /* Proposes the grant with the request's member `terms`. `shift_ms` is the grant's own. Returns the command's

@@ -34,7 +34,7 @@ struct wp_reactor {
     bool clock_off;                /* Our clock cannot be trusted. */
     bool full;                     /* New messages are refused, because of one of the next two. */
     bool disk_full;
-    bool memory_full; /* Atomic: the other reactors read that of reactor 0. */
+    bool memory_full;  /* Atomic: the other reactors read that of reactor 0. */
     bool memory_short; /* Likewise: three quarters of the bound are in use. */
     bool space_short;  /* That, or less than twice the disk's reserve is free. */
     bool stopping;

@@ -489,8 +489,6 @@ struct wp_sealed {
  * WP_E_STALE_DEVICES or WP_E_NO_DEVICE. One message at a time. */
 int wp_mailbox_sealed_check(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_sealed *sealed);
-/* As wp_envelope_check, but a part for a mailbox key is malformed below feature level 5. */
-int wp_machine_envelope_check(const struct wp_machine *machine, const Wp__Envelope *envelope);
 /* Whether the user has never had a device or a grant. Always false below feature level 2. */
 bool wp_mailbox_undecided(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
 /* The envelope with the key parts for users of `shard` alone. Its size; written to `to` unless that is NULL.

@@ -139,7 +139,8 @@ int wp_recall_refused(struct wp_machine *machine, struct wp_mailbox *mailbox, co
 }
 
 /* A cancelled or replaced page stays on the devices that have it, and so in the history. */
-static int row_settle(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint64_t sequence)
+static int row_settle(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint64_t sequence)
 {
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
         WP_TRY(wp_device_row_settle(machine, mailbox, mailbox->devices[i], lane, sequence));

@@ -38,17 +38,6 @@ static uint32_t device_of(const struct wp_mailbox *mailbox, const struct wp_key_
     return i;
 }
 
-int wp_machine_envelope_check(const struct wp_machine *machine, const Wp__Envelope *envelope)
-{
-    WP_TRY(wp_envelope_check(envelope));
-    for (size_t i = 0; machine->level < 5 && i < envelope->n_key_parts; i++) {
-        if (strcmp(strchr(envelope->key_parts[i]->device, '/') + 1, WP_MAILBOX_DEVICE) == 0) {
-            return WP_E_MALFORMED;
-        }
-    }
-    return WP_OK;
-}
-
 bool wp_mailbox_undecided(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     uint32_t first_device = mailbox->reused_ms ? mailbox->reused_device : 1;

@@ -1,6 +1,6 @@
-/* What outlives a person's devices: the list of recent sign-ins, the shift devices that were revoked, and the bar
- * from self-service after a theft. Below feature level 5, nothing is recorded. For the state machine's thread. An
- * int result is WP_OK or WP_E_NOMEM. */
+/* What outlives a person's devices: the list of recent sign-ins, the shift devices that were revoked, and the
+ * bar from self-service after a theft. Below feature level 5, nothing is recorded. For the state machine's
+ * thread. An int result is WP_OK or WP_E_NOMEM. */
 #ifndef WP_ROUTER_STATE_SIGN_INS_H
 #define WP_ROUTER_STATE_SIGN_INS_H
 

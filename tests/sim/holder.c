@@ -419,7 +419,8 @@ static void row_look(
     }
 }
 
-/* Each phone that was locked, unlocked or removed has an entry in the lock journal. A retired one has none. */
+/* Each phone that was locked, unlocked or removed has an entry in the lock journal. A retired one has none.
+ */
 static void journal_look(const struct view *before, const struct view *after, uint64_t time_ms)
 {
     uint64_t changed = before->phones & (~after->phones | (before->locked ^ after->locked));

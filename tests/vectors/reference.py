@@ -320,7 +320,7 @@ class Opened:
 
 @dataclass
 class Device:
-    """A reader: its X25519 secrets, of which those of prekeys and mailbox keys are by id, and its sessions."""
+    """A reader: its X25519 secrets, with those of prekeys and mailbox keys by id, and its sessions."""
     cluster: Cluster
     own: Certificate
     identity: bytes

@@ -45,8 +45,8 @@ struct node_report {
     uint64_t wall_ms;
     uint64_t elapsed_ms, doubt_ms, correction; /* as in NodeState */
     bool full;
-    bool disk_full;         /* which is why, or */
-    bool memory_full;       /* this, or both */
+    bool disk_full;   /* which is why, or */
+    bool memory_full; /* this, or both */
     bool space_short;
     bool yields;            /* nothing is to be given to it */
     bool contacts_outdated; /* wp_roster_contacts_outdated there */

@@ -45,7 +45,8 @@ bool wp_shard_space_short(const struct shard *shard)
 {
     const struct wp_membership *membership = wp_replica_membership(wp_group_replica(shard->group));
     for (uint32_t i = 0; i < membership->count; i++) {
-        const struct node_report *report = wp_report_of(shard->reactor, wp_raft_id_node(membership->members[i].id));
+        const struct node_report *report =
+            wp_report_of(shard->reactor, wp_raft_id_node(membership->members[i].id));
         if (membership->members[i].id != shard->replica && report && report->space_short) {
             return true;
         }

@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/history.h"
+#include "router/state/history_replay.h"
 #include "router/state/paging/paging.h"
 #include "router/state/reroute.h"
 #include "router/state/users.h"

@@ -8,6 +8,8 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/state/grants.h"
+#include "router/state/history_keys.h"
+#include "router/state/history_replay.h"
 #include "router/state/users.h"
 
 #define TRIM_INTERVAL_MS (UINT64_C(10) * 60 * 1000)

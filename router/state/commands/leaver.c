@@ -8,7 +8,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "router/state/grants.h"
-#include "router/state/history.h"
+#include "router/state/history_keys.h"
 #include "router/state/paging/paging.h"
 #include "router/state/ring/table.h"
 #include "router/state/sign_ins.h"

@@ -1,8 +1,8 @@
 /* The commands PUSH_SET and PUSH_RESULT, and their record.
  *
  * `woken` never decreases, so a row is reported as notified at most once for each device. */
-#include "router/state/history.h"
 #include "router/state/push.h"
+#include "router/state/history.h"
 
 #include <stdlib.h>
 

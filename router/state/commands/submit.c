@@ -17,6 +17,7 @@
 #include "proto/frame.h"
 #include "proto/wire.h"
 #include "router/state/groups.h"
+#include "router/state/history.h"
 #include "router/state/outbox.h"
 #include "router/state/paging/paging.h"
 #include "router/state/push.h"

@@ -53,7 +53,8 @@ static bool is_on_lost_device(
     return is_lost;
 }
 
-/* Whether the history gives the page to `successor`. A shift device is not expected to have any more than that. */
+/* Whether the history gives the page to `successor`. A shift device is not expected to have any more than
+ * that. */
 static bool is_covered_by_history(const struct wp_machine *machine, const struct wp_page *page,
     const struct wp_mailbox *mailbox, const struct wp_device *successor)
 {

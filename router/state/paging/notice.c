@@ -518,11 +518,13 @@ int wp_notice_lost_device(struct wp_machine *machine, struct wp_mailbox *mailbox
     return message_queue(machine, mailbox, &message, machine->time_ms + machine->limits.ttl_max_ms, false);
 }
 
-int wp_notice_new_device(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *device, bool is_shift)
+int wp_notice_new_device(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const char *device, bool is_shift)
 {
     struct own_message message = {.to = mailbox->user, .lane = WP__LANE__ROUTINE};
     snprintf(message.text, sizeof message.text,
-        "Automatic notice: %s (%s). It can read your messages of the last %u hours. If that was not you, call "
+        "Automatic notice: %s (%s). It can read your messages of the last %u hours. If that was not you, "
+        "call "
         "the help desk now.",
         is_shift ? "you have signed in on a shared device" : "a new device was set up for you", device,
         machine->limits.history_hours);

@@ -184,8 +184,8 @@ static bool is_queued(void *context, const char *person)
     const struct wp_lane *rows = &mailbox->lanes[lane];
     for (uint32_t index = rows->count; device && index-- > 0;) {
         const struct wp_row *row = wp_lane_row(rows, index);
-        bool is_placeholder = row->acknowledged && wp_device_replays(device, lane, row) &&
-                              !wp_row_outlives_devices(lane, row);
+        bool is_placeholder =
+            row->acknowledged && wp_device_replays(device, lane, row) && !wp_row_outlives_devices(lane, row);
         if (!is_placeholder && row_carries(view->machine, &view->trace->page, row) &&
             wp_cursor_owing(&device->cursors[lane], row->sequence) != WP_SETTLED) {
             return true;
