@@ -31,6 +31,7 @@ static int setup(void **state)
     rig->answer = history_answer;
     is_delivered = false;
     phone = rig_add(rig, "omar", "new");
+    memcpy(phone->identity.link.user, phone->identity.user, sizeof phone->identity.user);
     assert_int_equal(wp_mailbox_secrets_seal(&phone->identity.link, wp_slice("", 0), &secrets), WP_OK);
     devices.secrets = wp_lend_bytes(secrets.data, secrets.size);
     devices.enrolled_ms = rig->now_ms;
