@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages test-samba demo demo-sign-in demo-stop test test-superseded test-web bench-web bench-console bench-report bench-deadlines bench-backup bench-bridge bench-direct bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build install deb test-install test-packages test-samba demo demo-sign-in demo-stop test test-superseded test-web bench-web bench-console bench-report bench-deadlines bench-backup bench-bridge bench-direct bench-history bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= short
 AREA ?=
@@ -97,6 +97,10 @@ bench-bridge: build ## the bridge's rates for HTTPS and MLLP, against MQTT with 
 	@tools/setup test
 	@tools/build release lockstep
 	@WP_BUILD=build/release /usr/bin/python3 tests/perf/bridge.py
+
+bench-history: build ## the time from choosing a PIN to the open pages, with 1,000 messages of history and with none
+	@tools/setup test
+	@node client/web/test/benchmark-history.mjs
 
 bench-signing: ## the time to take in 10,000 signed messages against 0.3.0, and the signatures of a team message
 	@tools/setup test

@@ -370,6 +370,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     if (wp_role_service_confirms(core, &message)) {
         state = WP__HOME_STATE__HOME_SEEN;
         message.lane = WP__LANE__ROUTINE;
+        if (core->policy.history_hours > 0) {
+            wp_skip_marks_send(core, message.from, &message.id, 1);
+        }
     }
     bool is_new = wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK;
     if (is_new) {
@@ -404,19 +407,28 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
 }
 
-static void members_take(struct wp_core *core, const Wp__Letter *copy, Wp__HomeMessage *message)
+/* A message can have several copies, in any order. */
+static void members_take(struct wp_core *core, const Wp__Letter *copy, int64_t key)
 {
+    struct wp_row row;
+    Wp__HomeMessage *message;
     size_t room = 0;
-    for (size_t i = 0; copy->to_team && i < copy->n_members && i < WP_PEOPLE_SHOWN; i++) {
+    if (copy->n_members == 0 || wp_message_get(core, key, &row, &message) != WP_OK || message->posted ||
+        strcmp(message->from_device, core->identity.device) == 0) {
+        return;
+    }
+    for (size_t i = 0; i < copy->n_members && i < WP_PEOPLE_SHOWN; i++) {
         Wp__HomePerson *member = NULL;
         if (wp_address_valid(copy->members[i])) {
             member = wp_message_person(core, message, copy->members[i], &room);
         }
-        if (member) {
+        if (member && member->state == WP__HOME_STATE__HOME_WAITING) {
             member->state = WP__HOME_STATE__HOME_SENT;
-            message->people_known = true;
         }
     }
+    message->people_known = message->posted = true;
+    row.state = wp_outcome_of_all(message, (Wp__HomeState)row.state);
+    wp_message_change(core, &row, message, wp_slice(NULL, 0));
 }
 
 static void copy_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
@@ -446,7 +458,6 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     bool has_list = letter->thread && letter->thread->n_people > 0;
     int64_t page = wp_thread_file(core, letter->thread, !has_list, &message);
     message.people_known = message.people_known || has_list;
-    members_take(core, letter, &message);
     message.planned = letter->planned;
     message.n_planned = letter->n_planned;
     uint64_t accepted_ms = message.time_ms;
@@ -459,7 +470,11 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
         message.error = letter->refusal;
         message.reason = wp_text_copy(core, wp_error_text(letter->refusal));
     }
-    if (wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK) {
+    int error = wp_message_store(core, &message, state, text, letter->photo, &key);
+    if (!error || error == WP_E_EXISTS) {
+        members_take(core, letter, key);
+    }
+    if (!error) {
         wp_thread_add(core, page, key, &message);
         wp_forward_take(core, page, &message);
         wp_stat_stored(core, key, page, &message);

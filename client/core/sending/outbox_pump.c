@@ -197,14 +197,13 @@ static void members_add(struct wp_core *core, int64_t key, Wp__Letter *copy)
     struct wp_row row;
     Wp__HomeMessage *message;
     if (core->policy.history_hours == 0 || wp_message_get(core, key, &row, &message) != WP_OK ||
-        message->n_people > WP_PEOPLE_SHOWN) {
+        message->n_people > WP_PEOPLE_SHOWN ||
+        !(wp_message_is_listed(message) || (copy->to_team && message->people_known))) {
         return;
     }
     copy->members = (char **)wp_arena_copy(core, NULL, 0, (message->n_people + 1) * sizeof(char *));
     for (size_t i = 0; copy->members && i < message->n_people; i++) {
-        if (!message->people[i]->outsider) {
-            copy->members[copy->n_members++] = message->people[i]->person;
-        }
+        copy->members[copy->n_members++] = message->people[i]->person;
     }
 }
 
@@ -245,10 +244,8 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
         letter->to = outgoing->to;
         letter->to_team = outgoing->to_team;
         letter->id = outgoing->id;
-        if (outgoing->to_team) {
-            members_add(core, outgoing->message, letter);
-        }
     }
+    members_add(core, outgoing->message, letter);
     int error = wp_outbox_add(core, &copy, letter);
     return error == WP_E_FULL ? WP_OK : error;
 }
