@@ -13,7 +13,6 @@ import { keep, kept } from "../shift/kept";
 import { visible } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Confirm } from "../ui/Confirm";
-import { Dialog } from "../ui/Dialog";
 import { Panel } from "../ui/Panel";
 import { ChoosePin } from "./Pin";
 import { Scanner } from "./Scanner";
@@ -157,34 +156,29 @@ function startAgain(erase = eraseDevice): Promise<void> {
 
 const ERASES = "This permanently deletes all messages on this device, including any that have not been sent.";
 
-export function StartAgain({ label, erase }: { label: string; erase?: () => Promise<void> }): VNode {
+/** With `signIn`, an address, it also offers to sign in. That erases nothing, so a failed attempt loses nothing. */
+export function StartAgain({ label, erase, signIn }: { label: string; erase?: () => Promise<void>; signIn?: string }): VNode {
   return (
-    <Confirm label={label} title="Erase this device?" verb="Erase and start again" act={() => startAgain(erase)}>
-      <p>{ERASES}</p>
-      <p>To use Wardpost here again, you need a replacement link from your administrator.</p>
+    <Confirm label={label} title={signIn ? label : "Erase this device?"} verb="Erase and start again" act={() => startAgain(erase)}>
+      {signIn ? (
+        <>
+          <p>Sign in with your hospital account, and choose to replace this device. You then choose a new PIN.</p>
+          <SignIn address={signIn} replacing />
+          <p class="hint">Or, if you have a replacement link from your administrator, erase this device. {ERASES}</p>
+        </>
+      ) : (
+        <>
+          <p>{ERASES}</p>
+          <p>To use Wardpost here again, you need a replacement link from your administrator.</p>
+        </>
+      )}
     </Confirm>
   );
 }
 
-/** For a device that cannot be unlocked. Signing in erases nothing, so a failed attempt loses nothing. */
+/** For a personal device that cannot be unlocked. */
 export function SetUpAgain({ label }: { label: string }): VNode {
-  const address = useSignInAddress(false);
-  const [open, setOpen] = useState(false);
-  if (!address) return <StartAgain label={label} />;
-  return (
-    <>
-      <button type="button" class="button quiet" onClick={() => setOpen(true)}>
-        {label}
-      </button>
-      {open && (
-        <Dialog title={label} onClose={() => setOpen(false)}>
-          <p>Sign in with your hospital account, and choose to replace this device. You then choose a new PIN.</p>
-          <SignIn address={address} replacing />
-          <StartAgain label="I have a replacement link" />
-        </Dialog>
-      )}
-    </>
-  );
+  return <StartAgain label={label} signIn={useSignInAddress(false)} />;
 }
 
 function Replace({ onDismiss }: { onDismiss: () => void }): VNode {
