@@ -1,11 +1,13 @@
 // Saves each screen into build/screenshots: at phone and desktop size in light and dark, and in the cramped layouts.
 // NAME.png has the cramped ones side by side. To add a screen, call `shoot`.
 // The pictures of the README and the clinician's guide (story.mjs) go into docs/images, and have the name `readme`.
+// The screens of signing in and of a shared phone (screenshots-shift.mjs) together have the name `shift`.
 //
 // Usage: node test/screenshots.mjs [NAME...]     With names, it saves only those, only cramped, and stops after the last.
 import { Authenticator } from "./authenticator.mjs";
 import { Camera } from "./camera.mjs";
 import { Phone, PHONE, PIN, TAKE } from "./phone.mjs";
+import { saveSharedPhone } from "./screenshots-shift.mjs";
 import { saveStory } from "./story.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
@@ -31,6 +33,7 @@ async function strip(page) {
 const wanted = new Set(process.argv.slice(2));
 const all = wanted.size === 0;
 if (all || wanted.delete("readme")) await saveStory();
+if (all || wanted.delete("shift")) await saveSharedPhone();
 if (!all && wanted.size === 0) process.exit();
 
 const ward = new Ward();
