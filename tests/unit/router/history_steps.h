@@ -3,6 +3,8 @@
 #ifndef WP_TESTS_UNIT_HISTORY_STEPS_H
 #define WP_TESTS_UNIT_HISTORY_STEPS_H
 
+#include <sys/param.h>
+
 #include "router/state/history.h"
 #include "router/state/listing.h"
 #include "tests/unit/router/machine_steps.h"
@@ -67,7 +69,7 @@ static inline uint64_t current_key(void)
 struct link {
     bool is_shift, is_self_service;
     const char *replaces;
-    uint64_t key_ms; /* When its mailbox key was made; 0: now. */
+    uint64_t key_ms; /* When its mailbox key was made; 0: after the current one, as by wardpostctl. */
     uint8_t key[32]; /* Filled in; also the signing key of its device. */
 };
 
@@ -78,7 +80,10 @@ static inline int link_add(struct link *link)
     Wp__GrantTerms terms = WP__GRANT_TERMS__INIT;
     Wp__CommandGrantTerms command = WP__COMMAND_GRANT_TERMS__INIT;
     f.time_ms++;
-    terms.next_key = key_make(&next, "bob", link->key_ms ? link->key_ms : f.time_ms);
+    struct wp_history_view history;
+    wp_machine_history_view(f.machine, "bob", &history);
+    uint64_t newer_ms = MAX(f.time_ms, history.created_ms + 1);
+    terms.next_key = key_make(&next, "bob", link->key_ms ? link->key_ms : newer_ms);
     terms.is_shift = link->is_shift;
     terms.is_self_service = link->is_self_service;
     terms.current_id = current_key();
