@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "proto/frame.h"
 #include "router/state/history.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/holder.h"
@@ -203,7 +204,7 @@ uint64_t sim_replay_retired(uint64_t time_ms)
 
 bool sim_replay_has_shift(void)
 {
-    return replay.has_shift;
+    return replay.has_shift && !sim_clocks_disturbed();
 }
 
 /* The message's row; NULL if the mailbox has none. */

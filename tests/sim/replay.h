@@ -29,7 +29,8 @@ bool sim_replay_seal(struct sim_message *message, Wp__KeyPart *part);
 uint64_t sim_replay_readers(const struct sim_message *message);
 /* The phones that may have been retired by this time. */
 uint64_t sim_replay_retired(uint64_t time_ms);
-/* Whether a shift device has yet to end. */
+/* Whether a shift device has yet to end. That is not awaited once the time may have been set back by hours.
+ */
 bool sim_replay_has_shift(void);
 
 /* Checks the mailbox after each entry, once. `phones` has the number of each of its devices. */
