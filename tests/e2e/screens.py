@@ -13,7 +13,7 @@ def row_of(message, ids):
     row["page"] = ids.get(message.get("page_key"))
     row["work"] = {member: value for member, value in message.get("work", {}).items() if member in WORK}
     if "change" in message:  # Each device makes its own line for a group's change.
-        row["id"] = (message["time"], message["text"])
+        row["id"] = message["text"]
     if "recalled" in message:  # A marker is a page only where somebody may have acted on it.
         row["lane"] = row["page"] = None
         row["work"] = row["work"].get("open") and row["work"]
@@ -61,7 +61,7 @@ def differences(old, new):
     found = []
     for screen in sorted(old.keys() | new.keys()):
         had, has = ({row["id"]: row for row in each.get(screen, [])} for each in (old, new))
-        for name in [name for name, row in has.items() if row.get("is_marker") and row != had.get(name)]:
+        for name in [name for name, row in has.items() if row.get("is_marker")]:
             del has[name]  # A page that was recalled unread is a marker in its conversation.
             had.pop(name, None)
         for name in (name for name in had if name in has and had[name].get("was_passed")):

@@ -517,6 +517,33 @@ static json_t *chat_json(struct wp_core *core, const Wp__HomeChat *chat, int64_t
     return out;
 }
 
+static json_int_t last_time(const json_t *chat)
+{
+    return json_integer_value(json_object_get(json_object_get(chat, "last"), "time"));
+}
+
+/* A device can learn of a group's change long after it happened, so such a line is placed by its time. */
+static void lines_place(json_t *list)
+{
+    json_t *lines = json_array();
+    for (size_t i = json_array_size(list); i-- > 0;) {
+        json_t *chat = json_array_get(list, i);
+        if (json_object_get(json_object_get(chat, "last"), "change")) {
+            json_array_append(lines, chat);
+            json_array_remove(list, i);
+        }
+    }
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        json_t *chat = json_array_get(lines, i);
+        size_t at = 0;
+        while (at < json_array_size(list) && last_time(json_array_get(list, at)) > last_time(chat)) {
+            at++;
+        }
+        json_array_insert(list, at, chat);
+    }
+    json_decref(lines);
+}
+
 /* Newest first. A chat whose messages are all gone is gone. */
 static int chats_list(struct wp_core *core, struct wp_request *request, const json_t *in_pages)
 {
@@ -552,6 +579,7 @@ static int chats_list(struct wp_core *core, struct wp_request *request, const js
         json_array_append_new(list, chats[i]);
     }
     free(chats);
+    lines_place(list);
     wp_preferences_json_add(core, list);
     json_object_set_new(request->out, "chats", list);
     return error == WP_E_NOT_FOUND ? WP_OK : error;
