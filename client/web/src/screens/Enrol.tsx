@@ -123,6 +123,7 @@ export function Enrol({ state, link, setLink, onDone }: Props): VNode {
   if (shared) {
     return (
       <Panel title="Choose a PIN">
+        <LastSession />
         <p>
           You are signing in as <b>{owner.user}</b>. The PIN unlocks this device until you sign out.
         </p>
@@ -135,6 +136,7 @@ export function Enrol({ state, link, setLink, onDone }: Props): VNode {
   }
   return (
     <Panel title="Choose a PIN">
+      <LastSession />
       <p>
         You are setting up Wardpost as <b>{owner.user}</b>. The PIN protects your messages if this device is lost. Nobody can recover it for
         you.

@@ -12,7 +12,7 @@ export function Privacy({ state: { history_hours, shift_hours, until } }: { stat
   return (
     <>
       {history_hours && (
-        <section>
+        <>
           <h3>Recent history is on</h3>
           <p class="hint">
             A new device shows your messages of the last {count(history_hours, "hour")}. So anybody who can set up a device for you can read
@@ -22,16 +22,16 @@ export function Privacy({ state: { history_hours, shift_hours, until } }: { stat
             Somebody who has the hospital's history key and has recorded its traffic can read even older messages, and you would not be told
             (there is no forward secrecy).
           </p>
-        </section>
+        </>
       )}
       {shift_hours && (
-        <section>
+        <>
           <h3>Shared devices are on</h3>
           <p class="hint">
             A session on a shared phone or computer lasts at most {count(shift_hours, "hour")}. Shared devices are not part of safety
             numbers, so you are not warned when somebody signs in on one as a colleague.
           </p>
-        </section>
+        </>
       )}
       <button type="button" class="button" aria-haspopup="dialog" onClick={() => setListing(true)}>
         Your sign-ins

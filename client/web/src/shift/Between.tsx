@@ -1,4 +1,4 @@
-// The parts of the welcome page for a browser that is between two shifts.
+// The parts of the welcome and PIN pages for a browser that is between two shifts.
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
