@@ -51,6 +51,7 @@ async function measure(ward) {
   await phone.choosePin(PIN);
   await phone.pageRow("Bed 0").waitFor();
   const times = await phone.page.evaluate(() => window.times);
+  await phone.sees(`Note ${OPEN_PAGES - 1}.`);
   await phone.tap("Sign out");
   await phone.choose("Sign out now");
   await phone.sees("Welcome");

@@ -2,11 +2,14 @@
 import assert from "node:assert/strict";
 
 import { Phone, PIN } from "./phone.mjs";
+import { eventually } from "./ward.mjs";
 
-/** Runs in the page. Chromium subscribes only through its vendor's service, so the subscription is the test's. */
+/** Runs in the page, and reports rings and banners. Chromium subscribes only through its vendor's service, so the subscription is the test's. */
 function instrument() {
   if (!window.PushManager) return;
   navigator.vibrate = () => void window.rang();
+  const report = () => document.querySelector(".banner.stat") && void window.alerted();
+  new MutationObserver(report).observe(document, { childList: true, subtree: true });
   PushManager.prototype.getSubscription = async () => ({ unsubscribe: () => window.unsubscribed() });
 }
 
@@ -38,12 +41,15 @@ async function readBrowser() {
 
 export class SharedPhone extends Phone {
   rings = 0;
+  /** A STAT's banner has appeared, however briefly. */
+  alerted = false;
   subscribed = false;
 
   async launch(url) {
     await super.launch("about:blank");
     await this.context.grantPermissions(["notifications", "clipboard-read", "clipboard-write"]);
     await this.context.exposeFunction("rang", () => this.rings++);
+    await this.context.exposeFunction("alerted", () => (this.alerted = true));
     await this.context.exposeFunction("unsubscribed", () => (this.subscribed = false));
     await this.context.addInitScript(instrument);
     await this.page.goto(url ?? this.ward.url);
@@ -83,7 +89,7 @@ export class SharedPhone extends Phone {
 
   /** The text of the whole document, whether or not it is on screen, has none of `secrets`. */
   async hides(...secrets) {
-    const html = await this.page.content();
+    const html = await eventually(() => this.page.content()); // It fails during a redirect.
     assert.deepEqual(
       secrets.filter((secret) => html.includes(secret)),
       [],

@@ -126,7 +126,8 @@ test("two nurses swap phones between shifts, and each finds her own work and not
   await one.page.goto(ward.url);
 
   // The second shift.
-  one.rings = two.rings = 0;
+  assert.ok(one.rings > 0 && one.alerted);
+  for (const phone of [one, two]) Object.assign(phone, { rings: 0, alerted: false });
   await Promise.all([one.signIn(signOn, "beatriz", BEATRIZ), two.signIn(signOn, "annika", ANNIKA)]);
   await one.lists([OTHER]);
   await one.hides(...HERS);
@@ -142,13 +143,12 @@ test("two nurses swap phones between shifts, and each finds her own work and not
     .getByRole("region", { name: "Your earlier sign-ins" })
     .getByText(/\d\d:\d\d to .*\(shared\)/)
     .waitFor();
-  assert.equal(await two.page.locator(".banner.stat").count(), 0);
   await two.openPage(DONE, { finished: true });
   await two.shows([DONE, "With her now"]);
   await two.status(DONE, "Done");
   await two.open(DOCTOR);
   await two.shows([CHAT, "Thanks for today"]);
-  assert.deepEqual([one.rings, two.rings, (await two.contents()).notifications], [0, 0, []]);
+  assert.deepEqual([one.rings, two.rings, two.alerted, (await two.contents()).notifications], [0, 0, false, []]);
 
   // What she wrote on either phone is verified, and her keys have not changed.
   await two.send("Back again");
@@ -277,13 +277,14 @@ test("signing out offline shows what is unsent, and reaches the cluster later wi
 });
 
 test("sessions expire while their owners hold a role, also offline and while the app is closed", async () => {
-  await Promise.all([Authenticator.attach(one), retired("beatriz")]);
-  await one.useCard("beatriz", BEATRIZ, 25);
+  await Promise.all([Authenticator.attach(one), retired("beatriz")]); // A shift device must not offer to use it.
   await two.useCard("annika", ANNIKA, 20);
+  const closed = await two.contents();
+  await two.close();
+  await one.useCard("beatriz", BEATRIZ, 20);
   await one.sees(`${ROLE} is yours`);
   await one.sees(/This session ends at \d\d:\d\d/);
-  const during = await Promise.all([one.contents(), two.contents()]);
-  await two.close();
+  const during = [await one.contents(), closed];
   await one.open(DOCTOR);
   await ward.gateways("kill");
   await one.send("Too late");
@@ -301,6 +302,35 @@ test("sessions expire while their owners hold a role, also offline and while the
   await omar.find(ROLE);
   await omar.send("Bed 8 Young: arrest call", "STAT");
   await eventually(async () => assert.match(await cyrus.wardpost("search", "Young"), /Bed 8/));
+});
+
+test("a STAT that is still open rings at the sign-in", async () => {
+  two.rings = 0;
+  await two.useCard("beatriz", BEATRIZ);
+  await two.page.locator(".banner.stat").getByText("Bed 8").waitFor();
+  await eventually(() => assert.ok(two.rings > 0));
+});
+
+test("the next nurse's card survives signing out a phone that has restarted with an unsent message", async () => {
+  await two.open(DOCTOR);
+  await ward.gateways("kill");
+  await two.send("Left in the outbox");
+  await two.close();
+  await ward.gateways("start");
+  await two.launch(await ward.link("annika", "--shift"));
+  await two.sees("To use this link, tap Sign out first");
+  await two.page.locator(".shift > .holder").getByText(BEATRIZ).waitFor();
+  await two.tap("Sign out");
+  await two.choose("Sign out now");
+  await two.sees("Nothing is sent until Wardpost is unlocked");
+  await two.choose("Erase 1 message and sign out");
+  await two.sees("You are signing in as annika");
+  await two.sees("1 message was not sent");
+  await retired("beatriz");
+
+  // She walks away without choosing a PIN.
+  await two.page.clock.setSystemTime(Date.now() + 61_000);
+  await two.sees("Nobody is signed in");
 });
 
 test("a shared phone refuses a personal link without using it up, until it is no longer shared", async () => {
