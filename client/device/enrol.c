@@ -140,8 +140,9 @@ static void enrol_finish(struct wp_service *service, const uint8_t *share, bool 
             identity->user, identity->device, wp_service_pin_length_min(service),
             service->options.pin_advice);
     }
-    json_object_update_new(request->out, json_pack("{s:s, s:s, s:b}", "user", identity->user, "device",
-                                             identity->device, "pin_required", wp_service_pin_required(service)));
+    json_object_update_new(
+        request->out, json_pack("{s:s, s:s, s:b}", "user", identity->user, "device", identity->device,
+                          "pin_required", wp_service_pin_required(service)));
     enrol_end(service, error);
 }
 
@@ -180,8 +181,8 @@ static void pin_settle(struct wp_service *service)
 }
 
 /* Returns the chain that certifies this device's keys and leads to the root of the link, or NULL. */
-static const Wp__Chain *chain_find(
-    const struct wp_service *service, const Wp__Devices *devices, struct wp_arena *arena, uint64_t *ret_until_ms)
+static const Wp__Chain *chain_find(const struct wp_service *service, const Wp__Devices *devices,
+    struct wp_arena *arena, uint64_t *ret_until_ms)
 {
     const struct wp_identity *identity = service->identity;
     const struct wp_device_keys *keys = &service->enrolment->keys;

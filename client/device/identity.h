@@ -14,7 +14,7 @@ struct wp_identity {
     char device[WP_NAME_SIZE_MAX + 1];
     struct wp_enrol_link link; /* Cluster, root key and gateways; the code is zero once enrolled. */
     bool enrolled;
-    uint64_t until_ms;                   /* When a shift device ends; 0: it is a personal device. */
+    uint64_t until_ms;                  /* When a shift device ends; 0: it is a personal device. */
     char name[WP_PROFILE_TEXT_MAX + 1]; /* Of a shift device's user; it may be empty. */
     struct wp_sign_key sign;
     struct wp_unlock unlock;

@@ -185,8 +185,7 @@ void wp_share_restore(struct wp_service *service)
 void wp_share_keep(struct wp_service *service)
 {
     bool wanted = service->options.keep_share && service->policy.offline_unlock && share_lent(service) &&
-                  service->identity->until_ms == 0 &&
-                  service->wrong < WP_WRONG_PINS_OFFLINE;
+                  service->identity->until_ms == 0 && service->wrong < WP_WRONG_PINS_OFFLINE;
     struct wp_share_terms terms = {wp_share_end_ms(service), service->wrong + service->attempting};
     if (wanted) {
         wp_kept_share_save(&service->kept, &service->host, service->identity->share, &terms);

@@ -1,5 +1,5 @@
-/* A device for one shift on a shared phone (docs/developer/history.md, "Shift devices"): its end, and the request
- * `sign-out`.
+/* A device for one shift on a shared phone (docs/developer/history.md, "Shift devices"): its end, and the
+ * request `sign-out`.
  *
  * Invariant: after a sign-out the file of the refusal exists, and the device connects only to report it. */
 #include <sodium.h>
@@ -110,12 +110,14 @@ static int connect_add(const struct wp_service *service, json_t *out)
     struct wp_buffer password = WP_BUFFER_INIT;
     struct wp_connection *connection = NULL;
     wp_identity_profile(service->identity, &profile);
-    int error = wp_identity_password(service->identity, false, WP_E_REMOVED, wp_service_now_ms(service), &password);
+    int error =
+        wp_identity_password(service->identity, false, WP_E_REMOVED, wp_service_now_ms(service), &password);
     if (!error) {
         error = wp_buffer_append(&password, "", 1);
     }
     if (!error) {
-        const struct wp_connection_config config = {.username = profile.username, .secret = (char *)password.data};
+        const struct wp_connection_config config = {
+            .username = profile.username, .secret = (char *)password.data};
         error = wp_connection_create(&config, &connection);
     }
     if (!error) {
@@ -142,7 +144,8 @@ int wp_shift_sign_out(struct wp_service *service, uint64_t program, struct wp_re
     struct pending pending = {0};
     int error = pending_get(service, &pending);
     if (error && !discards) {
-        return wp_request_refuse(request, error, "cannot check for unsent messages: %s", wp_error_text(error));
+        return wp_request_refuse(
+            request, error, "cannot check for unsent messages: %s", wp_error_text(error));
     }
     json_object_set_new(request->out, "unsent", json_integer(pending.messages));
     json_object_set_new(request->out, "unreported", json_integer(pending.reports));

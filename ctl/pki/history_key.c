@@ -1,5 +1,5 @@
-/* The cluster lists a person's keys by salt, and the issuer derives their secrets again for each new device. So
- * nothing but history.key has to be kept, or shared between the machines that make links. */
+/* The cluster lists a person's keys by salt, and the issuer derives their secrets again for each new device.
+ * So nothing but history.key has to be kept, or shared between the machines that make links. */
 #include "ctl/pki/history_key.h"
 
 #include <sodium.h>
@@ -49,8 +49,9 @@ json_t *ctl_mailbox_key_json(
 }
 
 /* Derives the secret of a listed key. Returns its id, or 0 if another history key has made it. */
-static uint64_t secret_derive(const struct ctl_authority *authority, const uint8_t history_key[WP_HISTORY_KEY_SIZE],
-    const char *user, const json_t *listed, uint8_t ret_secret[WP_KEY_SIZE])
+static uint64_t secret_derive(const struct ctl_authority *authority,
+    const uint8_t history_key[WP_HISTORY_KEY_SIZE], const char *user, const json_t *listed,
+    uint8_t ret_secret[WP_KEY_SIZE])
 {
     const char *salt_text = wp_json_string(listed, "salt");
     const char *id_text = wp_json_string(listed, "id");
@@ -69,8 +70,8 @@ static uint64_t secret_derive(const struct ctl_authority *authority, const uint8
     return id == strtoull(id_text, NULL, 16) ? id : 0;
 }
 
-bool ctl_history_key_fits(const struct ctl_authority *authority, const uint8_t history_key[WP_HISTORY_KEY_SIZE],
-    const char *user, const json_t *history)
+bool ctl_history_key_fits(const struct ctl_authority *authority,
+    const uint8_t history_key[WP_HISTORY_KEY_SIZE], const char *user, const json_t *history)
 {
     const json_t *current = json_array_get(json_object_get(history, "keys"), 0);
     uint8_t secret[WP_KEY_SIZE];
@@ -80,14 +81,16 @@ bool ctl_history_key_fits(const struct ctl_authority *authority, const uint8_t h
 }
 
 /* Appends GrantTerms.secrets and GrantTerms.current_id. */
-static int secrets_append(const struct ctl_authority *authority, const uint8_t history_key[WP_HISTORY_KEY_SIZE],
-    const struct wp_enrol_link *link, const json_t *keys, struct wp_buffer *out)
+static int secrets_append(const struct ctl_authority *authority,
+    const uint8_t history_key[WP_HISTORY_KEY_SIZE], const struct wp_enrol_link *link, const json_t *keys,
+    struct wp_buffer *out)
 {
     uint8_t secrets[WP_MAILBOX_KEYS_MAX][WP_KEY_SIZE];
     size_t count = 0;
     Wp__GrantTerms terms = WP__GRANT_TERMS__INIT;
     for (size_t i = 0; i < json_array_size(keys) && count < WP_MAILBOX_KEYS_MAX; i++) {
-        uint64_t id = secret_derive(authority, history_key, link->user, json_array_get(keys, i), secrets[count]);
+        uint64_t id =
+            secret_derive(authority, history_key, link->user, json_array_get(keys, i), secrets[count]);
         count += id != 0;
         if (i == 0) {
             terms.current_id = id;
@@ -105,8 +108,9 @@ static int secrets_append(const struct ctl_authority *authority, const uint8_t h
 }
 
 /* Appends GrantTerms.next_key. */
-static int next_key_append(const struct ctl_authority *authority, const uint8_t history_key[WP_HISTORY_KEY_SIZE],
-    const char *user, uint64_t created_ms, struct wp_buffer *out)
+static int next_key_append(const struct ctl_authority *authority,
+    const uint8_t history_key[WP_HISTORY_KEY_SIZE], const char *user, uint64_t created_ms,
+    struct wp_buffer *out)
 {
     struct wp_buffer packed = WP_BUFFER_INIT;
     Wp__GrantTerms terms = WP__GRANT_TERMS__INIT;
@@ -121,11 +125,13 @@ static int next_key_append(const struct ctl_authority *authority, const uint8_t 
 }
 
 /* Packed messages merge, so each step appends its own fields. */
-static int history_append(const struct ctl_authority *authority, const uint8_t history_key[WP_HISTORY_KEY_SIZE],
-    const struct wp_enrol_link *link, const json_t *history, struct ctl_grant_terms *terms)
+static int history_append(const struct ctl_authority *authority,
+    const uint8_t history_key[WP_HISTORY_KEY_SIZE], const struct wp_enrol_link *link, const json_t *history,
+    struct ctl_grant_terms *terms)
 {
     const json_t *keys = json_object_get(history, "keys");
-    /* Senders never return to an earlier key, and the last one may come from a machine whose clock is ahead. */
+    /* Senders never return to an earlier key, and the last one may come from a machine whose clock is ahead.
+     */
     terms->mailbox_key_ms = MAX(wp_clock_wall_ms(), (uint64_t)wp_json_number(history, "created_ms") + 1);
     terms->has_terms = true;
     WP_TRY(next_key_append(authority, history_key, link->user, terms->mailbox_key_ms, &terms->terms));
@@ -144,16 +150,18 @@ static int history_add(const struct ctl_arguments *arguments, const char *dir,
     char why[512];
     int error = ctl_authority_history_key(dir, false, history_key, why, sizeof why);
     if (!error && !ctl_history_key_fits(authority, history_key, link->user, history)) {
-        (void)snprintf(why, sizeof why, "\"%.200s/history.key\" is not the key that has made the history of %s",
-            dir, link->user);
+        (void)snprintf(why, sizeof why,
+            "\"%.200s/history.key\" is not the key that has made the history of %s", dir, link->user);
         error = WP_E_CONFIG;
     }
     int status = CTL_OK;
     if (error && arguments->shift) {
         status = ctl_fail(CTL_REFUSED, "%s; see \"The history key\" in docs/operator/history.md", why);
     } else if (error) {
-        ctl_fail(CTL_OK, "warning: this device will get no history: %s; see \"The history key\" in "
-                         "docs/operator/history.md", why);
+        ctl_fail(CTL_OK,
+            "warning: this device will get no history: %s; see \"The history key\" in "
+            "docs/operator/history.md",
+            why);
     } else if (history_append(authority, history_key, link, history, terms) != WP_OK) {
         status = ctl_fail(CTL_IO, "%s", wp_error_text(WP_E_NOMEM));
     }
@@ -165,7 +173,8 @@ static int shift_read(const json_t *history, struct ctl_grant_terms *terms)
 {
     terms->shift_ms = (uint64_t)wp_json_number(history, "shift_hours") * 3600 * 1000;
     if (terms->shift_ms == 0) {
-        return ctl_fail(CTL_REFUSED, "shared devices are off: set the policies history_hours and shift_hours first");
+        return ctl_fail(
+            CTL_REFUSED, "shared devices are off: set the policies history_hours and shift_hours first");
     }
     const char *shorter = getenv("WARDPOST_TEST_SHIFT_S");
     if (shorter && strtoull(shorter, NULL, 10) > 0) {

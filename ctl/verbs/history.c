@@ -40,18 +40,22 @@ static int history_key_open(struct publisher *publisher, const char *dir)
     }
     int error = WP_OK;
     if (!status) {
-        error = ctl_authority_history_key(dir, false, publisher->history_key, access->text, sizeof access->text);
+        error =
+            ctl_authority_history_key(dir, false, publisher->history_key, access->text, sizeof access->text);
         publisher->is_new = error == WP_E_NOT_FOUND && !user;
     }
     if (publisher->is_new) {
-        error = ctl_authority_history_key(dir, true, publisher->history_key, access->text, sizeof access->text);
+        error =
+            ctl_authority_history_key(dir, true, publisher->history_key, access->text, sizeof access->text);
     }
     if (error) {
-        status = ctl_fail(CTL_REFUSED, "%s; see \"The history key\" in docs/operator/history.md", access->text);
+        status =
+            ctl_fail(CTL_REFUSED, "%s; see \"The history key\" in docs/operator/history.md", access->text);
     } else if (!status && !ctl_history_key_fits(&publisher->authority, publisher->history_key, user,
                               json_object_get(sample, "history"))) {
         status = ctl_fail(CTL_REFUSED,
-            "\"%s/history.key\" is not this cluster's; see \"The history key\" in docs/operator/history.md", dir);
+            "\"%s/history.key\" is not this cluster's; see \"The history key\" in docs/operator/history.md",
+            dir);
     }
     json_decref(sample);
     json_decref(users);
@@ -72,8 +76,10 @@ static int key_publish(struct publisher *publisher, const char *user)
     }
     json_decref(body);
     publisher->published += error == WP_OK;
-    if (error && error != WP_E_EXISTS && error != WP_E_NOT_FOUND) { /* They have enrolled or left meanwhile. */
-        return ctl_fail(ctl_exit_of(error), "%s: %s; run wardpostctl user publish-keys again", user, access->text);
+    if (error && error != WP_E_EXISTS &&
+        error != WP_E_NOT_FOUND) { /* They have enrolled or left meanwhile. */
+        return ctl_fail(
+            ctl_exit_of(error), "%s: %s; run wardpostctl user publish-keys again", user, access->text);
     }
     return CTL_OK;
 }
@@ -124,9 +130,11 @@ static int publish(const struct ctl_arguments *arguments, bool follows_policy)
         status = history_is_on(access, &is_on);
     }
     if (!status && !is_on) {
-        status = ctl_fail(CTL_REFUSED, "history is off; turn it on with wardpostctl policy set history_hours 72");
+        status =
+            ctl_fail(CTL_REFUSED, "history is off; turn it on with wardpostctl policy set history_hours 72");
     }
-    int error = status ? WP_OK : ctl_authority_load(dir, &publisher.authority, access->text, sizeof access->text);
+    int error =
+        status ? WP_OK : ctl_authority_load(dir, &publisher.authority, access->text, sizeof access->text);
     if (error && follows_policy) {
         ctl_fail(CTL_OK, "nobody has history yet: run wardpostctl user publish-keys where the issuer key is");
     } else if (error) {
@@ -136,7 +144,8 @@ static int publish(const struct ctl_arguments *arguments, bool follows_policy)
         ctl_authority_fini(&publisher.authority);
     }
     if (publisher.is_new && !status) {
-        ctl_fail(CTL_OK, "created %s/history.key: back it up, and copy it to every machine that has issuer.key", dir);
+        ctl_fail(CTL_OK,
+            "created %s/history.key: back it up, and copy it to every machine that has issuer.key", dir);
     }
     if (!status && !error && !arguments->json) {
         printf("History begins now for %zu more %s.\n", publisher.published,
@@ -154,18 +163,21 @@ int ctl_history_policy_follow(const struct ctl_arguments *arguments, const char 
     unsigned long hours = strtoul(value, NULL, 10);
     (void)fflush(stdout);
     if (strcmp(policy, "shift_hours") == 0 && hours > 0) {
-        return ctl_fail(CTL_OK, "sessions on shared devices do not change safety numbers, so contacts are no longer "
-                                "warned of every device that is added to a person");
+        return ctl_fail(CTL_OK,
+            "sessions on shared devices do not change safety numbers, so contacts are no longer "
+            "warned of every device that is added to a person");
     }
     if (strcmp(policy, "history_hours") != 0) {
         return CTL_OK;
     }
     if (hours == 0) {
-        return ctl_fail(CTL_OK, "all history is being deleted, and shared devices are off; destroy every copy of "
-                                "history.key, which can still decrypt recorded messages");
+        return ctl_fail(CTL_OK,
+            "all history is being deleted, and shared devices are off; destroy every copy of "
+            "history.key, which can still decrypt recorded messages");
     }
     ctl_fail(CTL_OK,
-        "history gives up forward secrecy: whoever can enrol a person can read their last %lu hours, and whoever "
+        "history gives up forward secrecy: whoever can enrol a person can read their last %lu hours, and "
+        "whoever "
         "has history.key can read every message that they have recorded; see SECURITY.md",
         hours);
     return publish(arguments, true);

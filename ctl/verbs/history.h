@@ -4,8 +4,8 @@
 
 #include "ctl/command.h"
 
-/* Does nothing for any other policy. Says what the new value costs, and gives people their mailbox keys if the
- * authority is at hand. Returns an exit status. */
+/* Does nothing for any other policy. Says what the new value costs, and gives people their mailbox keys if
+ * the authority is at hand. Returns an exit status. */
 int ctl_history_policy_follow(const struct ctl_arguments *arguments, const char *policy, const char *value);
 
 #endif

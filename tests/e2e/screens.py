@@ -19,7 +19,8 @@ def row_of(message, ids):
         row["work"] = row["work"].get("open") and row["work"]
     if role_of(message):  # The device that took the role shows its notice quietly.
         row["lane"] = None
-    row["was_passed"] = "passed_to" in message and message["sealing"] == "gateway" and message["lane"] != "stat"
+    is_systems_page = message["sealing"] == "gateway" and message["lane"] != "stat"
+    row["was_passed"] = is_systems_page and "passed_to" in message
     if row.get("status", {}).get("note", "").startswith("read by"):
         row["status"] = {member: value for member, value in row["status"].items() if member != "note"}
     return row
@@ -51,8 +52,9 @@ def screens_of(ask):
     screens = {chat: [row_of(row, ids) for row in rows] for chat, rows in chats.items()}
     overview = ask("overview")
     screens["open pages"] = [{"id": page["id"], "unread": page["unread"]} for page in overview["pages"]]
-    screens["chats"] = [{"id": chat["chat"], "unread": chat["unread"], "is_marker": "recalled" in chat["last"]}
-                        for chat in overview["chats"] if chat.get("group", {}).get("member", True)]
+    screens["chats"] = [
+        {"id": chat["chat"], "unread": chat["unread"], "is_marker": "recalled" in chat["last"]}
+        for chat in overview["chats"] if chat.get("group", {}).get("member", True)]
     return screens
 
 
@@ -65,7 +67,7 @@ def differences(old, new):
             del has[name]  # A page that was recalled unread is a marker in its conversation.
             had.pop(name, None)
         for name in (name for name in had if name in has and had[name].get("was_passed")):
-            has[name] = {**has[name], **{member: had[name][member] for member in ("was_passed", "status", "work")}}
+            has[name] = has[name] | {member: had[name][member] for member in ("was_passed", "status", "work")}
         found += [f"{screen} lacks {had[name]}" for name in had if name not in has]
         found += [f"{screen} also has {has[name]}" for name in has if name not in had]
         for name in (name for name in had if name in has):

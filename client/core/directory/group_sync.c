@@ -267,7 +267,8 @@ static void changes_handle(
         }
         line_add(core, group, change);
         /* An earlier device may have had this one's name. */
-        if (is_joining(change) && strcmp(change->user, own->user) == 0 && strcmp(change->device, own->device) == 0 &&
+        if (is_joining(change) && strcmp(change->user, own->user) == 0 &&
+            strcmp(change->device, own->device) == 0 &&
             change->time_ms + CLOCK_MARGIN_MS >= wp_order_enrolled_ms(core)) {
             welcomes_queue(core, group, change);
         }

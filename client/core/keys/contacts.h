@@ -23,8 +23,8 @@ struct wp_slice wp_chain_pack(struct wp_core *core, const Wp__Chain *chain);
 struct wp_sender {
     const uint8_t *sign_key;
     uint64_t key_id;
-    bool signs;       /* HomeDevice.signs */
-    bool is_familiar; /* The user has been told of every change to its owner's keys. */
+    bool signs;            /* HomeDevice.signs */
+    bool is_familiar;      /* The user has been told of every change to its owner's keys. */
     uint64_t until_ms;     /* HomeDevice.until_ms */
     struct wp_slice chain; /* Packed. It is empty if wp_contact_chain will find it. */
 };

@@ -43,7 +43,8 @@ void wp_mailbox_key_take(struct wp_core *core, Wp__HomeContact *contact, const W
     }
 }
 
-int wp_mailbox_secrets_save(struct wp_store *store, const struct wp_enrol_link *link, const Wp__Devices *devices)
+int wp_mailbox_secrets_save(
+    struct wp_store *store, const struct wp_enrol_link *link, const Wp__Devices *devices)
 {
     uint8_t secrets[WP_MAILBOX_KEYS_MAX * WP_KEY_SIZE];
     uint8_t value[TIME_SIZE + WP_MAILBOX_KEYS_MAX * ENTRY_SIZE];
@@ -96,7 +97,8 @@ void wp_mailbox_secrets_tidy(struct wp_core *core)
 {
     static const uint8_t none[TIME_SIZE];
     struct wp_slice value = value_read(core);
-    if (core->time_known && value.size > TIME_SIZE && wp_get_u64le(value.data) + SECRETS_KEPT_MS < core->now_ms) {
+    if (core->time_known && value.size > TIME_SIZE &&
+        wp_get_u64le(value.data) + SECRETS_KEPT_MS < core->now_ms) {
         wp_core_fail(core, wp_store_value_save(core->store, value_name, wp_slice(none, sizeof none)));
         wp_store_forget(core->store);
     }

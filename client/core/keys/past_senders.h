@@ -1,5 +1,5 @@
-/* The senders of replayed messages. Their devices may be long gone, so a valid chain is enough and none of them
- * becomes a contact. */
+/* The senders of replayed messages. Their devices may be long gone, so a valid chain is enough and none of
+ * them becomes a contact. */
 #ifndef WP_CORE_PAST_SENDERS_H
 #define WP_CORE_PAST_SENDERS_H
 

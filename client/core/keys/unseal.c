@@ -130,8 +130,8 @@ static bool part_inherited(struct wp_core *core, const Wp__KeyPart *part)
 }
 
 /* Opens opening->held with the secret of a prekey or a mailbox key. */
-static int held_open(struct wp_core *core, struct opening *opening, const Wp__Chain *chain, struct wp_slice body,
-    const uint8_t secret[WP_KEY_SIZE])
+static int held_open(struct wp_core *core, struct opening *opening, const Wp__Chain *chain,
+    struct wp_slice body, const uint8_t secret[WP_KEY_SIZE])
 {
     const struct wp_letter_bound *bound = opening->bound;
     if (core->is_replaying) {
@@ -152,8 +152,8 @@ static bool is_for_mailbox(const struct wp_core *core, const Wp__KeyPart *part)
 
 /* Opens a letter whose part is held or anonymous, and is for this device or for a mailbox key.
  * WP_E_NOT_FOUND: this device lacks that mailbox key. */
-static int sessionless_open(struct wp_core *core, const struct wp_letter_bound *bound, const Wp__KeyPart *part,
-    const Wp__Chain *chain, struct wp_slice body, struct wp_unsealed *ret_unsealed)
+static int sessionless_open(struct wp_core *core, const struct wp_letter_bound *bound,
+    const Wp__KeyPart *part, const Wp__Chain *chain, struct wp_slice body, struct wp_unsealed *ret_unsealed)
 {
     struct opening opening = opening_begin(core, bound);
     const Wp__SealedKey *box = wp_decoded(core, &wp__sealed_key__descriptor, wp_binary_slice(part->part));
@@ -228,7 +228,8 @@ int wp_unseal(struct wp_core *core, const struct wp_letter_bound *bound, struct 
 int wp_unseal_held(struct wp_core *core, const struct wp_letter_bound *bound, const Wp__Envelope *original,
     const Wp__KeyPart *part, struct wp_unsealed *ret_unsealed)
 {
-    const Wp__Chain *chain = wp_decoded(core, &wp__chain__descriptor, wp_binary_slice(original->sender_chain));
+    const Wp__Chain *chain =
+        wp_decoded(core, &wp__chain__descriptor, wp_binary_slice(original->sender_chain));
     int error = sessionless_open(core, bound, part, chain, wp_binary_slice(original->body), ret_unsealed);
     return error ? WP_E_UNREADABLE : WP_OK;
 }

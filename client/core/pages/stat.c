@@ -935,8 +935,8 @@ void wp_stat_turn(struct wp_core *core)
 
 int64_t wp_stat_unsent_count(struct wp_store *store)
 {
-    static const int64_t lists[] = {
-        UNSENT, UNSENT_DECLINES, UNSENT_RECALLS, UNSENT_CLOSES, UNSENT_FORWARDS, UNSENT_UNOPENED, UNSENT_READS};
+    static const int64_t lists[] = {UNSENT, UNSENT_DECLINES, UNSENT_RECALLS, UNSENT_CLOSES, UNSENT_FORWARDS,
+        UNSENT_UNOPENED, UNSENT_READS};
     int64_t count = 0;
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         count += wp_store_count(store, WP_TABLE_STATS, 0, &lists[i]);

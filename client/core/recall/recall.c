@@ -166,7 +166,8 @@ static bool letter_queue(
         letter.thread = &thread;
     }
     Wp__Letter outline = outline_make(message, letter.id);
-    if (core->policy.history_hours > 0 && !letter.thread && (message->page_key != 0 || wp_message_is_page(message))) {
+    if (core->policy.history_hours > 0 && !letter.thread &&
+        (message->page_key != 0 || wp_message_is_page(message))) {
         letter.outline = &outline;
     }
     Wp__Answer taken = WP__ANSWER__INIT;

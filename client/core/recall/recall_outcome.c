@@ -78,7 +78,8 @@ static void reply_note(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeP
     const Wp__HomeDevice *device = NULL;
     size_t count = wp_contact_load(core, person->person, &contact) == WP_OK ? contact->n_devices : 0;
     for (size_t i = 0; i < count; i++) {
-        if (wp_device_is_present(core, contact->devices[i]) && strcmp(contact->devices[i]->device, name) == 0) {
+        if (wp_device_is_present(core, contact->devices[i]) &&
+            strcmp(contact->devices[i]->device, name) == 0) {
             if (device) {
                 return; /* Either could have sent it. */
             }
@@ -179,7 +180,8 @@ static bool has_answered(const Wp__HomeStat *stat, const char *person)
            strcmp(answer->name, person) == 0;
 }
 
-static bool could_decrypt(const struct wp_core *core, const Wp__HomeMessage *message, const Wp__HomeDevice *device)
+static bool could_decrypt(
+    const struct wp_core *core, const Wp__HomeMessage *message, const Wp__HomeDevice *device)
 {
     if (device->gone) {
         return device->gone_ms >= message->time_ms;
@@ -198,7 +200,8 @@ static bool all_replied(struct wp_core *core, const Wp__HomeMessage *message, co
     }
     for (size_t i = 0; i < contact->n_devices; i++) {
         const Wp__HomeDevice *device = contact->devices[i];
-        if (could_decrypt(core, message, device) && !has_replied(person, device->key_id) && !WP_BUG_IS(ONE_DEVICE_SPEAKS_FOR_ALL)) {
+        if (could_decrypt(core, message, device) && !has_replied(person, device->key_id) &&
+            !WP_BUG_IS(ONE_DEVICE_SPEAKS_FOR_ALL)) {
             return false;
         }
     }

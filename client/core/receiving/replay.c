@@ -1,7 +1,8 @@
 /* Invariants:
  *   1. A delivery is acknowledged in the transaction that stages it, and leaves the stage in the one that
  *      applies it.
- *   2. A new page never waits for the history. New chat does, so that it follows the old in its conversation. */
+ *   2. A new page never waits for the history. New chat does, so that it follows the old in its conversation.
+ */
 #include "client/core/receiving/replay.h"
 
 #include <stdlib.h>
@@ -48,7 +49,8 @@ int wp_replay_prepare(struct wp_store *store, const struct wp_enrol_link *link, 
 
 static struct wp_scan staged_scan(void)
 {
-    return (struct wp_scan){.table = WP_TABLE_EARLY, .by_group = true, .group = WP_STAGED_GROUP, .no_values = true};
+    return (struct wp_scan){
+        .table = WP_TABLE_EARLY, .by_group = true, .group = WP_STAGED_GROUP, .no_values = true};
 }
 
 static void round_schedule(struct wp_core *core)
@@ -105,7 +107,8 @@ void wp_delivery_take(struct wp_core *core, const struct wp_connection_event *ev
     round_schedule(core);
 }
 
-bool wp_replay_answer(struct wp_core *core, struct wp_question *question, const struct wp_connection_event *event)
+bool wp_replay_answer(
+    struct wp_core *core, struct wp_question *question, const struct wp_connection_event *event)
 {
     if (strcmp(question->method, method) != 0) {
         return false;

@@ -1,5 +1,5 @@
-/* A row is a HomeStaged with the members of one of the tables below. Their order is stored, so a new member goes
- * at the end. */
+/* A row is a HomeStaged with the members of one of the tables below. Their order is stored, so a new member
+ * goes at the end. */
 #include "client/core/receiving/staged.h"
 
 #include <stddef.h>
@@ -12,7 +12,8 @@ struct member {
     size_t size;   /* 0: it is a slice. */
 };
 
-#define VALUE(name) {offsetof(struct wp_connection_event, name), sizeof(((struct wp_connection_event *)0)->name)}
+#define VALUE(name)                                                                                          \
+    {offsetof(struct wp_connection_event, name), sizeof(((struct wp_connection_event *)0)->name)}
 #define SLICE(name) {offsetof(struct wp_connection_event, name), 0}
 
 static const struct member message_members[] = {VALUE(message.has_id), VALUE(message.id), VALUE(message.lane),
@@ -25,10 +26,10 @@ static const struct member message_members[] = {VALUE(message.has_id), VALUE(mes
     VALUE(message.service.until_ms), VALUE(message.link.present), VALUE(message.link.page),
     VALUE(message.link.id), SLICE(message.link.writer), VALUE(message.link.time_ms)};
 
-static const struct member receipt_members[] = {VALUE(receipt.has_id), VALUE(receipt.id), SLICE(receipt.state),
-    SLICE(receipt.person), SLICE(receipt.error), VALUE(receipt.time_ms), VALUE(receipt.notice),
-    VALUE(receipt.team), SLICE(receipt.by), VALUE(receipt.role), VALUE(receipt.notice_only),
-    SLICE(receipt.outcome)};
+static const struct member receipt_members[] = {VALUE(receipt.has_id), VALUE(receipt.id),
+    SLICE(receipt.state), SLICE(receipt.person), SLICE(receipt.error), VALUE(receipt.time_ms),
+    VALUE(receipt.notice), VALUE(receipt.team), SLICE(receipt.by), VALUE(receipt.role),
+    VALUE(receipt.notice_only), SLICE(receipt.outcome)};
 
 #define MESSAGE_MEMBERS (sizeof message_members / sizeof message_members[0])
 #define RECEIPT_MEMBERS (sizeof receipt_members / sizeof receipt_members[0])
@@ -66,7 +67,8 @@ static void event_fill(const Wp__HomeStaged *staged, struct wp_connection_event 
 {
     size_t count;
     const struct member *members = members_of(staged->is_receipt, &count);
-    *event = (struct wp_connection_event){.kind = staged->is_receipt ? WP_CONNECTION_RECEIPT : WP_CONNECTION_MESSAGE};
+    *event = (struct wp_connection_event){
+        .kind = staged->is_receipt ? WP_CONNECTION_RECEIPT : WP_CONNECTION_MESSAGE};
     for (size_t i = 0; i < count && i < staged->n_members; i++) {
         const struct wp_slice value = wp_binary_slice(staged->members[i]);
         if (members[i].size == 0) {

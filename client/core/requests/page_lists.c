@@ -144,7 +144,8 @@ int64_t wp_chat_last_plain(struct wp_core *core, struct wp_row *row, Wp__HomeCha
     struct wp_row other;
     Wp__HomeMessage *message;
     int64_t found = 0, first = 0;
-    int64_t line = 0; /* A new device learns of a group's changes after it has the messages that follow them. */
+    int64_t line =
+        0; /* A new device learns of a group's changes after it has the messages that follow them. */
     uint64_t line_ms = 0;
     unsigned skipped = 0;
     const struct wp_arena outer = wp_scope_begin(core);

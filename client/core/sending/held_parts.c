@@ -169,7 +169,8 @@ bool wp_held_parts_reach(struct wp_core *core, const char *user)
     return parts_count(core, contact_get(core, user)) > 0;
 }
 
-/* A part for `device`, which needs only a name, a key id and a prekey. NULL after a failure or for a weak key. */
+/* A part for `device`, which needs only a name, a key id and a prekey. NULL after a failure or for a weak
+ * key. */
 static Wp__KeyPart *part_make(struct wp_core *core, struct wp_held_sealer *sealer, const char *user,
     const Wp__HomeDevice *device, const uint8_t key[WP_CONTENT_KEY_SIZE])
 {

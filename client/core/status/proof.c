@@ -34,8 +34,8 @@ bool wp_message_claims_person(struct wp_core *core, const Wp__HomeMessage *messa
     if (message->mine || message->change || message->sealing == WP__SEALING__DEVICE) {
         return false;
     }
-    return message->unverified ||
-           (wp_contact_load(core, message->from, &sender) == WP_OK && (sender->n_devices > 0 || sender->mailbox_key.len > 0));
+    return message->unverified || (wp_contact_load(core, message->from, &sender) == WP_OK &&
+                                      (sender->n_devices > 0 || sender->mailbox_key.len > 0));
 }
 
 static json_t *check_text(struct wp_core *core, const Wp__HomeMessage *message)

@@ -379,7 +379,8 @@ void fake_link_issue(struct fake *fake, uint64_t shift_ms)
     assert_int_equal(
         wp_issuer_sign(&cluster->root, CLUSTER, issuer.public_key, now_ms, &cluster->issuer), WP_OK);
     assert_int_equal(
-        wp_grant_sign_body(&issuer, CLUSTER, "ann", cluster->grant.public_key, body, &cluster->granted), WP_OK);
+        wp_grant_sign_body(&issuer, CLUSTER, "ann", cluster->grant.public_key, body, &cluster->granted),
+        WP_OK);
     assert_int_equal(wp_enrol_link_write(&link, text), WP_OK);
     snprintf(fake->link, sizeof fake->link, "https://ward.example/#%.900s", strrchr(text, '/') + 1);
 }

@@ -1,4 +1,5 @@
-/* A new device applies its history in the order of its times, once, and without ringing for what is finished. */
+/* A new device applies its history in the order of its times, once, and without ringing for what is finished.
+ */
 #include "base/error.h"
 #include "client/core/receiving/replay.h"
 #include "proto/crypto/mailbox.h"
@@ -9,7 +10,8 @@
 static struct rig_device *phone;
 static bool is_delivered;
 
-static int history_answer(struct rig *cluster, const char *method, struct wp_slice question, struct wp_buffer *out)
+static int history_answer(
+    struct rig *cluster, const char *method, struct wp_slice question, struct wp_buffer *out)
 {
     (void)cluster;
     (void)question;
@@ -46,7 +48,8 @@ static int setup(void **state)
 TEST_FIXTURE(setup, agent_teardown);
 
 /* Messages are numbered by the last byte of their id. */
-static struct wp_connection_event message_make(uint8_t number, Wp__Lane lane, uint64_t age_ms, const char *text)
+static struct wp_connection_event message_make(
+    uint8_t number, Wp__Lane lane, uint64_t age_ms, const char *text)
 {
     struct wp_connection_event event = {.kind = WP_CONNECTION_MESSAGE,
         .message = {.has_id = true,

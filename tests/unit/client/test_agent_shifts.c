@@ -56,7 +56,8 @@ static Wp__Chain *chain_make(const char *name, uint64_t shift_ms)
     body.expires_ms = core->now_ms + WP_GRANT_LIFE_MS;
     body.shift_ms = shift_ms;
     chain->issuer = rig->devices[0].chain->issuer;
-    assert_int_equal(wp_grant_sign_body(&rig->issuer, cluster_id, "noor", grant.public_key, body, &packed), WP_OK);
+    assert_int_equal(
+        wp_grant_sign_body(&rig->issuer, cluster_id, "noor", grant.public_key, body, &packed), WP_OK);
     chain->grant = decoded(&wp__signed__descriptor, &packed);
     assert_int_equal(wp_device_sign(&grant, cluster_id, "noor", name, &keys, core->now_ms, &packed), WP_OK);
     chain->device = decoded(&wp__signed__descriptor, &packed);
@@ -68,7 +69,8 @@ static Wp__SignedMailboxKey *key_make(const char *user)
     static const uint8_t history_key[WP_HISTORY_KEY_SIZE] = {1};
     struct wp_buffer packed = WP_BUFFER_INIT;
     const struct wp_mailbox_issuer issuer = {&rig->issuer,
-        wp_slice(rig->issuer_packed.data, rig->issuer_packed.size), history_key, core->identity.link->cluster_id};
+        wp_slice(rig->issuer_packed.data, rig->issuer_packed.size), history_key,
+        core->identity.link->cluster_id};
     assert_int_equal(wp_mailbox_key_make(&issuer, user, core->now_ms, &packed), WP_OK);
     return decoded(&wp__signed_mailbox_key__descriptor, &packed);
 }

@@ -10,8 +10,8 @@
 
 static const char *enrol(struct fake *fake, const char *pin)
 {
-    return fake_ask(fake, json_pack("{s:s, s:s, s:s*, s:s, s:b}", "do", "enrol", "link", fake->link, "pin", pin,
-                              "device", "phone", "shared", true));
+    return fake_ask(fake, json_pack("{s:s, s:s, s:s*, s:s, s:b}", "do", "enrol", "link", fake->link, "pin",
+                              pin, "device", "phone", "shared", true));
 }
 
 static const char *unlock(struct fake *fake)
@@ -49,8 +49,8 @@ TEST(only_the_pin_and_the_cluster_unlock_it)
     struct fake *fake = signed_in(state);
     assert_string_equal(
         fake_ask(fake, json_pack("{s:s, s:s, s:s}", "do", "pin", "old", PIN, "new", "")), "pin-required");
-    assert_string_equal(fake_ask(fake, json_pack("{s:s, s:s, s:s, s:s}", "do", "biometric", "pin", PIN, "secret",
-                                           SECRET, "credential", "finger")),
+    assert_string_equal(fake_ask(fake, json_pack("{s:s, s:s, s:s, s:s}", "do", "biometric", "pin", PIN,
+                                           "secret", SECRET, "credential", "finger")),
         "denied");
     assert_null(fake_file(fake, WP_FILE_SHARE));
     fake->offline = true;
