@@ -9,12 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/people/names.h"
 #include "client/core/state/effects.h"
 #include "client/device/service_internal.h"
+#include "client/device/shift.h"
 
 #define STEPS_MS 10u /* Of a turn, for requests that take many steps. */
 #define TICK_MS 1000ull
@@ -263,6 +265,59 @@ static int do_lock(struct wp_service *service, uint64_t program, struct wp_reque
     return WP_OK;
 }
 
+/* The next connection asks the cluster whether the shift is over, or after a sign-out says so. */
+static void shift_end(struct wp_service *service, const char *why)
+{
+    wp_service_bar(service, WP_E_REMOVED);
+    wp_service_disconnect(service, why);
+    wp_service_connect(service);
+}
+
+/* Closes a shift device's store when its time has come. Returns when it is due again. */
+static uint64_t shift_turn(struct wp_service *service)
+{
+    struct wp_identity *identity = service->identity;
+    if (!identity->enrolled || identity->until_ms == 0 || service->refused) {
+        return WP_NEVER;
+    }
+    uint64_t now_ms = wp_service_now_ms(service);
+    if (now_ms >= identity->until_ms) {
+        shift_end(service, "the shift has ended");
+        return WP_NEVER;
+    }
+    if (service->core) {
+        wp_shift_name_keep(service->core, &service->host.files, identity);
+    }
+    return wp_service_boot_ms(service) + (identity->until_ms - now_ms);
+}
+
+static int do_sign_out(struct wp_service *service, uint64_t program, struct wp_request *request)
+{
+    (void)program;
+    if (service->identity->until_ms == 0) {
+        return wp_request_refuse(request, WP_E_INVALID, "this is a personal device, which does not sign out");
+    }
+    if (service->pins) {
+        return wp_request_refuse(request, WP_E_BUSY, "a PIN is being checked; try again in a moment");
+    }
+    bool discards = json_is_true(json_object_get(request->in, "discard"));
+    struct wp_pending pending = {0};
+    int error = wp_pending_count(service->core, service->options.folder, &pending);
+    if (error && !discards) {
+        return wp_request_refuse(request, error, "cannot check for unsent messages: %s", wp_error_text(error));
+    }
+    json_object_set_new(request->out, "unsent", json_integer(pending.messages));
+    json_object_set_new(request->out, "unreported", json_integer(pending.reports));
+    if (pending.messages + pending.reports > 0 && !discards) {
+        return WP_OK;
+    }
+    WP_TRY(wp_sign_out_packet_add(service->identity, wp_service_now_ms(service), request->out));
+    wp_refusal_write(&service->host.files, WP_E_REMOVED);
+    service->is_signed_out = true;
+    shift_end(service, "signed out");
+    return WP_OK;
+}
+
 static int do_stop(struct wp_service *service, uint64_t program, struct wp_request *request)
 {
     (void)program;
@@ -331,7 +386,7 @@ static int request_run(struct wp_service *service, uint64_t program, struct wp_r
     } verbs[] = {{"state", do_state, false}, {"watch", do_watch, false}, {"stop", do_stop, false},
         {"link", wp_enrol_link, false}, {"enrol", wp_enrol_begin, false}, {"unlock", wp_pin_unlock, true},
         {"pin", wp_pin_change, true}, {"biometric", wp_pin_biometric, true}, {"lock", do_lock, true},
-        {"sign-out", wp_shift_sign_out, true}};
+        {"sign-out", do_sign_out, true}};
     const char *name = wp_request_text(request, "do");
     bool enrolled = service->identity->enrolled;
     for (size_t i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {
@@ -357,7 +412,7 @@ void wp_service_request(struct wp_service *service, uint64_t program, json_t *re
 {
     struct wp_request work = {.in = request, .out = json_object()};
     wp_share_lease(service); /* The machine may have slept. */
-    wp_shift_turn(service);
+    shift_turn(service);
     if (program > service->newest) { /* It has just connected. */
         service->newest = program;
         wp_service_retry(service);
@@ -464,7 +519,7 @@ static uint64_t turn_run(struct wp_service *service)
     if (!service->stopping) {
         wp_way_turn(service);
     }
-    uint64_t shift_ms = wp_shift_turn(service);
+    uint64_t shift_ms = shift_turn(service);
     bool running = running_go(service);
     if (service->core) {
         core_turn(service);
@@ -533,7 +588,10 @@ static int home_load(struct wp_service *service, char *ret_text, size_t text_siz
         return error;
     }
     wp_share_restore(service);
-    wp_shift_restore(service);
+    if (service->identity->until_ms != 0 && wp_refusal_read(&service->host.files) == WP_E_REMOVED) {
+        service->is_signed_out = true;
+        service->refused = WP_E_REMOVED;
+    }
     if (!service->identity->enrolled || service->identity->unlock.pin) {
         return WP_OK;
     }

@@ -63,7 +63,7 @@ struct wp_service {
     int heard;         /* The refusal that the device last confirmed to the cluster. */
     int obstacle;      /* See wp_refusal_hinders; it lasts until the cluster accepts or bars the device. */
     bool doubts;       /* The next connection asks whether the cluster still has this device. */
-    bool is_signed_out;
+    bool is_signed_out; /* The file of the refusal exists, and the device connects only to report it. */
     unsigned backoff_ms;
     uint64_t again_ms; /* When to connect again, or WP_NEVER. */
     uint64_t ended_ms; /* When the last connection or attempt ended. */
@@ -167,14 +167,6 @@ void wp_share_lease(struct wp_service *service);
 void wp_share_restore(struct wp_service *service);
 /* Writes or removes the kept share to match the state. */
 void wp_share_keep(struct wp_service *service);
-
-/* shift.c */
-
-/* Reads at the start whether the device has signed out. */
-void wp_shift_restore(struct wp_service *service);
-/* Closes the store when the shift has ended. Returns when it is due again. */
-uint64_t wp_shift_turn(struct wp_service *service);
-int wp_shift_sign_out(struct wp_service *service, uint64_t program, struct wp_request *request);
 
 /* pin.c and enrol.c: requests, which return WP_OK, WP_REPLY_LATER or an error. */
 

@@ -1,0 +1,23 @@
+/* What a device for one shift needs besides a personal one (docs/developer/history.md, "Shift devices"). */
+#ifndef WP_DEVICE_SHIFT_H
+#define WP_DEVICE_SHIFT_H
+
+#include "client/device/identity.h"
+
+/* Keeps the user's display name in the identity, for the lock screen. */
+void wp_shift_name_keep(struct wp_core *core, const struct wp_files *files, struct wp_identity *identity);
+
+/* What a sign-out would erase before it has left. */
+struct wp_pending {
+    int64_t messages;
+    int64_t reports; /* Answers to pages, read receipts, and copies for further readers. */
+};
+
+/* `core` is NULL while the store in `folder` is closed. The errors of wp_store_open. */
+int wp_pending_count(const struct wp_core *core, const char *folder, struct wp_pending *ret_pending);
+
+/* Sets the member `connect` to the packet that reports the sign-out. That can do nothing else, so it may
+ * outlast the home. WP_OK or WP_E_NOMEM. */
+int wp_sign_out_packet_add(const struct wp_identity *identity, uint64_t now_ms, json_t *out);
+
+#endif
