@@ -98,7 +98,7 @@ bench-bridge: build ## the bridge's rates for HTTPS and MLLP, against MQTT with 
 	@tools/build release lockstep
 	@WP_BUILD=build/release /usr/bin/python3 tests/perf/bridge.py
 
-bench-history: build ## the time from choosing a PIN to the open pages, with 1,000 messages of history and with none
+bench-history: build ## the time from choosing a PIN to the open pages, with 1,000 messages of history
 	@tools/setup test
 	@node client/web/test/benchmark-history.mjs
 
