@@ -197,7 +197,7 @@ static json_t *state_json(const struct wp_service *service)
     }
     if (core && core->replay.until_ms != 0) {
         json_object_set_new(out, "replaying", json_true());
-        number_add(out, "replay_until", core->replay.until_ms);
+        number_add(out, "replay_until", core->replay.rounds == 0 ? core->replay.until_ms : 0);
     }
     if (core) {
         wp_name_add_profile(core, out, identity->user);
@@ -314,6 +314,7 @@ static int do_sign_out(struct wp_service *service, uint64_t program, struct wp_r
     WP_TRY(wp_sign_out_packet_add(service->identity, wp_service_now_ms(service), request->out));
     wp_refusal_write(&service->host.files, WP_E_REMOVED);
     service->is_signed_out = true;
+    service->heard = WP_OK;
     shift_end(service, "signed out");
     return WP_OK;
 }

@@ -268,7 +268,8 @@ static void way_ended(struct wp_service *service)
     if (service->stopping || (!service->core && !service->refused)) {
         return;
     }
-    if (service->refused && service->refused != WP_E_REMOVED && service->heard != service->refused) {
+    bool confirms = service->refused != WP_E_REMOVED || service->is_signed_out;
+    if (service->refused && confirms && service->heard != service->refused) {
         service->again_ms = service->ended_ms + CONFIRM_MS;
         return;
     }
@@ -281,6 +282,7 @@ static int way_password(void *context, uint64_t time_ms, struct wp_buffer *out)
 {
     struct wp_service *service = context;
     if (service->is_signed_out) {
+        service->heard = WP_E_REMOVED;
         return wp_identity_password(service->identity, false, WP_E_REMOVED, time_ms, out);
     }
     /* A token that has heard WP_E_REMOVED would sign a shift device out. */

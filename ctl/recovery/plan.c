@@ -202,6 +202,9 @@ void ctl_plan_result_print(const json_t *report, bool restore, const struct ctl_
     if (wp_json_number(json_object_get(report, "journal"), "held") > 0) {
         puts("  - Repeat the lost locks, wipes and removals, then run: wardpostctl device release --all");
     }
+    if (restore) {
+        puts("  - If history is on, run this where the issuer key is: wardpostctl user publish-keys");
+    }
     puts("  - Have hospital systems resend their pages. Each bridge has logged them as page_accepted.\n"
          "    Include every later correction and cancellation, even if it was acknowledged.\n"
          "  - Warn the wards: a page from before now may still look current after it is corrected or\n"

@@ -9,6 +9,7 @@
 #include "router/reactor/devices/vault.h"
 #include "router/state/groups.h"
 #include "router/state/machine_inner.h"
+#include "router/state/sign_ins.h"
 #include "router/state/teams.h"
 #include "router/state/tombstones.h"
 #include "router/state/users.h"
@@ -195,6 +196,17 @@ static int lost_device_bury(struct wp_machine *machine, struct wp_journal_entry 
     return wp_tombstone_add(mailbox, key);
 }
 
+/* The bar after a theft belongs to the person, so it returns even if the state lacks the device. */
+static int bar_redo(struct wp_machine *machine, const struct wp_journal_entry *entry)
+{
+    struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(entry->name));
+    bool locks = entry->action == WP_JOURNAL_LOCK || entry->action == WP_JOURNAL_WIPE;
+    if (!entry->sequence || !locks || !mailbox || entry->created_ms <= machine->epoch.state_ms) {
+        return WP_OK;
+    }
+    return wp_mailbox_bar_set(machine, mailbox, true);
+}
+
 static int vault_redo(struct wp_machine *machine, const struct wp_vault *vault, uint64_t *count)
 {
     struct wp_vault_row row;
@@ -291,6 +303,9 @@ int wp_journal_replay(const struct wp_journal *journal, const struct wp_vault *v
         error = bars_lost_device(machine, lines + i, count - i, complete)
                     ? lost_device_bury(machine, lines[i].entry)
                     : WP_OK;
+    }
+    for (uint32_t i = 0; i < count && !error; i++) {
+        error = bar_redo(machine, &lines[i].entry);
     }
     for (uint32_t i = 0; i < count && !error; i++) {
         if (line_due(&lines[i], &state, complete)) {

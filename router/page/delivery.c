@@ -104,6 +104,13 @@ static bool has_moved_on(const struct wp_page *page, const char *person)
            !wp_party_turn_find(&page->parties, person);
 }
 
+/* A sign-out would erase a system's urgent page unseen, so on a shift device it counts only once it is opened. */
+static bool must_be_opened(const struct wp_page *page, const struct wp_page_user *user)
+{
+    return user->is_on_shift && page->head.awaits_opening && page->head.from_system &&
+           page->head.lane == WP__LANE__URGENT;
+}
+
 /* Lets the home know that the text is on a device. `is_known`: the home has seen the delivery itself. */
 static int delivery_count(struct wp_page_run *run, const struct wp_page_event *event, bool is_known)
 {
@@ -114,8 +121,9 @@ static int delivery_count(struct wp_page_run *run, const struct wp_page_event *e
         WP_TRY(wp_page_share_once(run, delivery_step(WP_STEP_REACHED, event)));
     }
     WP_TRY(older_client_count(run, person));
+    const struct wp_page_user user = wp_page_user_find(run, person);
     if (page->head.rules->needs_reader && !wp_page_has(page, WP_STEP_CAPABLE) &&
-        !has_moved_on(page, person) && wp_page_user_find(run, person).kind == WP_PAGE_USER_PERSON) {
+        !has_moved_on(page, person) && user.kind == WP_PAGE_USER_PERSON && !must_be_opened(page, &user)) {
         WP_TRY(wp_page_share_once(run, delivery_step(WP_STEP_REACHED_PERSON, event)));
     }
     if (page->addressing->settles_at_once && wp_page_settled_by(page)) {

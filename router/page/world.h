@@ -80,6 +80,7 @@ struct wp_page_user {
     bool deactivated;
     bool can_acknowledge;   /* On some usable device. */
     bool reports_pages;     /* Some usable device reports which pages are opened and taken. */
+    bool is_on_shift;       /* The newest usable device is a shift device. */
     bool has_prekey;        /* A sender can start a session with some usable device. */
     bool device_has_prekey; /* With `device` itself. */
     uint64_t reused_ms;     /* When the name passed to this user; 0: the name was never reused. */

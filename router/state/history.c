@@ -93,5 +93,10 @@ uint64_t wp_history_until_ms(const struct wp_machine *machine, const struct wp_m
     if (!wp_history_is_on(machine, mailbox) || (row->quiet && !wp_row_outlives_devices(lane, row))) {
         return 0;
     }
-    return wp_row_time_ms(machine, lane, row) + wp_history_period_ms(machine);
+    uint64_t time_ms = wp_row_time_ms(machine, lane, row);
+    uint64_t until_ms = time_ms + wp_history_period_ms(machine);
+    if (time_ms >= mailbox->history->late_from_ms && until_ms < mailbox->history->late_until_ms) {
+        return mailbox->history->late_until_ms;
+    }
+    return until_ms;
 }

@@ -12,10 +12,16 @@
 /* A held key part can be released, and a queued message sent, long after it was encrypted. */
 #define KEY_GRACE_MS (UINT64_C(24) * 3600 * 1000)
 
+/* Somebody who is back from leave may sign in more than once before reading what has waited. */
+#define LATE_KEPT_MS (UINT64_C(24) * 3600 * 1000)
+
 /* Keys that were retired before this time open nothing that a new device would get. */
 static uint64_t keys_needed_from_ms(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     uint64_t from_ms = machine->time_ms - MIN(machine->time_ms, wp_history_period_ms(machine));
+    if (mailbox->history->late_until_ms > machine->time_ms) {
+        from_ms = MIN(from_ms, mailbox->history->late_from_ms);
+    }
     for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
         for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
             const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
@@ -25,6 +31,27 @@ static uint64_t keys_needed_from_ms(const struct wp_machine *machine, const stru
         }
     }
     return from_ms - MIN(from_ms, KEY_GRACE_MS);
+}
+
+/* A new device is about to take the waiting messages. Their history would otherwise end at once if they are old. */
+static void late_note(const struct wp_machine *machine, const struct wp_mailbox *mailbox, Wp__RecordHistory *record)
+{
+    uint64_t until_ms = machine->time_ms + MIN(LATE_KEPT_MS, wp_history_period_ms(machine));
+    uint64_t from_ms = UINT64_MAX;
+    for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
+        for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            if (!row->acknowledged && wp_row_outlives_devices(lane, row)) {
+                from_ms = MIN(from_ms, wp_row_time_ms(machine, lane, row));
+            }
+        }
+    }
+    record->late_from_ms = mailbox->history->late_from_ms;
+    record->late_until_ms = mailbox->history->late_until_ms;
+    if (from_ms < until_ms - MIN(until_ms, wp_history_period_ms(machine))) {
+        record->late_from_ms = from_ms;
+        record->late_until_ms = until_ms;
+    }
 }
 
 /* No later device can read the rows that were written until then, so a waiting one must be sent again. */
@@ -78,6 +105,7 @@ int wp_history_key_set(
         if (claim->created_ms <= old_claim->created_ms) {
             return WP_OK;
         }
+        late_note(machine, mailbox, &record);
         retired = *old->keys[0];
         retired.retired_by = device;
         retired.retired_ms = machine->time_ms;
@@ -134,7 +162,7 @@ static void hash_history(const struct wp_machine *machine, XXH3_state_t *state)
         const Wp__RecordHistory *history = machine->mailboxes[i]->history;
         for (size_t k = 0; history && k < history->n_keys; k++) {
             const Wp__HistoryKey *key = history->keys[k];
-            const uint64_t row[] = {i, key->id, key->retired_by, key->retired_ms};
+            const uint64_t row[] = {i, key->id, key->retired_by, key->retired_ms, history->late_from_ms, history->late_until_ms};
             wp_hash_bytes(state, wp_slice(row, sizeof row));
         }
     }

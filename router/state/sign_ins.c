@@ -113,6 +113,7 @@ int wp_mailbox_bar_set(struct wp_machine *machine, struct wp_mailbox *mailbox, b
     if (is_barred) {
         record.barred_ms = machine->time_ms;
         WP_TRY(wp_grants_void_kind(machine, mailbox, WP_GRANT_SELF_SERVICE));
+        WP_TRY(wp_grants_void_kind(machine, mailbox, WP_GRANT_SHIFT));
     }
     return record_put(machine, mailbox, &record);
 }

@@ -24,7 +24,7 @@ uint64_t wp_mailbox_barred_ms(const struct wp_mailbox *mailbox);
 /* Whether an operator or the owner has locked or wiped the device, as opposed to wrong PINs or the directory.
  * A lock for wrong PINs from below feature level 5 counts too, because nothing tells it apart. */
 bool wp_device_is_reported_lost(const struct wp_device *device);
-/* Sets the bar and voids the person's links from self-service, or lifts the bar. */
+/* Sets the bar and voids the person's links from self-service and for shifts, or lifts the bar. */
 int wp_mailbox_bar_set(struct wp_machine *machine, struct wp_mailbox *mailbox, bool is_barred);
 
 /* For the next holder of the name. */

@@ -19,6 +19,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/placeholder.h"
+#include "client/core/status/assignment.h"
 #include "client/core/status/recall_status.h"
 #include "client/core/pages/stat.h"
 #include "client/core/status/stat_status.h"
@@ -129,12 +130,38 @@ static bool outcome_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     return true;
 }
 
+/* Whether the message is a reply to a page with which the person has no more to do. */
+static bool has_left_page(
+    struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message, const char *person)
+{
+    struct wp_row other;
+    Wp__HomeMessage *page;
+    struct wp_assignment assignment;
+    bool has_left = false;
+    if (!is_listed(message, person) || message->page_key == 0 || wp_message_introduces(message, person)) {
+        return false;
+    }
+    if (wp_message_get(core, message->page_key, &other, &page) == WP_OK) {
+        wp_assignment_get(core, page, &assignment);
+        enum wp_assignee_state state = wp_assignment_state(&assignment, person);
+        has_left = state == WP_ASSIGNEE_RELIEVED || state == WP_ASSIGNEE_DECLINED;
+    }
+    if (wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &other)) == WP_OK) {
+        row->body = other.body; /* The page's has overwritten it. */
+    }
+    return has_left;
+}
+
 /* The same for what the cluster or a reader reports. */
 static bool report_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, size_t *room,
     const char *person, Wp__HomeState state, int error, uint64_t time_ms)
 {
     if (state != WP__HOME_STATE__HOME_SENT) {
         return outcome_set(core, row, message, room, person, state, error, time_ms);
+    }
+    /* With shared phones, whoever has handed a page over has usually signed out. Nobody needs to call them. */
+    if (error == WP_E_LOCKED && core->policy.shift_hours > 0 && has_left_page(core, row, message, person)) {
+        error = WP_OK;
     }
     bool changed = warning_set(core, message, room, person, error);
     for (size_t i = 0; error == WP_E_EXISTS && i < message->n_people; i++) { /* A role can return. */

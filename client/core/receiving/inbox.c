@@ -144,6 +144,9 @@ static Wp__HomeMessage message_of(
     message.from_device = wp_text_copy(core, in->device);
     message.time_ms = in->message->accepted_ms ? in->message->accepted_ms : core->now_ms;
     message.received_ms = core->now_ms;
+    if (core->is_replaying) { /* It arrives only now, unless a read mark follows. */
+        message.received_ms = core->replay.now_ms;
+    }
     message.lane = in->lane;
     message.sealing = in->sealing;
     message.direct = message.unrecorded = in->direct;
@@ -444,6 +447,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     struct wp_slice text = wp_photo_receive(core, letter, &message);
     message.id = letter->id;
     message.mine = true;
+    message.received_ms = core->now_ms;
     if (strcmp(in->device, core->identity.device) == 0) { /* An earlier device had this one's name. */
         message.from_device = wp_lend_text("");
     }
@@ -491,6 +495,15 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
 }
 
+static void seen_elsewhere(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message)
+{
+    row->state = WP__HOME_STATE__HOME_SEEN;
+    if (core->is_replaying && message->received_ms > core->now_ms) {
+        message->received_ms = message->time_ms;
+    }
+    wp_message_change(core, row, message, wp_slice(NULL, 0));
+}
+
 /* Another device has shown a placeholder or an unproven text. The real message with its id stays unread. */
 static void unproven_read_take(struct wp_core *core, const Wp__Letter *letter)
 {
@@ -501,8 +514,7 @@ static void unproven_read_take(struct wp_core *core, const Wp__Letter *letter)
         struct wp_slice id = wp_binary_slice(letter->read_unproven[i]);
         if (id.size == WP_UUID_SIZE && wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
             row.state == WP__HOME_STATE__HOME_NEW && (message->lost || wp_message_unauthenticated(core, message))) {
-            row.state = WP__HOME_STATE__HOME_SEEN;
-            wp_message_change(core, &row, message, wp_slice(NULL, 0));
+            seen_elsewhere(core, &row, message);
         }
     }
 }
@@ -528,8 +540,7 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
         } else if (id.size == WP_UUID_SIZE &&
                    wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
                    row.state == WP__HOME_STATE__HOME_NEW) {
-            row.state = WP__HOME_STATE__HOME_SEEN;
-            wp_message_change(core, &row, message, wp_slice(NULL, 0));
+            seen_elsewhere(core, &row, message);
             if (core->policy.is_level_5 && !letter->was_skipped && !core->is_replaying) { /* A device of release 0.4.0 does not report it. */
                 wp_track_opened(core, &row, message);
             }
@@ -612,6 +623,9 @@ static void lost_take(struct wp_core *core, struct incoming *in)
     in->sealing = WP__SEALING__GATEWAY;
     Wp__HomeMessage message = message_of(core, in, in->team[0] ? in->team : in->sender, in->team[0] != '\0');
     message.lost = true;
+    if (core->is_replaying) { /* It may be long finished. The cluster announces a page that is still open. */
+        message.lane = WP__LANE__ROUTINE;
+    }
     snprintf(text, sizeof text,
         "A message from %s was sent to a device that you no longer have, and cannot be shown here. Ask %s "
         "what it said.",

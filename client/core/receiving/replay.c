@@ -163,7 +163,7 @@ static void oldest_apply(struct wp_core *core)
     if (!wp_staged_take(core, position.key, &event)) {
         return;
     }
-    uint64_t now_ms = core->now_ms;
+    replay->now_ms = core->now_ms;
     core->is_replaying = (uint64_t)position.time_ms < replay->until_ms;
     if (core->is_replaying && position.time_ms > 0) {
         core->now_ms = (uint64_t)position.time_ms;
@@ -171,7 +171,7 @@ static void oldest_apply(struct wp_core *core)
     delivery_apply(core, &event);
     wp_outcomes_take(core);
     core->is_replaying = false;
-    core->now_ms = now_ms;
+    core->now_ms = replay->now_ms;
 }
 
 static bool round_is_due(const struct wp_core *core)

@@ -232,6 +232,7 @@ struct wp_replay {
     uint64_t until_ms;       /* What the cluster accepted before this is history; 0: no replay is running. */
     bool is_delivered;       /* The cluster has no more of it. */
     unsigned rounds;         /* That have ended. */
+    uint64_t now_ms;         /* The present, while core->now_ms is a row's time. */
     uint64_t ask_ms;         /* When the cluster is next asked. */
     uint64_t apply_ms;       /* When the next round begins at the latest; 0: nothing is staged. */
     struct wp_buffer round;  /* The rows of this round that are left, the oldest last. */

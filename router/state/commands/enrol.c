@@ -290,7 +290,13 @@ static int history_enter(
         }
         WP_TRY(wp_history_replay_begin(machine, mailbox, device));
     }
-    /* Their secrets lack the new key, and a shift device must be able to read what has waited for it. */
+    /* The other links lack the new key's secret. A shift device must be able to read what has waited for it, and
+     * so must the first device after a shift. */
+    for (uint32_t i = 0; wp_device_is_shift(device) && i < mailbox->grant_count; i++) {
+        if (!mailbox->grants[i].used) {
+            WP_TRY(wp_grant_void(machine, mailbox, &mailbox->grants[i]));
+        }
+    }
     return wp_grants_void_kind(machine, mailbox, WP_GRANT_SHIFT);
 }
 

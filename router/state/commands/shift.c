@@ -1,8 +1,8 @@
 /* SHIFT_END and USER_UNBAR.
  *
  * A shift device that signs out or runs out is retired: it is removed, but what it has signed stays valid. It
- * leaves no tombstone and no entry in the lock journal, which hundreds of shifts would fill. A restore that
- * brings it back does no harm, because it ends within hours by itself. */
+ * leaves no tombstone and no entry in the lock journal, which hundreds of shifts would fill. So a restore
+ * can bring it back until its end. */
 #include <stdio.h>
 
 #include "base/error.h"

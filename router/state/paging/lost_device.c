@@ -61,6 +61,9 @@ static bool is_covered_by_history(const struct wp_machine *machine, const struct
     if (!successor->enrolled->has_history) {
         return false;
     }
+    if (wp_device_is_shift(successor)) {
+        return true;
+    }
     const struct wp_lane *rows = &mailbox->lanes[WP__LANE__URGENT];
     for (uint32_t index = rows->count; index-- > 0;) {
         const struct wp_row *row = wp_lane_row(rows, index);
@@ -69,7 +72,7 @@ static bool is_covered_by_history(const struct wp_machine *machine, const struct
             return row->has_mailbox_part || row->receipt_state == WP_ROW_NOTICE;
         }
     }
-    return wp_device_is_shift(successor);
+    return false;
 }
 
 static bool needs_report(const struct wp_machine *machine, const struct wp_trace *trace,

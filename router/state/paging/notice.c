@@ -237,10 +237,11 @@ struct release {
     const struct wp_key_part *parts[WP_KEY_PARTS_MAX];
     uint32_t count;
     size_t size; /* Of what release_append writes, at most. */
+    bool may_wait; /* The notice is queued also for somebody without a device. */
 };
 
-/* The part for the mailbox key goes along only if a present device gets the text. Otherwise the notice would
- * count as having it. */
+/* The part for the mailbox key goes along only if a present device gets the text, or if the notice waits for
+ * the next one. Otherwise the notice would count as having it. */
 static void person_choose(const struct wp_mailbox *mailbox, struct release *release)
 {
     bool has_text = false;
@@ -252,7 +253,8 @@ static void person_choose(const struct wp_mailbox *mailbox, struct release *rele
         }
     }
     const struct wp_key_part *part = wp_history_part(&release->held, mailbox);
-    if (part && has_text && release->count < WP_KEY_PARTS_MAX) {
+    bool waits = release->may_wait && wp_mailbox_unreachable(mailbox);
+    if (part && (has_text || waits) && release->count < WP_KEY_PARTS_MAX) {
         release->parts[release->count++] = part;
     }
 }
@@ -311,6 +313,7 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
 {
     struct release release;
     size_t size;
+    release.may_wait = reason == WP_NOTICE_REPLACED || reason == WP_NOTICE_LATER;
     release_choose(machine, wp_held_read(machine, trace, &release.held), people, count, &release);
     uint8_t *packed = notice_pack(machine, trace, reason, to, missed, release.size, &size);
     if (!packed) {
@@ -337,13 +340,19 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
     if (is_at_last_resort(machine, &trace->page)) {
         row.expires_ms = MAX(row.expires_ms, machine->time_ms + WP_NOTICE_LIFE_MS);
     }
+    if (release.may_wait && count == 1) { /* It must stay as long as the earlier text does. */
+        const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(people[0]));
+        if (mailbox && wp_history_is_on(machine, mailbox)) {
+            row.expires_ms = MAX(row.expires_ms, machine->time_ms + wp_history_period_ms(machine));
+        }
+    }
     if (row.expires_ms <= machine->time_ms) { /* The page has outlived its time to live. */
         row.expires_ms = machine->time_ms + WP_NOTICE_LIFE_MS;
     }
     row.size = (uint32_t)size;
     memcpy(row.id, trace->page.head.id, WP_UUID_SIZE);
     *ret_notice =
-        (struct wp_notice){row, wp_slice(packed, size), trace, WP__SEALING__PLAIN, release.count > 0, missed};
+        (struct wp_notice){row, wp_slice(packed, size), trace, WP__SEALING__PLAIN, release.count > 0, missed, release.may_wait};
     return wp_machine_body_put(
         machine, machine->time_ms, row.expires_ms, ret_notice->envelope, &ret_notice->row.body);
 }
@@ -360,7 +369,8 @@ void wp_notice_promote(struct wp_notice *notice)
 
 int wp_notice_refusal(struct wp_machine *machine, const struct wp_notice *notice, struct wp_mailbox *mailbox)
 {
-    if (mailbox->device_count == 0 || wp_mailbox_unreachable(mailbox)) {
+    bool waits = notice->may_wait && wp_history_is_on(machine, mailbox);
+    if ((mailbox->device_count == 0 || wp_mailbox_unreachable(mailbox)) && !waits) {
         return WP_E_NO_DEVICE;
     }
     return wp_mailbox_room(machine, mailbox, notice->trace->page.head.lane, notice->envelope.size);
@@ -464,6 +474,7 @@ int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, 
 
     struct release release;
     char *person = mailbox->user;
+    release.may_wait = true;
     const struct wp_slice envelope = wp_slice(link->envelope.data, link->envelope.len);
     release_choose(machine, wp_key_parts_read(&release.held, envelope) == WP_OK, &person, 1, &release);
     size_t size = 0;

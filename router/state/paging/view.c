@@ -10,6 +10,7 @@
 #include "router/state/paging/flood.h"
 #include "router/state/paging/held.h"
 #include "router/state/roles.h"
+#include "router/state/sign_ins.h"
 #include "router/state/teams.h"
 #include "router/state/users.h"
 
@@ -79,6 +80,7 @@ static struct wp_page_user user_find(void *context, const char *name)
     if (device) {
         user.device = device->name;
         user.device_created_ms = device->created_ms;
+        user.is_on_shift = wp_device_is_shift(device);
         user.device_has_prekey = device->enrolled && device->enrolled->prekey;
     }
     return user;

@@ -1,11 +1,11 @@
 // What may be shown while a new device loads its history.
 //
-// A page arrives before the notices that finished it, and looks open until they come. So nothing from before the replay is
-// listed until it has ended. Messages that arrive live are not held back.
+// A page looks open until the device has applied the notices that finished it. So nothing from before `replay_until` is listed.
+// Messages that arrive live are not held back, and a slow replay drops that limit, so that no open page stays hidden.
 import type { Message, Overview, State } from "./api";
 
 /** `state` must have been read before `overview`, or the replay could have ended between the two. */
-export function withoutReplay(overview: Overview, { replaying, replay_until = Infinity }: State): Overview {
+export function withoutReplay(overview: Overview, { replaying, replay_until = 0 }: State): Overview {
   if (!replaying) return overview;
   const isLive = ({ time }: Message): boolean => time >= replay_until;
   return {
