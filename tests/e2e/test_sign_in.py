@@ -2,6 +2,7 @@
 import base64
 import contextlib
 import os
+import shutil
 import socket
 
 import pytest
@@ -90,7 +91,7 @@ def sign_out(playground, agent):
     """Returns the packet that reports it."""
     user = agent.ask("state")["user"]
     packet = wait_until(lambda: agent.ask("sign-out").get("connect"), 30, "an empty outbox")
-    wait_until(lambda: "shared" not in devices(playground, user), 30, "the end of the shift")
+    wait_until(lambda: "shared" not in devices(playground, user), 10, "the end of the shift")
     return base64.b64decode(packet)
 
 
@@ -222,3 +223,46 @@ def test_a_shift_ends_without_the_phones_help(playground, people, sign_in):
     wait_until(lambda: forgotten.ask("state")["refused"] == "removed", 30, "the end on the phone")
     wait_until(lambda: not devices(playground, "noor"), 30, "the end in the cluster")
     assert run("wardpost", "inbox", "--home", forgotten.home).returncode != 0
+
+
+def test_pages_follow_somebody_who_has_signed_out(playground, people, sign_in):
+    omar, lena, desk, noor = people("omar"), people("lena"), people("desk"), sign_in("noor")
+    operate(playground, "policy set default_cover desk", "policy set stat_deadline_s 600",
+            "policy set urgent_deadline_s 600")
+    with Pager(playground, *playground.add_person("lab")) as lab:
+        assert lab.page("potassium 6.1", "noor", lane="stat", alert="k").code == 0
+        noor.ask("take", key=read(noor, "potassium 6.1")["key"])
+        omar.send("noor", "bed 4", lane="urgent")
+        page = read(noor, "bed 4")
+        noor.ask("take", key=page["key"])
+        noor.ask("forward", key=page["key"], to="lena", text="yours")
+        lena.ask("take", key=read(lena, "bed 4")["key"])
+        await_row(omar, "bed 4", lambda found: found["status"]["text"] == "Taken by lena")
+        operate(playground, f"policy set urgent_deadline_s {round(3 * SLOW)}")
+        assert lab.page("unopened result", "noor", lane="urgent").code == 0
+        await_row(noor, "unopened result")
+        sign_out(playground, noor)
+        assert lab.page("potassium 4.1", "noor", lane="stat", alert="k").code == 0
+    wait_until(lambda: desk.ask("search", text="unopened result")["messages"], 30, "the fallback's copy")
+    omar.ask("send", page=row(omar, "bed 4")["key"], text="give fluids")
+    read(lena, "give fluids")
+    reply = await_row(omar, "give fluids", lambda found: any(
+        each["person"] == "lena" and each["state"] == "read" for each in found["people"]))
+    assert "failed" not in reply["status"]
+    omar.stop()
+
+    noor = sign_in("noor")
+    assert row(noor, "give fluids")["signed"] and noor.ask("search", text="potassium 4.1")["messages"]
+
+
+def test_the_bar_after_a_theft_survives_a_restore(playground, sign_in, tmp_path):
+    sign_out(playground, sign_in("noor"))
+    playground.ctl("backup", "create", tmp_path / "backup")
+    sign_in("noor").stop()
+    playground.ctl("device", "lock", "noor/shared")
+    wait_until(lambda: "action=lock" in (playground.dir / "audit-heads").read_text(), 30, "the journal's line")
+    playground.down()
+    shutil.rmtree(playground.dir / "router-1/data")
+    assert "user publish-keys" in playground.ctl("backup", "restore", tmp_path / "backup", "--yes").stdout
+    playground.up()
+    assert playground.admin("GET", "/v1/users/noor/devices")["barred_ms"]

@@ -157,10 +157,18 @@ TEST(a_slow_replay_shows_what_has_come)
 
 TEST(a_message_without_a_mailbox_part_leaves_a_placeholder_and_is_not_asked_for)
 {
-    struct wp_connection_event event = message_make(1, WP__LANE__URGENT, HOUR_MS, "");
+    struct wp_connection_event event = message_make(1, WP__LANE__STAT, HOUR_MS, "");
     event.message.sealing = WP__SEALING__DEVICE;
     rig_deliver(phone, &event);
     replay_finish();
     assert_string_equal(text_at(rig_last(phone), "notice"), "lost");
+    assert_null(at(rig_last(phone), "work"));
     assert_int_equal(phone->publishes, 0);
+}
+
+TEST(an_old_message_that_nobody_has_read_is_late)
+{
+    message_deliver(1, WP__LANE__URGENT, 48 * HOUR_MS, "give 10 units now");
+    replay_finish();
+    assert_string_equal(text_at(rig_last(phone), "caution.code"), "written");
 }

@@ -221,6 +221,35 @@ TEST(a_shift_link_needs_the_policy_and_the_current_key)
     assert_int_equal(link_use(&card, "shift"), WP_E_LINK_EXPIRED);
 }
 
+TEST(what_has_waited_through_a_leave_stays_for_the_next_sign_ins_of_that_day)
+{
+    phone_remove();
+    SEND("old");
+    wait_for(HISTORY_MS + DAY_MS);
+    uint32_t first = sign_in("desk");
+    assert_string_equal(taken("desk"), "old");
+    assert_int_equal(sign_out(first), WP_OK);
+    wait_for(DAY_MS - HOUR_MS);
+    uint32_t second = sign_in("shift");
+    assert_string_equal(taken("shift"), "old");
+    assert_int_equal(sign_out(second), WP_OK);
+    wait_for(2 * HOUR_MS);
+    sign_in("shift");
+    assert_string_equal(taken("shift"), "");
+}
+
+TEST(a_sign_in_voids_a_personal_link_that_could_not_read_what_waits)
+{
+    struct link card = {0};
+    phone_remove();
+    assert_int_equal(link_add(&card), WP_OK);
+    assert_int_equal(sign_out(sign_in("shift")), WP_OK);
+    SEND("waiting");
+    assert_int_equal(link_use(&card, "phone"), WP_E_LINK_EXPIRED);
+    device_add("phone", (struct link){0});
+    assert_string_equal(taken("phone"), "waiting");
+}
+
 /* Bob signs in, gets and sends messages, and signs out. Every third time he forgets to. */
 static void shift_work(uint32_t shift)
 {
