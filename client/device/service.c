@@ -304,7 +304,8 @@ static int do_sign_out(struct wp_service *service, uint64_t program, struct wp_r
     struct wp_pending pending = {0};
     int error = wp_pending_count(service->core, service->options.folder, &pending);
     if (error && !discards) {
-        return wp_request_refuse(request, error, "cannot check for unsent messages: %s", wp_error_text(error));
+        return wp_request_refuse(
+            request, error, "cannot check for unsent messages: %s", wp_error_text(error));
     }
     json_object_set_new(request->out, "unsent", json_integer(pending.messages));
     json_object_set_new(request->out, "unreported", json_integer(pending.reports));

@@ -56,13 +56,13 @@ struct wp_service {
     struct wp_dialer *dialer; /* NULL: none at the moment. */
     enum wp_dialer_use use;
     bool online;
-    uint64_t since_ms; /* The cluster's time when `online` last changed. */
-    char why[200];     /* It is not online. */
-    const char *cause; /* Shown in place of the gateway's reason for ending this connection, or NULL. */
-    int refused;       /* WP_E_LOCKED, WP_E_WIPED or WP_E_REMOVED: the keys were wiped from memory. */
-    int heard;         /* The refusal that the device last confirmed to the cluster. */
-    int obstacle;      /* See wp_refusal_hinders; it lasts until the cluster accepts or bars the device. */
-    bool doubts;       /* The next connection asks whether the cluster still has this device. */
+    uint64_t since_ms;  /* The cluster's time when `online` last changed. */
+    char why[200];      /* It is not online. */
+    const char *cause;  /* Shown in place of the gateway's reason for ending this connection, or NULL. */
+    int refused;        /* WP_E_LOCKED, WP_E_WIPED or WP_E_REMOVED: the keys were wiped from memory. */
+    int heard;          /* The refusal that the device last confirmed to the cluster. */
+    int obstacle;       /* See wp_refusal_hinders; it lasts until the cluster accepts or bars the device. */
+    bool doubts;        /* The next connection asks whether the cluster still has this device. */
     bool is_signed_out; /* The file of the refusal exists, and the device connects only to report it. */
     unsigned backoff_ms;
     uint64_t again_ms; /* When to connect again, or WP_NEVER. */

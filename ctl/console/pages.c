@@ -100,7 +100,7 @@ static void device_write(FILE *out, const json_t *device, bool is_barred)
     (void)fputs("<nav ", out);
     text_write(out, "aria-label=\"", name, "\">\n");
     if (!is_barred && !wp_json_number(device, "until_ms")) {
-        text_write(out, "<a href=\"/replace?device=", name, "\">Replace</a>\n");
+        text_write(out, "<a class=\"primary\" href=\"/replace?device=", name, "\">Replace</a>\n");
     }
     /* A device that wrong PINs have locked may be stolen too, and only this lock bars its thief. */
     if (!is_barred || !wp_json_true(device, "locked")) {
@@ -131,11 +131,10 @@ void ctl_pages_devices(FILE *out, const json_t *person)
     for (size_t i = 0; i < json_array_size(devices); i++) {
         device_write(out, json_array_get(devices, i), is_barred);
     }
-    if (!is_barred) {
-        (void)fputs(
-            "<form method=\"post\" action=\"/add\"><button class=\"primary\">Set up this device</button>"
-            "</form>\n",
-            out);
+    if (!is_barred) { /* Somebody who has a device more often means to replace it. */
+        (void)fprintf(out,
+            "<form method=\"post\" action=\"/add\"><button%s>Set up this device</button></form>\n",
+            json_array_size(devices) == 0 ? " class=\"primary\"" : "");
     }
     (void)fputs("<form method=\"post\" action=\"/sign-out\"><button>Sign out</button></form>\n", out);
     page_end(out);

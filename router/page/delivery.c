@@ -104,7 +104,8 @@ static bool has_moved_on(const struct wp_page *page, const char *person)
            !wp_party_turn_find(&page->parties, person);
 }
 
-/* A sign-out would erase a system's urgent page unseen, so on a shift device it counts only once it is opened. */
+/* A sign-out would erase a system's urgent page unseen, so on a shift device it counts only once it is
+ * opened. */
 static bool must_be_opened(const struct wp_page *page, const struct wp_page_user *user)
 {
     return user->is_on_shift && page->head.awaits_opening && page->head.from_system &&

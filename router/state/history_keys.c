@@ -33,8 +33,10 @@ static uint64_t keys_needed_from_ms(const struct wp_machine *machine, const stru
     return from_ms - MIN(from_ms, KEY_GRACE_MS);
 }
 
-/* A new device is about to take the waiting messages. Their history would otherwise end at once if they are old. */
-static void late_note(const struct wp_machine *machine, const struct wp_mailbox *mailbox, Wp__RecordHistory *record)
+/* A new device is about to take the waiting messages. Their history would otherwise end at once if they are
+ * old. */
+static void late_note(
+    const struct wp_machine *machine, const struct wp_mailbox *mailbox, Wp__RecordHistory *record)
 {
     uint64_t until_ms = machine->time_ms + MIN(LATE_KEPT_MS, wp_history_period_ms(machine));
     uint64_t from_ms = UINT64_MAX;
@@ -162,7 +164,8 @@ static void hash_history(const struct wp_machine *machine, XXH3_state_t *state)
         const Wp__RecordHistory *history = machine->mailboxes[i]->history;
         for (size_t k = 0; history && k < history->n_keys; k++) {
             const Wp__HistoryKey *key = history->keys[k];
-            const uint64_t row[] = {i, key->id, key->retired_by, key->retired_ms, history->late_from_ms, history->late_until_ms};
+            const uint64_t row[] = {
+                i, key->id, key->retired_by, key->retired_ms, history->late_from_ms, history->late_until_ms};
             wp_hash_bytes(state, wp_slice(row, sizeof row));
         }
     }

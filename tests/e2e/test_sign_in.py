@@ -182,7 +182,7 @@ def test_between_two_shifts(playground, people, sign_in):
     omar.send("noor", "stat between", lane="stat")
     await_row(cover, "stat between")
     assert await_status(omar, "urgent between", "undelivered")["status"]["text"] == "Not delivered: call"
-    assert await_row(omar, "chat waits", lambda found: found["state"] == "sent")
+    assert await_row(omar, "chat waits", lambda found: "warning" in found)["status"]["code"] == "sent"
     omar.ask("forward", key=page["key"], to="priya", text="yours")
     priya.send("noor", "so that she has the device list")
     await_row(priya, "so that she has the device list", lambda found: found["state"] == "sent")
@@ -236,6 +236,13 @@ def test_pages_follow_somebody_who_has_signed_out(playground, people, sign_in):
         page = read(noor, "bed 4")
         noor.ask("take", key=page["key"])
         noor.ask("forward", key=page["key"], to="lena", text="yours")
+        playground.ctl("user", "add", "newcomer")
+        noor.send("newcomer", "refused page", lane="urgent")
+        await_status(noor, "refused page", "undelivered")
+        noor.send("desk", "second page", lane="urgent")
+        await_row(desk, "second page")
+        noor.ask("forward", key=row(noor, "second page")["key"], to="newcomer", text="refused forward")
+        await_status(noor, "refused forward", "undelivered")
         lena.ask("take", key=read(lena, "bed 4")["key"])
         await_row(omar, "bed 4", lambda found: found["status"]["text"] == "Taken by lena")
         operate(playground, f"policy set urgent_deadline_s {round(3 * SLOW)}")
@@ -252,6 +259,9 @@ def test_pages_follow_somebody_who_has_signed_out(playground, people, sign_in):
     omar.stop()
 
     noor = sign_in("noor")
+    for text in "refused page", "refused forward":
+        assert row(noor, text)["status"]["code"] == "undelivered"
+    assert "newcomer" not in row(noor, "second page")["status"]["text"]
     assert row(noor, "give fluids")["signed"] and noor.ask("search", text="potassium 4.1")["messages"]
 
 
@@ -266,3 +276,15 @@ def test_the_bar_after_a_theft_survives_a_restore(playground, sign_in, tmp_path)
     assert "user publish-keys" in playground.ctl("backup", "restore", tmp_path / "backup", "--yes").stdout
     playground.up()
     assert playground.admin("GET", "/v1/users/noor/devices")["barred_ms"]
+
+
+def test_a_reply_does_not_fail_for_somebody_who_is_handing_over(playground, people, sign_in):
+    omar, lena, noor = people("omar"), people("lena"), sign_in("noor")
+    omar.send("noor", "bed 4", lane="urgent")
+    noor.ask("forward", key=read(noor, "bed 4")["key"], to="lena", text="yours")
+    await_row(omar, "yours")
+    sign_out(playground, noor)
+    omar.ask("send", page=row(omar, "bed 4")["key"], text="give fluids")
+    read(lena, "give fluids")
+    reply = await_row(omar, "give fluids", lambda found: "read" in [each["state"] for each in found["people"]])
+    assert {each["person"] for each in reply["people"]} == {"noor", "lena"} and "failed" not in reply["status"]

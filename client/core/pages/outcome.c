@@ -130,7 +130,7 @@ static bool outcome_set(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     return true;
 }
 
-/* Whether the message is a reply to a page with which the person has no more to do. */
+/* Whether the message is a reply to a page that the person has declined or is handing over. */
 static bool has_left_page(
     struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message, const char *person)
 {
@@ -144,7 +144,8 @@ static bool has_left_page(
     if (wp_message_get(core, message->page_key, &other, &page) == WP_OK) {
         wp_assignment_get(core, page, &assignment);
         enum wp_assignee_state state = wp_assignment_state(&assignment, person);
-        has_left = state == WP_ASSIGNEE_RELIEVED || state == WP_ASSIGNEE_DECLINED;
+        has_left = state == WP_ASSIGNEE_RELIEVED || state == WP_ASSIGNEE_DECLINED ||
+                   wp_assignment_is_forwarding(&assignment, person);
     }
     if (wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, row->key, &other)) == WP_OK) {
         row->body = other.body; /* The page's has overwritten it. */

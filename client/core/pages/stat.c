@@ -639,6 +639,9 @@ void wp_stat_answer_queue(struct wp_core *core, enum wp_stat_answer answer, cons
 
 void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask)
 {
+    if (core->is_replaying) {
+        return;
+    }
     struct wp_row row = {.group = UNSENT_FORWARDS, .time_ms = core->now_ms};
     Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
     reference.forward = ask;

@@ -437,7 +437,9 @@ static void members_take(struct wp_core *core, const Wp__Letter *copy, int64_t k
 static void copy_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)
 {
     int64_t key;
-    bool role = letter->kind == WP__LETTER__KIND__ROLE_COPY;
+    bool has_failed = letter->kind == WP__LETTER__KIND__FAILED_COPY;
+    bool role = letter->kind == WP__LETTER__KIND__ROLE_COPY ||
+                (has_failed && wp_address_parse(letter->to).kind == WP_ADDRESS_ROLE);
     if (strcmp(in->sender, core->identity.user) != 0 ||
         !wp_address_valid(role ? wp_address_skip_sigil(letter->to, WP_ADDRESS_ROLE) : letter->to) ||
         letter->id.len != WP_UUID_SIZE) {
@@ -469,13 +471,15 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     wp_sequence_receive(core, letter, accepted_ms, &message);
     Wp__HomeState state = WP__HOME_STATE__HOME_SENT;
     if (letter->kind == WP__LETTER__KIND__REFUSED_COPY) {
-        state = WP__HOME_STATE__HOME_REFUSED;
         message.lane = WP__LANE__STAT;
+    }
+    if (letter->kind == WP__LETTER__KIND__REFUSED_COPY || (has_failed && !letter->resent_to[0])) {
+        state = WP__HOME_STATE__HOME_REFUSED;
         message.error = letter->refusal;
         message.reason = wp_text_copy(core, wp_error_text(letter->refusal));
     }
     int error = wp_message_store(core, &message, state, text, letter->photo, &key);
-    if (!error || error == WP_E_EXISTS) {
+    if ((!error || error == WP_E_EXISTS) && state == WP__HOME_STATE__HOME_SENT) {
         members_take(core, letter, key);
     }
     if (!error) {
@@ -486,6 +490,13 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
         if (letter->raised && wp_core_predates_epoch(core, in->message->accepted_ms)) {
             wp_stat_lapse(core, key, true);
         }
+    }
+    if (has_failed) {
+        if (wp_address_valid(letter->resent_to)) {
+            wp_outcome_add(core, wp_binary_slice(letter->id), letter->resent_to, WP__HOME_STATE__HOME_REFUSED,
+                letter->refusal, accepted_ms);
+        }
+        return;
     }
     if (letter->resent_id.len == WP_UUID_SIZE && wp_address_valid(letter->resent_to)) {
         wp_message_resent(core, letter);
@@ -642,6 +653,7 @@ static void letter_take(struct wp_core *core, const struct incoming *in, const W
         [WP__LETTER__KIND__CONFIRM] = confirm_take,
         [WP__LETTER__KIND__ROLE_COPY] = copy_take,
         [WP__LETTER__KIND__REFUSED_COPY] = copy_take,
+        [WP__LETTER__KIND__FAILED_COPY] = copy_take,
         [WP__LETTER__KIND__RECALL] = recall_take,
         [WP__LETTER__KIND__RECALL_REPLY] = recall_reply_take,
         [WP__LETTER__KIND__ANSWER] = answer_take,

@@ -14,6 +14,7 @@
 #include "client/core/keys/mailbox_keys.h"
 #include "client/core/pages/outcome.h"
 #include "client/core/pages/stat.h"
+#include "client/core/recall/recall.h"
 #include "client/core/recall/recall_outcome.h"
 #include "client/core/receiving/inbox.h"
 #include "client/core/receiving/staged.h"
@@ -170,6 +171,7 @@ static void oldest_apply(struct wp_core *core)
     }
     delivery_apply(core, &event);
     wp_outcomes_take(core);
+    wp_recall_turn(core);
     core->is_replaying = false;
     core->now_ms = replay->now_ms;
 }

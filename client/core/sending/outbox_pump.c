@@ -208,7 +208,7 @@ static void members_add(struct wp_core *core, int64_t key, Wp__Letter *copy)
 }
 
 /* The person's other devices show what was sent here. Whether there are any is decided by own_ready. */
-static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
+static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp__Letter *letter, int failure)
 {
     if (letter->kind != WP__LETTER__KIND__TEXT || letter->welcome || outgoing->cancelled ||
         outgoing->passes) {
@@ -246,6 +246,10 @@ static int copy_send(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp_
         letter->id = outgoing->id;
     }
     members_add(core, outgoing->message, letter);
+    if (failure) {
+        letter->kind = WP__LETTER__KIND__FAILED_COPY;
+        letter->refusal = failure;
+    }
     int error = wp_outbox_add(core, &copy, letter);
     return error == WP_E_FULL ? WP_OK : error;
 }
@@ -280,10 +284,15 @@ static int entry_refuse(struct wp_core *core, struct wp_outgoing *entry, int err
     failed = failed ? failed : wp_outbox_remove(core, entry);
     if (!failed && escalates) { /* The person's other devices will be told that it is overdue. */
         letter->refusal = error;
-        return copy_send(core, outgoing, letter);
+        return copy_send(core, outgoing, letter, WP_OK);
+    }
+    /* The next device must not believe that the page was never written, or that a forward has arrived. */
+    if (!failed && core->policy.history_hours > 0 && outgoing->message && !outgoing->replay &&
+        !wp_parts_reached(outgoing, NULL)) {
+        return copy_send(core, outgoing, letter, error);
     }
     /* Of a large team some have it already: the person's other devices show that. */
-    return failed || !wp_parts_reached(outgoing, NULL) ? failed : copy_send(core, outgoing, letter);
+    return failed || !wp_parts_reached(outgoing, NULL) ? failed : copy_send(core, outgoing, letter, WP_OK);
 }
 
 /* Receipts name the id that it goes under; a message has another one when that is a later sending. */
@@ -1009,7 +1018,7 @@ void wp_outbox_published(struct wp_core *core, const struct wp_connection_event 
     error = error ? error : wp_order_sent(core, outgoing, letter);
     if (!error) {
         wp_forward_accepted(core, outgoing, letter);
-        copy_send(core, outgoing, letter);
+        copy_send(core, outgoing, letter, WP_OK);
     }
 }
 

@@ -97,7 +97,11 @@ static enum code delivery_of(
             has_missed || (code == UNDELIVERED && (person->outsider || wp_message_is_listed(message)));
     }
     *ret_reached = counts[DELIVERED] + counts[READ];
-    enum code code = progress_of(row->state, (message->locked || message->unreachable) && !message->direct);
+    /* With shared phones, chat waits for the next shift as a matter of course. */
+    bool is_chat =
+        message->lane == WP__LANE__ROUTINE && message->page_key == 0 && !wp_message_is_page(message);
+    bool is_locked = message->locked && !(is_chat && core->policy.shift_hours > 0);
+    enum code code = progress_of(row->state, (is_locked || message->unreachable) && !message->direct);
     if (has_missed || (code == SENT && message->n_people > 0 && counts[UNDELIVERED] == message->n_people)) {
         return UNDELIVERED;
     }

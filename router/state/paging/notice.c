@@ -236,7 +236,7 @@ struct release {
     struct wp_key_parts held;
     const struct wp_key_part *parts[WP_KEY_PARTS_MAX];
     uint32_t count;
-    size_t size; /* Of what release_append writes, at most. */
+    size_t size;   /* Of what release_append writes, at most. */
     bool may_wait; /* The notice is queued also for somebody without a device. */
 };
 
@@ -351,8 +351,8 @@ int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_n
     }
     row.size = (uint32_t)size;
     memcpy(row.id, trace->page.head.id, WP_UUID_SIZE);
-    *ret_notice =
-        (struct wp_notice){row, wp_slice(packed, size), trace, WP__SEALING__PLAIN, release.count > 0, missed, release.may_wait};
+    *ret_notice = (struct wp_notice){
+        row, wp_slice(packed, size), trace, WP__SEALING__PLAIN, release.count > 0, missed, release.may_wait};
     return wp_machine_body_put(
         machine, machine->time_ms, row.expires_ms, ret_notice->envelope, &ret_notice->row.body);
 }

@@ -14,7 +14,7 @@ struct wp_notice {
     Wp__Sealing sealing; /* Of the row. */
     bool has_text;
     const char *missed; /* As given to wp_notice_open. */
-    bool may_wait;      /* It brings a correction or later report, which waits for a person without a device. */
+    bool may_wait; /* It brings a correction or later report, which waits for a person without a device. */
 };
 
 /* `to` is the address that it names, and `missed` is that of a wp_page_call. The held parts of `people` are
