@@ -270,7 +270,8 @@ def test_the_bar_after_a_theft_survives_a_restore(playground, sign_in, tmp_path)
     playground.ctl("backup", "create", tmp_path / "backup")
     sign_in("noor").stop()
     playground.ctl("device", "lock", "noor/shared")
-    wait_until(lambda: "action=lock" in (playground.dir / "audit-heads").read_text(), 30, "the journal's line")
+    journal = playground.dir / "audit-heads"
+    wait_until(lambda: "action=lock" in journal.read_text(), 30, "the journal's line")
     playground.down()
     shutil.rmtree(playground.dir / "router-1/data")
     assert "user publish-keys" in playground.ctl("backup", "restore", tmp_path / "backup", "--yes").stdout
@@ -286,5 +287,6 @@ def test_a_reply_does_not_fail_for_somebody_who_is_handing_over(playground, peop
     sign_out(playground, noor)
     omar.ask("send", page=row(omar, "bed 4")["key"], text="give fluids")
     read(lena, "give fluids")
-    reply = await_row(omar, "give fluids", lambda found: "read" in [each["state"] for each in found["people"]])
-    assert {each["person"] for each in reply["people"]} == {"noor", "lena"} and "failed" not in reply["status"]
+    reply = await_row(omar, "give fluids", lambda found: "read" in [one["state"] for one in found["people"]])
+    assert {each["person"] for each in reply["people"]} == {"noor", "lena"}
+    assert "failed" not in reply["status"]

@@ -233,7 +233,7 @@ TEST(what_has_waited_through_a_leave_stays_for_the_next_sign_ins_of_that_day)
     uint32_t second = sign_in("shift");
     assert_string_equal(taken("shift"), "old");
     assert_int_equal(sign_out(second), WP_OK);
-    wait_for(2 * HOUR_MS);
+    wait_for(UINT64_C(2) * HOUR_MS);
     sign_in("shift");
     assert_string_equal(taken("shift"), "");
 }
