@@ -61,6 +61,9 @@ int wp_effect_tell_early(struct wp_core *core, json_t *line)
 
 int wp_effect_acknowledge(struct wp_core *core, uint16_t packet_id)
 {
+    if (packet_id == 0) { /* It was acknowledged when it was staged, or is with the last of its batch. */
+        return WP_OK;
+    }
     struct wp_core_effect *effect = effect_add(core, WP_CORE_EFFECT_ACKNOWLEDGE, wp_slice(NULL, 0));
     if (effect) {
         effect->number = packet_id;
