@@ -113,15 +113,17 @@ def test_a_new_phone_shows_what_the_old_one_shows(playground, people):
         noor.send("omar", f"canary question {number}")
         read(omar, f"canary question {number}")
         omar.send("noor", f"canary answer {number}")
-    noor.send("%cardio", "canary bed 4", lane="stat")
-    noor.send("#ward", "canary bed 7", lane="stat")
-    noor.send("omar", "canary bed 9", lane="urgent")
+    # Pages of one rank are listed by their arrival, so these must not cross.
     omar.send("ida", "canary own page", lane="stat")
+    ida.ask("take", key=read(ida, "canary own page")["key"])
+    await_status(omar, "canary own page", "taken")
+    for to, bed, lane in ("omar", 9, "urgent"), ("%cardio", 4, "stat"), ("#ward", 7, "stat"):
+        noor.send(to, f"canary bed {bed}", lane=lane)
+        await_row(omar, f"canary bed {bed}")
     recalled = noor.send("omar", "canary wrong patient")
     with Pager(playground, *playground.add_person("lab")) as lab:
         assert lab.page("canary potassium", "omar", lane="stat").code == 0
     ida.ask("take", key=read(ida, "canary bed 7")["key"])
-    ida.ask("take", key=read(ida, "canary own page")["key"])
     omar.ask("take", key=read(omar, "canary potassium")["key"])
     page = read(omar, "canary bed 4")
     omar.ask("send", page=page["key"], text="canary atropine")
@@ -130,7 +132,6 @@ def test_a_new_phone_shows_what_the_old_one_shows(playground, people):
     noor.ask("recall", id=recalled["id"])
     noor.send("omar", "canary still open", lane="stat")
     await_status(noor, "canary bed 4", "done")
-    await_status(omar, "canary own page", "taken")
     await_row(omar, "canary still open")
     for agent in noor, ida:
         agent.stop()
