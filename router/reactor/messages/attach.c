@@ -267,8 +267,12 @@ static int enrol_prove(
         if (error == WP_E_AUTH) {
             error = wp_machine_absence(shard->machine, attach->user, certificate->sign_key.data);
         }
-        error = error ? error : grant_check(reactor, grant, enrol, certificate, proof);
-        error = error ? error : chain_check(reactor, issuer, grant, enrol);
+        if (!error) {
+            error = grant_check(reactor, grant, enrol, certificate, proof);
+        }
+        if (!error) {
+            error = chain_check(reactor, issuer, grant, enrol);
+        }
     }
     proof->enrol.grant_key = enrol->grant_key;
     proof->enrol.sign_key = certificate->sign_key;
