@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/json.h"
+#include "ctl/html.h"
 
 #define QUIET_ZONE 4 /* Modules around a QR code. */
 
@@ -33,22 +34,6 @@ void ctl_sheet_begin(FILE *out)
         "<p>Print this page, cut along the lines and hand each card to its owner. Then delete this file: "
         "anyone who has a card can enrol as that person.</p></header>\n",
         out);
-}
-
-static void text_write(FILE *out, const char *before, const char *text, const char *after)
-{
-    if (!text) {
-        return;
-    }
-    (void)fputs(before, out);
-    for (; *text; text++) {
-        if (strchr("&<>\"'", *text)) {
-            (void)fprintf(out, "&#%d;", *text);
-        } else {
-            (void)fputc(*text, out);
-        }
-    }
-    (void)fputs(after, out);
 }
 
 /* Draws one rectangle for each run of dark modules. */
@@ -89,20 +74,20 @@ int ctl_sheet_card(FILE *out, const json_t *person, const char *link, const char
     (void)fputs("<section>", out);
     code_write(out, code);
     QRcode_free(code);
-    text_write(out, "<div><h2><bdi>", name ? name : wp_json_string(person, "user"), "</bdi></h2>\n<p>");
-    text_write(out, "<bdi>", wp_json_string(person, "title"), "</bdi> · ");
-    text_write(out, "<bdi>", wp_json_string(person, "department"), "</bdi> · ");
-    text_write(out, "username ", wp_json_string(person, "user"), "</p>\n<p>");
+    ctl_html_write(out, "<div><h2><bdi>", name ? name : wp_json_string(person, "user"), "</bdi></h2>\n<p>");
+    ctl_html_write(out, "<bdi>", wp_json_string(person, "title"), "</bdi> · ");
+    ctl_html_write(out, "<bdi>", wp_json_string(person, "department"), "</bdi> · ");
+    ctl_html_write(out, "username ", wp_json_string(person, "user"), "</p>\n<p>");
     (void)fputs(web ? "To set up Wardpost, scan this code with your phone's camera and open the link."
                     : "To set up Wardpost, run <b>wardpost enrol</b> with the link below.",
         out);
-    text_write(out, " It works once, until <b>", until, "</b>.</p>\n");
-    text_write(out, "<p>It replaces your device <b>", wp_json_string(person, "replaces"),
+    ctl_html_write(out, " It works once, until <b>", until, "</b>.</p>\n");
+    ctl_html_write(out, "<p>It replaces your device <b>", wp_json_string(person, "replaces"),
         "</b>, which then stops working.</p>\n");
     (void)fputs(
         "<p>Keep this card to yourself. If the link has already been used, tell your help desk.</p>\n", out);
-    text_write(out, "<code>", web ? web : link, "</code>");
-    text_write(out, "<br><kbd>In a terminal: wardpost enrol ", web ? link : NULL, "</kbd>");
+    ctl_html_write(out, "<code>", web ? web : link, "</code>");
+    ctl_html_write(out, "<br><kbd>In a terminal: wardpost enrol ", web ? link : NULL, "</kbd>");
     (void)fputs("</div></section>\n", out);
     return WP_OK;
 }

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/json.h"
+#include "ctl/html.h"
 
 const char ctl_pages_style[] =
     ":root { color-scheme: light dark; font: 1rem/1.45 system-ui, sans-serif }\n"
@@ -23,20 +24,6 @@ const char ctl_pages_style[] =
     ".primary { color: #fff; background: #0b5cad; border-color: #0b5cad }\n"
     ".danger { color: #fff; background: #b3261e; border-color: #b3261e }\n";
 
-/* Writes `text`, escaped, between two pieces of markup. */
-static void text_write(FILE *out, const char *before, const char *text, const char *after)
-{
-    (void)fputs(before, out);
-    for (; *text; text++) {
-        if (strchr("&<>\"'", *text)) {
-            (void)fprintf(out, "&#%d;", *text);
-        } else {
-            (void)fputc(*text, out);
-        }
-    }
-    (void)fputs(after, out);
-}
-
 static void time_write(FILE *out, const char *before, json_int_t time_ms, const char *after)
 {
     char text[64] = "";
@@ -44,18 +31,18 @@ static void time_write(FILE *out, const char *before, json_int_t time_ms, const 
     time_t seconds = (time_t)(time_ms / 1000);
     if (time_ms > 0 && localtime_r(&seconds, &parts)) {
         (void)strftime(text, sizeof text, "%e %b %Y, %H:%M %Z", &parts);
-        text_write(out, before, text, after);
+        ctl_html_write(out, before, text, after);
     }
 }
 
 static void page_begin(FILE *out, const char *title)
 {
-    text_write(out,
+    ctl_html_write(out,
         "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
         "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
         "<link rel=\"stylesheet\" href=\"/style.css\">\n<link rel=\"icon\" href=\"data:,\">\n<title>",
         title, " - Wardpost</title>\n<header>Wardpost</header>\n<main>\n");
-    text_write(out, "<h1>", title, "</h1>\n");
+    ctl_html_write(out, "<h1>", title, "</h1>\n");
 }
 
 static void page_end(FILE *out)
@@ -69,16 +56,16 @@ static void person_write(FILE *out, const json_t *person)
     const char *name = wp_json_string(json_object_get(person, "profile"), "name");
     (void)fputs("<p>Signed in as ", out);
     if (name) {
-        text_write(out, "<b><bdi>", name, "</bdi></b> ");
-        text_write(out, "(", user, ").</p>\n");
+        ctl_html_write(out, "<b><bdi>", name, "</bdi></b> ");
+        ctl_html_write(out, "(", user, ").</p>\n");
     } else {
-        text_write(out, "<b>", user, "</b>.</p>\n");
+        ctl_html_write(out, "<b>", user, "</b>.</p>\n");
     }
 }
 
 static void device_describe(FILE *out, const json_t *device)
 {
-    text_write(out, "<h2>", wp_json_text(device, "device"), "</h2>\n");
+    ctl_html_write(out, "<h2>", wp_json_text(device, "device"), "</h2>\n");
     if (wp_json_true(device, "locked")) {
         (void)fputs("<p><b>Locked</b></p>\n", out);
     }
@@ -98,13 +85,13 @@ static void device_write(FILE *out, const json_t *device, bool is_barred)
     (void)fputs("<section>\n", out);
     device_describe(out, device);
     (void)fputs("<nav ", out);
-    text_write(out, "aria-label=\"", name, "\">\n");
+    ctl_html_write(out, "aria-label=\"", name, "\">\n");
     if (!is_barred && !wp_json_number(device, "until_ms")) {
-        text_write(out, "<a class=\"primary\" href=\"/replace?device=", name, "\">Replace</a>\n");
+        ctl_html_write(out, "<a class=\"primary\" href=\"/replace?device=", name, "\">Replace</a>\n");
     }
     /* A device that wrong PINs have locked may be stolen too, and only this lock bars its thief. */
     if (!is_barred || !wp_json_true(device, "locked")) {
-        text_write(out, "<a href=\"/lock?device=", name, "\">Lock</a>\n");
+        ctl_html_write(out, "<a href=\"/lock?device=", name, "\">Lock</a>\n");
     }
     (void)fputs("</nav>\n</section>\n", out);
 }
@@ -148,7 +135,7 @@ static void confirmation_write(FILE *out, const json_t *person, const json_t *de
     (void)fputs("<section>\n", out);
     device_describe(out, device);
     (void)fputs("</section>\n", out);
-    text_write(out, form_start, wp_json_text(device, "device"), form_end);
+    ctl_html_write(out, form_start, wp_json_text(device, "device"), form_end);
     (void)fputs("<a href=\"/\">Cancel</a>\n", out);
     page_end(out);
 }
@@ -175,10 +162,10 @@ void ctl_pages_confirm_lock(FILE *out, const json_t *person, const json_t *devic
 void ctl_pages_notice(FILE *out, const char *title, const char *text, const char *detail, const char *again)
 {
     page_begin(out, title);
-    text_write(out, "<p>", text, "</p>\n");
+    ctl_html_write(out, "<p>", text, "</p>\n");
     if (detail[0]) {
-        text_write(out, "<p><small>For the help desk: ", detail, "</small></p>\n");
+        ctl_html_write(out, "<p><small>For the help desk: ", detail, "</small></p>\n");
     }
-    text_write(out, "<a href=\"", again, "\">Sign in again</a>\n");
+    ctl_html_write(out, "<a href=\"", again, "\">Sign in again</a>\n");
     page_end(out);
 }
