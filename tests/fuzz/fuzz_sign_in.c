@@ -10,8 +10,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char *claim = strndup(size ? (const char *)data : "", size);
+    char *claim = calloc(size + 1, 1);
     WP_ASSERT(claim);
+    if (size > 0) {
+        memcpy(claim, data, size);
+    }
     uint8_t key[WP_UUID_SIZE];
     if (ctl_sign_in_key_parse(claim, key) == WP_OK) {
         char text[WP_UUID_TEXT_SIZE];
