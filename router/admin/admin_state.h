@@ -99,7 +99,7 @@ bool admin_journal_flush(struct wp_admin *admin);
 void admin_journal_wait(struct wp_admin *admin, const struct admin_request *request);
 void admin_journal_shard_wait(struct wp_admin *admin, uint32_t shard);
 
-/* look.c: the answer of the leader of `shard`, which is another router, to a request that only reads.
+/* look.c: the answer of the leader of `shard`, which was another router, to a request that only reads.
  * Errors of wp_reactor_look and of admin_task_perform. */
 int admin_leader_ask(
     struct wp_admin *admin, uint32_t shard, const char *path, struct admin_answer *ret_answer);
