@@ -11,6 +11,7 @@
 
 struct wp_admin {
     struct wp_admin_config config;
+    int (*look)(struct wp_admin *admin, const char *path, struct wp_buffer *out); /* as the reactors have it */
     struct wp_exports *exports;
     uint64_t started_ms;          /* CLOCK_BOOTTIME */
     pthread_mutex_t heads_guard;  /* of `heads`; never held while waiting */

@@ -67,7 +67,7 @@ int admin_leader_ask(
     snprintf(look->path, sizeof(look->path), "%s", path);
     int error = admin_task_perform(task, UINT64_C(1) << admin_reactor_of(admin, shard));
     if (!error && look->error == WP_E_INVALID) { /* This router has become the leader meanwhile. */
-        look->error = wp_admin_look(admin, look->path, &look->found);
+        look->error = admin->look(admin, look->path, &look->found);
     }
     error = error ? error : look->error ? look->error : found_read(&look->found, ret_answer);
     admin_task_release(task);

@@ -7,7 +7,7 @@ from conftest import wait_until
 
 @pytest.mark.slow
 def test_a_router_answers_for_a_shard_that_it_takes_over_during_the_request(make_playground):
-    site = make_playground("--routers", "3", "--shards", "1")
+    site = make_playground("--routers", "3", "--shards", "2")
 
     def transfer(node):
         wait_until(lambda: site.ctl("shard", "transfer", "1", node, check=None).returncode == 0, 60, node)
