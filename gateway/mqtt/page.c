@@ -3,8 +3,8 @@
 
 #include <stddef.h>
 
-#include "base/error.h"
 #include "proto/intake.h"
+#include "proto/value.h"
 
 #define KEY_SIZE_MAX 256U
 
@@ -43,7 +43,9 @@ static const char *property_parse(
     }
     if (is_text(property->name, "wp-report")) {
         request->report = true;
-        return is_text(property->value, "1") ? NULL : "wp-report must be 1";
+        if (!wp_value_boolean(property->value, &request->report)) {
+            return "wp-report must be 0 or 1";
+        }
     }
     if (is_text(property->name, "wp-id")) {
         return "a page has wp-repeat-key in place of wp-id";
@@ -52,36 +54,34 @@ static const char *property_parse(
         single++) {
         if (is_text(property->name, single->name)) {
             struct wp_slice *value = (void *)((char *)request + single->offset);
-            bool valid =
-                value->size == 0 && property->value.size > 0 && property->value.size <= single->size_max;
+            if (value->size > 0 || property->value.size == 0 || property->value.size > single->size_max) {
+                return single->problem;
+            }
             *value = property->value;
-            return valid ? NULL : single->problem;
         }
     }
     return NULL;
 }
 
-int wp_page_request_read(
+void wp_page_request_read(
     const struct wp_mqtt_properties *properties, struct wp_page_request *ret_request, const char **ret_detail)
 {
     struct wp_page_request request = {0};
-    const char *problem = NULL;
-    for (uint32_t i = 0; i < properties->user_count && !problem; i++) {
-        problem = property_parse(&properties->user[i], &request);
+    for (uint32_t i = 0; i < properties->user_count; i++) {
+        const char *problem = property_parse(&properties->user[i], &request);
+        if (problem) {
+            *ret_detail = problem;
+        }
     }
-    if (!problem && request.repeat_content.size > 0 && request.repeat_key.size == 0) {
-        problem = "wp-repeat-content needs wp-repeat-key";
+    if (request.repeat_content.size > 0 && request.repeat_key.size == 0) {
+        *ret_detail = "wp-repeat-content needs wp-repeat-key";
+        request.repeat_content = wp_slice(NULL, 0);
     }
     for (uint32_t i = 0; i < properties->user_count; i++) {
         request.until_cancel |= is_text(properties->user[i].name, "wp-alert") &&
                                 wp_slice_equal(properties->user[i].value, request.repeat_key);
     }
-    if (problem) {
-        *ret_detail = problem;
-        return WP_E_INVALID;
-    }
     *ret_request = request;
-    return WP_OK;
 }
 
 static size_t slice_move(struct wp_slice *slice, uint8_t *bytes, size_t offset)

@@ -21,8 +21,8 @@ struct wp_page_request {
     bool until_cancel; /* The repeat key is the alert key, so a cancel ends its repeats. */
 };
 
-/* Returns WP_OK, or WP_E_INVALID with a static sentence in *ret_detail. */
-int wp_page_request_read(const struct wp_mqtt_properties *properties, struct wp_page_request *ret_request,
+/* A malformed property is left out, and named in *ret_detail, which otherwise stays as it is. */
+void wp_page_request_read(const struct wp_mqtt_properties *properties, struct wp_page_request *ret_request,
     const char **ret_detail);
 /* Copies what the request borrows to `bytes`, and makes it point there. Returns their size; with NULL, that
  * is all. */

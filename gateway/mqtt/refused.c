@@ -8,16 +8,14 @@
 #include <sys/param.h>
 
 #include "base/error.h"
-#include "gateway/mqtt/take_back.h"
 #include "gateway/mqtt/topic.h"
 #include "proto/crypto/letter.h"
 #include "proto/intake.h"
+#include "proto/value.h"
 
 #define NOTED_BYTES_MAX 16384U
 #define INTENDED_NOTE "\n[Meant for %.*s, who could not be paged]"
-#define TOPIC_HEARD "wp/v1/heard"
 #define TOPIC_ROLE "wp/v1/role/"
-#define NAME_LEVELS 4U /* The fourth level of a topic is the recipient. */
 #define PACKET_TYPE_SHIFT 4U
 
 int wp_intended_append(struct wp_slice intended, struct wp_arena *arena, Wp__Envelope *envelope)
@@ -70,12 +68,6 @@ enum wp_refused_fate wp_refused_fate(const struct wp_session_publish *publish, i
     }
 }
 
-static bool is_message(struct wp_slice topic)
-{
-    return !wp_topic_is_question(topic) && !wp_slice_equal(topic, wp_text_slice(WP_TOPIC_CANCEL)) &&
-           !wp_slice_equal(topic, wp_text_slice(TOPIC_HEARD));
-}
-
 /* The value of the first user property with this name; empty if there is none. */
 static struct wp_slice property_find(const struct wp_mqtt_properties *properties, const char *name)
 {
@@ -91,26 +83,17 @@ static struct wp_slice property_find(const struct wp_mqtt_properties *properties
 static Wp__Lane lane_of(struct wp_slice topic, bool is_parsed, const struct wp_mqtt_properties *properties,
     const struct wp_topic_to *to)
 {
-    Wp__Lane in_topic = to->lane;
-    Wp__Lane in_property = WP__LANE__ROUTINE;
+    Wp__Lane lane = to->lane;
     const uint8_t *slash = topic.size > 0 ? memrchr(topic.data, '/', topic.size) : NULL;
-    if (slash && !is_parsed) {
-        (void)wp_lane_parse(wp_slice(slash + 1, (size_t)(topic.data + topic.size - slash - 1)), &in_topic);
+    if (slash && !is_parsed &&
+        !wp_value_lane_raise(wp_slice(slash + 1, (size_t)(topic.data + topic.size - slash - 1)), &lane)) {
+        lane = to->lane;
     }
-    (void)wp_lane_parse(property_find(properties, "wp-priority"), &in_property);
-    return MAX(in_topic, in_property);
-}
-
-/* The topic without its lane and time to live. */
-static struct wp_slice up_to_name(struct wp_slice topic)
-{
-    uint32_t levels = 0;
-    for (size_t i = 0; i < topic.size; i++) {
-        if (topic.data[i] == '/' && ++levels == NAME_LEVELS) {
-            return wp_slice(topic.data, i);
-        }
+    const struct wp_slice priority = property_find(properties, "wp-priority");
+    if (priority.size > 0) {
+        (void)wp_value_lane_raise(priority, &lane);
     }
-    return topic;
+    return lane;
 }
 
 static bool is_for_people(struct wp_slice topic)
@@ -160,14 +143,6 @@ static void message_fill(const struct wp_session *session, struct wp_session_tur
     message->envelope.body = wp_lend_bytes(packet->publish.payload.data, packet->publish.payload.size);
 }
 
-static struct wp_address address_of(const struct wp_topic_to *to)
-{
-    if (to->team) {
-        return (struct wp_address){WP_ADDRESS_TEAM, to->user};
-    }
-    return (struct wp_address){to->role ? WP_ADDRESS_ROLE : WP_ADDRESS_USER, to->user};
-}
-
 Wp__Envelope *wp_refused_take(const struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_packet *packet, const struct wp_session_publish *publish, int error)
 {
@@ -175,14 +150,14 @@ Wp__Envelope *wp_refused_take(const struct wp_session *session, struct wp_sessio
     const struct wp_mqtt_properties *properties = session->version == WP_MQTT_5 ? &packet->properties : &none;
     const struct wp_slice topic = packet->publish.topic;
     bool is_retried = error != WP_E_RATE && wp_error_class(error) == WP_CLASS_RETRY;
-    if (!session->passes_on || is_retried || !is_message(topic) || wp_refused_before(publish)) {
+    if (!session->passes_on || is_retried || !wp_topic_is_message(topic) || wp_refused_before(publish)) {
         return NULL;
     }
     struct wp_topic_to to = {0};
     struct wp_slice intended = {0};
     bool is_page = wp_topic_is_page(topic);
     bool is_parsed = wp_topic_to_parse(topic, &to) == WP_OK;
-    bool is_named = !is_page && (is_parsed || wp_topic_to_parse(up_to_name(topic), &to) == WP_OK);
+    bool is_named = !is_page && is_parsed;
     bool to_user = is_named && !to.team && !to.role;
     if (to_user && strcmp(to.user, session->user) == 0) {
         return NULL; /* It was for an integration: the sender. */
@@ -196,7 +171,7 @@ Wp__Envelope *wp_refused_take(const struct wp_session *session, struct wp_sessio
     if (!is_named) {
         (void)snprintf(to.user, sizeof to.user, "%s", session->user);
     }
-    bool permitted = error != WP_E_RATE && wp_rules_allow(session->rules, address_of(&to)) &&
+    bool permitted = error != WP_E_RATE && wp_rules_allow(session->rules, wp_topic_address(&to)) &&
                      wp_rules_allow_lane(session->rules, to.lane);
     struct message *message = permitted ? wp_arena_alloc(turn->arena, sizeof *message) : NULL;
     if (!message) {

@@ -43,7 +43,7 @@ void wp_session_fini(struct wp_session *session)
 static bool code_is_protocol_error(uint8_t code)
 {
     static const uint8_t codes[] = {WP_MQTT_RC_MALFORMED, WP_MQTT_RC_PROTOCOL_ERROR,
-        WP_MQTT_RC_UNSUPPORTED_VERSION, WP_MQTT_RC_RECEIVE_MAXIMUM_EXCEEDED, WP_MQTT_RC_TOPIC_ALIAS_INVALID,
+        WP_MQTT_RC_UNSUPPORTED_VERSION, WP_MQTT_RC_TOPIC_ALIAS_INVALID,
         WP_MQTT_RC_PACKET_TOO_LARGE, WP_MQTT_RC_RETAIN_UNSUPPORTED, WP_MQTT_RC_QOS_UNSUPPORTED,
         WP_MQTT_RC_SUBSCRIPTION_IDS_UNSUPPORTED};
     return memchr(codes, code, sizeof codes) != NULL;
@@ -103,6 +103,11 @@ static void packet_dispatch(struct wp_session *session, struct wp_session_turn *
             wp_session_finish(
                 session, WP_E_MALFORMED, WP_MQTT_RC_PROTOCOL_ERROR, "the first packet was no CONNECT");
         }
+        return;
+    }
+    if (packet->type == WP_MQTT_PUBREL && session->passes_on) { /* QoS 2 has the guarantees of QoS 1. */
+        wp_session_send(
+            session, turn, &(struct wp_mqtt_packet){.type = WP_MQTT_PUBCOMP, .ack.id = packet->ack.id});
         return;
     }
     switch (packet->type) {
@@ -171,6 +176,10 @@ size_t wp_session_input(struct wp_session *session, struct wp_session_turn *turn
         session->heard_ms = turn->now_ms;
         return consumed;
     }
+    session->publish_waits = input.data[0] >> 4 == WP_MQTT_PUBLISH && wp_session_publishes_full(session);
+    if (session->publish_waits) {
+        return 0;
+    }
     uint32_t size = 0;
     int found = wp_mqtt_frame(input, session->policy->packet_bytes_max, &size);
     if (found == 0) {
@@ -212,12 +221,12 @@ bool wp_session_blocked(const struct wp_session *session)
         return session->refusing;
     }
     if (session->state == WP_SESSION_ATTACHING || session->request_since_ms != 0 ||
-        session->stopped_for_rate || session->breaking || wp_session_refusal_blocks(session)) {
+        session->stopped_for_rate || session->breaking || wp_session_refusal_blocks(session) ||
+        wp_session_qos0_open(session)) {
         return true;
     }
-    /* MQTT 5 clients that pass Receive Maximum are told so; 3.1.1 has no such limit, so they are slowed down.
-     */
-    return session->version == WP_MQTT_311 && session->publish_count >= session->policy->receive_maximum;
+    /* Common libraries ignore Receive Maximum. A client that heeds it still has its other packets read. */
+    return (session->publish_waits || session->version == WP_MQTT_311) && wp_session_publishes_full(session);
 }
 
 void wp_session_close(struct wp_session *session, struct wp_session_turn *turn, int error, const char *detail)

@@ -69,6 +69,7 @@ struct wp_session_turn {
     struct wp_arena *arena;            /* reset by the caller between steps */
     struct wp_buffer *out;             /* bytes for the device are appended */
     struct wp_session_denial denial;   /* cleared by the caller, set by the step */
+    struct wp_session_denial warning;  /* likewise: what is to be logged about a PUBLISH */
     struct wp_session_refused refused; /* likewise */
 };
 
@@ -125,6 +126,8 @@ struct wp_session_publish {
     uint64_t accepted_ms;
     const char *detail; /* Reason String; NULL: the text of `error` */
     uint16_t packet_id;
+    uint8_t qos;
+    bool never_retried; /* a message with QoS 0, whose sender learns of no failure */
     bool answered;
     uint8_t warning; /* enum wp_session_warning */
     bool made_id;    /* `id` was made here and goes back in the PUBACK */
@@ -172,7 +175,7 @@ struct wp_session {
     bool clean_start;
     bool problem_info;
     bool person;    /* the device has keys and seals what it sends to a team */
-    bool passes_on; /* set by the caller: a person is to hear of the messages that are refused */
+    bool passes_on; /* set by the caller: what is readable is delivered, and a person hears of the rest */
     bool breaking;  /* a PUBLISH with `disconnect` is open: nothing more is read */
     bool inbox_subscribed;
     bool receipts_subscribed;
@@ -180,6 +183,7 @@ struct wp_session {
     bool notices_offered;
     bool assigned_client_id;
     bool stopped_for_rate;
+    bool publish_waits;   /* the next packet is a PUBLISH beyond Receive Maximum */
     bool receipt_batches; /* the CONNECT asked for them */
     char client_id[33];   /* the assigned one */
 
@@ -239,12 +243,18 @@ void wp_session_refuse(struct wp_session *session, struct wp_session_turn *turn,
 /* The same, but the answer waits for wp_session_submitted. */
 void wp_session_refuse_later(
     struct wp_session *session, struct wp_session_publish *publish, int error, const char *detail);
-/* How many PUBLISHes wait for that. */
+/* How many PUBLISHes wait for that, or are open and will not be retried. */
 uint32_t wp_session_refusals_open(const struct wp_session *session);
 /* The PUBLISH with this number, valid until the next step; NULL if it has been answered. */
 struct wp_session_publish *wp_session_publish_find(struct wp_session *session, uint64_t publish);
 
-enum wp_session_warning { WP_WARN_NOTHING, WP_WARN_LOCKED, WP_WARN_UNREACHABLE, WP_WARN_UNKNOWN_ALERT };
+enum wp_session_warning {
+    WP_WARN_NOTHING,
+    WP_WARN_LOCKED,
+    WP_WARN_UNREACHABLE,
+    WP_WARN_UNKNOWN_ALERT,
+    WP_WARN_NOT_UNDERSTOOD,
+};
 /* Before wp_session_submitted: a successful PUBACK is to carry this warning. */
 void wp_session_warn(struct wp_session *session, uint64_t publish, enum wp_session_warning warning);
 

@@ -4,7 +4,8 @@
  * leaves only from its head (MQTT 5 section 4.6). It may pass quiet ones, and then stays in the ring as
  * closed.
  *   2. The n-th PUBLISH of a session has number n; the head has publish_number - publish_count + 1.
- *   3. A refused 3.1.1 PUBLISH is acknowledged only if it is a repeat, and only after it was recorded. */
+ *   3. A refused 3.1.1 PUBLISH is acknowledged only if it is a repeat, and only after it was recorded.
+ *   4. Nothing is read while a PUBLISH with QoS 0 is open, because its sender does not wait to disconnect. */
 #include "gateway/mqtt/session.h"
 
 #include <stdlib.h>
@@ -12,17 +13,15 @@
 
 #include "base/error.h"
 #include "base/metric.h"
+#include "gateway/mqtt/message.h"
 #include "gateway/mqtt/refusal.h"
 #include "gateway/mqtt/refused.h"
-#include "gateway/mqtt/sealed.h"
 #include "gateway/mqtt/session_internal.h"
 #include "gateway/mqtt/take_back.h"
 #include "gateway/mqtt/topic.h"
-#include "proto/crypto/letter.h"
 #include "proto/uuid.h"
+#include "proto/value.h"
 
-#define PROPERTY_COUNT_MAX 16u
-#define PROPERTY_BYTES_MAX 4096u
 #define REFUSALS_MAX 64u /* recorded at once */
 #define NAME_IS(slice, text) wp_slice_equal((slice), wp_slice((text), sizeof(text) - 1))
 
@@ -60,8 +59,8 @@ static struct wp_session_publish *publish_push(struct wp_session *session)
 static void puback_send_full(
     struct wp_session *session, struct wp_session_turn *turn, const struct wp_session_publish *publish)
 {
-    struct wp_mqtt_packet packet = {
-        .type = WP_MQTT_PUBACK, .ack = {.id = publish->packet_id, .code = wp_refusal_puback(publish->error)}};
+    struct wp_mqtt_packet packet = {.type = publish->qos == 2 ? WP_MQTT_PUBREC : WP_MQTT_PUBACK,
+        .ack = {.id = publish->packet_id, .code = wp_refusal_puback(publish->error)}};
     struct wp_mqtt_user_property properties[5];
     uint32_t count = 0;
     char id_text[WP_UUID_TEXT_SIZE];
@@ -84,8 +83,10 @@ static void puback_send_full(
                 [WP_WARN_UNREACHABLE] = {"unreachable",
                     "queued, but no device of the recipient is connected or can be woken"},
                 [WP_WARN_UNKNOWN_ALERT] = {
-                    "unknown-alert", "nothing was cancelled: no earlier page has this alert key"}};
-            packet.properties.reason_string = wp_text_slice(words[publish->warning][1]);
+                    "unknown-alert", "nothing was cancelled: no earlier page has this alert key"},
+                [WP_WARN_NOT_UNDERSTOOD] = {WP_WARNING_NOT_UNDERSTOOD, ""}};
+            packet.properties.reason_string =
+                wp_text_slice(publish->detail ? publish->detail : words[publish->warning][1]);
             packet.properties.present |= 1u << WP_MQTT_P_REASON_STRING;
             properties[count++] = (struct wp_mqtt_user_property){
                 wp_slice("wp-warning", 10), wp_text_slice(words[publish->warning][0])};
@@ -121,8 +122,14 @@ static void puback_send(
 {
     bool plain = session->version == WP_MQTT_311 ||
                  (publish->error == WP_OK && !publish->made_id && !publish->warning);
+    if (publish->qos == 0) {
+        return;
+    }
     if (!plain) {
         puback_send_full(session, turn, publish);
+    } else if (publish->qos == 2) {
+        wp_session_send(
+            session, turn, &(struct wp_mqtt_packet){.type = WP_MQTT_PUBREC, .ack.id = publish->packet_id});
     } else if (wp_mqtt_encode_puback(publish->packet_id, turn->out) != WP_OK) {
         wp_session_finish(session, WP_E_NOMEM, WP_MQTT_RC_UNSPECIFIED, "a packet could not be stored");
     }
@@ -130,7 +137,7 @@ static void puback_send(
 
 static bool awaits_record(const struct wp_session *session, const struct wp_session_publish *publish)
 {
-    return session->repeats && publish->answered && !publish->recorded &&
+    return session->repeats && publish->qos > 0 && publish->answered && !publish->recorded &&
            wp_refusal_permanent(publish->error);
 }
 
@@ -146,7 +153,7 @@ static void publishes_flush(struct wp_session *session, struct wp_session_turn *
             (i > 0 && session->closed_count >= session->policy->receive_maximum)) {
             return;
         }
-        if (publish->error && session->version == WP_MQTT_311 &&
+        if (publish->error && session->version == WP_MQTT_311 && publish->qos > 0 &&
             !(publish->recorded && publish->attempt.repeat)) {
             /* 3.1.1 has no refusal: no acknowledgement, and the connection ends. */
             session->end.refused_publish = true;
@@ -173,7 +180,7 @@ void wp_session_refuse_later(
 {
     publish->refusal = error;
     publish->detail = detail;
-    if (session->repeats && !(publish->attempt.repeat && wp_refusal_permanent(error))) {
+    if (session->repeats && publish->qos > 0 && !(publish->attempt.repeat && wp_refusal_permanent(error))) {
         session->refusing = true;
     }
 }
@@ -182,7 +189,8 @@ uint32_t wp_session_refusals_open(const struct wp_session *session)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < session->publish_count; i++) {
-        count += publish_at(session, i)->refusal && !publish_at(session, i)->answered;
+        const struct wp_session_publish *publish = publish_at(session, i);
+        count += (publish->refusal || publish->never_retried) && !publish->answered;
     }
     return count;
 }
@@ -196,6 +204,14 @@ static void publish_refuse(struct wp_session *session, struct wp_session_turn *t
     if (publish->disconnect) {
         wp_session_fail(session, turn, error, publish->disconnect, detail);
         return;
+    }
+    if (publish->qos == 0) {
+        turn->warning = (struct wp_session_denial){"a PUBLISH with QoS 0 was refused", error};
+    }
+    if (publish->never_retried && wp_error_class(error) == WP_CLASS_RETRY &&
+        wp_refused_fate(publish, error) == WP_REFUSED_NOT_LOST) {
+        turn->refused.recipient[0] = '\0';
+        turn->refused.count++;
     }
     wp_metric_add(WP_M_PUBLISHES_REFUSED, 1);
     publishes_flush(session, turn);
@@ -222,6 +238,20 @@ bool wp_session_refusal_blocks(const struct wp_session *session)
     }
     const struct wp_session_publish *last = publish_at(session, session->publish_count - 1);
     return session->refusing || (last->attempt.earlier_error && !last->attempt.repeat && !last->answered);
+}
+
+bool wp_session_publishes_full(const struct wp_session *session)
+{
+    return session->publish_count - session->closed_count >= session->policy->receive_maximum;
+}
+
+bool wp_session_qos0_open(const struct wp_session *session)
+{
+    if (session->publish_count == 0) {
+        return false;
+    }
+    const struct wp_session_publish *last = publish_at(session, session->publish_count - 1);
+    return last->qos == 0 && !last->answered;
 }
 
 static void refusal_describe(struct wp_session_publish *publish, bool dropped, Wp__RefusedPublish *row)
@@ -308,7 +338,7 @@ struct wp_session_publish *wp_session_publish_find(struct wp_session *session, u
 void wp_session_warn(struct wp_session *session, uint64_t publish, enum wp_session_warning warning)
 {
     struct wp_session_publish *open = wp_session_publish_find(session, publish);
-    if (open) {
+    if (open && warning != WP_WARN_NOTHING) {
         open->warning = (uint8_t)warning;
     }
 }
@@ -367,25 +397,48 @@ static void publish_break(struct wp_session *session, struct wp_session_turn *tu
         wp_session_fail(session, turn, WP_E_INVALID, code, detail);
         return;
     }
+    publish->qos = 1;
     publish->disconnect = code;
     session->breaking = true;
     message_refuse(session, turn, packet, WP_E_INVALID, detail, effect);
+}
+
+/* A broker sends a retained PUBLISH again at each connection, when a cancel could end a newer page. */
+static bool retain_refused(const struct wp_session *session, const struct wp_mqtt_packet *packet)
+{
+    return packet->publish.retain && (!session->passes_on || NAME_IS(packet->publish.topic, WP_TOPIC_CANCEL));
+}
+
+/* A retained PUBLISH without a payload only deletes its predecessor (MQTT 5 section 3.3.1.3). */
+static bool is_broker_housekeeping(const struct wp_mqtt_packet *packet)
+{
+    return wp_topic_is_broker_status(packet->publish.topic) ||
+           (packet->publish.retain && packet->publish.payload.size == 0 &&
+               wp_topic_is_message(packet->publish.topic));
+}
+
+/* The PUBLISH is taken, although a part of it was not understood. */
+static void publish_warn(struct wp_session_turn *turn, struct wp_session_publish *publish, const char *detail)
+{
+    publish->warning = WP_WARN_NOT_UNDERSTOOD;
+    publish->detail = detail;
+    turn->warning = (struct wp_session_denial){detail, WP_E_INVALID};
 }
 
 /* Errors that end the connection whatever was open before; true when it ends. */
 static bool publish_breaks(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_packet *packet, struct wp_session_effect *effect)
 {
-    if (packet->publish.qos == 0) {
+    if (packet->publish.qos == 0 && !session->passes_on) {
         wp_metric_add(WP_M_QOS0_REFUSED, 1);
         publish_break(session, turn, packet, WP_MQTT_RC_IMPLEMENTATION, "publish with QoS 1", effect);
         return true;
     }
-    if (packet->publish.qos == 2) {
+    if (packet->publish.qos == 2 && !session->passes_on) {
         publish_break(session, turn, packet, WP_MQTT_RC_QOS_UNSUPPORTED, "publish with QoS 1", effect);
         return true;
     }
-    if (packet->publish.retain && !session->repeats) {
+    if (packet->publish.retain && !session->repeats && !session->passes_on) {
         publish_break(
             session, turn, packet, WP_MQTT_RC_RETAIN_UNSUPPORTED, "nothing is retained here", effect);
         return true;
@@ -395,10 +448,9 @@ static bool publish_breaks(struct wp_session *session, struct wp_session_turn *t
             session, turn, packet, WP_MQTT_RC_TOPIC_ALIAS_INVALID, "topic aliases are not offered", effect);
         return true;
     }
-    if (session->version == WP_MQTT_5 &&
-        session->publish_count - session->closed_count >= session->policy->receive_maximum) {
-        wp_session_fail(session, turn, WP_E_FULL, WP_MQTT_RC_RECEIVE_MAXIMUM_EXCEEDED,
-            "more open PUBLISHes than Receive Maximum");
+    if (session->version == WP_MQTT_5 && wp_mqtt_has(&packet->properties, WP_MQTT_P_SUBSCRIPTION_ID)) {
+        publish_break(session, turn, packet, WP_MQTT_RC_PROTOCOL_ERROR,
+            "a client's PUBLISH must have no Subscription Identifier", effect); /* [MQTT-3.3.4-6] */
         return true;
     }
     return false;
@@ -413,208 +465,6 @@ static bool publish_open(struct wp_session *session, uint16_t packet_id)
         }
     }
     return false;
-}
-
-static char *text_copy(struct wp_arena *arena, struct wp_slice text)
-{
-    char *copy = wp_arena_alloc(arena, text.size + 1);
-    if (copy) {
-        if (text.size > 0) {
-            memcpy(copy, text.data, text.size);
-        }
-        copy[text.size] = '\0';
-    }
-    return copy;
-}
-
-/* What a PUBLISH asks for beside topic and payload. */
-struct publish_wish {
-    bool has_id, has_lane;
-    bool takes_back; /* it has a property of take_back.h */
-    uint8_t id[16];
-    Wp__Lane lane;
-};
-
-static int property_take_own(
-    const struct wp_mqtt_user_property *property, struct publish_wish *wish, const char **ret_detail)
-{
-    if (NAME_IS(property->name, "wp-id")) {
-        if (wish->has_id || wp_uuid_parse(property->value, wish->id) != WP_OK || !wp_uuid7_valid(wish->id)) {
-            *ret_detail = "wp-id must be one UUID of version 7";
-            return WP_E_INVALID;
-        }
-        wish->has_id = true;
-    } else if (NAME_IS(property->name, "wp-priority")) {
-        if (wish->has_lane || wp_lane_parse(property->value, &wish->lane) != WP_OK) {
-            *ret_detail = "wp-priority must be one of stat, urgent, routine";
-            return WP_E_INVALID;
-        }
-        wish->has_lane = true;
-    } else if (NAME_IS(property->name, "wp-alert") || NAME_IS(property->name, "wp-alert-continues") ||
-               NAME_IS(property->name, "wp-recalls") || NAME_IS(property->name, "wp-link")) {
-        wish->takes_back = true;
-    }
-    return WP_OK; /* other names below wp- are reserved: not carried */
-}
-
-/* Reads the properties into the header and the wish. WP_OK, WP_E_INVALID, WP_E_NOMEM. */
-static int properties_take(struct wp_arena *arena, const struct wp_mqtt_properties *properties,
-    Wp__Header *header, struct publish_wish *wish, const char **ret_detail)
-{
-    if (wp_mqtt_has(properties, WP_MQTT_P_RESPONSE_TOPIC) ||
-        wp_mqtt_has(properties, WP_MQTT_P_CORRELATION_DATA)) {
-        *ret_detail = "Response Topic and Correlation Data are not carried";
-        return WP_E_INVALID;
-    }
-    header->properties = wp_arena_alloc(arena, (PROPERTY_COUNT_MAX + 1) * sizeof(Wp__Property *));
-    if (!header->properties) {
-        return WP_E_NOMEM;
-    }
-    size_t bytes = properties->content_type.size;
-    for (uint32_t i = 0; i < properties->user_count; i++) {
-        const struct wp_mqtt_user_property *property = &properties->user[i];
-        if (NAME_IS(property->name, "wp-resends") && !header->resends.data) {
-            uint8_t *id = wp_arena_alloc(arena, WP_UUID_SIZE);
-            header->resends =
-                wp_lend_bytes(id, id && wp_uuid_parse(property->value, id) == WP_OK ? WP_UUID_SIZE : 0);
-        }
-        if (property->name.size >= 3 && memcmp(property->name.data, "wp-", 3) == 0) {
-            int error = property_take_own(property, wish, ret_detail);
-            if (error) {
-                return error;
-            }
-            continue;
-        }
-        bytes += property->name.size + property->value.size;
-        if (header->n_properties == PROPERTY_COUNT_MAX || bytes > PROPERTY_BYTES_MAX) {
-            *ret_detail = "more than 16 user properties or 4 KiB of them";
-            return WP_E_INVALID;
-        }
-        Wp__Property *copy = wp_arena_alloc(arena, sizeof *copy);
-        if (!copy) {
-            return WP_E_NOMEM;
-        }
-        wp__property__init(copy);
-        copy->name = text_copy(arena, property->name);
-        copy->value = text_copy(arena, property->value);
-        if (!copy->name || !copy->value) {
-            return WP_E_NOMEM;
-        }
-        header->properties[header->n_properties++] = copy;
-    }
-    header->utf8_payload =
-        wp_mqtt_has(properties, WP_MQTT_P_PAYLOAD_FORMAT) && properties->payload_format == 1;
-    if (bytes > PROPERTY_BYTES_MAX) {
-        *ret_detail = "Content Type over 4 KiB";
-        return WP_E_INVALID;
-    }
-    if (properties->content_type.size > 0) {
-        header->content_type = text_copy(arena, properties->content_type);
-    }
-    return header->content_type ? WP_OK : WP_E_NOMEM;
-}
-
-/* Builds the envelope in the arena. WP_OK or the refusal, with its Reason String in ret_detail (NULL: the
- * error's text). */
-static int envelope_make(struct wp_session *session, struct wp_session_turn *turn,
-    const struct wp_mqtt_packet *packet, Wp__Envelope **ret_envelope, bool *ret_made_id,
-    const char **ret_detail)
-{
-    struct wp_topic_to to;
-    int error = wp_topic_to_parse(packet->publish.topic, &to);
-    if (error) {
-        *ret_detail = "no such topic";
-        return error;
-    }
-    bool sealed =
-        session->version == WP_MQTT_5 && NAME_IS(packet->properties.content_type, WP_SEALED_CONTENT_TYPE);
-    if (!sealed && (to.team || to.role) && session->person) {
-        *ret_detail = "a person's message to a team or role has to be encrypted";
-        return WP_E_NOT_SEALED;
-    }
-    if (!sealed && packet->publish.payload.size > session->policy->body_bytes_max) {
-        return WP_E_BODY_TOO_LARGE;
-    }
-    Wp__Envelope *envelope = wp_arena_alloc(turn->arena, sizeof *envelope);
-    Wp__Header *header = wp_arena_alloc(turn->arena, sizeof *header);
-    uint8_t *id = wp_arena_alloc(turn->arena, WP_UUID_SIZE);
-    char *recipient = text_copy(turn->arena, wp_slice(to.user, strlen(to.user)));
-    if (!envelope || !header || !id || !recipient) {
-        return WP_E_NOMEM;
-    }
-    wp__envelope__init(envelope);
-    wp__header__init(header);
-    struct publish_wish wish = {.lane = to.lane};
-    if (session->version == WP_MQTT_5) {
-        error = properties_take(turn->arena, &packet->properties, header, &wish, ret_detail);
-        if (error) {
-            return error;
-        }
-        if (to.has_lane && wish.lane != to.lane) {
-            *ret_detail = "the topic and wp-priority name different lanes";
-            return WP_E_INVALID;
-        }
-        if (wp_mqtt_has(&packet->properties, WP_MQTT_P_MESSAGE_EXPIRY)) {
-            uint32_t expiry_s = packet->properties.message_expiry;
-            if (expiry_s == 0) {
-                return WP_E_EXPIRED;
-            }
-            /* A bridge counts the interval down, so it may differ from the topic's. */
-            to.ttl_s = to.ttl_s > 0 && to.ttl_s < expiry_s ? to.ttl_s : expiry_s;
-        }
-    }
-    enum wp_address_kind kind = to.role ? WP_ADDRESS_ROLE : to.team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER;
-    error = wp_rules_check(session->rules, (struct wp_address){kind, to.page ? NULL : to.user}, wish.lane,
-        turn->now_ms, ret_detail);
-    if (error) {
-        return error;
-    }
-    if (wish.has_id) {
-        memcpy(id, wish.id, WP_UUID_SIZE);
-    } else {
-        wp_uuid7_make(turn->cluster_ms, turn->random, id);
-        turn->random_used = true;
-    }
-    header->version = 1;
-    header->message_id = (ProtobufCBinaryData){WP_UUID_SIZE, id};
-    header->sender = session->user;
-    header->sender_device = session->device;
-    header->recipient = recipient;
-    header->to_team = to.team;
-    header->to_role = to.role;
-    header->lane = wish.lane;
-    header->ttl_ms = to.ttl_s * 1000;
-    header->gateway_made_id = !wish.has_id;
-    header->received_ms = turn->cluster_ms;
-    error =
-        wish.takes_back ? wp_take_back_read(session, turn, &packet->properties, header, ret_detail) : WP_OK;
-    if (error) {
-        return error;
-    }
-    envelope->header = header;
-    envelope->body = (ProtobufCBinaryData){
-        packet->publish.payload.size, (uint8_t *)(uintptr_t)packet->publish.payload.data};
-    *ret_made_id = !wish.has_id;
-    *ret_envelope = envelope;
-    if (sealed) {
-        header->content_type = (char *)(uintptr_t)protobuf_c_empty_string;
-        return wp_sealed_take(
-            packet->publish.payload, session->policy->body_bytes_max, turn->arena, envelope, ret_detail);
-    }
-    header->from_person = session->person;
-    return WP_OK;
-}
-
-/* Reads the properties of a PUBLISH to wp/v1/page into the arena. WP_OK or the refusal. */
-static int page_read(const struct wp_session *session, struct wp_session_turn *turn,
-    const struct wp_mqtt_packet *packet, struct wp_page_request **ret_page, const char **ret_detail)
-{
-    if (session->version != WP_MQTT_5 || NAME_IS(packet->properties.content_type, WP_SEALED_CONTENT_TYPE)) {
-        *ret_detail = "a page needs MQTT 5, and a body that is not encrypted yet";
-        return WP_E_INVALID;
-    }
-    *ret_page = wp_arena_alloc(turn->arena, sizeof **ret_page);
-    return *ret_page ? wp_page_request_read(&packet->properties, *ret_page, ret_detail) : WP_E_NOMEM;
 }
 
 /* What is needed should a 3.1.1 PUBLISH be refused. */
@@ -650,7 +500,7 @@ static struct wp_session_publish *publish_begin(struct wp_session *session, stru
     if (publish_breaks(session, turn, packet, effect)) {
         return NULL;
     }
-    if (publish_open(session, packet->publish.id)) {
+    if (packet->publish.qos > 0 && publish_open(session, packet->publish.id)) {
         /* 3.1.1 lets a client repeat an unanswered PUBLISH on the same connection; its answer is on the way.
          */
         if (session->version == WP_MQTT_5 || !packet->publish.dup) {
@@ -666,6 +516,8 @@ static struct wp_session_publish *publish_begin(struct wp_session *session, stru
         return NULL;
     }
     publish->packet_id = packet->publish.id;
+    publish->qos = packet->publish.qos;
+    publish->never_retried = publish->qos == 0 && wp_topic_is_message(packet->publish.topic);
     publish->received_us = turn->now_us;
     publish->again = packet->publish.dup;
     if (!within_rate && session->version == WP_MQTT_5) {
@@ -677,7 +529,7 @@ static struct wp_session_publish *publish_begin(struct wp_session *session, stru
         /* 3.1.1 cannot be refused without closing: it is not read until it may send again. */
         session->stopped_for_rate = session->version == WP_MQTT_311 && session->tokens_x1000 < 1000;
     }
-    if (session->repeats) {
+    if (session->repeats && publish->qos > 0) {
         attempt_note(session, turn, packet, publish);
     }
     return publish;
@@ -717,11 +569,20 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
     if (!publish) {
         return;
     }
-    if (packet->publish.retain) {
+    if (retain_refused(session, packet)) {
         message_refuse(session, turn, packet, WP_E_INVALID, "nothing is retained here", effect);
         return;
     }
-    Wp__Envelope *envelope = NULL;
+    if (is_broker_housekeeping(packet)) {
+        publish->received_us = 0;
+        wp_session_submitted(session, turn, session->publish_number, WP_OK, 0);
+        return;
+    }
+    if (publish->qos != 1) {
+        publish_warn(turn, publish, "publish with QoS 1");
+    } else if (packet->publish.retain) {
+        publish_warn(turn, publish, "nothing is retained here");
+    }
     const char *detail = NULL;
     if (session->version == WP_MQTT_5 && wp_topic_is_question(packet->publish.topic)) {
         int refused = wp_session_on_question(packet, effect, &detail);
@@ -744,25 +605,28 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
         }
         return;
     }
-    if (NAME_IS(packet->publish.topic, "wp/v1/heard")) { /* a question without Correlation Data or a reply */
+    if (NAME_IS(packet->publish.topic, WP_TOPIC_HEARD)) { /* a question without Correlation Data or a reply */
         publish->received_us = 0;
         *effect = (struct wp_session_effect){.kind = WP_SESSION_ASK, .ask.publish = session->publish_number};
         return;
     }
-    struct wp_page_request *page = NULL;
-    int error =
-        wp_topic_is_page(packet->publish.topic) ? page_read(session, turn, packet, &page, &detail) : WP_OK;
-    error = error ? error : envelope_make(session, turn, packet, &envelope, &publish->made_id, &detail);
+    struct wp_published message = {0};
+    int error = wp_published_read(session, turn, packet, &message);
     if (error) {
         error = error == WP_E_NOMEM || error == WP_E_RATE ? refusal_outside_the_log(publish, error) : error;
-        message_refuse(session, turn, packet, error, detail, effect);
+        message_refuse(session, turn, packet, error, message.detail, effect);
         return;
     }
+    if (message.detail) {
+        publish_warn(turn, publish, message.detail);
+    }
+    Wp__Envelope *envelope = message.envelope;
+    publish->made_id = envelope->header->gateway_made_id;
     memcpy(publish->id, envelope->header->message_id.data, WP_UUID_SIZE);
     publish->quiet =
         envelope->header->quiet && envelope->header->lane == WP__LANE__ROUTINE && !envelope->header->to_team;
     publish->copied = envelope->header->to_team && envelope->header->sealing == WP__SEALING__PLAIN;
-    publish->to_user = !page && !envelope->header->to_team && !envelope->header->to_role;
+    publish->to_user = !message.page && !envelope->header->to_team && !envelope->header->to_role;
     if (publish->to_user) {
         memcpy(publish->recipient, envelope->header->recipient, strlen(envelope->header->recipient) + 1);
     }
@@ -773,6 +637,6 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
     effect->kind = WP_SESSION_SUBMIT;
     effect->submit.publish = session->publish_number;
     effect->submit.envelope = envelope;
-    effect->submit.page = page;
+    effect->submit.page = message.page;
     effect->submit.refusal = WP_OK;
 }

@@ -1,16 +1,16 @@
 /* An alert key or a link key may name a patient, so only its hash leaves the gateway. */
 #include "gateway/mqtt/take_back.h"
 
-#include <ctype.h>
 #include <sodium.h>
 
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/alert_order.h"
 #include "proto/uuid.h"
+#include "proto/value.h"
 
 #define KEY_SIZE_MAX 256U
-#define TIME_DIGITS_MAX 12U /* It refuses milliseconds. */
+#define TIME_S_MAX 999999999999U /* It excludes milliseconds. */
 
 /* How often the property occurs; *ret_value is the last. */
 static uint32_t property_find(
@@ -63,19 +63,14 @@ int wp_link_report_hash(
     return WP_OK;
 }
 
-/* *ret_number is 0 if the property is absent. */
+/* *ret_number is 0 if the property is absent or malformed. */
 static bool number_read(
-    const struct wp_mqtt_properties *properties, const char *name, size_t digits_max, uint64_t *ret_number)
+    const struct wp_mqtt_properties *properties, const char *name, uint64_t max, uint64_t *ret_number)
 {
     struct wp_slice text;
     uint32_t count = property_find(properties, name, &text);
-    bool valid = count == 0 || (count == 1 && text.size > 0 && text.size <= digits_max);
     *ret_number = 0;
-    for (size_t i = 0; valid && i < text.size; i++) {
-        valid = isdigit(text.data[i]);
-        *ret_number = *ret_number * 10 + (uint8_t)(text.data[i] - '0');
-    }
-    return valid;
+    return count == 0 || (count == 1 && wp_value_number(text, max, ret_number));
 }
 
 /* Leaves `ask` alone if there is no key. */
@@ -95,7 +90,7 @@ static int alert_read(struct wp_session *session, struct wp_session_turn *turn,
         *ret_detail = "wp-alert must be one key of 1 to 256 bytes";
         return WP_E_INVALID;
     }
-    if (!number_read(properties, "wp-alert-time", TIME_DIGITS_MAX, &ask->time_s)) {
+    if (!number_read(properties, "wp-alert-time", TIME_S_MAX, &ask->time_s)) {
         *ret_detail = "wp-alert-time must be one number of seconds since 1970";
         return WP_E_INVALID;
     }
@@ -110,22 +105,17 @@ static int condition_read(const struct wp_session *session, struct wp_arena *are
 {
     struct wp_slice condition, key;
     uint64_t severity;
-    if (!number_read(properties, "wp-alert-seen", TIME_DIGITS_MAX, &header->alert_seen_s) ||
-        (header->alert_seen_s && header->alert_time_s)) {
-        *ret_detail = "wp-alert-seen must be one number of seconds since 1970, in place of wp-alert-time";
-        return WP_E_INVALID;
-    }
-    if (!number_read(properties, "wp-alert-severity", 1, &severity)) {
+    if (!number_read(properties, "wp-alert-severity", 9, &severity)) {
         *ret_detail = "wp-alert-severity must be one digit";
-        return WP_E_INVALID;
     }
     header->alert_severity = (uint32_t)severity;
-    uint64_t update;
-    if (!number_read(properties, "wp-alert-update", 1, &update) || update > 1) {
+    struct wp_slice update;
+    bool is_update = false;
+    uint32_t count = property_find(properties, "wp-alert-update", &update);
+    if (count > 1 || (count == 1 && !wp_value_boolean(update, &is_update))) {
         *ret_detail = "wp-alert-update must be 0 or 1";
-        return WP_E_INVALID;
     }
-    header->is_update = update == 1 && header->alert.len > 0;
+    header->is_update = is_update && header->alert.len > 0;
     if (session->person || property_find(properties, "wp-alert-condition", &condition) == 0) {
         return WP_OK;
     }
@@ -136,6 +126,27 @@ static int condition_read(const struct wp_session *session, struct wp_arena *are
         return WP_OK;
     }
     return hash_make(arena, wp_text_slice(session->user), key, &header->continues);
+}
+
+/* A page whose key or time is unreadable gets no key, so that it cannot replace a newer page. */
+static int replacement_read(struct wp_session *session, struct wp_session_turn *turn,
+    const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
+{
+    Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
+    int error = alert_read(session, turn, properties, &ask, ret_detail);
+    if (error == WP_E_INVALID) {
+        return WP_OK;
+    }
+    WP_TRY(error);
+    if (!number_read(properties, "wp-alert-seen", TIME_S_MAX, &ask.seen_s) || (ask.seen_s && ask.time_s)) {
+        *ret_detail = "wp-alert-seen must be one number of seconds since 1970, in place of wp-alert-time";
+        return WP_OK;
+    }
+    header->alert = ask.key;
+    header->alert_order = ask.order;
+    header->alert_time_s = ask.time_s;
+    header->alert_seen_s = ask.seen_s;
+    return condition_read(session, turn->arena, properties, header, ret_detail);
 }
 
 static int link_read(const struct wp_session *session, struct wp_arena *arena,
@@ -152,18 +163,15 @@ static int link_read(const struct wp_session *session, struct wp_arena *arena,
     }
     if (count > 1 || key.size == 0 || key.size > KEY_SIZE_MAX) {
         *ret_detail = "wp-link must be one key of 1 to 256 bytes";
-        return WP_E_INVALID;
+        return WP_OK;
     }
-    if (!number_read(properties, "wp-link-time", TIME_DIGITS_MAX, &header->link_time_s)) {
+    if (!number_read(properties, "wp-link-time", TIME_S_MAX, &header->link_time_s)) {
         *ret_detail = "wp-link-time must be one number of seconds since 1970";
-        return WP_E_INVALID;
     }
     count = property_find(properties, "wp-link-report", &report);
     if (count > 1 || (count == 1 && (report.size == 0 || report.size > KEY_SIZE_MAX))) {
         *ret_detail = "wp-link-report must be one ID of 1 to 256 bytes";
-        return WP_E_INVALID;
-    }
-    if (count == 1) {
+    } else if (count == 1) {
         WP_TRY(wp_link_report_hash(arena, session->user, report, &header->link_report));
     }
     return wp_page_key_hash(arena, session->user, key, &header->link_key);
@@ -202,12 +210,7 @@ static int recalls_read(const struct wp_session *session, struct wp_arena *arena
 int wp_take_back_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
 {
-    Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
-    WP_TRY(alert_read(session, turn, properties, &ask, ret_detail));
-    header->alert = ask.key;
-    header->alert_order = ask.order;
-    header->alert_time_s = ask.time_s;
-    WP_TRY(condition_read(session, turn->arena, properties, header, ret_detail));
+    WP_TRY(replacement_read(session, turn, properties, header, ret_detail));
     WP_TRY(link_read(session, turn->arena, properties, header, ret_detail));
     return recalls_read(session, turn->arena, properties, header, ret_detail);
 }
@@ -225,8 +228,8 @@ int wp_cancel_read(struct wp_session *session, struct wp_session_turn *turn,
         *ret_detail = "a cancel needs the user property wp-alert";
         error = WP_E_INVALID;
     }
-    if (!error && (!number_read(properties, "wp-alert-seen", TIME_DIGITS_MAX, &ask->seen_s) ||
-                      ask->seen_s > ask->time_s)) {
+    if (!error &&
+        (!number_read(properties, "wp-alert-seen", TIME_S_MAX, &ask->seen_s) || ask->seen_s > ask->time_s)) {
         *ret_detail = "wp-alert-seen must be one number of seconds since 1970, not after wp-alert-time";
         error = WP_E_INVALID;
     }

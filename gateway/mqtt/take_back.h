@@ -9,9 +9,8 @@
 
 #include "gateway/mqtt/session.h"
 
-#define WP_TOPIC_CANCEL "wp/v1/cancel"
-
-/* Sets the header's `recalls` and its members for an alert and a link. Its lane must be set. */
+/* Sets the header's `recalls` and its members for an alert and a link. Its lane must be set. A malformed
+ * alert or link is no error: it is left out, and named in *ret_detail. */
 int wp_take_back_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail);
 /* Hashes an alert key or a link key as in Header. WP_E_INVALID, without a Reason String: it has a wrong size.

@@ -1,11 +1,13 @@
 /* Wardpost is no general broker: a topic that is not named here does not exist. */
 #include "gateway/mqtt/topic.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 #include "base/assert.h"
 #include "base/error.h"
 #include "proto/schema.h"
+#include "proto/value.h"
 
 #define TOPIC_TO "wp/v1/to/"
 #define TOPIC_TEAM "wp/v1/team/"
@@ -14,7 +16,7 @@
 #define TOPIC_ROOT "wp/v1/"
 #define TOPIC_INBOX "wp/v1/inbox/#"
 #define TOPIC_RECEIPTS "wp/v1/receipts/#"
-#define TTL_DIGITS_MAX 9u
+#define TTL_S_MAX 999999999u
 
 static const char *const lane_names[] = {
     [WP__LANE__ROUTINE] = "routine",
@@ -32,23 +34,22 @@ static int part_take(struct wp_slice *rest, struct wp_slice *ret_part)
     return slash != NULL;
 }
 
-static int ttl_parse(struct wp_slice text, uint64_t *ret_ttl_s)
+/* Reads the levels after the name. A lane in the place of the time to live counts too. */
+static void options_read(struct wp_slice rest, struct wp_topic_to *to)
 {
-    if (text.size < 1 || text.size > TTL_DIGITS_MAX) {
-        return WP_E_INVALID;
-    }
-    uint64_t value = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] < '0' || text.data[i] > '9') {
-            return WP_E_INVALID;
+    struct wp_slice lane;
+    bool has_ttl = part_take(&rest, &lane);
+    to->has_lane = true;
+    if (has_ttl && (!wp_value_number(rest, TTL_S_MAX, &to->ttl_s) || to->ttl_s == 0)) {
+        Wp__Lane misplaced = WP__LANE__ROUTINE;
+        if (wp_value_lane_raise(rest, &misplaced) || misplaced == WP__LANE__STAT) {
+            to->lane = misplaced;
         }
-        value = value * 10 + (uint64_t)(text.data[i] - '0');
+        to->problem = "the topic's time to live must be a positive number of seconds";
     }
-    if (value == 0) {
-        return WP_E_INVALID;
+    if (!wp_value_lane_raise(lane, &to->lane)) {
+        to->problem = "the topic's lane must be one of stat, urgent, routine";
     }
-    *ret_ttl_s = value;
-    return WP_OK;
 }
 
 /* Cuts a prefix off; whether it was there. */
@@ -83,24 +84,42 @@ int wp_topic_to_parse(struct wp_slice topic, struct wp_topic_to *ret_to)
     }
     struct wp_slice user;
     int more = part_take(&rest, &user);
-    if (!wp_address_valid_n((const char *)user.data, user.size)) {
-        return WP_E_UNKNOWN_RECIPIENT;
-    }
     struct wp_topic_to to = {.team = team, .role = role, .page = page, .lane = WP__LANE__ROUTINE};
-    memcpy(to.user, user.data, user.size);
-    if (more) {
-        struct wp_slice lane;
-        more = part_take(&rest, &lane);
-        if (wp_lane_parse(lane, &to.lane) != WP_OK) {
-            return WP_E_UNKNOWN_RECIPIENT;
-        }
-        to.has_lane = true;
+    const struct wp_slice name = wp_value_trim(user);
+    for (size_t i = 0; i < name.size && i < WP_NAME_SIZE_MAX; i++) {
+        to.user[i] = (char)tolower(name.data[i]);
     }
-    if (more && ttl_parse(rest, &to.ttl_s) != WP_OK) {
+    if (name.size > WP_NAME_SIZE_MAX || !wp_address_valid_n(to.user, name.size)) {
         return WP_E_UNKNOWN_RECIPIENT;
+    }
+    if (!wp_slice_equal(user, wp_slice(to.user, name.size))) {
+        to.problem = "the topic's name must be in lower case, without spaces";
+    }
+    if (more) {
+        options_read(rest, &to);
     }
     *ret_to = to;
     return WP_OK;
+}
+
+struct wp_address wp_topic_address(const struct wp_topic_to *to)
+{
+    if (to->team) {
+        return (struct wp_address){WP_ADDRESS_TEAM, to->user};
+    }
+    return (struct wp_address){to->role ? WP_ADDRESS_ROLE : WP_ADDRESS_USER, to->user};
+}
+
+bool wp_topic_is_broker_status(struct wp_slice topic)
+{
+    return prefix_take(&topic, "$SYS/", strlen("$SYS/"));
+}
+
+bool wp_topic_is_message(struct wp_slice topic)
+{
+    return !wp_topic_is_question(topic) && !wp_topic_is_broker_status(topic) &&
+           !wp_slice_equal(topic, wp_text_slice(WP_TOPIC_CANCEL)) &&
+           !wp_slice_equal(topic, wp_text_slice(WP_TOPIC_HEARD));
 }
 
 bool wp_topic_is_question(struct wp_slice topic)

@@ -10,6 +10,8 @@
 #include "proto/envelope.pb-c.h"
 #include "proto/mqtt/mqtt.h"
 
+#define WP_TOPIC_CANCEL "wp/v1/cancel"
+#define WP_TOPIC_HEARD "wp/v1/heard"
 #define WP_TOPIC_SIZE_MAX 96u /* longest topic that a delivery can have, with the end mark */
 
 /* Where a PUBLISH goes. */
@@ -21,11 +23,19 @@ struct wp_topic_to {
     bool has_lane; /* the topic names a lane */
     Wp__Lane lane;
     uint64_t ttl_s; /* 0: not named */
+    const char *problem; /* a static sentence about what was not understood, or NULL */
 };
 
 /* Reads `wp/v1/to/{user}`, `wp/v1/team/{team}` or `wp/v1/role/{role}`, optionally followed by `/{lane}` or
- * `/{lane}/{ttl_s}`. WP_OK, or WP_E_UNKNOWN_RECIPIENT: no such topic. */
+ * `/{lane}/{ttl_s}`. WP_OK, or WP_E_UNKNOWN_RECIPIENT: it has no readable recipient. */
 int wp_topic_to_parse(struct wp_slice topic, struct wp_topic_to *ret_to);
+/* Borrows the name. */
+struct wp_address wp_topic_address(const struct wp_topic_to *to);
+
+/* Whether it is below `$SYS/`, where a broker that forwards to us reports on itself (MQTT 5 section 4.7.2). */
+bool wp_topic_is_broker_status(struct wp_slice topic);
+/* Whether a PUBLISH to it may be meant for a reader, even if the topic does not exist. */
+bool wp_topic_is_message(struct wp_slice topic);
 
 /* Whether it is `wp/v1/page` or below, which wp_topic_to_parse reads too. */
 bool wp_topic_is_page(struct wp_slice topic);

@@ -154,13 +154,14 @@ static void limited_log(struct wp_log_limit *limit, const char *event, const cha
     }
 }
 
-static void denial_log(const struct wp_client *client, const struct wp_session_denial *denial)
+static void denial_log(const struct wp_client *client, struct wp_log_limit *limit, const char *event,
+    const struct wp_session_denial *denial)
 {
     char detail[160], fields[512]; /* Not the filter: a client could put patient data into it. */
     snprintf(fields, sizeof fields, "device=%s/%s reason=%s detail=%s", client->session.user,
         client->session.device, wp_error_slug(denial->error),
         wp_log_quote(denial->detail, detail, sizeof detail));
-    limited_log(&client->gateway->subscription_log, "subscription_denied", fields);
+    limited_log(limit, event, fields);
 }
 
 static void handshake_log(
@@ -268,6 +269,7 @@ void wp_client_turn_begin_at(struct wp_client *client, struct wp_moment now, str
     turn->arena = &gateway->arena;
     turn->out = &client->out;
     turn->denial.detail = NULL;
+    turn->warning.detail = NULL;
     turn->refused.count = 0;
 }
 
@@ -277,7 +279,10 @@ void wp_client_turn_end(struct wp_client *client, struct wp_session_turn *turn)
         client->gateway->random_used += 16;
     }
     if (turn->denial.detail) {
-        denial_log(client, &turn->denial);
+        denial_log(client, &client->gateway->subscription_log, "subscription_denied", &turn->denial);
+    }
+    if (turn->warning.detail) {
+        denial_log(client, &client->gateway->publish_log, "publish_warning", &turn->warning);
     }
     if (turn->refused.count > 0) {
         wp_reroute_count(client, turn->refused.recipient, turn->refused.count);

@@ -92,7 +92,7 @@ struct wp_gateway {
     uint32_t phase;
     uint64_t wipe_at_ms; /* keys that were agreed with devices are looked at */
     struct wp_penalties penalties;
-    struct wp_log_limit tls_log, upgrade_log, subscription_log;
+    struct wp_log_limit tls_log, upgrade_log, subscription_log, publish_log;
     struct wp_arena arena;       /* of one step */
     struct wp_arena frame_arena; /* of one frame, around the steps that it causes */
     uint8_t random[1024];

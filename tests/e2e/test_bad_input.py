@@ -9,7 +9,7 @@ import time
 import pytest
 
 import rawmqtt
-from conftest import SLOW, wait_until
+from conftest import SLOW, need_program, run, wait_until
 from rawmqtt import DISCONNECT, PUBACK, Closed, Device
 
 BOTH = pytest.mark.parametrize("version", [4, 5], ids=["mqtt311", "mqtt5"])
@@ -137,8 +137,8 @@ def test_wrong_credentials_are_refused_and_counted(shared, pair, version, wrong)
     wait_until(lambda: shared.metric("gateway-1", "wardpost_gateway_auth_failures_total") == before + 1)
 
 
-@pytest.mark.parametrize("topic", ["wp/v1/to/", "wp/v1/to/Bob", "wp/v1/to/bob/extra", "wp/v1/team/red", "elsewhere", "wp/v1/inbox/stat/x",
-                                   "wp/v1/to/" + "x" * 65, "$SYS/x"])
+@pytest.mark.parametrize("topic", ["wp/v1/to/", "wp/v1/to/b b", "wp/v1/to//stat", "wp/v1/team/red", "elsewhere", "wp/v1/inbox/stat/x",
+                                   "wp/v1/to/" + "x" * 65, "SYS/x"])
 def test_unknown_topics_are_refused_one_by_one(shared, pair, topic):
     with Device(shared.endpoint(), *pair[0]) as device:
         answer = device.publish(None, "x", topic=topic)
@@ -172,16 +172,15 @@ def test_3_1_1_names_lane_and_time_to_live_in_the_topic(shared, pair):
         assert 0 < message.properties[0x02] <= 60
 
 
-def test_qos_0_publish_ends_the_connection(shared, pair, serves_on):
-    before = shared.metric("gateway-1", "wardpost_gateway_qos0_refused_total")
-    with Device(shared.endpoint(), *pair[0]) as device:
-        device.send(rawmqtt.publish(f"wp/v1/to/{user_of(pair[1])}", "x", qos=0))
-        last = device.wait_closed()[-1]
-        assert last.code == 0x83 and "QoS 1" in last.reason
-    with Device(shared.endpoint(), *pair[0], version=4) as device:
-        device.send(rawmqtt.publish(f"wp/v1/to/{user_of(pair[1])}", "x", qos=0, version=4))
-        assert device.wait_closed() == []
-    assert shared.metric("gateway-1", "wardpost_gateway_qos0_refused_total") == before + 2
+@pytest.mark.parametrize("options", ["-V 5 -q 0", "-V 311 -q 0", "-V 311 -q 2", "-V 311 -q 1 -r"])
+def test_a_page_with_another_qos_or_retain_is_delivered(shared, pair, options):
+    (name, secret), bob = pair
+    run(need_program("mosquitto_pub"), "-h", "127.0.0.1", "-p", str(shared.endpoint()[1]), "-u", name, "-P", secret,
+        "-t", f"wp/v1/to/{user_of(bob)}", "-m", "x", *options.split(), check=0)
+    with Device(shared.endpoint(), *bob) as receiver:
+        receiver.subscribe()
+        assert receiver.take().payload == b"x"
+    wait_until(lambda: f"event=publish_warning device={name}" in shared.log("gateway-1"))
 
 
 def test_subscriptions_that_do_not_exist_are_refused(shared, pair):
@@ -226,14 +225,12 @@ def test_full_mailbox_refuses_and_loses_nothing(make_playground):
     assert playground.metric("router-1", "wardpost_router_refused_total") >= 5
 
 
-def test_message_ids_of_the_wrong_kind_or_time_are_refused(shared, pair):
+def test_message_ids_of_the_wrong_time_are_refused(shared, pair):
     now_ms = time.time() * 1000
     with Device(shared.endpoint(), *pair[0]) as device:
         def send(message_id):
             return device.publish(user_of(pair[1]), "x", extra=[(0x26, ("wp-id", message_id))])
 
-        assert send("not-a-uuid").code >= 0x80
-        assert send("f81d4fae-7dec-11d0-a765-00a0c91e6bf6").code >= 0x80  # version 1
         assert send(rawmqtt.new_id(now_ms + 3600_000)).user("wp-error") == "id-in-future"
         assert send(rawmqtt.new_id(now_ms - 48 * 3600_000)).user("wp-error") == "id-too-old"
         good = rawmqtt.new_id()

@@ -125,10 +125,10 @@ def test_an_alert_key_replaces_and_cancels_a_page(
     try:
         first, second = new_id(), new_id()
         with Device(playground.endpoint(), *login) as monitor:
-            assert monitor.publish("ben", b"HR 38", extra=keyed("")).code == 0x99
+            assert monitor.publish(None, b"", topic="wp/v1/cancel", extra=keyed("")).code == 0x99
             for wrong in ("", "-1", "12:00", "1772352060000"):
                 timed = [*keyed("bed 4"), (0x26, ("wp-alert-time", wrong))]
-                assert monitor.publish("ben", b"HR 38", extra=timed).code == 0x99
+                assert monitor.publish(None, b"", topic="wp/v1/cancel", extra=timed).code == 0x99
             assert monitor.publish("ben", b"HR 38", extra=keyed("bed 4", first, "urgent")).code == 0
             wait_until(lambda: message(ben, "@monitor", first), 30, "the first page")
             assert monitor.publish("ben", b"HR 31", extra=keyed("bed 4", second, "stat")).code == 0

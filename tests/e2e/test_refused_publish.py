@@ -123,7 +123,7 @@ def test_a_one_shot_sender_fails_every_time(shared, unique, options):
 def test_a_packet_that_is_malformed_or_oversized_is_dropped_too(shared, unique):
     user = unique("board")
     lab, board = shared.add_person(unique("lab")), shared.add_person(user)
-    rows = [(f"to/{user}", bytes(3 << 20), {}), (f"to/{user}", "kept", {"retain": True}), ("to/+", "x", {}),
+    rows = [(f"to/{user}", bytes(3 << 20), {}), ("cancel", "kept", {"retain": True}), ("to/+", "x", {}),
             (f"to/{user}/stat/999999999", "x", {})]
     for topic, body, options in rows:
         assert acknowledged(shared.endpoint(), lab, publish(topic, body, 1, **options)) == 0

@@ -66,11 +66,11 @@ def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, 
 
     # MQTT 3.1.1 is refused by a closed connection, and its repeat is dropped. QoS 0 hears nothing at all.
     with Device(playground.endpoint(), *logins["bell"], version=4) as bell, pytest.raises(Closed):
-        bell.publish(None, "bed 4", topic="wp/v1/to/ann/high")
+        bell.publish(None, "bed 4", topic="wp/v1/role/on call")
     with Device(playground.endpoint(), *logins["bell"], version=4) as bell:
-        bell.publish(None, "bed 4", topic="wp/v1/to/ann/high", dup=True)
-        bell.submit("ann", "bed 5", qos=0)
-    reads(desk, "@bell", meant("bed 4", "wp/v1/to/ann/high"), "bed 5")
+        bell.publish(None, "bed 4", topic="wp/v1/role/on call", dup=True)
+        bell.submit("nobody", "bed 5", qos=0)
+    reads(desk, "@bell", meant("bed 4", "wp/v1/role/on call"), "bed 5")
 
     with Pager(playground, *logins["xray"]) as xray:
         for _ in range(2):

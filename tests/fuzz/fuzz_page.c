@@ -36,10 +36,9 @@ static void properties_check(const uint8_t *at, const uint8_t *end)
     }
     struct wp_page_request request;
     const char *detail = NULL;
-    if (wp_page_request_read(&properties, &request, &detail) == WP_OK) {
-        WP_ASSERT(request.context.size <= WP_PAGE_CONTEXT_MAX);
-        route_check(&request);
-    }
+    wp_page_request_read(&properties, &request, &detail);
+    WP_ASSERT(request.context.size <= WP_PAGE_CONTEXT_MAX);
+    route_check(&request);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

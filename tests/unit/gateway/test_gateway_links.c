@@ -12,6 +12,7 @@
 static struct wp_arena arena;
 static struct wp_session session;
 static Wp__Header header;
+static const char *detail;
 
 static int set_up(void **state)
 {
@@ -39,7 +40,7 @@ static int properties_read(
         {wp_text_slice(name), wp_text_slice(value)}, {wp_text_slice(other_name), wp_text_slice(other_value)}};
     const struct wp_mqtt_properties properties = {.user = user, .user_count = 2};
     struct wp_session_turn turn = {.arena = &arena};
-    const char *detail = NULL;
+    detail = NULL;
     wp__header__init(&header);
     return wp_take_back_read(&session, &turn, &properties, &header, &detail);
 }
@@ -55,13 +56,25 @@ TEST(the_properties_are_checked_like_an_alert_key)
     memset(longer, 'k', sizeof longer - 1);
     assert_int_equal(properties_read("wp-link", longer + 1, "wp-link-time", "60"), WP_OK);
     assert_true(header.link_key.len == WP_ALERT_SIZE && header.link_time_s == 60 && header.alert.len == 0);
-    assert_int_equal(properties_read("wp-link", longer, "", ""), WP_E_INVALID);
-    assert_int_equal(properties_read("wp-link", "", "", ""), WP_E_INVALID);
-    assert_int_equal(properties_read("wp-link", "a", "wp-link", "b"), WP_E_INVALID);
-    assert_int_equal(properties_read("wp-link", "a", "wp-link-report", ""), WP_E_INVALID);
-    assert_int_equal(properties_read("wp-link", "a", "wp-link-time", "1790000000000"), WP_E_INVALID);
-    assert_int_equal(properties_read("wp-alert", "a", "wp-alert-update", "yes"), WP_E_INVALID);
-    assert_int_equal(properties_read("wp-alert", "a", "wp-alert-update", "1"), WP_OK);
+    assert_null(detail);
+    const struct {
+        const char *words[4];
+        bool has_key;
+    } rows[] = {{{"wp-link", longer, "", ""}, false}, {{"wp-link", "", "", ""}, false},
+        {{"wp-link", "a", "wp-link", "b"}, false}, {{"wp-link", "a", "wp-link-report", ""}, true},
+        {{"wp-link", "a", "wp-link-time", "1790000000000"}, true}, {{"wp-alert", longer, "", ""}, false},
+        {{"wp-alert", "a", "wp-alert-time", "1790000000000"}, false},
+        {{"wp-alert", "a", "wp-alert-seen", "now"}, false},
+        {{"wp-alert", "a", "wp-alert-severity", "high"}, true},
+        {{"wp-alert", "a", "wp-alert-update", "maybe"}, true}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const char *const *words = rows[i].words;
+        assert_int_equal(properties_read(words[0], words[1], words[2], words[3]), WP_OK);
+        assert_non_null(detail);
+        assert_int_equal(header.link_key.len + header.alert.len > 0, rows[i].has_key);
+        assert_false(header.is_update || header.link_time_s || header.alert_severity);
+    }
+    assert_int_equal(properties_read("wp-alert", "a", "wp-alert-update", "True"), WP_OK);
     assert_true(header.is_update);
     session.person = true;
     assert_int_equal(properties_read("wp-link", "a", "", ""), WP_E_DENIED);

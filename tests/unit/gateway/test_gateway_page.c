@@ -122,11 +122,12 @@ TEST(test_the_topic_takes_a_lane_and_a_time_to_live)
     assert_true(to.page && to.lane == WP__LANE__STAT && to.ttl_s == 60);
     assert_int_equal(wp_topic_to_parse(wp_text_slice("wp/v1/to/page"), &to), WP_OK);
     assert_false(to.page);
-    assert_int_equal(wp_topic_to_parse(wp_text_slice("wp/v1/page/bob"), &to), WP_E_UNKNOWN_RECIPIENT);
+    assert_int_equal(wp_topic_to_parse(wp_text_slice("wp/v1/page/bob"), &to), WP_OK);
+    assert_true(to.page && to.problem && to.lane == WP__LANE__URGENT);
     assert_int_equal(wp_topic_to_parse(wp_text_slice("wp/v1/pages"), &to), WP_E_UNKNOWN_RECIPIENT);
 }
 
-static int property_read(const char *name, const char *value, uint32_t times)
+static bool is_reported(const char *name, const char *value, uint32_t times)
 {
     struct wp_mqtt_user_property user[WP_PAGE_NAMES_MAX + 1];
     for (uint32_t i = 0; i < times; i++) {
@@ -134,18 +135,19 @@ static int property_read(const char *name, const char *value, uint32_t times)
     }
     const struct wp_mqtt_properties properties = {.user = user, .user_count = times};
     struct wp_page_request request;
-    const char *detail;
-    return wp_page_request_read(&properties, &request, &detail);
+    const char *detail = NULL;
+    wp_page_request_read(&properties, &request, &detail);
+    return detail != NULL;
 }
 
-TEST(test_ambiguous_properties_are_refused)
+TEST(test_ambiguous_properties_are_reported)
 {
-    assert_int_equal(property_read("wp-to", "", WP_PAGE_NAMES_MAX), WP_OK);
-    assert_int_equal(property_read("wp-to", "bob", WP_PAGE_NAMES_MAX + 1), WP_E_INVALID);
-    assert_int_equal(property_read("wp-repeat-key", "1", 2), WP_E_INVALID);
-    assert_int_equal(property_read("wp-repeat-key", "", 1), WP_E_INVALID);
-    assert_int_equal(property_read("wp-repeat-content", "a", 1), WP_E_INVALID);
-    assert_int_equal(property_read("wp-id", "018f3c5e-7b1a-7c3d-8e4f-0123456789ab", 1), WP_E_INVALID);
+    assert_false(is_reported("wp-to", "", WP_PAGE_NAMES_MAX));
+    assert_true(is_reported("wp-to", "bob", WP_PAGE_NAMES_MAX + 1));
+    assert_true(is_reported("wp-repeat-key", "1", 2));
+    assert_true(is_reported("wp-repeat-key", "", 1));
+    assert_true(is_reported("wp-repeat-content", "a", 1));
+    assert_true(is_reported("wp-id", "018f3c5e-7b1a-7c3d-8e4f-0123456789ab", 1));
 }
 
 #define STATE(name) WP__RECEIPT_STATE__##name

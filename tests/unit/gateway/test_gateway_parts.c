@@ -33,13 +33,17 @@ static void test_topics_of_311(void **state)
         {"wp/v1/to/b", WP_OK, WP__LANE__ROUTINE, 0},
         {"wp/v1/to/b/stat", WP_OK, WP__LANE__STAT, 0},
         {"wp/v1/to/b.c_d-e/urgent/999999999", WP_OK, WP__LANE__URGENT, 999999999},
-        {"wp/v1/to/b/", WP_E_UNKNOWN_RECIPIENT, 0, 0},
-        {"wp/v1/to/b/STAT", WP_E_UNKNOWN_RECIPIENT, 0, 0},
-        {"wp/v1/to/b/stat/", WP_E_UNKNOWN_RECIPIENT, 0, 0},
-        {"wp/v1/to/b/stat/0", WP_E_UNKNOWN_RECIPIENT, 0, 0},
-        {"wp/v1/to/b/stat/-1", WP_E_UNKNOWN_RECIPIENT, 0, 0},
-        {"wp/v1/to/b/stat/1000000000", WP_E_UNKNOWN_RECIPIENT, 0, 0},
-        {"wp/v1/to/b/stat/1/2", WP_E_UNKNOWN_RECIPIENT, 0, 0},
+        {"wp/v1/to/b/STAT", WP_OK, WP__LANE__STAT, 0},
+        {"wp/v1/to/b/", WP_E_INVALID, WP__LANE__URGENT, 0}, /* WP_E_INVALID: it is read with a problem */
+        {"wp/v1/to/b/high/60", WP_E_INVALID, WP__LANE__URGENT, 60},
+        {"wp/v1/to/b/60/stat", WP_E_INVALID, WP__LANE__STAT, 0},
+        {"wp/v1/to/B", WP_E_INVALID, WP__LANE__ROUTINE, 0},
+        {"wp/v1/to/b/routine/1h", WP_E_INVALID, WP__LANE__ROUTINE, 0},
+        {"wp/v1/to/b/stat/", WP_E_INVALID, WP__LANE__STAT, 0},
+        {"wp/v1/to/b/stat/0", WP_E_INVALID, WP__LANE__STAT, 0},
+        {"wp/v1/to/b/stat/-1", WP_E_INVALID, WP__LANE__STAT, 0},
+        {"wp/v1/to/b/stat/1000000000", WP_E_INVALID, WP__LANE__STAT, 0},
+        {"wp/v1/to/b/stat/1/2", WP_E_INVALID, WP__LANE__STAT, 0},
         {"wp/v1/to//stat", WP_E_UNKNOWN_RECIPIENT, 0, 0},
         {"/wp/v1/to/b", WP_E_UNKNOWN_RECIPIENT, 0, 0},
         {"wp/v1/team/icu", WP_OK, WP__LANE__ROUTINE, 0},
@@ -53,7 +57,7 @@ static void test_topics_of_311(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct wp_topic_to to;
         int error = wp_topic_to_parse(slice_of(rows[i].topic), &to);
-        assert_int_equal(error, rows[i].error);
+        assert_int_equal(!error && to.problem ? WP_E_INVALID : error, rows[i].error);
         if (!error) {
             assert_int_equal(to.lane, rows[i].lane);
             assert_int_equal(to.ttl_s, rows[i].ttl_s);

@@ -610,7 +610,7 @@ static void test_refused_here(void **state)
         {"wp/v1/read/ann", 5, NULL, NULL, 0x90, "unknown-recipient"},
         {"wp/v1/reply/x", 5, NULL, NULL, 0x90, "unknown-recipient"},
         {"wp/v2/to/berta", 5, NULL, NULL, 0x90, "unknown-recipient"},
-        {"$SYS/x", 5, NULL, NULL, 0x90, "unknown-recipient"},
+        {"SYS/x", 5, NULL, NULL, 0x90, "unknown-recipient"},
         {"wp/v1/inbox/stat/anna", 5, NULL, NULL, 0x90, "unknown-recipient"},
         {"wp/v1/to/berta", 1001, NULL, NULL, 0x99, "body-too-large"},
         {"wp/v1/to/berta", 5, "wp-id", "not a uuid", 0x99, "invalid"},
@@ -819,9 +819,17 @@ static void test_receive_maximum(void **state)
             assert_false(wp_session_blocked(&fixture->session));
             continue;
         }
+        give(fixture, &(struct wp_mqtt_packet){.type = WP_MQTT_PINGREQ});
+        expect(fixture, WP_MQTT_PINGRESP);
         packet = publish_packet(5, "wp/v1/to/berta");
+        fixture->in.size = 0;
+        assert_int_equal(wp_mqtt_encode(&packet, WP_MQTT_5, &fixture->in), WP_OK);
+        const struct wp_slice input = wp_slice(fixture->in.data, fixture->in.size);
+        assert_int_equal(wp_session_input(&fixture->session, &fixture->turn, input, &fixture->effect), 0);
+        assert_true(wp_session_blocked(&fixture->session));
+        wp_session_submitted(&fixture->session, &fixture->turn, 1, WP_OK, 1);
         give(fixture, &packet);
-        assert_int_equal(expect(fixture, WP_MQTT_DISCONNECT).disconnect.code, 0x93);
+        assert_int_equal(fixture->effect.submit.publish, 5);
     }
 }
 
@@ -1343,8 +1351,8 @@ static void test_a_malformed_topic_keeps_its_text_only_for_a_name_that_a_shard_c
         const char *topic, *recipient;
         bool to_team, has_text;
     } rows[] = {{"wp/v1/to/billing/high", "billing", false, true},
-        {"wp/v1/team/feeds/stat/soon", "feeds", true, true}, {"wp/v1/page/high", "anna", false, true},
-        {"wp/v1/to/Billing", "anna", false, false}, {"wp/v1/team/", "anna", false, false},
+        {"wp/v1/team/feeds/stat/soon", "feeds", true, true}, {"wp/v1/role/a b", "anna", false, true},
+        {"wp/v1/to/bill ing", "anna", false, false}, {"wp/v1/team/", "anna", false, false},
         {"hospital/billing", "anna", false, false}};
     struct fixture *fixture = *state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -1358,7 +1366,8 @@ static void test_a_malformed_topic_keeps_its_text_only_for_a_name_that_a_shard_c
         assert_int_equal(envelope->header->to_team, rows[i].to_team);
         assert_int_equal(envelope->body.len > 0, rows[i].has_text);
     }
-    struct wp_mqtt_packet to_itself = publish_packet(2, "wp/v1/to/anna/high");
+    struct wp_mqtt_packet to_itself = publish_packet(2, "wp/v1/to/anna");
+    fixture->policy.body_bytes_max = 1;
     give(fixture, &to_itself);
     assert_int_equal(fixture->effect.kind, WP_SESSION_NOTHING);
 }
@@ -1393,16 +1402,81 @@ static void test_what_no_shard_passes_on_is_lost(void **state)
     }
 }
 
-static void test_qos_0_is_passed_on_and_what_follows_it_is_counted(void **state)
+static void test_a_readable_page_is_delivered_with_a_warning(void **state)
+{
+    static const struct {
+        const char *topic, *name, *value;
+        Wp__Lane lane;
+    } rows[] = {{"wp/v1/to/bob/high", "a", "b", WP__LANE__URGENT},
+        {"wp/v1/to/bob", "wp-priority", "1", WP__LANE__URGENT},
+        {"wp/v1/to/bob/stat", "wp-priority", "routine", WP__LANE__STAT},
+        {"wp/v1/to/bob", "wp-id", "17", WP__LANE__ROUTINE},
+        {"wp/v1/page/stat", "wp-context", "", WP__LANE__STAT}};
+    struct fixture *fixture = *state;
+    go_live(fixture, WP_MQTT_5);
+    fixture->session.passes_on = true;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct wp_mqtt_packet packet = publish_packet(1, rows[i].topic);
+        struct wp_mqtt_user_property row = {slice_of(rows[i].name), slice_of(rows[i].value)};
+        with_user(&packet, &row, 1);
+        give(fixture, &packet);
+        assert_int_equal(fixture->effect.submit.refusal, WP_OK);
+        assert_int_equal(fixture->effect.submit.envelope->header->lane, rows[i].lane);
+        wp_session_submitted(&fixture->session, &fixture->turn, i + 1, WP_OK, 1);
+        packet = expect(fixture, WP_MQTT_PUBACK);
+        assert_string_equal(property(&packet, "wp-warning"), "not-understood");
+        assert_slice(packet.properties.reason_string, fixture->turn.warning.detail);
+    }
+}
+
+static void test_a_brokers_status_is_no_page_and_its_retained_cancel_ends_none(void **state)
+{
+    struct fixture *fixture = *state;
+    go_live(fixture, WP_MQTT_5);
+    fixture->session.passes_on = true;
+    struct wp_mqtt_user_property key = {slice_of("wp-alert"), slice_of("k")};
+    for (int is_cancel = 0; is_cancel < 2; is_cancel++) {
+        struct wp_mqtt_packet packet = publish_packet(1, is_cancel ? "wp/v1/cancel" : "$SYS/broker/state");
+        packet.publish.retain = true;
+        with_user(&packet, &key, 1);
+        give(fixture, &packet);
+        assert_int_equal(fixture->effect.kind, WP_SESSION_NOTHING);
+        assert_int_equal(fixture->turn.refused.count, 0);
+        assert_int_equal(expect(fixture, WP_MQTT_PUBACK).ack.code, is_cancel ? 0x99 : 0);
+    }
+}
+
+static void test_qos_0_waits_for_its_outcome_and_an_outage_is_counted(void **state)
 {
     struct fixture *fixture = *state;
     go_live(fixture, WP_MQTT_311);
     fixture->session.passes_on = true;
-    struct wp_mqtt_packet packet = publish_packet(0, "wp/v1/to/bob/urgent");
+    struct wp_mqtt_packet packet = publish_packet(0, "wp/v1/to/bob");
     packet.publish.qos = 0;
+    static const int outcomes[] = {WP_OK, WP_E_UNKNOWN_RECIPIENT, WP_E_UNAVAILABLE};
+    for (size_t i = 0; i < 3; i++) {
+        give(fixture, &packet);
+        assert_int_equal(fixture->effect.submit.refusal, WP_OK);
+        assert_true(wp_session_blocked(&fixture->session));
+        wp_session_submitted(&fixture->session, &fixture->turn, i + 1, outcomes[i], 1);
+        assert_int_equal(fixture->turn.refused.count, outcomes[i] == WP_E_UNAVAILABLE);
+        assert_int_equal(fixture->session.state, WP_SESSION_LIVE);
+        expect_nothing(fixture);
+    }
+}
+
+static void test_a_protocol_error_is_passed_on_and_what_follows_it_is_counted(void **state)
+{
+    struct fixture *fixture = *state;
+    go_live(fixture, WP_MQTT_5);
+    fixture->session.passes_on = true;
+    struct wp_mqtt_packet packet = publish_packet(1, "wp/v1/to/bob/urgent");
+    packet.properties.subscription_ids = (uint32_t[]){1};
+    packet.properties.subscription_id_count = 1;
+    packet.properties.present = 1u << WP_MQTT_P_SUBSCRIPTION_ID;
     fixture->in.size = 0;
     for (int i = 0; i < 3; i++) {
-        assert_int_equal(wp_mqtt_encode(&packet, WP_MQTT_311, &fixture->in), WP_OK);
+        assert_int_equal(wp_mqtt_encode(&packet, WP_MQTT_5, &fixture->in), WP_OK);
     }
     const struct wp_slice input = wp_slice(fixture->in.data, fixture->in.size);
     assert_int_equal(
@@ -1412,7 +1486,7 @@ static void test_qos_0_is_passed_on_and_what_follows_it_is_counted(void **state)
     assert_true(wp_session_blocked(&fixture->session));
     wp_session_refuse(&fixture->session, &fixture->turn, 1, WP_E_INVALID, NULL);
     assert_int_equal(fixture->session.state, WP_SESSION_CLOSED);
-    expect_nothing(fixture);
+    assert_int_equal(expect(fixture, WP_MQTT_DISCONNECT).disconnect.code, 0x82);
 }
 
 /* Returns how many messages were counted. None may be passed on. */
@@ -1497,7 +1571,10 @@ int main(void)
         TEST(test_a_refusal_waits_until_its_message_is_passed_on),
         TEST(test_a_malformed_topic_keeps_its_text_only_for_a_name_that_a_shard_can_judge),
         TEST(test_what_no_shard_passes_on_is_lost),
-        TEST(test_qos_0_is_passed_on_and_what_follows_it_is_counted),
+        TEST(test_a_readable_page_is_delivered_with_a_warning),
+        TEST(test_a_brokers_status_is_no_page_and_its_retained_cancel_ends_none),
+        TEST(test_qos_0_waits_for_its_outcome_and_an_outage_is_counted),
+        TEST(test_a_protocol_error_is_passed_on_and_what_follows_it_is_counted),
         TEST(test_what_the_rules_forbid_is_only_counted),
         TEST(test_disconnect_is_a_good_end),
         TEST(test_ends_that_the_cluster_asks_for),
