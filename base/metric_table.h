@@ -273,6 +273,8 @@
         "HL7 messages with a flag that neither HL7's table nor a rule knows")                                \
     X(BRIDGE_MALFORMED, counter, "bridge", "wardpost_bridge_malformed_total",                                \
         "messages refused because they are unreadable, unsupported or too large")                            \
+    X(BRIDGE_WARNINGS, counter, "bridge", "wardpost_bridge_warnings_total",                                  \
+        "parts of messages that were not understood, and did not stop the page")                             \
     X(BRIDGE_SHORTENED, counter, "bridge", "wardpost_bridge_shortened_total",                                \
         "pages whose text was cut or whose attachments were dropped")                                        \
     X(BRIDGE_DENIED, counter, "bridge", "wardpost_bridge_denied_total",                                      \

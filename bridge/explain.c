@@ -92,7 +92,7 @@ static void on_note(void *context, struct wp_bridge_sender *sender, const struct
     struct findings *findings = context;
     (void)sender;
     (void)peer;
-    if (note == WP_BRIDGE_UNKNOWN_FLAG) {
+    if (note == WP_BRIDGE_UNKNOWN_FLAG || note == WP_BRIDGE_WARNING) {
         text_print("warning:", wp_text_slice(cause));
         return;
     }

@@ -431,13 +431,12 @@ static void host_note(void *context, struct wp_bridge_sender *sender, const stru
     enum wp_bridge_note note, const char *cause)
 {
     struct wp_submitter *submitter = context;
-    if (note == WP_BRIDGE_UNKNOWN_FLAG) {
-        wp_bridge_report(WP_REPORT_UNKNOWN_FLAG, sender->config->name, &peer->address, cause);
-        return;
-    }
+    static const enum wp_bridge_report reports[] = {[WP_BRIDGE_MALFORMED] = WP_REPORT_MALFORMED,
+        [WP_BRIDGE_UNKNOWN_FLAG] = WP_REPORT_UNKNOWN_FLAG,
+        [WP_BRIDGE_WARNING] = WP_REPORT_WARNING,
+        [WP_BRIDGE_DENIED] = WP_REPORT_DENIED};
     if (note != WP_BRIDGE_IGNORED) {
-        wp_bridge_report(note == WP_BRIDGE_DENIED ? WP_REPORT_DENIED : WP_REPORT_MALFORMED,
-            sender ? sender->config->name : NULL, &peer->address, cause);
+        wp_bridge_report(reports[note], sender ? sender->config->name : NULL, &peer->address, cause);
         return;
     }
     struct account *account = sender ? &submitter->accounts[sender->index] : NULL;

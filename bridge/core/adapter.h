@@ -112,9 +112,15 @@ enum wp_bridge_note {
     WP_BRIDGE_IGNORED,      /* It is taken, and needs no page. */
     WP_BRIDGE_MALFORMED,    /* It is refused for its form or content. */
     WP_BRIDGE_UNKNOWN_FLAG, /* It does page, and `cause` names its HL7 flag. */
+    WP_BRIDGE_WARNING,      /* It is taken, although a part of it was not understood. */
     WP_BRIDGE_DENIED,       /* It is refused because no sender was identified. */
 };
 void wp_exchange_note(struct wp_exchange *exchange, enum wp_bridge_note note, const char *cause);
+/* Notes WP_BRIDGE_WARNING for an HTTP request, once for each static `sentence`, and keeps it for the answer.
+ */
+void wp_exchange_warn(struct wp_exchange *exchange, const char *sentence);
+/* Those sentences, followed by NULL. */
+const char *const *wp_exchange_warnings(const struct wp_exchange *exchange);
 /* What may have been a page is dropped, and the cluster does not know of it. The fallback gets a count of
  * these. Without a sender this does nothing, so that a stranger cannot page anybody. */
 void wp_exchange_page_lost(struct wp_exchange *exchange);

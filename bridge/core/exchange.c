@@ -15,6 +15,7 @@
 #include "base/metric.h"
 
 #define TURNS_MAX 64u
+#define WARNINGS_MAX 12u
 
 /* A place in the order of answers: a batch, a job that parses `bytes`, or else `bytes` to send. */
 struct turn {
@@ -45,6 +46,7 @@ struct wp_exchange {
     struct wp_bridge_response response;
     struct wp_bridge_request request; /* For `reader`. */
     wp_exchange_reader *reader;
+    const char *warnings[WARNINGS_MAX + 1];
     bool has_credit;
     bool in_hook, in_answer;
     bool parsing; /* The last turn has a job. */
@@ -389,9 +391,27 @@ void wp_exchange_note(struct wp_exchange *exchange, enum wp_bridge_note note, co
     static const enum wp_metric counters[] = {[WP_BRIDGE_IGNORED] = WP_M_BRIDGE_IGNORED,
         [WP_BRIDGE_MALFORMED] = WP_M_BRIDGE_MALFORMED,
         [WP_BRIDGE_UNKNOWN_FLAG] = WP_M_BRIDGE_UNKNOWN_FLAGS,
+        [WP_BRIDGE_WARNING] = WP_M_BRIDGE_WARNINGS,
         [WP_BRIDGE_DENIED] = WP_M_BRIDGE_DENIED};
     wp_metric_add(counters[note], 1);
     exchange->host->note(exchange->host->context, exchange->sender, &exchange->peer, note, cause);
+}
+
+void wp_exchange_warn(struct wp_exchange *exchange, const char *sentence)
+{
+    size_t i = 0;
+    while (exchange->warnings[i] && strcmp(exchange->warnings[i], sentence) != 0) {
+        i++;
+    }
+    if (i < WARNINGS_MAX && !exchange->warnings[i]) {
+        exchange->warnings[i] = sentence;
+        wp_exchange_note(exchange, WP_BRIDGE_WARNING, sentence);
+    }
+}
+
+const char *const *wp_exchange_warnings(const struct wp_exchange *exchange)
+{
+    return exchange->warnings;
 }
 
 void wp_exchange_page_lost(struct wp_exchange *exchange)

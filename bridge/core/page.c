@@ -86,6 +86,11 @@ static bool is_blank(struct wp_slice text)
     return at == text.size;
 }
 
+bool wp_bridge_context_is_valid(struct wp_slice context)
+{
+    return context.size <= WP_BRIDGE_CONTEXT_SIZE_MAX && is_one_line(context);
+}
+
 struct wp_bridge_outcome wp_bridge_page_check(const struct wp_bridge_page *page)
 {
     WP_ASSERT(page->to_count <= WP_BRIDGE_CANDIDATES_MAX);
@@ -94,7 +99,7 @@ struct wp_bridge_outcome wp_bridge_page_check(const struct wp_bridge_page *page)
             return wp_bridge_failure(WP_E_INVALID, "a recipient must be one line of at most 128 bytes");
         }
     }
-    if (page->context.size > WP_BRIDGE_CONTEXT_SIZE_MAX || !is_one_line(page->context)) {
+    if (!wp_bridge_context_is_valid(page->context)) {
         return wp_bridge_failure(
             WP_E_INVALID, "the sender's reference must be one line of at most 512 bytes");
     }

@@ -13,6 +13,7 @@
 
 #define WP_BRIDGE_TEXT_SIZE_MAX 16384u
 #define WP_BRIDGE_CANDIDATES_MAX 8u
+#define WP_BRIDGE_RECIPIENTS_MAX 16u /* Of one JSON or WCTP request. Each gets its own page. */
 #define WP_BRIDGE_CANDIDATE_SIZE_MAX 128u
 #define WP_BRIDGE_CONTEXT_SIZE_MAX 512u
 #define WP_BRIDGE_BATCH_MAX 1000u /* Pages that share one answer. As many conditional ones may join them. */
@@ -92,6 +93,8 @@ struct wp_bridge_outcome wp_bridge_failure(int error, const char *reason);
 
 /* The outcome that decides a common answer: the first DEFERRED, else the first REFUSED, else the first. */
 const struct wp_bridge_outcome *wp_bridge_worst(const struct wp_bridge_outcome *outcomes, size_t count);
+
+bool wp_bridge_context_is_valid(struct wp_slice context);
 
 /* PENDING if the page is within the limits above and has what its action needs; otherwise its refusal. */
 struct wp_bridge_outcome wp_bridge_page_check(const struct wp_bridge_page *page);

@@ -14,6 +14,7 @@
     X(REFUSED, "page_refused")                                                                               \
     X(DEFERRED, "page_deferred")                                                                             \
     X(MALFORMED, "message_refused")                                                                          \
+    X(WARNING, "message_warning")                                                                            \
     X(AUTO_REPLY, "auto_reply_ignored")                                                                      \
     X(UNKNOWN_FLAG, "hl7_flag_unknown")                                                                      \
     X(DENIED, "sender_unknown")                                                                              \

@@ -8,12 +8,14 @@
  *    a page with a later start, and only if the cluster knows of an earlier one that it can belong to. */
 #include "bridge/http/alert.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <time.h>
 
 #include "base/try.h"
 #include "bridge/http/reply.h"
+#include "proto/value.h"
 
 static struct wp_slice member(const json_t *alert, const char *section, const char *name)
 {
@@ -132,29 +134,54 @@ static struct wp_slice label_or(const json_t *alert, const char *label, struct w
     return value.size > 0 ? value : otherwise;
 }
 
+/* Without a recipient it goes to the fallback. An unknown lane errs on the side of waking somebody. */
+static struct wp_bridge_page page_address(
+    const json_t *alert, const struct wp_webhook_defaults *defaults, struct wp_webhook_bytes *bytes)
+{
+    struct wp_bridge_page page = {
+        .lane = WP__LANE__URGENT, .to = {label_or(alert, "wardpost_to", defaults->to)}};
+    const json_t *to = json_object_get(json_object_get(alert, "labels"), "wardpost_to");
+    if (json_is_integer(to)) {
+        (void)snprintf(bytes->to, sizeof bytes->to, "%" JSON_INTEGER_FORMAT, json_integer_value(to));
+        page.to[0] = wp_text_slice(bytes->to);
+    }
+    if (page.to[0].size > 0 && page.to[0].data[page.to[0].size - 1] == '\n') { /* From a block in YAML. */
+        page.to[0] = wp_value_trim(page.to[0]);
+    }
+    page.to_count = page.to[0].size > 0;
+    struct wp_slice lane = label_or(alert, "wardpost_lane", defaults->lane);
+    if (lane.size > 0 && !wp_bridge_lane_parse(lane, &page.lane)) {
+        page.lane = WP__LANE__STAT;
+        bytes->warning = "the lane must be routine, urgent or stat, so the alert is a STAT";
+    }
+    return page;
+}
+
 int wp_webhook_alert_read(const json_t *alert, const struct wp_webhook_defaults *defaults,
     struct wp_webhook_bytes *bytes, struct wp_bridge_page ret_pages[WP_WEBHOOK_PAGES_MAX])
 {
-    const json_t *labels = json_object_get(alert, "labels");
-    if (!json_is_object(labels)) {
-        return WP_E_INVALID;
-    }
-    struct wp_slice to = label_or(alert, "wardpost_to", defaults->to);
-    struct wp_slice lane = label_or(alert, "wardpost_lane", defaults->lane);
-    WP_TRY(key_make(labels, wp_slice(NULL, 0), to, &bytes->key));
-    WP_TRY(key_make(labels, member(alert, NULL, "startsAt"), to, &bytes->occurrence));
-    struct wp_slice key = wp_slice(bytes->key.data, bytes->key.size);
-    /* Without a recipient it goes to the fallback. An unknown lane errs on the side of waking somebody. */
-    struct wp_bridge_page page = {.lane = lane.size > 0 ? WP__LANE__STAT : WP__LANE__URGENT,
-        .to = {to},
-        .to_count = to.size > 0,
-        .repeat_content = wp_slice(bytes->occurrence.data, bytes->occurrence.size),
-        .alert_key = key};
-    wp_bridge_lane_parse(lane, &page.lane);
-    uint64_t start_s = seconds_of(alert, "startsAt");
-    if (!wp_slice_equal(member(alert, NULL, "status"), wp_text_slice("resolved"))) {
+    struct wp_bridge_page page = page_address(alert, defaults, bytes);
+    bool is_firing = !wp_value_is(member(alert, NULL, "status"), "resolved");
+    if (is_firing) {
         WP_TRY(text_make(alert, &bytes->text));
         page.text = wp_slice(bytes->text.data, bytes->text.size);
+    }
+    const json_t *labels = json_object_get(alert, "labels");
+    if (!json_is_object(labels)) {
+        if (!is_firing || json_object_size(json_object_get(alert, "annotations")) == 0) {
+            return WP_E_INVALID;
+        }
+        bytes->warning = "an alert has no labels, so its repeats and its resolution cannot be recognised";
+        ret_pages[0] = page;
+        return 1;
+    }
+    WP_TRY(key_make(labels, wp_slice(NULL, 0), page.to[0], &bytes->key));
+    WP_TRY(key_make(labels, member(alert, NULL, "startsAt"), page.to[0], &bytes->occurrence));
+    struct wp_slice key = wp_slice(bytes->key.data, bytes->key.size);
+    page.alert_key = key;
+    page.repeat_content = wp_slice(bytes->occurrence.data, bytes->occurrence.size);
+    uint64_t start_s = seconds_of(alert, "startsAt");
+    if (is_firing) {
         page.repeat_key = page.condition = page.continues = key;
         page.alert_time_s = start_s;
         ret_pages[0] = page;
@@ -187,4 +214,5 @@ void wp_webhook_bytes_free(struct wp_webhook_bytes *bytes)
     wp_buffer_free(&bytes->key);
     wp_buffer_free(&bytes->occurrence);
     wp_buffer_free(&bytes->text);
+    bytes->warning = NULL;
 }

@@ -14,10 +14,12 @@ struct wp_webhook_defaults {
 /* What the slices of an alert's pages point to, besides the alert and the defaults. Zero it first. */
 struct wp_webhook_bytes {
     struct wp_buffer key, occurrence, text;
+    char to[24];         /* A recipient that was written as a number. */
+    const char *warning; /* A static sentence, or NULL. */
 };
 
-/* Returns the number of pages, of which the first speaks for the alert; WP_E_INVALID if it has no labels; or
- * WP_E_NOMEM. Always call wp_webhook_bytes_free afterwards. */
+/* Returns the number of pages, of which the first speaks for the alert; WP_E_INVALID if it has neither labels
+ * nor a text; or WP_E_NOMEM. Always call wp_webhook_bytes_free afterwards. */
 int wp_webhook_alert_read(const json_t *alert, const struct wp_webhook_defaults *defaults,
     struct wp_webhook_bytes *bytes, struct wp_bridge_page ret_pages[WP_WEBHOOK_PAGES_MAX]);
 void wp_webhook_bytes_free(struct wp_webhook_bytes *bytes);

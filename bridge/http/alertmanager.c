@@ -13,6 +13,8 @@
 
 #include "base/metric.h"
 #include "bridge/http/alert.h"
+#include "bridge/http/members.h"
+#include "bridge/http/messages.h"
 #include "bridge/http/reply.h"
 
 #define BATCH_ALERTS 100U
@@ -67,7 +69,7 @@ static void group_answer(struct wp_exchange *exchange)
         if (group->refused > 0) {
             json_object_set_new(reply, "refused", json_integer(group->refused));
         }
-        wp_json_reply(exchange, (struct wp_bridge_response){.status = 200}, reply);
+        wp_json_accepted(exchange, reply);
     } else if (failure->verdict == WP_BRIDGE_DEFERRED) {
         wp_json_error(exchange, 503, failure->error, failure->reason, NULL);
     } else {
@@ -84,6 +86,20 @@ static void alert_refuse(struct wp_exchange *exchange, int error, const char *re
     failure_note(wp_exchange_state(exchange), wp_bridge_failure(error, error == WP_E_NOMEM ? NULL : reason));
 }
 
+/* It may be empty. */
+static struct wp_slice lane_argument(struct wp_exchange *exchange, const struct wp_bridge_request *request)
+{
+    const char *named = request->argument(request->context, "lane");
+    Wp__Lane lane = WP__LANE__ROUTINE;
+    if (named && named[0]) {
+        return wp_text_slice(named);
+    }
+    if (wp_priority_arguments_read(exchange, request, &lane)) {
+        return wp_text_slice(wp_bridge_lane_name(lane));
+    }
+    return wp_slice(NULL, 0);
+}
+
 /* The pages that speak for an alert come first. Hooks are never nested, so they can share the arrays. */
 static void batch_submit(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
@@ -92,12 +108,15 @@ static void batch_submit(struct wp_exchange *exchange, const struct wp_bridge_re
     struct wp_alertmanager_group *group = wp_exchange_state(exchange);
     const char *to = request->argument(request->context, "to");
     const struct wp_webhook_defaults defaults = {
-        wp_text_slice(to ? to : ""), wp_text_slice(wp_json_lane_argument(exchange, request))};
+        wp_text_slice(to ? to : ""), lane_argument(exchange, request)};
     const size_t listed = json_array_size(group->batch);
     size_t count = 0, extra_count = 0;
     for (size_t i = 0; i < listed; i++) {
         struct wp_bridge_page made[WP_WEBHOOK_PAGES_MAX];
         int result = wp_webhook_alert_read(json_array_get(group->batch, i), &defaults, &bytes[i], made);
+        if (bytes[i].warning) {
+            wp_exchange_warn(exchange, bytes[i].warning);
+        }
         if (result < 0) {
             alert_refuse(exchange, result, "an alert has no labels");
         } else {
@@ -135,17 +154,19 @@ static void alert_parse(
     struct wp_exchange *exchange, const struct wp_bridge_request *request, struct wp_slice item)
 {
     struct wp_alertmanager_group *group = wp_exchange_state(exchange);
-    char message[WP_JSON_MESSAGE_SIZE];
-    json_t *alert = NULL;
+    struct wp_request_body alert;
     int error = WP_E_TOO_LARGE;
     if (!group->is_oversized) {
-        error = wp_json_parse(request, item, JSON_ALLOW_NUL, &alert, message);
+        error = wp_request_json_read(request, item, &alert);
     }
     if (error) {
         alert_refuse(exchange, error, "an alert is not a valid JSON object, or exceeds a size limit");
         return;
     }
-    batch_add(group, alert);
+    if (alert.warning) {
+        wp_exchange_warn(exchange, alert.warning);
+    }
+    batch_add(group, alert.object);
     group->batch_size += item.size;
     bool is_full = json_array_size(group->batch) == BATCH_ALERTS || group->batch_size >= BATCH_SIZE;
     if (is_full && group->in_alerts) { /* The last alert waits for "truncatedAlerts". */
@@ -195,18 +216,22 @@ size_t wp_alertmanager_stream(struct wp_exchange *exchange, const struct wp_brid
 void wp_alertmanager_post(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
     struct wp_alertmanager_group *group = wp_exchange_state(exchange);
-    char message[WP_JSON_MESSAGE_SIZE] = "the body is not valid JSON: it ends too early";
+    struct wp_request_body body = {.problem = "the body is not valid JSON: it ends too early"};
     int error = group->depth > 0 ? WP_E_INVALID : WP_OK;
     group->is_complete = true;
     if (!group->has_list) {
-        json_t *body = NULL;
-        error = wp_json_parse(request, request->body, JSON_ALLOW_NUL, &body, message);
-        group->batch = json_incref(json_object_get(body, "alerts"));
-        group->truncated = json_integer_value(json_object_get(body, "truncatedAlerts"));
-        if (json_object_size(body) > 0 && !json_is_array(group->batch)) { /* It has another format. */
-            wp_exchange_page_lost(exchange);
+        error = wp_request_json_read(request, request->body, &body);
+        group->batch = json_incref(json_object_get(body.object, "alerts"));
+        group->truncated = json_integer_value(json_object_get(body.object, "truncatedAlerts"));
+        bool is_message = json_object_size(body.object) > 0 && !json_is_array(group->batch);
+        json_decref(body.object);
+        if (is_message) {
+            wp_exchange_warn(
+                exchange, "the body has no list \"alerts\", so it was read as for " WP_MESSAGES_PATH);
+            group->submitted = WP_BRIDGE_RECIPIENTS_MAX;
+            wp_messages_submit(exchange, request, WP__LANE__URGENT);
+            return;
         }
-        json_decref(body);
     }
     size_t count = json_array_size(group->batch);
     if (error == WP_E_NOMEM) {
@@ -215,7 +240,7 @@ void wp_alertmanager_post(struct wp_exchange *exchange, const struct wp_bridge_r
         if (group->has_list || request->body.size > 0) {
             wp_exchange_page_lost(exchange);
         }
-        wp_json_invalid(exchange, message);
+        wp_json_invalid(exchange, body.problem);
     } else if (count == 0 && group->accepted == 0 && group->refused == 0) {
         wp_json_invalid(exchange, "\"alerts\" must list at least one alert");
     } else if (count > WP_BRIDGE_BATCH_MAX) {

@@ -1,9 +1,10 @@
-/* A suffix that is no lane is refused: a misspelt "+stat" must not become a routine page to the fallback. */
+/* Reads a recipient's address. A suffix that is no lane may be a misspelt "+stat", so it is urgent. */
 #include "bridge/smtp/recipient.h"
 
 #include <strings.h>
 
 #include "proto/origin.h"
+#include "proto/value.h"
 
 #define BAD_SYNTAX "501 5.1.3 the recipient's address cannot be read"
 #define NO_RELAYING "550 5.7.1 relaying is not allowed: the recipient's domain is not one of smtp.domains"
@@ -60,11 +61,13 @@ const char *wp_smtp_recipient_parse(
     }
     char *plus = strrchr(recipient->name + 1, '+'); /* A telephone number may begin with one. */
     recipient->lane = WP__LANE__ROUTINE;
-    if (plus && !wp_bridge_lane_parse(wp_text_slice(plus + 1), &recipient->lane)) {
-        return "550 5.1.1 after a plus sign, the address must have stat, urgent or routine";
-    }
-    if (plus) {
+    recipient->stem_size = 0;
+    if (plus && wp_value_lane_raise(wp_text_slice(plus + 1), &recipient->lane)) {
         *plus = '\0';
+    } else if (plus) {
+        plus = strchr(recipient->name + 1, '+');
+        (void)wp_value_lane_raise(wp_text_slice(plus), &recipient->lane);
+        recipient->stem_size = (size_t)(plus - recipient->name);
     }
     return NULL;
 }

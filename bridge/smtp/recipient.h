@@ -7,6 +7,7 @@
 struct wp_smtp_recipient {
     char name[WP_BRIDGE_CANDIDATE_SIZE_MAX + 1];
     Wp__Lane lane;
+    size_t stem_size; /* If `name` ends in a suffix that is no lane, its size without that; otherwise 0. */
 };
 
 /* `path` follows "TO:", and `domains` is the setting. Returns NULL, or the reply that refuses it. */

@@ -23,6 +23,7 @@
 #define AUTH_FAILURE_COST 7u /* The third ends the connection. */
 #define OK "250 2.0.0 OK"
 #define AUTO_REPLY "the mail is an automatic reply"
+#define LANE_UNKNOWN "a plus sign must be followed by stat, urgent or routine, so the page is at least urgent"
 #define TOO_LARGE "552 5.3.4 the mail exceeds the size limit"
 
 enum smtp_input { COMMAND, AUTH_PLAIN, AUTH_NAME, AUTH_PASSWORD, MAIL_DATA };
@@ -222,8 +223,12 @@ static void mail_run(struct wp_exchange *exchange, const char *argument)
 
 static struct wp_bridge_page page_to(const struct wp_smtp_recipient *recipient, enum wp_bridge_action action)
 {
-    return (struct wp_bridge_page){
+    struct wp_bridge_page page = {
         .action = action, .lane = recipient->lane, .to = {wp_text_slice(recipient->name)}, .to_count = 1};
+    if (recipient->stem_size > 0) {
+        page.to[page.to_count++] = wp_slice(recipient->name, recipient->stem_size);
+    }
+    return page;
 }
 
 static bool is_listed(const struct smtp_state *state, const struct wp_smtp_recipient *recipient)
@@ -266,8 +271,12 @@ static void rcpt_answer(struct wp_exchange *exchange, const struct wp_bridge_out
 {
     struct smtp_state *state = wp_exchange_state(exchange);
     if (outcome->verdict == WP_BRIDGE_ACCEPTED) {
-        state->recipient_count++;
-        reply(exchange, "250 2.1.5 OK%s", outcome->fallback ? ", for the fallback recipient" : "");
+        const char *warning = "";
+        if (state->recipients[state->recipient_count++].stem_size > 0) {
+            wp_exchange_note(exchange, WP_BRIDGE_WARNING, LANE_UNKNOWN);
+            warning = "; warning: " LANE_UNKNOWN;
+        }
+        reply(exchange, "250 2.1.5 OK%s%s", outcome->fallback ? ", for the fallback recipient" : "", warning);
     } else if (outcome->verdict == WP_BRIDGE_DEFERRED) {
         reply(exchange, "451 4.3.0 %s", outcome->reason);
     } else {

@@ -1,5 +1,5 @@
-/* Real senders do not follow the DTD, so elements are found by name, in any order. What would change the
- * meaning of a page if it were ignored is refused. */
+/* Real senders do not follow the DTD, so elements are found by name, in any order. An unreadable
+ * attribute is left out with a warning. */
 #include "bridge/wctp/submission.h"
 
 #include <ctype.h>
@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "bridge/wctp/status.h"
+#include "proto/value.h"
 
 /* A later deliveryBefore is left to the cluster, which may refuse a long time to live. */
 #define DEFAULT_TTL_S 604800
@@ -31,6 +32,23 @@ static const struct wp_xml_element *either(
 const struct wp_xml_element *wp_wctp_originator(const struct wp_xml_element *operation)
 {
     return either(operation, "wctp-Originator", "wctp-ClientOriginator");
+}
+
+const struct wp_xml_element *wp_wctp_payload_text(const struct wp_xml_element *operation)
+{
+    return either(operation, "wctp-Alphanumeric", "wctp-MessageText");
+}
+
+static bool is_text(const struct wp_xml_element *element)
+{
+    return strcasecmp(element->name, "wctp-Alphanumeric") == 0 ||
+           strcasecmp(element->name, "wctp-MessageText") == 0;
+}
+
+static void warn(struct wp_wctp_submission *submission, const char *sentence)
+{
+    WP_ASSERT(submission->warning_count < sizeof submission->warnings / sizeof submission->warnings[0]);
+    submission->warnings[submission->warning_count++] = sentence;
 }
 
 static unsigned count_of(const struct wp_xml_element *within, const char *name)
@@ -94,28 +112,37 @@ static void choices_read(const struct wp_xml_element *operation, struct choices 
     }
 }
 
-static struct wp_wctp_refusal control_read(
-    const struct wp_xml_element *control, uint64_t now_ms, struct wp_bridge_page *page)
+static void priority_read(const char *priority, struct wp_wctp_submission *submission)
 {
-    const char *priority = wp_xml_attribute(control, "deliveryPriority");
-    const char *before = wp_xml_attribute(control, "deliveryBefore");
-    page->lane = strcasecmp(priority, "HIGH") == 0  ? WP__LANE__STAT
-                 : strcasecmp(priority, "LOW") == 0 ? WP__LANE__ROUTINE
-                                                    : WP__LANE__URGENT;
-    if (page->lane == WP__LANE__URGENT && priority[0] && strcasecmp(priority, "NORMAL") != 0) {
-        return REFUSAL(302, "deliveryPriority must be HIGH, NORMAL or LOW");
+    Wp__Lane *lane = &submission->page.lane;
+    *lane = WP__LANE__URGENT;
+    if (strcasecmp(priority, "HIGH") == 0) {
+        *lane = WP__LANE__STAT;
+    } else if (strcasecmp(priority, "LOW") == 0) {
+        *lane = WP__LANE__ROUTINE;
+    } else if (priority[0] && strcasecmp(priority, "NORMAL") != 0) {
+        (void)wp_value_lane_raise(wp_text_slice(priority), lane);
+        warn(submission, "deliveryPriority must be HIGH, NORMAL or LOW, so the page is at least urgent");
     }
+}
+
+static struct wp_wctp_refusal control_read(
+    const struct wp_xml_element *control, uint64_t now_ms, struct wp_wctp_submission *submission)
+{
+    struct wp_bridge_page *page = &submission->page;
+    priority_read(wp_xml_attribute(control, "deliveryPriority"), submission);
+    const char *before = wp_xml_attribute(control, "deliveryBefore");
     const char *after = wp_xml_attribute(control, "deliveryAfter");
-    int64_t start_s;
+    int64_t start_s = 0, end_s = 0;
     int64_t now_s = (int64_t)(now_ms / 1000);
-    if (after[0] && (!wp_bridge_time_parse(after, &start_s) || start_s > now_s + CLOCKS_APART_S)) {
+    if (after[0] && !wp_bridge_time_parse(after, &start_s)) {
+        warn(submission, "deliveryAfter must have the form 2026-01-31T23:59:00, and was ignored");
+    } else if (start_s > now_s + CLOCKS_APART_S) {
         return REFUSAL(400, "deliveryAfter must be a past time in UTC; send the page when it is due");
     }
-    if (before[0]) {
-        int64_t end_s;
-        if (!wp_bridge_time_parse(before, &end_s)) {
-            return REFUSAL(405, "deliveryBefore must have the form 2026-01-31T23:59:00, in UTC");
-        }
+    if (before[0] && !wp_bridge_time_parse(before, &end_s)) {
+        warn(submission, "deliveryBefore must have the form 2026-01-31T23:59:00, and was ignored");
+    } else if (before[0]) {
         if (end_s <= now_s) {
             return REFUSAL(408, "deliveryBefore has passed; it is read as UTC");
         }
@@ -139,9 +166,7 @@ static bool rest_add(const struct wp_xml_element *operation, bool has_buttons, s
             continue;
         }
         if (strcasecmp(at->name, "wctp-Choice") != 0 && strcasecmp(at->name, "wctp-SendChoice") != 0) {
-            is_hidden = is_hidden || (strcasecmp(at->name, "wctp-Alphanumeric") != 0 &&
-                                         strcasecmp(at->name, "wctp-MessageText") != 0 &&
-                                         strcasecmp(at->name, "wctp-ReplyChoice") != 0);
+            is_hidden = is_hidden || (!is_text(at) && strcasecmp(at->name, "wctp-ReplyChoice") != 0);
         } else if (!has_buttons || !(label_is(at->text, accepts) || label_is(at->text, rejects))) {
             whole = whole && text_add(out, "\n[reply not available here: ") &&
                     wp_buffer_append(out, at->text.data, at->text.size) == WP_OK && text_add(out, "]");
@@ -153,23 +178,27 @@ static bool rest_add(const struct wp_xml_element *operation, bool has_buttons, s
 static struct wp_wctp_refusal text_read(
     const struct wp_xml_element *operation, bool has_buttons, struct wp_wctp_submission *submission)
 {
-    const struct wp_xml_element *text = either(operation, "wctp-Alphanumeric", "wctp-MessageText");
     const char *number = wp_xml_attribute(wp_xml_find(operation, "wctp-IHEPCDDialback"), "String");
     struct wp_buffer *out = &submission->text;
-    if (wp_xml_find(operation, "wctp-TransparentData")) {
+    for (const struct wp_xml_element *at = operation; at <= operation + operation->descendants; at++) {
+        if (!is_text(at) || at->text.size == 0) {
+            continue;
+        }
+        if (at->descendants > 0) {
+            return REFUSAL(302, "the text contains XML elements; escape its angle brackets");
+        }
+        if ((out->size > 0 && !text_add(out, "\n")) ||
+            wp_buffer_append(out, at->text.data, at->text.size) != WP_OK) {
+            return NO_MEMORY;
+        }
+    }
+    if (out->size == 0 && wp_xml_find(operation, "wctp-TransparentData")) {
         return REFUSAL(430, "wctp-TransparentData is not supported; send text");
     }
-    if (!text || text->text.size == 0) {
+    if (out->size == 0) {
         return REFUSAL(302, "the payload has no text in wctp-Alphanumeric or wctp-MessageText");
     }
-    if (count_of(operation, "wctp-Alphanumeric") + count_of(operation, "wctp-MessageText") > 1) {
-        return REFUSAL(302, "the payload has more than one text");
-    }
-    if (text->descendants > 0) {
-        return REFUSAL(302, "the text contains XML elements; escape its angle brackets");
-    }
-    if (wp_buffer_append(out, text->text.data, text->text.size) != WP_OK ||
-        (number[0] && !(text_add(out, "\nCall back: ") && text_add(out, number))) ||
+    if ((number[0] && !(text_add(out, "\nCall back: ") && text_add(out, number))) ||
         (submission->unanswerable &&
             !text_add(out, "\n[the sender asks for a reply that cannot be given here]"))) {
         return NO_MEMORY;
@@ -188,13 +217,10 @@ static struct wp_wctp_refusal text_read(
 
 /* An address may be "number@carrier". */
 static struct wp_wctp_refusal recipient_read(
-    const struct wp_xml_element *operation, struct wp_bridge_page *page)
+    const struct wp_xml_element *recipient, struct wp_bridge_page *page)
 {
-    const char *id = wp_xml_attribute(wp_xml_find(operation, "wctp-Recipient"), "recipientID");
+    const char *id = wp_xml_attribute(recipient, "recipientID");
     const char *domain = strchr(id, '@');
-    if (count_of(operation, "wctp-Recipient") > 1) {
-        return REFUSAL(302, "a submission has one wctp-Recipient; send one for each");
-    }
     if (!id[0]) {
         return REFUSAL(403, "recipientID is missing");
     }
@@ -211,7 +237,9 @@ static struct wp_wctp_refusal reference_keep(
 {
     int error = wp_wctp_reference_pack(reference, &submission->context);
     if (error == WP_E_TOO_LARGE) {
-        return REFUSAL(411, "messageID and the replies for Accept and Reject exceed 400 bytes");
+        warn(submission,
+            "messageID and the replies for Accept and Reject exceed 400 bytes, so no status will follow");
+        error = WP_OK;
     }
     /* Several systems may share an account, and each count from 1. */
     struct wp_buffer *key = &submission->key;
@@ -238,8 +266,9 @@ static struct wp_wctp_refusal reference_keep(
     return REFUSAL(0, NULL);
 }
 
-struct wp_wctp_refusal wp_wctp_submission_read(const struct wp_xml_element *operation, unsigned version,
-    uint64_t now_ms, struct wp_wctp_submission *submission)
+struct wp_wctp_refusal wp_wctp_submission_read(const struct wp_xml_element *operation,
+    const struct wp_xml_element *recipient, unsigned version, uint64_t now_ms,
+    struct wp_wctp_submission *submission)
 {
     const struct wp_xml_element *control =
         either(operation, "wctp-MessageControl", "wctp-ClientMessageControl");
@@ -251,11 +280,11 @@ struct wp_wctp_refusal wp_wctp_submission_read(const struct wp_xml_element *oper
         choices_read(operation, &choices);
     }
     *submission = (struct wp_wctp_submission){0};
-    struct wp_wctp_refusal refusal = control_read(control, now_ms, page);
+    struct wp_wctp_refusal refusal = control_read(control, now_ms, submission);
     /* Only a STAT can be acknowledged. A page that is marked LOW must not ring like one, though. */
     page->lane = choices.accept[0] && page->lane == WP__LANE__URGENT ? WP__LANE__STAT : page->lane;
     submission->unanswerable = choices.offered && (!choices.accept[0] || page->lane != WP__LANE__STAT);
-    refusal = refusal.code ? refusal : recipient_read(operation, page);
+    refusal = refusal.code ? refusal : recipient_read(recipient, page);
     if (!refusal.code) {
         refusal = text_read(operation, choices.offered && !submission->unanswerable, submission);
     }

@@ -7,18 +7,20 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/metric.h"
+#include "bridge/wctp/payload.h"
 #include "bridge/wctp/poll.h"
 #include "bridge/wctp/status.h"
 #include "bridge/wctp/submission.h"
 
 #define CONTENT_TYPE "text/xml; charset=utf-8"
+#define VERSION_UNKNOWN "wctpVersion must be wctp-dtd-v1r1, wctp-dtd-v1r2 or wctp-dtd-v1r3"
 #define POLL_QUESTIONS_MAX 4u
 #define HEADER_SIZE_MAX 8192u /* How much of an unreadable request is searched for its originator. */
 
 struct wctp_state {
     const struct wctp_operation *operation; /* NULL until it is known. */
     unsigned version;
-    bool unreported, unanswerable;
+    bool unreported, unanswerable, is_repaired;
     struct wp_wctp_poll poll;
     unsigned questions;
     struct wp_buffer out;
@@ -117,25 +119,58 @@ static void ask(struct wp_exchange *exchange, const char *method, const char *js
     wp_exchange_submit(exchange, &page, 1, wp_slice(NULL, 0));
 }
 
+/* The submissions differ only in their recipients. */
+static void submissions_send(
+    struct wp_exchange *exchange, const struct wp_wctp_submission *submissions, size_t count)
+{
+    struct wctp_state *state = wp_exchange_state(exchange);
+    const struct wp_bridge_sender_config *sender = wp_exchange_sender(exchange);
+    state->unreported = submissions->wants_status && !sender->callback_url[0] && !sender->wctp_polling;
+    state->unanswerable = submissions->unanswerable;
+    if (state->is_repaired) {
+        wp_exchange_warn(exchange, "the text must be escaped for XML, and is shown as it was sent");
+    }
+    for (unsigned i = 0; i < submissions->warning_count; i++) {
+        wp_exchange_warn(exchange, submissions->warnings[i]);
+    }
+    struct wp_bridge_page pages[WP_BRIDGE_RECIPIENTS_MAX];
+    for (size_t i = 0; i < count; i++) {
+        pages[i] = submissions[i].page;
+    }
+    wp_exchange_submit(exchange, pages, count, wp_slice(NULL, 0));
+}
+
 static void submit_request(struct wp_exchange *exchange, const struct wp_xml_element *operation)
 {
     struct wctp_state *state = wp_exchange_state(exchange);
     if (!login(exchange, wp_wctp_originator(operation), "senderID", 0)) {
         return;
     }
-    const struct wp_bridge_sender_config *sender = wp_exchange_sender(exchange);
-    struct wp_wctp_submission submission;
-    struct wp_wctp_refusal refusal =
-        wp_wctp_submission_read(operation, state->version, wp_clock_wall_ms(), &submission);
+    if (!state->version) {
+        wp_exchange_warn(exchange, VERSION_UNKNOWN);
+        state->version = 1;
+    }
+    struct wp_wctp_submission submissions[WP_BRIDGE_RECIPIENTS_MAX];
+    const struct wp_xml_element *recipient = wp_xml_find(operation, "wctp-Recipient");
+    struct wp_wctp_refusal refusal;
+    size_t count = 0;
+    do {
+        refusal = wp_wctp_submission_read(
+            operation, recipient, state->version, wp_clock_wall_ms(), &submissions[count++]);
+        recipient = wp_xml_next(operation, recipient, "wctp-Recipient");
+    } while (recipient && !refusal.code && count < WP_BRIDGE_RECIPIENTS_MAX);
+    if (recipient && !refusal.code) {
+        refusal = (struct wp_wctp_refusal){302, "the submission has more than 16 recipients; use a team"};
+    }
     if (refusal.code) {
         wp_exchange_page_lost(exchange);
         refuse(exchange, refusal.code, refusal.text);
     } else {
-        state->unreported = submission.wants_status && !sender->callback_url[0] && !sender->wctp_polling;
-        state->unanswerable = submission.unanswerable;
-        wp_exchange_submit(exchange, &submission.page, 1, wp_slice(NULL, 0));
+        submissions_send(exchange, submissions, count);
     }
-    wp_wctp_submission_free(&submission);
+    for (size_t i = 0; i < count; i++) {
+        wp_wctp_submission_free(&submissions[i]);
+    }
 }
 
 /* A page is not refused for what it cannot have, so the sender is told here. */
@@ -144,12 +179,16 @@ static struct wp_wctp_writer *success_begin(
 {
     const struct wctp_state *state = wp_exchange_state(exchange);
     struct wp_wctp_writer *writer = response_begin(exchange);
-    char text[256];
+    char text[1024];
     snprintf(text, sizeof text, "Accepted%s%s%s%s%s", outcome->fallback ? " for the fallback recipient" : "",
         outcome->warning[0] ? "; warning: " : "", outcome->warning,
         state->unanswerable ? "; its choices cannot be answered" : "",
         state->unreported ? "; no status will follow, because neither callbacks nor polling are configured"
                           : "");
+    for (const char *const *warning = wp_exchange_warnings(exchange); *warning; warning++) {
+        size_t size = strlen(text);
+        snprintf(text + size, sizeof text - size, "; warning: %s", *warning);
+    }
     wp_wctp_open(writer, name);
     wp_wctp_attribute(writer, "successCode", "200");
     wp_wctp_attribute(writer, "successText", text);
@@ -300,9 +339,8 @@ static void operation_run(struct wp_exchange *exchange, const struct wp_xml_elem
         operation_refuse(exchange, root, 300,
             "the operation is not SubmitRequest, SubmitClientMessage, ClientQuery, PollForMessages or "
             "VersionQuery");
-    } else if (!state->version && found->request != version_request) {
-        operation_refuse(
-            exchange, root, 303, "wctpVersion must be wctp-dtd-v1r1, wctp-dtd-v1r2 or wctp-dtd-v1r3");
+    } else if (!state->version && found->request != version_request && found->request != submit_request) {
+        refuse(exchange, 303, VERSION_UNKNOWN);
     } else {
         found->request(exchange, &root[1]);
     }
@@ -319,12 +357,30 @@ static void on_head(struct wp_exchange *exchange, const struct wp_bridge_request
     }
 }
 
+/* Reads the request again with its text escaped, if that makes it well-formed or keeps tags as text. */
+static int document_read(
+    struct wctp_state *state, struct wp_slice body, struct wp_slice type, struct wp_xml_document *document)
+{
+    int error = wp_xml_read(body, type, document);
+    const struct wp_xml_element *text = wp_wctp_payload_text(document->partial);
+    struct wp_buffer escaped = WP_BUFFER_INIT;
+    if (text && (error == WP_E_MALFORMED || text->descendants > 0) &&
+        wp_wctp_payload_escape(body, &escaped) == WP_OK) {
+        wp_xml_free(document);
+        error = wp_xml_read(wp_slice(escaped.data, escaped.size), type, document);
+        state->is_repaired = true;
+    }
+    wp_buffer_free(&escaped);
+    return error;
+}
+
 static void on_request(struct wp_exchange *exchange, const struct wp_bridge_request *request)
 {
     const char *type = request->header(request->context, "Content-Type");
     struct wp_xml_document document;
     wp_metric_add(WP_M_BRIDGE_WCTP, 1);
-    int error = wp_xml_read(request->body, wp_text_slice(type ? type : ""), &document);
+    int error =
+        document_read(wp_exchange_state(exchange), request->body, wp_text_slice(type ? type : ""), &document);
     if (error == WP_E_NOMEM) {
         fail(exchange, 604, wp_error_text(error));
     } else if (error) {

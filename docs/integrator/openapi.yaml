@@ -9,7 +9,7 @@ paths:
   /v1/messages:
     post:
       summary: Send a page, or cancel one
-      description: A member that the body lacks may be given as an argument of the URL.
+      description: A member that the body lacks may be given as an argument of the URL. input.md lists the other forms that are read.
       parameters:
         - name: Idempotency-Key
           in: header
@@ -82,6 +82,8 @@ paths:
                 properties:
                   accepted: {type: integer}
                   refused: {type: integer}
+                  warning: {type: string}
+                  warnings: {$ref: "#/components/schemas/Warnings"}
         "400": {$ref: "#/components/responses/Refused"}
         "401": {$ref: "#/components/responses/Refused"}
         "403": {$ref: "#/components/responses/Refused"}
@@ -119,6 +121,7 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
   schemas:
     Lane: {type: string, enum: [routine, urgent, stat]}
+    Warnings: {type: array, items: {type: string}, description: What was not understood. The sentences may change.}
     State:
       type: string
       description: pages.md lists the states. Ignore those that you do not know.
@@ -128,6 +131,7 @@ components:
       additionalProperties: false
       properties:
         to: {type: string, minLength: 1, maxLength: 128, description: "An alias, a user, #team or %role."}
+        title: {type: string, description: The first line of the page.}
         text: {type: string, minLength: 1, maxLength: 16384}
         lane: {$ref: "#/components/schemas/Lane"}
         ttl_s: {type: integer, minimum: 1, description: Time to live in seconds.}
@@ -150,13 +154,16 @@ components:
         to: {type: string, description: The address that was chosen.}
         fallback: {type: boolean, description: The recipient matched nothing usable.}
         repeat: {type: boolean, description: An earlier request was delivered in its place.}
-        warning: {type: string, description: "locked: a recipient has no usable device at present."}
+        warning: {type: string, description: "locked: a recipient has no usable device at present; not-understood: see warnings."}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+        others: {type: array, items: {$ref: "#/components/schemas/Accepted"}, description: The pages of the further recipients of a list.}
     Cancelled:
       type: object
       required: [state]
       properties:
         state: {const: cancelled}
         warning: {type: string, description: "unknown-alert: no page had this key."}
+        warnings: {$ref: "#/components/schemas/Warnings"}
     Event:
       type: object
       required: [state, time]

@@ -107,7 +107,7 @@ def test_limits_on_size_and_connections(bridge):
             assert line.getresponse().status == 413
     await_connections(0)
     assert bridge.post(to="alice", text="x" * 16385, status=413)["error"] == "body-too-large"
-    assert "routine, urgent or stat" in bridge.post(to="alice", text="x", lane="now", status=400)["message"]
+    assert "is missing" in bridge.post(text="x", status=400)["message"]
 
     await_connections(0)
     with connect(), connect(), connect():

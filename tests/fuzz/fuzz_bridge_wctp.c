@@ -26,8 +26,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     unsigned status =
         bridge_rig_request(&rig, &wp_wctp_adapter, "POST", "/wctp", fields, wp_slice(data, size));
     bool sent = strcmp(bridge_rig_page(&rig, 0, "action"), "send") == 0;
-    bool success = is_success(wp_text_slice(bridge_rig_output(&rig)));
-    WP_ASSERT(status == 200 && success == sent);
+    const char *answer = bridge_rig_output(&rig);
+    bool success = is_success(wp_text_slice(answer));
+    bool is_one_refused = strstr(answer, "errorText=\"a recipient must be one line") != NULL;
+    WP_ASSERT(status == 200 && success == (sent && !is_one_refused));
 
     struct wp_buffer post = WP_BUFFER_INIT;
     json_t *change = json_pack("{s:s, s:s, s:s}", "to", "alice", "state", "acknowledged", "context",

@@ -39,7 +39,7 @@ TEST(dialogues)
         {&wp_hl7_adapter, "\v" R01("1"), OVERFLOW, 1},
         {&wp_hl7_adapter, "\v" MSH("ADT^A01", "1", "P|2.5"), OVERFLOW, 0},
         {&wp_smtp_adapter, MAIL " SIZE=99999999\r\n", CLOSE, 1},
-        {&wp_smtp_adapter, MAIL "\r\nRCPT TO:<alice+stta@c>\r\nDATA\r\n", CLOSE, 1},
+        {&wp_smtp_adapter, MAIL "\r\nRCPT TO:<alice@c@d>\r\nDATA\r\n", CLOSE, 1},
         {&wp_smtp_adapter, MAIL "\r\nRCPT TO:<alice@c>\r\nDATA\r\n", OVERFLOW, 1},
         {&wp_smtp_adapter, "NOOP", OVERFLOW, 0}, {&wp_smtp_adapter, "GET / HTTP/1.1\r\n", CLOSE, 0}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -64,7 +64,7 @@ TEST(requests)
     static const struct {
         const char *path, *body; /* NULL is a body that is too large. */
         unsigned lost;
-    } cases[] = {{"/v1/messages", "{\"to\":\"a\",\"text\":\"b\",\"room\":4}", 1}, {"/v1/messages", "{", 1},
+    } cases[] = {{"/v1/messages", "{\"text\":\"b\",\"room\":4}", 1}, {"/v1/messages", "{", 1},
         {"/v1/messages", NULL, 1}, {"/v1/message", "{\"to\":\"a\"}", 1}, {"/v1/messages", "", 0},
         {"/v1/messages", "{}", 0}, {"/v1/messages", "{\"cancel\":true,\"room\":4}", 0},
         {"/v1/alertmanager", "{\"alerts\":[{},{x}]}", 2}, {"/v1/alertmanager", "{\"alerts\":[", 1},

@@ -151,8 +151,8 @@ TEST(recipients_are_checked_and_nothing_is_relayed)
         {" <+1555+urgent@pager.example> NOTIFY=NEVER", "250", "+1555"},
         {"<\"bed \\\"4\"@pager.example>", "250", "bed \"4"}, {"#icu", "250", "#icu"},
         {"<a+b+routine>", "250", "a+b"}, {"<bob@other.example>", "550"},
-        {"<@other.example:bob@pager.example>", "550"}, {"<bob+stta@pager.example>", "550"},
-        {"<bob@other.example@pager.example>", "501"}, {"<bob", "501"}, {"<>", "501"}};
+        {"<@other.example:bob@pager.example>", "550"}, {"<bob@other.example@pager.example>", "501"},
+        {"<bob", "501"}, {"<>", "501"}};
     char line[256];
     free(rig.config->smtp.domains);
     rig.config->smtp.domains = strdup("a.example, pager.example");
@@ -168,6 +168,17 @@ TEST(recipients_are_checked_and_nothing_is_relayed)
     assert_string_equal(say(START "RCPT TO:<bob>\r\nDATA\r\n"), "250 250 550 554");
     rig.error = WP_E_UNAVAILABLE;
     assert_string_equal(say("RCPT TO:<bob>\r\n"), "451");
+}
+
+TEST(an_unknown_lane_is_at_least_urgent)
+{
+    say(START);
+    assert_string_equal(say("RCPT TO:<bob+stta@c>\r\nRCPT TO:<bob+stat+4w@c>\r\n"), "250 250");
+    assert_string_equal(bridge_rig_page(&rig, 0, "lane"), "urgent");
+    assert_string_equal(last("lane"), "stat");
+    const json_t *candidates = json_object_get(json_array_get(rig.pages, 1), "to");
+    assert_string_equal(json_string_value(json_array_get(candidates, 1)), "bob");
+    assert_int_equal(rig.notes[WP_BRIDGE_WARNING], 2);
 }
 
 TEST(only_crlf_dot_crlf_ends_the_data)

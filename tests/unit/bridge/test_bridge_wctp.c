@@ -132,19 +132,14 @@ TEST(what_cannot_be_paged_is_refused_with_its_cause)
         {DOCTYPE("<!ENTITY % a SYSTEM 'none'>") PAGE, "entity declarations"},
         {DOCTYPE("%a; <!ENTITY b 'c'>") PAGE, "entity declarations"},
         {DOCTYPE("<!ATTLIST a b CDATA 'c'>") PAGE, "attribute declarations"},
-        {DOCTYPE("") SUBMIT("", TEXT("12 &micro;g")), "not predefined"},
         {DOCTYPE("") SUBMIT("messageID='1&a;2'", TEXT("a")), "not predefined"},
         {"<a><a><a><a><a><a><a><a><a><a><a><a><a><a><a><a><a>", "16 levels"}, {"<a><b/></a>", "\"302\""},
         {OPERATION(""), "\"302\""}, {OPERATION("<wctp-VersionQuery/><wctp-SubmitRequest/>"), "\"302\""},
         {OPERATION("<wctp-SendMsgMulti/>"), "\"300\""},
-        {"<wctp-Operation wctpVersion='wctp-dtd-v1r4'><wctp-SubmitRequest/></wctp-Operation>", "\"303\""},
-        {SUBMIT("", " "), "no text"}, {SUBMIT("", TEXT("a") TEXT("b")), "more than one text"},
-        {SUBMIT("", TEXT("4<br/>5")), "contains XML elements"},
-        {SUBMIT("", TEXT("a") "<wctp-Recipient recipientID='2'/>"), "one wctp-Recipient"},
+        {"<wctp-Operation wctpVersion='wctp-dtd-v1r4'><wctp-ClientQuery/></wctp-Operation>", "\"303\""},
+        {SUBMIT("", " "), "no text"},
         {SUBMIT("", "<wctp-TransparentData>AA==</wctp-TransparentData>"), "\"430\""},
-        {SUBMIT("deliveryPriority='HIHG'", TEXT("a")), "HIGH, NORMAL or LOW"},
         {SUBMIT("deliveryAfter='2099-01-01T00:00:00'", TEXT("a")), "\"400\""},
-        {SUBMIT("deliveryBefore='tomorrow'", TEXT("a")), "\"405\""},
         {SUBMIT("deliveryBefore='2001-01-01T00:00:00'", TEXT("a")), "\"408\""},
         {OPERATION("<wctp-ClientQuery trackingNumber='17'/>"), "\"504\""}};
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -159,7 +154,31 @@ TEST(what_cannot_be_paged_is_refused_with_its_cause)
 TEST(a_page_that_is_already_due_is_sent)
 {
     assert_has(post(SUBMIT("deliveryAfter='2001-01-01T00:00:00'", TEXT("a"))), "wctp-Success");
-    assert_has(post(SUBMIT("deliveryAfter='soon'", TEXT("a"))), "\"400\"");
+}
+
+TEST(what_is_not_understood_is_a_warning)
+{
+    const char *const cases[][3] = {{SUBMIT("deliveryPriority='HIHG'", TEXT("a")), "a", "urgent"},
+        {SUBMIT("deliveryPriority='Stat'", TEXT("a")), "a", "stat"},
+        {SUBMIT("deliveryAfter='soon'", TEXT("a")), "a", "urgent"},
+        {SUBMIT("deliveryBefore='tomorrow'", TEXT("a")), "a", "urgent"},
+        {SUBMIT("deliveryPriority='HIGH'", TEXT("L&D: SpO2 <85 &amp; &#60;")), "L&D: SpO2 <85 & <", "stat"},
+        {DOCTYPE("") SUBMIT("", TEXT("12 &micro;g")), "12 &micro;g", "urgent"},
+        {SUBMIT("", TEXT("4<br/>5")), "4<br/>5", "urgent"}};
+    for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_has(post(cases[i][0]), "Accepted; warning: ");
+        assert_string_equal(page("text"), cases[i][1]);
+        assert_string_equal(page("lane"), cases[i][2]);
+        assert_int_equal(rig.notes[WP_BRIDGE_WARNING], i + 1);
+    }
+}
+
+TEST(every_recipient_gets_every_text)
+{
+    post(SUBMIT("", TEXT("a") TEXT("b") "<wctp-Recipient recipientID='2'/>"));
+    assert_string_equal(page("to"), "4711");
+    assert_string_equal(bridge_rig_page(&rig, 1, "to"), "2");
+    assert_string_equal(bridge_rig_page(&rig, 1, "text"), "a\nb");
 }
 
 TEST(what_is_not_shown_is_marked)
@@ -186,7 +205,7 @@ TEST(sizes_are_limited)
     snprintf(body, sizeof body, PAGE "%66000s", "");
     assert_has(post(body), "\"411\"");
     snprintf(body, sizeof body, SUBMIT("messageID='%0500d'", TEXT("a")), 0);
-    assert_has(post(body), "\"411\"");
+    assert_has(post(body), "Accepted; warning: messageID");
     snprintf(body, sizeof body, SUBMIT("messageID='%0400d' transactionID='%0400d'", TEXT("a")), 0, 0);
     assert_has(post(body), "wctp-Success");
     assert_has(callback("acknowledged"), "responseToMessageID=\"0000");
@@ -234,7 +253,10 @@ TEST(delivery_before_is_the_time_to_live)
         struct wp_xml_document document;
         struct wp_wctp_submission submission;
         assert_int_equal(wp_xml_read(wp_text_slice(cases[i].body), wp_slice(NULL, 0), &document), WP_OK);
-        assert_int_equal(wp_wctp_submission_read(document.root + 1, 3, 1769846400000, &submission).code, 0);
+        assert_int_equal(wp_wctp_submission_read(document.root + 1,
+                             wp_xml_find(document.root, "wctp-Recipient"), 3, 1769846400000, &submission)
+                             .code,
+            0);
         assert_int_equal(submission.page.ttl_s, cases[i].ttl_s);
         wp_wctp_submission_free(&submission);
         wp_xml_free(&document);
