@@ -26,6 +26,7 @@ def is_shown(output, shown):
 def test_the_examples_print_what_the_pages_show(playground_folder):
     need_program("mosquitto_pub")
     need_program("swaks")
+    need_program("apprise")
     folder = playground_folder / "guide"
     folder.mkdir()
     playground = Playground(folder / "playground")
