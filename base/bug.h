@@ -144,6 +144,7 @@
     X(LOST_RING_COUNTS, 234, "a ring whose bridge was lost is not made again")                               \
     X(RING_OUTLASTS_STAT, 235, "a ring goes on after its STAT has ended")                                    \
     X(REPLACEMENT_DELAYS_RING, 236, "each replacement of a STAT restarts the wait for its ring")             \
+    X(UNANNOUNCED_RING_COUNTS, 410, "a ring counts for a sender whom it has not announced")                  \
     /* Recall. */                                                                                            \
     X(EARLIER_LEADERS_FORGOTTEN, 145, "a leader forgets what earlier ones may have sent")                    \
     X(RACING_DELIVERY_OVERLOOKED, 146, "a delivery that races its recall is overlooked")                     \

@@ -121,6 +121,8 @@ wp_test(test_sim_clocks_combined COMMAND wardpost-sim --faults 4064255 --seed 1 
 wp_bug_test(test_sim_bug_DEADLINE_FOLLOWS_WALL_CLOCK DEADLINE_FOLLOWS_WALL_CLOCK COMMAND wardpost-sim --faults 2098175 --seed 1 --count 40)
 # The same while two bridges ring people about their STAT messages.
 wp_test(test_sim_rings COMMAND wardpost-sim --level 5 --faults 4195327 --seed 1 --count ${together_seeds} TIMEOUT 600)
+wp_bug_test(test_sim_bug_UNANNOUNCED_RING_COUNTS UNANNOUNCED_RING_COUNTS
+  COMMAND wardpost-sim --level 5 --faults 4195327 --seed 1 --count 40)
 foreach(bug RING_CLAIMED_TWICE LOST_RING_COUNTS RING_OUTLASTS_STAT)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 4195327 --seed 1 --count 40)
 endforeach()

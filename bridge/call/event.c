@@ -8,10 +8,10 @@
 
 #include "base/assert.h"
 
-const char *const wp_call_event_names[] = {"alive", "ringing", "answered", "confirmed", "unconfirmed",
-    "unanswered", "busy", "failed", "stopped", "refused", "unavailable", "available"};
+const char *const wp_call_event_names[] = {"alive", "ringing", "answered", "announced", "confirmed",
+    "unconfirmed", "unanswered", "busy", "failed", "stopped", "refused", "unavailable", "available"};
 const char *const wp_call_cause_names[] = {"none", "status", "timeout", "network", "password", "realm",
-    "algorithm", "media", "audio", "order", "system", "crashed", "hung"};
+    "algorithm", "media", "audio", "order", "system", "crashed", "hung", "cut-short"};
 
 void wp_call_event_print(enum wp_call_event_type type, enum wp_call_cause cause, unsigned status)
 {

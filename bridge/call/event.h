@@ -14,8 +14,9 @@ enum wp_call_event_type {
     WP_CALL_ALIVE, /* The heartbeat. */
     WP_CALL_RINGING,
     WP_CALL_ANSWERED,
+    WP_CALL_ANNOUNCED, /* The next of the order's senders has been spoken in full, for the first time. */
     /* The rest are outcomes. Each order has exactly one, which is its last event. */
-    WP_CALL_CONFIRMED,   /* Somebody pressed 1. */
+    WP_CALL_CONFIRMED,   /* Somebody pressed 1, and stayed for the first sender at least. */
     WP_CALL_UNCONFIRMED, /* Answered, without the key. */
     WP_CALL_UNANSWERED,
     WP_CALL_BUSY,        /* Or declined. */
@@ -41,6 +42,7 @@ enum wp_call_cause {
     WP_CALL_CAUSE_SYSTEM,    /* The process or its sockets could not be set up. */
     WP_CALL_CAUSE_CRASHED,   /* The process ended without an outcome, or wrote something else. */
     WP_CALL_CAUSE_HUNG,      /* The bridge killed the process. */
+    WP_CALL_CAUSE_CUT_SHORT, /* The key was pressed, but the call ended before any sender was announced. */
     WP_CALL_CAUSE_COUNT
 };
 

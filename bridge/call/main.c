@@ -30,7 +30,7 @@ static int order_read(struct wp_call_order *ret_order)
 }
 
 /* The installed recordings are in the folder "audio" beside the program. */
-static int notices_make(const struct wp_call_order *order, struct wp_buffer *notices)
+static int notices_make(const struct wp_call_order *order, struct wp_call_notice *notices)
 {
     char installed[PATH_MAX] = "";
     const char *folder = order->audio;
@@ -50,7 +50,7 @@ static int notices_make(const struct wp_call_order *order, struct wp_buffer *not
 int main(int argc, char **argv)
 {
     static struct wp_call_order order;
-    static struct wp_buffer notices[WP_CALL_LAW_COUNT];
+    static struct wp_call_notice notices[WP_CALL_LAW_COUNT];
     if (argc == 2 && strcmp(argv[1], "--version") == 0) {
         puts("wardpost-call " WP_VERSION);
         return EX_OK;

@@ -21,8 +21,9 @@ struct wp_media {
     struct sdp_session *session;
     struct sdp_media *audio;
     struct mbuf *packet;
-    const struct wp_buffer *notices;
+    const struct wp_call_notice *notices;
     void (*on_key)(void *context);
+    void (*on_announced)(void *context);
     void *context;
     /* These come from the peer's last usable SDP. */
     struct sa peer;
@@ -34,6 +35,7 @@ struct wp_media {
     uint32_t early_key_timestamp; /* All packets of one press have the same. */
     uint32_t timestamp;
     size_t position; /* In samples since the notice first began. */
+    unsigned announced_count;
     uint64_t due_ms;
 };
 
@@ -64,7 +66,8 @@ static int format_add(struct wp_media *media, const char *payload, const char *n
 }
 
 struct wp_media *wp_media_create(const struct wp_call_order *order, const struct sa *local,
-    const struct wp_buffer *notices, void (*on_key)(void *context), void *context)
+    const struct wp_call_notice *notices, void (*on_key)(void *context), void (*on_announced)(void *context),
+    void *context)
 {
     struct wp_media *media = malloc(sizeof *media);
     if (!media) {
@@ -73,6 +76,7 @@ struct wp_media *wp_media_create(const struct wp_call_order *order, const struct
     *media = (struct wp_media){.packet = mbuf_alloc(RTP_HEADER_SIZE + PACKET_SAMPLES),
         .notices = notices,
         .on_key = on_key,
+        .on_announced = on_announced,
         .context = context,
         .event_payload = PAYLOAD_EVENT,
         .timestamp = rand_u32()};
@@ -136,7 +140,7 @@ int wp_media_encode(struct wp_media *media, bool is_offer, struct mbuf **ret_sdp
 
 static void packet_send(struct wp_media *media)
 {
-    const struct wp_buffer *notice = &media->notices[WP_CALL_MU_LAW];
+    const struct wp_call_notice *notice = &media->notices[WP_CALL_MU_LAW];
     if (media->payload == PAYLOAD_PCMA) {
         notice = &media->notices[WP_CALL_A_LAW];
     }
@@ -144,10 +148,15 @@ static void packet_send(struct wp_media *media)
     media->packet->pos = RTP_HEADER_SIZE;
     media->packet->end = RTP_HEADER_SIZE + PACKET_SAMPLES;
     for (unsigned i = 0; i < PACKET_SAMPLES; i++) {
-        mbuf_buf(media->packet)[i] = notice->data[media->position++ % notice->size];
+        mbuf_buf(media->packet)[i] = notice->samples.data[media->position++ % notice->samples.size];
     }
     (void)rtp_send(
         media->rtp, &media->peer, false, is_first, (uint8_t)media->payload, media->timestamp, media->packet);
+    if (media->announced_count < notice->sender_count &&
+        media->position >= notice->sender_ends[media->announced_count]) {
+        media->announced_count++;
+        media->on_announced(media->context);
+    }
 }
 
 /* A stall delays the notice, so that no digit is skipped. After a hold, it begins again. */

@@ -10,9 +10,12 @@ struct sa;
 struct wp_media;
 
 /* `notices` has one for each law, and is borrowed. `on_key` is called when the peer presses 1 while the
- * notice is playing, possibly several times for one press. NULL if there is no memory or no free port. */
+ * notice is playing, possibly several times for one press. `on_announced` is called once for each sender,
+ * whose last sample has then been sent; it must not stop the stream. NULL if there is no memory or no free
+ * port. */
 struct wp_media *wp_media_create(const struct wp_call_order *order, const struct sa *local,
-    const struct wp_buffer *notices, void (*on_key)(void *context), void *context);
+    const struct wp_call_notice *notices, void (*on_key)(void *context), void (*on_announced)(void *context),
+    void *context);
 
 /* Takes the peer's offer or answer. If it has no G.711, this fails and the stream continues as it was. */
 int wp_media_decode(struct wp_media *media, struct mbuf *sdp, bool is_offer);

@@ -1,4 +1,5 @@
-/* A notice is first written as a script, in which each character stands for a recording or a pause. */
+/* A notice is first written as a script, in which each character stands for a recording or a pause. A
+ * full stop is the pause after a sender. */
 #include "bridge/call/notice.h"
 
 #include <fcntl.h>
@@ -58,14 +59,15 @@ static void script_write(enum wp_call_kind kind, const struct wp_call_senders *s
         if (strcmp(senders->numbers[i], WP_CALL_UNLISTED) != 0) {
             end = stpcpy(end, "C");
         }
-        end = stpcpy(stpcpy(end, senders->numbers[i]), " ");
+        end = stpcpy(stpcpy(end, senders->numbers[i]), ".");
     }
     stpcpy(end, "P  ");
 }
 
 int wp_call_notice_make(const char *folder, enum wp_call_law law, enum wp_call_kind kind,
-    const struct wp_call_senders *senders, struct wp_buffer *samples)
+    const struct wp_call_senders *senders, struct wp_call_notice *notice)
 {
+    struct wp_buffer *samples = &notice->samples;
     struct wp_buffer recordings[RECORDING_COUNT] = {0};
     int error = WP_OK;
     for (size_t i = 0; i < RECORDING_COUNT && !error; i++) {
@@ -76,12 +78,16 @@ int wp_call_notice_make(const char *folder, enum wp_call_law law, enum wp_call_k
     script_write(kind, senders, script);
     memset(pause, laws[law].silence, sizeof pause);
     for (const char *at = script; *at && !error; at++) {
+        if (*at == '.') {
+            WP_ASSERT(notice->sender_count < WP_RING_SENDERS_MAX);
+            notice->sender_ends[notice->sender_count++] = samples->size;
+        }
         const char *symbol = strchr(symbols, *at);
         if (symbol) {
             const struct wp_buffer *recording = &recordings[symbol - symbols];
             error = wp_buffer_append(samples, recording->data, recording->size);
         } else {
-            WP_ASSERT(*at == ' ');
+            WP_ASSERT(*at == ' ' || *at == '.');
             error = wp_buffer_append(samples, pause, sizeof pause);
         }
     }

@@ -1,7 +1,8 @@
 /* 1. Each state has a time limit, and ENDED is entered once, with the outcome.
  * 2. The PBX is the outbound route. No redirect is followed, because its number has not passed the allow
  * list.
- * 3. Only challenges for the order's realm are answered. */
+ * 3. Only challenges for the order's realm are answered.
+ * 4. The key ends a call only once every sender has been announced. */
 #include "bridge/call/user_agent.h"
 
 #include <re.h>
@@ -17,6 +18,7 @@
 #define HASH_SIZE 4u
 #define SAMPLES_PER_MS 8u
 #define KEY_MS 10000u
+#define PLAYOUT_MS 400u /* For the last digit to leave the telephone's jitter buffer. */
 
 enum state { CALLING, PROCEEDING, RINGING, ANSWERED, ENDED };
 
@@ -26,7 +28,8 @@ static struct {
     int stop_fd;
     enum state state;
     uint32_t answered_ms; /* The limit of that state. */
-    bool has_foreign_realm;
+    unsigned sender_count, announced_count;
+    bool has_foreign_realm, has_key;
     struct tmr timer, heartbeat;
     struct sip *sip;
     /* These are for a call. */
@@ -64,15 +67,29 @@ static void end(enum wp_call_event_type outcome, enum wp_call_cause cause, unsig
     sip_close(agent.sip, false);
 }
 
+/* `cause` is for a call without the key. */
+static void answered_end(enum wp_call_cause cause)
+{
+    if (!agent.has_key) {
+        end(WP_CALL_UNCONFIRMED, cause, 0);
+    } else if (agent.announced_count == 0 && agent.sender_count > 0) {
+        end(WP_CALL_UNCONFIRMED, WP_CALL_CAUSE_CUT_SHORT, 0);
+    } else {
+        end(WP_CALL_CONFIRMED, WP_CALL_CAUSE_NONE, 0);
+    }
+}
+
 static void on_timeout(void *context)
 {
-    static const enum wp_call_event_type outcomes[] = {[CALLING] = WP_CALL_UNAVAILABLE,
-        [PROCEEDING] = WP_CALL_FAILED,
-        [RINGING] = WP_CALL_UNANSWERED,
-        [ANSWERED] = WP_CALL_UNCONFIRMED};
+    static const enum wp_call_event_type outcomes[] = {
+        [CALLING] = WP_CALL_UNAVAILABLE, [PROCEEDING] = WP_CALL_FAILED, [RINGING] = WP_CALL_UNANSWERED};
     (void)context;
     WP_ASSERT(agent.state < ENDED);
-    end(outcomes[agent.state], WP_CALL_CAUSE_TIMEOUT, 0);
+    if (agent.state == ANSWERED) {
+        answered_end(WP_CALL_CAUSE_TIMEOUT);
+    } else {
+        end(outcomes[agent.state], WP_CALL_CAUSE_TIMEOUT, 0);
+    }
 }
 
 static void state_enter(enum state state, uint32_t limit_ms)
@@ -104,7 +121,23 @@ static void on_stop(int flags, void *context)
 static void on_key(void *context)
 {
     (void)context;
-    end(WP_CALL_CONFIRMED, WP_CALL_CAUSE_NONE, 0);
+    if (agent.has_key) {
+        return;
+    }
+    agent.has_key = true;
+    if (agent.announced_count == agent.sender_count) {
+        answered_end(WP_CALL_CAUSE_NONE);
+    }
+}
+
+static void on_announced(void *context)
+{
+    WP_ASSERT(agent.state == ANSWERED && agent.announced_count < agent.sender_count);
+    agent.announced_count++;
+    wp_call_event_print(WP_CALL_ANNOUNCED, WP_CALL_CAUSE_NONE, 0);
+    if (agent.has_key && agent.announced_count == agent.sender_count) {
+        tmr_start(&agent.timer, PLAYOUT_MS, on_timeout, context);
+    }
 }
 
 static int on_challenge(char **ret_username, char **ret_password, const char *realm, void *context)
@@ -181,7 +214,8 @@ static void on_progress(const struct sip_msg *response, void *context)
 {
     (void)on_answer(response, context);
     if (response->scode == 100 && agent.state == CALLING) {
-        state_enter(PROCEEDING, agent.order->ring_ms);
+        /* A handset that is out of range never rings, but a mobile network needs seconds to find one. */
+        state_enter(PROCEEDING, agent.order->ring_ms / 2);
     } else if (response->scode > 100 && agent.state < RINGING) {
         state_enter(RINGING, agent.order->ring_ms);
         wp_call_event_print(WP_CALL_RINGING, WP_CALL_CAUSE_NONE, response->scode);
@@ -217,7 +251,7 @@ static void on_session_closed(int error, const struct sip_msg *response, void *c
 {
     (void)context;
     if (agent.state == ANSWERED) {
-        end(WP_CALL_UNCONFIRMED, WP_CALL_CAUSE_NONE, 0);
+        answered_end(WP_CALL_CAUSE_NONE);
         return;
     }
     if (!response) {
@@ -389,7 +423,7 @@ static int request_send(const struct sa *pbx, enum sip_transp transport)
     return error;
 }
 
-static enum wp_call_cause start(const struct wp_buffer *notices)
+static enum wp_call_cause start(const struct wp_call_notice *notices)
 {
     const struct wp_call_order *order = agent.order;
     enum sip_transp transport = order->transport == WP_CALL_TCP ? SIP_TRANSP_TCP : SIP_TRANSP_UDP;
@@ -406,7 +440,7 @@ static enum wp_call_cause start(const struct wp_buffer *notices)
         return WP_CALL_CAUSE_SYSTEM;
     }
     sip_set_trace_handler(agent.sip, on_trace);
-    agent.media = wp_media_create(order, &local, notices, on_key, NULL);
+    agent.media = wp_media_create(order, &local, notices, on_key, on_announced, NULL);
     if (!agent.media) {
         return WP_CALL_CAUSE_SYSTEM;
     }
@@ -416,13 +450,14 @@ static enum wp_call_cause start(const struct wp_buffer *notices)
     return WP_CALL_CAUSE_NONE;
 }
 
-void wp_user_agent_run(const struct wp_call_order *order, const struct wp_buffer *notices, int stop_fd)
+void wp_user_agent_run(const struct wp_call_order *order, const struct wp_call_notice *notices, int stop_fd)
 {
     WP_ASSERT(!agent.order);
     agent.order = order;
     agent.stop_fd = stop_fd;
+    agent.sender_count = notices[0].sender_count;
     /* A long notice is heard to its end, where it asks for the key. */
-    uint32_t needed_ms = (uint32_t)(notices[0].size / SAMPLES_PER_MS) + KEY_MS;
+    uint32_t needed_ms = (uint32_t)(notices[0].samples.size / SAMPLES_PER_MS) + KEY_MS;
     agent.answered_ms = MIN(MAX(order->notice_ms, needed_ms), 2 * order->notice_ms);
     enum wp_call_cause cause = start(notices);
     if (cause != WP_CALL_CAUSE_NONE) {

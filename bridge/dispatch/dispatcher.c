@@ -56,7 +56,8 @@ struct job {
         bool is_asked, is_known;
     } senders[WP_RING_SENDERS_MAX];
     uint32_t sender_count, lookups_pending;
-    uint32_t route_bit; /* Of a text that has started. */
+    uint32_t route_bit;   /* Of a text that has started. */
+    uint32_t unannounced; /* A bit for each sender. */
     bool is_stopped, backs_off;
     Wp__RingOutcome outcome;
     char cause[WP_RING_CAUSE_SIZE];
@@ -222,6 +223,12 @@ static void job_ask(struct wp_dispatcher *dispatcher, struct job *job, uint64_t 
         ask.action = WP__RING_ASK__ACTION__RESULT;
         ask.outcome = job->outcome;
         ask.cause = job->cause;
+        ask.unannounced = senders;
+        for (uint32_t i = 0; i < job->sender_count; i++) {
+            if (job->unannounced >> i & 1) {
+                senders[ask.n_unannounced++] = job->senders[i].name;
+            }
+        }
     }
     request_send(dispatcher, &job->request, &ask, now_ms);
 }
@@ -519,7 +526,7 @@ void wp_dispatcher_pbx_set(struct wp_dispatcher *dispatcher, bool is_up, uint64_
 }
 
 void wp_dispatcher_done(struct wp_dispatcher *dispatcher, uint32_t slot, Wp__RingOutcome outcome,
-    const char *cause, uint64_t now_ms)
+    const char *cause, uint32_t unannounced, uint64_t now_ms)
 {
     WP_ASSERT(slot < WP_DISPATCHER_JOBS_MAX);
     struct job *job = &dispatcher->jobs[slot];
@@ -530,12 +537,13 @@ void wp_dispatcher_done(struct wp_dispatcher *dispatcher, uint32_t slot, Wp__Rin
         wp_dispatcher_pbx_set(dispatcher, meaning->is_attempt, now_ms);
     }
     dispatcher->routes_down &= ~job->route_bit;
-    if (outcome == WP_RING(TEXT_UNAVAILABLE)) {
+    if (outcome == WP_RING(TEXT_UNAVAILABLE) || strcmp(cause, WP_DISPATCHER_ROUTE_DOWN) == 0) {
         dispatcher->routes_down |= job->route_bit;
     }
     if (meaning->is_success && job->lookups_pending > 0) {
         cause = WP_RING_INCOMPLETE;
     }
+    job->unannounced = unannounced;
     job->backs_off = outcome == WP_RING(RING_UNAVAILABLE) || outcome == WP_RING(TEXT_UNAVAILABLE);
     job_end(job, outcome, cause, now_ms);
     job_advance(dispatcher, job, now_ms);

@@ -14,6 +14,8 @@
 #define WP_DISPATCHER_LINES_MAX 64U
 /* An RPC without an answer is given up after this long. A gateway that works answers within 5 s. */
 #define WP_DISPATCHER_ANSWER_MS 6000U
+/* The cause of a TEXT_FAILED that marks its whole route as down. */
+#define WP_DISPATCHER_ROUTE_DOWN "route-down"
 
 struct wp_dispatcher;
 
@@ -68,9 +70,10 @@ void wp_dispatcher_answer(struct wp_dispatcher *dispatcher, uint64_t correlation
 void wp_dispatcher_disconnected(struct wp_dispatcher *dispatcher);
 
 /* Ends a started job with an outcome of its channel and a valid cause. RING_UNAVAILABLE marks the telephone
- * system as down, and an outcome that is an attempt marks it as up. The same holds for a text's route. */
+ * system as down, and an outcome that is an attempt marks it as up. The same holds for a text's route.
+ * `unannounced` has bit n if the ring ended before it had given the job's number n. */
 void wp_dispatcher_done(struct wp_dispatcher *dispatcher, uint32_t slot, Wp__RingOutcome outcome,
-    const char *cause, uint64_t now_ms);
+    const char *cause, uint32_t unannounced, uint64_t now_ms);
 /* Takes the result of a probe. While the telephone system is down, one call is tried every 2 s. */
 void wp_dispatcher_pbx_set(struct wp_dispatcher *dispatcher, bool is_up, uint64_t now_ms);
 /* Claims nothing more, and hangs up. Other bridges take over once the status has no jobs. */

@@ -310,6 +310,7 @@ static void request_judge(struct wp_http_client *client, struct post *post, CURL
     char problem[sizeof post->problem] = "";
     long sent_size = 0;
     curl_easy_getinfo(post->handle, CURLINFO_REQUEST_SIZE, &sent_size);
+    post->request->status = (unsigned)status;
     post->request->is_deferred =
         (code && sent_size == 0) || status == 408 || status == 429 || status == 502 || status == 503;
     if (code) {

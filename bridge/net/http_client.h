@@ -25,6 +25,7 @@ struct wp_http_client_request {
     void (*done)(struct wp_http_client_request *request, const char *problem);
     /* Whether the body of a failure asks for a retry. It is called on the HTTP client's thread. */
     bool (*is_temporary)(struct wp_slice response);
+    unsigned status;  /* Set before `done`; 0 without a response. */
     bool is_deferred; /* Set before `done` if so, if nothing was sent, or after 408, 429, 502 or 503. */
 };
 

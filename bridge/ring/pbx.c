@@ -1,4 +1,5 @@
-/* A status may concern one number alone, so only a probe's status marks the telephone system as down. */
+/* A call that fails is that number's failure, and uses an attempt, unless the telephone system is down. It is
+ * down if it is silent, refuses the login, fails a probe, or fails several numbers alike (streak.h). */
 #include "bridge/ring/pbx.h"
 
 #include <stdio.h>
@@ -13,42 +14,65 @@ void wp_pbx_probe_take(struct wp_pbx *pbx, const struct wp_call_event *outcome)
     if (outcome->type == WP_CALL_STOPPED) {
         return;
     }
+    bool has_failed = outcome->type != WP_CALL_AVAILABLE || outcome->status == SIP_REQUEST_TIMEOUT;
+    if (has_failed) { /* An outage that probes can see also ends with a probe. */
+        pbx->failures = (struct wp_streak){0};
+    }
     pbx->refuses_probes = outcome->type == WP_CALL_REFUSED;
     pbx->refuses_only_calls = pbx->refuses_only_calls && !pbx->refuses_probes;
-    pbx->is_down = outcome->type != WP_CALL_AVAILABLE || outcome->status == SIP_REQUEST_TIMEOUT ||
-                   pbx->refuses_only_calls;
+    pbx->is_down = has_failed || pbx->refuses_only_calls || wp_streak_is_outage(&pbx->failures);
 }
 
-Wp__RingOutcome wp_pbx_call_take(struct wp_pbx *pbx, const struct wp_call_event *outcome, bool has_rung)
+/* The streak waits for the outcome, because calls can also fail after they have rung. */
+void wp_pbx_ringing_take(struct wp_pbx *pbx)
 {
-    static const Wp__RingOutcome attempts[WP_CALL_EVENT_TYPE_COUNT] = {
+    pbx->refuses_probes = pbx->refuses_only_calls = false;
+    pbx->is_down = wp_streak_is_outage(&pbx->failures);
+}
+
+/* Returns the outcome of a call that shows a working system, or RING_NONE. */
+static Wp__RingOutcome working_outcome(const struct wp_call_event *outcome, bool has_rung)
+{
+    static const Wp__RingOutcome outcomes[WP_CALL_EVENT_TYPE_COUNT] = {
         [WP_CALL_CONFIRMED] = WP_RING(RING_CONFIRMED),
         [WP_CALL_UNCONFIRMED] = WP_RING(RING_UNCONFIRMED),
         [WP_CALL_UNANSWERED] = WP_RING(RING_UNANSWERED),
-        [WP_CALL_BUSY] = WP_RING(RING_BUSY)};
-    WP_ASSERT(wp_call_event_is_outcome(outcome->type));
+        [WP_CALL_BUSY] = WP_RING(RING_BUSY),
+        [WP_CALL_STOPPED] = WP_RING(RING_STOPPED)};
     if (!has_rung && outcome->status == SIP_REQUEST_TIMEOUT) {
-        return WP_RING(RING_UNAVAILABLE);
+        return WP_RING(RING_NONE);
     }
-    if (attempts[outcome->type]) {
-        pbx->is_down = pbx->refuses_only_calls = false;
-        return attempts[outcome->type];
+    /* Asterisk reports a rejected call as 403 or 503. */
+    if (has_rung && outcome->type == WP_CALL_FAILED && outcome->status >= 400) {
+        return WP_RING(RING_BUSY);
     }
-    if (outcome->type == WP_CALL_STOPPED) {
+    return outcomes[outcome->type];
+}
+
+Wp__RingOutcome wp_pbx_call_take(
+    struct wp_pbx *pbx, const char *number, const struct wp_call_event *outcome, bool has_rung)
+{
+    WP_ASSERT(wp_call_event_is_outcome(outcome->type));
+    if (outcome->type == WP_CALL_STOPPED && !has_rung) {
         return WP_RING(RING_STOPPED);
+    }
+    Wp__RingOutcome working = working_outcome(outcome, has_rung);
+    if (working) {
+        *pbx = (struct wp_pbx){.refuses_probes = pbx->refuses_probes};
+        return working;
     }
     /* 403 bars this number, unless probes are refused too. */
     if (outcome->type == WP_CALL_REFUSED && (outcome->cause != WP_CALL_CAUSE_STATUS || pbx->refuses_probes)) {
         pbx->is_down = true;
         pbx->refuses_only_calls = !pbx->refuses_probes;
-        return WP_RING(RING_UNAVAILABLE);
+    } else if (outcome->type == WP_CALL_UNAVAILABLE ||
+               (outcome->status == 0 && outcome->cause != WP_CALL_CAUSE_TIMEOUT)) {
+        pbx->is_down = true; /* A broken connection or a crash is not the number's fault either. */
+    } else if (!pbx->is_down) {
+        wp_streak_add(&pbx->failures, number, outcome->status);
+        pbx->is_down = wp_streak_is_outage(&pbx->failures);
     }
-    if (outcome->type == WP_CALL_UNAVAILABLE) {
-        pbx->is_down = true;
-        return WP_RING(RING_UNAVAILABLE);
-    }
-    /* A PBX that hangs, fails or has no free trunk must not use up the attempts. */
-    if (!has_rung && (outcome->status == 0 || outcome->status / 100 == 5)) {
+    if (pbx->is_down && !has_rung) {
         return WP_RING(RING_UNAVAILABLE);
     }
     return WP_RING(RING_FAILED);

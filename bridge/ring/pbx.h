@@ -3,17 +3,21 @@
 #define WP_BRIDGE_RING_PBX_H
 
 #include "bridge/call/event.h"
-#include "proto/ring.h"
+#include "bridge/ring/streak.h"
 
 /* Zeroed at first. */
 struct wp_pbx {
     bool is_down;
     bool refuses_probes;
     bool refuses_only_calls; /* It checks no probe's login, so only a call can show that it is right again. */
+    struct wp_streak failures;
 };
 
 void wp_pbx_probe_take(struct wp_pbx *pbx, const struct wp_call_event *outcome);
-Wp__RingOutcome wp_pbx_call_take(struct wp_pbx *pbx, const struct wp_call_event *outcome, bool has_rung);
+/* A telephone has begun to ring. */
+void wp_pbx_ringing_take(struct wp_pbx *pbx);
+Wp__RingOutcome wp_pbx_call_take(
+    struct wp_pbx *pbx, const char *number, const struct wp_call_event *outcome, bool has_rung);
 
 /* Writes a valid cause, such as "status-486", or none. */
 void wp_pbx_cause_write(const struct wp_call_event *outcome, char ret_cause[WP_RING_CAUSE_SIZE]);

@@ -31,6 +31,9 @@ struct slot {
     struct wp_launcher_call *call; /* Until its outcome. */
     Wp__RingOutcome outcome;       /* RING_NONE, except between its end and the next tick. */
     char cause[WP_RING_CAUSE_SIZE];
+    char target[WP_RING_TARGET_SIZE];
+    unsigned positions[WP_RING_SENDERS_MAX]; /* Of each of the job's senders among the notice's numbers. */
+    unsigned announced_count;                /* Of the notice's numbers. */
     bool has_rung;
     uint64_t simulated_end_ms;
 };
@@ -93,14 +96,15 @@ static void on_call_event(void *context, const struct wp_call_event *event)
     struct wp_ringer *ringer = slot->ringer;
     bool was_down = ringer->pbx.is_down;
     char cause[WP_RING_CAUSE_SIZE];
-    if (!wp_call_event_is_outcome(event->type)) { /* The telephone rings, so the PBX works. */
+    if (!wp_call_event_is_outcome(event->type)) {
         slot->has_rung = true;
-        ringer->pbx = (struct wp_pbx){0};
+        slot->announced_count += event->type == WP_CALL_ANNOUNCED;
+        wp_pbx_ringing_take(&ringer->pbx);
         pbx_report(ringer, was_down, event);
         return;
     }
     wp_pbx_cause_write(event, cause);
-    slot_end(slot, wp_pbx_call_take(&ringer->pbx, event, slot->has_rung), cause);
+    slot_end(slot, wp_pbx_call_take(&ringer->pbx, slot->target, event, slot->has_rung), cause);
     pbx_report(ringer, was_down, event);
     if (slot->outcome == WP_RING(RING_FAILED) || slot->outcome == WP_RING(RING_UNAVAILABLE)) {
         failure_log(slot, WP_RING_CALL, cause);
@@ -140,15 +144,22 @@ static struct wp_launcher_call *call_launch(const struct wp_ringer *ringer, cons
     return call;
 }
 
-static void on_text_done(void *context, const char *problem, bool is_deferred)
+static void on_text_done(void *context, enum wp_text_outcome outcome, const char *problem)
 {
     struct slot *slot = context;
-    if (!problem) {
+    if (outcome == WP_TEXT_ACCEPTED) {
         slot_end(slot, WP_RING(TEXT_ACCEPTED), "");
         return;
     }
     failure_log(slot, WP_RING_TEXT, problem);
-    slot_end(slot, is_deferred ? WP_RING(TEXT_UNAVAILABLE) : WP_RING(TEXT_FAILED), "");
+    slot->announced_count = 0;
+    if (outcome == WP_TEXT_DEFERRED) {
+        slot_end(slot, WP_RING(TEXT_UNAVAILABLE), "");
+    } else if (outcome == WP_TEXT_ROUTE_FAILED) {
+        slot_end(slot, WP_RING(TEXT_FAILED), WP_DISPATCHER_ROUTE_DOWN);
+    } else {
+        slot_end(slot, WP_RING(TEXT_FAILED), "");
+    }
 }
 
 /* `text.to` is ROUTE:TARGET. */
@@ -161,10 +172,38 @@ static void text_start(struct slot *slot, struct wp_ring_text text)
     text.to += route_size + 1;
     text.done = on_text_done;
     text.context = slot;
+    slot->announced_count = wp_texter_numbers_max(slot->ringer->texter, route);
     int error = wp_texter_send(slot->ringer->texter, &text, problem, sizeof problem);
-    if (error) {
-        on_text_done(slot, problem, error != WP_E_INVALID && error != WP_E_TOO_LARGE);
+    if (error == WP_E_INVALID || error == WP_E_TOO_LARGE) {
+        on_text_done(slot, WP_TEXT_REFUSED, problem);
+    } else if (error) {
+        on_text_done(slot, WP_TEXT_DEFERRED, problem);
     }
+}
+
+/* Returns the number's position in the list. Senders who have the same number share one. */
+static unsigned sender_add(struct wp_call_senders *senders, const char *number)
+{
+    struct wp_call_senders alone = {0};
+    wp_call_senders_add(&alone, number);
+    wp_call_senders_add(senders, number);
+    unsigned position = 0;
+    while (position < WP_RING_SENDERS_MAX && strcmp(senders->numbers[position], alone.numbers[0]) != 0) {
+        position++;
+    }
+    return position;
+}
+
+/* A ring that announced nobody has failed for all its senders alike, or it would be repeated without end. */
+static uint32_t unannounced_bits(const struct slot *slot)
+{
+    uint32_t bits = 0;
+    for (unsigned i = 0; slot->announced_count > 0 && i < WP_RING_SENDERS_MAX; i++) {
+        if (slot->positions[i] >= slot->announced_count) {
+            bits |= 1U << i;
+        }
+    }
+    return bits;
 }
 
 static void port_start(void *context, const struct wp_ring_job *job)
@@ -175,6 +214,10 @@ static void port_start(void *context, const struct wp_ring_job *job)
     WP_ASSERT(!slot->call && !slot->outcome);
     *slot = (struct slot){.ringer = ringer};
     snprintf(slot->address, sizeof slot->address, "%s", job->address);
+    snprintf(slot->target, sizeof slot->target, "%s", job->target);
+    if (job->channel == WP_RING_TEXT) {
+        notice.sent_s = time(NULL);
+    }
     if (job->notice == WP__RING_NOTICE__NOTICE_UNANSWERED) {
         notice.kind = WP_CALL_KIND_UNANSWERED;
     } else if (job->notice == WP__RING_NOTICE__NOTICE_TEST) {
@@ -182,7 +225,7 @@ static void port_start(void *context, const struct wp_ring_job *job)
     }
     for (uint32_t i = 0; i < WP_RING_SENDERS_MAX; i++) {
         if (job->numbers[i]) {
-            wp_call_senders_add(&notice.senders, job->numbers[i]);
+            slot->positions[i] = sender_add(&notice.senders, job->numbers[i]);
         }
     }
     wp_metric_add(job->channel == WP_RING_CALL ? WP_M_BRIDGE_CALLS : WP_M_BRIDGE_TEXTS, 1);
@@ -249,7 +292,8 @@ static void outcomes_hand_over(struct wp_ringer *ringer)
         if (slot->outcome && now_ms(ringer) >= slot->simulated_end_ms) {
             wp_log(WP_LOG_INFO, "ring_ended", "address=%s outcome=%s", slot->address,
                 wp_ring_outcome_find(slot->outcome)->word);
-            wp_dispatcher_done(ringer->dispatcher, i, slot->outcome, slot->cause, now_ms(ringer));
+            wp_dispatcher_done(
+                ringer->dispatcher, i, slot->outcome, slot->cause, unannounced_bits(slot), now_ms(ringer));
             slot->outcome = WP_RING(RING_NONE);
         }
     }

@@ -17,7 +17,7 @@
 
 enum wp_template_placeholder {
     WP_TEMPLATE_TO,       /* {to}: the target. */
-    WP_TEMPLATE_TEXT,     /* {text}: the fixed sentence, with the senders' numbers. */
+    WP_TEMPLATE_TEXT,     /* {text}: the fixed sentence, with the senders' numbers and the time. */
     WP_TEMPLATE_NUMBER,   /* {number}: the first sender's number alone, for numeric pagers. */
     WP_TEMPLATE_ID,       /* {id}: unique for each text. */
     WP_TEMPLATE_USERNAME, /* {username}, {password}: from the route's credentials_file. */

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/try.h"
 #include "bridge/net/http_client.h"
+#include "bridge/ring/streak.h"
 #include "bridge/ring/template.h"
 #include "bridge/wctp/xml.h"
 
@@ -19,7 +20,8 @@ struct pending {
     struct wp_template_request rendered;
     LIST_ENTRY(pending) next;
     struct route *route;
-    void (*done)(void *context, const char *problem, bool is_deferred);
+    char to[WP_RING_TARGET_SIZE];
+    void (*done)(void *context, enum wp_text_outcome outcome, const char *problem);
     void *context;
 };
 
@@ -27,6 +29,7 @@ struct route {
     struct wp_http_client *client;
     LIST_HEAD(, pending) pending;
     unsigned pending_count;
+    struct wp_streak failures;
 };
 
 struct wp_texter {
@@ -62,7 +65,12 @@ void wp_ring_sentence_write(const struct wp_ring_text *text, char ret_sentence[W
             end = stpcpy(stpcpy(end, ". Call "), text->senders.numbers[i]);
         }
     }
-    stpcpy(end, ".");
+    end = stpcpy(end, ".");
+    struct tm local;
+    if (text->sent_s && localtime_r(&text->sent_s, &local)) {
+        size_t room = WP_RING_SENTENCE_SIZE - (size_t)(end - ret_sentence);
+        end[strftime(end, room, " Sent %d %b %H:%M %Z.", &local)] = '\0';
+    }
 }
 
 static int text_render(const struct wp_texter *texter, const struct wp_ring_route_config *route,
@@ -127,24 +135,66 @@ static bool is_temporary(struct wp_slice response)
     return code / 100 == 6;
 }
 
+static enum wp_text_outcome response_take(const struct pending *pending, const char *problem)
+{
+    struct wp_streak *failures = &pending->route->failures;
+    unsigned status = pending->request.status;
+    if (!problem) {
+        *failures = (struct wp_streak){0};
+        return WP_TEXT_ACCEPTED;
+    }
+    if (pending->request.is_deferred) {
+        return WP_TEXT_DEFERRED;
+    }
+    wp_streak_add(failures, pending->to, status);
+    /* No target causes silence, a redirect or a refused login. */
+    if (status == 0 || status == 504 || status / 100 == 3 || status == 401 || wp_streak_is_outage(failures)) {
+        return WP_TEXT_ROUTE_FAILED;
+    }
+    return WP_TEXT_REFUSED;
+}
+
 static void on_posted(struct wp_http_client_request *request, const char *problem)
 {
     struct pending *pending = (struct pending *)request;
-    void (*done)(void *context, const char *problem, bool is_deferred) = pending->done;
-    bool is_deferred = request->is_deferred;
+    void (*done)(void *context, enum wp_text_outcome outcome, const char *problem) = pending->done;
+    enum wp_text_outcome outcome = response_take(pending, problem);
     void *context = pending->context;
     pending_free(pending);
-    done(context, problem, is_deferred);
+    done(context, outcome, problem);
+}
+
+/* Returns the number of routes if none has this name. */
+static uint32_t route_find(const struct wp_ring_config *ring, const char *name)
+{
+    uint32_t index = 0;
+    while (index < ring->routes_count && strcmp(ring->routes[index].name, name) != 0) {
+        index++;
+    }
+    return index;
+}
+
+static bool route_uses(const struct wp_ring_route_config *route, const char *placeholder)
+{
+    return strstr(route->url, placeholder) || strstr(route->headers, placeholder) ||
+           strstr(route->body, placeholder);
+}
+
+unsigned wp_texter_numbers_max(const struct wp_texter *texter, const char *route)
+{
+    const struct wp_ring_config *ring = &texter->settings->ring;
+    uint32_t index = route_find(ring, route);
+    if (index < ring->routes_count && !route_uses(&ring->routes[index], "{text}")) {
+        return 1;
+    }
+    return WP_RING_SENDERS_MAX;
 }
 
 int wp_texter_send(
     struct wp_texter *texter, const struct wp_ring_text *text, char *ret_text, size_t text_size)
 {
     const struct wp_ring_config *ring = &texter->settings->ring;
-    uint32_t index = 0;
-    while (index < ring->routes_count && strcmp(ring->routes[index].name, text->route) != 0) {
-        index++;
-    }
+    uint32_t index = route_find(ring, text->route);
     if (index == ring->routes_count) {
         snprintf(ret_text, text_size, "this bridge has no such route");
         return WP_E_NOT_FOUND;
@@ -175,6 +225,7 @@ int wp_texter_send(
         .route = route,
         .done = text->done,
         .context = text->context};
+    snprintf(pending->to, sizeof pending->to, "%s", text->to);
     LIST_INSERT_HEAD(&route->pending, pending, next);
     route->pending_count++;
     int error = text_render(texter, config, text, &pending->rendered, ret_text, text_size);

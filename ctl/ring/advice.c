@@ -4,7 +4,9 @@
 #include <string.h>
 
 #define SEE_LOG "see the bridge's log"
-#define CHECK_NUMBER "check the number, and that the telephone system lets the bridge's account dial it"
+#define CHECK_NUMBER                                                                                         \
+    "check the number, that its telephone is on and in range, and that the telephone system lets the "       \
+    "bridge's account dial it"
 
 static const struct ctl_ring_advice rows[] = {
     {"no-bridge", NULL, CTL_UNAVAILABLE, "no bridge asks for rings",
@@ -13,16 +15,20 @@ static const struct ctl_ring_advice rows[] = {
         "correct the number, or add a pattern for it to the bridges' setting ring.allow"},
     {"no-route", NULL, CTL_UNAVAILABLE, "no bridge has the text route",
         "correct the name before the colon, or add that route to the bridges' setting ring.routes"},
-    {"pbx-down", NULL, CTL_UNAVAILABLE, "the telephone system does not answer the bridges, or refuses them",
+    {"pbx-down", NULL, CTL_UNAVAILABLE,
+        "the telephone system does not answer the bridges, refuses them, or fails every call",
         "check that it is up, and the bridges' settings ring.pbx and ring.credentials_file; then run "
         "wardpostctl ring test"},
     {"route-down", NULL, CTL_UNAVAILABLE,
-        "the SMS or paging gateway was unreachable or busy at the last text",
-        "check that it is up, and then run wardpostctl ring test"},
+        "the SMS or paging gateway is unreachable or busy, or refuses every text",
+        "check that it is up, and the route's settings; then run wardpostctl ring test"},
     {"last-ring-failed", NULL, CTL_UNAVAILABLE, "the last call or text could not be made",
         "run wardpostctl ring test, and follow its advice until it succeeds"},
     {"ring-started", NULL, CTL_TEMPORARY, "the call is in progress", "wait for it to end"},
     {"ring-confirmed", NULL, CTL_OK, "somebody answered and pressed 1", ""},
+    {"ring-unconfirmed", "cut-short", CTL_TEMPORARY,
+        "somebody pressed 1, but hung up before the sender's number",
+        "ask them to listen until the call ends"},
     {"ring-unconfirmed", NULL, CTL_TEMPORARY,
         "the call was answered, perhaps by voicemail, but 1 was not pressed",
         "if it was pressed, have the telephone system send keys by RFC 4733 or SIP INFO"},

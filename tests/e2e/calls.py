@@ -14,7 +14,7 @@ PATIENCE_S = 30 * SLOW
 ORDER = {
     "kind": WAITING, "transport": UDP, "pbx": "127.0.0.1", "pbx_port": None, "local_address": "",
     "rtp_port_min": 40000, "rtp_port_max": 60000, "domain": "", "realm": "pbx.test", "username": "wardpost",
-    "password": "s3cret", "caller_id": "4999", "to": "4711", "sender1": "4100", "sender2": "", "sender3": "",
+    "password": "s3cret", "caller_id": "4999", "to": "4711", "sender1": "", "sender2": "", "sender3": "",
     "audio": "", "silence_ms": 120000, "ring_ms": 120000, "notice_ms": 120000}
 
 

@@ -217,6 +217,36 @@ def test_each_form_of_the_key_confirms(pbx, press):
     assert call.finish() == ["confirmed none 0"]
 
 
+def recordings_write(folder):
+    """Each holds its name. The 9 lasts 10 s, so a number of nines outlasts any test."""
+    for path in AUDIO.iterdir():
+        size = 80000 if path.stem == "9" else 8
+        (folder / path.name).write_bytes(f"<{path.name}>".ljust(size, "\0").encode())
+    return folder
+
+
+def test_after_an_early_key_every_sender_is_still_announced(pbx, tmp_path):
+    call = pbx.dial(sender1="7", sender2="8", audio=recordings_write(tmp_path))
+    pbx.answer(call)
+    pbx.request("INFO", "1", "application/dtmf")
+    audio = b""
+    while b"<8.al>" not in audio:
+        audio += pbx.rtp.recv(2048)[12:]
+    pbx.take_bye()
+    assert call.finish() == ["announced none 0", "announced none 0", "confirmed none 0"]
+
+
+@pytest.mark.parametrize("first, outcome", [("7", "confirmed none 0"), ("9" * 20, "unconfirmed cut-short 0")])
+def test_hanging_up_after_the_key_confirms_only_what_was_announced(pbx, tmp_path, first, outcome):
+    call = pbx.dial(sender1=first, sender2="9" * 21, audio=recordings_write(tmp_path))
+    pbx.answer(call)
+    if first == "7":
+        assert call.event() == "announced none 0"
+    pbx.request("INFO", "1", "application/dtmf")
+    pbx.request("BYE")
+    assert call.finish() == [outcome]
+
+
 def test_the_audio_follows_the_peers_sdp(pbx):
     call = pbx.dial()
     pbx.answer(call)
@@ -238,9 +268,7 @@ def test_the_audio_follows_the_peers_sdp(pbx):
 
 
 def test_a_sites_recordings_are_repeated(pbx, tmp_path):
-    for path in AUDIO.iterdir():
-        (tmp_path / path.name).write_bytes(f"<{path.name}>".ljust(8, "\0").encode())
-    call = pbx.dial(kind=TEST, sender1="", audio=tmp_path)
+    call = pbx.dial(kind=TEST, audio=recordings_write(tmp_path))
     pbx.answer(call)
     audio = b""
     while audio.count(b">") < 3:

@@ -93,8 +93,9 @@ def test_an_unanswered_stat_rings_a_telephone_and_its_sender_sees_the_key(site, 
     telephone.await_event("CALL_CLOSED")
     await_screen("Somebody took the call to doctor, but has not heard your text")
     await_screen("A pager or SMS notice was sent to doctor")
-    assert wait_until(peers.messages, 30, "the SMS") == [
-        ("4999", "+447700900123", "A STAT page is waiting. Call 41.")]
+    (sender, to, text), = wait_until(peers.messages, 30, "the SMS")
+    assert (sender, to) == ("4999", "+447700900123")
+    assert re.fullmatch(r"A STAT page is waiting\. Call 41\. Sent \d\d \w+ \d\d:\d\d \S+\.", text)
     assert sorted(await_steps(site, page)) == ["ring-confirmed", "ring-started", "text-accepted"]
     assert CANARY in wardpost("doctor", "inbox")
     wardpost("doctor", "ack", page["id"])
@@ -131,6 +132,27 @@ def test_a_dead_telephone_system_is_loud_and_delays_neither_pages_nor_texts(site
     (tmp_path / "request").write_bytes(terminal.requests[1][2])
     explained = run("wardpost-bridge", "explain", tmp_path / "request", check=0).stdout
     assert "47&11" in explained and "A STAT page is waiting." in explained
+
+
+@pytest.mark.slow
+def test_a_route_that_fails_raises_the_alarm_and_one_number_does_not(site):
+    with socket.socket(type=socket.SOCK_DGRAM) as pbx, Receiver() as terminal:
+        pbx.bind(("127.0.0.1", 0))  # Without one, the playground only simulates texts.
+        form = {"url": terminal.url, "body": "to={to}&n={number}",
+                "content_type": "application/x-www-form-urlencoded"}
+        configure(site, pbx=f"127.0.0.1:{pbx.getsockname()[1]}", probe=False,
+                  routes=[{"name": name, **form} for name in "ab"])
+        site.up()
+        for route, status in ("a", 400), ("b", 401):
+            terminal.responses.put((status, {}, b""))
+            site.ctl("user", "add", f"user-{route}")
+            site.ctl("ring", "set", f"user-{route}", "--text", f"{route}:4711")
+            assert site.ctl("ring", "test", f"user-{route}", check=None).returncode != 0
+        wait_until(lambda: has_alarm(site), 30, "the alarm")
+        terminal.responses.put((200, {}, b""))
+        site.ctl("ring", "test", "user-b")
+        wait_until(lambda: not has_alarm(site), 30, "the end of the alarm")
+        assert "last-ring-failed" in site.ctl("ring", "list").stdout
 
 
 @pytest.mark.slow

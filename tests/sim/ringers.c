@@ -22,6 +22,7 @@
 struct ask {
     uint64_t correlation, claim, sent_us;
     Wp__RingAsk__Action action;
+    uint32_t sender_bits[WP_RING_SENDERS_MAX];
 };
 
 struct bridge {
@@ -42,6 +43,8 @@ struct ring {
     uint64_t claim, began_us, end_us;
     uint64_t heard_us;       /* When the last RPC about it that was answered had been sent. */
     Wp__RingOutcome outcome; /* While it runs, the one that it will have. */
+    uint32_t sender_bits;    /* Whom it is for, without those whom it will not get to. */
+    uint32_t unannounced;    /* As wp_dispatcher_done takes them. */
     bool is_running, is_recorded, was_cut_off;
 };
 
@@ -70,8 +73,11 @@ static int port_ask(void *context, const Wp__RingAsk *ask, uint64_t correlation)
         return WP_E_UNAVAILABLE;
     }
     if (ask->ring) {
-        bridge->asks[bridge->ask_count++ % ASKS] =
-            (struct ask){correlation, ask->ring->claim, sim_now_us(), ask->action};
+        struct ask *noted = &bridge->asks[bridge->ask_count++ % ASKS];
+        *noted = (struct ask){correlation, ask->ring->claim, sim_now_us(), ask->action, {0}};
+        for (size_t i = 0; i < ask->n_senders; i++) {
+            noted->sender_bits[i] = sim_rings_sender_bit(ask->senders[i]);
+        }
     }
     return wp_connection_ask(
         bridge->connection, WP_RING_METHOD, correlation, wp_slice(packed, wp__ring_ask__pack(ask, packed)));
@@ -141,6 +147,17 @@ static void port_start(void *context, const struct wp_ring_job *job)
     *ring = (struct ring){bridge, job->slot, (uint32_t)(job->target[strlen(job->target) - 1] - '0'),
         job->channel, claim->claim, sim_now_us(), .heard_us = claim->sent_us, .is_running = true};
     outcome_choose(ring);
+    for (uint32_t i = 0; i < WP_RING_SENDERS_MAX; i++) {
+        if (!job->numbers[i]) {
+            continue;
+        }
+        /* The person hangs up after the first number, or the pager shows only that. */
+        if (ring->sender_bits && wp_ring_outcome_find(ring->outcome)->is_success && sim_chance(700)) {
+            ring->unannounced |= 1U << i;
+        } else {
+            ring->sender_bits |= claim->sender_bits[i];
+        }
+    }
     sim_trace("ring %td: %s begins a %s to %s, which will be %s", ring - all.rings, bridge->username,
         wp_ring_channel_word(job->channel), job->address, wp_ring_outcome_find(ring->outcome)->word);
     if (!sim_rings_is_needed(ring->place, claim->sent_us, false) ||
@@ -287,7 +304,8 @@ void sim_ringers_step(bool has_faults)
         if (ring->is_running && sim_now_us() >= ring->end_us) {
             ring->is_running = false;
             sim_trace("ring %td ends as %s", ring - all.rings, wp_ring_outcome_find(ring->outcome)->word);
-            wp_dispatcher_done(ring->bridge->dispatcher, ring->slot, ring->outcome, "", now_ms());
+            wp_dispatcher_done(
+                ring->bridge->dispatcher, ring->slot, ring->outcome, "", ring->unannounced, now_ms());
         }
     }
     for (struct bridge *bridge = all.bridges; bridge < all.bridges + SIM_RINGERS; bridge++) {
@@ -310,13 +328,13 @@ void sim_ringers_begin(void)
     }
 }
 
-bool sim_ringers_have_rung(uint32_t place, Wp__RingChannel channel, uint64_t since_us)
+bool sim_ringers_have_rung(uint32_t place, Wp__RingChannel channel, const char *sender, uint64_t since_us)
 {
     uint32_t attempts = 0;
     for (const struct ring *ring = all.rings; ring < all.rings + all.ring_count; ring++) {
         const struct wp_ring_outcome *outcome = wp_ring_outcome_find(ring->outcome);
         if (ring->place != place || ring->channel != channel || ring->began_us < since_us ||
-            ring->is_running) {
+            ring->is_running || !(ring->sender_bits & sim_rings_sender_bit(sender))) {
             continue;
         }
         if (outcome->is_success) {

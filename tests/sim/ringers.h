@@ -12,8 +12,9 @@ const char *sim_ringer_device(uint32_t index);
 void sim_ringers_begin(void);
 /* Lets them work, and with `has_faults` also fail. */
 void sim_ringers_step(bool has_faults);
-/* Whether the rings of this place that began after `since_us` include a success, or two whole attempts. */
-bool sim_ringers_have_rung(uint32_t place, Wp__RingChannel channel, uint64_t since_us);
+/* Whether the rings of this place for `sender` that began after `since_us` include a success, or two whole
+ * attempts. */
+bool sim_ringers_have_rung(uint32_t place, Wp__RingChannel channel, const char *sender, uint64_t since_us);
 void sim_ringers_free(void);
 
 #endif

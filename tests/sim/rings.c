@@ -29,6 +29,7 @@ static uint8_t any_signed[] = {0x0a, 1, 's'};
 
 struct page {
     uint8_t id[WP_UUID_SIZE];
+    const char *sender;
     uint32_t to;
     uint64_t sent_us, end_at_us; /* 0: nobody ends it. */
     struct sim_order *submit, *end;
@@ -43,6 +44,7 @@ static struct {
     uint32_t setup_count, setup_done;
     struct page pages[PAGES_MAX];
     uint32_t page_count;
+    uint32_t upgraded_shards; /* Bit n - 1: shard n has reached feature level 5. */
     uint64_t attachments;
     struct wp_buffer commands; /* ProtobufCMessage *, kept for late attempts. */
 } rings;
@@ -156,6 +158,10 @@ static void stat_send(void)
     uint8_t random[WP_UUID_SIZE], packed[256];
     char device[32];
     *page = (struct page){.to = (uint32_t)sim_random(SURGEONS), .sent_us = sim_now_us()};
+    page->sender = SIM_RINGS_SENDER;
+    if (rings.upgraded_shards == (1U << SIM_SHARDS) - 1 && rings.page_count % 2) {
+        page->sender = SIM_RINGS_SECOND_SENDER;
+    }
     if (sim_chance(600)) {
         page->end_at_us = sim_now_us() + 1 + sim_random(4000000);
     }
@@ -170,7 +176,7 @@ static void stat_send(void)
     part.key_id = 1;
     header.version = 1;
     header.message_id = wp_lend_bytes(page->id, WP_UUID_SIZE);
-    header.sender = header.sender_device = command.user = command.device = wp_lend_text(SIM_RINGS_SENDER);
+    header.sender = header.sender_device = command.user = command.device = wp_lend_text(page->sender);
     header.recipient = addresses[page->to];
     header.lane = WP__LANE__STAT;
     header.sealing = WP__SEALING__DEVICE;
@@ -190,7 +196,7 @@ static struct sim_order *end_order(const struct page *page)
     Wp__CommandAcknowledge acknowledge = WP__COMMAND_ACKNOWLEDGE__INIT;
     Wp__CommandClose close = WP__COMMAND_CLOSE__INIT;
     ask.id = close.id = wp_lend_bytes(page->id, WP_UUID_SIZE);
-    ask.sender = wp_lend_text(SIM_RINGS_SENDER);
+    ask.sender = wp_lend_text(page->sender);
     ask.opened = true;
     acknowledge.user = addresses[page->to];
     acknowledge.device = wp_lend_text("phone");
@@ -243,6 +249,14 @@ bool sim_rings_present(void)
     return rings.present;
 }
 
+uint32_t sim_rings_sender_bit(const char *user)
+{
+    if (strcmp(user, SIM_RINGS_SECOND_SENDER) == 0) {
+        return 2;
+    }
+    return strcmp(user, SIM_RINGS_SENDER) == 0;
+}
+
 bool sim_rings_ready(void)
 {
     return rings.setup_done == rings.setup_count || sim_cluster.level < 4;
@@ -250,6 +264,9 @@ bool sim_rings_ready(void)
 
 void sim_rings_look(const struct wp_machine *machine, bool is_leader)
 {
+    if (machine->level >= 5) {
+        rings.upgraded_shards |= 1U << (machine->shard - 1);
+    }
     for (struct page *page = rings.pages; page < rings.pages + rings.page_count; page++) {
         const struct wp_trace *trace = wp_trace_newest(machine, page->id);
         if (!trace) {
@@ -306,7 +323,7 @@ static const char *stat_unfinished(const struct page *page)
     }
     for (uint32_t place = 0; place < SIM_RINGS_PLACES && !page->end_at_us; place++) {
         for (uint32_t channel = 0; channel < WP_RING_CHANNELS && is_for(page, place); channel++) {
-            if (!sim_ringers_have_rung(place, (Wp__RingChannel)channel, page->sent_us)) {
+            if (!sim_ringers_have_rung(place, (Wp__RingChannel)channel, page->sender, page->sent_us)) {
                 return sim_text("ring STAT %td is open, and %s gets no %s for it, or only one that fails",
                     page - rings.pages, addresses[place], wp_ring_channel_word((Wp__RingChannel)channel));
             }

@@ -7,12 +7,15 @@
 #include "router/state/machine.h"
 
 #define SIM_RINGS_SENDER "theatre"
+#define SIM_RINGS_SECOND_SENDER "recovery" /* From feature level 5. */
 #define SIM_RINGS_RINGER "ringer"
 #define SIM_RINGS_SECRET "secret"
 #define SIM_RINGS_PLACES 6U /* Addresses. The one at place n has the number 410n, and pager:410n. */
 
 void sim_rings_begin(bool present);
 bool sim_rings_present(void);
+/* Each sender has its own bit, and anybody else 0. */
+uint32_t sim_rings_sender_bit(const char *user);
 /* Whether it is set up, or has to wait for the upgrade. */
 bool sim_rings_ready(void);
 /* After each entry that a replica has applied. */

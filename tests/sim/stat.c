@@ -293,7 +293,7 @@ static struct page *page_watch(
         at_risk || (message && message->raises && !message->team); /* It may share that one's deadline. */
     bool watched = !at_risk && sim_effective() && (header->lane == WP__LANE__STAT || header->alert.len > 0) &&
                    machine->level >= 2 && strcmp(header->sender, header->recipient) != 0 &&
-                   !sim_recall_sends(header->sender) && strcmp(header->sender, SIM_RINGS_SENDER) != 0;
+                   !sim_recall_sends(header->sender) && !sim_rings_sender_bit(header->sender);
     struct page *page = watched ? page_find(header->message_id.data) : NULL;
     if (watched && !page && page_count < PAGES_MAX) {
         page = page_add(machine, header, accepted_ms);

@@ -40,7 +40,7 @@ static const struct fact {
         {"rings", "call", "ring-unconfirmed", "% was not reached by telephone."},
         {"rings", "call", "ring-unanswered", "% was not reached by telephone."},
         {"rings", "call", "ring-busy", "% was not reached by telephone."},
-        {"rings", "call", "ring-failed", "% could not be called."},
+        {"rings", "call", "ring-failed", "% was not reached by telephone."},
         {"rings", "call", "ring-unavailable", "% could not be called."},
         {"rings", "call", "ring-lost", "% could not be called."},
         {"rings", "text", "text-accepted", "A pager or SMS notice was sent to %, without your text."},

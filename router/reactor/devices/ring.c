@@ -95,16 +95,22 @@ static enum ability best_ability(const struct shard *shard, const Wp__RecordRing
     return best;
 }
 
-const char *wp_ring_obstacle(const struct shard *shard, const Wp__RecordRing *ring)
+/* Why no bridge can serve the target, or NULL. Only this raises the alarm. */
+static const char *unserved_reason(const struct shard *shard, const Wp__RecordRing *ring)
 {
     static const char *const obstacles[WP_RING_CHANNELS][ABILITY_READY + 1] = {
         [WP_RING_CALL] = {"no-bridge", "not-allowed", "pbx-down", NULL},
         [WP_RING_TEXT] = {"no-bridge", "no-route", "route-down", NULL}};
-    enum ability best = best_ability(shard, ring);
-    if (best == ABILITY_READY && shard->reactor->leader_ms < ring->failing_until_ms) {
+    return obstacles[ring->channel][best_ability(shard, ring)];
+}
+
+const char *wp_ring_obstacle(const struct shard *shard, const Wp__RecordRing *ring)
+{
+    const char *reason = unserved_reason(shard, ring);
+    if (!reason && shard->reactor->leader_ms < ring->failing_until_ms) {
         return "last-ring-failed";
     }
-    return obstacles[ring->channel][best];
+    return reason;
 }
 
 uint32_t wp_ring_unserved_count(const struct shard *shard)
@@ -326,6 +332,8 @@ static int result_propose(struct shard *shard, const Wp__RingAsk *ask, const str
     command.ring = ask->ring;
     command.outcome = ask->outcome;
     command.cause = ask->cause;
+    command.unannounced = ask->unannounced;
+    command.n_unannounced = ask->n_unannounced;
     return wp_ask_propose(shard, WP_COMMAND_RING_RESULT, &command.base, wait);
 }
 
@@ -449,7 +457,7 @@ static void targets_look(struct shard *shard, uint64_t now_ms)
     uint32_t cursor = 0, unserved = 0;
     const char *last_obstacle = NULL;
     for (const Wp__RecordRing *ring; (ring = wp_machine_ring_next(shard->machine, &cursor));) {
-        const char *obstacle = wp_ring_obstacle(shard, ring);
+        const char *obstacle = unserved_reason(shard, ring);
         if (obstacle) {
             unserved++;
             last_obstacle = obstacle;
@@ -472,7 +480,7 @@ static void unserved_look(struct shard *shard, uint64_t now_ms)
         const struct wp_ring_due *due = &dues.items[i];
         if (due->ring != reported && best_ability(shard, due->ring) < ABILITY_READY &&
             wp_ring_is_unreported(due, now_ms)) {
-            failure_propose(shard, due->ring, wp_ring_obstacle(shard, due->ring));
+            failure_propose(shard, due->ring, unserved_reason(shard, due->ring));
             reported = due->ring;
         }
     }

@@ -3,7 +3,8 @@
  *
  * 1. A claim decides again what is due, so none succeeds for a STAT that has ended.
  * 2. A target has at most one claim.
- * 3. A ring only adds steps to traces, and notices for senders. It changes no page's state or timer. */
+ * 3. A ring only adds steps to traces, and notices for senders. It changes no page's state or timer.
+ * 4. From feature level 5, a ring succeeds only for the senders whom it has announced. */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -23,6 +24,7 @@
 #define REST_MS 30000U
 #define UNAVAILABLE_MS 45000U
 #define REPEAT_MS 120000U
+#define NOT_ANNOUNCED "not-announced"
 
 static int address_check(const struct wp_machine *machine, const char *text)
 {
@@ -142,8 +144,18 @@ static bool is_listed(char *const *names, size_t count, const char *name)
     return false;
 }
 
-/* Somebody with a device finds all their STATs on it. Where there is none, the sender's number is all that
- * anybody learns, so the ring counts only for the senders whom it announces. */
+/* Whether a ring uses an attempt of this STAT even without announcing its sender. That limits the calls of a
+ * storm for somebody who finds the other STATs in the app. Anybody else learns only what is announced. */
+static bool shares_attempt(
+    const struct wp_machine *machine, const Wp__CommandRingClaim *command, const struct wp_ring_due *due)
+{
+    if (machine->level < 5) {
+        return !due->is_vacant;
+    }
+    return due->ring->channel == WP_RING_CALL && !due->is_vacant && !command->unreachable &&
+           !due->is_last_resort;
+}
+
 static int claim_fill(struct wp_machine *machine, const Wp__CommandRingClaim *command,
     const struct wp_ring_dues *dues, Wp__RingClaim *claim)
 {
@@ -155,7 +167,7 @@ static int claim_fill(struct wp_machine *machine, const Wp__CommandRingClaim *co
     for (const struct wp_ring_due *due = dues->items; due < dues->items + dues->count; due++) {
         const struct wp_page_head *head = &due->trace->page.head;
         bool is_announced = is_listed(command->senders, command->n_senders, head->sender);
-        if ((due->is_vacant && !is_announced) || claim->n_pages == CLAIM_PAGES_MAX) {
+        if ((!is_announced && !shares_attempt(machine, command, due)) || claim->n_pages == CLAIM_PAGES_MAX) {
             continue;
         }
         if (is_announced && !is_listed(claim->senders, claim->n_senders, head->sender)) {
@@ -305,8 +317,35 @@ static void failure_note(const struct wp_machine *machine, Wp__RecordRing *ring)
     }
 }
 
+/* Records what the outcome, which `ring` has, means for one STAT of the claim. */
+static int page_result_add(struct wp_machine *machine, const Wp__CommandRingResult *command,
+    Wp__RecordRing ring, const Wp__RingPage *page)
+{
+    struct wp_trace *trace = trace_find(machine, page->id.data, page->trace);
+    if (!trace) {
+        return WP_OK;
+    }
+    const char *sender = trace->page.head.sender;
+    bool is_by_sender = machine->level >= 5 && !WP_BUG_IS(UNANNOUNCED_RING_COUNTS);
+    if (is_by_sender && is_listed(command->unannounced, command->n_unannounced, sender)) {
+        if (ring.channel == WP_RING_TEXT) {
+            return WP_OK; /* The trace shows no start of a text, so it needs no end. */
+        }
+        ring.outcome = WP_RING(RING_STOPPED);
+        ring.cause = wp_lend_text(NOT_ANNOUNCED);
+    } else if (is_by_sender && ring.outcome == WP_RING(RING_CONFIRMED) &&
+               !is_listed(ring.claim->senders, ring.claim->n_senders, sender)) {
+        ring.outcome = WP_RING(RING_UNCONFIRMED);
+        ring.cause = wp_lend_text(NOT_ANNOUNCED);
+    }
+    if (!is_recorded(trace, &ring, page, wp_ring_outcome_find(ring.outcome))) {
+        return WP_OK;
+    }
+    return step_add(machine, trace, ring.address, ring.outcome, ring.cause);
+}
+
 /* `ring` has the outcome. */
-static int claim_end(struct wp_machine *machine, Wp__RecordRing ring)
+static int claim_end(struct wp_machine *machine, const Wp__CommandRingResult *command, Wp__RecordRing ring)
 {
     const Wp__RingClaim *claim = ring.claim;
     if (claim->is_void && ring.channel == WP_RING_CALL) { /* It must not count for the new target. */
@@ -315,10 +354,7 @@ static int claim_end(struct wp_machine *machine, Wp__RecordRing ring)
     const struct wp_ring_outcome *outcome = wp_ring_outcome_find(ring.outcome);
     bool counts = outcome->is_attempt && !claim->is_void;
     for (size_t i = 0; (counts || !outcome->is_attempt) && i < claim->n_pages; i++) {
-        struct wp_trace *trace = trace_find(machine, claim->pages[i]->id.data, claim->pages[i]->trace);
-        if (trace && is_recorded(trace, &ring, claim->pages[i], outcome)) {
-            WP_TRY(step_add(machine, trace, ring.address, ring.outcome, ring.cause));
-        }
+        WP_TRY(page_result_add(machine, command, ring, claim->pages[i]));
     }
     if (counts && claim->notice != WP__RING_NOTICE__NOTICE_TEST) {
         rest_begin(machine, &ring, outcome);
@@ -372,7 +408,7 @@ static int apply_result(struct wp_machine *machine, const void *message, struct 
     ring.cause = command->cause;
     ring.outcome_ms = machine->time_ms;
     if (known->claim) {
-        return claim_end(machine, ring);
+        return claim_end(machine, command, ring);
     }
     if (command->ends_test) {
         ring.test_ms = 0;

@@ -90,13 +90,20 @@ TEST(events_have_only_known_words)
     }
 }
 
-/* Each recording holds its own name. The result is that text, with _ for each stretch of silence. */
+/* Each recording holds its own name. The result is that text, with _ for each stretch of silence, and |
+ * where a sender has been announced. */
 static int notice_read(struct ring_rig *rig, enum wp_call_kind kind, const struct wp_call_senders *senders)
 {
-    struct wp_buffer samples = WP_BUFFER_INIT;
-    int error = wp_call_notice_make(rig->folder, WP_CALL_MU_LAW, kind, senders, &samples);
+    struct wp_call_notice notice = {0};
+    int error = wp_call_notice_make(rig->folder, WP_CALL_MU_LAW, kind, senders, &notice);
+    struct wp_buffer samples = notice.samples;
     char *end = rig->text;
     for (size_t i = 0; i < samples.size; i++) {
+        for (unsigned k = 0; k < notice.sender_count; k++) {
+            if (notice.sender_ends[k] == i) {
+                *end++ = '|';
+            }
+        }
         if (samples.data[i] != 0xff) {
             *end++ = (char)samples.data[i];
         } else if (i == 0 || samples.data[i - 1] != 0xff) {
@@ -125,8 +132,8 @@ TEST_WITH(the_notice_is_joined_from_recordings, ring_rig_setup, ring_rig_teardow
     assert_string_equal(rig->text, "_<waiting> _<press> _");
     assert_int_equal(notice_read(rig, WP_CALL_KIND_UNANSWERED, &three), WP_OK);
     assert_string_equal(rig->text,
-        "_<unanswered> _<call> <plus> <4> _<0> _<another> _<call> <star> <9> <hash> "
-        "<extension> <6> _<another> _<unlisted> _<press> _");
+        "_<unanswered> _<call> <plus> <4> _<0> |_<another> _<call> <star> <9> <hash> "
+        "<extension> <6> |_<another> _<unlisted> |_<press> _");
 
     /* A WAV file would be played as noise. */
     ring_rig_write(rig, "7.ul", 0644, "RIFF....WAVE");

@@ -135,7 +135,7 @@ static void due_set(uint32_t index, const char *address, uint32_t shard, uint64_
 
 static void done(Wp__RingOutcome outcome)
 {
-    wp_dispatcher_done(rig.dispatcher, rig.slot, outcome, "", rig.now_ms);
+    wp_dispatcher_done(rig.dispatcher, rig.slot, outcome, "", 0, rig.now_ms);
 }
 
 /* The bridge has one line. */

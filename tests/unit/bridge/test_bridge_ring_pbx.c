@@ -6,30 +6,75 @@
 
 #define EVENT(type, cause, status) (&(struct wp_call_event){WP_CALL_##type, WP_CALL_CAUSE_##cause, status})
 
-TEST(a_fault_of_one_number_leaves_the_system_up)
+TEST(a_fault_of_one_number_uses_an_attempt_and_leaves_the_system_up)
+{
+    const struct {
+        const struct wp_call_event *event;
+        bool has_rung;
+        Wp__RingOutcome outcome;
+    } rows[] = {
+        {EVENT(FAILED, STATUS, 403), true, WP_RING(RING_BUSY)}, /* Rejected. */
+        {EVENT(FAILED, STATUS, 503), true, WP_RING(RING_BUSY)},
+        {EVENT(FAILED, STATUS, 404), false, WP_RING(RING_FAILED)}, /* Not registered. */
+        {EVENT(FAILED, STATUS, 503), false, WP_RING(RING_FAILED)},
+        {EVENT(FAILED, TIMEOUT, 0), false, WP_RING(RING_FAILED)}, /* Out of range. */
+        {EVENT(UNANSWERED, STATUS, 408), false, WP_RING(RING_FAILED)},
+        {EVENT(REFUSED, STATUS, 403), false, WP_RING(RING_FAILED)}, /* Barred. */
+        {EVENT(FAILED, MEDIA, 200), true, WP_RING(RING_FAILED)},
+        {EVENT(UNANSWERED, STATUS, 408), true, WP_RING(RING_UNANSWERED)},
+        {EVENT(UNANSWERED, STATUS, 480), false, WP_RING(RING_UNANSWERED)},
+    };
+    struct wp_pbx pbx = {0};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        for (int repeat = 0; repeat < 5; repeat++) {
+            assert_int_equal(
+                wp_pbx_call_take(&pbx, "4001", rows[i].event, rows[i].has_rung), rows[i].outcome);
+            assert_false(pbx.is_down);
+        }
+    }
+}
+
+static Wp__RingOutcome call_fail(struct wp_pbx *pbx, const char *number, unsigned status)
+{
+    return wp_pbx_call_take(pbx, number, EVENT(FAILED, STATUS, status), false);
+}
+
+TEST(three_numbers_that_fail_alike_are_an_outage_until_a_call_works)
 {
     struct wp_pbx pbx = {0};
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(REFUSED, STATUS, 403), false), WP_RING(RING_FAILED));
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(FAILED, STATUS, 404), false), WP_RING(RING_FAILED));
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(FAILED, STATUS, 503), false), WP_RING(RING_UNAVAILABLE));
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(FAILED, STATUS, 500), false), WP_RING(RING_UNAVAILABLE));
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(FAILED, TIMEOUT, 0), false), WP_RING(RING_UNAVAILABLE));
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(FAILED, STATUS, 500), true), WP_RING(RING_FAILED));
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(UNANSWERED, STATUS, 408), true), WP_RING(RING_UNANSWERED));
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(UNANSWERED, STATUS, 480), false), WP_RING(RING_UNANSWERED));
-    assert_int_equal(
-        wp_pbx_call_take(&pbx, EVENT(UNANSWERED, STATUS, 408), false), WP_RING(RING_UNAVAILABLE));
+    assert_int_equal(call_fail(&pbx, "4000", 404), WP_RING(RING_FAILED));
+    assert_int_equal(call_fail(&pbx, "4001", 503), WP_RING(RING_FAILED));
+    assert_int_equal(call_fail(&pbx, "4002", 503), WP_RING(RING_FAILED));
+    assert_int_equal(call_fail(&pbx, "4003", 503), WP_RING(RING_UNAVAILABLE));
+    wp_pbx_probe_take(&pbx, EVENT(AVAILABLE, NONE, 200));
+    assert_true(pbx.is_down);
+    assert_int_equal(wp_pbx_call_take(&pbx, "4004", EVENT(STOPPED, NONE, 0), true), WP_RING(RING_STOPPED));
+    assert_int_equal(call_fail(&pbx, "4003", 503), WP_RING(RING_FAILED));
     assert_false(pbx.is_down);
+}
+
+TEST(neither_an_outage_nor_a_crash_uses_an_attempt)
+{
+    struct wp_pbx pbx = {0};
+    wp_pbx_probe_take(&pbx, EVENT(UNAVAILABLE, STATUS, 503));
+    assert_int_equal(call_fail(&pbx, "4001", 503), WP_RING(RING_UNAVAILABLE));
+    assert_int_equal(call_fail(&pbx, "4002", 503), WP_RING(RING_UNAVAILABLE));
+    assert_int_equal(call_fail(&pbx, "4003", 503), WP_RING(RING_UNAVAILABLE));
+    wp_pbx_probe_take(&pbx, EVENT(AVAILABLE, NONE, 200));
+    assert_false(pbx.is_down);
+    assert_int_equal(
+        wp_pbx_call_take(&pbx, "4001", EVENT(FAILED, CRASHED, 0), false), WP_RING(RING_UNAVAILABLE));
 }
 
 TEST(a_probe_ends_an_outage_that_probes_can_see)
 {
     struct wp_pbx pbx = {0};
     assert_int_equal(
-        wp_pbx_call_take(&pbx, EVENT(UNAVAILABLE, TIMEOUT, 0), false), WP_RING(RING_UNAVAILABLE));
+        wp_pbx_call_take(&pbx, "4001", EVENT(UNAVAILABLE, TIMEOUT, 0), false), WP_RING(RING_UNAVAILABLE));
     assert_true(pbx.is_down);
     wp_pbx_probe_take(&pbx, EVENT(REFUSED, STATUS, 403));
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(REFUSED, STATUS, 403), false), WP_RING(RING_UNAVAILABLE));
+    assert_int_equal(
+        wp_pbx_call_take(&pbx, "4001", EVENT(REFUSED, STATUS, 403), false), WP_RING(RING_UNAVAILABLE));
     wp_pbx_probe_take(&pbx, EVENT(AVAILABLE, NONE, 200));
     assert_false(pbx.is_down);
 
@@ -43,9 +88,10 @@ TEST(a_probe_ends_an_outage_that_probes_can_see)
 TEST(a_probe_without_a_login_does_not_hide_a_wrong_password)
 {
     struct wp_pbx pbx = {0};
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(REFUSED, PASSWORD, 401), false), WP_RING(RING_UNAVAILABLE));
+    assert_int_equal(
+        wp_pbx_call_take(&pbx, "4001", EVENT(REFUSED, PASSWORD, 401), false), WP_RING(RING_UNAVAILABLE));
     wp_pbx_probe_take(&pbx, EVENT(AVAILABLE, NONE, 200));
     assert_true(pbx.is_down);
-    assert_int_equal(wp_pbx_call_take(&pbx, EVENT(BUSY, STATUS, 486), false), WP_RING(RING_BUSY));
+    assert_int_equal(wp_pbx_call_take(&pbx, "4001", EVENT(BUSY, STATUS, 486), false), WP_RING(RING_BUSY));
     assert_false(pbx.is_down);
 }

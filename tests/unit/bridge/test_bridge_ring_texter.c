@@ -40,6 +40,8 @@ static int setup(void **state)
 {
     unsigned port;
     char yaml[1024];
+    setenv("TZ", "CET-1", 1);
+    tzset();
     ring_rig_setup(state);
     struct ring_rig *rig = *state;
     server = listener_open(&port);
@@ -74,9 +76,13 @@ static int teardown(void **state)
 
 TEST_FIXTURE(setup, teardown);
 
-static void on_done(void *context, const char *problem, bool is_deferred)
+static void on_done(void *context, enum wp_text_outcome outcome, const char *problem)
 {
-    snprintf(context, sizeof result, "%s%s", is_deferred ? "deferred: " : "", problem ? problem : "accepted");
+    static const char *const prefixes[] = {[WP_TEXT_ACCEPTED] = "",
+        [WP_TEXT_REFUSED] = "",
+        [WP_TEXT_ROUTE_FAILED] = "route: ",
+        [WP_TEXT_DEFERRED] = "deferred: "};
+    snprintf(context, sizeof result, "%s%s", prefixes[outcome], problem ? problem : "accepted");
     uv_stop(&loop);
 }
 
@@ -84,7 +90,7 @@ static int text_send(struct ring_rig *rig, const char *route, const char *to)
 {
     static char other_result[sizeof result];
     const struct wp_ring_text text = {route, to, WP_CALL_KIND_UNANSWERED, {{"+41", "42"}}, on_done,
-        strcmp(route, "pager") == 0 ? result : other_result};
+        strcmp(route, "pager") == 0 ? result : other_result, .sent_s = 1800000000};
     return wp_texter_send(texter, &text, rig->text, sizeof rig->text);
 }
 
@@ -117,7 +123,8 @@ TEST(a_text_is_the_fixed_sentence_in_the_routes_request)
     assert_non_null(strstr(received, "\r\nAuthorization: Basic d2FyZHBvc3Q6czNjcmV0\r\n"));
     assert_non_null(strstr(received, "\r\nContent-Type: text/xml\r\n"));
     assert_string_equal(strstr(received, "\r\n\r\n") + 4,
-        "<page to=\"47&#38;11\">A STAT page is unanswered. Call +41. Another STAT. Call 42.</page>");
+        "<page to=\"47&#38;11\">A STAT page is unanswered. Call +41. "
+        "Another STAT. Call 42. Sent 15 Jan 09:00 CET.</page>");
     memcpy(first_id, strstr(received, "X-Id: "), 30);
 
     assert_int_equal(text_send(*state, "pager", "4711"), WP_OK);
@@ -135,17 +142,35 @@ TEST(a_failure_is_reported_and_not_repeated_or_redirected)
             "deferred: HTTP status 200 without the expected text"},
         {"200 OK", "<wctp-Failure errorCode='403'/>", "HTTP status 200 without the expected text"},
         {"500 Error", "<wctp-Failure errorCode='600'/>", "deferred: HTTP status 500"},
-        {"408 Timeout", "", "deferred: HTTP status 408"}, {"504 Timeout", "", "HTTP status 504"},
+        {"408 Timeout", "", "deferred: HTTP status 408"}, {"504 Timeout", "", "route: HTTP status 504"},
+        {"401 Login", "", "route: HTTP status 401"},
         {"204 None", "", "HTTP status 204 without the expected text"},
         {"503 Later", "<wctp-Success/>", "deferred: HTTP status 503"},
-        {"502 Bad Gateway", "", "deferred: HTTP status 502"}, {redirect, "", "HTTP status 307"},
-        {NULL, NULL, "Server returned nothing (no headers, no data)"}};
+        {"502 Bad Gateway", "", "deferred: HTTP status 502"}, {redirect, "", "route: HTTP status 307"},
+        {NULL, NULL, "route: Server returned nothing (no headers, no data)"}};
     for (size_t i = 0; i < RING_RIG_COUNT(failures); i++) {
         assert_int_equal(text_send(*state, "pager", "4711"), WP_OK);
         assert_string_equal(serve(failures[i][0], failures[i][1]), failures[i][2]);
     }
     assert_false(is_readable(server, 400)); /* A callback is repeated after 250 ms. */
     assert_false(is_readable(other_server, 0));
+}
+
+TEST(a_route_that_refuses_three_targets_in_a_row_has_failed)
+{
+    const char *const steps[][3] = {{"1", "403 No", "HTTP status 403"}, {"1", "403 No", "HTTP status 403"},
+        {"2", "403 No", "HTTP status 403"}, {"3", "403 No", "route: HTTP status 403"},
+        {"4", "200 OK", "accepted"}, {"3", "403 No", "HTTP status 403"}};
+    for (size_t i = 0; i < RING_RIG_COUNT(steps); i++) {
+        assert_int_equal(text_send(*state, "pager", steps[i][0]), WP_OK);
+        assert_string_equal(serve(steps[i][1], "<wctp-Success/>"), steps[i][2]);
+    }
+}
+
+TEST(a_route_without_the_sentence_shows_one_number)
+{
+    assert_int_equal(wp_texter_numbers_max(texter, "pager"), WP_RING_SENDERS_MAX);
+    assert_int_equal(wp_texter_numbers_max(texter, "other"), 1);
 }
 
 TEST(a_text_that_cannot_be_made_is_refused_at_once)

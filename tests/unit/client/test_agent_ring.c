@@ -107,7 +107,8 @@ TEST(each_outcome_has_its_sentence)
     static const char *const steps[][2] = {{"ring-teleported", ""}, {"ring-stopped", ""},
         {"ring-unavailable", "bob could not be called.|"}, {"ring-started", "Calling the telephone of bob.|"},
         {"ring-unanswered", "bob was not reached by telephone.|"}, {"ring-lost", "bob could not be called.|"},
-        {"ring-busy", "bob was not reached by telephone.|"}, {"ring-failed", "bob could not be called.|"},
+        {"ring-busy", "bob was not reached by telephone.|"},
+        {"ring-failed", "bob was not reached by telephone.|"},
         {"ring-unconfirmed", "bob was not reached by telephone.|"},
         {"ring-started", "Calling the telephone of bob.|"},
         {"ring-teleported", "Calling the telephone of bob.|"},
@@ -125,7 +126,7 @@ TEST(the_newest_notice_of_each_address_counts_in_any_order)
 {
     ring(ann, "bob", "ring-busy", 40);
     ring(ann, "bob", "ring-started", 40);
-    ring(ann, "bob", "ring-failed", 20);
+    ring(ann, "bob", "ring-unavailable", 20);
     ring(ann, "%bob", "ring-started", 30);
     ring(ann, "%bob", "ring-lost", 10);
     ring(ann, "#bob", "text-accepted", 20);

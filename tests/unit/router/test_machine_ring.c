@@ -517,6 +517,95 @@ TEST(without_a_device_a_call_counts_only_for_the_senders_it_announces)
     assert_string_equal(due_after(HOUR_MS), "");
 }
 
+/* At feature level 5, Bob has a STAT from each of so many senders, and the newest from Ann. */
+static void storm_start(unsigned others)
+{
+    assert_int_equal(APPLY(level, 5), WP_OK);
+    for (unsigned i = 1; i <= others; i++) {
+        char sender[16];
+        snprintf(sender, sizeof sender, "s%u", i);
+        assert_int_equal(stat_from(sender, "bob", "bob"), WP_OK);
+    }
+    stat_to("bob");
+    pass(SECONDS(30));
+}
+
+/* Rings Bob until nothing is due, and returns how often. Each ring gets to `announced` senders. */
+static unsigned storm_ring(Wp__RingOutcome outcome, uint32_t announced)
+{
+    unsigned count = 0;
+    for (; due_after(SECONDS(60))[0]; count++) {
+        assert_true(count < 100);
+        const char *offered[WP_RING_SENDERS_MAX + 1] = {NULL};
+        char *unannounced[WP_RING_SENDERS_MAX];
+        struct wp_ring_dues dues = {0};
+        const struct wp_ring_query query = {"bob", f.time_ms, is_unreachable, NULL};
+        Wp__RingKey key = key_of("bob", ++now.claims);
+        Wp__CommandRingResult command = WP__COMMAND_RING_RESULT__INIT;
+        command.ring = &key;
+        command.outcome = outcome;
+        command.unannounced = unannounced;
+        assert_int_equal(wp_ring_dues_find(f.machine, &query, &dues), WP_OK);
+        for (uint32_t i = 0; i < dues.count && i < WP_RING_SENDERS_MAX; i++) {
+            offered[i] = dues.items[i].trace->page.head.sender;
+            if (i >= announced) {
+                unannounced[command.n_unannounced++] = wp_lend_text(offered[i]);
+            }
+        }
+        free(dues.items);
+        assert_int_equal(claim_as(now.claims, "bob", offered), WP_OK);
+        assert_int_equal(apply(WP_COMMAND_RING_RESULT, &command.base), WP_OK);
+    }
+    return count;
+}
+
+TEST(a_call_that_ends_early_is_made_again_for_the_other_senders)
+{
+    storm_start(2);
+    assert_int_equal(storm_ring(WP_RING(RING_CONFIRMED), 1), 3);
+    assert_string_equal(heard(), "ring-started bob, ring-stopped bob, ring-started bob, ring-stopped bob, "
+                                 "ring-started bob, ring-confirmed bob");
+}
+
+TEST(with_the_app_a_storm_makes_two_calls_and_confirms_only_the_announced)
+{
+    storm_start(29);
+    assert_int_equal(storm_ring(WP_RING(RING_CONFIRMED), 3), 2);
+    assert_string_equal(
+        heard(), "ring-started bob, ring-unconfirmed bob, ring-started bob, ring-unconfirmed bob");
+}
+
+TEST(with_the_app_a_storm_makes_few_calls_even_if_each_ends_early)
+{
+    storm_start(29);
+    assert_int_equal(storm_ring(WP_RING(RING_CONFIRMED), 1), 4);
+}
+
+TEST(somebody_whose_app_cannot_be_woken_hears_every_sender)
+{
+    now.unreachable = "bob";
+    storm_start(11);
+    assert_int_equal(storm_ring(WP_RING(RING_CONFIRMED), 3), 4);
+    assert_string_equal(heard(), "ring-started bob, ring-confirmed bob");
+}
+
+TEST(a_numeric_pager_gets_a_text_for_each_sender)
+{
+    now.channel = WP_RING_TEXT;
+    assert_int_equal(target_set("bob", WP_RING_CALL, ""), WP_OK);
+    assert_int_equal(target_set("bob", WP_RING_TEXT, "pager:4711"), WP_OK);
+    storm_start(4);
+    assert_int_equal(storm_ring(WP_RING(TEXT_ACCEPTED), 1), 5);
+    assert_string_equal(heard(), "text-accepted bob");
+}
+
+TEST(below_level_5_a_call_counts_for_its_whole_claim)
+{
+    assert_int_equal(stat_from("s1", "bob", "bob"), WP_OK);
+    stat_to("bob");
+    assert_int_equal(storm_ring(WP_RING(RING_CONFIRMED), 1), 1);
+}
+
 TEST(a_text_is_sent_once_whatever_becomes_of_the_call)
 {
     assert_int_equal(target_set("bob", WP_RING_TEXT, "pager:4711"), WP_OK);
