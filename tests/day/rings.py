@@ -3,7 +3,7 @@ import math
 import re
 from collections.abc import Iterator, Sequence
 
-from records import LAST_RESORT, LATE_S, SLACK_S, Call, Case, Message, Roster
+from records import DEADLINE_S, LAST_RESORT, LATE_S, SLACK_S, Call, Case, Message, Roster
 
 RING_AFTER_S = 3
 LOST_AFTER_S = 10  # When a call counts as lost, if its bridge is silent.
@@ -33,12 +33,26 @@ def may_ring(message: Message, call: Call, roster: Roster) -> bool:
     return call.address in addresses.union(*holders)
 
 
+def may_ring_reader(page: Case, call: Call, roster: Roster) -> bool:
+    """Whether a forward of the STAT to that person was owed, which it can be after anybody's earlier Take."""
+    message = page.message
+    for forward in (reply.message for reply in page.thread if message.at_level_5):
+        answers = [step.time for step in message.steps
+                   if step.name == call.address and step.time > forward.answered
+                   and step.kind in ("acknowledged", "also-acknowledged", "declined")]
+        over = min(forward.answered + DEADLINE_S, message.first("recalled"), *answers)
+        is_owed = forward.written <= call.time <= roster.after_calm(over, LATE_S)
+        if forward.forwarded_to == call.address and is_owed:
+            return True
+    return False
+
+
 def call_faults(call: Call, cases: list[Case], roster: Roster) -> Iterator[str]:
     """A call has no text and no name, and gives only the numbers of senders whose STAT awaits the person."""
     if not SENTENCE.fullmatch(call.says):
         yield "ring: it says more than a number"
-    senders = {case.message.sender for case in cases
-               if case.may_be_stat() and may_ring(case.message, call, roster)}
+    senders = {case.message.sender for case in cases if case.may_be_stat()
+               and (may_ring(case.message, call, roster) or may_ring_reader(case, call, roster))}
     numbers = set().union(*(roster.possibly(f"number {sender}", 0, math.inf) for sender in senders))
     if not senders or set(re.findall(r"Call (\d+)", call.says)) - numbers:
         yield "ring: no such STAT awaited them"

@@ -296,6 +296,16 @@ def test_a_closing_follows_a_forward(closed, expected):
     assert verdicts_of((message, copies), forward()) == expected
 
 
+@pytest.mark.parametrize("address, time, steps, facts, is_fault", [
+    ("dev", 124, [], {}, False), ("dev", 119, [], {}, True), ("dev", 140, [], {}, True),
+    ("bob", 124, [], {}, True), ("dev", 130, ["also-acknowledged dev 122"], {}, True),
+    ("bob", 124, [], {"sender": "ann", "listed": ["bob"], "lane": "urgent", "forwarded_to": ""}, True)])
+def test_a_taken_stat_rings_only_for_a_forward_that_is_owed(address, time, steps, facts, is_fault):
+    taken = page("bob-1 dev-1", **ANSWERED, ended=102, at_level_5=True,
+                 **trace("acknowledged bob 102", *steps))
+    assert ("ring" in verdicts_of(taken, forward(**facts), calls=[Call(address, time, WAITING)])) == is_fault
+
+
 @pytest.mark.parametrize("time, expected", [(126, []), (140, ["late"])])
 def test_a_call_waits_only_for_the_pause_after_the_one_before(time, expected):
     earlier = sent("ref-1", "bob", "bob-1", **ANSWERED, written=90, ended=97)
