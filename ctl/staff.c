@@ -9,6 +9,7 @@
 #include "ctl/csv/filler.h"
 #include "ctl/names.h"
 #include "ctl/ring/target.h"
+#include "proto/phone.h"
 #include "proto/search.h"
 
 /* The profile's fields follow the key in their own order. */
@@ -96,7 +97,8 @@ static void field_parse(struct ctl_csv *csv, json_t *person, enum wp_profile_fie
     const char *before = wp_json_string(person, member);
     bool phone = field == WP_PROFILE_PHONE;
     cell += phone && cell[0] == '\''; /* This keeps a spreadsheet from taking it for a number. */
-    const char *problem = wp_profile_field_problem(field, cell);
+    struct wp_phone number;
+    const char *problem = wp_phone_field_read(field, &cell, &number);
     bool differs = before && strcmp(before, cell) != 0;
     if (placeholder_of(csv, cell) == CTL_PLACEHOLDER_SURE) {
         ctl_csv_emptied(csv, cell);
@@ -142,7 +144,8 @@ static void team_parse(struct ctl_csv *csv, json_t *teams, const char *typed)
 static void team_phone_parse(struct ctl_csv *csv, json_t *person, json_t *teams, const char *cell)
 {
     cell += cell[0] == '\'';
-    const char *problem = wp_profile_field_problem(WP_PROFILE_PHONE, cell);
+    struct wp_phone number;
+    const char *problem = wp_phone_field_read(WP_PROFILE_PHONE, &cell, &number);
     if (placeholder_of(csv, cell) == CTL_PLACEHOLDER_SURE) {
         ctl_csv_emptied(csv, cell);
     } else if (problem || json_object_size(teams) != 1) {
@@ -167,10 +170,12 @@ static void ring_parse(struct ctl_csv *csv, json_t *person, Wp__RingChannel chan
     if (placeholder_of(csv, cell)) {
         ctl_csv_emptied(csv, cell);
     } else if (problem) {
-        ctl_csv_problem(csv, "the ring %s \"%s\" %s", word, ctl_csv_shown(cell), problem);
+        ctl_csv_warning(csv, "ignoring the ring %s \"%s\", which %s", word, ctl_csv_shown(cell), problem);
     } else if (before && strcmp(before, target) != 0) {
-        ctl_csv_problem(csv, "the ring %s differs from that of the person's earlier row", word);
-    } else {
+        ctl_csv_warning(
+            csv, "the ring %s differs from that of the person's earlier row; ignoring both", word);
+        json_object_set_new(person, word, json_null());
+    } else if (!json_object_get(person, word)) {
         json_object_set_new(person, word, json_string(target));
     }
 }

@@ -10,7 +10,7 @@
  *   "user", "line"  the username, and the first line that has it
  *   "teams"         by team name, true or, if the name was made from other text, that text
  *   "team_phones"   if there are any, an array of {"team", "phone", "line"}
- *   "call", "text"  the ring targets that the person has
+ *   "call", "text"  the ring targets that the person has; null if the rows disagree
  * and each profile field whose cell is not empty. It must not be used if `csv` has problems. */
 json_t *ctl_staff_parse(struct ctl_csv *csv, const char *text, size_t size);
 

@@ -30,7 +30,7 @@ size_t wp_profile_character(const char *text, uint32_t *ret_character);
 const char *wp_profile_text_problem(const char *text);
 
 /* The same for one field. A telephone number consists of digits, spaces and + - . / ( ) * #, and may have an
- * extension after "x" or "ext". */
+ * extension after "x" or "ext". That does not make it safe to dial: read input with phone.h. */
 const char *wp_profile_field_problem(enum wp_profile_field field, const char *text);
 
 /* In place: removes surrounding and repeated spaces, and the invisible direction controls that come with

@@ -1,4 +1,5 @@
 wp_unit_tests(wp_support_secure wp_mqtt wp_backup)
+target_compile_definitions(test_phone PRIVATE WP_PHONE_VECTORS="${CMAKE_CURRENT_SOURCE_DIR}/vectors/phones.tsv")
 
 wp_wrap(test_secure_schedules crypto_aead_xchacha20poly1305_ietf_encrypt crypto_box_keypair crypto_scalarmult
   crypto_scalarmult_base crypto_sign_verify_detached)

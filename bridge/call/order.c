@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "proto/phone.h"
 
 #define DIGITS "0123456789"
 #define SPOKEN DIGITS "+*#x " WP_CALL_UNLISTED
@@ -85,32 +86,12 @@ _Static_assert(MEMBER_SIZE(kind) == 4 && MEMBER_SIZE(transport) == 4, "enums are
 
 void wp_call_senders_add(struct wp_call_senders *senders, const char *number)
 {
-    if (strlen(number) >= WP_RING_NUMBER_SIZE || !consists_of(number, SPOKEN "-./()etEXT") ||
-        !strpbrk(number, DIGITS)) {
-        number = WP_CALL_UNLISTED;
-    }
-    char spoken[WP_RING_NUMBER_SIZE] = "";
-    size_t size = 0;
-    const char *start = number + (number[0] == '(');
-    bool has_country = start[0] == '+' || strncmp(start, "00", 2) == 0 || strncmp(start, "011", 3) == 0;
-    const char *end = number + strspn(number, DIGITS);
-    if (end == number || strcmp(end, ".0") != 0) { /* A spreadsheet writes 4001 as 4001.0. */
-        end += strlen(end);
-    }
-    for (const char *at = number; at < end; at++) {
-        if (has_country && strncmp(at, "(0)", 3) == 0) { /* It is not dialled after a country code. */
-            at++;
-        } else if (*at == 'X') {
-            spoken[size++] = 'x';
-        } else if (*at != ' ' && strchr(SPOKEN, *at)) {
-            spoken[size++] = *at;
-        } else if (size > 0 && spoken[size - 1] != ' ' && strpbrk(at, DIGITS)) {
-            spoken[size++] = ' ';
-        }
-    }
+    _Static_assert(WP_PHONE_SIZE <= sizeof senders->numbers[0], "every number fits");
+    struct wp_phone phone;
+    const char *spoken = wp_phone_read(number, &phone) ? WP_CALL_UNLISTED : phone.spoken;
     for (unsigned i = 0; i < WP_RING_SENDERS_MAX; i++) {
         if (!senders->numbers[i][0] || strcmp(senders->numbers[i], spoken) == 0) {
-            memcpy(senders->numbers[i], spoken, sizeof spoken);
+            memcpy(senders->numbers[i], spoken, strlen(spoken) + 1);
             return;
         }
     }

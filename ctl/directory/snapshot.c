@@ -14,7 +14,7 @@
 #include "ctl/command.h"
 #include "ctl/directory/connection.h"
 #include "ctl/directory/entry.h"
-#include "proto/profile.h"
+#include "proto/phone.h"
 #include "proto/ring.h"
 
 #define ACTIVE_DIRECTORY_OID "1.2.840.113556.1.4.800"
@@ -109,12 +109,14 @@ static void field_parse(
         return;
     }
     ctl_entry_shown(!value && field == WP_PROFILE_NAME ? ctl_entry_first(entry, "cn") : value, text);
-    const char *problem = wp_profile_field_problem(field, text);
+    struct wp_phone phone;
+    value = text;
+    const char *problem = wp_phone_field_read(field, &value, &phone);
     if (problem && wp_json_true(person, "enabled")) {
         ctl_fail(CTL_OK, "%s: ignoring %s, which %s", wp_json_string(person, "dn"), attribute, problem);
     }
     if (field != WP_PROFILE_NAME || (text[0] && !problem)) {
-        json_object_set_new(person, wp_profile_fields[field], json_string(problem ? "" : text));
+        json_object_set_new(person, wp_profile_fields[field], json_string(problem ? "" : value));
     }
 }
 
@@ -321,12 +323,13 @@ static json_t *group_phone(const struct reader *reader, const json_t *group)
     if (!phone[0] || strcmp(reader->dialect.fields[WP_PROFILE_PHONE], "none") == 0) {
         return NULL;
     }
-    const char *problem = wp_profile_field_problem(WP_PROFILE_PHONE, phone);
+    struct wp_phone number;
+    const char *problem = wp_phone_read(phone, &number);
     if (problem) {
         ctl_fail(CTL_OK, "%s: ignoring " GROUP_PHONE ", which %s",
             ctl_entry_shown(ctl_entry_first(group, "dn"), dn), problem);
     }
-    return problem ? NULL : json_string(phone);
+    return problem ? NULL : json_string(number.written);
 }
 
 static int team_expand(struct reader *reader, const char *key, json_t *root)

@@ -7,7 +7,7 @@
 
 #include "ctl/access.h"
 #include "proto/address.h"
-#include "proto/profile.h"
+#include "proto/phone.h"
 
 json_t *ctl_profile_read(const struct ctl_arguments *arguments)
 {
@@ -19,17 +19,19 @@ json_t *ctl_profile_read(const struct ctl_arguments *arguments)
             continue;
         }
         char *text = strdup(given[i]);
+        const char *value = text;
+        struct wp_phone phone;
         const char *problem = "does not fit into memory";
         if (text) {
             wp_profile_text_tidy(text);
-            problem = wp_profile_field_problem((enum wp_profile_field)i, text);
+            problem = wp_phone_field_read((enum wp_profile_field)i, &value, &phone);
         }
         if (problem) {
             ctl_fail(CTL_USAGE, "--%s %s", wp_profile_fields[i], problem);
             json_decref(profile);
             profile = NULL;
         } else {
-            json_object_set_new(profile, wp_profile_fields[i], json_string(text));
+            json_object_set_new(profile, wp_profile_fields[i], json_string(value));
         }
         free(text);
     }
@@ -93,19 +95,21 @@ static int team_field_set(const struct ctl_arguments *arguments, enum wp_profile
     const char *typed = strcmp(arguments->words[1], "none") == 0 ? "" : arguments->words[1];
     bool whole = snprintf(text, sizeof text, "%s", typed) < (int)sizeof text;
     wp_profile_text_tidy(text);
-    const char *problem = wp_profile_field_problem(field, whole ? text : typed);
+    const char *value = whole ? text : typed;
+    struct wp_phone phone;
+    const char *problem = wp_phone_field_read(field, &value, &phone);
     if (problem) {
         return ctl_fail(CTL_USAGE, "the %s %s", field == WP_PROFILE_PHONE ? "number" : member, problem);
     }
     char path[128];
     (void)snprintf(path, sizeof path, "/v1/teams/%s/%s", team, member);
-    json_t *body = json_pack("{s:s}", member, text);
+    json_t *body = json_pack("{s:s}", member, value);
     int status = fields_send(arguments, path, body);
     if (!status && arguments->json) {
         json_object_set_new(body, "team", json_string(team));
         ctl_print_json(body);
     } else if (!status) {
-        printf("%s of team %s: %s\n", member, team, text[0] ? text : "none");
+        printf("%s of team %s: %s\n", member, team, value[0] ? value : "none");
     }
     json_decref(body);
     return status;

@@ -13,7 +13,7 @@
 #include "ctl/ring/rings.h"
 #include "ctl/verbs/cover.h"
 #include "ctl/verbs/references.h"
-#include "proto/profile.h"
+#include "proto/phone.h"
 #include "proto/role.h"
 
 #define PATH_SIZE 192
@@ -78,8 +78,10 @@ static int text_add(json_t *body, enum wp_profile_field field, const char *typed
         return typed ? ctl_fail(CTL_TEMPORARY, "out of memory") : CTL_OK;
     }
     wp_profile_text_tidy(text);
-    const char *problem = wp_profile_field_problem(field, text);
-    json_object_set_new(body, wp_profile_fields[field], problem ? NULL : json_string(text));
+    const char *value = text;
+    struct wp_phone phone;
+    const char *problem = wp_phone_field_read(field, &value, &phone);
+    json_object_set_new(body, wp_profile_fields[field], problem ? NULL : json_string(value));
     free(text);
     return problem ? ctl_fail(CTL_USAGE, "--%s %s", wp_profile_fields[field], problem) : CTL_OK;
 }

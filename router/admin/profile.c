@@ -3,14 +3,15 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
-#include "proto/profile.h"
+#include "proto/phone.h"
 #include "router/admin/meta.h"
 
 #define ROWS_MAX 1000U /* With the longest texts, one shard's command still fits into a log entry. */
 
-/* The change borrows from `row`. Returns false with the refusal in *ret_answer. */
-static bool change_read(
-    const char *user, const json_t *row, Wp__ProfileChange *ret_change, struct admin_answer *ret_answer)
+/* The change borrows from `row` and `phone`. With `warnings`, a bad telephone number is reported there and
+ * left out. Returns false with the refusal in *ret_answer. */
+static bool change_read(const char *user, const json_t *row, struct wp_phone *phone, json_t *warnings,
+    Wp__ProfileChange *ret_change, struct admin_answer *ret_answer)
 {
     char **const fields[WP_PROFILE_FIELDS] = {
         &ret_change->name, &ret_change->title, &ret_change->department, &ret_change->phone};
@@ -23,7 +24,12 @@ static bool change_read(
         }
         const char *text = json_string_value(value);
         const char *problem =
-            text ? wp_profile_field_problem((enum wp_profile_field)i, text) : "is not a string";
+            text ? wp_phone_field_read((enum wp_profile_field)i, &text, phone) : "is not a string";
+        if (problem && warnings && i == WP_PROFILE_PHONE) {
+            json_array_append_new(warnings, json_pack("{s:s, s:s, s:s+}", "warning", "phone-ignored", "user",
+                                                user, "text", "the phone ", problem));
+            continue;
+        }
         if (problem) {
             *ret_answer = admin_refusal(WP_E_INVALID, "nothing was changed: the %s of \"%s\" %s",
                 wp_profile_fields[i], user, problem);
@@ -54,7 +60,8 @@ static struct admin_answer profile_set(struct wp_admin *admin, const struct admi
     Wp__ProfileChange change;
     Wp__ProfileChange *changes[] = {&change};
     struct admin_answer answer;
-    if (!change_read(request->name, request->body, &change, &answer)) {
+    struct wp_phone phone;
+    if (!change_read(request->name, request->body, &phone, NULL, &change, &answer)) {
         return answer;
     }
     Wp__CommandProfiles command = WP__COMMAND_PROFILES__INIT;
@@ -69,6 +76,7 @@ static struct admin_answer profile_set(struct wp_admin *admin, const struct admi
 
 struct profile_rows {
     Wp__ProfileChange changes[ROWS_MAX];
+    struct wp_phone phones[ROWS_MAX];
     uint32_t shards[ROWS_MAX]; /* 0 once the change has been proposed. */
     Wp__ProfileChange *of_shard[ROWS_MAX];
 };
@@ -93,7 +101,8 @@ static int rows_propose(struct wp_admin *admin, struct profile_rows *rows, size_
     return error;
 }
 
-static struct admin_answer rows_import(struct wp_admin *admin, const json_t *users, struct profile_rows *rows)
+static struct admin_answer rows_import(
+    struct wp_admin *admin, const json_t *users, struct profile_rows *rows, json_t *warnings)
 {
     size_t count = json_array_size(users);
     for (size_t i = 0; i < count; i++) {
@@ -103,13 +112,17 @@ static struct admin_answer rows_import(struct wp_admin *admin, const json_t *use
         if (!user) {
             return admin_refusal(WP_E_INVALID, "\"users\" entry %zu must have a valid \"user\"", i);
         }
-        if (!change_read(user, row, &rows->changes[i], &refusal)) {
+        if (!change_read(user, row, &rows->phones[i], warnings, &rows->changes[i], &refusal)) {
             return refusal;
         }
         rows->shards[i] = wp_shard_of(admin->config.hash_key, admin->config.shard_count, user);
     }
     int error = rows_propose(admin, rows, count);
-    return error ? admin_failure(error) : admin_ok(200, json_pack("{s:I}", "users", (json_int_t)count));
+    if (error) {
+        return admin_failure(error);
+    }
+    return admin_ok(200, json_pack("{s:I, s:O*}", "users", (json_int_t)count, "warnings",
+                             json_array_size(warnings) > 0 ? warnings : NULL));
 }
 
 static struct admin_answer profiles_import(struct wp_admin *admin, const struct admin_request *request)
@@ -120,7 +133,9 @@ static struct admin_answer profiles_import(struct wp_admin *admin, const struct 
             WP_E_INVALID, "the body must be {\"users\": [...]} with at most %u entries", ROWS_MAX);
     }
     struct profile_rows *rows = malloc(sizeof *rows);
-    struct admin_answer answer = rows ? rows_import(admin, users, rows) : admin_failure(WP_E_NOMEM);
+    json_t *warnings = json_array();
+    struct admin_answer answer = rows ? rows_import(admin, users, rows, warnings) : admin_failure(WP_E_NOMEM);
+    json_decref(warnings);
     free(rows);
     return answer;
 }

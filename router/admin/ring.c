@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
+#include "proto/phone.h"
 #include "router/admin/admin_state.h"
 #include "router/reactor/devices/ring.h"
 #include "router/reactor/replicas/clock.h"
@@ -17,6 +18,7 @@
 struct changes {
     Wp__RingTarget rows[CHANGES_MAX], *of_shard[CHANGES_MAX];
     uint32_t shards[CHANGES_MAX]; /* 0 once the change has been proposed. */
+    char numbers[CHANGES_MAX][WP_PHONE_SIZE];
     size_t count;
 };
 
@@ -41,6 +43,10 @@ static bool row_read(
             target = json_string_value(value);
         }
         const char *problem = wp_ring_target_problem(channel, target);
+        if (channel == WP_RING_CALL && target[0]) {
+            problem = wp_phone_direct_read(target, changes->numbers[changes->count]);
+            target = changes->numbers[changes->count];
+        }
         if (problem && !json_is_null(value)) {
             *ret_answer = admin_refusal(WP_E_INVALID, "nothing was changed: \"%s\" of %s %s",
                 wp_ring_channel_word(channel), address, problem);

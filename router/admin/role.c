@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
-#include "proto/profile.h"
+#include "proto/phone.h"
 #include "router/admin/admin_state.h"
 #include "router/admin/role_view.h"
 #include "router/reactor/replicas/clock.h"
@@ -165,10 +165,11 @@ static struct admin_answer fields_propose(
         enum wp_profile_field field;
         enum wp_role_field bit;
     } texts[] = {{WP_PROFILE_NAME, WP_ROLE_NAME}, {WP_PROFILE_PHONE, WP_ROLE_PHONE}};
+    struct wp_phone phone;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         const json_t *value = json_object_get(request->body, wp_profile_fields[texts[i].field]);
         const char *text = value ? json_string_value(value) : "";
-        const char *problem = text ? wp_profile_field_problem(texts[i].field, text) : "is not a string";
+        const char *problem = text ? wp_phone_field_read(texts[i].field, &text, &phone) : "is not a string";
         if (problem) {
             return admin_refusal(
                 WP_E_INVALID, "nothing was changed: the %s %s", wp_profile_fields[texts[i].field], problem);

@@ -6,7 +6,7 @@
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
 #include "proto/group_id.h"
-#include "proto/profile.h"
+#include "proto/phone.h"
 #include "router/admin/page.h"
 #include "router/state/paging/paging.h"
 
@@ -68,7 +68,8 @@ static struct admin_answer team_senders(struct wp_admin *admin, const struct adm
 static struct admin_answer team_phone(struct wp_admin *admin, const struct admin_request *request)
 {
     const char *phone = json_string_value(json_object_get(request->body, "phone"));
-    const char *problem = phone ? wp_profile_field_problem(WP_PROFILE_PHONE, phone) : "is not a string";
+    struct wp_phone number;
+    const char *problem = phone ? wp_phone_field_read(WP_PROFILE_PHONE, &phone, &number) : "is not a string";
     if (problem) {
         return admin_refusal(WP_E_INVALID, "\"phone\" %s", problem);
     }

@@ -118,8 +118,14 @@ def test_an_export_is_imported_in_its_encoding_with_telephone_numbers(playground
     ann = people("ann")
     wait_until(ann.online)
     assert ann.find("zak")["people"][0]["phone"] == "020 7946 0958"
-    assert "telephone number" in playground.ctl("user", "set", "ann", "--phone", "tel:1", check=64).stderr
+    assert "telephone number" in playground.ctl("user", "set", "ann", "--phone", "sip:1", check=64).stderr
     playground.admin("POST", "/v1/users/ann/profile", {"phone": "<b>1"}, check=400)
+    playground.admin("POST", "/v1/users/ann/profile", {"phone": "4100 / 4101"}, check=400)
+    rows = [{"user": "00417", "phone": "4100 / 4101"}, {"user": "ann", "phone": "555\u20110100"}]
+    warning, = playground.admin("POST", "/v1/profiles", {"users": rows})["warnings"]
+    assert warning["user"] == "00417" and "several numbers" in warning["text"]
+    assert [row["phone"] for row in playground.ctl_json("user", "list")["users"]] == [
+        "020 7946 0958", "555-0100"]
     playground.ctl("user", "set", "00417", "--phone", "4711")
     wait_until(lambda: ann.ask("profile", user="00417").get("phone") == "4711")
 
@@ -134,7 +140,7 @@ def test_a_teams_telephone_number_is_imported_changed_and_learnt_by_devices(play
     assert "phone of team ward-4 to 020" in playground.ctl("user", "import", staff, "--dry-run").stdout
     assert playground.ctl_json("user", "import", staff)["team_phones"] == 1
     assert "team_phones" not in playground.ctl_json("user", "import", staff)
-    assert "telephone number" in playground.ctl("team", "phone", "icu", "tel:1", check=64).stderr
+    assert "telephone number" in playground.ctl("team", "phone", "icu", "sip:1", check=64).stderr
     playground.admin("POST", "/v1/teams/icu/phone", {"phone": "<b>1"}, check=400)
     playground.admin("POST", "/v1/teams/nobody/phone", {"phone": "1"}, check=404)
     playground.ctl("team", "phone", "#icu", " +44\u00a020 7946 0000")

@@ -10,7 +10,7 @@ from disasters import empty
 from rawdevice import Fixed, ask, pack, unpack
 from rawmqtt import Device
 
-USAGE, REFUSED, NOT_FOUND, UNAVAILABLE, TEMPORARY = 64, 65, 66, 69, 75
+USAGE, NOT_FOUND, UNAVAILABLE, TEMPORARY = 64, 66, 69, 75
 POLL, CLAIM, RESULT = 0, 2, 4
 CONFIRMED, UNANSWERED, FAILED, TEXT_ACCEPTED = 2, 4, 6, 10
 SHARDS = range(1, 9)
@@ -143,12 +143,16 @@ def test_an_import_sets_only_what_its_ring_columns_say(site, unique, tmp_path):
     for cells in "+44 7700 900123,pager:042", ",", "0,N/A":
         assert "ring targets" not in load(cells)
     assert load("447700900123,pager:42").count("has lost its leading + or 0") == 2
-    for cells, told in (("4.47701E+11,", "rounded"), ("4001,4711", "ROUTE:TARGET"),
+    for cells, told in (("4.47701E+11,", "rounded"), (",4711", "ROUTE:TARGET"),
                         (f"4001,\n{ann},4002,", "line 3: the ring call differs")):
-        assert told in load(cells, check=REFUSED)
+        assert told in load(cells)
     assert targets(site, ann) == ("+447700900123", "pager:042")
     load(",pager:42", "--literal")
     assert targets(site, ann) == ("+447700900123", "pager:42")
+    site.admin("POST", "/v1/rings", {"rings": [{"address": ann, "call": "ext. 4151"}]})
+    site.admin("POST", "/v1/rings", {"rings": [{"address": ann, "call": "4100 / 4101"}]}, check=400)
+    assert "several numbers" in load("4100 / 4101,pager:7")
+    assert targets(site, ann) == ("4151", "pager:7")
 
     site.ctl("user", "deactivate", ann)
     assert "1 skipped" in load("4001,")

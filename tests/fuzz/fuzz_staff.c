@@ -1,5 +1,6 @@
 /* Parses arbitrary bytes as a staff list. A list without problems holds only what a router accepts, and the
- * directory finds each of its users. The bytes also serve as a search text and a duration. */
+ * directory finds each of its users. The bytes also serve as a search text, a duration and a telephone
+ * number. */
 #include <string.h>
 
 #include "base/assert.h"
@@ -7,6 +8,7 @@
 #include "base/input.h"
 #include "ctl/staff.h"
 #include "ctl/staff_check.h"
+#include "proto/phone.h"
 #include "proto/ring.h"
 #include "proto/search.h"
 
@@ -56,6 +58,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct wp_search_query query;
     wp_search_query_parse(input.text, &query);
     WP_ASSERT(wp_duration_parse_ms(input.text) % 1000 == 0);
+    struct wp_phone phone;
+    WP_ASSERT(
+        wp_phone_read(input.text, &phone) || !wp_profile_field_problem(WP_PROFILE_PHONE, phone.written));
     struct ctl_csv csv = {.literal = size % 4 == 0};
     json_t *users = ctl_staff_parse(&csv, input.text, input.size);
     json_t *cluster = json_pack("{s:{s:s, s:s}}", "00417", "user", "00417", "phone", "0123");

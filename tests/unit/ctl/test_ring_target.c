@@ -33,6 +33,8 @@ TEST(test_punctuation_is_dropped)
     accepted(WP_RING_CALL, "+1 (555) 010-4477", "+15550104477");
     accepted(WP_RING_CALL, "01.23.45.67.89", "0123456789");
     accepted(WP_RING_CALL, "TEL:+44-20-7946-0018", "+442079460018");
+    accepted(WP_RING_CALL, "+44 (0)20 7946 0018", "+442079460018");
+    accepted(WP_RING_CALL, "ext. 4151", "4151");
     accepted(WP_RING_CALL, "'0201", "0201");
     accepted(WP_RING_CALL, "\u200e+44\u00a020\u202f7946\u20110018", "+442079460018");
 }
@@ -40,14 +42,14 @@ TEST(test_punctuation_is_dropped)
 TEST(test_what_might_ring_another_telephone_is_refused)
 {
     static const char *const examples[][2] = {{"020 7946 0018 x12", "extension"},
-        {"tel:+442079460018;ext=12", "extension"}, {"+44 (0)20 7946 0018", "0 in brackets"},
-        {"0044 (020) 7946 0018", "0 in brackets"}, {"4711/4712", "several"}, {"4711, 4712", "several"},
-        {"4711\n4712", "several"}, {"+44 20 +44 21", "several"}, {"07700 900123 07700 900124", "too many"},
-        {"4.47701E+11", "spreadsheet"}, {"4,47701e+11", "spreadsheet"}, {"4711.0", "decimal"},
+        {"tel:+442079460018;ext=12", "extension"}, {"0044 (020) 7946 0018", "0 in brackets"},
+        {"4711/4712", "several"}, {"4711, 4712", "several"}, {"4711\n4712", "several"},
+        {"+44 20 +44 21", "several"}, {"07700 900123 07700 900124", "too many"},
+        {"4.47701E+11", "spreadsheet"}, {"4,47701e+11", "spreadsheet"}, {"4711.50", "decimal"},
         {"-7922", "not a telephone"}, {"0800 FLOWERS", "not a telephone"},
         {"4711 or 4712", "not a telephone"}, {"4711 (2)", "not a telephone"}, {"*4711#", "not a telephone"},
         {"", "not a telephone"}, {"+", "not a telephone"}, {"\xff", "not a telephone"},
-        {"+020 7946", "country code"}, {"++44", "digits"}};
+        {"+020 7946", "country code"}, {"++44", "several"}};
     for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
         refused(WP_RING_CALL, examples[i][0], examples[i][1]);
     }
@@ -59,7 +61,7 @@ TEST(test_a_text_target_has_a_number_or_an_id)
     accepted(WP_RING_TEXT, "sms:07700\u00a0900123", "sms:07700900123");
     accepted(WP_RING_TEXT, "pager:12-34", "pager:12-34");
     accepted(WP_RING_TEXT, "pager:Ward.4@icu", "pager:Ward.4@icu");
-    refused(WP_RING_TEXT, "sms:+44 (0)7700 900123", "0 in brackets");
+    accepted(WP_RING_TEXT, "sms:+44 (0)7700 900123", "sms:+447700900123");
     refused(WP_RING_TEXT, "sms:4.47701E+11", "spreadsheet");
     refused(WP_RING_TEXT, "pager:4711.0", "decimal");
     refused(WP_RING_TEXT, "pager:4711/4712", "several");

@@ -112,6 +112,8 @@ TEST(test_no_telephone_number_gets_a_file_refused)
         {"user,name,phone,notes\nann,Ann,1,\nbo,Bo,2, 3,", "ann|Ann|1 bo|Bo|2 ", "extra delimiters"},
         {"user,name,phone\nann,Ann,1\nbo,Bo, +44 2,", "ann|Ann|1 bo|Bo|+44 2 ", "extra delimiters"},
         {"user,fax,phone\nann,1-1,2\nbo,,1-1,", "ann|2 bo|1-1 ", "extra delimiters"},
+        {"user,phone\nann,4100 / 4101", "ann ", "several numbers"},
+        {"user,ring call\nann,4100 / 4101", "ann ", "ignoring the ring call"},
         {"user,phone,phone\nann,ask the ward,2", "ann ", "ignoring the phone"},
         {0},
     });

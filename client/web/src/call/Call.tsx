@@ -9,7 +9,8 @@ import { peerName } from "../text";
 import { Dialog } from "../ui/Dialog";
 import { hasKeyboard } from "../ui/focus";
 import { Icon, IconButton } from "../ui/Icon";
-import { dialAddress, splitAtNumbers } from "./numbers";
+import { dialAddress } from "./dial";
+import { splitAtNumbers } from "./numbers";
 
 const NO_NUMBER = "No telephone number is listed. Ask your hospital's switchboard.";
 const NO_GROUP_NUMBER = "A group has no telephone number. To call a member, open the group's Details.";
@@ -32,6 +33,12 @@ function Dial({ number, look, label, children }: DialProps): VNode {
 
 /** At a computer it shows the number, for the telephone on the desk. */
 function CallButton({ number, children }: { number: string; children: ComponentChildren }): VNode {
+  if (!dialAddress(number))
+    return (
+      <p class="no-number">
+        Dial by hand: <bdi dir="ltr">{number}</bdi>
+      </p>
+    );
   return (
     <Dial number={number} look="button call">
       <Icon name="call" />
@@ -64,7 +71,7 @@ export function DialIcon({ name, number }: { name: string; number?: string }): V
   const label = `Call ${name}`;
   return (
     <>
-      {number && !hasKeyboard() ? (
+      {number && dialAddress(number) && !hasKeyboard() ? (
         <Dial number={number} look="icon-button call" label={label}>
           <Icon name="call" />
         </Dial>
@@ -88,5 +95,5 @@ export function Linked({ text }: { text: string }): VNode {
       <bdi dir="ltr">{number}</bdi>
     </Dial>
   );
-  return <>{pieces.map((piece, at) => (at % 2 ? link(piece) : piece))}</>;
+  return <>{pieces.map((piece, at) => (at % 2 && dialAddress(piece) ? link(piece) : piece))}</>;
 }

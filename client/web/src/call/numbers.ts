@@ -1,4 +1,4 @@
-// Telephone numbers: how one is dialled, and where they stand in a text.
+// Finds the telephone numbers in a text.
 //
 // Clinical text is full of other numbers, and a link that dials a dose is worse than a missing one. So digits are a telephone
 // number only if they are written as nothing else is, or if a word before them says so.
@@ -79,14 +79,3 @@ function splitAtExtensions(text: string): string[] {
 /** Splits a text into pieces that make it up again. Those at odd positions are telephone numbers or extensions. */
 export const splitAtNumbers = (text: string): string[] =>
   splitAtDigits(text).flatMap((piece, at) => (at % 2 ? piece : splitAtExtensions(piece)));
-
-/**
- * The tel: address (RFC 3966) of a number from the directory or from a text. An extension follows a comma, at which a phone
- * pauses. The (0) of +44 (0)20 is not dialled, nor the .0 that a spreadsheet appends.
- */
-export function dialAddress(number: string): string {
-  const whole = number.replace(/^(\d+)\.0$/, "$1");
-  const parts = whole.replace(/^(\(?(?:\+|00|011)[\d\s./)-]+)\( ?0 ?\)/, "$1").split(/ext|x/i);
-  const dialled = parts.map((part) => part.replace(/[^\d+*#]/g, "")).filter(Boolean);
-  return `tel:${dialled.join(",").replaceAll("#", "%23")}`;
-}

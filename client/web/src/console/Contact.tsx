@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
 import { type Address, formatAddress, type Kind, parseAddress } from "../address";
-import { dialAddress } from "../call/numbers";
+import { dialAddress } from "../call/dial";
 import { visible } from "../text";
 import { attempt } from "./api";
 
@@ -91,9 +91,13 @@ export function Contact({ address }: { address: string }): VNode {
       {phone && (
         <>
           {" "}
-          <a dir="ltr" href={dialAddress(phone)}>
-            {phone}
-          </a>
+          {dialAddress(phone) ? (
+            <a dir="ltr" href={dialAddress(phone)}>
+              {phone}
+            </a>
+          ) : (
+            <bdi dir="ltr">{phone}</bdi>
+          )}
         </>
       )}
       {unavailable && <span class="hint"> (name and number unavailable)</span>}

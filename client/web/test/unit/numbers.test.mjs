@@ -1,10 +1,11 @@
 // Which digits in a message become a link, and what it dials.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
 import { load } from "./load.mjs";
 
-const { dialAddress, splitAtNumbers } = await load("call/numbers");
+const { dialAddress, splitAtNumbers } = await load("call/dial", "call/numbers");
 
 /** Each example has its links in square brackets. */
 function check(examples) {
@@ -13,6 +14,7 @@ function check(examples) {
     examples.map((example) => marked(example).join("")),
     examples,
   );
+  for (const [, link] of examples.join().matchAll(/\[(.*?)\]/g)) assert.ok(dialAddress(link), link);
 }
 
 test("telephone numbers are links", () => {
@@ -76,17 +78,10 @@ test("a long text of digits is split whole", () => {
   }
 });
 
-test("a number is dialled without its punctuation, and its extension after a pause", () => {
-  const examples = {
-    "+44 (0)20 7946 0958": "tel:+442079460958",
-    "+44-(0)20-7946-0958": "tel:+442079460958",
-    "0044 (0)20 7946 0958": "tel:00442079460958",
-    "(0)20 7946 0958": "tel:02079460958",
-    "4001.0": "tel:4001",
-    "(555) 010-4477 ext. 12": "tel:5550104477,12",
-    "030/1234 X5": "tel:0301234,5",
-    x4711: "tel:4711",
-    "*12#": "tel:*12%23",
-  };
-  assert.deepEqual(Object.keys(examples).map(dialAddress), Object.values(examples));
+test("a number is dialled as the servers read it, or not at all", () => {
+  const examples = readFileSync(new URL("../../../../tests/vectors/phones.tsv", import.meta.url), "utf8");
+  for (const line of examples.trim().split("\n")) {
+    const [written, keys] = line.split("\t");
+    assert.equal(dialAddress(written), keys === "refused" ? undefined : `tel:${keys.replace("#", "%23")}`, written);
+  }
 });
