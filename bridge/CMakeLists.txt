@@ -1,9 +1,10 @@
 # The core and the adapters do no I/O, so tests and fuzzers link them alone.
 wp_library(wp_bridge_core SOURCES core/*.c PUBLIC wp_base wp_proto wp_node dep_jansson LINK dep_sodium)
-wp_library(wp_bridge_hl7 SOURCES hl7/*.c PUBLIC wp_bridge_core LINK dep_sodium)
+wp_library(wp_bridge_markup SOURCES markup/*.c PUBLIC wp_base LINK dep_gmime)
+wp_library(wp_bridge_hl7 SOURCES hl7/*.c PUBLIC wp_bridge_core LINK wp_bridge_markup dep_gmime dep_sodium)
 wp_library(wp_bridge_http SOURCES http/*.c PUBLIC wp_bridge_core)
 wp_library(wp_bridge_wctp SOURCES wctp/*.c PUBLIC wp_bridge_core LINK dep_expat)
-wp_library(wp_bridge_smtp SOURCES smtp/*.c PUBLIC wp_bridge_core LINK dep_gmime dep_sodium)
+wp_library(wp_bridge_smtp SOURCES smtp/*.c PUBLIC wp_bridge_core wp_bridge_markup LINK dep_gmime dep_sodium)
 wp_library(wp_bridge_adapters SOURCES adapters.c PUBLIC wp_bridge_hl7 wp_bridge_http wp_bridge_wctp wp_bridge_smtp)
 
 wp_library(wp_bridge SOURCES cluster/*.c net/*.c

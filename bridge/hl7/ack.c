@@ -140,7 +140,7 @@ static void error_put(struct writer *writer, struct wp_hl7_verdict verdict)
     text_put(writer, delimiters->field, number);
     text_put(writer, delimiters->component, "");
     text_put(writer, delimiters->component, "HL70357");
-    text_put(writer, delimiters->field, "E");
+    text_put(writer, delimiters->field, verdict.condition ? "E" : "W");
     for (unsigned i = 5; i <= 8; i++) {
         text_put(writer, delimiters->field, i == 8 ? verdict.reason : "");
     }
@@ -166,16 +166,16 @@ bool wp_hl7_ack_write(
     for (unsigned i = 13; i <= 18 && field(&writer, 18).size > 0; i++) {
         echo_put(&writer, delimiters->field, i == 18 ? field(&writer, i) : wp_text_slice(""), ECHO_SIZE_MAX);
     }
-    bool rejected = verdict.condition >= WP_HL7_BAD_TYPE && verdict.condition <= WP_HL7_BAD_VERSION;
+    bool rejected = verdict.condition == WP_HL7_BAD_TYPE;
     put(&writer, "\rMSA", 4);
     text_put(&writer, delimiters->field, commit ? "C" : "A");
     text_put(&writer, 0, !verdict.condition ? "A" : rejected ? "R" : "E");
     echo_put(&writer, delimiters->field, field(&writer, 10), ID_SIZE_MAX);
-    if (verdict.condition) {
+    if (verdict.reason) {
         text_put(&writer, delimiters->field, verdict.reason);
     }
     put(&writer, "\r", 1);
-    if (verdict.condition) {
+    if (verdict.reason) {
         error_put(&writer, verdict);
     }
     return writer.good;

@@ -5,20 +5,18 @@
 #include "base/buffer.h"
 #include "bridge/hl7/syntax.h"
 
-/* HL7 table 0357. Those from 200 to 203 reject a message (AR, CR); the other errors give AE or CE. */
+/* HL7 table 0357. WP_HL7_BAD_TYPE rejects a message (AR, CR); the other errors give AE or CE. */
 enum wp_hl7_condition {
     WP_HL7_TAKEN = 0,
     WP_HL7_BAD_STRUCTURE = 100,
     WP_HL7_BAD_DATA = 102,
     WP_HL7_BAD_TYPE = 200,
-    WP_HL7_BAD_PROCESSING_ID = 202,
-    WP_HL7_BAD_VERSION = 203,
     WP_HL7_FAILED = 207,
 };
 
 struct wp_hl7_verdict {
     enum wp_hl7_condition condition;
-    const char *reason; /* For an error: a static sentence without anything of the message. */
+    const char *reason; /* An error or warning, or NULL: a static sentence without anything of the message. */
 };
 
 /* Which acknowledgements the sender wants. With both, the application's goes on another connection. */

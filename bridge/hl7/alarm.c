@@ -97,6 +97,7 @@ static void phase_set(const struct wp_hl7_order *order, struct alarm *alarm, str
     for (size_t i = 0; i < sizeof phases / sizeof phases[0]; i++) {
         phase = is_coded(order, value, phases[i].names) ? &phases[i] : phase;
     }
+    order->message->warnings[WP_HL7_WARN_PHASE] |= value.size > 0 && !is_coded(order, value, phase->names);
     if (!alarm->phase || phase < alarm->phase) {
         alarm->phase = phase;
         alarm->subject.stage = code(order, value, 1);
@@ -421,6 +422,11 @@ const char *wp_hl7_alarm_page(struct wp_hl7_order *order)
         return "it is the waveform of an alarm";
     }
     enum action action = action_of(&alarm);
+    if (action == END && (order->keeps_open_pages ||
+                             (alarm.state.size > 0 && !wp_hl7_is_any(alarm.state, "inactive latched")))) {
+        order->message->warnings[WP_HL7_WARN_END] = true;
+        return "the alarm may not have ended";
+    }
     char title[64];
     snprintf(title, sizeof title, "ALARM%s%s", priority, alarm.phase ? alarm.phase->words : "");
     struct wp_hl7_draft draft = {

@@ -422,7 +422,7 @@ static struct wp_slice flags_show(struct wp_hl7_message *message, struct wp_slic
     while (rest.size > 0) {
         struct wp_slice flag = wp_hl7_take(&rest, message->delimiters.repetition);
         struct wp_slice code = component(message, flag, 1);
-        struct wp_slice critical = wp_hl7_critical_flag(&message->delimiters, flag);
+        struct wp_slice critical = wp_hl7_critical_flag(&message->delimiters, flag, 0);
         struct wp_slice shown = code.size > 0 ? code : coded_text(message, flag);
         wp_hl7_put(message, &out, " ", wp_hl7_label(message, shown));
         if (critical.size > 0 && !memmem(shown.data, shown.size, critical.data, critical.size)) {

@@ -56,7 +56,8 @@ enum wp_hl7_flag_kind wp_hl7_flag_kind(struct wp_slice word)
     return kind;
 }
 
-struct wp_slice wp_hl7_critical_flag(const struct wp_hl7_delimiters *delimiters, struct wp_slice flag)
+struct wp_slice wp_hl7_critical_flag(
+    const struct wp_hl7_delimiters *delimiters, struct wp_slice flag, uint8_t excused)
 {
     struct wp_slice found = wp_text_slice("");
     enum wp_hl7_flag_kind found_kind = WP_HL7_FLAG_NOT_CRITICAL;
@@ -68,7 +69,9 @@ struct wp_slice wp_hl7_critical_flag(const struct wp_hl7_delimiters *delimiters,
         do {
             struct wp_slice word = wp_hl7_flag_word_next(&code);
             enum wp_hl7_flag_kind kind = wp_hl7_flag_kind(word);
-            if (kind > found_kind && (is_code || kind == WP_HL7_FLAG_CRITICAL || word.size > 2)) {
+            bool is_excused = word.size == 1 && word.data[0] == excused;
+            if (kind > found_kind && !is_excused &&
+                (is_code || kind == WP_HL7_FLAG_CRITICAL || word.size > 2)) {
                 found = word;
                 found_kind = kind;
             }

@@ -19,7 +19,9 @@ enum wp_hl7_flag_kind {
 /* Takes the next word from a code that may list several, as "H,HH" does. Empty at its end. */
 struct wp_slice wp_hl7_flag_word_next(struct wp_slice *code);
 enum wp_hl7_flag_kind wp_hl7_flag_kind(struct wp_slice word);
-/* The word that most certainly makes this repetition of OBX-8 critical; otherwise empty. */
-struct wp_slice wp_hl7_critical_flag(const struct wp_hl7_delimiters *delimiters, struct wp_slice flag);
+/* The word that most certainly makes this repetition of OBX-8 critical; otherwise empty. `excused`
+ * is an off-scale flag that does not count (range.h), or 0. */
+struct wp_slice wp_hl7_critical_flag(
+    const struct wp_hl7_delimiters *delimiters, struct wp_slice flag, uint8_t excused);
 
 #endif

@@ -7,6 +7,30 @@
 
 #define CUT_MARK " [cut]"
 
+/* All that follows "ADD|" belongs to the segment before it. A bare ADD says that the segment continues in
+ * another message (HL7 v2.8 chapter 2.10.2). */
+static struct wp_slice segment_take(struct wp_hl7_message *message, struct wp_slice *rest, bool ends_with_cr)
+{
+    const size_t skipped = strlen("ADD|");
+    struct wp_slice segment = wp_hl7_segment_next(rest, message->delimiters.field, ends_with_cr);
+    if (!wp_hl7_is_named(*rest, "ADD") || message->count == 0 ||
+        (message->is_fragment && !wp_hl7_is_named(segment, "OBX") && !wp_hl7_is_named(segment, "NTE"))) {
+        return segment;
+    }
+    struct wp_buffer whole = WP_BUFFER_INIT;
+    wp_hl7_put(message, &whole, "", segment);
+    while (wp_hl7_is_named(*rest, "ADD")) {
+        segment = wp_hl7_segment_next(rest, message->delimiters.field, ends_with_cr);
+        if (segment.size > skipped) {
+            wp_hl7_put(message, &whole, "", wp_slice(segment.data + skipped, segment.size - skipped));
+        } else if (rest->size == 0 || wp_hl7_is_named(*rest, "DSC")) {
+            wp_hl7_put(message, &whole, "", wp_text_slice(CUT_MARK));
+            message->warnings[WP_HL7_WARN_CUT] = true;
+        }
+    }
+    return wp_hl7_keep(message, &whole);
+}
+
 int wp_hl7_message_init(struct wp_hl7_message *message, struct wp_slice bytes, const char *charset,
     bool marked, struct wp_arena *arena)
 {
@@ -20,13 +44,17 @@ int wp_hl7_message_init(struct wp_hl7_message *message, struct wp_slice bytes, c
     if (!error && !wp_hl7_is_named(bytes, "MSH")) {
         error = WP_E_NOT_TEXT;
     }
+    /* A sender that leaves out a field has MSH-15 in the place of the continuation pointer. */
+    struct wp_slice pointer = wp_hl7_field(&message->delimiters, wp_hl7_first_line(bytes), 14);
+    pointer = wp_hl7_code(&message->delimiters, pointer, 1);
+    message->is_fragment = pointer.size > 0 && !wp_hl7_is_any(pointer, "AL NE ER SU");
     while (!error && bytes.size > 0) {
         error = message->count == WP_HL7_SEGMENTS_MAX
                     ? WP_E_TOO_LARGE
                     : WP_ARRAY_RESERVE(message->segments, message->count, message->capacity, 32);
         if (!error) {
-            message->segments[message->count++] =
-                wp_hl7_segment_next(&bytes, message->delimiters.field, ends_with_cr);
+            message->segments[message->count] = segment_take(message, &bytes, ends_with_cr);
+            message->count++;
         }
     }
     return error;
@@ -127,7 +155,7 @@ static void hex_flush(struct wp_hl7_message *message, struct wp_buffer *bytes, s
     bytes->size = 0;
 }
 
-static void unescape(struct wp_hl7_message *message, struct wp_slice rest, struct wp_buffer *out)
+void wp_hl7_unescape(struct wp_hl7_message *message, struct wp_slice rest, struct wp_buffer *out)
 {
     const uint8_t escape = message->delimiters.escape;
     struct wp_buffer hex = WP_BUFFER_INIT;
@@ -166,7 +194,7 @@ static struct wp_slice text_make(struct wp_hl7_message *message, struct wp_slice
         return part;
     }
     struct wp_buffer out = WP_BUFFER_INIT;
-    unescape(message, part, &out);
+    wp_hl7_unescape(message, part, &out);
     size_t kept = 0;
     for (size_t at = 0; at < out.size; at++) {
         uint8_t byte = out.data[at], next = at + 1 < out.size ? out.data[at + 1] : 0;

@@ -7,6 +7,7 @@
 
 #include "base/buffer.h"
 #include "bridge/hl7/encoding.h"
+#include "bridge/hl7/warning.h"
 
 #define WP_HL7_SEGMENTS_MAX 20000u
 #define WP_HL7_LABEL_SIZE_MAX 200u
@@ -15,8 +16,10 @@ struct wp_hl7_message {
     struct wp_hl7_delimiters delimiters;
     struct wp_hl7_encoding encoding;
     struct wp_arena *arena;
-    struct wp_slice *segments; /* The first is MSH. */
+    struct wp_slice *segments; /* The first is MSH. An ADD remains only if it continues another message. */
     uint32_t count, capacity;
+    bool is_fragment; /* By MSH-14, it continues another message. */
+    bool warnings[WP_HL7_WARNINGS];
     bool exhausted;
 };
 
@@ -26,6 +29,8 @@ int wp_hl7_message_init(struct wp_hl7_message *message, struct wp_slice bytes, c
     bool marked, struct wp_arena *arena);
 void wp_hl7_message_fini(struct wp_hl7_message *message);
 
+/* Appends a part without its escapes. What is not a known escape is kept. */
+void wp_hl7_unescape(struct wp_hl7_message *message, struct wp_slice rest, struct wp_buffer *out);
 /* A part without its escapes, outer white space and control characters other than LF. */
 struct wp_slice wp_hl7_text(struct wp_hl7_message *message, struct wp_slice part);
 /* The same as one line, shortened to WP_HL7_LABEL_SIZE_MAX. It is for names, never for values. */

@@ -1,6 +1,7 @@
 /* Nothing of one patient or order is carried over to the next. */
 #include "bridge/hl7/order.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -12,6 +13,10 @@
 #define PARTS_MAX 5u         /* Each may be a STAT that somebody has to acknowledge. */
 #define SPM_SIZE_MAX 4000u   /* Each of its orders reads it. */
 #define CONTINUED_NOTE "[the rest was sent separately and may be missing; look it up]"
+#define FRAGMENT_NOTE "[this continues an earlier message, which names the patient; look it up]"
+/* HL7 table 0027, and the usual words for its codes. */
+#define OTHER_PRIORITIES                                                                                     \
+    "R A P C T PRN N RT ROUT ROUTINE NORMAL STANDARD ASAP PREOP CALLBACK TIMED TS TM TH TD TW TL"
 #define PARTS_NOTE "[the rest is too long to show; look it up]"
 
 _Static_assert(PART_SIZE_MAX + 16 * WP_HL7_LABEL_SIZE_MAX <= WP_BRIDGE_TEXT_SIZE_MAX, "no page is cut");
@@ -108,30 +113,45 @@ static void participant_add(struct wp_hl7_order *order, struct wp_slice prt)
     }
 }
 
-static bool is_stat(
+/* In ascending order of precedence. */
+enum priority { NO_PRIORITY, UNKNOWN_PRIORITY, OTHER_PRIORITY, STAT_PRIORITY };
+
+static enum priority priority_of(
     const struct wp_hl7_order *order, struct wp_slice segment, unsigned field, unsigned component)
 {
     const struct wp_hl7_delimiters *delimiters = &order->message->delimiters;
+    enum priority priority = NO_PRIORITY;
     for (struct wp_slice rest = wp_hl7_field(delimiters, segment, field); rest.size > 0;) {
-        struct wp_slice priority =
-            wp_hl7_code(delimiters, wp_hl7_take(&rest, delimiters->repetition), component);
-        if (wp_hl7_is_any(
-                wp_hl7_part(wp_hl7_part(priority, delimiters->subcomponent, 1), ' ', 1), "S STAT")) {
-            return true;
+        struct wp_slice word = wp_hl7_code(delimiters, wp_hl7_take(&rest, delimiters->repetition), component);
+        word = wp_hl7_part(wp_hl7_part(word, delimiters->subcomponent, 1), ' ', 1);
+        if (wp_hl7_is_any(word, "S STAT")) {
+            return STAT_PRIORITY;
+        }
+        size_t letters = 0; /* "TM30" has its minutes, and OBR-5 often has a misplaced time. */
+        while (letters < word.size && isalpha(word.data[letters])) {
+            letters++;
+        }
+        if (wp_hl7_is_any(wp_slice(word.data, letters), OTHER_PRIORITIES)) {
+            priority = OTHER_PRIORITY;
+        } else if (letters > 0) {
+            priority = MAX(priority, UNKNOWN_PRIORITY);
         }
     }
-    return false;
+    return priority;
 }
 
-static bool orders_stat(const struct wp_hl7_order *order, struct wp_slice segment)
+static void priority_read(struct wp_hl7_order *order, struct wp_slice segment)
 {
+    enum priority priority = NO_PRIORITY;
     if (wp_hl7_is_named(segment, "OBR")) {
-        return is_stat(order, segment, 27, 6) || is_stat(order, segment, 5, 1);
+        priority = MAX(priority_of(order, segment, 27, 6), priority_of(order, segment, 5, 1));
+    } else if (wp_hl7_is_named(segment, "TQ1")) {
+        priority = MAX(priority_of(order, segment, 9, 1), priority_of(order, segment, 9, 2));
+    } else if (wp_hl7_is_named(segment, "ORC")) {
+        priority = priority_of(order, segment, 7, 6);
     }
-    if (wp_hl7_is_named(segment, "TQ1")) {
-        return is_stat(order, segment, 9, 1) || is_stat(order, segment, 9, 2);
-    }
-    return wp_hl7_is_named(segment, "ORC") && is_stat(order, segment, 7, 6);
+    order->message->warnings[WP_HL7_WARN_PRIORITY] |= priority == UNKNOWN_PRIORITY;
+    order->urgent |= priority == STAT_PRIORITY || priority == UNKNOWN_PRIORITY;
 }
 
 static bool has_code(
@@ -225,7 +245,7 @@ bool wp_hl7_order_next(struct wp_hl7_order *order)
     struct wp_slice orc = order->obr = wp_text_slice("");
     uint32_t request_begin = at;
     order->request_count = 0;
-    order->urgent = false;
+    order->urgent = message->warnings[WP_HL7_WARN_CUT];
     bool observed = false;
     for (order->begin = order->obr_index = at; at < message->count && !wp_hl7_is_named(segments[at], "PID");
         at++) {
@@ -251,7 +271,7 @@ bool wp_hl7_order_next(struct wp_hl7_order *order)
             (is_orc && (observed || orc.size > 0 || (order->obr.size > 0 && before_obr)))) {
             break;
         }
-        order->urgent = order->urgent || orders_stat(order, segment);
+        priority_read(order, segment);
         order->obr = is_obr ? segment : order->obr;
         orc = is_orc ? segment : orc;
         observed = observed || wp_hl7_is_named(segment, "OBX");
@@ -365,13 +385,16 @@ void wp_hl7_order_page(struct wp_hl7_order *order, const struct wp_hl7_draft *dr
     if (draft->continues) {
         page.continues = key;
     }
-    if (draft->keeps_open_page || is_key_taken(order, key)) {
+    if (draft->keeps_open_page || order->keeps_open_pages || is_key_taken(order, key)) {
         key = former_key = wp_text_slice("");
     }
     wp_hl7_recipients_set(message, draft->route.to, &order->parties, &page);
     struct wp_slice body = wp_hl7_join(message, draft->body, "\n", order->patient_notes, "");
     if (wp_hl7_is_named(message->segments[message->count - 1], "DSC") && order->end == message->count) {
         body = wp_hl7_join(message, body, "\n", wp_text_slice(CONTINUED_NOTE), "");
+    }
+    if (message->warnings[WP_HL7_WARN_FRAGMENT] && !order->has_patient) {
+        body = wp_hl7_join(message, body, "\n", wp_text_slice(FRAGMENT_NOTE), "");
     }
     unsigned count = 0;
     for (struct wp_slice rest = body; rest.size > 0 && count < PARTS_MAX; count++) {

@@ -27,13 +27,14 @@ struct wp_hl7_order {
     struct wp_hl7_pages *pages;
     struct wp_slice type; /* Such as ORU^R01. */
     bool test_data;
+    bool keeps_open_pages; /* The message is in doubt, so it neither replaces nor cancels a page. */
 
     uint32_t begin, end;      /* Its segments. */
     struct wp_slice obr;      /* Empty if observations come without one. */
     uint32_t obr_index;       /* Or `begin`. In OUL^R22, observations of the specimen may precede it. */
     struct wp_slice spm;      /* Its first specimen. It may be empty. */
     struct wp_slice provider; /* The field that names who ordered it. */
-    bool urgent;              /* It was ordered as STAT. */
+    bool urgent;              /* It was ordered as STAT, or may have been. */
     bool cancelled;           /* By its ORC. */
     struct wp_hl7_parties parties;
     struct wp_slice patient, place; /* As a page shows them. */

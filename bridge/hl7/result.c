@@ -19,6 +19,7 @@
 #include "base/metric.h"
 #include "bridge/hl7/display.h"
 #include "bridge/hl7/narrative.h"
+#include "bridge/hl7/range.h"
 #include "bridge/hl7/report_key.h"
 #include "bridge/hl7/revision.h"
 
@@ -165,6 +166,9 @@ static bool results_find(struct results *results)
             }
             earlier = segment;
             struct wp_slice status = status_of(order, segment);
+            if (status.size > 0 && !wp_hl7_is_any(status, CORRECTIONS " " PRELIMINARY " B F I N O U V X")) {
+                order->message->warnings[WP_HL7_WARN_STATUS] = true;
+            }
             corrected = corrected || wp_hl7_is_any(status, CORRECTIONS);
             results->amended = results->amended || wp_hl7_is_any(status, CORRECTIONS " B");
         }
@@ -201,6 +205,7 @@ static void result_route(struct wp_hl7_order *order, struct wp_hl7_subject subje
             subject.codes[1] = code(order, segment, 3);
             subject.codes[2] = wp_hl7_code(delimiters, field(order, segment, 3), 4);
             subject.corrected = subject.corrected || wp_hl7_is_any(status_of(order, segment), CORRECTIONS);
+            subject.excused_flag = wp_hl7_excused_flag(delimiters, segment);
             wp_hl7_flags_add(&subject, delimiters, field(order, segment, 8));
         }
     }

@@ -23,7 +23,7 @@ void wp_hl7_flags_add(
         if (code.size == 0) {
             code = wp_hl7_code(delimiters, flag, 2);
         }
-        struct wp_slice critical = wp_hl7_critical_flag(delimiters, flag);
+        struct wp_slice critical = wp_hl7_critical_flag(delimiters, flag, subject->excused_flag);
         if (subject->alarm && has_word(code, "PH")) {
             subject->critical = wp_text_slice("PH");
             subject->critical_code = code;

@@ -27,6 +27,7 @@ struct wp_hl7_subject {
     struct wp_slice critical;      /* A word such as HH, or an alarm's PH, */
     struct wp_slice critical_code; /* and the flag that has it. */
     struct wp_slice stage;         /* "corrected", or an alarm's phase. */
+    uint8_t excused_flag;          /* Of the OBX whose flags are added next; see range.h. */
     bool alarm, corrected;
     bool foreign; /* Its type cannot page, so only rules that name the type apply. */
     bool follows; /* It only follows up an alarm that has paged. */

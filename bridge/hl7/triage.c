@@ -7,8 +7,10 @@
 
 #include "base/metric.h"
 #include "bridge/hl7/alarm.h"
+#include "bridge/hl7/formatted.h"
 #include "bridge/hl7/result.h"
 
+#define TEST_IDS "T D N V TEST TESTING TRAIN TRAINING DEBUG DEBUGGING" /* HL7 table 0103, and its words. */
 #define CAUSE_SIZE 128u
 #define LOGGED_FLAG_SIZE_MAX 8u
 
@@ -37,7 +39,7 @@ bool wp_hl7_may_page(const struct wp_bridge_sender_config *sender, struct wp_sli
     }
     struct wp_slice kind = wp_hl7_code(&delimiters, wp_hl7_field(&delimiters, header, 9), 1);
     struct wp_slice processing = wp_hl7_code(&delimiters, wp_hl7_field(&delimiters, header, 11), 1);
-    if (wp_hl7_is_any(processing, "T D") && !sender->hl7_test_data) {
+    if (wp_hl7_is_any(processing, TEST_IDS) && !sender->hl7_test_data) {
         return false;
     }
     bool is_type = kind.size == 3 && isalpha(kind.data[0]);
@@ -82,36 +84,58 @@ static void unknown_flag_note(struct wp_hl7_frame *frame, struct wp_slice flag)
     }
 }
 
+static struct wp_hl7_verdict warnings_note(struct wp_hl7_frame *frame, const struct wp_hl7_order *order)
+{
+    static const char *const sentences[] = {
+#define X(id, sentence) sentence,
+        WP_HL7_WARNING_TABLE(X)
+#undef X
+    };
+    struct wp_hl7_verdict verdict = taken;
+    for (enum wp_hl7_warning i = 0; i < WP_HL7_WARNINGS; i++) {
+        if (i == WP_HL7_WARN_FLAG && order->unknown_flag.size > 0) {
+            unknown_flag_note(frame, order->unknown_flag);
+        } else if (order->message->warnings[i]) {
+            note_add(frame, WP_BRIDGE_WARNING, sentences[i]);
+        } else {
+            continue;
+        }
+        if (!verdict.reason) {
+            verdict.reason = sentences[i];
+        }
+    }
+    return verdict;
+}
+
 static struct wp_hl7_verdict orders_page(struct wp_hl7_frame *frame, struct wp_hl7_order *order, bool alarms)
 {
-    const struct wp_hl7_message *message = order->message;
+    struct wp_hl7_message *message = order->message;
     if (has_segment(message, "ADD")) {
         return (struct wp_hl7_verdict){
-            WP_HL7_BAD_STRUCTURE, "segments that continue in ADD are not supported"};
+            WP_HL7_BAD_STRUCTURE, "an ADD segment continues another message; send whole segments"};
     }
     if (!has_segment(message, "OBX") && (alarms || !has_segment(message, "OBR"))) {
         return (struct wp_hl7_verdict){WP_HL7_BAD_STRUCTURE, "the message has no OBX segment"};
     }
-    /* A sender that leaves out a field has MSH-15 in the place of the continuation pointer. */
-    struct wp_slice pointer = header_code(message, 14, 1);
-    bool is_fragment = pointer.size > 0 && !wp_hl7_is_any(pointer, "AL NE ER SU");
+    wp_hl7_formatted_reduce(message);
+    order->keeps_open_pages =
+        message->warnings[WP_HL7_WARN_PROCESSING_ID] || message->warnings[WP_HL7_WARN_CUT];
     while (wp_hl7_order_next(order)) {
-        if (is_fragment && !order->has_patient && !(alarms && order->place.size > 0)) {
-            return (struct wp_hl7_verdict){WP_HL7_BAD_STRUCTURE,
-                "the message continues another and has no patient; repeat PID in each part"};
+        if (message->is_fragment && !order->has_patient && !(alarms && order->place.size > 0)) {
+            message->warnings[WP_HL7_WARN_FRAGMENT] = order->keeps_open_pages = true;
         }
         const char *cause = alarms ? wp_hl7_alarm_page(order) : wp_hl7_results_page(order);
         if (cause) {
             ignore(frame, cause);
         }
     }
-    if (order->unknown_flag.size > 0) {
-        unknown_flag_note(frame, order->unknown_flag);
-    }
     if (order->pages->overflowed) {
         return (struct wp_hl7_verdict){WP_HL7_FAILED, "one frame may make at most 1000 pages"};
     }
-    return message->exhausted ? too_complex : taken;
+    if (message->exhausted) {
+        return too_complex;
+    }
+    return warnings_note(frame, order);
 }
 
 /* Only a rule that names another type can have it acknowledged. */
@@ -120,6 +144,28 @@ static bool is_unwanted(const struct wp_hl7_order *order, struct wp_slice type)
     const struct wp_hl7_subject subject = {
         .sender = order->sender, .type = type, .parties = &order->parties, .foreign = true};
     return !wp_hl7_route(order->config, &subject, (struct wp_hl7_route){.pages = true}).pages;
+}
+
+/* The supported type as which a message of another one is read, or empty. Templates write "ORU_R01", leave
+ * out the type, or have a field too few or too many before it. Orders and documents are not results. */
+static struct wp_slice nearest_type(const struct wp_hl7_message *message)
+{
+    for (unsigned number = 8; number <= 10; number++) {
+        struct wp_slice type = wp_hl7_trim(wp_hl7_field(&message->delimiters, message->segments[0], number));
+        if (type.size < 3 || !wp_hl7_is_any(wp_slice(type.data, 3), "ORU OUL") ||
+            (number != 9 && (type.size < 4 || type.data[3] != message->delimiters.component))) {
+            continue;
+        }
+        if (memmem(type.data, type.size, "R40", 3)) {
+            return wp_text_slice(WP_BRIDGE_HL7_ALARM_TYPE);
+        }
+        bool specimen_first =
+            memmem(type.data, type.size, "R22", 3) || memmem(type.data, type.size, "R23", 3);
+        return wp_text_slice(specimen_first ? "OUL^R22" : "ORU^R01");
+    }
+    bool is_result =
+        header_code(message, 9, 1).size == 0 && has_segment(message, "OBR") && has_segment(message, "OBX");
+    return wp_text_slice(is_result ? "ORU^R01" : "");
 }
 
 static struct wp_hl7_verdict message_triage(struct wp_hl7_frame *frame, struct wp_hl7_message *message)
@@ -136,32 +182,36 @@ static struct wp_hl7_verdict message_triage(struct wp_hl7_frame *frame, struct w
         .sender = sender->name,
         .pages = &frame->pages,
         .type = type,
-        .test_data = wp_hl7_is_any(processing, "T D")};
-    bool alarms = wp_hl7_is_any(type, WP_BRIDGE_HL7_ALARM_TYPE);
+        .test_data = wp_hl7_is_any(processing, TEST_IDS)};
     if (wp_hl7_is_any(kind, "ACK")) {
         return ignore(frame, "it is an acknowledgement");
     }
-    if (version.size > 0 && (version.size < 2 || memcmp(version.data, "2.", 2) != 0)) {
-        return (struct wp_hl7_verdict){WP_HL7_BAD_VERSION, "the version in MSH-12 is not 2.x"};
-    }
-    if (processing.size > 0 && !order.test_data && !wp_hl7_is_any(processing, "P")) {
-        return (struct wp_hl7_verdict){
-            WP_HL7_BAD_PROCESSING_ID, "the processing ID in MSH-11 is not P, T or D"};
+    message->warnings[WP_HL7_WARN_VERSION] =
+        version.size > 0 && (version.size < 2 || memcmp(version.data, "2.", 2) != 0);
+    if (!order.test_data && !wp_hl7_is_any(processing, "P PROD PRODUCTION")) { /* It may be misplaced. */
+        order.test_data = wp_hl7_is_any(version, TEST_IDS) ||
+                          (processing.size > 0 && wp_hl7_is_any(header_code(message, 10, 1), TEST_IDS));
+        message->warnings[WP_HL7_WARN_PROCESSING_ID] = processing.size > 0 && !order.test_data;
     }
     if (wp_hl7_is_any(kind, "ADT")) {
         return ignore(frame, "ADT messages page nobody");
     }
     if (!wp_hl7_is_any(type, WP_BRIDGE_HL7_PAGING_TYPES)) {
-        return is_unwanted(&order, type)
-                   ? ignore(frame, "a rule says that this message type pages nobody")
-                   : (struct wp_hl7_verdict){WP_HL7_BAD_TYPE,
-                         "the message type in MSH-9 is not ORU R01, R30-R32, R40, OUL R22 or ADT"};
+        if (is_unwanted(&order, type)) {
+            return ignore(frame, "a rule says that this message type pages nobody");
+        }
+        order.type = nearest_type(message);
+        if (order.type.size == 0) {
+            return (struct wp_hl7_verdict){
+                WP_HL7_BAD_TYPE, "the message type in MSH-9 is not ORU, OUL or ADT"};
+        }
+        message->warnings[WP_HL7_WARN_TYPE] = true;
     }
     if (order.test_data && !sender->hl7_test_data) {
         wp_metric_add(WP_M_BRIDGE_TEST_DATA, 1);
         return ignore(frame, "MSH-11 marks it as test data, and the sender's hl7_test_data is off");
     }
-    return orders_page(frame, &order, alarms);
+    return orders_page(frame, &order, wp_hl7_is_any(order.type, WP_BRIDGE_HL7_ALARM_TYPE));
 }
 
 static struct wp_hl7_verdict bytes_triage(struct wp_hl7_frame *frame, struct wp_slice bytes)

@@ -3,8 +3,8 @@
 #include "bridge/smtp/body.h"
 
 #include "bridge/core/page.h"
+#include "bridge/markup/html.h"
 #include "bridge/smtp/decode.h"
-#include "bridge/smtp/html.h"
 
 /* Words beyond this are far past the end of a page. */
 #define COMPARED_SIZE_MAX ((size_t)4 * WP_BRIDGE_TEXT_SIZE_MAX)

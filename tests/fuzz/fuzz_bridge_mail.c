@@ -1,7 +1,9 @@
-/* Any bytes as a mail, as a saved mail, and as HTML: the result is UTF-8 that fits a page. */
+/* Any bytes as a mail, as a saved mail, and as HTML and RTF: the result is UTF-8 that fits a page. */
 #include "base/assert.h"
 #include "bridge/core/page.h"
-#include "bridge/smtp/html.h"
+#include "bridge/markup/html.h"
+#include "bridge/markup/rtf.h"
+#include "bridge/markup/tagged.h"
 #include "bridge/smtp/mail.h"
 #include "bridge/smtp/mail_file.h"
 
@@ -27,6 +29,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *html = g_utf8_make_valid(size > 0 ? (const char *)data : "", (gssize)size);
     GString *text = g_string_new(NULL);
     wp_html_text(html, text);
+    wp_tagged_text(html, text);
+    g_autofree char *rtf = g_strconcat(WP_RTF_START "1 ", html, NULL);
+    wp_rtf_text(rtf, text);
     WP_ASSERT(g_utf8_validate_len(text->str, text->len, NULL));
     g_string_free(text, TRUE);
     g_free(html);

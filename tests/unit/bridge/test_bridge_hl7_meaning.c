@@ -172,15 +172,16 @@ TEST(each_value_has_its_time)
     }
 }
 
-TEST(a_fragment_needs_its_patient)
+TEST(a_fragment_without_its_patient_says_so)
 {
 #define FRAGMENT MSH("ORU^R01", "2", "P|2.5||part-2")
     assert_has(body_of(R01("1") POTASSIUM "DSC|part-2|F\r"), "[the rest was sent separately");
-    static const char *const refused[] = {FRAGMENT OBX("K", "6.8", "HH", "F"),
+    static const char *const unnamed[] = {FRAGMENT OBX("K", "6.8", "HH", "F"),
         FRAGMENT "PID|1\r" OBX("K", "6.8", "HH", "F"), FRAGMENT OBX("NA", "112", "LL", "F") POTASSIUM};
-    for (size_t i = 0; i < COUNT(refused); i++) {
-        assert_has(transmit(refused[i]), "MSA|AE|2|the message continues another and has no patient");
-        assert_int_equal(page_count(), 0);
+    for (size_t i = 0; i < COUNT(unnamed); i++) {
+        assert_has(transmit(unnamed[i]), "MSA|AA|2|the message continues another and has no patient");
+        assert_has(page(0, "text"), "CRITICAL RESULT\nPatient not named\n");
+        assert_has(page(0, "text"), "[this continues an earlier message");
     }
     assert_has(body_of(FRAGMENT POTASSIUM), "6.8");
     assert_has(transmit(MSH("ORU^R01", "3", "P|2.5||AL") OBX("K", "6.8", "HH", "F")), "MSA|AA|3");

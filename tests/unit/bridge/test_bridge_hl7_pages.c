@@ -246,7 +246,8 @@ TEST(phases_page_cancel_or_leave_the_page)
         char message[1024];
         snprintf(message, sizeof message,
             R40("2") DOE LATER("202603010802") SPO2("PH", "78") PHASE("%s", "%s"), cases[i][0], cases[i][1]);
-        assert_has(transmit(message), "MSA|CA|2\r");
+        assert_has(
+            transmit(message), strcmp(cases[i][0], "novel") == 0 ? "MSA|CA|2|the phase" : "MSA|CA|2\r");
         assert_string_equal(page(0, "action"), cases[i][2]);
         assert_true(page_count() == 0 || agree(R40("1") DOE FIRST SPO2("PH", "78"), message, "alert_key"));
     }

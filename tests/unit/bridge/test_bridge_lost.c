@@ -30,7 +30,7 @@ TEST(dialogues)
         unsigned lost;
     } cases[] = {{&wp_hl7_adapter, FRAME(R01("1") POTASSIUM), RESET, 0},
         {&wp_hl7_adapter, FRAME(R01("1") DOE R01("2") POTASSIUM R01("3") DOE), CLOSE, 2},
-        {&wp_hl7_adapter, FRAME(MSH("ORU^R03", "1", "P|2.5") POTASSIUM), CLOSE, 1},
+        {&wp_hl7_adapter, FRAME(MSH("ORU^R03", "1", "P|2.5") DOE), CLOSE, 1},
         {&wp_hl7_adapter, FRAME(MSH("ORM^O01", "1", "P|2.5") POTASSIUM), CLOSE, 0},
         {&wp_hl7_adapter, FRAME(MSH("ORU^R01", "1", "T|3.0") POTASSIUM), CLOSE, 0},
         {&wp_hl7_adapter, FRAME("") FRAME("PING") "\v", CLOSE, 0},

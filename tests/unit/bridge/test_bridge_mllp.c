@@ -139,11 +139,11 @@ TEST(the_second_answer_goes_aside)
 
 TEST(refusals_name_their_cause)
 {
-    static const char *const cases[][2] = {{MSH("ORU^R01", "1", "P|3.0") POTASSIUM, "AR|1|the version"},
-        {MSH("ORU^R01", "1", "X|2.5") POTASSIUM, "ERR|||202^^HL70357|E||||the processing ID"},
-        {MSH("ORU^R03", "1", "P|2.3") POTASSIUM, "AR|1|the message type"},
+    static const char *const cases[][2] = {
+        {MSH("ORM^O01", "1", "P|2.5") POTASSIUM, "ERR|||200^^HL70357|E||||the message type"},
+        {MSH("MDM^T02", "1", "P|2.3") POTASSIUM, "AR|1|the message type"},
         {R01("1") DOE, "AE|1|the message has no OBX"},
-        {R01("1") DOE "OBX|1|NM|K||6\rADD|.8|||HH\r", "AE|1|segments that continue in ADD"},
+        {MSH("ORU^R01", "1", "P|2.5||2") DOE "ADD|.8|||HH\r", "AE|1|an ADD segment continues"},
         {POTASSIUM, "AE||the message does not begin with MSH"},
         {"MSH|^^\\&|LAB\r" POTASSIUM, "AE||the delimiters"}, {"\r\n", "AE||the frame has no message"}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -180,7 +180,7 @@ TEST(the_senders_text_stays_text_in_the_answer)
     assert_has(answer, "\vMSH|^~\\&|||L\\X1C\\A\\F\\B|\\X1B\\[2J|");
     assert_has(answer, "\rMSA|AA|a\\X0D\\MSA\\X1C\\\r\x1c\r");
     assert_has(transmit("MSH-,~\\&#-------ORM,O01-9-P-2.7\r"),
-        "\rMSA-AR-9-the message type in MSH\\F\\9 is not ORU R01\\S\\ ");
+        "\rMSA-AR-9-the message type in MSH\\F\\9 is not ORU\\S\\ ");
     answer = transmit_many(
         "MSH|^~\\&|", "\x01xyz", 9000, "||||||ORU^R01|0123456789012345678901234567|P|2.5\r" POTASSIUM);
     assert_has(answer, "\rMSA|AA|0123456789012345678901234567\r");
@@ -290,7 +290,7 @@ TEST(only_a_large_frame_is_read_by_a_job)
     assert_int_equal(rig.notes[WP_BRIDGE_UNKNOWN_FLAG], 0);
     held_job->done(held_job);
     assert_int_equal(rig.notes[WP_BRIDGE_UNKNOWN_FLAG], 1);
-    const char *second = strstr(bridge_rig_output(&rig), "MSA|AA|2\r");
+    const char *second = strstr(bridge_rig_output(&rig), "MSA|AA|2|a flag");
     assert_true(second && strstr(second, "MSA|AA|3\r"));
 
     transmit_many(R01("4") POTASSIUM, OBX("T%u", "1", "N", "F"), 600, "");

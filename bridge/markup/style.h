@@ -1,6 +1,6 @@
 /* Finds the CSS that changes what a text means, such as a line through a dose. No I/O; any thread. */
-#ifndef WP_BRIDGE_SMTP_STYLE_H
-#define WP_BRIDGE_SMTP_STYLE_H
+#ifndef WP_BRIDGE_MARKUP_STYLE_H
+#define WP_BRIDGE_MARKUP_STYLE_H
 
 #include <glib.h>
 #include <stdbool.h>

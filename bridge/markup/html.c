@@ -1,6 +1,6 @@
 /* One pass, in which each tag takes bounded work. A tag that separates values on a screen separates them
  * here, and one that changes what a value means leaves a mark: 10<sup>9</sup> must not become 109. */
-#include "bridge/smtp/html.h"
+#include "bridge/markup/html.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "base/charset.h"
-#include "bridge/smtp/style.h"
+#include "bridge/markup/style.h"
 
 #define NAME_SIZE_MAX 10u
 #define SEARCH_DEPTH_MAX 64u

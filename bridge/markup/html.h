@@ -1,6 +1,6 @@
-/* Reduces the HTML of a mail to its text. Pure. */
-#ifndef WP_BRIDGE_SMTP_HTML_H
-#define WP_BRIDGE_SMTP_HTML_H
+/* Reduces HTML to its text. Pure. */
+#ifndef WP_BRIDGE_MARKUP_HTML_H
+#define WP_BRIDGE_MARKUP_HTML_H
 
 #include <glib.h>
 

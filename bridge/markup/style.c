@@ -1,5 +1,5 @@
 /* There is no cascade: a style that any rule gives an element counts, so an error is a mark too many. */
-#include "bridge/smtp/style.h"
+#include "bridge/markup/style.h"
 
 #include <string.h>
 
