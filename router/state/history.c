@@ -8,6 +8,8 @@
  *    outlasts the message that finishes it. */
 #include "router/state/history.h"
 
+#include <sys/param.h>
+
 #include "base/error.h"
 #include "base/try.h"
 
@@ -95,8 +97,11 @@ uint64_t wp_history_until_ms(const struct wp_machine *machine, const struct wp_m
     }
     uint64_t time_ms = wp_row_time_ms(machine, lane, row);
     uint64_t until_ms = time_ms + wp_history_period_ms(machine);
-    if (time_ms >= mailbox->history->late_from_ms && until_ms < mailbox->history->late_until_ms) {
-        return mailbox->history->late_until_ms;
+    if (time_ms >= mailbox->history->late_from_ms) {
+        until_ms = MAX(until_ms, mailbox->history->late_until_ms);
+    }
+    if (time_ms >= mailbox->history->unread_from_ms) {
+        until_ms = MAX(until_ms, mailbox->history->unread_until_ms);
     }
     return until_ms;
 }

@@ -15,10 +15,23 @@
 /* Somebody who is back from leave may sign in more than once before reading what has waited. */
 #define LATE_KEPT_MS (UINT64_C(24) * 3600 * 1000)
 
+/* As long as a message waits by default. */
+#define UNREAD_KEPT_MS (UINT64_C(7) * 24 * 3600 * 1000)
+
+/* When the oldest message was written that a shift has left unread; UINT64_MAX if none is kept. */
+static uint64_t unread_from_ms(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
+{
+    if (mailbox->history->unread_until_ms > machine->time_ms) {
+        return mailbox->history->unread_from_ms;
+    }
+    return UINT64_MAX;
+}
+
 /* Keys that were retired before this time open nothing that a new device would get. */
 static uint64_t keys_needed_from_ms(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     uint64_t from_ms = machine->time_ms - MIN(machine->time_ms, wp_history_period_ms(machine));
+    from_ms = MIN(from_ms, unread_from_ms(machine, mailbox));
     if (mailbox->history->late_until_ms > machine->time_ms) {
         from_ms = MIN(from_ms, mailbox->history->late_from_ms);
     }
@@ -39,7 +52,7 @@ static void late_note(
     const struct wp_machine *machine, const struct wp_mailbox *mailbox, Wp__RecordHistory *record)
 {
     uint64_t until_ms = machine->time_ms + MIN(LATE_KEPT_MS, wp_history_period_ms(machine));
-    uint64_t from_ms = UINT64_MAX;
+    uint64_t from_ms = unread_from_ms(machine, mailbox);
     for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
         for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
             const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
@@ -86,6 +99,15 @@ static int history_take(
     return WP_OK;
 }
 
+static int history_store(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__RecordHistory *record)
+{
+    struct wp_key place;
+    wp_key_mailbox(&place, machine->shard, WP_KEY_HISTORY, mailbox->number);
+    WP_TRY(wp_machine_put_packed(machine, &place, &record->base));
+    return history_take(machine, mailbox, record);
+}
+
 int wp_history_key_set(
     struct wp_machine *machine, struct wp_mailbox *mailbox, Wp__SignedMailboxKey *key, uint32_t device)
 {
@@ -121,10 +143,48 @@ int wp_history_key_set(
             }
         }
     }
-    struct wp_key place;
-    wp_key_mailbox(&place, machine->shard, WP_KEY_HISTORY, mailbox->number);
-    WP_TRY(wp_machine_put_packed(machine, &place, &record.base));
-    return history_take(machine, mailbox, &record);
+    return history_store(machine, mailbox, &record);
+}
+
+/* A device sends its own person a copy of what they write, and a mark for what they read. */
+static uint64_t last_active_ms(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
+{
+    uint64_t time_ms = 0;
+    for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
+        for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            if (row->sender && wp_history_keeps(machine, mailbox, lane, row) &&
+                wp_slice_equal(wp_intern_name(&machine->intern, row->sender), wp_text_slice(mailbox->user))) {
+                time_ms = MAX(time_ms, wp_row_time_ms(machine, lane, row));
+            }
+        }
+    }
+    return time_ms;
+}
+
+int wp_history_unread_keep(struct wp_machine *machine, struct wp_mailbox *mailbox)
+{
+    WP_ASSERT(wp_history_is_on(machine, mailbox));
+    uint64_t active_ms = last_active_ms(machine, mailbox);
+    Wp__RecordHistory record = *mailbox->history;
+    record.unread_from_ms = UINT64_MAX;
+    record.unread_until_ms = 0;
+    for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
+        for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            uint64_t time_ms = wp_row_time_ms(machine, lane, row);
+            if (row->acknowledged && row->has_mailbox_part && !row->quiet && time_ms > active_ms &&
+                time_ms + UNREAD_KEPT_MS > machine->time_ms &&
+                wp_history_keeps(machine, mailbox, lane, row)) {
+                record.unread_from_ms = MIN(record.unread_from_ms, time_ms);
+                record.unread_until_ms = MAX(record.unread_until_ms, time_ms + UNREAD_KEPT_MS);
+            }
+        }
+    }
+    if (record.unread_until_ms == 0) {
+        return WP_OK;
+    }
+    return history_store(machine, mailbox, &record);
 }
 
 void wp_history_keys_drop(struct wp_machine *machine, struct wp_mailbox *mailbox)
@@ -164,8 +224,8 @@ static void hash_history(const struct wp_machine *machine, XXH3_state_t *state)
         const Wp__RecordHistory *history = machine->mailboxes[i]->history;
         for (size_t k = 0; history && k < history->n_keys; k++) {
             const Wp__HistoryKey *key = history->keys[k];
-            const uint64_t row[] = {
-                i, key->id, key->retired_by, key->retired_ms, history->late_from_ms, history->late_until_ms};
+            const uint64_t row[] = {i, key->id, key->retired_by, key->retired_ms, history->late_from_ms,
+                history->late_until_ms, history->unread_from_ms, history->unread_until_ms};
             wp_hash_bytes(state, wp_slice(row, sizeof row));
         }
     }

@@ -9,6 +9,9 @@
  * number of the device that brings it, or 0 if the person has no key yet. */
 int wp_history_key_set(
     struct wp_machine *machine, struct wp_mailbox *mailbox, Wp__SignedMailboxKey *key, uint32_t device);
+/* The person's last device has ended. What it received after they last read or wrote anything stays for their
+ * next device, like mail that has waited. */
+int wp_history_unread_keep(struct wp_machine *machine, struct wp_mailbox *mailbox);
 /* Forgets the person's keys. Their rows stay until the next sweep. */
 void wp_history_keys_drop(struct wp_machine *machine, struct wp_mailbox *mailbox);
 

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/history_keys.h"
 #include "router/state/reroute.h"
 #include "router/state/sign_ins.h"
 #include "router/state/users.h"
@@ -22,6 +23,9 @@ static int device_retire(
         WP_TRY(wp_mailbox_device_remove(machine, mailbox, device));
     } else {
         WP_TRY(wp_mailbox_device_retire(machine, mailbox, device));
+    }
+    if (wp_history_is_on(machine, mailbox) && wp_mailbox_unreachable(mailbox)) {
+        WP_TRY(wp_history_unread_keep(machine, mailbox));
     }
     WP_TRY(wp_mailbox_orphans_take(machine, mailbox, was_unreachable));
     return wp_machine_audit(machine, name, action, name, WP_OK);

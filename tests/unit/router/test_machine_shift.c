@@ -101,6 +101,34 @@ TEST(the_next_shift_finds_its_history_and_what_has_waited)
     assert_string_equal(ann_hears(), "QUEUED QUEUED DELIVERED DELIVERED");
 }
 
+static void session_forget(void)
+{
+    phone_remove();
+    sign_in("shift");
+    struct sender bob = attached("bob", "shift");
+    SEND("read");
+    SEND("mark", .from = &bob, .is_quiet = true);
+    SEND("unread");
+    taken("shift");
+    wait_for(SHIFT_MS);
+}
+
+TEST(what_a_forgotten_session_has_received_outlasts_the_days_off)
+{
+    session_forget();
+    wait_for(2 * HISTORY_MS);
+    sign_in("shift");
+    assert_string_equal(taken("shift"), "unread");
+}
+
+TEST(what_a_forgotten_session_has_received_goes_after_a_week)
+{
+    session_forget();
+    wait_for(UINT64_C(7) * 24 * HOUR_MS);
+    sign_in("shift");
+    assert_string_equal(taken("shift"), "");
+}
+
 TEST(an_open_stat_goes_to_the_cover_when_its_reader_signs_out)
 {
     phone_remove();
@@ -228,14 +256,16 @@ TEST(what_has_waited_through_a_leave_stays_for_the_next_sign_ins_of_that_day)
     wait_for(HISTORY_MS + DAY_MS);
     uint32_t first = sign_in("desk");
     assert_string_equal(taken("desk"), "old");
+    struct sender bob = attached("bob", "desk");
+    SEND("mark", .from = &bob, .is_quiet = true);
     assert_int_equal(sign_out(first), WP_OK);
     wait_for(DAY_MS - HOUR_MS);
     uint32_t second = sign_in("shift");
-    assert_string_equal(taken("shift"), "old");
+    assert_string_equal(taken("shift"), "old mark");
     assert_int_equal(sign_out(second), WP_OK);
     wait_for(UINT64_C(2) * HOUR_MS);
     sign_in("shift");
-    assert_string_equal(taken("shift"), "");
+    assert_string_equal(taken("shift"), "mark");
 }
 
 TEST(a_sign_in_voids_a_personal_link_that_could_not_read_what_waits)
