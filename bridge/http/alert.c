@@ -103,7 +103,24 @@ static int labels_and_start_add(const json_t *alert, struct wp_buffer *text)
     return part_add(text, "\n", wp_text_slice(line));
 }
 
-static int text_make(const json_t *alert, struct wp_buffer *text)
+/* Grafana's default title is "[FIRING:2]" and the values of labels, which adds no word to a page. */
+static int title_add(struct wp_slice title, struct wp_buffer *text)
+{
+    size_t start = 0;
+    if (title.size > 8 && memcmp(title.data, "[FIRING:", 8) == 0) {
+        start = strcspn((const char *)title.data, "]") + 1;
+    }
+    while (start < title.size) {
+        size_t size = strcspn((const char *)title.data + start, " ()");
+        if (!memmem(text->data, MIN(text->size, WP_BRIDGE_TEXT_SIZE_MAX), title.data + start, size)) {
+            return part_add(text, "\nTitle of the notification: ", title);
+        }
+        start += size + 1;
+    }
+    return WP_OK;
+}
+
+static int text_make(const json_t *alert, struct wp_slice title, struct wp_buffer *text)
 {
     struct wp_slice name = member(alert, "labels", "alertname");
     WP_TRY(part_add(text, "", name.size > 0 ? name : wp_text_slice("Alert")));
@@ -117,6 +134,7 @@ static int text_make(const json_t *alert, struct wp_buffer *text)
         WP_TRY(labels_and_start_add(alert, text));
         WP_TRY(annotations_add(alert, text));
     }
+    WP_TRY(title_add(title, text));
     wp_bridge_text_finish(text);
     return WP_OK;
 }
@@ -163,7 +181,7 @@ int wp_webhook_alert_read(const json_t *alert, const struct wp_webhook_defaults 
     struct wp_bridge_page page = page_address(alert, defaults, bytes);
     bool is_firing = !wp_value_is(member(alert, NULL, "status"), "resolved");
     if (is_firing) {
-        WP_TRY(text_make(alert, &bytes->text));
+        WP_TRY(text_make(alert, defaults->title, &bytes->text));
         page.text = wp_slice(bytes->text.data, bytes->text.size);
     }
     const json_t *labels = json_object_get(alert, "labels");

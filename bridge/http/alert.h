@@ -9,6 +9,7 @@
 /* The URL's arguments, for alerts without the labels wardpost_to and wardpost_lane. They may be empty. */
 struct wp_webhook_defaults {
     struct wp_slice to, lane;
+    struct wp_slice title; /* Of the group, from the body. It is terminated. */
 };
 
 /* What the slices of an alert's pages point to, besides the alert and the defaults. Zero it first. */

@@ -19,6 +19,7 @@
 
 #define BATCH_ALERTS 100U
 #define BATCH_SIZE 32768U
+#define TITLE_SIZE_MAX 2048U
 #define NAME "\"alerts\""
 
 /* Takes the next byte, and returns whether it separates two items. */
@@ -108,7 +109,7 @@ static void batch_submit(struct wp_exchange *exchange, const struct wp_bridge_re
     struct wp_alertmanager_group *group = wp_exchange_state(exchange);
     const char *to = request->argument(request->context, "to");
     const struct wp_webhook_defaults defaults = {
-        wp_text_slice(to ? to : ""), lane_argument(exchange, request)};
+        wp_text_slice(to ? to : ""), lane_argument(exchange, request), wp_json_slice(group->title)};
     const size_t listed = json_array_size(group->batch);
     size_t count = 0, extra_count = 0;
     for (size_t i = 0; i < listed; i++) {
@@ -174,13 +175,19 @@ static void alert_parse(
     }
 }
 
-/* The other members repeat what the alerts say, and can be as large. */
+/* Apart from Grafana's title, the other members repeat what the alerts say, and can be as large. */
 static void member_parse(struct wp_alertmanager_group *group, struct wp_slice item)
 {
     char text[64], digits[16];
     (void)snprintf(text, sizeof text, "%.*s", (int)MIN(item.size, sizeof text - 1), (const char *)item.data);
     if (sscanf(text, "\"truncatedAlerts\" : %15[0-9]", digits) == 1) {
         group->truncated = strtoll(digits, NULL, 10);
+    }
+    int start = 0;
+    (void)sscanf(text, "\"title\" :%n", &start);
+    if (start > 0 && !group->title && item.size <= TITLE_SIZE_MAX) {
+        group->title =
+            json_loadb((const char *)item.data + start, item.size - (size_t)start, JSON_DECODE_ANY, NULL);
     }
 }
 
@@ -257,7 +264,9 @@ void wp_alertmanager_post(struct wp_exchange *exchange, const struct wp_bridge_r
 
 void wp_alertmanager_release(void *state)
 {
-    json_decref(((struct wp_alertmanager_group *)state)->batch);
+    struct wp_alertmanager_group *group = state;
+    json_decref(group->batch);
+    json_decref(group->title);
 }
 
 void wp_alertmanager_posted(

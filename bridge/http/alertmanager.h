@@ -14,6 +14,7 @@ struct wp_alertmanager_group {
     bool is_oversized;    /* The start of the current item was discarded. */
     json_int_t truncated; /* Alerts that the sender has left out. */
     json_t *batch;        /* Alerts that are not submitted yet, or NULL. */
+    json_t *title;        /* NULL until one has been read. */
     size_t batch_size;
     size_t submitted; /* Alerts of the batch that is with the cluster. */
     json_int_t accepted, refused;

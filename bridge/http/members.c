@@ -13,7 +13,7 @@
 #include "proto/value.h"
 
 #define LANE_UNKNOWN "\"lane\" must be routine, urgent or stat, so the page is at least urgent"
-#define PRIORITY_UNKNOWN "an unknown priority makes the page at least urgent; set \"lane\""
+#define PRIORITY_UNKNOWN "an unknown priority makes the page at least urgent; use routine, urgent or stat"
 
 enum member {
     TO,
@@ -50,9 +50,7 @@ static const char *const priorities[] = {"wardpost_lane", "wp-priority", "priori
     "severity", "importance", "stat", "urgent", NULL};
 /* "0" is missing on purpose: as a priority, it may be the highest. */
 static const char *const default_priorities[] = {"", "normal", "low", "false", "no", NULL};
-/* Parts of the names of credentials and files. */
-static const char *const withheld[] = {
-    "token", "secret", "passw", "key", "authoriz", "credential", "base64", NULL};
+#define WITHHELD "[not shown]"
 
 struct members_reader {
     struct wp_exchange *exchange;
@@ -93,6 +91,37 @@ static int text_of(struct wp_json_pages *members, const json_t *value, struct wp
     return WP_OK;
 }
 
+/* Whether a member with this name holds a credential or a file. */
+static bool is_withheld(const char *name)
+{
+    static const char *const endings[] = {"token", "secret", "password", "passwd", "pwd", "key", "auth",
+        "authorization", "credential", "credentials", "base64"};
+    const struct wp_slice text = wp_value_trim(wp_text_slice(name));
+    for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+        size_t size = MIN(text.size, strlen(endings[i]));
+        if (wp_value_is(wp_slice(text.data + text.size - size, size), endings[i])) {
+            return true;
+        }
+    }
+    return wp_value_is(text, "pass");
+}
+
+/* Replaces the withheld members at any depth, which Jansson limits. */
+static int nested_withhold(json_t *value)
+{
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        WP_TRY(nested_withhold(json_array_get(value, i)));
+    }
+    for (void *at = json_object_iter(value); at; at = json_object_iter_next(value, at)) {
+        if (is_withheld(json_object_iter_key(at)) &&
+            json_object_iter_set_new(value, at, json_string(WITHHELD))) {
+            return WP_E_NOMEM;
+        }
+        WP_TRY(nested_withhold(json_object_iter_value(at)));
+    }
+    return WP_OK;
+}
+
 static int line_add(struct wp_buffer *text, struct wp_slice line)
 {
     if (line.size == 0) {
@@ -104,10 +133,16 @@ static int line_add(struct wp_buffer *text, struct wp_slice line)
     return wp_buffer_append(text, line.data, line.size);
 }
 
-static bool priority_read(struct wp_exchange *exchange, struct wp_slice value, Wp__Lane *lane)
+static bool priority_read(
+    struct wp_exchange *exchange, struct wp_slice name, struct wp_slice value, Wp__Lane *lane)
 {
     if (default_priorities[word_find(value, default_priorities)]) {
         return false;
+    }
+    bool is_set = false;
+    if (wp_value_boolean(value, &is_set) && is_set &&
+        (wp_value_is(name, "stat") || wp_value_is(name, "urgent"))) {
+        value = name;
     }
     if (!wp_value_lane_raise(value, lane)) {
         wp_exchange_warn(exchange, PRIORITY_UNKNOWN);
@@ -121,7 +156,7 @@ bool wp_priority_arguments_read(
     bool counts = false;
     for (const char *const *name = priorities; *name; name++) {
         const char *value = request->argument(request->context, *name);
-        if (value && priority_read(exchange, wp_text_slice(value), lane)) {
+        if (value && priority_read(exchange, wp_text_slice(*name), wp_text_slice(value), lane)) {
             counts = true;
         }
     }
@@ -136,15 +171,14 @@ static bool says_nothing(const char *name, struct wp_slice text)
            (strcmp(name, "type") == 0 && wp_value_is(text, "info"));
 }
 
-static int extra_add(
-    struct members_reader *reader, const char *name, const json_t *value, struct wp_slice text)
+static int extra_add(struct members_reader *reader, const char *name, struct wp_slice text)
 {
     if (says_nothing(name, text)) {
         return WP_OK;
     }
     const struct wp_slice label = wp_value_trim(wp_text_slice(name));
     if (priorities[word_find(label, priorities)] || wp_value_is(label, "lane")) {
-        reader->has_lane |= priority_read(reader->exchange, text, &reader->lane);
+        reader->has_lane |= priority_read(reader->exchange, label, text, &reader->lane);
     } else {
         if (wp_value_is(text, "stat")) {
             reader->lane = WP__LANE__STAT;
@@ -152,12 +186,12 @@ static int extra_add(
         reader->has_unknown = true;
         wp_exchange_warn(reader->exchange, "an unknown member is shown below the text");
     }
-    for (const char *const *word = withheld; *word; word++) {
-        if (strcasestr(name, *word) ||
-            (!json_is_string(value) && strcasestr((const char *)text.data, *word))) {
-            text = wp_text_slice("[not shown]");
-        }
+    if (is_withheld(name)) {
+        text = wp_text_slice(WITHHELD);
     }
+    bool is_true = true;
+    (void)wp_value_boolean(text, &is_true);
+    reader->is_cancel_unclear |= is_true && strcasestr(name, "cancel");
     WP_TRY(line_add(&reader->members->extras, label));
     WP_TRY(wp_buffer_append(&reader->members->extras, ": ", 2));
     return wp_buffer_append(&reader->members->extras, text.data, text.size);
@@ -176,7 +210,7 @@ static int member_take(struct members_reader *reader, const char *name, const js
     size_t member = word_find(wp_text_slice(name), names);
     bool is_key = json_is_string(value) || json_is_number(value);
     if (member == UNKNOWN || ((member == ALERT || member == LINK) && !is_key)) {
-        return extra_add(reader, name, value, text);
+        return extra_add(reader, name, text);
     }
     if (!reader->values[member].data) {
         reader->values[member] = text;
@@ -192,7 +226,7 @@ static int member_take(struct members_reader *reader, const char *name, const js
         return refuse(reader->members, "the body has \"to\" twice");
     }
     reader->is_cancel_unclear |= member == ALERT || member == CANCEL;
-    return extra_add(reader, name, value, text);
+    return extra_add(reader, name, text);
 }
 
 /* An argument of the URL stands for a member that the body lacks. */
@@ -204,6 +238,7 @@ static int values_collect(
     json_object_foreach(object, name, value)
     {
         if (!json_is_null(value)) {
+            WP_TRY(nested_withhold(value));
             WP_TRY(member_take(reader, name, value));
         }
     }
@@ -226,6 +261,8 @@ static Wp__Lane lane_choose(
     }
     if (named.data) {
         wp_exchange_warn(reader->exchange, LANE_UNKNOWN);
+        const char *argument = request->argument(request->context, "lane");
+        (void)wp_value_lane_raise(wp_text_slice(argument ? argument : ""), &reader->lane);
     }
     if (wp_priority_arguments_read(reader->exchange, request, &reader->lane) || named.data ||
         reader->has_lane) {

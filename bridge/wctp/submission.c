@@ -142,7 +142,7 @@ static struct wp_wctp_refusal control_read(
     }
     if (before[0] && !wp_bridge_time_parse(before, &end_s)) {
         warn(submission, "deliveryBefore must have the form 2026-01-31T23:59:00, and was ignored");
-    } else if (before[0]) {
+    } else if (end_s > 0) { /* Libraries write an unset date as the year 1 or 1970. */
         if (end_s <= now_s) {
             return REFUSAL(408, "deliveryBefore has passed; it is read as UTC");
         }

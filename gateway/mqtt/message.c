@@ -72,8 +72,6 @@ static void own_property_read(struct message_reader *reader, const struct wp_mqt
 {
     if (NAME_IS(property->name, "wp-id") && !reader->to.page) {
         id_read(reader, property->value);
-    } else if (NAME_IS(property->name, "wp-priority")) {
-        lane_read(reader, property->value);
     } else if (NAME_IS(property->name, "wp-resends") && !reader->header.resends.data) {
         uint8_t *id = wp_arena_alloc(reader->arena, WP_UUID_SIZE);
         if (id && wp_uuid_parse(property->value, id) == WP_OK) {
@@ -131,7 +129,9 @@ static int properties_read(struct message_reader *reader, const struct wp_mqtt_p
         wp_mqtt_has(properties, WP_MQTT_P_PAYLOAD_FORMAT) && properties->payload_format == 1;
     for (uint32_t i = 0; i < properties->user_count; i++) {
         const struct wp_mqtt_user_property *property = &properties->user[i];
-        if (property->name.size >= 3 && memcmp(property->name.data, "wp-", 3) == 0) {
+        if (wp_value_is(property->name, "wp-priority") || wp_value_is(property->name, "wp-lane")) {
+            lane_read(reader, property->value);
+        } else if (property->name.size >= 3 && memcmp(property->name.data, "wp-", 3) == 0) {
             own_property_read(reader, property);
         } else {
             WP_TRY(property_carry(reader, property));

@@ -208,6 +208,7 @@ struct wp_session {
 
     struct wp_repeats *repeats; /* of 3.1.1; NULL: every refusal ends the connection */
     uint64_t client_id_hash;    /* 0: the Client Identifier is empty */
+    uint64_t status_topic_hash; /* of its Will, unless that is one of our topics; else 0 */
     uint32_t skip_bytes;        /* still to come of an oversized PUBLISH */
     bool refusing;              /* a first attempt was refused: nothing more is read */
     bool recording;             /* wp_session_refusals_recorded is awaited */

@@ -114,10 +114,6 @@ static const struct connect_refusal *connect_check(
         CONNACK_311_UNAVAILABLE, "enhanced authentication is not offered"};
     static const struct connect_refusal client_id = {WP_E_INVALID, WP_MQTT_RC_BAD_CLIENT_ID,
         CONNACK_311_BAD_CLIENT_ID, "an empty Client Identifier needs Clean Session 1"};
-    static const struct connect_refusal will_qos = {
-        WP_E_INVALID, WP_MQTT_RC_QOS_UNSUPPORTED, 0, "will with QoS 2"};
-    static const struct connect_refusal will_retain = {
-        WP_E_INVALID, WP_MQTT_RC_RETAIN_UNSUPPORTED, 0, "retained will"};
     static const struct connect_refusal username = {WP_E_AUTH, WP_MQTT_RC_BAD_CREDENTIALS,
         CONNACK_311_CREDENTIALS, "the user name must be user/device, with the device's secret as password"};
     bool v5 = session->version == WP_MQTT_5;
@@ -126,12 +122,6 @@ static const struct connect_refusal *connect_check(
     }
     if (!v5 && packet->connect.client_id.size == 0 && !packet->connect.clean_start) {
         return &client_id;
-    }
-    if (v5 && packet->connect.has_will && packet->connect.will_qos > 1) {
-        return &will_qos;
-    }
-    if (v5 && packet->connect.has_will && packet->connect.will_retain) {
-        return &will_retain;
     }
     if (session->certificate && packet->connect.password.size == 0) {
         return certificate_take(packet, session);
@@ -209,6 +199,10 @@ void wp_session_on_connect(struct wp_session *session, struct wp_session_turn *t
             snprintf(session->client_id + (size_t)i * 2, 3, "%02x", turn->random[i]);
         }
         turn->random_used = true;
+    }
+    const struct wp_slice will = packet->connect.will_topic;
+    if (will.size > 0 && !memmem(will.data, will.size, "wp/v1/", strlen("wp/v1/"))) {
+        session->status_topic_hash = wp_names_hash(will);
     }
     session->client_id_hash =
         packet->connect.client_id.size ? wp_names_hash(packet->connect.client_id) | 1 : 0;

@@ -13,6 +13,7 @@
 
 #include "base/error.h"
 #include "base/metric.h"
+#include "base/names.h"
 #include "gateway/mqtt/message.h"
 #include "gateway/mqtt/refusal.h"
 #include "gateway/mqtt/refused.h"
@@ -409,12 +410,14 @@ static bool retain_refused(const struct wp_session *session, const struct wp_mqt
     return packet->publish.retain && (!session->passes_on || NAME_IS(packet->publish.topic, WP_TOPIC_CANCEL));
 }
 
-/* A retained PUBLISH without a payload only deletes its predecessor (MQTT 5 section 3.3.1.3). */
-static bool is_broker_housekeeping(const struct wp_mqtt_packet *packet)
+/* A retained PUBLISH without a payload only deletes its predecessor (MQTT 5 section 3.3.1.3). A client says
+ * that it is online on the topic on which its Will would say the opposite. */
+static bool is_broker_housekeeping(const struct wp_session *session, const struct wp_mqtt_packet *packet)
 {
-    return wp_topic_is_broker_status(packet->publish.topic) ||
-           (packet->publish.retain && packet->publish.payload.size == 0 &&
-               wp_topic_is_message(packet->publish.topic));
+    const struct wp_slice topic = packet->publish.topic;
+    return wp_topic_is_broker_status(topic) ||
+           (packet->publish.retain && packet->publish.payload.size == 0 && wp_topic_is_message(topic)) ||
+           (session->status_topic_hash && session->status_topic_hash == wp_names_hash(topic));
 }
 
 /* The PUBLISH is taken, although a part of it was not understood. */
@@ -573,7 +576,7 @@ void wp_session_on_publish(struct wp_session *session, struct wp_session_turn *t
         message_refuse(session, turn, packet, WP_E_INVALID, "nothing is retained here", effect);
         return;
     }
-    if (is_broker_housekeeping(packet)) {
+    if (is_broker_housekeeping(session, packet)) {
         publish->received_us = 0;
         wp_session_submitted(session, turn, session->publish_number, WP_OK, 0);
         return;

@@ -48,6 +48,7 @@ static void options_read(struct wp_slice rest, struct wp_topic_to *to)
         to->problem = "the topic's time to live must be a positive number of seconds";
     }
     if (!wp_value_lane_raise(lane, &to->lane)) {
+        to->ttl_s = 0; /* In "/bed/2", the number is no time. */
         to->problem = "the topic's lane must be one of stat, urgent, routine";
     }
 }

@@ -172,7 +172,7 @@ def test_3_1_1_names_lane_and_time_to_live_in_the_topic(shared, pair):
         assert 0 < message.properties[0x02] <= 60
 
 
-@pytest.mark.parametrize("options", ["-V 5 -q 0", "-V 311 -q 0", "-V 311 -q 2", "-V 311 -q 1 -r"])
+@pytest.mark.parametrize("options", ["-V 5 -q 0 --will-topic state --will-retain --will-qos 2", "-V 311 -q 0", "-V 311 -q 2", "-V 311 -q 1 -r"])
 def test_a_page_with_another_qos_or_retain_is_delivered(shared, pair, options):
     (name, secret), bob = pair
     run(need_program("mosquitto_pub"), "-h", "127.0.0.1", "-p", str(shared.endpoint()[1]), "-u", name, "-P", secret,

@@ -62,12 +62,16 @@ TEST(what_templates_produce_needs_no_warning)
         {PAGE("'lane':'routine','priority':'stat'"), "K 7\npriority: stat", "stat"},
         {"{'version':'1.0','title':'','message':'K 7','attachments':[],'type':'info','to':'a'}", "K 7",
             "routine"},
+        {"[" PAGE("'stat':true") "]", "K 7\nstat: true", "stat"},
+        {"text=L&D: A+ at 5%&to=a", "L&D: A+ at 5%", "routine"},
         {"to=a&lane=stat&text=K%2B+7%0A5%20%C2%B5g", "K+ 7\n5 \xc2\xb5g", "stat"}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_int_equal(post(rows[i][0], NULL), 200);
         assert_string_equal(page("to"), "a");
         assert_page(rows[i][1], rows[i][2], false);
     }
+    post("to=%cardio&text=K", NULL);
+    assert_string_equal(page("to"), "%cardio");
     post("{'to':4711,'text':'K 7','ttl_s':'60.0','alert_key':12}", NULL);
     assert_string_equal(page("to"), "4711");
     assert_string_equal(page("alert_key"), "12");
@@ -82,11 +86,15 @@ TEST(what_is_not_understood_is_a_warning)
         {PAGE("'Doe':4"), "K 7\nDoe: 4", "urgent"},
         {PAGE("'bed':4,'lane':'routine'"), "K 7\nbed: 4", "routine"},
         {PAGE("'lane':'stat','lane':'routine'"), "K 7\nlane: routine", "stat"},
-        {PAGE("'apiKey':'x','login':{'password':'x'}"), "K 7\napiKey: [not shown]\nlogin: [not shown]",
-            "urgent"},
+        {PAGE("'apiKey':'x','login':{'password':'x'}"),
+            "K 7\napiKey: [not shown]\nlogin: {\"password\": \"[not shown]\"}", "urgent"},
         {PAGE("'ttl_s':'1h'"), "K 7", "routine"}, {PAGE("'ttl_s':'1.000'"), "K 7", "routine"},
         {PAGE("'context':'a\\nb'"), "K 7", "routine"}, {PAGE("'is_update':'?'"), "K 7", "routine"},
-        {"{'to':'a','text':'K 7,}\nC:\\Data \\'x\\'',}", "K 7,}\nC:\\Data \"x\"", "routine"}};
+        {PAGE("'patient':{'name':'Hickey'},'pwd':1"),
+            "K 7\npatient: {\"name\": \"Hickey\"}\npwd: [not shown]", "urgent"},
+        {"{'text':'K 7,}\n'D:\\Lab\\new\\','to':'a',}", "K 7,}\n\"D:\\Lab\\new\\", "routine"},
+        {"{'to':'a','ttl_s':,'cancel':False,'text':'\\ud83d','lane':stat}", "\\ud83d", "stat"},
+        {"{'text':'Got {'x':1,'to':'b'}','to':'a'}", "Got {\"x\":1,\"to\":\"b\"}", "routine"}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_int_equal(post(rows[i][0], NULL), 200);
         assert_page(rows[i][1], rows[i][2], true);
@@ -97,7 +105,7 @@ TEST(what_is_not_understood_is_a_warning)
 TEST(a_cancel_in_doubt_neither_cancels_nor_replaces)
 {
     static const char *const bodies[] = {PAGE("'alert_key':'k','cancel':'{RESOLVED}'"), PAGE("'cancel':true"),
-        PAGE("'alert_key':'k','cancel':true,'cancel':false"),
+        PAGE("'alert_key':'k','cancelled':true"), PAGE("'alert_key':'k','cancel':true,'cancel':false"),
         PAGE("'alert_key':'k','alert_key':'l','cancel':true"), "{'to':'a','alert_key':'k','cancle':true}"};
     for (size_t i = 0; i < sizeof bodies / sizeof bodies[0]; i++) {
         assert_int_equal(post(bodies[i], NULL), 200);
@@ -112,8 +120,8 @@ TEST(a_cancel_in_doubt_neither_cancels_nor_replaces)
 
 TEST(any_body_is_the_text_if_only_the_url_names_the_recipient)
 {
-    post("text=A+ & B+ are low", "a");
-    assert_page("text=A+ & B+ are low", "urgent", true);
+    post("K=7 & Na=120", "a");
+    assert_page("K=7 & Na=120", "urgent", true);
     assert_int_equal(post("K 7", NULL), 400);
     assert_int_equal(post("{'to':'b','text':'K 7", "a"), 400);
     assert_int_equal(rig.lost, 2);
@@ -135,6 +143,10 @@ TEST(the_webhook_follows_the_same_rule)
     post("{'alerts':[{'annotations':{'summary':'warm'}}]}", "a");
     assert_page("Alert: warm", "urgent", true);
     assert_string_equal(page("alert_key"), "");
+    post("{'alerts':[{'labels':{'ward':'4W'}}],'title':'[FIRING:1]  (4W)'}", "a");
+    assert_page("Alert\nward: 4W", "urgent", false);
+    post("{'alerts':[{'labels':{},'annotations':{'summary':'a\nb'},'x':NaN}],'title':'Blood bank'}", "a");
+    assert_page("Alert: a\nb\nTitle of the notification: Blood bank", "urgent", true);
     post("{'alerts':[{'labels':{'wardpost_lane':'high'}}]}", "a");
     assert_page("Alert", "stat", true);
     post("{'alerts':[{'labels':{'wardpost_to':4711}}]}", "a");

@@ -248,6 +248,7 @@ TEST(delivery_before_is_the_time_to_live)
     } cases[] = {{SUBMIT("deliveryBefore='2026-01-31T08:05:00'", TEXT("a")), 300},
         {SUBMIT("deliveryBefore='2026-01-31T08:05:00.25Z'", TEXT("a")), 300},
         {SUBMIT("deliveryBefore='2026-01-31T03:05:00-05:00'", TEXT("a")), 300},
+        {SUBMIT("deliveryBefore='0001-01-01T00:00:00'", TEXT("a")), 0},
         {SUBMIT("deliveryBefore='2099-01-01T00:00:00'", TEXT("a")), 0}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct wp_xml_document document;

@@ -35,7 +35,7 @@ static void test_topics_of_311(void **state)
         {"wp/v1/to/b.c_d-e/urgent/999999999", WP_OK, WP__LANE__URGENT, 999999999},
         {"wp/v1/to/b/STAT", WP_OK, WP__LANE__STAT, 0},
         {"wp/v1/to/b/", WP_E_INVALID, WP__LANE__URGENT, 0}, /* WP_E_INVALID: it is read with a problem */
-        {"wp/v1/to/b/high/60", WP_E_INVALID, WP__LANE__URGENT, 60},
+        {"wp/v1/to/b/bed/2", WP_E_INVALID, WP__LANE__URGENT, 0},
         {"wp/v1/to/b/60/stat", WP_E_INVALID, WP__LANE__STAT, 0},
         {"wp/v1/to/B", WP_E_INVALID, WP__LANE__ROUTINE, 0},
         {"wp/v1/to/b/routine/1h", WP_E_INVALID, WP__LANE__ROUTINE, 0},

@@ -277,9 +277,7 @@ static void test_connect_refusals(void **state)
         NO_DEVICE,
         UPPER,
         ENHANCED,
-        EMPTY_ID,
-        WILL_QOS2,
-        WILL_RETAIN
+        EMPTY_ID
     };
     static const struct {
         enum wp_mqtt_version version;
@@ -293,8 +291,6 @@ static void test_connect_refusals(void **state)
         {WP_MQTT_5, NO_DEVICE, 0x86},
         {WP_MQTT_5, UPPER, 0x86},
         {WP_MQTT_5, ENHANCED, 0x8C},
-        {WP_MQTT_5, WILL_QOS2, 0x9B},
-        {WP_MQTT_5, WILL_RETAIN, 0x9A},
         {WP_MQTT_311, NO_USER, 4},
         {WP_MQTT_311, BAD_USER, 4},
         {WP_MQTT_311, EMPTY_PASSWORD, 4},
@@ -329,12 +325,6 @@ static void test_connect_refusals(void **state)
         case EMPTY_ID:
             packet.connect.client_id = slice_of("");
             packet.connect.clean_start = false;
-            break;
-        default:
-            packet.connect.has_will = true;
-            packet.connect.will_topic = slice_of("a");
-            packet.connect.will_qos = rows[i].change == WILL_QOS2 ? 2 : 1;
-            packet.connect.will_retain = rows[i].change == WILL_RETAIN;
             break;
         }
         give(fixture, &packet);
@@ -1408,7 +1398,7 @@ static void test_a_readable_page_is_delivered_with_a_warning(void **state)
         const char *topic, *name, *value;
         Wp__Lane lane;
     } rows[] = {{"wp/v1/to/bob/high", "a", "b", WP__LANE__URGENT},
-        {"wp/v1/to/bob", "wp-priority", "1", WP__LANE__URGENT},
+        {"wp/v1/to/bob", "WP-Priority", "1", WP__LANE__URGENT},
         {"wp/v1/to/bob/stat", "wp-priority", "routine", WP__LANE__STAT},
         {"wp/v1/to/bob", "wp-id", "17", WP__LANE__ROUTINE},
         {"wp/v1/page/stat", "wp-context", "", WP__LANE__STAT}};
@@ -1432,17 +1422,24 @@ static void test_a_readable_page_is_delivered_with_a_warning(void **state)
 static void test_a_brokers_status_is_no_page_and_its_retained_cancel_ends_none(void **state)
 {
     struct fixture *fixture = *state;
-    go_live(fixture, WP_MQTT_5);
+    struct wp_mqtt_packet connect = connect_packet(WP_MQTT_5);
+    connect.connect.has_will = connect.connect.will_retain = true;
+    connect.connect.will_topic = slice_of("plant/state");
+    give(fixture, &connect);
+    attached(fixture, WP_OK, false);
+    assert_int_equal(expect(fixture, WP_MQTT_CONNACK).connack.code, 0);
     fixture->session.passes_on = true;
     struct wp_mqtt_user_property key = {slice_of("wp-alert"), slice_of("k")};
-    for (int is_cancel = 0; is_cancel < 2; is_cancel++) {
-        struct wp_mqtt_packet packet = publish_packet(1, is_cancel ? "wp/v1/cancel" : "$SYS/broker/state");
+    static const char *const topics[] = {"wp/v1/cancel", "$SYS/broker/state", "plant/state"};
+    for (size_t i = 0; i < 3; i++) {
+        struct wp_mqtt_packet packet = publish_packet(1, topics[i]);
+        packet.publish.payload = slice_of("1");
         packet.publish.retain = true;
         with_user(&packet, &key, 1);
         give(fixture, &packet);
         assert_int_equal(fixture->effect.kind, WP_SESSION_NOTHING);
         assert_int_equal(fixture->turn.refused.count, 0);
-        assert_int_equal(expect(fixture, WP_MQTT_PUBACK).ack.code, is_cancel ? 0x99 : 0);
+        assert_int_equal(expect(fixture, WP_MQTT_PUBACK).ack.code, i == 0 ? 0x99 : 0);
     }
 }
 
