@@ -68,11 +68,16 @@ static int event_next(struct walk *walk)
 {
     event_drop(walk);
     struct wp_config_guard *guard = walk->guard;
+    unsigned last_line = guard->line;
     if (!yaml_parser_parse(&walk->parser, &walk->event)) {
         if (walk->parser.error == YAML_MEMORY_ERROR) {
             return WP_E_NOMEM;
         }
         unsigned line = guard->line = problem_line(walk);
+        if (walk->parser.context && strstr(walk->parser.context, "flow")) {
+            /* A comment may have swallowed the closing bracket, so look for a hint where the last value was. */
+            guard->line = last_line;
+        }
         return wp_config_guard_fail(
             guard, line, "not valid YAML: %s", walk->parser.problem ? walk->parser.problem : "unreadable");
     }
@@ -136,7 +141,7 @@ static const char *line_find(const struct walk *walk, size_t *ret_size)
 static int team_quoted_check(struct walk *walk, const struct wp_config_row *row)
 {
     if (walk->event.type != YAML_SCALAR_EVENT || walk->event.data.scalar.style != YAML_PLAIN_SCALAR_STYLE ||
-        strncmp(row->help, "recipient", strlen("recipient")) != 0) {
+        (strncmp(row->help, "recipient", strlen("recipient")) != 0 && !strstr(row->help, "#team"))) {
         return WP_OK;
     }
     size_t size, length = walk->event.data.scalar.length;
@@ -464,6 +469,20 @@ static void hint_add(const struct walk *walk)
             snprintf(guard->text + used, guard->text_size - used, " (%s)", hints[i].hint);
             return;
         }
+    }
+    /* A team or a role where a value should begin. */
+    char before = '\0';
+    for (size_t i = 0; i + 1 < size && !memmem(guard->text, used, "needs quotes", strlen("needs quotes")); i++) {
+        if (line[i] == '\'' || line[i] == '"') {
+            return;
+        }
+        if ((line[i] == '#' || line[i] == '%') && before && strchr(":,[-", before) &&
+            isalnum((unsigned char)line[i + 1])) {
+            snprintf(guard->text + used, guard->text_size - used, " (%s, so such a value needs quotes)",
+                line[i] == '#' ? "# begins a comment" : "YAML reserves %");
+            return;
+        }
+        before = line[i] == ' ' ? before : line[i];
     }
 }
 

@@ -50,6 +50,8 @@ def files_of(folder, name):
     ("10.20.0.2", "'10.20.0.2:7401'", "without port"),
     ("router-2", "../router-2", '"name" may hold'),
     ("machines:", "last_resort: '{{ 1 }}'\nmachines:", "must be a username"),
+    ("machines:", "last_resort: #switchboard\nmachines:", "# begins a comment"),
+    ("machines:", "last_resort: %switchboard\nmachines:", "needs quotes"),
     ("machines:", "journal_collector: -oX\nmachines:", "must be a host name"),
     ("machines:", "manage_haproxy: true\nmachines:", 'needs "load_balancers"'),
     ("machines:", "shards: 3\nmachines:", "power of two"),

@@ -103,6 +103,8 @@ TEST(a_team_is_not_mistaken_for_a_comment)
         {"hl7_rules:\n- lane: stat\n  to: ann, #icu", ":5: # begins a comment"},
         {"hl7_rules:\n- lane: stat\n  to:\n  - ann\n  - #icu", ":7: # begins a comment"},
         {"senders:\n- name: lab\n  protocols: json\n  fallback: #desk", ":6: # begins a comment"},
+        {"hl7_rules:\n- lane: stat\n  to: [ann, #icu]\n", "# begins a comment"},
+        {"hl7_rules:\n- {lane: stat, to: #icu}\n", "# begins a comment"},
         {"hl7_rules:\n- lane: stat\n  to: '#icu' #why", NULL},
         {"hl7_rules:\n- lane: stat\n  to: ann #why", NULL},
         {"hl7_rules:\n- lane: stat\n  to: # the default", NULL}};
