@@ -143,7 +143,7 @@ static void row_parse(struct ctl_csv *csv, char *const *cells, void *context)
 
 json_t *ctl_alias_file_parse(struct ctl_csv *csv, const char *text, size_t size)
 {
-    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_parse, NULL};
+    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_parse, NULL, NULL};
     json_t *rows = json_object();
     ctl_csv_parse(csv, &format, text, size, rows);
     if (!csv->problems && json_object_size(rows) == 0) {

@@ -135,6 +135,22 @@ static size_t row_of(int id)
     return i;
 }
 
+/* Joins the values of a rota's list option, so that advice can be added to any command. Returns NULL if the
+ * list is too long, and `value` for other options. */
+static const char *list_join(int id, const char *value)
+{
+    static const int ids[] = {
+        OPTION_MEMBER(layout), OPTION_MEMBER(shifts), OPTION_MEMBER(ignore), OPTION_MEMBER(domains)};
+    static char lists[sizeof ids / sizeof ids[0]][8192];
+    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+        if (ids[i] == id) {
+            size_t used = strlen(lists[i]), room = sizeof lists[i] - used;
+            return (size_t)snprintf(lists[i] + used, room, "%s%s", used ? ", " : "", value) < room ? lists[i] : NULL;
+        }
+    }
+    return value;
+}
+
 /* An option whose ID is OPTION_MEMBER(...). */
 static int plain_take(int id, const char *value, struct ctl_arguments *arguments)
 {
@@ -144,7 +160,11 @@ static int plain_take(int id, const char *value, struct ctl_arguments *arguments
         *(bool *)member = true;
         return CTL_OK;
     }
-    *(const char **)(void *)member = value;
+    const char *whole = list_join(id, value);
+    if (!whole) {
+        return ctl_fail(CTL_USAGE, "--%s is too long", row->option.name);
+    }
+    *(const char **)(void *)member = whole;
     if (!value[0] && (row->verbs & ~(uint64_t)FOR_ROLE) != FOR_PROFILE) {
         return ctl_fail(CTL_USAGE, "--%s must not be empty", row->option.name);
     }

@@ -226,7 +226,7 @@ static void row_parse(struct ctl_csv *csv, char *const *cells, void *context)
 
 json_t *ctl_staff_parse(struct ctl_csv *csv, const char *text, size_t size)
 {
-    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_parse, NULL};
+    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_parse, NULL, NULL};
     struct staff staff = {.people = json_object()};
     json_t *people = json_array();
     ctl_csv_parse(csv, &format, text, size, &staff);

@@ -24,13 +24,10 @@
 #define FILE_SIZE_MAX ((size_t)128 << 20)
 #define TITLE_LINES_MAX 100U
 #define SAMPLE_ROWS 500U
-#define DELIMITERS ",;\t|"
 #define ABSENT UINT_MAX
 
 struct header {
-    const char *line, *end; /* Its text. */
-    unsigned number;        /* Of its line. */
-    char delimiter;
+    struct ctl_csv_line line;
     unsigned width, named;                /* Its cells, with and without empty ones at the end. */
     unsigned places[CTL_CSV_COLUMNS_MAX]; /* The cell of each of the format's columns, or ABSENT. */
     unsigned known;                       /* The number of those that are present. */
@@ -150,11 +147,13 @@ static struct header header_of(const struct reader *reader, const struct ctl_rec
     const struct ctl_csv_format *format = reader->format;
     struct header header = {.width = record->width, .named = record->end};
     bool keyless = reader->keyless && record->filled > 1;
+    for (unsigned column = 0; column < format->column_count; column++) {
+        header.places[column] = ABSENT;
+    }
     header.last = keyless ? record->end : 0;
     for (unsigned column = 0; column < format->column_count && (!column || header.known || keyless);
-        column++) {
+         column++) {
         unsigned best = ABSENT;
-        header.places[column] = ABSENT;
         for (unsigned i = 0; i < record->end && i < CTL_RECORD_CELLS_MAX; i++) {
             unsigned rank = heading_rank(&format->columns[column], record->cells[i]);
             header.places[column] = rank < best ? i : header.places[column];
@@ -173,7 +172,7 @@ static bool is_dated(
     const struct reader *reader, const struct header *header, const struct ctl_record *record)
 {
     bool dated = false;
-    for (unsigned column = 0; header->known && column < reader->format->column_count; column++) {
+    for (unsigned column = 0; header->line.start && column < reader->format->column_count; column++) {
         unsigned place = header->places[column];
         dated |= place != ABSENT && reader->format->columns[column].lax &&
                  strpbrk(record->cells[place], "0123456789");
@@ -189,7 +188,7 @@ static void header_find(struct reader *reader, struct header above, const char *
     for (unsigned number = 1; text < end && number <= TITLE_LINES_MAX; number++) {
         const char *stop = memchr(text, '\n', (size_t)(end - text));
         stop = stop ? stop + 1 : end;
-        for (const char *delimiter = DELIMITERS; *delimiter; delimiter++) {
+        for (const char *delimiter = CTL_CSV_DELIMITERS; *delimiter; delimiter++) {
             struct ctl_records records;
             ctl_records_open(&records, text, stop, 0, *delimiter, false);
             const struct ctl_record *record = ctl_records_next(&records);
@@ -199,10 +198,7 @@ static void header_find(struct reader *reader, struct header above, const char *
             }
             ctl_records_close(&records);
             if (header.known > reader->header.known) {
-                header.line = text;
-                header.end = stop;
-                header.number = number;
-                header.delimiter = *delimiter;
+                header.line = (struct ctl_csv_line){text, stop, number, *delimiter};
                 reader->header = header;
             }
         }
@@ -210,6 +206,25 @@ static void header_find(struct reader *reader, struct header above, const char *
         bool is_sure = reader->header.known > 1 || (reader->keyless && reader->header.known);
         text = is_sure ? end : stop;
     }
+}
+
+/* Lets the format choose the header. */
+static void header_locate(struct reader *reader, const char *text, const char *end)
+{
+    struct ctl_csv_line line = reader->header.line;
+    reader->format->locate(text, end, reader->header.places, &line, reader->context);
+    if (line.start == reader->header.line.start && line.delimiter == reader->header.line.delimiter) {
+        return;
+    }
+    struct ctl_records records;
+    ctl_records_open(&records, line.start, line.end, 0, line.delimiter, false);
+    const struct ctl_record *record = ctl_records_next(&records);
+    if (record) {
+        reader->keyless = true;
+        reader->header = header_of(reader, record);
+        reader->header.line = line;
+    }
+    ctl_records_close(&records);
 }
 
 static void heading_check(struct reader *reader, const char *heading, unsigned place)
@@ -232,9 +247,10 @@ static void heading_check(struct reader *reader, const char *heading, unsigned p
 static void header_check(struct reader *reader)
 {
     const struct header *header = &reader->header;
-    ctl_records_open(&reader->headings, header->line, header->end, 0, header->delimiter, false);
+    ctl_records_open(
+        &reader->headings, header->line.start, header->line.end, 0, header->line.delimiter, false);
     const struct ctl_record *record = ctl_records_next(&reader->headings);
-    reader->csv->line = reader->header.number;
+    reader->csv->line = reader->header.line.number;
     if (!record || record->end > CTL_RECORD_CELLS_MAX) {
         ctl_csv_problem(reader->csv, "there are more than %u columns", CTL_RECORD_CELLS_MAX);
     }
@@ -244,7 +260,7 @@ static void header_check(struct reader *reader)
         }
     }
     if (record && reader->format->header && !reader->csv->problems) {
-        reader->format->header(record->cells, record->end, header->places, reader->context);
+        reader->format->header(record->cells, record->end, reader->header.places, reader->context);
     }
 }
 
@@ -259,7 +275,7 @@ static void sample_read(struct reader *reader, const char *end)
     struct ctl_records records;
     const struct ctl_record *record;
     reader->narrowest = UINT_MAX;
-    ctl_records_open(&records, header->end, end, header->number, header->delimiter, true);
+    ctl_records_open(&records, header->line.end, end, header->line.number, header->line.delimiter, true);
     for (unsigned rows = 0; rows < SAMPLE_ROWS && (record = ctl_records_next(&records)); rows++) {
         reader->sampled_line = record->line;
         reader->unspaced = reader->unspaced || !record->spaced;
@@ -347,15 +363,29 @@ static bool header_repeated(struct reader *reader, const struct ctl_record *reco
     if (is_dated(reader, first, record)) {
         return false;
     }
-    for (unsigned i = 0; is_same && reader->keyless && i < first->named; i++) {
-        is_header = true;
-        is_same = strcasecmp(record->cells[i], reader->headings.record.cells[i]) == 0;
+    if (reader->format->header) {
+        /* Any column may be in use, and cells such as "Day" and "On call" look like headings. */
+        char *const *headings = reader->headings.record.cells;
+        unsigned equal = 0;
+        bool has_lax = false;
+        for (unsigned i = 0; i < first->named; i++) {
+            equal += strcasecmp(record->cells[i], headings[i]) == 0;
+        }
+        for (unsigned column = 0; column < reader->format->column_count; column++) {
+            unsigned place = first->places[column];
+            if (place != ABSENT && reader->format->columns[column].lax) {
+                has_lax = true;
+                is_header |= headings[place][0] && strcasecmp(record->cells[place], headings[place]) == 0;
+            }
+        }
+        is_header &= has_lax;
+        is_same = equal == first->named || (is_same && has_lax && !reader->keyless);
     }
     if (is_same) {
         ctl_csv_warning(reader->csv, "skipping a repeated header");
     } else if (is_header) {
         ctl_csv_problem(
-            reader->csv, "this header differs from that on line %u; split the file", first->number);
+            reader->csv, "this header differs from that on line %u; split the file", first->line.number);
     }
     return is_same || is_header;
 }
@@ -402,11 +432,11 @@ static void rows_read(struct reader *reader, const char *end)
     struct ctl_csv *csv = reader->csv;
     struct ctl_records records;
     const struct ctl_record *record;
-    ctl_records_open(
-        &records, reader->header.end, end, reader->header.number, reader->header.delimiter, true);
+    ctl_records_open(&records, reader->header.line.end, end, reader->header.line.number,
+        reader->header.line.delimiter, true);
     for (unsigned count = 0;
-        json_array_size(csv->problems) < CTL_CSV_REMARKS_MAX && (record = ctl_records_next(&records));
-        count++) {
+         json_array_size(csv->problems) < CTL_CSV_REMARKS_MAX && (record = ctl_records_next(&records));
+         count++) {
         csv->line = record->line;
         if (count == CTL_CSV_ROWS_MAX) {
             ctl_csv_problem(csv, "the file has more than %u rows; split it", CTL_CSV_ROWS_MAX);
@@ -444,7 +474,12 @@ void ctl_csv_parse(
         reader.keyless = true;
         reader.header = keyless;
     }
-    if (!reader.header.known) {
+    if (format->locate) {
+        header_locate(&reader, text, text + size);
+        if (!reader.header.line.start) {
+            return;
+        }
+    } else if (!reader.header.known) {
         ctl_csv_problem(csv, "no header with the column \"%s\" was found in the first %u lines",
             format->columns[0].headings[0], TITLE_LINES_MAX);
         return;

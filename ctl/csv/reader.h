@@ -10,6 +10,7 @@
 
 #include "base/input.h"
 
+#define CTL_CSV_DELIMITERS ",;\t|"
 #define CTL_CSV_ROWS_MAX 200000U
 #define CTL_CSV_COLUMNS_MAX 16U /* Of a format. */
 #define CTL_CSV_HEADINGS_MAX 16U
@@ -34,14 +35,24 @@ struct ctl_csv_column {
     bool lax; /* A number that never gets the file refused: it may repeat, and is no evidence of a shift. */
 };
 
+struct ctl_csv_line {
+    const char *start, *end;
+    unsigned number;
+    char delimiter;
+};
+
 struct ctl_csv_format {
     const struct ctl_csv_column *columns; /* The first is the key, which every header has. */
     unsigned column_count;
     /* Gets a tidied cell for each column, empty if the file has none. It may change them. */
     void (*row)(struct ctl_csv *csv, char *const *cells, void *context);
     /* Optional: the format deals with unknown headings itself, and a header may lack the key. `places` has
-     * the place of each column, or more than `count`. The headings stay valid until the last row. */
-    void (*header)(char *const *headings, unsigned count, const unsigned *places, void *context);
+     * the place of each column, or UINT_MAX, and may be changed. */
+    void (*header)(char *const *headings, unsigned count, unsigned *places, void *context);
+    /* Goes with `header`, and may choose another `line` of the text as the header. Its `start` is NULL if no
+     * heading is known. If that stays so, nothing is read, and the caller must report it. */
+    void (*locate)(
+        const char *text, const char *end, const unsigned *places, struct ctl_csv_line *line, void *context);
 };
 
 /* Reads a file in `encoding`, or with NULL in any of base/input.h. Returns an exit status, and prints what is

@@ -30,10 +30,12 @@ struct calendar {
     struct ctl_csv *remarks;
     struct ctl_event *events;
     uint32_t count, capacity;
-    unsigned depth;         /* Of BEGIN lines. The calendar itself has 1. */
-    const char *kind;       /* Of the event or zone that is being collected, or NULL. */
-    struct ctl_event event; /* What is known of that without libical. */
-    struct wp_buffer text;  /* Its lines. */
+    unsigned depth;          /* Of BEGIN lines. The calendar itself has 1. */
+    const char *kind;        /* Of the event or zone that is being collected, or NULL. */
+    struct ctl_event event;  /* What is known of that without libical. */
+    struct wp_buffer text;   /* Its lines. */
+    unsigned oversized_line; /* One that was left out of them, or 0. */
+    int64_t age_days_left;
 };
 
 bool ctl_calendar_unfold(char *data, size_t *size)
@@ -85,9 +87,10 @@ static size_t count_of(const char *line, char wanted)
 
 static void line_keep(struct calendar *calendar, const char *line)
 {
-    if (calendar->text.size + strlen(line) > COMPONENT_SIZE_MAX || count_of(line, ',') > LINE_VALUES_MAX ||
-        count_of(line, ';') > LINE_PARAMETERS_MAX) {
-        ctl_csv_problem(calendar->remarks, "the line, or its event, has too many values");
+    bool is_end = strcasecmp(line, "END:VEVENT") == 0;
+    if (!is_end && (calendar->text.size + strlen(line) > COMPONENT_SIZE_MAX ||
+                       count_of(line, ',') > LINE_VALUES_MAX || count_of(line, ';') > LINE_PARAMETERS_MAX)) {
+        calendar->oversized_line = calendar->remarks->line;
     } else if (wp_buffer_append(&calendar->text, line, strlen(line)) ||
                wp_buffer_append(&calendar->text, "\n", 1)) {
         ctl_csv_problem(calendar->remarks, "out of memory");
@@ -131,13 +134,28 @@ static void component_end(struct calendar *calendar)
                                    ? NULL
                                    : icalparser_parse_string((const char *)calendar->text.data);
     calendar->remarks->line = calendar->event.line;
-    if (!component) {
+    struct ctl_event *event = &calendar->event;
+    int64_t now_s = calendar->expansion.schedule->from_s;
+    event->end_s = ctl_age_end_s(&event->age, component, now_s, &calendar->age_days_left);
+    bool is_over = event->end_s < now_s;
+    if (calendar->oversized_line && !is_over) {
+        calendar->remarks->line = calendar->oversized_line;
+        ctl_csv_problem(calendar->remarks, "the line, or its event, has too many values");
+    } else if (!component && !is_over) {
         ctl_csv_problem(calendar->remarks, "the %s is not valid", calendar->kind);
-    } else if (strcmp(calendar->kind, "VEVENT") == 0) {
+    }
+    if (component && event->age.is_exception &&
+        !icalcomponent_get_first_property(component, ICAL_RECURRENCEID_PROPERTY) && is_over) {
+        /* Without the property that libical dropped, it would pass for a newer version of its series. */
+        icalcomponent_add_property(
+            component, icalproperty_new_recurrenceid(ctl_local_to_ical(event->age.replaced_s)));
+    }
+    if (component && strcmp(calendar->kind, "VEVENT") == 0) {
         event_keep(calendar, component);
-    } else {
+    } else if (component) {
         zone_keep(&calendar->expansion, component);
     }
+    calendar->oversized_line = 0;
     calendar->kind = NULL;
     calendar->text.size = 0;
 }
@@ -154,9 +172,11 @@ static bool is_listed(const char *line, const char *const *names)
 
 static void event_line_parse(struct calendar *calendar, const char *line)
 {
-    if (is_named(line, "EXRULE") || (is_named(line, "RECURRENCE-ID") && strcasestr(line, ";RANGE="))) {
+    ctl_age_line_add(&calendar->event.age, line);
+    if (is_named(line, "EXRULE") || (is_named(line, "RECURRENCE-ID") && calendar->event.age.has_range)) {
         line_keep(calendar, "X-LIC-ERROR:EXRULE and RANGE are not supported\\; export single events");
-    } else if (is_named(line, "CATEGORIES")) {
+    }
+    if (is_named(line, "CATEGORIES")) {
         char key[CTL_KEY_SIZE];
         ctl_words_key(line, calendar->expansion.schedule->ignored, key);
         calendar->event.is_leave |=
@@ -294,8 +314,9 @@ static void events_link(struct calendar *calendar)
 
 void ctl_calendar_parse(struct ctl_schedule *schedule, const char *text, size_t size)
 {
-    struct calendar calendar = {
-        .expansion = {.schedule = schedule, .days_left = RULE_DAYS_MAX}, .remarks = &schedule->remarks};
+    struct calendar calendar = {.expansion = {.schedule = schedule, .days_left = RULE_DAYS_MAX},
+        .remarks = &schedule->remarks,
+        .age_days_left = RULE_DAYS_MAX};
     if (!schedule->until_s) { /* It moves once a day, so that a sync does not change something every time. */
         schedule->until_s = schedule->from_s / CTL_DAY_S * CTL_DAY_S + HORIZON_S;
     }

@@ -7,10 +7,12 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/assert.h"
+#include "ctl/schedule/advice.h"
 #include "ctl/schedule/people.h"
 #include "ctl/schedule/rule.h"
 #include "proto/role.h"
@@ -39,6 +41,7 @@ struct series {
     struct when start;
     struct length length;
     bool all_day, cancelled;
+    int64_t changed_s; /* From this date, a change with RANGE leaves the holder unknown. */
     char person[2 * WP_PROFILE_TEXT_MAX];
     char attendee[CTL_KEY_SIZE];
     const char *declined;   /* The address of its holder, who has declined it, until that is reported. */
@@ -63,11 +66,11 @@ static bool definition_usable(icaltimezone *zone)
     int parts = 0;
     bool usable = icalcomponent_count_errors(component) == 0;
     for (icalcomponent *part = icalcomponent_get_first_component(component, ICAL_ANY_COMPONENT);
-        part && usable; part = icalcomponent_get_next_component(component, ICAL_ANY_COMPONENT), parts++) {
+         part && usable; part = icalcomponent_get_next_component(component, ICAL_ANY_COMPONENT), parts++) {
         usable = property_of(part, ICAL_DTSTART_PROPERTY) && property_of(part, ICAL_TZOFFSETFROM_PROPERTY) &&
                  property_of(part, ICAL_TZOFFSETTO_PROPERTY);
         for (icalproperty *at = property_of(part, ICAL_RRULE_PROPERTY); at && usable;
-            at = icalcomponent_get_next_property(part, ICAL_RRULE_PROPERTY)) {
+             at = icalcomponent_get_next_property(part, ICAL_RRULE_PROPERTY)) {
             struct icalrecurrencetype rule = icalproperty_get_rrule(at);
             usable = ++rules <= ZONE_RULES_MAX && ctl_rule_fits_zone(&rule);
         }
@@ -108,8 +111,7 @@ static bool when_read(
         ctl_csv_problem(series->remarks, "the time zone \"%s\" is unknown", ctl_csv_shown(name));
         return false;
     } else if (!ctl_zone_is_set(&when.zone)) {
-        ctl_csv_problem(
-            series->remarks, "the event has no time zone; name one, such as --zone Europe/London");
+        ctl_question_ask_zone(series->expansion->schedule, "the event has no time zone");
         return false;
     }
     *ret = when;
@@ -143,6 +145,11 @@ static bool occurrence_exclude(struct series *series, icalproperty *property)
 {
     struct when when;
     char key[KEY_SIZE];
+    int64_t past_s =
+        series->expansion->schedule->from_s - series->length.wall_s - series->length.exact_s - CTL_RECENT_S;
+    if (ctl_local_from_ical(time_of(property), &when.local_s) && when.local_s < past_s) {
+        return true;
+    }
     if (!when_read(series, property, time_of(property), &when)) {
         return false;
     }
@@ -196,7 +203,8 @@ static bool occurrence_add(struct series *series, int64_t local_s, struct length
 {
     const struct ctl_schedule *schedule = series->expansion->schedule;
     char key[KEY_SIZE];
-    bool excluded = series->cancelled || json_object_get(series->taken, key_of(local_s, true, key)) ||
+    bool excluded = series->cancelled || local_s >= series->changed_s ||
+                    json_object_get(series->taken, key_of(local_s, true, key)) ||
                     json_object_get(series->taken, key_of(local_s, false, key));
     if (local_s + length.wall_s + length.exact_s + 2 * MARGIN_S > schedule->from_s) {
         json_object_set_new(series->taken, key_of(local_s, false, key), json_true());
@@ -211,7 +219,9 @@ static bool occurrence_add(struct series *series, int64_t local_s, struct length
             ctl_csv_problem(series->remarks, "the events last too many days");
             break;
         }
-        shift_add(series, local_s + day_s + series->hours.start.time_s, daily, excluded);
+        if (ctl_period_has_day(&series->hours, local_s + day_s)) {
+            shift_add(series, local_s + day_s + series->hours.start.time_s, daily, excluded);
+        }
     }
     return !series->remarks->problems;
 }
@@ -358,7 +368,7 @@ static void attendee_read(struct series *series, icalcomponent *component)
     icalproperty *found = NULL;
     unsigned count = 0;
     for (icalproperty *at = property_of(component, ICAL_ATTENDEE_PROPERTY); at;
-        at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
+         at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
         if (!has_parameter(at, "CUTYPE", "room resource") && !has_parameter(at, "ROLE", "non") &&
             !has_parameter(at, "PARTSTAT", "delegated")) {
             found = at;
@@ -383,7 +393,7 @@ static const char *declined_find(const struct series *series, icalcomponent *com
 {
     struct ctl_schedule *schedule = series->expansion->schedule;
     for (icalproperty *at = property_of(component, ICAL_ATTENDEE_PROPERTY); at;
-        at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
+         at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
         const char *address = icalproperty_get_attendee(at);
         if (!address || !has_parameter(at, "PARTSTAT", "declined delegated")) {
             continue;
@@ -466,10 +476,9 @@ static bool start_read(struct series *series)
                                                    series->start.local_s % CTL_DAY_S == 0);
     struct ctl_schedule *schedule = series->expansion->schedule;
     if (series->all_day && ctl_people_hours_find(schedule, series->person, &series->hours)) {
-        ctl_schedule_hours_check(schedule, &series->hours, false);
+        (void)ctl_schedule_hours_check(schedule, &series->hours, false);
     } else if (series->all_day && schedule->handover_s < 0) {
-        ctl_csv_problem(
-            series->remarks, "the event lasts all day; say when a day begins, such as --handover 08:00");
+        ctl_question_ask(schedule, ctl_question_handover("the event lasts all day"));
     }
     return !series->remarks->problems;
 }
@@ -493,8 +502,11 @@ static void series_expand(struct series *series, const struct ctl_event *event)
     }
     bool valid = event->series || properties_apply(series, ICAL_EXDATE_PROPERTY, occurrence_exclude);
     for (const struct ctl_event *at = event->series ? NULL : event->next_exception; at && valid;
-        at = at->next_exception) {
+         at = at->next_exception) {
         series->remarks->line = at->line;
+        if (at->age.has_range && at->age.replaced_s < series->changed_s) {
+            series->changed_s = at->age.replaced_s;
+        }
         valid = occurrence_exclude(series, property_of(at->component, ICAL_RECURRENCEID_PROPERTY));
     }
     series->remarks->line = event->line;
@@ -508,14 +520,28 @@ static void series_expand(struct series *series, const struct ctl_event *event)
     }
 }
 
+/* A change with RANGE lasts as long as its series, whose occurrences it may move and lengthen. */
+static int64_t end_of(const struct ctl_event *event)
+{
+    if (event->series && event->age.has_range) {
+        return event->series->end_s + llabs(event->end_s - event->age.replaced_s);
+    }
+    return event->end_s;
+}
+
 void ctl_event_expand(struct ctl_expansion *expansion, const struct ctl_event *event)
 {
     struct ctl_schedule *schedule = expansion->schedule;
     WP_ASSERT(schedule->until_s > 0 && !schedule->remarks.problems);
+    if (end_of(event) < schedule->from_s - CTL_RECENT_S) {
+        return;
+    }
+    bool had_question = schedule->question != NULL;
     struct series series = {.expansion = expansion,
         .remarks = &schedule->remarks,
         .component = event->component,
         .start.zone = schedule->zone,
+        .changed_s = INT64_MAX,
         .taken = json_object()};
     uint32_t count = schedule->count;
     series.remarks->line = event->line;
@@ -525,6 +551,11 @@ void ctl_event_expand(struct ctl_expansion *expansion, const struct ctl_event *e
                          (is_dispensable || ctl_words_absent(series.person));
     series_expand(&series, event);
     schedule->is_aside = false;
+    is_dispensable |= end_of(event) < schedule->from_s;
+    if (is_dispensable && !had_question) {
+        json_decref(schedule->question);
+        schedule->question = NULL;
+    }
     bool is_within_limits = schedule->count < WP_ROLE_SHIFTS_MAX && expansion->days_left >= 0;
     if (series.remarks->problems && (is_dispensable || (schedule->is_feed && is_within_limits))) {
         /* It may lie within a longer shift, and then leaves no gap. An unknown start is 0. */

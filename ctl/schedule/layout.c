@@ -1,285 +1,399 @@
-/* Each heading gets a rank for how surely it is the role's, and the columns of the highest rank hold its
- * shifts. Any other column is ignored only while its cells cannot change who is on call. */
+/* Statements come first, then the usual headings, and then "*" for the rest. A table that needs a statement
+ * is not one of the usual layouts, so none of its unknown columns is ignored unless a statement says so. */
 #include "ctl/schedule/layout.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/assert.h"
-#include "ctl/schedule/people.h"
+#include "ctl/schedule/advice.h"
+#include "ctl/schedule/heading.h"
 
-#define PART_CODES CTL_PART_WORDS " am pm d n ld"
-#define NEUTRAL CTL_DUTY_WORDS " name person doctor"
-#define YES "yes y x true 1 ja"
-#define NO "no n false 0 nein"
+#define TIMES (CTL_CONTENT_DATE | CTL_CONTENT_TIME | CTL_CONTENT_HOURS)
 
-static const char jobs[] = "consultant registrar physician resident attending fellow surgeon nurse clinician "
-                           "employee assignee who arzt mitarbeiter";
-static const char kinds[] = "shift type kind status duty activity assignment task category period session "
-                            "dienst dienstart schicht art";
-static const char usual_kinds[] =
-    NEUTRAL " " PART_CODES " all full long week regular normal override swap cover extra locum confirmed";
-static const char rivals[] = "swap swaps swapped cover covered by with to replacement replaced "
-                             "substitute instead changed locum ooh actual vertretung tausch";
-static const char details[] =
-    "note notes comment comments remarks bemerkung phone telephone tel mobile pager "
-    "bleep ext extension contact email mail id week wk month updated created duration";
-
-enum rank { RANK_NONE, RANK_JOB, RANK_SHIFT, RANK_ROLE, RANK_CHOSEN_LOOSELY, RANK_CHOSEN };
-
-/* Whether the heading has the words of `subject`, and besides only those of a shift. */
-static bool is_about(const struct ctl_schedule *schedule, const char *heading, const char *subject)
+unsigned ctl_layout_find(const struct ctl_layout *layout, enum ctl_meaning meaning)
 {
-    char rest[CTL_KEY_SIZE];
-    char key[CTL_KEY_SIZE];
-    struct ctl_range range;
-    (void)snprintf(rest, sizeof rest, "%.200s", heading);
-    if (ctl_range_find(rest, &range)) {
-        memset(rest + range.at, ' ', range.size);
+    unsigned place = 0;
+    while (place < layout->count && ctl_meaning_field(layout->columns[place].meaning) != meaning) {
+        place++;
     }
-    if (subject[0] && !ctl_words_all(ctl_words_key(subject, NEUTRAL, key), ctl_words_key(rest, "", rest))) {
+    return place;
+}
+
+static bool has(const struct ctl_layout *layout, enum ctl_meaning meaning)
+{
+    return ctl_layout_find(layout, meaning) < layout->count;
+}
+
+static bool has_dates(const struct ctl_layout *layout, enum ctl_meaning meaning)
+{
+    unsigned place = ctl_layout_find(layout, meaning);
+    return place < layout->count && (layout->contents[place] & CTL_CONTENT_DATE);
+}
+
+static bool has_start_dates(const struct ctl_layout *layout)
+{
+    return has_dates(layout, CTL_MEANS_DATE) || has_dates(layout, CTL_MEANS_START) ||
+           has_dates(layout, CTL_MEANS_START_TIME);
+}
+
+bool ctl_layout_has_end_dates(const struct ctl_layout *layout)
+{
+    return has_dates(layout, CTL_MEANS_END_DATE) || has_dates(layout, CTL_MEANS_END);
+}
+
+bool ctl_layout_is_weekly(const struct ctl_layout *layout)
+{
+    return layout->totals[CTL_MEANS_WEEK] > 0 || layout->totals[CTL_MEANS_WEEK_ENDING] > 0;
+}
+
+static bool may_repeat(enum ctl_meaning meaning)
+{
+    return meaning == CTL_MEANS_NAME || meaning >= CTL_MEANS_SHIFT;
+}
+
+void ctl_layout_offer(
+    const struct ctl_layout *layout, json_t *question, unsigned place, enum ctl_meaning meaning)
+{
+    WP_ASSERT(place < layout->count && meaning <= CTL_MEANS_IGNORE);
+    ctl_question_offer(question, "layout", ctl_meanings[meaning].says, "%s=%s", layout->columns[place].label,
+        ctl_meanings[meaning].word);
+}
+
+/* Whether one more column can have this meaning. */
+static bool is_free(const struct ctl_layout *layout, enum ctl_meaning meaning)
+{
+    unsigned other = ctl_layout_find(layout, ctl_meaning_field(meaning));
+    unsigned names = ctl_layout_find(layout, CTL_MEANS_NAME);
+    if (meaning == CTL_MEANS_PEOPLE) {
+        return layout->holders != CTL_MEANS_DATES &&
+               (names == layout->count || !layout->columns[names].is_stated);
+    }
+    if (meaning == CTL_MEANS_NAME) {
+        return layout->holders == CTL_MEANS_NAME ||
+               (layout->holders == CTL_MEANS_DATES &&
+                   (names == layout->count || !layout->columns[names].is_stated));
+    }
+    if ((meaning == CTL_MEANS_SURNAME || meaning == CTL_MEANS_SUBSTITUTE) &&
+        (layout->totals[CTL_MEANS_NAME] > 1 || layout->holders == CTL_MEANS_PEOPLE)) {
         return false;
     }
-    ctl_words_key(rest, ctl_words_key(subject, "", key), rest);
-    for (unsigned i = 0; i < schedule->hours.count; i++) {
-        ctl_words_key(rest, schedule->hours.names[i], rest);
-    }
-    return !ctl_words_key(rest, NEUTRAL " long " PART_CODES, rest)[0];
+    return may_repeat(meaning) || other == layout->count || !layout->columns[other].is_stated;
 }
 
-static bool names_part(const struct ctl_schedule *schedule, const char *text)
+void ctl_layout_offer_all(const struct ctl_layout *layout, json_t *question, unsigned place)
 {
-    struct ctl_range range;
-    bool is_whole = ctl_words_any(text, "all full 24h 24") ||
-                    (ctl_words_any(text, CTL_DAY_WORDS) && ctl_words_any(text, CTL_NIGHT_WORDS));
-    return ctl_hours_find(&schedule->hours, text, NULL, &range) ||
-           (ctl_words_any(text, PART_CODES) && !is_whole);
-}
-
-/* Whether the column says which shift a row is. */
-static bool is_shift_heading(const char *heading)
-{
-    char key[CTL_KEY_SIZE];
-    return strcmp(ctl_words_key(heading, "name or", key), "shift") == 0 || strcmp(key, "day night") == 0 ||
-           strcmp(key, "am pm") == 0 || strcmp(key, "d n") == 0;
-}
-
-static enum rank rank_of(const struct ctl_schedule *schedule, const char *heading)
-{
-    char key[CTL_KEY_SIZE];
-    const char *chosen = schedule->column;
-    if (chosen && strcasecmp(heading, chosen) == 0) {
-        return RANK_CHOSEN;
-    }
-    if (chosen && is_about(schedule, heading, chosen)) {
-        return names_part(schedule, heading) ? RANK_CHOSEN : RANK_CHOSEN_LOOSELY;
-    }
-    if (schedule->role && (is_about(schedule, heading, schedule->role) ||
-                              (schedule->role_name[0] && is_about(schedule, heading, schedule->role_name)))) {
-        return RANK_ROLE;
-    }
-    if (is_shift_heading(heading) || !ctl_words_key(heading, "", key)[0]) {
-        return RANK_NONE;
-    }
-    if (is_about(schedule, heading, "")) {
-        return RANK_SHIFT;
-    }
-    return ctl_words_all(ctl_words_key(heading, NEUTRAL " " PART_CODES, key), jobs) ? RANK_JOB : RANK_NONE;
-}
-
-/* Whether an unknown column of a grid may have more of the role's holders. "Surgery on call" has not. */
-static bool may_hold(const struct ctl_schedule *schedule, const char *heading)
-{
-    char key[CTL_KEY_SIZE];
-    char own[CTL_KEY_SIZE];
-    const char *name = schedule->column ? schedule->column : schedule->role_name;
-    return ctl_words_all(ctl_words_key(name ? name : "", NEUTRAL, own), ctl_words_key(heading, "", key)) ||
-           (!schedule->column && !ctl_words_any(heading, "call oncall") &&
-               !ctl_words_all(heading, "day tag weekday"));
-}
-
-/* Of a column that has no holders. */
-static enum ctl_column_use use_of(const struct ctl_layout *layout, const char *heading, enum rank rank)
-{
-    char key[CTL_KEY_SIZE];
-    const struct ctl_schedule *schedule = layout->schedule;
-    bool is_shift = rank == RANK_SHIFT && names_part(schedule, heading) && !ctl_words_all(heading, "day tag");
-    if (ctl_words_all(heading, schedule->ignored)) {
-        return CTL_COLUMN_NONE;
-    }
-    if (is_shift_heading(heading) ||
-        ctl_words_all(ctl_words_key(heading, "name of entry event", key), kinds)) {
-        return CTL_COLUMN_KIND;
-    }
-    bool is_detail = ctl_words_any(heading, details);
-    if (ctl_words_all(ctl_words_key(heading, NEUTRAL, key), rivals) ||
-        (layout->is_grid && !is_detail && !ctl_words_absent(heading) && may_hold(schedule, heading)) ||
-        (!(layout->is_grid && schedule->column) && (is_shift || rank == RANK_ROLE))) {
-        return CTL_COLUMN_RIVAL;
-    }
-    return is_detail ? CTL_COLUMN_DETAIL : CTL_COLUMN_OTHER;
-}
-
-/* "Day" beside "Date" is usually the weekday, so it makes no grid by itself. */
-static enum rank best_rank(const struct ctl_layout *layout, const enum rank *ranks, const bool *known)
-{
-    enum rank best = RANK_NONE;
-    bool has_strangers = false;
+    unsigned contents = layout->contents[place] ? layout->contents[place] : CTL_CONTENT_TEXT;
+    unsigned dated = 0;
     for (unsigned i = 0; i < layout->count; i++) {
-        const char *heading = layout->headings[i];
-        if (known[i] || !heading[0] ||
-            (ranks[i] == RANK_SHIFT && ctl_words_all(heading, "day tag weekday"))) {
+        dated += (layout->contents[i] & CTL_CONTENT_DATE) != 0;
+    }
+    for (enum ctl_meaning meaning = 0; meaning <= CTL_MEANS_IGNORE; meaning++) {
+        if ((ctl_meanings[meaning].contents & contents) && is_free(layout, meaning) &&
+            (dated > 1 || ctl_meaning_field(meaning) != CTL_MEANS_END_DATE)) {
+            ctl_layout_offer(layout, question, place, meaning);
+        }
+    }
+}
+
+void ctl_layout_offer_times(const struct ctl_layout *layout, json_t *question)
+{
+    for (unsigned i = 0; i < layout->count; i++) {
+        enum ctl_meaning meaning = layout->columns[i].meaning;
+        unsigned contents = layout->contents[i];
+        bool is_unread = (meaning == CTL_MEANS_UNKNOWN || meaning == CTL_MEANS_RIVAL) && (contents & TIMES);
+        bool is_misread = meaning >= CTL_MEANS_DATE && meaning <= CTL_MEANS_HOURS && contents &&
+                          !(contents & (meaning == CTL_MEANS_HOURS ? CTL_CONTENT_HOURS
+                                                                   : CTL_CONTENT_DATE | CTL_CONTENT_TIME)) &&
+                          has_start_dates(layout);
+        if (!layout->columns[i].is_stated && (is_unread || is_misread)) {
+            ctl_layout_offer_all(layout, question, i);
+            return;
+        }
+    }
+}
+
+static void columns_name(struct ctl_layout *layout, char *const *headings)
+{
+    for (unsigned i = 0; i < layout->count; i++) {
+        struct ctl_rota_column *column = &layout->columns[i];
+        const char *heading = headings[i];
+        bool is_label = !strchr("*,;", heading[0]) && !strchr(heading, '=') &&
+                        !wp_profile_text_problem(heading) &&
+                        strncasecmp(heading, "column ", strlen("column ")) != 0;
+        for (unsigned k = 0; is_label && k < layout->count; k++) {
+            is_label = k == i || strcasecmp(heading, headings[k]) != 0;
+        }
+        column->meaning = CTL_MEANS_UNKNOWN;
+        (void)snprintf(column->heading, sizeof column->heading, "%s", ctl_csv_shown(heading));
+        if (is_label) {
+            memcpy(column->label, column->heading, sizeof column->label);
+        } else {
+            (void)snprintf(column->label, sizeof column->label, "column %u", i + 1);
+        }
+    }
+}
+
+static void column_state(struct ctl_layout *layout, unsigned place, const struct ctl_statement *statement)
+{
+    if (statement->meaning == CTL_MEANS_MERGED) {
+        layout->columns[place].is_merged = true;
+        return;
+    }
+    layout->columns[place].meaning = statement->meaning;
+    layout->columns[place].period = statement->period;
+    layout->columns[place].is_stated = true;
+    if (statement->period.extra_days > layout->schedule->hours.extra_days) {
+        layout->schedule->hours.extra_days = statement->period.extra_days;
+    }
+}
+
+static bool is_meant(const struct ctl_layout *layout, unsigned place, const struct ctl_statement *statement)
+{
+    const struct ctl_rota_column *column = &layout->columns[place];
+    char number[32];
+    (void)snprintf(number, sizeof number, "column %u", place + 1);
+    if (strcmp(statement->label, "*") == 0) {
+        return !column->is_stated && ctl_content_of(column->heading) == CTL_CONTENT_DATE;
+    }
+    return strcasecmp(statement->label, number) == 0 || strcasecmp(statement->label, column->heading) == 0;
+}
+
+/* Of two statements about a column, the later one holds. Returns that about the remaining columns. */
+static struct ctl_statement statements_apply(struct ctl_layout *layout)
+{
+    struct ctl_statement rest = {.meaning = CTL_MEANS_UNKNOWN};
+    struct ctl_statement statement;
+    for (const char *at = layout->schedule->layout; at && ctl_statement_next(&at, &statement);) {
+        bool is_wildcard = strcmp(statement.label, "*") == 0;
+        if (is_wildcard && statement.meaning != CTL_MEANS_DATES) {
+            rest = statement;
             continue;
         }
-        best = ranks[i] > best ? ranks[i] : best;
-        has_strangers |= ranks[i] == RANK_NONE && use_of(layout, heading, RANK_NONE) == CTL_COLUMN_OTHER;
+        bool is_missing = !is_wildcard && statement.meaning != CTL_MEANS_IGNORE;
+        for (unsigned i = 0; i < layout->count; i++) {
+            if (is_meant(layout, i, &statement)) {
+                column_state(layout, i, &statement);
+                is_missing = false;
+            }
+        }
+        if (is_missing) {
+            ctl_csv_problem(&layout->schedule->remarks, "there is no column \"%s\"; check --layout",
+                ctl_csv_shown(statement.label));
+        }
     }
-    return best == RANK_JOB && has_strangers ? RANK_NONE : best;
+    return rest;
 }
 
-void ctl_layout_read(
-    struct ctl_layout *layout, char *const *headings, unsigned count, const bool *known, unsigned person)
+/* Whether nothing says what the column is. A weekday beside a single date only repeats the date. */
+static bool is_open(const struct ctl_layout *layout, unsigned place)
 {
+    const struct ctl_rota_column *column = &layout->columns[place];
+    unsigned date = ctl_layout_find(layout, CTL_MEANS_DATE);
+    bool is_daily = date < layout->count && layout->columns[date].meaning == CTL_MEANS_DATE &&
+                    !ctl_layout_has_end_dates(layout);
+    if (column->meaning == CTL_MEANS_DETAIL) { /* "Week" may head numbers, dates or names. */
+        return ctl_words_any(column->heading, "week wk") && !(layout->contents[place] & CTL_CONTENT_TIME);
+    }
+    return column->meaning > CTL_MEANS_IGNORE && (column->heading[0] || layout->contents[place]) &&
+           !(is_daily && layout->contents[place] == CTL_CONTENT_WEEKDAYS);
+}
+
+static void meanings_find(struct ctl_layout *layout, const unsigned *places)
+{
+    struct ctl_statement rest = statements_apply(layout);
+    layout->holders = CTL_MEANS_NAME;
+    if (has(layout, CTL_MEANS_DATES)) {
+        layout->holders = CTL_MEANS_DATES;
+    } else if (has(layout, CTL_MEANS_PEOPLE) || rest.meaning == CTL_MEANS_PEOPLE) {
+        layout->holders = CTL_MEANS_PEOPLE;
+    }
+    layout->chosen = has(layout, CTL_MEANS_ROLE) ? NULL : layout->schedule->column;
+    for (enum ctl_meaning field = CTL_MEANS_ROLE; field <= CTL_MEANS_HOURS; field++) {
+        unsigned place = places[field];
+        if (place < layout->count && !layout->columns[place].is_stated && !has(layout, field)) {
+            layout->columns[place].meaning = field;
+        }
+    }
+    unsigned person = places[CTL_MEANS_NAME];
+    if (person < layout->count && layout->columns[person].is_stated) {
+        person = UINT_MAX;
+    }
+    ctl_headings_read(layout, person,
+        !has(layout, CTL_MEANS_NAME) && rest.meaning != CTL_MEANS_NAME &&
+            layout->holders != CTL_MEANS_PEOPLE);
+    for (unsigned i = 0; i < layout->count; i++) {
+        struct ctl_rota_column *column = &layout->columns[i];
+        if (column->meaning == CTL_MEANS_NAME && !column->is_stated && layout->is_grid &&
+            layout->contents[i] == CTL_CONTENT_WEEKDAYS &&
+            ctl_words_all(column->heading, "day days tag weekday")) {
+            column->meaning = CTL_MEANS_UNKNOWN;
+        }
+        if (rest.meaning != CTL_MEANS_UNKNOWN &&
+            (is_open(layout, i) ||
+                (rest.meaning == CTL_MEANS_IGNORE && column->meaning > CTL_MEANS_IGNORE))) {
+            column_state(layout, i, &rest);
+        }
+        layout->totals[column->meaning]++;
+    }
+}
+
+/* Returns a question if no column is known to have the dates. */
+static json_t *dates_check(const struct ctl_layout *layout)
+{
+    if (layout->holders == CTL_MEANS_DATES || has_start_dates(layout)) {
+        return NULL;
+    }
+    for (unsigned i = 1; i < layout->count; i++) {
+        if (!layout->columns[i].is_stated && ctl_content_of(layout->columns[i].heading) == CTL_CONTENT_DATE) {
+            json_t *question = ctl_question_new("there are dates in the header, and no column of dates");
+            ctl_question_offer(question, "layout", "there is a column for each day", "*=dates");
+            return question;
+        }
+    }
+    for (unsigned i = 0; i < layout->count; i++) {
+        const struct ctl_rota_column *column = &layout->columns[i];
+        if (!column->is_stated && (layout->contents[i] & CTL_CONTENT_DATE)) {
+            json_t *question =
+                ctl_question_new("the meaning of the dates under \"%s\" is not known", column->label);
+            ctl_layout_offer_all(layout, question, i);
+            return question;
+        }
+    }
+    if (has(layout, CTL_MEANS_DATE) || has(layout, CTL_MEANS_START)) {
+        return NULL; /* Each row will show what is wrong with its date. */
+    }
+    return ctl_question_new("no column is read as dates; they need a day, month and year, like 2027-01-31");
+}
+
+static json_t *column_question(const struct ctl_layout *layout, unsigned place, unsigned others)
+{
+    json_t *question =
+        ctl_question_new("the meaning of the column \"%s\" is not known", layout->columns[place].label);
+    ctl_layout_offer_all(layout, question, place);
+    if (others > 0 && layout->totals[layout->holders] == 0 && !layout->schedule->layout) {
+        ctl_question_offer(
+            question, "column", "each role has its columns, and these are this role's", "HEADING");
+    }
+    if (others > 0 && layout->holders == CTL_MEANS_NAME) {
+        ctl_question_offer(question, "layout", "all unknown columns say who is on call", "*=name");
+    }
+    if (others > 0 && is_free(layout, CTL_MEANS_PEOPLE)) {
+        ctl_question_offer(question, "layout", "all unknown columns are people", "*=people");
+    }
+    if (others > 0 && layout->totals[layout->holders] > 0) {
+        ctl_question_offer(question, "layout", "no unknown column is used", "*=ignore");
+    }
+    return question;
+}
+
+/* Returns a question if no column is known to have the holders, or a stated layout is incomplete. */
+static json_t *columns_check(const struct ctl_layout *layout)
+{
+    bool has_holders = layout->totals[layout->holders] > 0;
+    bool is_stated = false;
+    unsigned first = 0;
+    unsigned open = 0;
+    for (unsigned i = layout->count; i-- > 0;) {
+        is_stated |= layout->columns[i].is_stated && layout->columns[i].meaning != CTL_MEANS_IGNORE;
+        if (is_open(layout, i)) {
+            first = i;
+            open++;
+        }
+    }
+    if (open > 0 && (is_stated || !has_holders)) {
+        return column_question(layout, first, open - 1);
+    }
+    if (has_holders) {
+        return NULL;
+    }
+    json_t *question = ctl_question_new("no column is known to say who is on call");
+    for (unsigned i = 0; i < layout->count; i++) {
+        if (layout->contents[i] & CTL_CONTENT_TEXT) {
+            ctl_layout_offer(layout, question, i, CTL_MEANS_NAME);
+        }
+    }
+    return question;
+}
+
+/* Returns a problem if the settings contradict each other. */
+static json_t *conflicts_check(const struct ctl_layout *layout)
+{
+    const unsigned *totals = layout->totals;
+    for (unsigned i = 0; i < layout->count; i++) {
+        enum ctl_meaning field = ctl_meaning_field(layout->columns[i].meaning);
+        unsigned first = ctl_layout_find(layout, field);
+        if (!may_repeat(field) && first != i) {
+            return ctl_question_new("\"%s\" and \"%s\" cannot both be the %s; check --layout",
+                layout->columns[first].label, layout->columns[i].label, ctl_meanings[field].word);
+        }
+    }
+    if (totals[CTL_MEANS_PEOPLE] && (totals[CTL_MEANS_NAME] || totals[CTL_MEANS_DATES])) {
+        return ctl_question_new("\"people\" cannot be combined with \"name\" or \"dates\"; check --layout");
+    }
+    if (((totals[CTL_MEANS_SURNAME] || totals[CTL_MEANS_SUBSTITUTE]) && totals[CTL_MEANS_NAME] != 1) ||
+        (totals[CTL_MEANS_DATES] && totals[CTL_MEANS_NAME] > 1)) {
+        return ctl_question_new(
+            "\"surname\", \"substitute\" and \"dates\" go with a single \"name\"; check --layout");
+    }
+    if (layout->role_cell && !totals[CTL_MEANS_ROLE]) {
+        json_t *question =
+            ctl_question_new("there is no column \"%s\"; check --column", ctl_csv_shown(layout->role_cell));
+        for (unsigned i = 0; i < layout->count; i++) {
+            if (is_open(layout, i) || layout->columns[i].meaning == CTL_MEANS_SHIFT) {
+                ctl_layout_offer(layout, question, i, CTL_MEANS_ROLE);
+            }
+        }
+        return question;
+    }
+    return NULL;
+}
+
+void ctl_layout_read(struct ctl_layout *layout, char *const *headings, unsigned count, unsigned *places)
+{
+    static json_t *(*const checks[])(const struct ctl_layout *) = {
+        dates_check, columns_check, conflicts_check};
     WP_ASSERT(count <= CTL_RECORD_CELLS_MAX);
-    struct ctl_schedule *schedule = layout->schedule;
-    enum rank ranks[CTL_RECORD_CELLS_MAX];
-    layout->headings = headings;
+    struct ctl_csv *remarks = &layout->schedule->remarks;
     layout->count = count;
-    for (unsigned i = 0; i < count; i++) {
-        ranks[i] = rank_of(schedule, headings[i]);
-    }
-    enum rank best = best_rank(layout, ranks, known);
-    layout->is_grid = best >= RANK_CHOSEN_LOOSELY || person >= count;
-    layout->role_cell = best < RANK_CHOSEN_LOOSELY ? schedule->column : NULL;
-    if (layout->is_grid && best == RANK_NONE) {
-        ctl_csv_problem(&schedule->remarks,
-            "no column is headed \"name\", or with the role's name; choose one with --column HEADING");
-        return;
-    }
-    for (unsigned i = 0; i < count; i++) {
-        if (known[i] || !headings[i][0]) {
-            continue;
+    columns_name(layout, headings);
+    meanings_find(layout, places);
+    for (size_t i = 0; i < sizeof checks / sizeof checks[0] && !remarks->problems; i++) {
+        json_t *question = checks[i](layout);
+        if (question) {
+            ctl_question_ask(layout->schedule, question);
         }
-        if (layout->is_grid ? ranks[i] == best : strcasecmp(headings[i], headings[person]) == 0) {
-            layout->uses[i] = layout->is_grid || i == person ? CTL_COLUMN_HOLDER : CTL_COLUMN_RIVAL;
-            continue;
-        }
-        layout->uses[i] = use_of(layout, headings[i], ranks[i]);
-        if (layout->uses[i] > CTL_COLUMN_KIND) {
-            ctl_csv_warning(&schedule->remarks, "ignoring the column \"%s\"", ctl_csv_shown(headings[i]));
+    }
+    for (enum ctl_meaning field = CTL_MEANS_ROLE; field <= CTL_MEANS_HOURS; field++) {
+        places[field] = has(layout, field) ? ctl_layout_find(layout, field) : UINT_MAX;
+    }
+    for (unsigned i = 0; i < count && !remarks->problems; i++) {
+        struct ctl_rota_column *column = &layout->columns[i];
+        if (column->meaning > CTL_MEANS_IGNORE && column->heading[0]) {
+            ctl_csv_warning(remarks, "ignoring the column \"%s\"", column->heading);
+        } else if (column->meaning > CTL_MEANS_IGNORE) {
+            column->meaning = CTL_MEANS_IGNORE;
         }
     }
 }
 
-bool ctl_layout_is_absence(const struct ctl_layout *layout, char *const *cells)
+json_t *ctl_layout_describe(const struct ctl_layout *layout)
 {
+    json_t *columns = json_array();
     for (unsigned i = 0; i < layout->count; i++) {
-        if (layout->uses[i] == CTL_COLUMN_KIND &&
-            (ctl_words_leave(cells[i]) || ctl_words_all(cells[i], "al sl toil") ||
-                strcasecmp(cells[i], "a/l") == 0 || strcasecmp(cells[i], "not on call") == 0)) {
-            return true;
+        const struct ctl_rota_column *column = &layout->columns[i];
+        enum ctl_meaning meaning = column->meaning;
+        if (meaning > CTL_MEANS_IGNORE) {
+            meaning = column->has_shifts ? CTL_MEANS_SHIFT : CTL_MEANS_IGNORE;
         }
+        char period[CTL_KEY_SIZE];
+        ctl_period_format(&column->period_read, period);
+        json_array_append_new(
+            columns, json_pack("{s:s, s:s+, s:s, s:b, s:b}", "column", column->label, "meaning",
+                         ctl_meanings[meaning].word, period, "description", ctl_meanings[meaning].says,
+                         "stated", column->is_stated, "merged", column->is_merged));
     }
-    return false;
-}
-
-/* Takes the hours of a shift's name, which is a cell or a heading. */
-static void part_read(const struct ctl_schedule *schedule, const char *name, struct ctl_entry *entry)
-{
-    if (entry->hours.start.has_time || !names_part(schedule, name) ||
-        ctl_hours_find(&schedule->hours, name, NULL, &entry->hours) || entry->objection) {
-        return;
-    }
-    entry->objection = json_sprintf("the shift \"%s\" has no hours; give them like " CTL_SHIFTS_EXAMPLE
-                                    ", or in columns such as date,start,end,name",
-        ctl_csv_shown(name));
-}
-
-/* Whether a cell that is not read would change who is on call. */
-static bool would_decide(
-    const struct ctl_layout *layout, char *const *cells, unsigned place, const char *holder, bool has_times)
-{
-    const char *heading = layout->headings[place];
-    const char *cell = cells[place];
-    struct ctl_range range;
-    struct ctl_zone zone;
-    bool is_flag = ctl_words_all(cell, YES) || !cell[strspn(cell, "0123456789.,")];
-    if (layout->uses[place] == CTL_COLUMN_RIVAL) {
-        return !ctl_words_all(cell, NO) && strcasecmp(cell, holder) != 0 && !(is_flag && has_times);
-    }
-    if (ctl_words_absent(heading)) {
-        return ctl_words_all(cell, YES) || strcasecmp(cell, holder) == 0 || ctl_words_absent(cell) ||
-               (ctl_words_any(heading, "reason type code category") && !ctl_words_all(cell, NO " none"));
-    }
-    if (ctl_words_all(heading, "on call oncall duty active")) {
-        return ctl_words_all(cell, NO);
-    }
-    if (ctl_words_any(heading, "zone timezone tz")) {
-        return ctl_zone_is_set(&layout->schedule->zone) && ctl_zone_find(cell, &zone) &&
-               !ctl_zone_equal(&zone, &layout->schedule->zone);
-    }
-    bool is_time = ctl_moment_parse(cell, &range.start) && !range.start.orders;
-    bool has_hours =
-        (is_time || ctl_range_find(cell, &range)) && (strchr(cell, ':') || range.start.clock == CTL_CLOCK_12);
-    if (layout->uses[place] != CTL_COLUMN_OTHER) {
-        return ctl_words_leave(cell);
-    }
-    bool has_people =
-        layout->is_grid || ctl_words_any(heading, jobs) || ctl_words_any(heading, "backup second 2nd call");
-    return !has_people && (ctl_words_leave(cell) || (has_hours && !has_times));
-}
-
-struct ctl_entry ctl_layout_entry(
-    struct ctl_layout *layout, char *const *cells, unsigned place, bool has_times)
-{
-    WP_ASSERT(layout->uses[place] == CTL_COLUMN_HOLDER);
-    const struct ctl_schedule *schedule = layout->schedule;
-    struct ctl_entry entry = {.unread = json_object()};
-    if (layout->is_grid && !has_times) {
-        part_read(schedule, layout->headings[place], &entry);
-    }
-    for (unsigned i = 0; i < layout->count; i++) {
-        char key[CTL_KEY_SIZE];
-        const char *cell = cells[i];
-        enum ctl_column_use use = layout->uses[i];
-        if (use <= CTL_COLUMN_HOLDER || !cell[0] || ctl_words_vacant(cell)) {
-            continue;
-        }
-        if (use == CTL_COLUMN_OTHER && ctl_words_all(ctl_words_key(cell, NEUTRAL, key), CTL_PART_WORDS)) {
-            use = CTL_COLUMN_KIND;
-        }
-        if (use == CTL_COLUMN_KIND && !is_about(schedule, cell, "") &&
-            ctl_words_key(ctl_words_key(cell, usual_kinds, key), schedule->ignored, key)[0]) {
-            ctl_csv_warning(&layout->schedule->remarks, "taking \"%s\" as time on call", ctl_csv_shown(cell));
-            entry.is_unusual = true;
-        }
-        if (use == CTL_COLUMN_KIND && !has_times) {
-            part_read(schedule, cell, &entry);
-        }
-        if (!entry.objection && use == CTL_COLUMN_KIND &&
-            ctl_words_away(ctl_words_key(cell, schedule->ignored, key))) {
-            entry.objection = json_sprintf(
-                "\"%s\" may be leave or a shift; write \"leave\", or list a shift's words in --ignore",
-                ctl_csv_shown(cell));
-        }
-        if (use == CTL_COLUMN_OTHER) { /* Such as "Department", if only some rows are the role's. */
-            (rank_of(schedule, cell) == RANK_ROLE ? layout->has_role : layout->has_other)[i] = true;
-        }
-        if (!entry.objection && (use != CTL_COLUMN_KIND || ctl_words_all(cell, "no false nein")) &&
-            ((layout->has_role[i] && layout->has_other[i]) ||
-                would_decide(layout, cells, i, cells[place], has_times))) {
-            entry.objection = json_sprintf("\"%s\" under \"%s\" may change who is on call; correct the row, "
-                                           "or list the heading in --ignore",
-                ctl_csv_shown(cell), ctl_csv_shown(layout->headings[i]));
-        }
-        if (use != CTL_COLUMN_DETAIL) {
-            bool is_kind = use != CTL_COLUMN_OTHER || ctl_words_all(layout->headings[i], "day tag weekday");
-            json_object_set_new(entry.unread, layout->headings[i], json_pack(is_kind ? "[s]" : "s", cell));
-        }
-    }
-    if (!has_times && !entry.hours.start.has_time) {
-        (void)ctl_people_hours_find(layout->schedule, cells[place], &entry.hours);
-    }
-    return entry;
+    return columns;
 }

@@ -1,49 +1,50 @@
-/* What the columns of a rota mean, apart from its dates and times: which of them name the role's holders, and
- * what the others say about a row. Pure. */
+/* What each column of a rota means: what --layout states, or else what its heading says. Pure. */
 #ifndef WP_CTL_SCHEDULE_LAYOUT_H
 #define WP_CTL_SCHEDULE_LAYOUT_H
 
-#include "ctl/csv/records.h"
+#include "ctl/schedule/meaning.h"
 #include "ctl/schedule/schedule.h"
+#include "ctl/schedule/survey.h"
 
-enum ctl_column_use {
-    CTL_COLUMN_NONE,   /* It has no heading, holds times, or is listed in --ignore. */
-    CTL_COLUMN_HOLDER, /* A grid has one for each shift. */
-    CTL_COLUMN_KIND,   /* Such as "Shift" or "Type". */
-    CTL_COLUMN_RIVAL,  /* Such as "Swapped with": it may name another holder. */
-    CTL_COLUMN_DETAIL, /* Such as "Notes" or "Phone". */
-    CTL_COLUMN_OTHER,
+struct ctl_rota_column {
+    char heading[WP_PROFILE_TEXT_MAX + 1];
+    char label[WP_PROFILE_TEXT_MAX + 1]; /* What --layout calls it: a unique heading, or "column 3". */
+    enum ctl_meaning meaning;
+    bool is_stated, is_merged;
+    struct ctl_range period;              /* Of a column of names, as stated. */
+    struct ctl_range period_read;         /* The same with what its heading adds. */
+    bool has_role, has_other, has_shifts; /* So far, in an unknown column. */
 };
 
-/* Set `schedule` and zero the rest. */
+/* Set `schedule` and `contents`, and zero the rest. */
 struct ctl_layout {
     struct ctl_schedule *schedule;
-    char *const *headings; /* Borrowed from the CSV reader. */
+    unsigned contents[CTL_RECORD_CELLS_MAX];
+    struct ctl_rota_column columns[CTL_RECORD_CELLS_MAX];
     unsigned count;
-    enum ctl_column_use uses[CTL_RECORD_CELLS_MAX];
-    bool is_grid;          /* The headings of the holders' columns may name shifts. */
-    const char *role_cell; /* --column, if it is no heading. */
-    bool has_role[CTL_RECORD_CELLS_MAX], has_other[CTL_RECORD_CELLS_MAX]; /* So far, in an unknown column. */
+    unsigned totals[CTL_MEANS_UNKNOWN + 1]; /* The number of columns with each meaning. */
+    enum ctl_meaning holders; /* Each column with this meaning gives an entry: names, people or dates. */
+    bool is_grid;             /* The headings of the columns of names may name shifts. */
+    const char *chosen;       /* --column, if it may be a heading. */
+    const char *role_cell;    /* --column, if it is no heading. */
 };
 
-/* What a row says about one holder. The caller releases the JSON values, which may be NULL. */
-struct ctl_entry {
-    bool is_unusual;        /* Its kind is not known to mean time on call. */
-    struct ctl_range hours; /* Without `has_time`, it has none. */
-    json_t *objection;      /* A sentence: why it cannot be imported. */
-    json_t *unread;         /* The cells that may tell it from another row, by heading; kinds in arrays. */
-};
+/* Corrects `places`, which has the place of each field by its heading. Asks about what remains unclear. */
+void ctl_layout_read(struct ctl_layout *layout, char *const *headings, unsigned count, unsigned *places);
 
-/* `known` marks the columns of times and of the role. `person` is the place of a usual heading for the
- * holder, or beyond `count`. Adds a problem if no column has the role's holders. */
-void ctl_layout_read(
-    struct ctl_layout *layout, char *const *headings, unsigned count, const bool *known, unsigned person);
+/* The place of the first column with this meaning or a kind of it, or else `count`. */
+unsigned ctl_layout_find(const struct ctl_layout *layout, enum ctl_meaning meaning);
+bool ctl_layout_has_end_dates(const struct ctl_layout *layout);
+bool ctl_layout_is_weekly(const struct ctl_layout *layout);
 
-/* Whether the row's kind is leave or the like, so that it is no shift. */
-bool ctl_layout_is_absence(const struct ctl_layout *layout, char *const *cells);
+/* These add answers to a question: one meaning of a column; all that fit its content; and those of the first
+ * column whose times are not read, or that is read as times and holds none. */
+void ctl_layout_offer(
+    const struct ctl_layout *layout, json_t *question, unsigned place, enum ctl_meaning meaning);
+void ctl_layout_offer_all(const struct ctl_layout *layout, json_t *question, unsigned place);
+void ctl_layout_offer_times(const struct ctl_layout *layout, json_t *question);
 
-/* Reads a row's cells for the holder in column `place`. */
-struct ctl_entry ctl_layout_entry(
-    struct ctl_layout *layout, char *const *cells, unsigned place, bool has_times);
+/* Returns the new array "columns" of a preview. */
+json_t *ctl_layout_describe(const struct ctl_layout *layout);
 
 #endif

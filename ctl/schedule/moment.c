@@ -293,6 +293,11 @@ bool ctl_range_find(const char *text, struct ctl_range *ret_range)
     return false;
 }
 
+int ctl_weekday_read(const char **at)
+{
+    return name_read(at, weekdays, COUNT(weekdays), 2) % 7;
+}
+
 bool ctl_moment_is_on(const struct ctl_moment *moment, const char *text)
 {
     int weekday = name_read(&text, weekdays, COUNT(weekdays), 2);

@@ -24,7 +24,9 @@ struct ctl_moment {
 
 struct ctl_range {
     struct ctl_moment start, end;
-    size_t at, size; /* Its place in a text. */
+    size_t at, size;   /* Its place in a text. */
+    unsigned weekdays; /* A bit for each weekday on which it starts; 0: every day. */
+    int extra_days;    /* By which it is longer than its times show. */
 };
 
 /* Reads a date, a time, both or nothing. A weekday must be the date's. Returns false for anything else. */
@@ -32,6 +34,9 @@ bool ctl_moment_parse(const char *text, struct ctl_moment *ret_moment);
 
 /* Finds two times such as "20:00 - 08:00" or "9am to 5pm" anywhere in the text. */
 bool ctl_range_find(const char *text, struct ctl_range *ret_range);
+
+/* Reads a weekday and advances `*at`, or returns -1. Thursday, that of 1970-01-01, is 0. */
+int ctl_weekday_read(const char **at);
 
 /* Whether the text is the weekday of the moment's date. */
 bool ctl_moment_is_on(const struct ctl_moment *moment, const char *text);

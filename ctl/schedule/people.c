@@ -480,11 +480,11 @@ static void reused_names_check(struct ctl_schedule *schedule)
         bool is_reused = !json_object_get(seen, user) && may_mean_leaver(schedule, user);
         json_object_set_new(seen, user, json_true());
         schedule->remarks.line = schedule->shifts[i].line;
-        if (is_reused && schedule->is_feed) {
+        if (is_reused && schedule->feed) {
             ctl_csv_problem(&schedule->remarks,
-                "\"%s\" was a leaver's username; correct the rota, or if it means the new user, import it "
-                "once with role schedule, and a personal feed with --owner",
-                user);
+                "\"%s\" was a leaver's username; correct the rota, or if it means the new user, run "
+                "wardpostctl role sync --accept %s",
+                user, schedule->feed);
         } else if (is_reused) {
             ctl_csv_warning(
                 &schedule->remarks, "\"%s\" was a leaver's username; these shifts go to the new user", user);

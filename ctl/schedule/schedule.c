@@ -6,28 +6,40 @@
 
 #include "base/assert.h"
 #include "base/buffer.h"
+#include "ctl/schedule/advice.h"
 #include "proto/role.h"
 
-/* An older entry is ignored. Otherwise one wrong year in next month's rota would erase this month's. */
-#define RECENT_S (31 * CTL_DAY_S)
-
-void ctl_schedule_hours_check(struct ctl_schedule *schedule, struct ctl_range *hours, bool is_24_hour)
+bool ctl_schedule_hours_check(struct ctl_schedule *schedule, struct ctl_range *hours, bool is_24_hour)
 {
-    bool is_early =
-        hours->size && hours->start.time_s < 4 * 3600 && ctl_hours_length_s(hours) <= CTL_DAY_S / 2;
+    if (ctl_hours_ambiguous(hours, false)) {
+        ctl_hours_translate(&schedule->hours, hours);
+    }
+    int start = hours->start.time_s / 60;
+    int end = hours->end.time_s / 60;
     if (ctl_hours_ambiguous(hours, is_24_hour)) {
-        ctl_csv_problem(&schedule->remarks, CTL_HOURS_AMBIGUOUS);
-    } else if (is_early && schedule->handover_s < 0) {
-        ctl_csv_problem(&schedule->remarks, "a night that starts at or after midnight may end its date (give "
-                                            "--handover 08:00) or begin it (give --handover 00:00)");
-    } else if (is_early && hours->start.time_s < schedule->handover_s) {
+        json_t *question = ctl_question_new(CTL_HOURS_AMBIGUOUS);
+        ctl_question_offer(question, "shifts", "these hours on a 24-hour clock",
+            "%d:%02d-%d:%02d=" CTL_HOURS_BLANK, start / 60, start % 60, end / 60, end % 60);
+        ctl_question_ask(schedule, question);
+        return false;
+    }
+    bool is_early = hours->size && start < 4 * 60 && ctl_hours_length_s(hours) <= CTL_DAY_S / 2;
+    if (is_early && schedule->handover_s < 0) {
+        json_t *question =
+            ctl_question_handover("a night that starts at or after midnight may end its date or begin it");
+        ctl_question_offer(question, "handover", "the night begins its date", "00:00");
+        ctl_question_ask(schedule, question);
+        return false;
+    }
+    if (is_early && hours->start.time_s < schedule->handover_s) {
         hours->start.time_s += CTL_DAY_S;
     }
+    return true;
 }
 
 void ctl_schedule_cover(struct ctl_schedule *schedule, int64_t from_s, int64_t until_s)
 {
-    if (schedule->is_aside || until_s < schedule->from_s - RECENT_S) {
+    if (schedule->is_aside || until_s < schedule->from_s - CTL_RECENT_S) {
         return;
     }
     schedule->first_s = !schedule->covers || from_s < schedule->first_s ? from_s : schedule->first_s;
@@ -63,6 +75,10 @@ void ctl_schedule_add(
         shift->start_s = from_s;
         shift->is_all_day = until_s - from_s >= CTL_DAY_S - 3600;
         shift->is_night = shift->is_all_day && ctl_words_any(person, CTL_NIGHT_WORDS " late evening");
+        char rest[CTL_KEY_SIZE];
+        char part[CTL_KEY_SIZE];
+        ctl_words_key(person, ctl_words_key(person, CTL_PART_WORDS, rest), part);
+        (void)snprintf(shift->part, sizeof shift->part, "%.31s", part);
         (void)snprintf(shift->person, sizeof shift->person, "%s", person);
         (void)snprintf(
             shift->attendee, sizeof shift->attendee, "%s", wp_profile_text_problem(attendee) ? "" : attendee);
@@ -110,6 +126,26 @@ void ctl_schedule_end(struct ctl_schedule *schedule)
     interval_cut(schedule, &schedule->first_s, &schedule->last_s);
 }
 
+/* Asks for the hours of every part of the day that an all-day entry names. */
+static void parts_ask(struct ctl_schedule *schedule, json_t *question)
+{
+    char list[4 * CTL_KEY_SIZE] = "";
+    for (uint32_t i = 0; i < schedule->count; i++) {
+        const struct ctl_shift *shift = &schedule->shifts[i];
+        char item[64];
+        size_t size = strlen(list);
+        (void)snprintf(item, sizeof item, ", %s=" CTL_HOURS_BLANK, shift->part);
+        if (shift->is_all_day && shift->part[0] && !strstr(list, item) && size + sizeof item < sizeof list &&
+            !ctl_hours_code_find(&schedule->hours, shift->part)) {
+            memcpy(list + size, item, strlen(item) + 1);
+        }
+    }
+    if (list[0]) {
+        ctl_question_offer(question, "shifts", "the hours of entries that have no times", "%s", list + 2);
+    }
+    ctl_question_ask(schedule, question);
+}
+
 void ctl_schedule_check(struct ctl_schedule *schedule)
 {
     const struct ctl_shift *other = NULL; /* The all-day shift that ends last so far. */
@@ -117,12 +153,11 @@ void ctl_schedule_check(struct ctl_schedule *schedule)
         const struct ctl_shift *shift = &schedule->shifts[i];
         schedule->remarks.line = shift->line;
         if (shift->is_night && schedule->hours.count > 0) {
-            ctl_csv_problem(&schedule->remarks, "this night lasts all day; name it as in --shifts");
+            parts_ask(schedule, ctl_question_new("this night lasts all day"));
         } else if (shift->is_all_day && other && other->is_night != shift->is_night &&
                    other->until_s > shift->from_s + 7200 && strcmp(shift->person, other->person) != 0) {
-            ctl_csv_problem(&schedule->remarks,
-                "this shift and that on line %u both last all day; give their hours like " CTL_SHIFTS_EXAMPLE,
-                other->line);
+            parts_ask(
+                schedule, ctl_question_new("this shift and that on line %u both last all day", other->line));
         }
         other = shift->is_all_day && (!other || shift->until_s > other->until_s) ? shift : other;
     }
@@ -135,5 +170,15 @@ int ctl_schedule_free(struct ctl_schedule *schedule, const char *name)
     free(schedule->shifts);
     schedule->shifts = NULL;
     schedule->count = schedule->capacity = 0;
-    return ctl_csv_finish(&schedule->remarks, name);
+    if (schedule->is_feed) {
+        ctl_advice_reword(&schedule->remarks);
+    }
+    int status = ctl_csv_finish(&schedule->remarks, name);
+    if (name) {
+        ctl_advice_print(schedule);
+    }
+    json_decref(schedule->question);
+    json_decref(schedule->columns);
+    schedule->question = schedule->columns = NULL;
+    return status;
 }

@@ -7,12 +7,19 @@
 #include "ctl/schedule/zone.h"
 #include "proto/profile.h"
 
+/* An older entry is ignored. Otherwise one wrong year in next month's rota would erase this month's. */
+#define CTL_RECENT_S (31 * CTL_DAY_S)
+
+/* Which offset from UTC a table's time has if it occurs twice or never. */
+enum ctl_clock_change { CTL_CLOCK_CHANGE_ASK, CTL_CLOCK_CHANGE_BEFORE, CTL_CLOCK_CHANGE_AFTER };
+
 struct ctl_shift {
     int64_t from_s, until_s;
     int64_t start_s; /* `from_s` before it is cut to the time of interest. */
     unsigned line;
     bool recurs;
     bool is_all_day, is_night;              /* The latter: all day, with a word like "night". */
+    char part[32];                          /* The words like "day" or "night" of an all-day entry. */
     char person[WP_PROFILE_TEXT_MAX + 1];   /* As written, until people.h makes it a username. */
     char attendee[WP_PROFILE_TEXT_MAX + 1]; /* Of a calendar's event that has exactly one. */
 };
@@ -23,7 +30,9 @@ struct ctl_schedule {
     struct ctl_zone zone;    /* Of times that name none. */
     int handover_s;          /* The time of day at which an all-day entry begins; negative: unknown. */
     unsigned date_orders;    /* Those of moment.h that are allowed. */
+    enum ctl_clock_change clock_change;
     struct ctl_named_hours hours;
+    const char *layout;           /* Valid statements (meaning.h), or NULL. */
     const char *role, *role_name; /* They select rows or columns of a table for several roles. NULL: all. */
     const char *column;           /* What the table calls the role, or NULL. */
     char ignored[CTL_KEY_SIZE];   /* The words of --ignore. */
@@ -31,9 +40,12 @@ struct ctl_schedule {
     const char *owner;            /* Of a personal calendar, or NULL. */
     json_t *users;                /* Borrowed rows of `user list`, by username. NULL: there is no cluster. */
     const json_t *stored;         /* The role's present shifts, borrowed. */
-    bool is_feed; /* Nobody is there to correct it, so entries that name nobody are skipped. */
+    bool is_feed;     /* Nobody is there to correct it, so entries that name nobody are skipped. */
+    const char *feed; /* The name that --accept takes for this feed; NULL if it was given. */
 
     struct ctl_csv remarks; /* Problems and warnings, also of a calendar. */
+    json_t *question;       /* The first one that has answers (advice.h). */
+    json_t *columns;        /* How those of a table were read. */
     json_t *users_by_name;  /* An index that people.c builds. */
     bool has_outsider;      /* An attendee's address fits a user, but their name does not. */
     bool is_calendar;
@@ -46,8 +58,9 @@ struct ctl_schedule {
     int64_t first_s, last_s; /* The time that the rota covers, with its vacant and cancelled entries. */
 };
 
-/* Refuses ambiguous hours. Moves those from a text to the next date if they start after midnight. */
-void ctl_schedule_hours_check(struct ctl_schedule *schedule, struct ctl_range *hours, bool is_24_hour);
+/* Returns false after asking about ambiguous hours. Moves those from a text to the next date if they start
+ * after midnight. */
+bool ctl_schedule_hours_check(struct ctl_schedule *schedule, struct ctl_range *hours, bool is_24_hour);
 /* Notes that the rota covers this time, with or without a holder. */
 void ctl_schedule_cover(struct ctl_schedule *schedule, int64_t from_s, int64_t until_s);
 /* Also adds a shift for the current line, if it is of interest. */

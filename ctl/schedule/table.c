@@ -3,59 +3,55 @@
  * compete. A line of a grid gives a row for each holder. */
 #include "ctl/schedule/table.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/buffer.h"
 #include "ctl/csv/filler.h"
-#include "ctl/schedule/layout.h"
+#include "ctl/schedule/advice.h"
+#include "ctl/schedule/overlap.h"
 #include "ctl/schedule/people.h"
+#include "ctl/schedule/span.h"
 #include "proto/role.h"
 
 #define YEAR_JUMP_S (300 * CTL_DAY_S)
-#define HANDOVER_OVERLAP_S (2 * INT64_C(3600))
-#define CELLS_MAX 500000U /* That are examined: those of a line, for each of its entries that may matter. */
-
-enum column { PERSON, ROLE, START_DATE, START, START_TIME, END_DATE, END, END_TIME, HOURS, COLUMN_COUNT };
+#define ROLES_OFFERED_MAX 40U
+#define QUESTION_CELLS 20U /* A question takes as much memory as this many cells. */
+#define CELLS_MAX 500000U  /* That are examined: those of a line, for each of its entries that may matter. */
 
 /* Times are lax, because one shift's end is the next one's start. */
-static const struct ctl_csv_column columns[COLUMN_COUNT] = {
-    [PERSON] = {{"user", "username", "name", "person", "holder", "on call", "staff name", "staff", "doctor",
-                    "provider", "email", "e-mail", "full name", "employee name"},
+static const struct ctl_csv_column columns[CTL_FIELD_COUNT] = {
+    [CTL_MEANS_NAME] = {{"user", "username", "name", "person", "holder", "on call", "staff name", "staff",
+                            "doctor", "provider", "email", "e-mail", "full name", "employee name"},
         false},
-    [ROLE] = {{"role"}, false},
-    [START_DATE] = {{"start date", "from date", "date", "datum", "day", "shift date", "duty date",
-                        "first day"},
+    [CTL_MEANS_ROLE] = {{"role"}, false},
+    [CTL_MEANS_DATE] = {{"start date", "from date", "date", "datum", "day", "shift date", "duty date",
+                            "first day"},
         true},
-    [START] = {{"start", "from", "begin", "starts", "shift start", "von", "beginn"}, true},
-    [START_TIME] = {{"start time", "from time", "time from", "shift start time"}, true},
-    [END_DATE] = {{"end date", "to date", "until date", "last day"}, true},
-    [END] = {{"end", "until", "to", "ends", "shift end", "finish", "bis", "ende"}, true},
-    [END_TIME] = {{"end time", "to time", "until time", "finish time", "time to", "shift end time"}, true},
-    [HOURS] = {{"time", "times", "hours", "zeit", "uhrzeit", "shift time", "shift times", "shift hours"},
+    [CTL_MEANS_START] = {{"start", "from", "begin", "starts", "shift start", "von", "beginn"}, true},
+    [CTL_MEANS_START_TIME] = {{"start time", "from time", "time from", "shift start time"}, true},
+    [CTL_MEANS_END_DATE] = {{"end date", "to date", "until date", "last day"}, true},
+    [CTL_MEANS_END] = {{"end", "until", "to", "ends", "shift end", "finish", "bis", "ende"}, true},
+    [CTL_MEANS_END_TIME] = {{"end time", "to time", "until time", "finish time", "time to", "shift end time"},
         true},
-};
-
-struct row {
-    struct ctl_moment start, end;
-    struct ctl_entry entry;
-    int64_t from_s, until_s; /* Of its first shift, once that is added; 0 if it cannot matter. */
-    unsigned line, place;
-    char *person;  /* NULL: the shift is vacant. */
-    char date[32]; /* The start of the cell whose order may be ambiguous. */
+    [CTL_MEANS_HOURS] = {{"time", "times", "hours", "zeit", "uhrzeit", "shift time", "shift times",
+                             "shift hours"},
+        true},
 };
 
 struct table {
     struct ctl_schedule *schedule;
     struct ctl_layout layout;
-    struct row *rows;
-    uint32_t count, capacity;
-    unsigned orders; /* In which every date so far exists. */
-    unsigned other_roles;
+    struct ctl_rota_rows rows;
+    char dates[CTL_RECORD_CELLS_MAX][64];           /* Of the columns that are days. */
+    char above[CTL_RECORD_CELLS_MAX][CTL_KEY_SIZE]; /* The last text of each merged column. */
+    json_t *roles;                                  /* The set of the first values under "role". */
+    unsigned orders;                                /* In which every date so far exists. */
+    unsigned other_roles, header_line;
     unsigned roleless_line; /* Of the first row that names no role. */
     unsigned absences, cells;
-    bool has_header, is_24_hour;
 };
 
 static bool dates_differ(const struct ctl_moment *moment, unsigned orders)
@@ -72,9 +68,27 @@ static bool dates_differ(const struct ctl_moment *moment, unsigned orders)
     return false;
 }
 
+/* Asks about a row whose times cannot be read, which may be because a column is misunderstood. */
+static bool times_refuse(const struct table *table, json_t *question)
+{
+    ctl_layout_offer_times(&table->layout, question);
+    ctl_question_ask(table->schedule, question);
+    return false;
+}
+
+/* Asks about an empty cell. A spreadsheet saves merged cells as one value and empty cells below it. */
+static void empty_refuse(const struct table *table, unsigned place, json_t *question)
+{
+    if (place < table->layout.count && !table->layout.columns[place].is_merged) {
+        ctl_layout_offer(&table->layout, question, place, CTL_MEANS_MERGED);
+    }
+    ctl_question_ask(table->schedule, question);
+}
+
 /* Adds a cell to a start or an end. A time from a later column replaces the midnight that a spreadsheet
  * appends to a date. */
-static bool cell_merge(struct table *table, struct row *row, const char *cell, struct ctl_moment *moment)
+static bool cell_merge(
+    struct table *table, struct ctl_rota_row *row, const char *cell, struct ctl_moment *moment)
 {
     struct ctl_csv *csv = &table->schedule->remarks;
     struct ctl_moment part;
@@ -82,9 +96,9 @@ static bool cell_merge(struct table *table, struct row *row, const char *cell, s
         return true;
     }
     if (!ctl_moment_parse(cell, &part)) {
-        ctl_csv_problem(
-            csv, "\"%s\" is not a valid date or time; write it like 2027-01-31 08:00", ctl_csv_shown(cell));
-        return false;
+        return times_refuse(
+            table, ctl_question_new("\"%s\" is not a valid date or time; write it like 2027-01-31 08:00",
+                       ctl_csv_shown(cell)));
     }
     /* Spreadsheets and databases put a time by itself on a day around 1900. */
     part.orders = moment->orders && part.has_time && part.date_s[CTL_YMD] < 0 ? 0 : part.orders;
@@ -96,8 +110,8 @@ static bool cell_merge(struct table *table, struct row *row, const char *cell, s
     }
     if ((part.orders && moment->orders && memcmp(part.date_s, moment->date_s, sizeof part.date_s) != 0) ||
         (part.has_time && moment->time_s && part.time_s != moment->time_s)) {
-        ctl_csv_problem(csv, "\"%s\" contradicts another cell of the row", ctl_csv_shown(cell));
-        return false;
+        return times_refuse(
+            table, ctl_question_new("\"%s\" contradicts another cell of the row", ctl_csv_shown(cell)));
     }
     if (part.orders) {
         table->orders &= part.orders;
@@ -152,129 +166,245 @@ static bool is_other_role(const struct table *table, const char *cell)
            !is_named(cell, schedule->role_name);
 }
 
-static void header_parse(char *const *headings, unsigned count, const unsigned *places, void *context)
+/* A line with a usual heading is the header only if there are dates under that: "Day" may be a cell. */
+static void header_locate(
+    const char *text, const char *end, const unsigned *places, struct ctl_csv_line *line, void *context)
 {
-    struct table *table = context;
-    bool known[CTL_RECORD_CELLS_MAX] = {0};
-    for (enum column column = ROLE; column < COLUMN_COUNT; column++) {
-        if (places[column] < count) {
-            known[places[column]] = true;
+    unsigned *contents = ((struct table *)context)->layout.contents;
+    struct ctl_csv_line found;
+    enum ctl_header_kind kind = ctl_survey_header(text, end, &found);
+    if (line->start && !(kind == CTL_HEADER_OF_DATES && found.number < line->number)) {
+        ctl_survey_contents(line, end, contents);
+        for (enum ctl_meaning field = CTL_MEANS_DATE; field <= CTL_MEANS_START_TIME; field++) {
+            if (places[field] < CTL_RECORD_CELLS_MAX && (contents[places[field]] & CTL_CONTENT_DATE)) {
+                return;
+            }
         }
     }
-    table->has_header = true;
-    ctl_layout_read(&table->layout, headings, count, known, places[PERSON]);
-    if (table->layout.role_cell && places[ROLE] >= count && !table->schedule->remarks.problems) {
-        ctl_csv_problem(&table->schedule->remarks, "there is no column \"%s\"; check --column",
-            ctl_csv_shown(table->layout.role_cell));
+    if (kind != CTL_HEADER_NONE) {
+        *line = found;
+        ctl_survey_contents(line, end, contents);
+    }
+}
+
+/* Takes the dates of the columns that are days, if the line has any: each week may have its own header. */
+static bool dates_take(struct table *table, char *const *cells)
+{
+    const struct ctl_layout *layout = &table->layout;
+    bool is_header = false;
+    for (unsigned i = 0; i < layout->count; i++) {
+        is_header |=
+            layout->columns[i].meaning == CTL_MEANS_DATES && ctl_content_of(cells[i]) == CTL_CONTENT_DATE;
+    }
+    for (unsigned i = 0; is_header && i < layout->count; i++) {
+        (void)snprintf(table->dates[i], sizeof table->dates[i], "%s", cells[i]);
+        if (layout->columns[i].meaning != CTL_MEANS_DATES && !layout->columns[i].is_stated &&
+            ctl_content_of(cells[i]) == CTL_CONTENT_DATE) {
+            ctl_csv_problem(&table->schedule->remarks,
+                "this header differs from that on line %u; split the file", table->header_line);
+        }
+    }
+    return is_header;
+}
+
+static void header_parse(char *const *headings, unsigned count, unsigned *places, void *context)
+{
+    struct table *table = context;
+    table->header_line = table->schedule->remarks.line;
+    ctl_layout_read(&table->layout, headings, count, places);
+    if (!table->schedule->remarks.problems) {
+        (void)dates_take(table, headings);
+    }
+}
+
+static bool fields_merge(struct table *table, char *const *cells, struct ctl_rota_row *row)
+{
+    char hours[CTL_KEY_SIZE];
+    (void)snprintf(hours, sizeof hours, "%s", cells[CTL_MEANS_HOURS]);
+    const char *end_time = hours_split(hours);
+    for (enum ctl_meaning field = CTL_MEANS_DATE; field <= CTL_MEANS_HOURS; field++) {
+        bool is_end = field >= CTL_MEANS_END_DATE && field != CTL_MEANS_HOURS;
+        struct ctl_moment *moment = is_end ? &row->end : &row->start;
+        struct ctl_moment before = *moment;
+        if (!cell_merge(table, row, field == CTL_MEANS_HOURS ? hours : cells[field], moment)) {
+            return false;
+        }
+        if (is_end && moment->orders && !before.orders) {
+            row->end_place = ctl_layout_find(&table->layout, field);
+        }
+        if (!is_end && (moment->has_time != before.has_time || moment->time_s != before.time_s)) {
+            row->time_place = ctl_layout_find(&table->layout, field);
+        }
+    }
+    /* An end with its date and time in one cell cannot mean daily hours. */
+    row->is_continuous = !end_time[0];
+    for (enum ctl_meaning field = CTL_MEANS_END_DATE; row->end.orders && field <= CTL_MEANS_END_TIME;
+         field++) {
+        row->is_continuous &= !(ctl_content_of(cells[field]) & CTL_CONTENT_TIME);
+    }
+    return cell_merge(table, row, end_time, &row->end);
+}
+
+/* Gives the row of a week its first and last day. */
+static void week_set(const struct ctl_layout *layout, struct ctl_rota_row *row)
+{
+    row->end.orders = row->start.orders;
+    row->is_continuous = false;
+    for (unsigned order = 0; order < CTL_DATE_ORDERS; order++) {
+        if (layout->totals[CTL_MEANS_WEEK_ENDING] > 0) {
+            row->start.date_s[order] -= 6 * CTL_DAY_S;
+        }
+        row->end.date_s[order] = row->start.date_s[order] + 6 * CTL_DAY_S;
     }
 }
 
 /* Returns false after a problem. */
-static bool times_read(struct table *table, char *const *cells, struct row *row)
+static bool times_read(struct table *table, char *const *cells, struct ctl_rota_row *row)
 {
-    const char *end_time = hours_split(cells[HOURS]);
-    for (enum column column = START_DATE; column < HOURS; column++) {
-        if (!cell_merge(table, row, cells[column], column < END_DATE ? &row->start : &row->end)) {
-            return false;
-        }
-    }
-    if (!cell_merge(table, row, cells[HOURS], &row->start) || !cell_merge(table, row, end_time, &row->end)) {
+    if (!fields_merge(table, cells, row)) {
         return false;
     }
-    bool only_dates = !cells[START][0] && !cells[START_TIME][0] && !cells[END][0] && !cells[END_TIME][0] &&
-                      !cells[HOURS][0] && !row->start.time_s && !row->end.time_s;
+    bool only_dates = !cells[CTL_MEANS_START][0] && !cells[CTL_MEANS_START_TIME][0] &&
+                      !cells[CTL_MEANS_END][0] && !cells[CTL_MEANS_END_TIME][0] &&
+                      !cells[CTL_MEANS_HOURS][0] && !row->start.time_s && !row->end.time_s;
     if (only_dates) {
         row->start.has_time = row->end.has_time = row->start.has_offset = row->end.has_offset = false;
     }
     bool is_serial = row->start.clock == CTL_CLOCK_SERIAL || row->end.clock == CTL_CLOCK_SERIAL;
-    if (is_serial && !only_dates && row->end.orders && cells[START][0] && cells[END][0]) {
+    if (is_serial && !only_dates && row->end.orders && cells[CTL_MEANS_START][0] && cells[CTL_MEANS_END][0]) {
         row->start.has_time = row->end.has_time = true; /* Midnight has no fraction. */
     }
     if (!row->start.orders) {
-        ctl_csv_problem(&table->schedule->remarks,
-            "the shift has no date; every row needs one under \"date\" or \"start\"");
+        empty_refuse(table, ctl_layout_find(&table->layout, CTL_MEANS_DATE),
+            ctl_question_new("the shift has no date; every row needs one"));
         return false;
     }
     if (row->start.has_time != row->end.has_time) {
-        ctl_csv_problem(
-            &table->schedule->remarks, "the shift needs a time in both \"start\" and \"end\", or in neither");
-        return false;
+        return times_refuse(
+            table, ctl_question_new("the shift needs a time in both its start and its end, or in neither"));
     }
-    table->is_24_hour |=
+    if (ctl_layout_is_weekly(&table->layout) && !row->end.orders) {
+        week_set(&table->layout, row);
+    }
+    table->rows.is_24_hour |=
         row->start.has_time && (row->start.clock == CTL_CLOCK_24 || row->end.clock == CTL_CLOCK_24);
     return true;
 }
 
-static void row_free(struct row *row)
+static void row_free(struct ctl_rota_row *row)
 {
     free(row->person);
-    json_decref(row->entry.objection);
-    json_decref(row->entry.unread);
+    ctl_entry_free(&row->entry);
 }
 
-/* Whether the row may reach into the time of interest, with its dates in one of these orders. */
-static bool row_matters(const struct ctl_schedule *schedule, const struct row *row, unsigned orders)
+/* Whether the cell of a holder gives no entry, not even a vacant one. */
+static bool is_blank(
+    const struct ctl_layout *layout, const struct ctl_rota_row *row, const char *cell, const char *person)
 {
-    const struct ctl_moment *end = row->end.orders ? &row->end : &row->start;
-    bool matters = false;
-    for (unsigned order = 0; order < CTL_DATE_ORDERS; order++) {
-        matters |= (orders & (1U << order)) && end->date_s[order] + 3 * CTL_DAY_S > schedule->from_s &&
-                   (!schedule->until_s || row->start.date_s[order] - CTL_DAY_S < schedule->until_s);
+    const struct ctl_rota_column *column = &layout->columns[row->place];
+    if (ctl_entry_is_coded(layout)) {
+        const struct ctl_shift_code *shift = ctl_hours_code_find(&layout->schedule->hours, cell);
+        return !cell[0] || !person[0] ||
+               (shift ? shift->is_off : ctl_words_vacant(cell) || ctl_words_leave(cell));
     }
-    return matters;
+    const struct ctl_shift_code *code = ctl_hours_code_find(&layout->schedule->hours, column->label);
+    return (code && code->is_off) || (layout->is_grid && ctl_words_all(column->heading, "day tag weekday") &&
+                                         ctl_moment_is_on(&row->start, cell));
 }
 
-static void holder_parse(struct table *table, struct row row, char *const *cells)
+static void holder_parse(struct table *table, struct ctl_rota_row row, char *const *cells)
 {
     struct ctl_csv *csv = &table->schedule->remarks;
-    const char *cell = cells[row.place];
-    bool vacant = !cell[0] || (!csv->literal && ctl_words_vacant(cell)) ||
-                  (table->layout.is_grid && ctl_words_all(cell, "off annual leave"));
-    if (table->layout.is_grid && ctl_words_all(table->layout.headings[row.place], "day tag weekday") &&
-        ctl_moment_is_on(&row.start, cell)) {
+    struct ctl_layout *layout = &table->layout;
+    char person[CTL_KEY_SIZE];
+    ctl_entry_person(layout, cells, row.place, person);
+    if (is_blank(layout, &row, cells[row.place], person)) {
         return;
     }
-    if (row_matters(table->schedule, &row, table->orders) && table->cells <= CELLS_MAX) {
-        table->cells += table->layout.count;
-        row.entry = ctl_layout_entry(&table->layout, cells, row.place, row.start.has_time);
+    if (ctl_rota_row_matters(table->schedule, &row, table->orders) && table->cells <= CELLS_MAX) {
+        row.entry =
+            ctl_entry_read(layout, cells, row.place, &(struct ctl_range){.start = row.start, .end = row.end});
+        table->cells += layout->count - layout->totals[layout->holders] + 1;
+        table->cells += row.entry.objection ? QUESTION_CELLS : 0;
     }
-    if (table->count == CTL_CSV_ROWS_MAX || table->cells > CELLS_MAX) {
+    if (table->rows.count == CTL_CSV_ROWS_MAX || table->cells > CELLS_MAX) {
         ctl_csv_problem(
             csv, "there are too many entries; split the file, or import a shorter time with --until");
-    } else if (WP_ARRAY_RESERVE(table->rows, table->count, table->capacity, 64) ||
-               (!vacant && !(row.person = strdup(cell)))) {
+    } else if (WP_ARRAY_RESERVE(table->rows.all, table->rows.count, table->rows.capacity, 64) ||
+               (person[0] && !(row.person = strdup(person)))) {
         ctl_csv_problem(csv, "out of memory");
     } else {
-        table->rows[table->count++] = row;
+        table->rows.all[table->rows.count++] = row;
         return;
     }
     row_free(&row);
 }
 
-static void row_parse(struct ctl_csv *csv, char *const *cells, void *context)
+/* Reads a line of a table that has a column for each day. A line of weekdays belongs to the header. */
+static void days_parse(struct table *table, char *const *fields)
 {
-    struct table *table = context;
     const struct ctl_layout *layout = &table->layout;
-    struct row row = {.line = csv->line};
-    if (ctl_layout_is_absence(layout, csv->cells)) {
+    struct ctl_csv *csv = &table->schedule->remarks;
+    unsigned weekdays = 0;
+    unsigned others = 0;
+    for (unsigned i = 0; i < layout->count; i++) {
+        const char *cell = csv->cells[i];
+        if (layout->columns[i].meaning == CTL_MEANS_DATES && cell[0]) {
+            struct ctl_moment date;
+            bool is_weekday = ctl_moment_parse(table->dates[i], &date) && ctl_moment_is_on(&date, cell);
+            weekdays += is_weekday;
+            others += !is_weekday;
+        }
+    }
+    for (unsigned i = 0; i < layout->count && !csv->problems && (others > 0 || weekdays < 2); i++) {
+        struct ctl_rota_row row = {.line = csv->line, .place = i};
+        if (layout->columns[i].meaning == CTL_MEANS_DATES && (table->dates[i][0] || csv->cells[i][0]) &&
+            cell_merge(table, &row, table->dates[i], &row.start) && times_read(table, fields, &row)) {
+            holder_parse(table, row, csv->cells);
+        }
+    }
+}
+
+static void line_parse(struct table *table, char *const *cells)
+{
+    struct ctl_csv *csv = &table->schedule->remarks;
+    const struct ctl_layout *layout = &table->layout;
+    struct ctl_rota_row row = {.line = csv->line};
+    if (dates_take(table, csv->cells)) {
+        return;
+    }
+    if (ctl_entry_is_absence(layout, csv->cells)) {
         table->absences++;
         return;
     }
-    if (!cells[ROLE][0] && !table->roleless_line) {
+    if (!cells[CTL_MEANS_ROLE][0] && !table->roleless_line) {
         table->roleless_line = csv->line;
     }
-    if (is_other_role(table, cells[ROLE])) {
+    if (cells[CTL_MEANS_ROLE][0] && json_object_size(table->roles) < ROLES_OFFERED_MAX) {
+        json_object_set_new(table->roles, ctl_csv_shown(cells[CTL_MEANS_ROLE]), json_true());
+    }
+    if (is_other_role(table, cells[CTL_MEANS_ROLE])) {
         table->other_roles++;
+        return;
+    }
+    if (layout->holders == CTL_MEANS_DATES) {
+        days_parse(table, cells);
         return;
     }
     bool was_valid = !csv->problems;
     bool has_times = times_read(table, cells, &row);
     bool may_skip = was_valid && !has_times;
     for (row.place = 0; row.place < layout->count; row.place++) {
-        if (layout->uses[row.place] == CTL_COLUMN_HOLDER && has_times) {
+        char person[CTL_KEY_SIZE];
+        if (layout->columns[row.place].meaning != layout->holders) {
+            continue;
+        }
+        if (has_times) {
             holder_parse(table, row, csv->cells);
-        } else if (layout->uses[row.place] == CTL_COLUMN_HOLDER) {
-            may_skip = may_skip && ctl_people_skip_row(table->schedule, csv->cells[row.place]);
+        } else if (may_skip &&
+                   (csv->cells[row.place][0] || !ctl_entry_is_coded(layout) || !table->schedule->is_feed)) {
+            ctl_entry_person(layout, csv->cells, row.place, person);
+            may_skip = ctl_people_skip_row(table->schedule, person);
         }
     }
     if (may_skip) {
@@ -282,34 +412,31 @@ static void row_parse(struct ctl_csv *csv, char *const *cells, void *context)
     }
 }
 
-/* Returns the days from an all-day row's end to its hand-over: 0 if rows end on the date on which the next
- * one starts, and otherwise 1. */
-static int64_t last_day_find(const struct table *table, unsigned order)
+/* Fills the empty cells of merged columns. */
+static void row_parse(struct ctl_csv *csv, char *const *written, void *context)
 {
-    unsigned chained = 0;
-    unsigned whole = 0;
-    for (uint32_t i = 0; i < table->count; i++) {
-        const struct row *row = &table->rows[i];
-        int64_t end_s = row->end.date_s[order];
-        if (row->end.has_time || !row->end.orders) {
+    struct table *table = context;
+    char *const *record = csv->cells;
+    char *cells[CTL_RECORD_CELLS_MAX];
+    char *fields[CTL_FIELD_COUNT];
+    memcpy((void *)cells, (const void *)record, sizeof cells);
+    memcpy((void *)fields, (const void *)written, sizeof fields);
+    for (unsigned i = 0; i < table->layout.count; i++) {
+        enum ctl_meaning field = ctl_meaning_field(table->layout.columns[i].meaning);
+        if (!table->layout.columns[i].is_merged) {
             continue;
         }
-        whole = end_s == row->start.date_s[order] ? row->line : whole;
-        for (uint32_t k = i ? i - 1 : 1; k <= i + 1 && k < table->count; k += 2) {
-            int64_t next_s = table->rows[k].start.date_s[order];
-            chained = next_s == end_s && end_s > row->start.date_s[order] ? row->line : chained;
-            whole = next_s == end_s + CTL_DAY_S ? row->line : whole;
+        if (cells[i][0]) {
+            (void)snprintf(table->above[i], sizeof table->above[i], "%s", cells[i]);
+        }
+        cells[i] = table->above[i];
+        if (field < CTL_FIELD_COUNT) {
+            fields[field] = cells[i];
         }
     }
-    if (chained && whole) {
-        table->schedule->remarks.line = chained;
-        ctl_csv_problem(&table->schedule->remarks,
-            "the end is ambiguous: here it seems to be the day of the hand-over, but on line %u the shift's "
-            "last "
-            "day; add times",
-            whole);
-    }
-    return !chained;
+    csv->cells = cells;
+    line_parse(table, fields);
+    csv->cells = record;
 }
 
 static bool utc_of(
@@ -320,7 +447,7 @@ static bool utc_of(
         return true;
     }
     if (!ctl_zone_is_set(&schedule->zone)) {
-        ctl_csv_problem(&schedule->remarks, "the time has no zone; name one, such as --zone Europe/London");
+        ctl_question_ask_zone(schedule, "the time has no zone");
         return false;
     }
     /* An hour more or less does not matter outside the time of interest. */
@@ -328,16 +455,24 @@ static bool utc_of(
         (schedule->until_s && *ret_utc_s - 3600 >= schedule->until_s)) {
         return true;
     }
+    if (schedule->clock_change == CTL_CLOCK_CHANGE_AFTER) {
+        *ret_utc_s = local_s - ctl_zone_offset_s(&schedule->zone, *ret_utc_s + CTL_DAY_S);
+    }
+    if (schedule->clock_change != CTL_CLOCK_CHANGE_ASK) {
+        return true;
+    }
     char text[CTL_ZONE_TEXT_SIZE];
-    ctl_csv_problem(&schedule->remarks,
-        "%.20s occurs %s in %s, because the clocks change; add its offset from UTC, such as +01:00",
+    json_t *question = ctl_question_new("%.20s occurs %s in %s, because the clocks change",
         ctl_zone_format(&CTL_ZONE_UTC, local_s, text),
         ctl_zone_to_utc(&schedule->zone, local_s, ret_utc_s) ? "twice" : "never", schedule->zone.name);
+    ctl_question_offer(question, "clock-change", "on a clock that has not been changed yet", "before");
+    ctl_question_offer(question, "clock-change", "on a clock that has been changed", "after");
+    ctl_question_ask(schedule, question);
     return false;
 }
 
 /* Returns false if the rows after it would only repeat its problem. */
-static bool shift_add(struct ctl_schedule *schedule, struct row *row, int64_t start_s, int64_t end_s)
+static bool shift_add(struct ctl_schedule *schedule, struct ctl_rota_row *row, int64_t start_s, int64_t end_s)
 {
     int64_t from_s;
     int64_t until_s;
@@ -360,144 +495,176 @@ static bool shift_add(struct ctl_schedule *schedule, struct row *row, int64_t st
     return true;
 }
 
-/* Returns as shift_add does. */
-static bool row_add(const struct table *table, struct row *row, unsigned order, int64_t last_day)
+/* Asks for all undefined shifts at once. If only "Day" were defined, "Long day" would get its hours. */
+static void shifts_ask(const struct table *table, const struct ctl_rota_row *row)
 {
-    struct ctl_schedule *schedule = table->schedule;
-    struct ctl_range hours =
-        row->start.has_time ? (struct ctl_range){.start = row->start, .end = row->end} : row->entry.hours;
-    int64_t start_s = row->start.date_s[order];
-    int64_t end_s = row->end.orders ? row->end.date_s[order] : start_s;
-    int64_t after_s = end_s + (row->end.orders ? last_day : 1) * CTL_DAY_S;
-    bool matters = row_matters(schedule, row, 1U << order);
-    if (row->entry.objection && matters) {
-        ctl_csv_problem(&schedule->remarks, "%s", json_string_value(row->entry.objection));
-        return false;
+    bool is_weekly = ctl_layout_is_weekly(&table->layout);
+    const char *name = json_string_value(row->entry.undefined);
+    json_t *question = ctl_question_new(
+        "the %s of the shift \"%s\" are not known", is_weekly ? "days or hours" : "hours", name);
+    json_t *seen = json_object();
+    char list[CTL_NAMED_HOURS_MAX * CTL_KEY_SIZE] = "";
+    for (uint32_t i = 0; i < table->rows.count && !table->schedule->question; i++) {
+        name = json_string_value(table->rows.all[i].entry.undefined);
+        if (name && !json_object_get(seen, name) && json_object_size(seen) < CTL_NAMED_HOURS_MAX) {
+            size_t size = strlen(list);
+            (void)snprintf(list + size, sizeof list - size, "%s%s=%s" CTL_HOURS_BLANK, size ? ", " : "", name,
+                is_weekly ? "DAY-DAY " : "");
+            json_object_set_new(seen, name, json_true());
+        }
     }
-    if (row->end.has_time && row->end.orders) {
-        end_s += row->end.time_s >= CTL_DAY_S - 60 ? CTL_DAY_S : row->end.time_s; /* 23:59 means midnight. */
-        return shift_add(schedule, row, start_s + row->start.time_s, end_s);
-    }
-    if (!hours.start.has_time && schedule->handover_s >= 0) {
-        return shift_add(schedule, row, start_s + schedule->handover_s, after_s + schedule->handover_s);
-    }
-    if (!hours.start.has_time && !matters) {
-        ctl_schedule_cover(schedule, start_s, after_s);
-        return true;
-    }
-    if (!hours.start.has_time) {
-        ctl_csv_problem(
-            &schedule->remarks, "the shift has no times; say when a day begins, such as --handover 08:00");
-        return false;
-    }
-    if (after_s <= start_s || after_s - start_s > YEAR_JUMP_S) {
+    ctl_question_offer(
+        question, "shifts", "or =on (the row's times, or all day), or =off (not on call)", "%s", list);
+    ctl_question_ask(table->schedule, question);
+    json_decref(seen);
+}
+
+/* Adds a shift for each day from `day_s` to before `after_s`. Returns as shift_add does. */
+static bool days_add(struct ctl_schedule *schedule, struct ctl_rota_row *row, const struct ctl_range *hours,
+    int64_t day_s, int64_t after_s)
+{
+    if (after_s <= day_s || after_s - day_s > YEAR_JUMP_S) {
         ctl_csv_problem(&schedule->remarks, "the last day must follow the first, within 300 days");
         return true;
     }
-    if (matters) {
-        ctl_schedule_hours_check(schedule, &hours, table->is_24_hour);
-    }
-    for (int64_t at_s = start_s + hours.start.time_s; start_s < after_s; start_s += CTL_DAY_S) {
-        if (!shift_add(schedule, row, at_s, at_s + ctl_hours_length_s(&hours))) {
+    bool has_day = false;
+    for (; day_s < after_s; day_s += CTL_DAY_S) {
+        int64_t at_s = day_s + hours->start.time_s;
+        has_day |= ctl_period_has_day(hours, day_s);
+        if (ctl_period_has_day(hours, day_s) &&
+            !shift_add(schedule, row, at_s, at_s + ctl_hours_length_s(hours))) {
             return false;
         }
-        at_s += CTL_DAY_S;
+    }
+    if (!has_day && row->person) {
+        ctl_csv_warning(&schedule->remarks, "skipping \"%s\", whose shift does not start on this weekday",
+            ctl_csv_shown(row->person));
     }
     return true;
 }
 
-static int row_compare(const void *a, const void *b)
+/* Adds a row that has hours, with this kind of end date. Returns as shift_add does. */
+static bool hours_add(
+    const struct table *table, struct ctl_rota_row *row, struct ctl_range hours, enum ctl_meaning kind)
 {
-    const struct row *x = a;
-    const struct row *y = b;
-    int64_t difference = x->from_s - y->from_s;
-    if (!difference) {
-        difference = x->until_s != y->until_s ? y->until_s - x->until_s : (int64_t)x->line - y->line;
+    unsigned order = table->rows.order;
+    int64_t start_s = row->start.date_s[order];
+    int64_t end_s = row->end.orders ? row->end.date_s[order] : start_s;
+    bool is_continuous = kind == CTL_MEANS_CONTINUOUS_END && !hours.weekdays;
+    if (!(is_continuous && row->start.has_time) && ctl_rota_row_matters(table->schedule, row, 1U << order) &&
+        !ctl_schedule_hours_check(table->schedule, &hours, table->rows.is_24_hour)) {
+        return true;
     }
-    return (difference > 0) - (difference < 0);
+    if (is_continuous) {
+        return shift_add(
+            table->schedule, row, start_s + hours.start.time_s, end_s + ctl_hours_end_s(&hours.end));
+    }
+    bool is_overnight = hours.start.time_s + ctl_hours_length_s(&hours) > CTL_DAY_S;
+    if (kind == CTL_MEANS_LAST_DAY || (kind != CTL_MEANS_HANDOVER_DAY && !is_overnight)) {
+        end_s += CTL_DAY_S;
+    }
+    return days_add(table->schedule, row, &hours, start_s, end_s);
 }
 
-/* Returns a heading under which only `a` has this text, or NULL. Unless the rows are in doubt anyway,
- * it is an unknown column that both have filled, such as "Department". */
-static const char *difference_find(const struct row *a, const struct row *b, bool is_same)
+/* Returns as shift_add does. */
+static bool row_add(const struct table *table, struct ctl_rota_row *row, enum ctl_meaning kind)
 {
-    bool in_doubt = is_same || a->entry.is_unusual || b->entry.is_unusual;
-    json_t *cells = a->entry.unread;
-    for (void *at = json_object_iter(cells); at; at = json_object_iter_next(cells, at)) {
-        const json_t *other = json_object_get(b->entry.unread, json_object_iter_key(at));
-        if ((in_doubt || json_is_string(other)) && !json_equal(json_object_iter_value(at), other)) {
-            return json_object_iter_key(at);
+    struct ctl_schedule *schedule = table->schedule;
+    unsigned order = table->rows.order;
+    struct ctl_range hours = row->entry.hours;
+    bool matters = ctl_rota_row_matters(schedule, row, 1U << order);
+    if (row->entry.objection && matters) {
+        ctl_question_ask(schedule, json_incref(row->entry.objection));
+        return false;
+    }
+    if (row->entry.undefined && matters) {
+        shifts_ask(table, row);
+        return false;
+    }
+    if (!hours.start.has_time) {
+        hours.start = row->start;
+        hours.end = row->end;
+    }
+    if (hours.start.has_time) {
+        return hours_add(table, row, hours, kind);
+    }
+    int64_t start_s = row->start.date_s[order];
+    int64_t after_s =
+        (row->end.orders ? row->end.date_s[order] : start_s) + (kind == CTL_MEANS_LAST_DAY) * CTL_DAY_S;
+    if (schedule->handover_s >= 0 && hours.weekdays) {
+        hours.start.time_s = hours.end.time_s = schedule->handover_s;
+        return days_add(schedule, row, &hours, start_s, after_s);
+    }
+    if (schedule->handover_s >= 0) {
+        return shift_add(schedule, row, start_s + schedule->handover_s, after_s + schedule->handover_s);
+    }
+    if (matters) {
+        return times_refuse(table, ctl_question_handover("the shift has no times"));
+    }
+    ctl_schedule_cover(schedule, start_s, after_s);
+    return true;
+}
+
+/* Returns the row's kind of end date, and notes it for the preview. */
+static enum ctl_meaning end_kind_take(
+    struct table *table, const struct ctl_rota_row *row, struct ctl_span span)
+{
+    if (!row->end.orders) {
+        return CTL_MEANS_LAST_DAY;
+    }
+    if (row->end.has_time && row->is_continuous) {
+        return CTL_MEANS_CONTINUOUS_END;
+    }
+    enum ctl_meaning kind = row->end.has_time ? span.timed : span.untimed;
+    if (!ctl_layout_is_weekly(&table->layout)) {
+        table->layout.columns[row->end_place].meaning = kind;
+    }
+    return kind;
+}
+
+static bool order_find(struct table *table)
+{
+    static const char *const orders[][2] = {[CTL_DMY] = {"dmy", "day, month, year"},
+        [CTL_MDY] = {"mdy", "month, day, year"},
+        [CTL_YMD] = {"ymd", "year, month, day"}};
+    for (uint32_t i = 0; i < table->rows.count; i++) {
+        const struct ctl_rota_row *row = &table->rows.all[i];
+        if (!dates_differ(&row->start, table->orders) && !dates_differ(&row->end, table->orders)) {
+            continue;
         }
+        json_t *question = ctl_question_new("the date \"%s\" is ambiguous", ctl_csv_shown(row->date));
+        for (unsigned order = 0; order < CTL_DATE_ORDERS; order++) {
+            if (table->orders & (1U << order)) {
+                ctl_question_offer(question, "date-order", orders[order][1], "%s", orders[order][0]);
+            }
+        }
+        table->schedule->remarks.line = row->line;
+        ctl_question_ask(table->schedule, question);
+        return false;
     }
-    return NULL;
+    table->rows.order = (unsigned)__builtin_ctz(table->orders);
+    return true;
 }
 
-/* A row that overlaps another one takes the role from it. That is an error if they only seem to be about the
- * same time and role. */
-static void rivals_check(const struct table *table, const struct row *outer, const struct row *row)
+static void rows_add(struct table *table)
 {
     struct ctl_csv *csv = &table->schedule->remarks;
-    bool is_same = row->from_s == outer->from_s && row->until_s == outer->until_s;
-    const char *heading = difference_find(row, outer, is_same);
-    heading = heading ? heading : difference_find(outer, row, is_same);
-    csv->line = row->line;
-    if (is_same && row->place != outer->place) {
-        ctl_csv_problem(csv, "two columns name a holder for the same time; choose one with --column HEADING");
-    } else if (heading) {
-        ctl_csv_problem(csv,
-            "only \"%s\" tells this row from line %u, which names somebody else for that time; give the "
-            "shifts' hours with --shifts, rename the column to \"role\", or list its heading in --ignore",
-            ctl_csv_shown(heading), outer->line);
-    } else if (is_same && row->start.has_time && !row->end.orders && !table->is_24_hour &&
-               row->start.clock == CTL_CLOCK_UNKNOWN && row->end.clock == CTL_CLOCK_UNKNOWN) {
-        ctl_csv_problem(csv, CTL_HOURS_AMBIGUOUS);
+    unsigned order = table->rows.order;
+    struct ctl_span span = ctl_span_find(&table->layout, &table->rows);
+    if (csv->problems) {
+        return;
     }
-}
-
-/* Reorders the rows. */
-static void overlaps_check(const struct table *table)
-{
-    const struct row *outer = table->rows;
-    qsort(table->rows, table->count, sizeof *table->rows, row_compare);
-    for (uint32_t i = 1; i < table->count && !table->schedule->remarks.problems; i++) {
-        const struct row *row = &table->rows[i];
-        const struct row *rival =
-            row->from_s == row[-1].from_s && row->until_s == row[-1].until_s ? row - 1 : outer;
-        bool competes = row->until_s <= outer->until_s || outer->until_s - row->from_s > HANDOVER_OVERLAP_S;
-        if (row->until_s && competes && strcasecmp(row->person, rival->person) != 0) {
-            rivals_check(table, rival, row);
-        }
-        if (row->until_s > outer->until_s) {
-            outer = row;
-        }
-    }
-}
-
-static void rows_add(const struct table *table)
-{
-    struct ctl_csv *csv = &table->schedule->remarks;
-    for (uint32_t i = 0; i < table->count; i++) {
-        const struct row *row = &table->rows[i];
-        if (dates_differ(&row->start, table->orders) || dates_differ(&row->end, table->orders)) {
-            csv->line = row->line;
-            ctl_csv_problem(csv, "the date \"%s\" is ambiguous; give --date-order dmy, mdy or ymd",
-                ctl_csv_shown(row->date));
-            return;
-        }
-    }
-    unsigned order = (unsigned)__builtin_ctz(table->orders);
-    int64_t last_day = last_day_find(table, order);
-    for (uint32_t i = 0; i < table->count; i++) {
-        int64_t start_s = table->rows[i].start.date_s[order];
-        int64_t above_s = table->rows[i ? i - 1 : 0].start.date_s[order];
-        csv->line = table->rows[i].line;
+    for (uint32_t i = 0; i < table->rows.count; i++) {
+        int64_t start_s = table->rows.all[i].start.date_s[order];
+        int64_t above_s = table->rows.all[i ? i - 1 : 0].start.date_s[order];
+        csv->line = table->rows.all[i].line;
         if (llabs(start_s - above_s) > YEAR_JUMP_S) {
             ctl_csv_warning(csv, "the date is %lld days from that on line %u; check the year of both",
-                llabs(start_s - above_s) / CTL_DAY_S, table->rows[i - 1].line);
+                llabs(start_s - above_s) / CTL_DAY_S, table->rows.all[i - 1].line);
         }
-        struct row *row = &table->rows[i];
+        struct ctl_rota_row *row = &table->rows.all[i];
         bool was_valid = !csv->problems;
-        bool goes_on = row_add(table, row, order, last_day);
+        bool goes_on = row_add(table, row, end_kind_take(table, row, span));
         if (was_valid && csv->problems && !row->until_s && row->person &&
             table->schedule->count < WP_ROLE_SHIFTS_MAX &&
             ctl_people_skip_row(table->schedule, row->person)) {
@@ -506,40 +673,70 @@ static void rows_add(const struct table *table)
             return;
         }
     }
-    if (table->count > 0) {
-        overlaps_check(table);
+    ctl_overlaps_check(&table->layout, &table->rows);
+}
+
+static void roles_check(const struct table *table)
+{
+    struct ctl_schedule *schedule = table->schedule;
+    const char *own = table->layout.role_cell ? table->layout.role_cell : schedule->role;
+    bool is_mixed = !own && json_object_size(table->roles) > 1;
+    schedule->remarks.line = 0;
+    if (table->other_roles) {
+        ctl_csv_warning(
+            &schedule->remarks, "skipping the rows whose \"role\" is not %s (%u)", own, table->other_roles);
+    }
+    if (table->other_roles && table->roleless_line) {
+        schedule->remarks.line = table->roleless_line;
+        empty_refuse(table, ctl_layout_find(&table->layout, CTL_MEANS_ROLE),
+            ctl_question_new("the \"role\" is empty; with several roles, every row needs one"));
+    } else if (is_mixed && !schedule->layout) {
+        ctl_csv_warning(&schedule->remarks, "showing the rows of several roles; choose one with --column");
+    } else if (is_mixed || (table->other_roles && table->rows.count == 0 && !schedule->remarks.problems)) {
+        unsigned place = ctl_layout_find(&table->layout, CTL_MEANS_ROLE);
+        json_t *question = ctl_question_new(
+            "it is not known which rows under \"%s\" are this role's", table->layout.columns[place].label);
+        for (void *at = json_object_iter(table->roles); at; at = json_object_iter_next(table->roles, at)) {
+            ctl_question_offer(question, "column", "only these rows", "%s", json_object_iter_key(at));
+        }
+        ctl_layout_offer(&table->layout, question, place, CTL_MEANS_SHIFT);
+        ctl_layout_offer(&table->layout, question, place, CTL_MEANS_IGNORE);
+        schedule->remarks.line = table->header_line;
+        ctl_question_ask(schedule, question);
     }
 }
 
 void ctl_rota_table_parse(struct ctl_schedule *schedule, const char *text, size_t size)
 {
-    static const struct ctl_csv_format format = {columns, COLUMN_COUNT, row_parse, header_parse};
-    struct table table = {.schedule = schedule, .layout.schedule = schedule, .orders = schedule->date_orders};
-    ctl_csv_parse(&schedule->remarks, &format, text, size, &table);
-    if (schedule->remarks.problems && !table.has_header) {
-        schedule->remarks.line = 0;
+    static const struct ctl_csv_format format = {
+        columns, CTL_FIELD_COUNT, row_parse, header_parse, header_locate};
+    struct table *table = calloc(1, sizeof *table);
+    if (!table) {
+        ctl_csv_problem(&schedule->remarks, "out of memory");
+        return;
+    }
+    table->schedule = table->layout.schedule = schedule;
+    table->orders = schedule->date_orders;
+    table->roles = json_object();
+    ctl_csv_parse(&schedule->remarks, &format, text, size, table);
+    if (!schedule->remarks.problems && !table->header_line) {
         ctl_csv_problem(&schedule->remarks,
-            "expected iCalendar, or a row for each shift under a header such as date,start,end,name");
+            "expected iCalendar, or a table with a header and with dates that have a year, like 2027-01-31");
     }
-    if (table.other_roles && table.roleless_line) { /* A spreadsheet saves merged cells like this. */
-        schedule->remarks.line = table.roleless_line;
-        ctl_csv_problem(&schedule->remarks, "the \"role\" is empty; with several roles, every row needs one");
-    }
-    if (table.other_roles) {
-        schedule->remarks.line = 0;
-        ctl_csv_warning(&schedule->remarks, "skipping the rows whose \"role\" is not %s (%u)",
-            table.layout.role_cell ? table.layout.role_cell : schedule->role, table.other_roles);
-    }
-    if (table.absences) {
+    roles_check(table);
+    if (table->absences) {
         schedule->remarks.line = 0;
         ctl_csv_warning(
-            &schedule->remarks, "skipping the rows of leave and other absence (%u)", table.absences);
+            &schedule->remarks, "skipping the rows of leave and other absence (%u)", table->absences);
     }
-    if (!schedule->remarks.problems) {
-        rows_add(&table);
+    if (!schedule->remarks.problems && order_find(table)) {
+        rows_add(table);
     }
-    for (uint32_t i = 0; i < table.count; i++) {
-        row_free(&table.rows[i]);
+    schedule->columns = ctl_layout_describe(&table->layout);
+    for (uint32_t i = 0; i < table->rows.count; i++) {
+        row_free(&table->rows.all[i]);
     }
-    free(table.rows);
+    json_decref(table->roles);
+    free(table->rows.all);
+    free(table);
 }

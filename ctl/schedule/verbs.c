@@ -13,8 +13,9 @@
 #include "base/json.h"
 #include "ctl/list.h"
 #include "ctl/schedule/difference.h"
-#include "ctl/schedule/moment.h"
+#include "ctl/schedule/meaning.h"
 #include "ctl/schedule/people.h"
+#include "ctl/schedule/preview.h"
 #include "ctl/schedule/source.h"
 #include "ctl/setup/paths.h"
 #include "node/config/feed.h"
@@ -29,6 +30,7 @@ struct import {
     struct ctl_arguments arguments; /* A feed's settings take the place of options. */
     struct ctl_source source;
     bool is_feed;
+    const char *feed; /* As in the schedule. */
     struct ctl_access *access;
     json_t *users;
     json_t *begun; /* By role: the running shifts of the personal feeds so far, with their true starts. */
@@ -62,6 +64,41 @@ static bool limit_parse(
     return *ret_s > 0;
 }
 
+/* Reads the settings that say what a table's columns, shifts and times mean. */
+static int statements_read(const struct ctl_arguments *arguments, struct ctl_schedule *schedule)
+{
+    struct ctl_statement statement;
+    for (const char *at = arguments->layout; at && *at;) {
+        if (ctl_statement_next(&at, &statement) || !*at) {
+            continue;
+        }
+        ctl_fail(CTL_USAGE,
+            "invalid layout at \"%s\": expected a list like 'Starting=week, Nights=name "
+            "20:00-08:00, *=ignore', with these meanings:",
+            at);
+        for (enum ctl_meaning meaning = 0; meaning <= CTL_MEANS_IGNORE; meaning++) {
+            (void)fprintf(stderr, "    %-16s%s\n", ctl_meanings[meaning].word, ctl_meanings[meaning].says);
+        }
+        return CTL_USAGE;
+    }
+    schedule->layout = arguments->layout;
+    if (!ctl_hours_define(arguments->shifts, &schedule->hours)) {
+        return ctl_fail(CTL_USAGE,
+            "invalid or ambiguous shifts \"%s\": expected up to %u, like "
+            "'Night=20:00-08:00, Weekend=Sat-Sun 08:00-08:00, X=on, Clinic=off'",
+            arguments->shifts, CTL_NAMED_HOURS_MAX);
+    }
+    const char *change = arguments->clock_change;
+    if (change && strcasecmp(change, "before") == 0) {
+        schedule->clock_change = CTL_CLOCK_CHANGE_BEFORE;
+    } else if (change && strcasecmp(change, "after") == 0) {
+        schedule->clock_change = CTL_CLOCK_CHANGE_AFTER;
+    } else if (change) {
+        return ctl_fail(CTL_USAGE, "invalid clock change \"%s\": expected before or after", change);
+    }
+    return CTL_OK;
+}
+
 static int settings_read(const struct ctl_arguments *arguments, struct ctl_schedule *ret_schedule)
 {
     static const char *const orders[] = {[CTL_DMY] = "dmy", [CTL_MDY] = "mdy", [CTL_YMD] = "ymd"};
@@ -72,10 +109,8 @@ static int settings_read(const struct ctl_arguments *arguments, struct ctl_sched
         .owner = arguments->owner,
         .remarks.literal = arguments->literal};
     ctl_words_key(arguments->ignore ? arguments->ignore : "", "", schedule.ignored);
-    if (!ctl_hours_define(arguments->shifts, &schedule.hours)) {
-        return ctl_fail(CTL_USAGE,
-            "invalid or ambiguous shifts \"%s\": expected a list like " CTL_SHIFTS_EXAMPLE,
-            arguments->shifts);
+    if (statements_read(arguments, &schedule)) {
+        return CTL_USAGE;
     }
     struct ctl_moment handover = {.time_s = -1};
     if (arguments->zone && !ctl_zone_find(arguments->zone, &schedule.zone) &&
@@ -161,6 +196,10 @@ static void report_print(const struct ctl_zone *zone, const json_t *report)
     printf(": shifts: %lld; changes: %zu; gaps: %zu; overlaps: %zu\n",
         (long long)wp_json_number(report, "shifts"), wp_json_count(report, "changes"),
         wp_json_count(report, "gaps"), wp_json_count(report, "overlaps"));
+    if (wp_json_true(report, "dry_run")) {
+        ctl_preview_print(report);
+        putchar('\n');
+    }
 }
 
 /* Adds a personal feed's current shifts to those of its role, and returns them all, borrowed. */
@@ -193,7 +232,7 @@ static void earlier_shifts_check(struct ctl_schedule *schedule)
         schedule->remarks.line = 0;
         ctl_csv_warning(&schedule->remarks,
             "keeping the shifts before its first entry, such as that of %s from %s; to remove them, import "
-            "it once with role schedule --from now",
+            "it once with wardpostctl role schedule --from now",
             user_of(shift, "user"), ctl_zone_format(&schedule->zone, start_s, start));
         return;
     }
@@ -247,6 +286,9 @@ static json_t *report_make(const struct import *import, const struct ctl_schedul
         json_decref(report);
         return NULL;
     }
+    json_t *shifts = shifts_pack(schedule);
+    ctl_preview_add(report, schedule, shifts);
+    json_decref(shifts);
     return report;
 }
 
@@ -295,6 +337,11 @@ static int import_run(const struct import *import, const char *name, json_t *rep
     schedule.users = import->users;
     schedule.stored = json_object_get(role, "shifts");
     schedule.is_feed = import->is_feed;
+    schedule.feed = import->feed;
+    if (import->is_feed && arguments->until && wp_duration_parse_ms(arguments->until)) {
+        /* The limit moves once a day, so that a sync does not change something every time. */
+        schedule.until_s += CTL_DAY_S - schedule.until_s % CTL_DAY_S;
+    }
     if (!status && schedule.owner && !json_object_get(import->users, schedule.owner)) {
         status = ctl_fail(CTL_NOT_FOUND, "the owner \"%s\" is not a username", schedule.owner);
     }
@@ -313,11 +360,12 @@ static int import_run(const struct import *import, const char *name, json_t *rep
         report = request ? report_make(import, &schedule, role, request) : NULL;
         status = report ? CTL_OK : ctl_fail(CTL_TEMPORARY, "out of memory");
     }
-    if (report && import->is_feed && loses_most(&schedule, report)) {
+    if (report && import->feed && loses_most(&schedule, report)) {
         schedule.remarks.line = 0;
         ctl_csv_problem(&schedule.remarks,
-            "it would remove most of the schedule, and may be incomplete; if it is right, import it once "
-            "with role schedule --from now --until 400d, and a personal feed also with --owner");
+            "it would remove most of the schedule, and may be incomplete; if it is right, run "
+            "wardpostctl role sync --accept %s",
+            import->feed);
     }
     int verdict = ctl_schedule_free(&schedule, import->source.name);
     status = status ? status : verdict;
@@ -388,6 +436,8 @@ static int role_preview(const struct ctl_arguments *arguments)
     status = status ? status : ctl_source_read(&source, &schedule);
     ctl_schedule_check(&schedule);
     json_t *shifts = shifts_pack(&schedule);
+    json_t *report = json_pack("{s:O}", "shifts", shifts);
+    ctl_preview_add(report, &schedule, shifts);
     int verdict = ctl_schedule_free(&schedule, source.name);
     status = status ? status : verdict;
     for (size_t i = 0; !status && !arguments->json && i < json_array_size(shifts); i++) {
@@ -395,8 +445,11 @@ static int role_preview(const struct ctl_arguments *arguments)
         printf("  %s\n", user_of(json_array_get(shifts, i), "user"));
     }
     if (!status && arguments->json) {
-        ctl_print_json_new(json_pack("{s:O}", "shifts", shifts));
+        ctl_print_json(report);
+    } else if (!status) {
+        ctl_preview_print(report);
     }
+    json_decref(report);
     json_decref(shifts);
     return status;
 }
@@ -417,6 +470,9 @@ static int feed_run(struct import import, const char *path, json_t *reports)
     const char *file = strrchr(path, '/') + 1;
     (void)snprintf(role, sizeof role, "%.*s", (int)(strlen(file) - strlen(".yaml")), file);
     (void)snprintf(name, sizeof name, "the feed of %s", role);
+    if (!import.arguments.accept || strcmp(import.arguments.accept, role) != 0) {
+        import.feed = name + strlen("the feed of ");
+    }
     char *owner = role;
     (void)strsep(&owner, "@");
     char shared[PATH_MAX + PATH_SIZE];
@@ -435,6 +491,10 @@ static int feed_run(struct import import, const char *path, json_t *reports)
     import.arguments.owner = config->owner[0] ? config->owner : owner;
     import.arguments.column = setting_of(config->column);
     import.arguments.domains = setting_of(config->domains);
+    import.arguments.layout = setting_of(config->layout);
+    import.arguments.clock_change = setting_of(config->clock_change);
+    import.arguments.until = setting_of(config->until);
+    import.arguments.literal = config->literal;
     import.arguments.shifts = config->shifts;
     import.arguments.zone = setting_of(config->zone);
     import.arguments.handover = setting_of(config->handover);
@@ -497,7 +557,7 @@ const struct ctl_verb ctl_schedule_verbs[] = {
         "wardpostctl role schedule cardio rota.csv --zone Europe/London --dry-run",
         FOR_CLUSTER | FOR_IMPORT | FOR_CSV | FOR_ROTA, .run = role_schedule,
         .audit = {{"POST /v1/roles/*/shifts", "role schedule"}}},
-    {"role preview", "FILE", "list the shifts in a CSV or iCalendar file, without a cluster",
+    {"role preview", "FILE", "show how a CSV or iCalendar rota is read, without a cluster",
         "wardpostctl role preview rota.ics --until 30d", FOR_CSV | FOR_ROTA, .run = role_preview},
     {"role sync", NULL, "import each role's schedule from its feed; a timer runs this",
         "wardpostctl role sync --dry-run", FOR_CLUSTER | FOR_IMPORT | FOR_FEEDS, .run = role_sync,

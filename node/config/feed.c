@@ -16,7 +16,11 @@
     X(T, TEXT, date_order, "", 0, 3, "dmy, mdy or ymd")                                                      \
     X(T, TEXT, ignore, "", 0, 128, "words that may stand beside a name")                                     \
     X(T, TEXT, column, "", 0, 128, "the heading of the role's column")                                       \
-    X(T, TEXT, shifts, "", 0, 500, "the hours of shifts that have only a name")                              \
+    X(T, TEXT, layout, "", 0, 4000, "what the columns mean")                                                 \
+    X(T, TEXT, clock_change, "", 0, 6, "before or after")                                                    \
+    X(T, TEXT, until, "", 0, 32, "how far ahead to import")                                                  \
+    X(T, BOOL, literal, "false", 0, 1, "take every row and cell as written")                                 \
+    X(T, TEXT, shifts, "", 0, 4000, "the hours of shifts that have only a name")                             \
     X(T, TEXT, domains, "", 0, 500, "the domains of the hospital's mail addresses")                          \
     X(T, TEXT, owner, "", 0, 64, "the user whose personal calendar this is")                                 \
     X(T, TEXT, user_agent, "", 0, 500, "the User-Agent header of the request")                               \
@@ -35,7 +39,7 @@ static int feed_check(struct wp_config_guard *guard, const void *loaded)
     const struct wp_feed_config *config = loaded;
     const char *url = config->url;
     const char *quotable[] = {config->zone, config->handover, config->encoding, config->column,
-        config->shifts, config->domains, config->owner};
+        config->shifts, config->domains, config->owner, config->layout};
     for (size_t i = 0; i < WP_CONFIG_COUNT(quotable); i++) {
         if (strstr(quotable[i], "://")) {
             return wp_config_guard_fail(guard, 1, "only \"url\" takes an address");

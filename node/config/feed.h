@@ -2,6 +2,7 @@
 #ifndef WP_NODE_CONFIG_FEED_H
 #define WP_NODE_CONFIG_FEED_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* No text is NULL. An empty one stands for the default. */
@@ -9,6 +10,8 @@ struct wp_feed_config {
     char *url, *ca_file, *user_agent;
     /* As the options of `role schedule`. */
     char *zone, *handover, *date_order, *ignore, *encoding, *column, *shifts, *domains, *owner;
+    char *layout, *clock_change, *until;
+    bool literal;
 };
 
 /* Loads and checks a file. WP_E_NOT_FOUND or WP_E_CONFIG, with a sentence that names the file and line. */

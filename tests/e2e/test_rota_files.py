@@ -1,6 +1,7 @@
 """Rotas as they are saved, read by `role preview`, which needs no cluster (docs/operator/on-call.md)."""
 import json
 import re
+import shlex
 import shutil
 from datetime import datetime, timezone
 
@@ -95,7 +96,10 @@ def test_a_table_across_both_changes_of_summer_time(read):
     assert read.shifts(head + "2027-03-27,20:00,08:00,a\n2027-10-30,20:00,08:00,b", *BERLIN) == [
         "03-27 19:00 03-28 06:00 a", "10-30 18:00 10-31 07:00 b"]
     assert "line 2: Sun 2027-03-28 02:30 occurs never" in read.refusal(head + "2027-03-27,20,2:30,a", *BERLIN)
-    assert "line 2: Sun 2027-10-31 02:30 occurs twice" in read.refusal(head + "2027-10-31,2:30,8,a", *BERLIN)
+    assert "line 2: Sun 2027-10-31 02:30 occurs twice" in read.refusal(head + "2027-10-31,0230,8,a", *BERLIN)
+    for clock, start in ("before", "00:30"), ("after", "01:30"):
+        assert read.shifts(head + "2027-10-31,0230,8,a", *BERLIN, "--clock-change", clock) == [
+            f"10-31 {start} 10-31 07:00 a"]
     assert read.shifts(head + "2027-10-31,02:30+01:00,8,a", *BERLIN) == ["10-31 01:30 10-31 07:00 a"]
 
 
@@ -120,7 +124,7 @@ def test_a_table_is_not_guessed_at(read):
         ("2027-01-14,8,20,a\n" * 4001, "more than 4000 shifts"),
     ]:
         assert words in read.refusal(head + rows, *BERLIN), rows
-    assert "such as date,start,end,name" in read.refusal("date,day,night\n2027-01-14,a,b")
+    assert "'day=HH:MM-HH:MM, night=HH:MM-HH:MM'" in read.refusal("date,day,night\n2027-01-14,a,b")
     assert "line 2: the time has no zone" in read.refusal(head + "2027-01-14,8,20,a")
     assert read.shifts(head + "03/04/2027,8,20,a", *BERLIN, "--date-order", "mdy")[0].startswith("03-04")
     assert read.shifts(head + "Sat 03/04/2027,8,20,a", *BERLIN)[0].startswith("04-03")
@@ -165,7 +169,7 @@ def test_a_grid_takes_only_the_chosen_columns(read):
     grid = "Date,Renal,ICU day,ICU night\n2027-01-14,ann,,omar\n2027-01-15,leave,TBC,priya\n"
     hours = (*BERLIN, "--shifts", "Day=8am-8pm, Night=8pm-8am")
     assert read.shifts(grid, *hours, "--column", "icu") == NIGHTS
-    assert "--column HEADING" in read.refusal(grid, *hours)
+    assert "--column 'HEADING'" in read.refusal(grid, *hours)
     assert "--column" in read.refusal("date,name\n2027-01-14,a", *hours, "--column", "icu")
     assert "line 4: this header differs" in read.refusal(
         grid + "Date,ICU day,ICU night,Renal\n", *hours, "--column", "icu")
@@ -232,7 +236,7 @@ def test_a_run_of_nights_within_a_run_of_days(read):
 def test_the_hand_over_dates_a_night_from_midnight(read):
     options = ("--zone", "UTC", "--shifts", "Night 00:00-08:00")
     for text in "date,night\n2027-01-14,a", calendar(event("DTSTART;VALUE=DATE:20270114", who="Night: a")):
-        assert "--handover 00:00" in read.refusal(text, *options)
+        assert "--handover '00:00'" in read.refusal(text, *options)
         assert read.shifts(text, *options, "--handover", "08:00")[0].startswith("01-15 00:00 01-15 08:00")
         assert read.shifts(text, *options, "--handover", "00:00")[0].startswith("01-14 00:00 01-14 08:00")
 
@@ -329,10 +333,72 @@ def test_a_calendar_is_not_guessed_at(read):
         assert "the rota is empty" in read.refusal(empty)
 
 
+def test_nothing_in_an_event_that_is_over_blocks_a_calendar(read):
+    start, hour = "DTSTART:20210301T200000Z", "DURATION:PT1H"
+    ended = "RRULE:FREQ=WEEKLY;UNTIL=20210601T000000Z"
+    change = event("RECURRENCE-ID;RANGE=THISANDFUTURE:20210405T200000Z", "DTSTART:20210405T200000Z", hour)
+    for old in [event(start, hour, ended) + change, event(start, hour, ended, "EXRULE:FREQ=DAILY"),
+                event(start, hour, "RRULE:FREQ=SOMETIMES;UNTIL=20210601"), event(start, "DTEND:later"),
+                event(start, hour, "RRULE:FREQ=HOURLY;COUNT=9"), event("DTSTART:20210230T200000Z", hour),
+                event("DTSTART;TZID=Mars:20210301T200000", hour), event("DTEND:20210301T200000Z"),
+                event("DTSTART;VALUE=DATE:20210301", "RRULE:FREQ=WEEKLY;BYDAY=MO,TU,WE;COUNT=600"),
+                event(start, hour, ended, "EXDATE:" + ",".join(["20210308T200000Z"] * 600)),
+                event(start, "RDATE:20210401T200000Z"), event(start, "RECURRENCE-ID:20210301", uid=""),
+                event("DTSTART;VALUE=DATE:20261215", "RRULE:FREQ=DAILY;COUNT=3")]:
+        assert read.shifts(calendar(old, event(*TIMED, uid="new"))) == NIGHTS[:1], old
+    weekly = event(start, hour, "RRULE:FREQ=WEEKLY", "EXDATE;TZID=Mars:20210308T200000")
+    swap = event("RECURRENCE-ID:2021-03-15 20h", "SEQUENCE:1", "DTSTART:20210315T200000Z")
+    assert len(read.shifts(calendar(weekly, swap), "--until", "14d")) == 2
+    for live in [weekly + change, event(start, hour, "RRULE:FREQ=SOMETIMES"),
+                 event(start, "RRULE:FREQ=WEEKLY;COUNT=400"), event(start, "RDATE:20270401T200000Z"),
+                 event(start, "DURATION:P400W", "EXRULE:FREQ=DAILY")]:
+        assert "the event" in read.refusal(calendar(live, event(*TIMED, uid="new"))), live
+
+
+def test_a_week_of_nights_does_not_take_the_days(read):
+    rows = [("04", "08", "08:00", "17:00", "day"), ("04", "07", "17:00", "08:00", "late"),
+            ("08", "11", "17:00", "08:00", "weekend")]
+    for header, line in [("From,To,Hours", "2027-01-{0},2027-01-{1},{2}-{3},{4}\n"),
+                         ("From,Start time,To,End time", "2027-01-{0},{2},2027-01-{1},{3},{4}\n")]:
+        text = f"{header},Name\n" + "".join(line.format(*row) for row in rows)
+        options = ["--zone", "UTC"]
+        for option, value in ("--shifts", "Unbroken4=Fri 17:00-Mon 08:00"), ("--layout", "To=last day"):
+            assert f"{option} '{value}'" in read.refusal(text, *options)
+            options += [option, value]
+        assert read.shifts(text, *options)[7:] == [
+            "01-07 17:00 01-08 08:00 late", "01-08 08:00 01-08 17:00 day", "01-08 17:00 01-11 08:00 weekend"]
+        chained = f"{header},Name\n" + line.format(*rows[0]) + line.format(*rows[2])
+        assert len(read.shifts(chained, "--zone", "UTC")) == 2
+
+
+def test_a_layout_must_fit_the_file(read):
+    text = "W/C,Days,Given,Family,Family\n2027-01-11,Thu-Fri,Ann,Day,x"
+    options = (*BERLIN, "--layout", "w/c=week, Days=weekdays, Given=name 20:00-08:00, column 4=surname")
+    assert "'column 5=ignore'" in read.refusal(text, *options)
+    options += ("--layout", "*=ignore")
+    assert read.shifts(text, *options) == [night[:24] + "Ann Day" for night in NIGHTS]
+    assert 'no column "Given"' in read.refusal(text.replace("Given", "First"), *options)
+    assert "cannot both be" in read.refusal(text, *options, "--layout", "Family=surname")
+    for layout in "Given", "Given=boss", "=name", "*=date", "Given=name 9-5", "Given=name HH:MM-HH:MM":
+        assert "invalid layout" in read.run(text, "--layout", layout, check=64).stderr
+    assert "that have a year" in read.refusal("W/C,Consultant\n4 Jan,a")
+
+
+def test_the_manuals_examples_of_layouts(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    manual = (ROOT / "docs/operator/rota-layouts.md").read_text()
+    (tmp_path / "rota.csv").write_text(re.search("```csv\n(.*?)```", manual, re.DOTALL)[1])
+    examples = re.findall(r"```console\n\$ (.*?)\n(.*?)```", manual, re.DOTALL)
+    assert len(examples) == 2
+    for command, output in examples:
+        done = run(*shlex.split(command), "--from", "2027-01-01T00:00Z")
+        assert done.stderr + done.stdout == output
+
+
 def test_expansion_is_bounded(read):
     assert len(read.shifts(calendar(event(*TIMED, "RRULE:FREQ=DAILY")))) == 354
     assert "more than 4000" in read.refusal(calendar(event(*TIMED, "RRULE:FREQ=DAILY") * 12))
-    ancient = event("DTSTART:19000101T080000Z", "DURATION:PT1H", "RRULE:FREQ=DAILY;COUNT=2")
+    ancient = event("DTSTART:19000101T080000Z", "DURATION:PT1H", "RRULE:FREQ=YEARLY")
     assert "too many rules" in read.refusal(calendar(ancient * 120))
     barren = event(*TIMED, "RRULE:FREQ=MONTHLY;BYDAY=1MO;BYMONTHDAY=20")
     assert len(read.shifts(calendar(barren * 1000))) == 1000

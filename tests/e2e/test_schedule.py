@@ -293,6 +293,25 @@ def test_a_feed_gives_a_reused_username_no_shift_until_it_is_confirmed(shared, r
     assert role.timeline() == [(0, 1, omar), (1, 2, priya)]
 
 
+def test_a_refused_feed_can_be_accepted_with_its_own_settings(shared, role, pair, feeds, tmp_path):
+    role.load(table((0, 30, pair[0])))
+    rota = f"Fecha,Quien\n{FIRST},{pair[1]}\n{FIRST + timedelta(90)},{pair[1]}\n"
+    settings = "zone: UTC\nhandover: 00:00\nlayout: Fecha=date, Quien=name\nuntil: 60d\nliteral: true\n"
+    said = feeds(role.name, rota, settings, REFUSED).stderr
+    assert f"run wardpostctl role sync --accept {role.name}\n" in said and 'the key "until"' in said
+    shared.ctl("role", "sync", "--config", tmp_path, "--accept", "another", check=REFUSED)
+    shared.ctl("role", "sync", "--config", tmp_path, "--accept", role.name)
+    assert "changes: 0" in feeds(role.name, rota, settings).stdout
+    assert role.timeline() == [(0, 1, pair[1])]
+
+
+def test_a_feed_does_not_keep_the_holder_whom_an_unsupported_change_replaces(role, pair, feeds):
+    change = f"RECURRENCE-ID;RANGE=THISANDFUTURE:{FIRST + timedelta(2):%Y%m%d}T000000Z"
+    feeds(role.name, calendar((0, 1, pair[0], "UID:a", "RRULE:FREQ=DAILY;COUNT=5"),
+                              (2, 3, pair[1], "UID:a", change)), check=REFUSED)
+    assert role.timeline() == [(0, 2, pair[0])]
+
+
 def test_personal_feeds_share_a_role(role, pair, feeds):
     omar, priya = pair
     feeds(f"{role.name}@{omar}", calendar((-12, 2, "Cardiology Call"), (4, 5, "Clinic"), (6, 7, "CCU night")),

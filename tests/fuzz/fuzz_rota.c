@@ -39,7 +39,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .users =
             json_pack("{s:{s:s}, s:{s:s}}", "omar", "name", "Omar Haddad", "priya", "name", "Dr Priya Nair"),
         .is_feed = size % 2};
-    WP_ASSERT(ctl_hours_define("Day 08:00-20:00, Night 8pm-8am", &schedule.hours));
+    WP_ASSERT(ctl_hours_define(
+        "Day 08:00-20:00, Night 8pm-8am, X=on, C=off, W=Fri 17:00-Mon 08:00", &schedule.hours));
+    /* A first line that begins with "!" is --layout, and one with "?" is --shifts. */
+    char setting[512] = "";
+    const uint8_t *stop = size > 0 && (data[0] == '!' || data[0] == '?') ? memchr(data, '\n', size) : NULL;
+    if (stop && (size_t)(stop - data) < sizeof setting) {
+        memcpy(setting, data + 1, (size_t)(stop - data) - 1);
+        if (data[0] == '!') {
+            schedule.layout = setting;
+        } else {
+            (void)ctl_hours_define(setting, &schedule.hours);
+        }
+        size -= (size_t)(stop + 1 - data);
+        data = stop + 1;
+    }
     struct wp_input input;
     char *bytes = malloc(size + 1);
     WP_ASSERT(bytes);
