@@ -23,6 +23,7 @@
 
 #define FILE_SIZE_MAX ((size_t)128 << 20)
 #define TITLE_LINES_MAX 100U
+#define HEADER_SIZE_MAX 8192 /* Of one with line breaks. */
 #define SAMPLE_ROWS 500U
 #define ABSENT UINT_MAX
 
@@ -119,7 +120,7 @@ static bool heading_similar(const char *heading, const char *cell)
 {
     for (;; heading++, cell++) {
         heading += strspn(heading, " -");
-        cell += strspn(cell, " _-.:");
+        cell += strspn(cell, " _-.:\n");
         if (!*heading || *heading != tolower((unsigned char)*cell)) {
             return !*heading && !*cell;
         }
@@ -152,7 +153,7 @@ static struct header header_of(const struct reader *reader, const struct ctl_rec
     }
     header.last = keyless ? record->end : 0;
     for (unsigned column = 0; column < format->column_count && (!column || header.known || keyless);
-         column++) {
+        column++) {
         unsigned best = ABSENT;
         for (unsigned i = 0; i < record->end && i < CTL_RECORD_CELLS_MAX; i++) {
             unsigned rank = heading_rank(&format->columns[column], record->cells[i]);
@@ -180,17 +181,43 @@ static bool is_dated(
     return dated && reader->format->header;
 }
 
+bool ctl_csv_line_next(struct ctl_csv_line *line, const char *end)
+{
+    if (line->end >= end || line->number >= TITLE_LINES_MAX) {
+        return false;
+    }
+    const char *stop = memchr(line->end, '\n', (size_t)(end - line->end));
+    line->start = line->end;
+    line->end = stop ? stop + 1 : end;
+    line->number++;
+    unsigned breaks = 0;
+    bool is_quoted = false;
+    for (const char *at = line->start; at < end && at - line->start < HEADER_SIZE_MAX; at++) {
+        if (*at == '"' && is_quoted && at + 1 < end && !strchr(CTL_CSV_DELIMITERS "\"\n", at[1])) {
+            break; /* A stray quotation mark in a title. */
+        }
+        if (*at == '"') {
+            is_quoted = !is_quoted && (at == line->start || strchr(CTL_CSV_DELIMITERS "\"", at[-1]));
+        } else if (*at == '\n' && !is_quoted) {
+            line->end = at + 1;
+            line->number += breaks;
+            break;
+        }
+        breaks += *at == '\n';
+    }
+    return true;
+}
+
 /* The header is the first of the lines with the most known headings; what precedes it is a title. It is
  * no row of the table under `above`. */
 static void header_find(struct reader *reader, struct header above, const char *text, const char *end)
 {
     reader->header = (struct header){0};
-    for (unsigned number = 1; text < end && number <= TITLE_LINES_MAX; number++) {
-        const char *stop = memchr(text, '\n', (size_t)(end - text));
-        stop = stop ? stop + 1 : end;
+    bool is_sure = false;
+    for (struct ctl_csv_line line = {.end = text}; !is_sure && ctl_csv_line_next(&line, end);) {
         for (const char *delimiter = CTL_CSV_DELIMITERS; *delimiter; delimiter++) {
             struct ctl_records records;
-            ctl_records_open(&records, text, stop, 0, *delimiter, false);
+            ctl_records_open(&records, line.start, line.end, 0, *delimiter, false);
             const struct ctl_record *record = ctl_records_next(&records);
             struct header header = {0};
             if (record && !is_dated(reader, &above, record)) {
@@ -198,13 +225,13 @@ static void header_find(struct reader *reader, struct header above, const char *
             }
             ctl_records_close(&records);
             if (header.known > reader->header.known) {
-                header.line = (struct ctl_csv_line){text, stop, number, *delimiter};
+                header.line = line;
+                header.line.delimiter = *delimiter;
                 reader->header = header;
             }
         }
         /* A later header of the same file must not turn the rows before it into a title. */
-        bool is_sure = reader->header.known > 1 || (reader->keyless && reader->header.known);
-        text = is_sure ? end : stop;
+        is_sure = reader->header.known > 1 || (reader->keyless && reader->header.known);
     }
 }
 
@@ -435,8 +462,8 @@ static void rows_read(struct reader *reader, const char *end)
     ctl_records_open(&records, reader->header.line.end, end, reader->header.line.number,
         reader->header.line.delimiter, true);
     for (unsigned count = 0;
-         json_array_size(csv->problems) < CTL_CSV_REMARKS_MAX && (record = ctl_records_next(&records));
-         count++) {
+        json_array_size(csv->problems) < CTL_CSV_REMARKS_MAX && (record = ctl_records_next(&records));
+        count++) {
         csv->line = record->line;
         if (count == CTL_CSV_ROWS_MAX) {
             ctl_csv_problem(csv, "the file has more than %u rows; split it", CTL_CSV_ROWS_MAX);

@@ -41,6 +41,10 @@ struct ctl_csv_line {
     char delimiter;
 };
 
+/* Advances to the next line that may be a header, or returns false. A quoted heading may have line breaks,
+ * and then `number` is that of its last line. Start with `end` at the beginning of the text. */
+bool ctl_csv_line_next(struct ctl_csv_line *line, const char *end);
+
 struct ctl_csv_format {
     const struct ctl_csv_column *columns; /* The first is the key, which every header has. */
     unsigned column_count;

@@ -146,7 +146,7 @@ int64_t ctl_age_end_s(const struct ctl_age *age, icalcomponent *component, int64
     }
     unsigned counted = 0;
     for (icalproperty *at = first_of(component, ICAL_RRULE_PROPERTY); at && age->start_s;
-         at = icalcomponent_get_next_property(component, ICAL_RRULE_PROPERTY)) {
+        at = icalcomponent_get_next_property(component, ICAL_RRULE_PROPERTY)) {
         struct icalrecurrencetype rule = icalproperty_get_rrule(at);
         if (rule.count > 0) {
             int64_t end_s = count_end_s(rule, age->start_s, now_s, days_left);

@@ -46,7 +46,7 @@ static void shifts_paint(
         json_int_t until_ms = counts ? wp_json_number(shift, "until_ms") : 0;
         struct slice key = {.from_ms = wp_json_number(shift, "from_ms")};
         for (struct slice *at = bsearch(&key, slices, count, sizeof key, slice_compare);
-             at && at->from_ms < until_ms; at++) {
+            at && at->from_ms < until_ms; at++) {
             if (are_new && at->after && !json_equal(at->after, user)) {
                 at->other = at->after;
             }
@@ -181,8 +181,7 @@ void ctl_schedule_order_begun(json_t *request, const json_t *uncut)
     json_t *shifts = json_object_get(request, "shifts");
     json_int_t from_ms = wp_json_number(request, "from_ms");
     for (size_t i = 1;
-         i < json_array_size(shifts) && wp_json_number(json_array_get(shifts, i), "from_ms") == from_ms;
-         i++) {
+        i < json_array_size(shifts) && wp_json_number(json_array_get(shifts, i), "from_ms") == from_ms; i++) {
         const json_t *own = uncut_find(uncut, json_array_get(shifts, i));
         for (size_t at = i, j = i; own && j-- > 0;) {
             const json_t *other = uncut_find(uncut, json_array_get(shifts, j));

@@ -66,11 +66,11 @@ static bool definition_usable(icaltimezone *zone)
     int parts = 0;
     bool usable = icalcomponent_count_errors(component) == 0;
     for (icalcomponent *part = icalcomponent_get_first_component(component, ICAL_ANY_COMPONENT);
-         part && usable; part = icalcomponent_get_next_component(component, ICAL_ANY_COMPONENT), parts++) {
+        part && usable; part = icalcomponent_get_next_component(component, ICAL_ANY_COMPONENT), parts++) {
         usable = property_of(part, ICAL_DTSTART_PROPERTY) && property_of(part, ICAL_TZOFFSETFROM_PROPERTY) &&
                  property_of(part, ICAL_TZOFFSETTO_PROPERTY);
         for (icalproperty *at = property_of(part, ICAL_RRULE_PROPERTY); at && usable;
-             at = icalcomponent_get_next_property(part, ICAL_RRULE_PROPERTY)) {
+            at = icalcomponent_get_next_property(part, ICAL_RRULE_PROPERTY)) {
             struct icalrecurrencetype rule = icalproperty_get_rrule(at);
             usable = ++rules <= ZONE_RULES_MAX && ctl_rule_fits_zone(&rule);
         }
@@ -368,7 +368,7 @@ static void attendee_read(struct series *series, icalcomponent *component)
     icalproperty *found = NULL;
     unsigned count = 0;
     for (icalproperty *at = property_of(component, ICAL_ATTENDEE_PROPERTY); at;
-         at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
+        at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
         if (!has_parameter(at, "CUTYPE", "room resource") && !has_parameter(at, "ROLE", "non") &&
             !has_parameter(at, "PARTSTAT", "delegated")) {
             found = at;
@@ -393,7 +393,7 @@ static const char *declined_find(const struct series *series, icalcomponent *com
 {
     struct ctl_schedule *schedule = series->expansion->schedule;
     for (icalproperty *at = property_of(component, ICAL_ATTENDEE_PROPERTY); at;
-         at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
+        at = icalcomponent_get_next_property(component, ICAL_ATTENDEE_PROPERTY)) {
         const char *address = icalproperty_get_attendee(at);
         if (!address || !has_parameter(at, "PARTSTAT", "declined delegated")) {
             continue;
@@ -502,7 +502,7 @@ static void series_expand(struct series *series, const struct ctl_event *event)
     }
     bool valid = event->series || properties_apply(series, ICAL_EXDATE_PROPERTY, occurrence_exclude);
     for (const struct ctl_event *at = event->series ? NULL : event->next_exception; at && valid;
-         at = at->next_exception) {
+        at = at->next_exception) {
         series->remarks->line = at->line;
         if (at->age.has_range && at->age.replaced_s < series->changed_s) {
             series->changed_s = at->age.replaced_s;

@@ -118,16 +118,25 @@ void ctl_layout_offer_times(const struct ctl_layout *layout, json_t *question)
 static void columns_name(struct ctl_layout *layout, char *const *headings)
 {
     for (unsigned i = 0; i < layout->count; i++) {
+        char text[CTL_KEY_SIZE];
+        (void)snprintf(text, sizeof text, "%s", headings[i]);
+        for (char *at = text; (at = strchr(at, '\n'));) {
+            *at = ' ';
+        }
+        wp_profile_text_tidy(text);
+        (void)snprintf(
+            layout->columns[i].heading, sizeof layout->columns[i].heading, "%s", ctl_csv_shown(text));
+    }
+    for (unsigned i = 0; i < layout->count; i++) {
         struct ctl_rota_column *column = &layout->columns[i];
-        const char *heading = headings[i];
+        const char *heading = column->heading;
         bool is_label = !strchr("*,;", heading[0]) && !strchr(heading, '=') &&
-                        !wp_profile_text_problem(heading) &&
+
                         strncasecmp(heading, "column ", strlen("column ")) != 0;
         for (unsigned k = 0; is_label && k < layout->count; k++) {
-            is_label = k == i || strcasecmp(heading, headings[k]) != 0;
+            is_label = k == i || strcasecmp(heading, layout->columns[k].heading) != 0;
         }
         column->meaning = CTL_MEANS_UNKNOWN;
-        (void)snprintf(column->heading, sizeof column->heading, "%s", ctl_csv_shown(heading));
         if (is_label) {
             memcpy(column->label, column->heading, sizeof column->label);
         } else {
@@ -161,6 +170,25 @@ static bool is_meant(const struct ctl_layout *layout, unsigned place, const stru
     return strcasecmp(statement->label, number) == 0 || strcasecmp(statement->label, column->heading) == 0;
 }
 
+/* Replaces a label by the only heading that differs from it in case, accents or punctuation at most. */
+static void label_respell(const struct ctl_layout *layout, struct ctl_statement *statement)
+{
+    char wanted[CTL_KEY_SIZE];
+    char folded[CTL_KEY_SIZE];
+    const char *found = NULL;
+    unsigned count = 0;
+    wp_search_fold(statement->label, wanted);
+    for (unsigned i = 0; i < layout->count; i++) {
+        if (wp_search_fold(layout->columns[i].label, folded) && strcmp(folded, wanted) == 0) {
+            found = layout->columns[i].label;
+            count++;
+        }
+    }
+    if (count == 1) {
+        (void)snprintf(statement->label, sizeof statement->label, "%s", found);
+    }
+}
+
 /* Of two statements about a column, the later one holds. Returns that about the remaining columns. */
 static struct ctl_statement statements_apply(struct ctl_layout *layout)
 {
@@ -172,6 +200,7 @@ static struct ctl_statement statements_apply(struct ctl_layout *layout)
             rest = statement;
             continue;
         }
+        label_respell(layout, &statement);
         bool is_missing = !is_wildcard && statement.meaning != CTL_MEANS_IGNORE;
         for (unsigned i = 0; i < layout->count; i++) {
             if (is_meant(layout, i, &statement)) {

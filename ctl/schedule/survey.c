@@ -5,7 +5,6 @@
 
 #include "ctl/schedule/hours.h"
 
-#define TITLE_LINES_MAX 100U
 #define SAMPLE_ROWS 500U
 #define ROW_DATES_MAX 3U /* Such as first day, last day and last change. A line with more is a header. */
 
@@ -68,10 +67,7 @@ enum ctl_header_kind ctl_survey_header(const char *text, const char *end, struct
     for (const char *delimiter = CTL_CSV_DELIMITERS; *delimiter; delimiter++) {
         struct ctl_csv_line line = {.end = text, .delimiter = *delimiter};
         struct candidate above = {0};
-        while (line.end < end && line.number++ < TITLE_LINES_MAX) {
-            const char *stop = memchr(line.end, '\n', (size_t)(end - line.end));
-            line.start = line.end;
-            line.end = stop ? stop + 1 : end;
+        while (ctl_csv_line_next(&line, end)) {
             struct candidate here = candidate_of(line);
             if (here.dates > ROW_DATES_MAX) {
                 *ret_header = line;

@@ -239,7 +239,7 @@ static bool fields_merge(struct table *table, char *const *cells, struct ctl_rot
     /* An end with its date and time in one cell cannot mean daily hours. */
     row->is_continuous = !end_time[0];
     for (enum ctl_meaning field = CTL_MEANS_END_DATE; row->end.orders && field <= CTL_MEANS_END_TIME;
-         field++) {
+        field++) {
         row->is_continuous &= !(ctl_content_of(cells[field]) & CTL_CONTENT_TIME);
     }
     return cell_merge(table, row, end_time, &row->end);

@@ -384,6 +384,13 @@ def test_a_layout_must_fit_the_file(read):
     assert "that have a year" in read.refusal("W/C,Consultant\n4 Jan,a")
 
 
+def test_a_heading_may_be_wrapped_or_in_capitals(read):
+    text = 'Ward 5" rota\n"Start\ndate","MÉDICO\n20:00-08:00"\n2027-01-14,omar\n'
+    options = (*BERLIN, "--layout", "Médico 20:00-08:00=name")
+    assert read.shifts(text, *options) == NIGHTS[:1]
+    assert "line 6: " in read.refusal(text + "soon,omar", *options)
+
+
 def test_the_manuals_examples_of_layouts(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     manual = (ROOT / "docs/operator/rota-layouts.md").read_text()
