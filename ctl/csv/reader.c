@@ -23,14 +23,12 @@
 
 #define FILE_SIZE_MAX ((size_t)128 << 20)
 #define TITLE_LINES_MAX 100U
+#define HEADER_SIZE_MAX 8192 /* Of one with line breaks. */
 #define SAMPLE_ROWS 500U
-#define DELIMITERS ",;\t|"
 #define ABSENT UINT_MAX
 
 struct header {
-    const char *line, *end; /* Its text. */
-    unsigned number;        /* Of its line. */
-    char delimiter;
+    struct ctl_csv_line line;
     unsigned width, named;                /* Its cells, with and without empty ones at the end. */
     unsigned places[CTL_CSV_COLUMNS_MAX]; /* The cell of each of the format's columns, or ABSENT. */
     unsigned known;                       /* The number of those that are present. */
@@ -122,7 +120,7 @@ static bool heading_similar(const char *heading, const char *cell)
 {
     for (;; heading++, cell++) {
         heading += strspn(heading, " -");
-        cell += strspn(cell, " _-.:");
+        cell += strspn(cell, " _-.:\n");
         if (!*heading || *heading != tolower((unsigned char)*cell)) {
             return !*heading && !*cell;
         }
@@ -150,11 +148,13 @@ static struct header header_of(const struct reader *reader, const struct ctl_rec
     const struct ctl_csv_format *format = reader->format;
     struct header header = {.width = record->width, .named = record->end};
     bool keyless = reader->keyless && record->filled > 1;
+    for (unsigned column = 0; column < format->column_count; column++) {
+        header.places[column] = ABSENT;
+    }
     header.last = keyless ? record->end : 0;
     for (unsigned column = 0; column < format->column_count && (!column || header.known || keyless);
         column++) {
         unsigned best = ABSENT;
-        header.places[column] = ABSENT;
         for (unsigned i = 0; i < record->end && i < CTL_RECORD_CELLS_MAX; i++) {
             unsigned rank = heading_rank(&format->columns[column], record->cells[i]);
             header.places[column] = rank < best ? i : header.places[column];
@@ -173,7 +173,7 @@ static bool is_dated(
     const struct reader *reader, const struct header *header, const struct ctl_record *record)
 {
     bool dated = false;
-    for (unsigned column = 0; header->known && column < reader->format->column_count; column++) {
+    for (unsigned column = 0; header->line.start && column < reader->format->column_count; column++) {
         unsigned place = header->places[column];
         dated |= place != ABSENT && reader->format->columns[column].lax &&
                  strpbrk(record->cells[place], "0123456789");
@@ -181,17 +181,43 @@ static bool is_dated(
     return dated && reader->format->header;
 }
 
+bool ctl_csv_line_next(struct ctl_csv_line *line, const char *end)
+{
+    if (line->end >= end || line->number >= TITLE_LINES_MAX) {
+        return false;
+    }
+    const char *stop = memchr(line->end, '\n', (size_t)(end - line->end));
+    line->start = line->end;
+    line->end = stop ? stop + 1 : end;
+    line->number++;
+    unsigned breaks = 0;
+    bool is_quoted = false;
+    for (const char *at = line->start; at < end && at - line->start < HEADER_SIZE_MAX; at++) {
+        if (*at == '"' && is_quoted && at + 1 < end && !strchr(CTL_CSV_DELIMITERS "\"\n", at[1])) {
+            break; /* A stray quotation mark in a title. */
+        }
+        if (*at == '"') {
+            is_quoted = !is_quoted && (at == line->start || strchr(CTL_CSV_DELIMITERS "\"", at[-1]));
+        } else if (*at == '\n' && !is_quoted) {
+            line->end = at + 1;
+            line->number += breaks;
+            break;
+        }
+        breaks += *at == '\n';
+    }
+    return true;
+}
+
 /* The header is the first of the lines with the most known headings; what precedes it is a title. It is
  * no row of the table under `above`. */
 static void header_find(struct reader *reader, struct header above, const char *text, const char *end)
 {
     reader->header = (struct header){0};
-    for (unsigned number = 1; text < end && number <= TITLE_LINES_MAX; number++) {
-        const char *stop = memchr(text, '\n', (size_t)(end - text));
-        stop = stop ? stop + 1 : end;
-        for (const char *delimiter = DELIMITERS; *delimiter; delimiter++) {
+    bool is_sure = false;
+    for (struct ctl_csv_line line = {.end = text}; !is_sure && ctl_csv_line_next(&line, end);) {
+        for (const char *delimiter = CTL_CSV_DELIMITERS; *delimiter; delimiter++) {
             struct ctl_records records;
-            ctl_records_open(&records, text, stop, 0, *delimiter, false);
+            ctl_records_open(&records, line.start, line.end, 0, *delimiter, false);
             const struct ctl_record *record = ctl_records_next(&records);
             struct header header = {0};
             if (record && !is_dated(reader, &above, record)) {
@@ -199,17 +225,33 @@ static void header_find(struct reader *reader, struct header above, const char *
             }
             ctl_records_close(&records);
             if (header.known > reader->header.known) {
-                header.line = text;
-                header.end = stop;
-                header.number = number;
-                header.delimiter = *delimiter;
+                header.line = line;
+                header.line.delimiter = *delimiter;
                 reader->header = header;
             }
         }
         /* A later header of the same file must not turn the rows before it into a title. */
-        bool is_sure = reader->header.known > 1 || (reader->keyless && reader->header.known);
-        text = is_sure ? end : stop;
+        is_sure = reader->header.known > 1 || (reader->keyless && reader->header.known);
     }
+}
+
+/* Lets the format choose the header. */
+static void header_locate(struct reader *reader, const char *text, const char *end)
+{
+    struct ctl_csv_line line = reader->header.line;
+    reader->format->locate(text, end, reader->header.places, &line, reader->context);
+    if (line.start == reader->header.line.start && line.delimiter == reader->header.line.delimiter) {
+        return;
+    }
+    struct ctl_records records;
+    ctl_records_open(&records, line.start, line.end, 0, line.delimiter, false);
+    const struct ctl_record *record = ctl_records_next(&records);
+    if (record) {
+        reader->keyless = true;
+        reader->header = header_of(reader, record);
+        reader->header.line = line;
+    }
+    ctl_records_close(&records);
 }
 
 static void heading_check(struct reader *reader, const char *heading, unsigned place)
@@ -232,9 +274,10 @@ static void heading_check(struct reader *reader, const char *heading, unsigned p
 static void header_check(struct reader *reader)
 {
     const struct header *header = &reader->header;
-    ctl_records_open(&reader->headings, header->line, header->end, 0, header->delimiter, false);
+    ctl_records_open(
+        &reader->headings, header->line.start, header->line.end, 0, header->line.delimiter, false);
     const struct ctl_record *record = ctl_records_next(&reader->headings);
-    reader->csv->line = reader->header.number;
+    reader->csv->line = reader->header.line.number;
     if (!record || record->end > CTL_RECORD_CELLS_MAX) {
         ctl_csv_problem(reader->csv, "there are more than %u columns", CTL_RECORD_CELLS_MAX);
     }
@@ -244,7 +287,7 @@ static void header_check(struct reader *reader)
         }
     }
     if (record && reader->format->header && !reader->csv->problems) {
-        reader->format->header(record->cells, record->end, header->places, reader->context);
+        reader->format->header(record->cells, record->end, reader->header.places, reader->context);
     }
 }
 
@@ -259,7 +302,7 @@ static void sample_read(struct reader *reader, const char *end)
     struct ctl_records records;
     const struct ctl_record *record;
     reader->narrowest = UINT_MAX;
-    ctl_records_open(&records, header->end, end, header->number, header->delimiter, true);
+    ctl_records_open(&records, header->line.end, end, header->line.number, header->line.delimiter, true);
     for (unsigned rows = 0; rows < SAMPLE_ROWS && (record = ctl_records_next(&records)); rows++) {
         reader->sampled_line = record->line;
         reader->unspaced = reader->unspaced || !record->spaced;
@@ -347,15 +390,29 @@ static bool header_repeated(struct reader *reader, const struct ctl_record *reco
     if (is_dated(reader, first, record)) {
         return false;
     }
-    for (unsigned i = 0; is_same && reader->keyless && i < first->named; i++) {
-        is_header = true;
-        is_same = strcasecmp(record->cells[i], reader->headings.record.cells[i]) == 0;
+    if (reader->format->header) {
+        /* Any column may be in use, and cells such as "Day" and "On call" look like headings. */
+        char *const *headings = reader->headings.record.cells;
+        unsigned equal = 0;
+        bool has_lax = false;
+        for (unsigned i = 0; i < first->named; i++) {
+            equal += strcasecmp(record->cells[i], headings[i]) == 0;
+        }
+        for (unsigned column = 0; column < reader->format->column_count; column++) {
+            unsigned place = first->places[column];
+            if (place != ABSENT && reader->format->columns[column].lax) {
+                has_lax = true;
+                is_header |= headings[place][0] && strcasecmp(record->cells[place], headings[place]) == 0;
+            }
+        }
+        is_header &= has_lax;
+        is_same = equal == first->named || (is_same && has_lax && !reader->keyless);
     }
     if (is_same) {
         ctl_csv_warning(reader->csv, "skipping a repeated header");
     } else if (is_header) {
         ctl_csv_problem(
-            reader->csv, "this header differs from that on line %u; split the file", first->number);
+            reader->csv, "this header differs from that on line %u; split the file", first->line.number);
     }
     return is_same || is_header;
 }
@@ -402,8 +459,8 @@ static void rows_read(struct reader *reader, const char *end)
     struct ctl_csv *csv = reader->csv;
     struct ctl_records records;
     const struct ctl_record *record;
-    ctl_records_open(
-        &records, reader->header.end, end, reader->header.number, reader->header.delimiter, true);
+    ctl_records_open(&records, reader->header.line.end, end, reader->header.line.number,
+        reader->header.line.delimiter, true);
     for (unsigned count = 0;
         json_array_size(csv->problems) < CTL_CSV_REMARKS_MAX && (record = ctl_records_next(&records));
         count++) {
@@ -444,7 +501,12 @@ void ctl_csv_parse(
         reader.keyless = true;
         reader.header = keyless;
     }
-    if (!reader.header.known) {
+    if (format->locate) {
+        header_locate(&reader, text, text + size);
+        if (!reader.header.line.start) {
+            return;
+        }
+    } else if (!reader.header.known) {
         ctl_csv_problem(csv, "no header with the column \"%s\" was found in the first %u lines",
             format->columns[0].headings[0], TITLE_LINES_MAX);
         return;
