@@ -104,7 +104,7 @@ static void field_parse(struct ctl_csv *csv, json_t *person, enum wp_profile_fie
         ctl_csv_emptied(csv, cell);
     } else if (phone && (problem || differs)) {
         /* Files were imported with such a column before it had a meaning, so it never stops an import. */
-        ctl_csv_warning(csv, "ignoring the phone \"%s\", which %s", ctl_csv_shown(cell),
+        ctl_csv_cell_skipped(csv, "ignoring the phone \"%s\", which %s", ctl_csv_shown(cell),
             problem ? problem : "differs from that of the person's earlier row");
     } else if (problem) {
         ctl_csv_problem(csv, "the %s %s", member, problem);
@@ -149,7 +149,7 @@ static void team_phone_parse(struct ctl_csv *csv, json_t *person, json_t *teams,
     if (placeholder_of(csv, cell) == CTL_PLACEHOLDER_SURE) {
         ctl_csv_emptied(csv, cell);
     } else if (problem || json_object_size(teams) != 1) {
-        ctl_csv_warning(csv, "ignoring the team phone \"%s\", which %s", ctl_csv_shown(cell),
+        ctl_csv_cell_skipped(csv, "ignoring the team phone \"%s\", which %s", ctl_csv_shown(cell),
             problem ? problem : "needs a row with exactly one team");
     } else if (cell[0]) {
         if (!json_object_get(person, "team_phones")) {
@@ -170,9 +170,10 @@ static void ring_parse(struct ctl_csv *csv, json_t *person, Wp__RingChannel chan
     if (placeholder_of(csv, cell)) {
         ctl_csv_emptied(csv, cell);
     } else if (problem) {
-        ctl_csv_warning(csv, "ignoring the ring %s \"%s\", which %s", word, ctl_csv_shown(cell), problem);
+        ctl_csv_cell_skipped(
+            csv, "ignoring the ring %s \"%s\", which %s", word, ctl_csv_shown(cell), problem);
     } else if (before && strcmp(before, target) != 0) {
-        ctl_csv_warning(
+        ctl_csv_cell_skipped(
             csv, "the ring %s differs from that of the person's earlier row; ignoring both", word);
         json_object_set_new(person, word, json_null());
     } else if (!json_object_get(person, word)) {

@@ -68,7 +68,7 @@ static void phone_check(struct ctl_csv *csv, json_t *person, const json_t *prese
     const char *phone = wp_json_string(person, "phone");
     const char *before = wp_json_string(present, "phone");
     if (phone && before && strspn(before, "+0") > 0 && strcmp(phone, before + strspn(before, "+0")) == 0) {
-        ctl_csv_warning(csv, "keeping the phone %s, which has lost its first digits here", before);
+        ctl_csv_cell_skipped(csv, "keeping the phone %s, which has lost its first digits here", before);
         json_object_del(person, "phone");
     }
 }
@@ -140,7 +140,7 @@ static void team_phones_check(
         json_t *phone = json_object_get(row, "phone");
         const json_t *earlier = json_object_get(phones, team);
         if (phone && earlier && !json_equal(phone, earlier)) {
-            ctl_csv_warning(csv,
+            ctl_csv_cell_skipped(csv,
                 "ignoring the team phone \"%s\", which differs from that of an earlier row of %s",
                 json_string_value(phone), team);
             json_object_del(row, "phone");

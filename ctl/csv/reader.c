@@ -84,6 +84,15 @@ void ctl_csv_warning(struct ctl_csv *csv, const char *format, ...)
     csv->warning_count++;
 }
 
+void ctl_csv_cell_skipped(struct ctl_csv *csv, const char *format, ...)
+{
+    va_list values;
+    va_start(values, format);
+    remark(&csv->warnings, csv->line, format, values);
+    va_end(values);
+    csv->warning_count++;
+}
+
 void ctl_csv_demote(struct ctl_csv *csv)
 {
     csv->line = 0; /* A problem has its line already. */

@@ -75,6 +75,8 @@ int ctl_csv_finish(struct ctl_csv *csv, const char *path);
 /* These are about the current line. */
 void ctl_csv_problem(struct ctl_csv *csv, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void ctl_csv_warning(struct ctl_csv *csv, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* A warning that is kept beyond CTL_CSV_REMARKS_MAX, because the import succeeds without the cell. */
+void ctl_csv_cell_skipped(struct ctl_csv *csv, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Turns the problems, which must all be about one entry, into warnings that it is skipped. */
 void ctl_csv_demote(struct ctl_csv *csv);
 /* Notes that a placeholder was read as an empty cell. One warning covers all of them. */

@@ -55,7 +55,7 @@ static void example_check(const struct example *example, bool literal)
     json_t *people = ctl_staff_parse(&csv, example->file, strlen(example->file));
     ctl_staff_check(&csv, people, users, teams);
     char read[512] = "";
-    char remarks[2048] = "";
+    char remarks[8192] = "";
     FILE *out = fmemopen(read, sizeof read - 1, "w");
     people_write(out, people);
     (void)fclose(out);
@@ -117,6 +117,17 @@ TEST(test_no_telephone_number_gets_a_file_refused)
         {"user,phone,phone\nann,ask the ward,2", "ann ", "ignoring the phone"},
         {0},
     });
+}
+
+TEST(test_every_skipped_number_is_named)
+{
+    char text[1024], *end = stpcpy(text, "user,phone,ring call\n");
+    for (unsigned i = 0; i < CTL_CSV_REMARKS_MAX; i++) {
+        end = stpcpy(end, "ann,bleep 1,bleep 1\n");
+    }
+    stpcpy(end, "bo,bleep 2,bleep 3\n");
+    example_check(&(struct example){text, "ann bo ", "bleep 2"}, false);
+    example_check(&(struct example){text, "ann bo ", "bleep 3"}, false);
 }
 
 TEST(test_telephone_numbers_of_teams)
