@@ -1,11 +1,29 @@
 /* Decodes and splits a message, and resolves escapes (HL7 v2.8 chapter 2.7). */
 #include "bridge/hl7/message.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
 
 #define CUT_MARK " [cut]"
+
+static struct wp_slice name_capitalise(struct wp_hl7_message *message, struct wp_slice segment)
+{
+    char name[sizeof "OBX"] = "";
+    const size_t size = sizeof name - 1;
+    if (segment.size <= size) {
+        return segment;
+    }
+    for (size_t i = 0; i < size; i++) {
+        name[i] = (char)toupper(segment.data[i]);
+    }
+    if (wp_hl7_is_named(segment, name)) {
+        return segment;
+    }
+    return wp_hl7_join(
+        message, wp_text_slice(name), "", wp_slice(segment.data + size, segment.size - size), "");
+}
 
 /* All that follows "ADD|" belongs to the segment before it. A bare ADD says that the segment continues in
  * another message (HL7 v2.8 chapter 2.10.2). */
@@ -13,6 +31,7 @@ static struct wp_slice segment_take(struct wp_hl7_message *message, struct wp_sl
 {
     const size_t skipped = strlen("ADD|");
     struct wp_slice segment = wp_hl7_segment_next(rest, message->delimiters.field, ends_with_cr);
+    segment = name_capitalise(message, segment);
     if (!wp_hl7_is_named(*rest, "ADD") || message->count == 0 ||
         (message->is_fragment && !wp_hl7_is_named(segment, "OBX") && !wp_hl7_is_named(segment, "NTE"))) {
         return segment;

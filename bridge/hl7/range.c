@@ -18,7 +18,7 @@ struct bound {
 static bool prefix_take(struct wp_slice *rest, const char *prefix)
 {
     size_t size = strlen(prefix);
-    if (rest->size < size || memcmp(rest->data, prefix, size) != 0) {
+    if (rest->size < size || !wp_hl7_same(wp_slice(rest->data, size), wp_text_slice(prefix))) {
         return false;
     }
     *rest = wp_hl7_trim(wp_slice(rest->data + size, rest->size - size));
@@ -30,7 +30,8 @@ static void comparator_take(struct wp_slice *rest, struct bound *bound)
     static const struct {
         const char *text;
         uint8_t side;
-    } comparators[] = {{"<=", '<'}, {"≤", '<'}, {"<", '<'}, {">=", '>'}, {"≥", '>'}, {">", '>'}};
+    } comparators[] = {{"<=", '<'}, {"< or =", '<'}, {"≤", '<'}, {"<", '<'}, {">=", '>'}, {"> or =", '>'},
+        {"≥", '>'}, {">", '>'}};
     for (size_t i = 0; i < sizeof comparators / sizeof comparators[0]; i++) {
         if (prefix_take(rest, comparators[i].text)) {
             bound->side = comparators[i].side;
@@ -80,10 +81,13 @@ static bool value_read(struct wp_slice rest, uint8_t component, struct bound *va
 
 static bool range_read(struct wp_slice rest, struct wp_slice unit, struct bound *limit)
 {
+    if (rest.size > 2 && rest.data[0] == '(' && rest.data[rest.size - 1] == ')') {
+        rest = wp_hl7_trim(wp_slice(rest.data + 1, rest.size - 2));
+    }
     comparator_take(&rest, limit);
     if (!limit->side) {
         if (!number_take(&rest, limit) || limit->most > 0 ||
-            !(prefix_take(&rest, "-") || prefix_take(&rest, "–"))) {
+            !(prefix_take(&rest, "-") || prefix_take(&rest, "–") || prefix_take(&rest, "to"))) {
             return false;
         }
         limit->side = '<';

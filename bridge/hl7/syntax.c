@@ -159,6 +159,11 @@ struct wp_slice wp_hl7_unit_next(struct wp_slice *frame)
 
 static bool begins_segment(struct wp_slice line, uint8_t separator, bool any_name)
 {
+    /* Only these may be in lower case. A name such as "Sac" or "Add" may be the last line of a text. */
+    if (line.size > NAME_SIZE && line.data[NAME_SIZE] == separator &&
+        wp_hl7_is_any(wp_slice(line.data, NAME_SIZE), "PID PV1 ORC OBR TQ1 OBX NTE SPM PRT")) {
+        return true;
+    }
     size_t size = 0;
     while (size < line.size && size <= LOCAL_NAME_SIZE_MAX && line.data[size] < 0x80 &&
            (isupper(line.data[size]) || (size > 0 && isdigit(line.data[size])))) {

@@ -278,6 +278,9 @@ static void element_open(struct html_reader *reader, const char *name, const cha
                       GPOINTER_TO_UINT(g_hash_table_lookup(reader->rules, name)) |
                       rules_match(reader, name, '.', attribute_find(at, end, "class")) |
                       rules_match(reader, name, '#', attribute_find(at, end, "id"));
+    if (strcmp(name, "u") == 0) {
+        styles |= WP_STYLE_UNDERLINED;
+    }
     if (face) {
         g_autofree char *font = g_strconcat("font-family:", face, NULL);
         styles |= wp_style_read(font);
@@ -358,7 +361,10 @@ static const char *style_mark(unsigned style, const char *text)
     if (style & WP_STYLE_DINGBATS) {
         return has_only(text, "§\uf0a7") ? NULL : "[symbols, not shown correctly: ";
     }
-    if (has_only(text, "·°±0123456789.,:;<=>+-/%()")) {
+    if ((style & WP_STYLE_UNDERLINED) && has_only(text, "<>+")) { /* Typists write ≤, ≥ and ± this way. */
+        return "[underlined: ";
+    }
+    if (!(style & WP_STYLE_SYMBOL) || has_only(text, "·°±0123456789.,:;<=>+-/%()")) {
         return NULL;
     }
     return g_ascii_isalpha(*text) ? "[in Greek letters: " : "[in the font Symbol: ";

@@ -18,7 +18,16 @@
 #define REPLACEMENT 0xfffdu
 #define DAMAGED_MARK "<br>[the formatted text is incomplete or damaged; look it up]"
 
-enum style { STRUCK = 1, DELETED = 2, HIDDEN = 4, RAISED = 8, LOWERED = 16, SYMBOL = 32, DINGBATS = 64 };
+enum style {
+    STRUCK = 1,
+    DELETED = 2,
+    HIDDEN = 4,
+    RAISED = 8,
+    LOWERED = 16,
+    SYMBOL = 32,
+    DINGBATS = 64,
+    UNDERLINED = 128
+};
 enum destination { BODY, SKIPPED, FONTS, FIELD };
 /* A font has a Windows code page, 0 for that of the document, or one of these. */
 enum { SYMBOL_FONT = -1, DINGBAT_FONT = -2 };
@@ -73,7 +82,9 @@ static const struct word {
     {" v ", SWITCH, HIDDEN, ""},
     {" super up ", SWITCH, RAISED, ""},
     {" sub dn ", SWITCH, LOWERED, ""},
-    {" b i ul ", SWITCH, 0, ""},
+    {" ul ", SWITCH, UNDERLINED, ""},
+    {" ulnone ", RESET, UNDERLINED, ""},
+    {" b i ", SWITCH, 0, ""},
     {" nosupersub ", RESET, RAISED | LOWERED, ""},
     {" plain ", PLAIN, 0, ""},
     {" intbl ", IN_TABLE, true, ""},
@@ -86,7 +97,7 @@ static const struct word {
     {" uc ", FALLBACK_SIZE, 0, ""},
     {" bin ", BINARY, 0, ""},
     {" rtf cs fs cf cb highlight lang deflang viewkind li ri fi sa sb sl slmult tx cellx ", NUMBERED, 0, ""},
-    {" ansi ulnone ql qr qc qj ltrpar ltrch rtlch loch hich dbch trowd ", NOTHING, 0, ""},
+    {" ansi ql qr qc qj ltrpar ltrch rtlch loch hich dbch trowd ", NOTHING, 0, ""},
 };
 
 struct group {
@@ -153,7 +164,8 @@ static int charset_page(int charset)
 static void span_set(struct rtf_reader *reader, unsigned styles)
 {
     static const char *const css[] = {"text-decoration:line-through;", "text-decoration:line-through;",
-        "display:none;", "", "", "font-family:symbol;", "font-family:wingdings;"};
+        "display:none;", "", "", "font-family:symbol;", "font-family:wingdings;",
+        "text-decoration:underline;"};
     if (styles == reader->styles) {
         return;
     }

@@ -15,7 +15,8 @@ static const struct {
     {";display:table", WP_STYLE_APART}, {";display:list-item", WP_STYLE_APART},
     {";float:left", WP_STYLE_APART}, {";float:right", WP_STYLE_APART}, {";position:absolute", WP_STYLE_APART},
     {";display:flex", WP_STYLE_LAYOUT}, {";display:grid", WP_STYLE_LAYOUT},
-    {";display:inline-flex", WP_STYLE_LAYOUT}, {";display:inline-grid", WP_STYLE_LAYOUT}};
+    {";display:inline-flex", WP_STYLE_LAYOUT}, {";display:inline-grid", WP_STYLE_LAYOUT},
+    {";text-decoration:underline", WP_STYLE_UNDERLINED}};
 
 /* Editors write "margin:0" on spans that divide a number, so a length must not be zero. */
 static bool has_spacing(const char *css)
@@ -79,8 +80,8 @@ bool wp_style_sheet_read(const char *sheet, size_t size, GHashTable *rules)
             continue;
         }
         *declarations++ = '\0';
-        /* A sheet hides text on some screens only, so that is not marked. */
-        unsigned styles = wp_style_read(declarations) & ~(unsigned)WP_STYLE_HIDDEN;
+        /* A sheet hides text on some screens only, and underlines links, so neither is marked. */
+        unsigned styles = wp_style_read(declarations) & ~(unsigned)(WP_STYLE_HIDDEN | WP_STYLE_UNDERLINED);
         for (char *selector; styles && (selector = strsep(&rule, ","));) {
             g_strstrip(selector);
             unsigned limit = RULES_MAX;

@@ -13,6 +13,7 @@ enum wp_style {
     WP_STYLE_DINGBATS = 16,
     WP_STYLE_APART = 32, /* There is space between the element and its neighbours. */
     WP_STYLE_CHILDREN_APART = 64,
+    WP_STYLE_UNDERLINED = 128,
     WP_STYLE_LAYOUT = WP_STYLE_APART | WP_STYLE_CHILDREN_APART,
 };
 

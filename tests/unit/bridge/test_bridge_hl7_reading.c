@@ -21,7 +21,10 @@ TEST(off_scale_is_critical_unless_provably_in_range)
         {"<3", "<14 ug/L", "<", "stat"}, {"<1,000", "<14", "<", "stat"}, {">90", ">1.000", ">", "stat"},
         {"<0", "0-14", "<", "stat"}, {"<1", "-2-2", "<", "stat"}, {"<^1^:^80", "<14", "<", "stat"},
         {"<3~900", "<14", "<", "stat"}, {"<3", "<14", "<~LL", "stat"}, {"<3", "<14", "<,>", "stat"},
-        {"<3", "<14", "<!", "stat"}, {"<3", "<14", "<^Critical", "stat"}, {"<3", "<14", "<~XH", "urgent"}};
+        {"<3", "<14", "<!", "stat"}, {"<3", "<14", "<^Critical", "stat"}, {"<3", "<14", "<~XH", "urgent"},
+        {">60", "> OR = 60", ">", "routine"}, {"<=5", "< or = 5", "<", "routine"},
+        {"<3", "(0 to 5)", "<", "routine"}, {"<3", "(2 to 5)", "<", "stat"},
+        {"<3", "(<5) (men)", "<", "stat"}};
     for (size_t i = 0; i < COUNT(cases); i++) {
         char message[512];
         snprintf(message, sizeof message, ORDER "OBX|1|SN|T||%s|ng/L|%s|%s|||F\r", cases[i][0], cases[i][1],
@@ -68,6 +71,8 @@ TEST(formatted_text_keeps_its_words_and_signs)
         {RTF "{\\*\\shppict{\\pict 89ab}}{\\shp{\\*\\shpinst{\\sp 1}{\\shptxt Call}}}}",
             "[image not shown] [aside: Call]"},
         {RTF "{\\field{\\*\\fldinst FORMCHECKBOX}{\\fldrslt}} bleed}", "[sign or choice not shown] bleed"},
+        {RTF "{\\ul MIC >4:} \\ul >\\ulnone 8}", "MIC >4: [underlined: >]8"},
+        {"<u>Size</u> 5<u>+</u>2", "Size 5[underlined: +]2"},
         {"See: " RTF "bleed} Phoned", "See: bleed\nPhoned"},
         {RTF "There is", "There is\n[the formatted text is incomplete or damaged; look it up]"},
         {RTF "A\\par~no bleed\\par" NEXT_OBX "5 mm\\" NEXT_OBX "no shift}", "A\nno bleed\n5 mm\nno shift"},
@@ -108,6 +113,13 @@ TEST(the_segments_around_a_document_keep_their_meaning)
     assert_has(page(0, "text"), "CORRECTED: R: Acute bleed\n[AA]\nPhoned\nNote: Read back\n");
     transmit(ORDER "OBX|1|TX|R||" RTF "{\\pict 00\rOBX|2|TX|K||6.8|||HH\r");
     assert_has(page(0, "text"), "K: 6.8 [HH]");
+}
+
+TEST(segment_names_may_be_in_lower_case)
+{
+    transmit(R01("1") POTASSIUM "pid|2||88||Roe\rObr|1||F2|US\robx|1|TX|R||Ruptured\rsac|||AA\r");
+    assert_string_equal(page(1, "lane"), "stat");
+    assert_has(page(1, "text"), "Roe, ID 88\nR: Ruptured\nsac [AA]");
 }
 
 TEST(a_readable_result_pages_with_a_warning)
