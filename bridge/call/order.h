@@ -44,7 +44,7 @@ struct wp_call_order {
     struct wp_call_senders senders;
     char audio[1024];    /* The folder of the recordings; empty for the installed ones. */
     uint32_t silence_ms; /* For the PBX's first response to a request. */
-    uint32_t ring_ms;    /* For the answer. The telephone has half as long to begin ringing. */
+    uint32_t ring_ms;    /* For the answer. The telephone has 4/5 as long to begin ringing. */
     uint32_t notice_ms;  /* For the key. A long notice gets up to twice as much. */
 };
 

@@ -30,6 +30,7 @@ static struct {
     uint32_t answered_ms; /* The limit of that state. */
     unsigned sender_count, announced_count;
     bool has_foreign_realm, has_key;
+    bool has_alerted; /* By a 180. A 183 may be only the network's tone or announcement. */
     struct tmr timer, heartbeat;
     struct sip *sip;
     /* These are for a call. */
@@ -213,9 +214,10 @@ static int on_answer(const struct sip_msg *message, void *context)
 static void on_progress(const struct sip_msg *response, void *context)
 {
     (void)on_answer(response, context);
+    agent.has_alerted = agent.has_alerted || response->scode == 180;
     if (response->scode == 100 && agent.state == CALLING) {
-        /* A handset that is out of range never rings, but a mobile network needs seconds to find one. */
-        state_enter(PROCEEDING, agent.order->ring_ms / 2);
+        /* A handset that is out of range never rings, but a mobile network can need 15 s to find one. */
+        state_enter(PROCEEDING, agent.order->ring_ms / 5 * 4);
     } else if (response->scode > 100 && agent.state < RINGING) {
         state_enter(RINGING, agent.order->ring_ms);
         wp_call_event_print(WP_CALL_RINGING, WP_CALL_CAUSE_NONE, response->scode);
@@ -262,10 +264,12 @@ static void on_session_closed(int error, const struct sip_msg *response, void *c
     if (refusal_handle(error, status)) {
         return;
     }
-    if (status == 486 || status == 600 || status == 603) {
-        end(WP_CALL_BUSY, WP_CALL_CAUSE_STATUS, status);
-    } else if (status == 408 || status == 480 || status == 487) {
+    /* Asterisk reports a rejected call as 403 or 503. */
+    bool is_rejected = (agent.has_alerted && status >= 400) || (agent.state == RINGING && status == 403);
+    if (status == 408 || status == 480 || status == 487) {
         end(WP_CALL_UNANSWERED, WP_CALL_CAUSE_STATUS, status);
+    } else if (status == 486 || status == 600 || status == 603 || is_rejected) {
+        end(WP_CALL_BUSY, WP_CALL_CAUSE_STATUS, status);
     } else if (status >= 300) {
         end(WP_CALL_FAILED, WP_CALL_CAUSE_STATUS, status);
     } else if (error == EPROTO) {

@@ -42,10 +42,6 @@ static Wp__RingOutcome working_outcome(const struct wp_call_event *outcome, bool
     if (!has_rung && outcome->status == SIP_REQUEST_TIMEOUT) {
         return WP_RING(RING_NONE);
     }
-    /* Asterisk reports a rejected call as 403 or 503. */
-    if (has_rung && outcome->type == WP_CALL_FAILED && outcome->status >= 400) {
-        return WP_RING(RING_BUSY);
-    }
     return outcomes[outcome->type];
 }
 
@@ -72,7 +68,10 @@ Wp__RingOutcome wp_pbx_call_take(
         wp_streak_add(&pbx->failures, number, outcome->status);
         pbx->is_down = wp_streak_is_outage(&pbx->failures);
     }
-    if (pbx->is_down && !has_rung) {
+    /* Such a call always uses an attempt, or a few handsets out of range would hold every line. */
+    bool has_held_line =
+        has_rung || (outcome->type == WP_CALL_FAILED && outcome->cause == WP_CALL_CAUSE_TIMEOUT);
+    if (pbx->is_down && !has_held_line) {
         return WP_RING(RING_UNAVAILABLE);
     }
     return WP_RING(RING_FAILED);

@@ -713,7 +713,7 @@ tests:
   - name: WardpostRingFailed
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_rings_failed_total{instance="0"}', values: 3x10 4x80}
+      - {series: 'wardpost_bridge_rings_failed_total{instance="0"}', values: 3x4 15x5 50x80}
       - {series: 'wardpost_bridge_pbx_down{instance="1"}', values: 0x10 1x80}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostRingFailed, exp_alerts: []}]
     promql_expr_test:

@@ -566,10 +566,11 @@ groups:
           description: The log has the address and the cause.
           manual: operator/bridge.md
       - alert: WardpostRingFailed
-        expr: increase(wardpost_bridge_rings_failed_total[5m]) > 0 or wardpost_bridge_pbx_down > 0
+        # A dead handset fails six calls for each STAT. A dead last resort or outside line fails many more.
+        expr: increase(wardpost_bridge_rings_failed_total[1h]) > 30 or wardpost_bridge_pbx_down > 0
         labels: {severity: ticket}
         annotations:
-          summary: A bridge could not place a call or send a text.
+          summary: A bridge's telephone system is down, or over 30 of its calls and texts failed in an hour.
           description: See wardpostctl ring list, and search the log for ring_failed and pbx_down.
           manual: operator/ring.md#when-it-fails
       - alert: WardpostBridgeTestData

@@ -6,6 +6,7 @@ import resource
 import shutil
 import socket
 import struct
+import time
 
 import pytest
 
@@ -131,6 +132,25 @@ def test_a_call_without_an_answer_is_cancelled(pbx, status, events):
     pbx.respond(pbx.invite, status)
     pbx.take_cancel()
     assert call.finish() == events
+
+
+def test_a_mobile_network_has_most_of_the_ringing_time_to_find_a_handset(pbx):
+    call = pbx.dial(ring_ms=500)
+    started = time.monotonic()
+    pbx.respond(pbx.invite, 100)
+    pbx.take_cancel()
+    assert time.monotonic() - started > 0.35  # Load only lengthens it.
+    assert call.finish() == ["failed timeout 0"]
+
+
+@pytest.mark.parametrize("statuses, outcome", [
+    ([180, 403], "busy"), ([183, 403], "busy"), ([183, 180, 503], "busy"), ([183, 503], "failed")])
+def test_a_networks_announcement_is_no_rejected_call(pbx, statuses, outcome):
+    call = pbx.dial()
+    for status in statuses:
+        pbx.respond(pbx.invite, status)
+    pbx.expect("ACK")
+    assert call.finish() == [f"ringing none {statuses[0]}", f"{outcome} status {statuses[-1]}"]
 
 
 def test_an_answer_without_the_key_is_unconfirmed(pbx):

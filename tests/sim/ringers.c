@@ -304,8 +304,9 @@ void sim_ringers_step(bool has_faults)
         if (ring->is_running && sim_now_us() >= ring->end_us) {
             ring->is_running = false;
             sim_trace("ring %td ends as %s", ring - all.rings, wp_ring_outcome_find(ring->outcome)->word);
+            const char *cause = ring->outcome == WP_RING(RING_FAILED) ? "status-503" : "";
             wp_dispatcher_done(
-                ring->bridge->dispatcher, ring->slot, ring->outcome, "", ring->unannounced, now_ms());
+                ring->bridge->dispatcher, ring->slot, ring->outcome, cause, ring->unannounced, now_ms());
         }
     }
     for (struct bridge *bridge = all.bridges; bridge < all.bridges + SIM_RINGERS; bridge++) {

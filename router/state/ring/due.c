@@ -1,6 +1,7 @@
 /* The schedule of rings. It is derived from open pages, so it ends with them and survives a change of leader.
  *
- * 1. A turn has two attempts on each channel, and needs no second after a success.
+ * 1. A turn has two attempts on each channel, and needs no second after a success. The first calls that the
+ *    telephone system refuses are free, since they hold no line and a handset or trunk is often back soon.
  * 2. The last resort is rung again until somebody takes a call. Its text is repeated only if it has no
  *    number to call.
  * 3. A claim or a rest delays a ring, and never drops it. */
@@ -17,6 +18,7 @@
 #include "router/state/ring/turn.h"
 
 #define ATTEMPTS 2U
+#define FREE_REFUSALS 4U
 #define TEST_WAIT_MS 60000U /* After that, the operator has stopped waiting. */
 
 struct wp_ring_history wp_ring_history_read(
@@ -37,6 +39,8 @@ struct wp_ring_history wp_ring_history_read(
         history.last = (Wp__RingOutcome)step->ring.outcome;
         if (step->time_ms >= since_ms) {
             history.attempts += outcome->is_attempt;
+            history.refusals += history.last == WP_RING(RING_FAILED) &&
+                                strncmp(step->ring_cause, "status-", strlen("status-")) == 0;
             history.has_succeeded =
                 history.has_succeeded ||
                 (outcome->is_success && strcmp(step->ring_cause, WP_RING_INCOMPLETE) != 0);
@@ -126,8 +130,12 @@ static int channel_visit(
     if (WP_BUG_IS(LOST_RING_COUNTS) && history.last == WP_RING(RING_LOST)) {
         return WP_OK;
     }
+    uint32_t attempts_max = ATTEMPTS;
+    if (search->machine->level >= 5) {
+        attempts_max += MIN(history.refusals, FREE_REFUSALS);
+    }
     struct wp_ring_due due = {ring, turn->trace, ring->repeat_ms, turn->is_cover, turn->is_vacant,
-        turn->is_last_resort, .is_repeat = history.attempts >= ATTEMPTS || history.has_succeeded};
+        turn->is_last_resort, .is_repeat = history.attempts >= attempts_max || history.has_succeeded};
     if (due.is_repeat && !is_repeated(search, turn, ring, &history)) {
         return WP_OK;
     }

@@ -13,7 +13,8 @@
 struct wp_ring_history {
     uint32_t steps;
     Wp__RingOutcome last;
-    uint32_t attempts; /* These two count from `since_ms`. */
+    uint32_t attempts; /* These three count from `since_ms`. */
+    uint32_t refusals; /* Attempts that the telephone system failed with a status, without ringing. */
     bool has_succeeded;
 };
 

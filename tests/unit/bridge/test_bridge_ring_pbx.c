@@ -13,8 +13,8 @@ TEST(a_fault_of_one_number_uses_an_attempt_and_leaves_the_system_up)
         bool has_rung;
         Wp__RingOutcome outcome;
     } rows[] = {
-        {EVENT(FAILED, STATUS, 403), true, WP_RING(RING_BUSY)}, /* Rejected. */
-        {EVENT(FAILED, STATUS, 503), true, WP_RING(RING_BUSY)},
+        {EVENT(BUSY, STATUS, 403), true, WP_RING(RING_BUSY)},      /* Rejected. */
+        {EVENT(FAILED, STATUS, 503), true, WP_RING(RING_FAILED)},  /* After an announcement. */
         {EVENT(FAILED, STATUS, 404), false, WP_RING(RING_FAILED)}, /* Not registered. */
         {EVENT(FAILED, STATUS, 503), false, WP_RING(RING_FAILED)},
         {EVENT(FAILED, TIMEOUT, 0), false, WP_RING(RING_FAILED)}, /* Out of range. */
@@ -51,6 +51,19 @@ TEST(three_numbers_that_fail_alike_are_an_outage_until_a_call_works)
     assert_int_equal(wp_pbx_call_take(&pbx, "4004", EVENT(STOPPED, NONE, 0), true), WP_RING(RING_STOPPED));
     assert_int_equal(call_fail(&pbx, "4003", 503), WP_RING(RING_FAILED));
     assert_false(pbx.is_down);
+}
+
+TEST(calls_that_hold_a_line_show_an_outage_but_use_their_attempts)
+{
+    struct wp_pbx silent = {0}, announcing = {0};
+    for (char number[] = "4001"; number[3] < '6'; number[3]++) {
+        assert_int_equal(
+            wp_pbx_call_take(&silent, number, EVENT(FAILED, TIMEOUT, 0), false), WP_RING(RING_FAILED));
+        wp_pbx_ringing_take(&announcing);
+        assert_int_equal(
+            wp_pbx_call_take(&announcing, number, EVENT(FAILED, STATUS, 503), true), WP_RING(RING_FAILED));
+    }
+    assert_true(silent.is_down && announcing.is_down);
 }
 
 TEST(neither_an_outage_nor_a_crash_uses_an_attempt)

@@ -15,7 +15,7 @@ static const char *const senders[] = {"ann", "s1", "s2", "s3", "s4"};
 static struct {
     uint8_t keys, id[WP_UUID_SIZE]; /* The id is the last STAT's. */
     uint64_t attachments, claims, heard_until, alert_order;
-    const char *unreachable;
+    const char *unreachable, *cause;
     Wp__RingChannel channel; /* That the test is about. */
 } now;
 
@@ -163,6 +163,7 @@ static int result_as(uint64_t id, const char *address, Wp__RingOutcome outcome)
     Wp__CommandRingResult command = WP__COMMAND_RING_RESULT__INIT;
     command.ring = &key;
     command.outcome = outcome;
+    command.cause = wp_lend_text(now.cause);
     return apply(WP_COMMAND_RING_RESULT, &command.base);
 }
 
@@ -211,7 +212,7 @@ static int set_up(void **state)
 {
     (void)state;
     memset(&now, 0, sizeof now);
-    now.unreachable = "";
+    now.unreachable = now.cause = "";
     fixture_init(&f);
     f.limits.ring_after_s = 30;
     f.limits.stat_ring_hours = 12;
@@ -254,6 +255,26 @@ TEST(a_delivered_stat_rings_twice_and_stays_open)
     assert_string_equal(
         heard(), "ring-started bob, ring-unconfirmed bob, ring-started bob, ring-unanswered bob");
     assert_int_equal(trace()->page.state, WP_PAGE_WAITING);
+}
+
+static unsigned failed_calls_count(const char *person, const char *cause)
+{
+    unsigned count = 0;
+    now.cause = cause;
+    stat_to(person);
+    for (; count < 20 && strcmp(due_after(SECONDS(30)), person) == 0; count++) {
+        ring(person, WP_RING(RING_FAILED));
+    }
+    answer(WP_COMMAND_ACKNOWLEDGE, person);
+    return count;
+}
+
+TEST(refused_calls_outlast_a_short_outage)
+{
+    assert_int_equal(failed_calls_count("bob", "status-503"), 2);
+    assert_int_equal(APPLY(level, 5), WP_OK);
+    assert_int_equal(failed_calls_count("cem", "status-503"), 6);
+    assert_int_equal(failed_calls_count("desk", "timeout"), 2);
 }
 
 TEST(the_key_ends_the_calls_but_not_the_escalation)
