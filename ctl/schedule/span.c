@@ -1,14 +1,16 @@
 /* "Monday, Friday, 17:00-08:00" may be five nights, four nights, or 87 hours without a break, and "Friday,
  * Monday, 17:00-08:00" is written in the same way. Unless --layout says which, such a row is one shift only
- * if the next one takes over at its end, or each date has its time beside it. */
+ * if the next one takes over at its end, each date has its time beside it, or it has a weekend to itself. */
 #include "ctl/schedule/span.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "ctl/schedule/advice.h"
 #include "proto/role.h"
 
 #define SHAPES_OFFERED_MAX 5U
+#define SATURDAY 2 /* Weekdays count from Thursday, as the epoch does. */
 
 static void end_ask(const struct ctl_layout *layout, const struct ctl_rota_row *row, json_t *question)
 {
@@ -66,12 +68,16 @@ static struct extent extent_of(const struct ctl_rota_row *row, unsigned order)
     return extent;
 }
 
+static bool overlap(struct extent a, struct extent b)
+{
+    return a.from_s + CTL_HANDOVER_OVERLAP_S < b.until_s && b.from_s + CTL_HANDOVER_OVERLAP_S < a.until_s;
+}
+
 /* Whether two rows overlap as single shifts, but would take turns as days and nights. */
 static bool take_turns(struct extent a, struct extent b)
 {
     int64_t offset_s = ((b.from_s - a.from_s) % CTL_DAY_S + CTL_DAY_S) % CTL_DAY_S;
-    return b.may_repeat && a.from_s + CTL_HANDOVER_OVERLAP_S < b.until_s &&
-           b.from_s + CTL_HANDOVER_OVERLAP_S < a.until_s && offset_s + CTL_HANDOVER_OVERLAP_S >= a.daily_s &&
+    return a.from_s != b.from_s && overlap(a, b) && offset_s + CTL_HANDOVER_OVERLAP_S >= a.daily_s &&
            offset_s + b.daily_s <= CTL_DAY_S + CTL_HANDOVER_OVERLAP_S;
 }
 
@@ -80,24 +86,55 @@ static bool hands_over(int64_t until_s, int64_t from_s)
     return from_s <= until_s + 60 && until_s - from_s <= CTL_HANDOVER_OVERLAP_S;
 }
 
+/* Whether the row lasts from Thursday, Friday or Saturday to Monday or Tuesday morning, and no other row has
+ * the rest of its days. */
+static bool is_whole_weekend(const struct ctl_rota_rows *rows, struct extent own)
+{
+    int64_t first = own.from_s / CTL_DAY_S;
+    int64_t saturday = first - first % 7 + SATURDAY;
+    int64_t last = own.until_s / CTL_DAY_S;
+    if (first > saturday || last < saturday + 2 || last > saturday + 3 ||
+        own.until_s % CTL_DAY_S > CTL_DAY_S / 2 || own.daily_s == CTL_DAY_S) {
+        return false;
+    }
+    for (uint32_t i = 0; i < rows->count; i++) {
+        if (take_turns(own, extent_of(&rows->all[i], rows->order))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool is_one_shift(const struct ctl_rota_rows *rows, const struct ctl_rota_row *row)
 {
     struct extent own = extent_of(row, rows->order);
+    struct extent last_day = {.from_s = row->end.date_s[rows->order] + row->start.time_s};
+    last_day.until_s = last_day.from_s + own.daily_s;
+    bool covers_last_day = false;
+    bool has_turns = false;
     bool has_next = false;
     bool has_previous = false;
     bool misses_a_day = false;
     bool is_last = true;
     for (uint32_t i = 0; i < rows->count; i++) {
         struct extent other = extent_of(&rows->all[i], rows->order);
-        if (other.from_s != own.from_s && take_turns(own, other)) {
+        if (other.may_repeat && take_turns(own, other)) {
             return false;
         }
+        has_turns |= take_turns(own, other);
+        covers_last_day |= overlap(last_day, other);
         has_next |= hands_over(own.until_s, other.from_s);
         has_previous |= hands_over(other.until_s, own.from_s);
         misses_a_day |= other.from_s == own.until_s + CTL_DAY_S;
         is_last &= other.from_s < own.until_s;
     }
-    if (has_next || row->time_place + 1 == row->end_place) {
+    if (row->time_place + 1 == row->end_place) {
+        return true;
+    }
+    if (has_turns && !covers_last_day) { /* A run of nights between single days may lose its last night. */
+        return false;
+    }
+    if (has_next || is_whole_weekend(rows, own)) {
         return true;
     }
     if (own.daily_s == CTL_DAY_S) { /* The readings differ only in the last day. */
@@ -136,7 +173,20 @@ static void continuous_mark(const struct ctl_named_hours *named, struct ctl_rota
     }
 }
 
-static json_t *timed_question(const struct ctl_rota_rows *rows)
+/* Offers an item of --shifts under an unused name, because a repeated name replaces the earlier item. */
+static void shape_offer(const struct ctl_named_hours *named, json_t *question, bool is_continuous,
+    unsigned number, const char *shape)
+{
+    char name[32];
+    do {
+        (void)snprintf(name, sizeof name, "%s%u", is_continuous ? "Unbroken" : "Daily", number++);
+    } while (ctl_hours_code_find(named, name));
+    ctl_question_offer(question, "shifts",
+        is_continuous ? "only such rows are one shift without a break" : "only these hours, at weekends too",
+        "%s=%s", name, shape + 1);
+}
+
+static json_t *timed_question(const struct ctl_named_hours *named, const struct ctl_rota_rows *rows)
 {
     json_t *question = ctl_question_new("the row may be one long shift, or have these hours on each day");
     json_t *shapes = json_object();
@@ -144,15 +194,42 @@ static json_t *timed_question(const struct ctl_rota_rows *rows)
     for (uint32_t i = rows->count; i-- > 0 && json_object_size(shapes) < SHAPES_OFFERED_MAX;) {
         if (shape_format(&rows->all[i], rows->order, shape) && !json_object_get(shapes, shape)) {
             json_object_set_new(shapes, shape, json_true());
-            ctl_question_offer(question, "shifts", "only such rows are one shift without a break",
-                "Unbroken%u=%s", rows->all[i].line, shape + 1);
+            shape_offer(named, question, true, rows->all[i].line, shape);
         }
     }
     json_decref(shapes);
     return question;
 }
 
-static void timed_check(const struct ctl_layout *layout, const struct ctl_rota_rows *rows)
+/* Daily hours that were stated for weeknights must not silently empty a weekend's days. Returns false after
+ * asking. */
+static bool weekend_check(
+    struct ctl_schedule *schedule, const struct ctl_rota_rows *rows, const struct ctl_rota_row *row)
+{
+    char shape[CTL_KEY_SIZE];
+    char daily[CTL_KEY_SIZE];
+    char stated[CTL_KEY_SIZE];
+    if (!is_whole_weekend(rows, extent_of(row, rows->order)) || !shape_format(row, rows->order, shape)) {
+        return true;
+    }
+    ctl_period_format(
+        &(struct ctl_range){.start = row->start, .end = row->end, .weekdays = 3U << SATURDAY}, daily);
+    for (unsigned i = 0; i < schedule->hours.count; i++) {
+        ctl_period_format(&schedule->hours.codes[i].period, stated);
+        if (strcmp(stated, daily) == 0) {
+            return true;
+        }
+    }
+    json_t *question =
+        ctl_question_new("the weekend may be one long shift, or have nobody outside these hours");
+    shape_offer(&schedule->hours, question, true, row->line, shape);
+    shape_offer(&schedule->hours, question, false, row->line, daily);
+    schedule->remarks.line = row->line;
+    ctl_question_ask(schedule, question);
+    return false;
+}
+
+static void timed_check(const struct ctl_layout *layout, const struct ctl_rota_rows *rows, bool is_daily)
 {
     for (uint32_t i = 0, checked = 0; i < rows->count && checked <= WP_ROLE_SHIFTS_MAX; i++) {
         const struct ctl_rota_row *row = &rows->all[i];
@@ -161,8 +238,11 @@ static void timed_check(const struct ctl_layout *layout, const struct ctl_rota_r
             continue;
         }
         checked++;
-        if (layout->schedule->hours.extra_days > 0 || !is_one_shift(rows, row)) {
-            end_ask(layout, row, timed_question(rows));
+        if (is_daily && !weekend_check(layout->schedule, rows, row)) {
+            return;
+        }
+        if (!is_daily && (layout->schedule->hours.extra_days > 0 || !is_one_shift(rows, row))) {
+            end_ask(layout, row, timed_question(&layout->schedule->hours, rows));
             return;
         }
     }
@@ -205,6 +285,9 @@ struct ctl_span ctl_span_find(const struct ctl_layout *layout, struct ctl_rota_r
     continuous_mark(&layout->schedule->hours, rows);
     for (enum ctl_meaning kind = CTL_MEANS_LAST_DAY; kind <= CTL_MEANS_CONTINUOUS_END; kind++) {
         if (layout->totals[kind] > 0) {
+            if (kind != CTL_MEANS_CONTINUOUS_END) {
+                timed_check(layout, rows, true);
+            }
             return (struct ctl_span){kind, kind};
         }
     }
@@ -212,6 +295,6 @@ struct ctl_span ctl_span_find(const struct ctl_layout *layout, struct ctl_rota_r
         return (struct ctl_span){CTL_MEANS_LAST_DAY, CTL_MEANS_LAST_DAY};
     }
     weeks_check(layout, rows);
-    timed_check(layout, rows);
+    timed_check(layout, rows, false);
     return (struct ctl_span){CTL_MEANS_CONTINUOUS_END, untimed_find(layout, rows)};
 }

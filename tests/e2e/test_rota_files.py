@@ -371,6 +371,36 @@ def test_a_week_of_nights_does_not_take_the_days(read):
         assert len(read.shifts(chained, "--zone", "UTC")) == 2
 
 
+def runs(*rows: tuple[int, int, str]) -> str:
+    """Each row has its first and last day in January, whose 4th is a Monday, and its hours."""
+    return "From,To,Hours,Name\n" + "".join(
+        f"2027-01-{first:02},2027-01-{last:02},{hours},omar\n" for first, last, hours in rows)
+
+
+def test_a_weekend_alone_is_one_shift(read):
+    text = runs((8, 11, "17:00-08:00"), (14, 19, "17:00-08:00"), (23, 25, "09:00-08:00"))
+    assert read.shifts(text, "--zone", "UTC") == [
+        "01-08 17:00 01-11 08:00 omar", "01-14 17:00 01-19 08:00 omar", "01-23 09:00 01-25 08:00 omar"]
+    for row in (4, 8, "17:00-08:00"), (8, 10, "20:00-08:00"), (8, 15, "20:00-08:00"), (8, 11, "08:00-17:00"):
+        assert "one long shift" in read.refusal(runs(row), *BERLIN)
+
+
+def test_nights_between_single_days_keep_the_last_night(read):
+    rows = [(4, 7, "20:00-08:00"), *((day, day, "08:00-20:00") for day in range(4, 9))]
+    assert "'To=last day'" in read.refusal(runs(*rows), *BERLIN)
+    assert "01-07 19:00 01-08 07:00 omar" in read.shifts(runs(*rows), *BERLIN, "--layout", "To=last day")
+    assert len(read.shifts(runs(*rows, (7, 8, "20:00-08:00")), *BERLIN)) == 7
+
+
+def test_stated_weeknights_do_not_split_a_holiday_weekend(read):
+    text = runs((4, 7, "17:00-08:00"), (8, 11, "17:00-08:00"), (15, 19, "17:00-08:00"))
+    options = ("--zone", "UTC", "--layout", "To=last day", "--shifts", "Unbroken4=Fri 17:00-Mon 08:00")
+    unbroken, daily = re.findall("--shifts '(.*)'", read.refusal(text, *options))
+    assert read.shifts(text, *options, "--shifts", unbroken)[4:] == [
+        "01-08 17:00 01-11 08:00 omar", "01-15 17:00 01-19 08:00 omar"]
+    assert len(read.shifts(text, *options, "--shifts", daily)) == 4 + 1 + 5
+
+
 def test_a_layout_must_fit_the_file(read):
     text = "W/C,Days,Given,Family,Family\n2027-01-11,Thu-Fri,Ann,Day,x"
     options = (*BERLIN, "--layout", "w/c=week, Days=weekdays, Given=name 20:00-08:00, column 4=surname")
