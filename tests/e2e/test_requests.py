@@ -18,6 +18,7 @@ def engine(shared, unique):
     ("/stat", [], "stat", 604800),
     ("/urgent/600", [], "urgent", 600),
     ("/stat", [(USER_PROPERTY, ("wp-priority", "stat")), (EXPIRY, 300)], "stat", 300),
+    ("/routine", [(USER_PROPERTY, ("wp-priority", "stat"))], "stat", 604800),
     ("/routine/600", [(EXPIRY, 300)], "routine", 300),
     ("/routine/600", [(EXPIRY, 9000)], "routine", 600),
 ])
@@ -31,10 +32,11 @@ def test_topic_suffixes_work_in_mqtt_5(shared, engine, suffix, properties, lane,
     assert ttl_s - 100 < dict(message.properties)[EXPIRY] <= ttl_s
 
 
-def test_two_different_lanes_are_refused(shared, engine):
+def test_two_different_lanes_are_a_warning(shared, engine):
+    user = engine[0].partition("/")[0]
     with Device(shared.endpoint(), *engine) as device:
-        answer = device.publish("anyone/stat", "x", extra=[(USER_PROPERTY, ("wp-priority", "routine"))])
-    assert (answer.code, answer.reason) == (0x99, "the topic and wp-priority name different lanes")
+        answer = device.publish(f"{user}/stat", "x", extra=[(USER_PROPERTY, ("wp-priority", "routine"))])
+    assert (answer.code, answer.reason) == (0, "the topic and wp-priority name different lanes")
 
 
 @pytest.mark.parametrize("upgrade", [
