@@ -1,4 +1,4 @@
-// Bundles the app into build/web. Run tools/build-web, which first builds the WebAssembly core.
+// Bundles the app into build/web. Run tools/build-web, which first builds the WebAssembly core and Help.
 // It prints the bundled source files, from which tools/notices.py collects the licence notices.
 //
 // A file whose name contains a hash never changes, so a server may let browsers keep it. Files are written before
@@ -14,6 +14,7 @@ import { buildSync } from "esbuild";
 const here = dirname(fileURLToPath(import.meta.url));
 const out = process.argv[2] ?? join(here, "../../build/web");
 const wasm = join(here, "../../build/wasm/wardpost.wasm");
+const help = join(here, "../../build/help");
 
 /** @type {Map<string, Uint8Array>} */
 const files = new Map();
@@ -76,6 +77,8 @@ const APP_FILES = Object.fromEntries(
   [...files].map(([name, bytes]) => [name, `sha256-${createHash("sha256").update(bytes).digest("base64")}`]),
 );
 files.set("sw.js", bundle("service-worker/sw.ts", { APP_FILES, APP_VERSION: sha256(sums()) }));
+// Help comes after the service worker, which therefore neither stores it nor sees a new version when it changes.
+for (const name of readdirSync(help).sort()) files.set(name, readFileSync(join(help, name)));
 
 mkdirSync(out, { recursive: true });
 const written = new Set();

@@ -16,7 +16,7 @@ const SENDERS = 20;
 
 /** Every file that the service worker stores, as the gateway sends it. */
 function firstLoad(folder) {
-  const names = readFileSync(join(folder, "SHA256SUMS"), "utf8").match(/\S+$/gm);
+  const names = readFileSync(join(folder, "SHA256SUMS"), "utf8").match(/(?<= )(?!help)\S+$/gm);
   return names.reduce((sum, name) => sum + statSync(join(folder, extname(name) === ".png" ? name : `${name}.gz`)).size, 0);
 }
 

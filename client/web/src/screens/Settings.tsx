@@ -80,6 +80,10 @@ export function Settings({ state, held, push, onClose, children }: Props): VNode
             {state.pin ? "Change PIN" : "Set a PIN"}
           </button>
           {state.until === undefined && <BiometricSetting state={state} />}
+          {/* In another tab, so that the app keeps receiving. */}
+          <a class="button help" href="help.html" target="_blank" rel="noopener">
+            Help
+          </a>
           <Privacy state={state} />
           {state.until === undefined && <StartAgain label="Erase this device" />}
         </>

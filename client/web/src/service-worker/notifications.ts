@@ -100,7 +100,9 @@ async function renewSubscription(): Promise<void> {
 /** Tells the page what was tapped (platform/tapped.ts). A notification of release 0.2.0 has no data. */
 async function openApp(data: Partial<Cause & { at: number }> | null): Promise<void> {
   const tapped = [data?.kind, data?.at, data?.key].join();
-  const [open] = await self.clients.matchAll({ type: "window" });
+  // Help is in the same scope, and a tap on a STAT must not bring that to the front.
+  const windows = await self.clients.matchAll({ type: "window" });
+  const open = windows.find(({ url }) => !url.startsWith(`${self.registration.scope}help`));
   open?.postMessage({ tapped });
   await (open ? open.focus() : self.clients.openWindow(`${self.registration.scope}#notification=${tapped}`));
 }
