@@ -1,6 +1,6 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
-.PHONY: help setup build install deb test-install test-packages test-samba demo demo-sign-in demo-stop test test-superseded test-web bench-web bench-console bench-report bench-deadlines bench-backup bench-bridge bench-direct bench-history bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
+.PHONY: help setup build manual install deb test-install test-packages test-samba demo demo-sign-in demo-stop test test-superseded test-web bench-web bench-console bench-report bench-deadlines bench-backup bench-bridge bench-direct bench-history bench-signing screenshots check soak chaos ward-day asan tsan goals fuzz coverage lint format fresh-machine clean
 
 EFFORT ?= short
 AREA ?=
@@ -25,12 +25,15 @@ build: ## install missing packages, then build the programs into build/release/b
 	@tools/build release $(PROGRAMS)
 	@tools/build-web
 
-install: build ## install under PREFIX=/usr/local (DESTDIR=DIR for packaging); see deploy/README.md
+manual: ## build the manual as a searchable site, build/manual/index.html; fails on a broken link
 	@tools/setup install
+	@tools/manual/build_site.py
+
+install: build manual ## install under PREFIX=/usr/local (DESTDIR=DIR for packaging); see deploy/README.md
 	@tools/build release wardpost-call
 	@DESTDIR="$(DESTDIR)" cmake --install build/release --prefix "$(PREFIX)"
 
-deb: build ## build Debian packages for this machine's release into build/deb, and check them with lintian
+deb: build manual ## build Debian packages for this machine's release into build/deb, and check them with lintian
 	@tools/setup deb
 	@tools/build release wardpost-call
 	@tools/build-deb
@@ -64,7 +67,7 @@ test-superseded: build ## the programs of 0.1.0 to 0.3.0 beside the current ones
 	@WP_EFFORT=ci WP_RELEASE=0.2.0 tools/test-web upgrade
 	@WP_EFFORT=ci WP_RELEASE=0.3.0 tools/test-web upgrade
 
-test-web: build ## the web app in Chromium against real playgrounds (ONLY=NAME: one file of client/web/test, or matching titles)
+test-web: build manual ## the web app in Chromium against real playgrounds (ONLY=NAME: one file of client/web/test, or matching titles)
 	@tools/setup test
 	@tools/test-web "$(ONLY)"
 

@@ -34,10 +34,7 @@ install(FILES systemd/wardpost.sysusers.conf DESTINATION lib/sysusers.d RENAME w
 install(FILES systemd/wardpost.tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME wardpost.conf)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/build/web/ DESTINATION share/wardpost/web OPTIONAL)
 install(FILES examples/inventory.yaml examples/router.yaml examples/gateway.yaml examples/bridge.yaml README.md DESTINATION ${WP_DOC_FOLDER}/examples)
-install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${WP_DOC_FOLDER}
-        FILES_MATCHING PATTERN "*.md" PATTERN "*.yaml" PATTERN "*.png" PATTERN "*.svg")
-install(FILES ${CMAKE_SOURCE_DIR}/README.md ${CMAKE_SOURCE_DIR}/CHANGELOG.md ${CMAKE_SOURCE_DIR}/SECURITY.md
-  DESTINATION ${WP_DOC_FOLDER})
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/build/manual/ DESTINATION ${WP_DOC_FOLDER} OPTIONAL)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/build/console/ DESTINATION share/wardpost/console OPTIONAL)
 install(FILES examples/haproxy.cfg DESTINATION ${WP_DOC_FOLDER}/examples)
 install(FILES prometheus/alert-rules.yml prometheus/alertmanager.yml prometheus/prometheus.yml

@@ -115,7 +115,9 @@ def package_notices(build: Path, package: Path) -> str:
             if file.read(4) == b"\x7fELF":
                 inputs += program_inputs(build, path.name)
         if path.suffix in (".js", ".wasm"):
-            pages.add(path.parent)
+            # The manual has scripts in subfolders, and one list of notices at its top.
+            above = (folder for folder in path.parents if folder.is_relative_to(package))
+            pages.add(next((folder for folder in above if (folder / WEB_NOTICES).exists()), path.parent))
     for folder in sorted(pages):
         notices = folder / WEB_NOTICES
         if not notices.is_file() or not notices.stat().st_size:

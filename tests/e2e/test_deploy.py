@@ -25,6 +25,8 @@ def installed(tmp_path_factory):
     prefix = tmp_path_factory.mktemp("installed") / "usr"
     if not (ROOT / "build/web/index.html").exists():
         run(ROOT / "tools/build-web", check=0, timeout_s=600)
+    if not (ROOT / "build/manual/index.html").exists():
+        run(ROOT / "tools/manual/build_site.py", check=0)
     run("cmake", "--install", BUILD, "--prefix", prefix, check=0)
     return prefix
 
@@ -61,6 +63,16 @@ def test_everything_is_in_its_place(installed):
                  "share/doc/wardpost/examples/router.yaml", "share/doc/wardpost/examples/gateway.yaml"):
         assert (installed / name).is_file(), name
     assert sorted(path.name for path in installed.iterdir()) == ["bin", "include", "lib", "share"]
+
+
+def test_the_installed_manual_has_no_broken_link(installed):
+    manual = installed / "share/doc/wardpost"
+    links = [page.parent / link for page in manual.rglob("*.md")
+             for link in re.findall(r"\]\((?!\w+:)([^)#\s]+)", re.sub(r"(?s)(`+).*?\1", "", page.read_text()))]
+    units = "".join(unit.read_text() for unit in installed.glob("lib/systemd/*/*.service"))
+    links += [manual / page for page in re.findall(r"^Documentation=file:(.+)$", units, re.MULTILINE)]
+    assert len(links) > 600 and [link for link in links if not link.is_file()] == []
+    assert (manual / "index.html").is_file() and (installed / "share/wardpost/web/help.html").is_file()
 
 
 def test_the_installed_wardpost_call_finds_its_recordings(installed):

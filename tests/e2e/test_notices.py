@@ -55,3 +55,12 @@ def test_a_package_gets_the_notices_of_what_it_contains(tmp_path):
     (tmp_path / "stranger").unlink()
     (tmp_path / "app.js").write_text("")
     assert "licenses.txt is missing" in run(NOTICES, "package", BUILD, tmp_path, check=1).stderr
+
+
+def test_notices_cover_the_scripts_below_their_folder_only(tmp_path):
+    for name in ("manual/licenses.txt", "manual/assets/theme.js", "other/app.js"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text("the theme's notice")
+    assert "other/licenses.txt is missing" in run(NOTICES, "package", BUILD, tmp_path, check=1).stderr
+    shutil.rmtree(tmp_path / "other")
+    assert "the theme's notice" in run(NOTICES, "package", BUILD, tmp_path, check=0).stdout

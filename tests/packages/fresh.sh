@@ -10,7 +10,8 @@ ls /usr/share/man/man{1/wardpost{,ctl}.1,8/wardpost-{router,gateway,bridge,journ
     /lib/systemd/system/wardpost-{journal@,console,console-tunnel,sign-in,sign-in-tunnel}.service \
     /usr/share/doc/{wardpost-{router,gateway,bridge,tools,client},libwardpost0}/third-party-notices \
     /usr/share/doc/wardpost/examples/nginx-console.conf /usr/share/wardpost/{web,console}/licenses.txt \
-    /usr/share/wardpost/{web/index.html,ansible/site.yml} /usr/include/wardpost.h /usr/lib/libwardpost.so
+    /usr/share/doc/wardpost/{index.html,search/search_index.js,operator/install.{md,html}} \
+    /usr/share/wardpost/{web/{index,help}.html,ansible/site.yml} /usr/include/wardpost.h /usr/lib/libwardpost.so
 [ -z "$(find /etc/systemd -name 'wardpost*')" ] # Nothing is enabled before it is configured.
 wardpost-journal --help
 
