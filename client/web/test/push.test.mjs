@@ -8,6 +8,7 @@ import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
 
 import { Camera } from "./camera.mjs";
+import { replacePushManager } from "./notifications.mjs";
 import { Phone } from "./phone.mjs";
 import { BIN, eventually, ROOT, run, Ward } from "./ward.mjs";
 
@@ -20,19 +21,6 @@ let ann, lab, devtools, worker, subscription;
 async function service(...command) {
   if (command.length > 0) mock.stdin.write(`${JSON.stringify(command)}\n`);
   return JSON.parse((await lines.next()).value);
-}
-
-function replacePushManager() {
-  if (!window.PushManager) return;
-  PushManager.prototype.getSubscription = async () => {
-    const kept = JSON.parse(localStorage.getItem("push"));
-    const options = { applicationServerKey: Uint8Array.from(kept?.key ?? []).buffer };
-    return kept && { options, toJSON: () => kept.json, unsubscribe: async () => localStorage.removeItem("push") };
-  };
-  PushManager.prototype.subscribe = async function ({ applicationServerKey: [...key] }) {
-    localStorage.setItem("push", JSON.stringify({ key, json: await window.mockSubscribe(key) }));
-    return this.getSubscription();
-  };
 }
 
 const origin = () => new URL(ward.url).origin;

@@ -2,6 +2,7 @@
 import { join } from "node:path";
 
 import { Camera } from "./camera.mjs";
+import { startNotifications } from "./notifications.mjs";
 import { PHONE, PIN, TAKE } from "./phone.mjs";
 import { SharedPhone } from "./shift.mjs";
 import { SignOn } from "./sign-on.mjs";
@@ -19,6 +20,7 @@ export async function saveSharedPhone() {
     await ward.ctl("policy", "set", "history_hours", "72");
     await ward.ctl("policy", "set", "shift_hours", "13");
     const signOn = await SignOn.start(ward, ["maya"]);
+    const allowNotifications = await startNotifications(ward);
     const omar = await ward.terminal("omar");
     const maya = new SharedPhone(ward, { ...PHONE, deviceScaleFactor: 4 / 3 });
     const camera = new Camera(maya);
@@ -29,6 +31,7 @@ export async function saveSharedPhone() {
     }
 
     await maya.launch();
+    await allowNotifications(maya);
     await shoot("welcome", "Several people share");
     await maya.tap("Several people share this device");
     await shoot("nobody", "Nobody is signed in");

@@ -2,6 +2,7 @@
 // then takes. The cover goes on to hold the role, and the nurse loses her connection.
 import { join } from "node:path";
 
+import { startNotifications } from "./notifications.mjs";
 import { Phone, PHONE, TAKE } from "./phone.mjs";
 import { ROOT, Ward } from "./ward.mjs";
 
@@ -17,7 +18,7 @@ async function save(phone, name) {
   await phone.page.screenshot({ path: join(ROOT, `docs/images/${name}.png`) });
 }
 
-/** Priya gets the role and a STAT, answers it, and begins to hand the role over. */
+/** Priya gets the role and a STAT, answers it, and begins to forward it and to hand the role over. */
 async function saveShift(ward, maya, priya) {
   await ward.ctl("role", "eligible", "cardio", "omar", "priya");
   await ward.ctl("role", "assign", "cardio", "priya", "--until", "4h");
@@ -32,16 +33,39 @@ async function saveShift(ward, maya, priya) {
   await priya.send("On my way", undefined, TAKE);
   await maya.message("On my way").waitFor();
 
+  await priya.tap("Forward");
+  await priya.page.getByRole("searchbox").fill("Omar");
+  await priya.page.getByRole("dialog").getByText("Registrar").click();
+  await priya.button("Forward to Omar Haddad").waitFor();
+  await save(priya, "page-forward");
+  await priya.choose("Close");
+
   await priya.toList();
   await priya.tap(`Hand over ${ROLE}`);
   await priya.button("Hand over to Omar Haddad").waitFor();
   await save(priya, "role-hand-over");
 }
 
+/** Maya looks up who is on call, and tests her ring. */
+async function savePreparation(maya) {
+  await maya.tap("New message");
+  await maya.tap("Who is on call");
+  await maya.sees("Tomás Ferreira");
+  await save(maya, "app-on-call");
+  await maya.toList();
+  await maya.tap("Settings");
+  await maya.tap("Test my ring");
+  await save(maya, "ring-test");
+  await maya.choose("Close");
+  await maya.button("Test again").waitFor({ state: "detached" });
+  await maya.choose("Close");
+}
+
 export async function saveStory() {
   const ward = new Ward();
   try {
     await ward.start();
+    const allowNotifications = await startNotifications(ward);
     await ward.staff(
       ["maya", "Maya Lindqvist", "Charge nurse", "Intensive care", ""],
       ["omar", "Omar Haddad", "Registrar", "Cardiology", ""],
@@ -51,14 +75,18 @@ export async function saveStory() {
     await ward.ctl("role", "add", "cardio", "--name", ROLE, "--phone", "4711");
     await ward.ctl("role", "assign", "cardio", "omar", "--until", "4h");
     await ward.ctl("role", "escalate", "cardio", "priya:3s");
+    await ward.ctl("role", "add", "pharmacy", "--name", "Pharmacy on call", "--phone", "4820");
+    await ward.ctl("role", "assign", "pharmacy", "tom", "--until", "9h");
     await ward.terminal("omar");
     const tom = await ward.terminal("tom");
     const maya = await Phone.enrolled(ward, "maya", { pin: "", options: SCREEN });
     const priya = await Phone.enrolled(ward, "priya", { pin: "", options: SCREEN });
+    for (const phone of [maya, priya]) await allowNotifications(phone);
     await tom.wardpost("send", "priya", "The new formulary is out.");
     await priya.open("Tomás");
     await priya.send("Thanks, I will read it tonight.");
 
+    await savePreparation(maya);
     await maya.find(ROLE);
     await maya.tap("STAT");
     await maya.button("May reach Omar Haddad, Priya Raman").waitFor();
