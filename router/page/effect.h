@@ -79,7 +79,7 @@ struct wp_page_effect {
             bool spare_text; /* Only notices go. The recall that follows takes the place of the text. */
         } withdraw;
         struct {
-            bool is_merged;
+            bool is_merged, is_backlog;
         } count;
         struct {
             uint32_t first, end; /* Indexes of contacts. */

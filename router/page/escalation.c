@@ -143,11 +143,15 @@ static int message_leave(struct wp_page_run *run)
     return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
 }
 
+static bool was_queued(const struct wp_page *page)
+{
+    return wp_page_has(page, WP_STEP_ACCEPTED) || wp_page_has(page, WP_STEP_JOINED);
+}
+
 /* A team of integrations has no use for the fallback. A page that has no copy may be for anybody. */
 static bool is_for_people(const struct wp_page *page)
 {
-    return wp_page_has(page, WP_STEP_FOR_PEOPLE) ||
-           !(wp_page_has(page, WP_STEP_ACCEPTED) || wp_page_has(page, WP_STEP_JOINED));
+    return wp_page_has(page, WP_STEP_FOR_PEOPLE) || !was_queued(page);
 }
 
 static int message_merge(struct wp_page_run *run)
@@ -158,29 +162,31 @@ static int message_merge(struct wp_page_run *run)
     return message_leave(run);
 }
 
-static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next)
+static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next, enum wp_page_trigger trigger)
 {
     const struct wp_page *page = run->page;
     bool can_flood = next.kind >= WP_COVER_FALLBACK && page->chain.stage < WP_COVER_FALLBACK &&
                      !wp_page_not_yet_queued(page) && !page->head.merged &&
                      !wp_party_owner_awaited(&page->parties);
-    if (can_flood && run->world->view->is_flooded(run->world->context, page->head.sender)) {
+    /* After a deadline, the recipient can still get the page. */
+    bool is_backlog = page->head.rules->passes_backlog && trigger != WP_WHEN_DEADLINE && was_queued(page);
+    if (can_flood && run->world->view->is_flooded(run->world->context, page->head.sender, is_backlog)) {
         return message_merge(run);
     }
     if (can_flood) {
-        WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_COUNT}));
+        WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_COUNT, .count.is_backlog = is_backlog}));
     }
     return round_begin(run, next);
 }
 
 /* Without a last resort, a role's message ends with the role's steps. The sender gets a refusal, even if
  * somebody gets a notice afterwards. */
-static int role_refuse(struct wp_page_run *run, struct wp_page_successor next)
+static int role_refuse(struct wp_page_run *run, struct wp_page_successor next, enum wp_page_trigger trigger)
 {
     const struct wp_page_head *head = &run->page->head;
     WP_TRY(wp_page_record(
         run, (struct wp_step){WP_STEP_REFUSED, .name = head->address, .refusal.error = WP_E_VACANT}));
-    WP_TRY(reroute_begin(run, next));
+    WP_TRY(reroute_begin(run, next, trigger));
     return wp_page_receipt(
         run, head->sender, WP__RECEIPT_STATE__REFUSED, wp_address_parse(head->address).name, WP_E_VACANT);
 }
@@ -210,9 +216,9 @@ static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger
         return message_return(run);
     }
     if (wp_page_not_yet_queued(page) && next.kind != WP_COVER_NAMED && !run->world->last_resort[0]) {
-        return role_refuse(run, next);
+        return role_refuse(run, next, trigger);
     }
-    return reroute_begin(run, next);
+    return reroute_begin(run, next, trigger);
 }
 
 /* A page that is dropped can be followed no further, so an integration's is counted as lost. */

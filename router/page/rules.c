@@ -59,6 +59,7 @@ const struct wp_page_rules wp_page_rules_level_5 = {
     .starts_by_own_time = true,
     .rings_on_return = true,
     .lists_people = true,
+    .passes_backlog = true,
     .alarm_ms = UINT64_MAX,
 };
 

@@ -42,6 +42,8 @@ struct wp_page_rules {
     bool rings_on_return;
     /* The home lists the page's people and gives them its messages. Openings count, and forwards are owed. */
     bool lists_people;
+    /* Queued pages that become undeliverable have a much larger allowance than a flood of new pages. */
+    bool passes_backlog;
     /* An overdue page counts for the alarm until this long after the start. */
     uint64_t alarm_ms;
 };

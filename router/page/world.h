@@ -115,8 +115,9 @@ struct wp_page_view {
     bool (*is_queued)(void *context, const char *person);
     /* Whether the linked message has a key part for the newest usable device, which the person must have. */
     bool (*opens)(void *context, const Wp__RecordLink *message, const char *person);
-    /* Whether this shard has lately passed on so many of the sender's pages that further ones are counted. */
-    bool (*is_flooded)(void *context, const char *sender);
+    /* Whether this shard has lately passed on so many of the sender's pages that further ones are counted.
+     * Pages of a backlog have an allowance of their own. */
+    bool (*is_flooded)(void *context, const char *sender, bool is_backlog);
 };
 
 struct wp_page_world {

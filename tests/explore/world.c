@@ -209,10 +209,11 @@ static bool view_opens(void *context, const Wp__RecordLink *message, const char 
            (person == SENDER || has_key_part(context, person));
 }
 
-static bool view_is_flooded(void *context, const char *sender)
+static bool view_is_flooded(void *context, const char *sender, bool is_backlog)
 {
     (void)context;
     (void)sender;
+    (void)is_backlog;
     return false;
 }
 

@@ -244,7 +244,7 @@ static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_t
         if (effect->count.is_merged) {
             return wp_flood_add(machine, trace->page.head.sender, 1);
         }
-        return wp_flood_pass(machine, trace->page.head.sender);
+        return wp_flood_pass(machine, trace->page.head.sender, effect->count.is_backlog);
     case WP_DO_HAND_OVER:
     case WP_DO_PASS_READERS:
         return wp_buffer_append(&machine->traces.hand_overs,

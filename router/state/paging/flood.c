@@ -1,6 +1,8 @@
 /* For each integration, how many of its pages have lately reached nobody.
  *
  * 1. A shard passes on a few of a sender's pages each minute, with their texts. It only counts the rest.
+ *    A backlog, such as the waiting results of a leaver, fails all at once without any fault of its sender.
+ *    Its allowance is separate, and only keeps the fallback's mailbox from filling.
  * 2. The sender's shard adds up the counts. It reports the sum a moment after the first, and then at most
  * once a minute.
  * 3. The table is sorted by name, and has only the senders of the last minute or two.
@@ -17,6 +19,7 @@
 #include "router/state/outbox.h"
 
 #define PASSED_MAX 10U
+#define PASSED_BACKLOG_MAX 500U
 #define WINDOW_MS 60000U
 #define GATHER_MS 5000U
 
@@ -24,7 +27,7 @@
 struct wp_flood {
     const char *sender; /* Interned. */
     uint64_t window_ms, merged_ms, notice_ms;
-    uint32_t passed, merged;
+    uint32_t passed, merged, passed_backlog;
 };
 
 static bool has_passed(uint64_t since_ms, uint64_t wait_ms, uint64_t now_ms)
@@ -81,6 +84,7 @@ static int flood_save(struct wp_machine *machine, const struct wp_flood *flood)
     record.sender = wp_lend_text(flood->sender);
     record.window_ms = flood->window_ms;
     record.passed = flood->passed;
+    record.passed_backlog = flood->passed_backlog;
     record.merged = flood->merged;
     record.merged_ms = flood->merged_ms;
     record.notice_ms = flood->notice_ms;
@@ -89,13 +93,19 @@ static int flood_save(struct wp_machine *machine, const struct wp_flood *flood)
     return wp_machine_put_packed(machine, &key, &record.base);
 }
 
-bool wp_flood_is_on(const struct wp_machine *machine, const char *sender)
+bool wp_flood_is_on(const struct wp_machine *machine, const char *sender, bool is_backlog)
 {
     const struct wp_flood *flood = flood_find(&machine->floods, sender);
-    return flood && flood->passed >= PASSED_MAX && !has_passed(flood->window_ms, WINDOW_MS, machine->time_ms);
+    if (!flood || has_passed(flood->window_ms, WINDOW_MS, machine->time_ms)) {
+        return false;
+    }
+    if (is_backlog) {
+        return flood->passed_backlog >= PASSED_BACKLOG_MAX;
+    }
+    return flood->passed >= PASSED_MAX;
 }
 
-int wp_flood_pass(struct wp_machine *machine, const char *sender)
+int wp_flood_pass(struct wp_machine *machine, const char *sender, bool is_backlog)
 {
     struct wp_flood *flood = flood_get(machine, sender);
     if (!flood) {
@@ -103,9 +113,13 @@ int wp_flood_pass(struct wp_machine *machine, const char *sender)
     }
     if (has_passed(flood->window_ms, WINDOW_MS, machine->time_ms)) {
         flood->window_ms = machine->time_ms;
-        flood->passed = 0;
+        flood->passed = flood->passed_backlog = 0;
     }
-    flood->passed++;
+    if (is_backlog) {
+        flood->passed_backlog++;
+    } else {
+        flood->passed++;
+    }
     return flood_save(machine, flood);
 }
 
@@ -192,7 +206,7 @@ static int load_flood(struct wp_machine *machine, struct wp_slice key, const voi
         return WP_E_NOMEM;
     }
     *flood = (struct wp_flood){flood->sender, record->window_ms, record->merged_ms, record->notice_ms,
-        record->passed, record->merged};
+        record->passed, record->merged, record->passed_backlog};
     return WP_OK;
 }
 
@@ -204,6 +218,9 @@ static void hash_floods(const struct wp_machine *machine, XXH3_state_t *state)
             flood->window_ms, flood->merged_ms, flood->notice_ms, flood->passed, flood->merged};
         wp_hash_bytes(state, wp_text_slice(flood->sender));
         wp_hash_bytes(state, wp_slice(row, sizeof row));
+        if (flood->passed_backlog > 0) { /* The hashes of released levels stay as they are. */
+            wp_hash_bytes(state, wp_slice(&flood->passed_backlog, sizeof flood->passed_backlog));
+        }
     }
 }
 

@@ -196,10 +196,10 @@ static bool is_queued(void *context, const char *person)
     return false;
 }
 
-static bool is_flooded(void *context, const char *sender)
+static bool is_flooded(void *context, const char *sender, bool is_backlog)
 {
     const struct wp_paging_view *view = context;
-    return wp_flood_is_on(view->machine, sender);
+    return wp_flood_is_on(view->machine, sender, is_backlog);
 }
 
 struct wp_page_world wp_paging_world(struct wp_paging_view *view)

@@ -1070,6 +1070,69 @@ TEST(a_flood_becomes_one_notice_with_a_count)
     assert_int_equal(fixture_rows(&f, WP_KEY_FLOOD), 0);
 }
 
+static void backlog_queue(int count)
+{
+    for (int i = 0; i < count; i++) {
+        assert_int_equal(send_to("bob"), WP_OK);
+    }
+}
+
+TEST_WITH(all_waiting_pages_of_a_leaver_reach_the_fallback, set_up_at_level_5, machine_tear_down)
+{
+    backlog_queue(50);
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    pass(0);
+    pass(5000);
+    assert_int_equal(queued("sue", WP__LANE__ROUTINE), 50);
+    assert_int_equal(queued("sue", WP__LANE__URGENT), 0);
+    for (uint32_t i = 0; i < 50; i++) {
+        assert_int_equal(envelope_at("sue", WP__LANE__ROUTINE, i)->n_key_parts, 1);
+    }
+}
+
+TEST_WITH(a_batch_that_expires_together_reaches_the_fallback, set_up_at_level_5, machine_tear_down)
+{
+    page.ttl_ms = UINT64_C(2) * MINUTE_MS;
+    backlog_queue(50);
+    pass(page.ttl_ms);
+    fixture_expire_now(&f, 50);
+    pass(0);
+    assert_int_equal(queued("sue", WP__LANE__ROUTINE), 50);
+}
+
+TEST_WITH(a_backlog_that_would_bury_the_fallback_is_counted, set_up_at_level_5, machine_tear_down)
+{
+    f.limits.mailbox_messages_max = 1000;
+    fixture_restart(&f);
+    backlog_queue(520);
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    pass(0);
+    pass(5000);
+    assert_int_equal(queued("sue", WP__LANE__ROUTINE), 500);
+    assert_non_null(strstr(flood_text(), "20 pages from lab"));
+}
+
+TEST_WITH(new_pages_are_still_a_flood_at_level_5, set_up_at_level_5, machine_tear_down)
+{
+    for (int i = 0; i < 50; i++) {
+        assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
+    }
+    pass(0);
+    pass(5000);
+    assert_int_equal(queued("sue", WP__LANE__ROUTINE), 10);
+    assert_non_null(strstr(flood_text(), "40 pages from lab"));
+}
+
+TEST_WITH(a_backlog_leaves_room_for_a_new_page, set_up_at_level_5, machine_tear_down)
+{
+    backlog_queue(50);
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    pass(0);
+    assert_int_equal(send_to("nobody"), WP_E_UNKNOWN_RECIPIENT);
+    pass(0);
+    assert_int_equal(queued("sue", WP__LANE__ROUTINE), 51);
+}
+
 TEST(stats_beyond_the_senders_limit_are_counted)
 {
     page.lane = WP__LANE__STAT;
