@@ -8,13 +8,11 @@
 #include "base/prefetch.h"
 #include "proto/frame.h"
 #include "proto/wire.h"
+#include "router/state/users.h"
 
-static void mailboxes_expect(
-    const struct wp_machine *machine, const uint64_t *hashes, const uint32_t *lanes, uint32_t count)
+static void mailboxes_expect(const struct wp_mailbox *const *mailboxes, const uint32_t *lanes, uint32_t count)
 {
-    const struct wp_mailbox *mailboxes[WP_AHEAD_COUNT];
     for (uint32_t i = 0; i < count; i++) {
-        mailboxes[i] = wp_names_guess(&machine->users, hashes[i]);
         wp_prefetch(mailboxes[i], mailboxes[i] ? sizeof *mailboxes[i] + 1 : 0);
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -30,18 +28,41 @@ static void mailboxes_expect(
             wp_prefetch(mailboxes[i]->devices[d], sizeof(struct wp_device));
         }
     }
+    for (uint32_t i = 0; i < count; i++) {
+        for (uint32_t d = 0; mailboxes[i] && d < mailboxes[i]->device_count; d++) {
+            const struct wp_enrolled *enrolled = mailboxes[i]->devices[d]->enrolled;
+            if (enrolled) {
+                __builtin_prefetch(&enrolled->key_id);
+                __builtin_prefetch(&enrolled->share.loss);
+            }
+        }
+    }
 }
 
 void wp_machine_users_expect(
     const struct wp_machine *machine, const struct wp_slice *users, uint32_t count, uint32_t lane)
 {
-    uint64_t hashes[WP_AHEAD_COUNT];
+    const struct wp_mailbox *mailboxes[WP_AHEAD_COUNT];
     uint32_t lanes[WP_AHEAD_COUNT];
     for (uint32_t i = 0; i < count; i++) {
-        hashes[i] = wp_names_hash(users[i]);
+        mailboxes[i] = wp_names_guess(&machine->users, wp_names_hash(users[i]));
         lanes[i] = lane;
     }
-    mailboxes_expect(machine, hashes, lanes, count);
+    mailboxes_expect(mailboxes, lanes, count);
+}
+
+void wp_machine_advances_expect(
+    const struct wp_machine *machine, Wp__CursorAdvance *const *advances, size_t left)
+{
+    const struct wp_mailbox *mailboxes[WP_AHEAD_COUNT];
+    uint32_t lanes[WP_AHEAD_COUNT], count = 0;
+    for (size_t i = 0; i < left && i < WP_AHEAD_COUNT; i++) {
+        if (advances[i]->n_acknowledged > 0 && advances[i]->acknowledged[0]->lane < WP_SEQUENCE_COUNT) {
+            mailboxes[count] = wp_machine_mailbox(machine, advances[i]->mailbox);
+            lanes[count++] = advances[i]->acknowledged[0]->lane;
+        }
+    }
+    mailboxes_expect(mailboxes, lanes, count);
 }
 
 /* Of a CommandSubmit: fetches the place of its id, and tells its recipient and lane. */
@@ -68,12 +89,15 @@ static bool submit_expect(
 
 void wp_machine_commands_expect(const struct wp_machine *machine, struct wp_record_reader reader)
 {
-    uint64_t hashes[WP_AHEAD_COUNT];
+    const struct wp_mailbox *mailboxes[WP_AHEAD_COUNT];
     uint32_t lanes[WP_AHEAD_COUNT], count = 0;
+    uint64_t hash;
     uint8_t type;
     struct wp_slice payload;
     for (uint32_t i = 0; i < WP_AHEAD_COUNT && wp_record_next(&reader, &type, &payload) == 1; i++) {
-        count += type == WP_COMMAND_SUBMIT && submit_expect(machine, payload, &hashes[count], &lanes[count]);
+        if (type == WP_COMMAND_SUBMIT && submit_expect(machine, payload, &hash, &lanes[count])) {
+            mailboxes[count++] = wp_names_guess(&machine->users, hash);
+        }
     }
-    mailboxes_expect(machine, hashes, lanes, count);
+    mailboxes_expect(mailboxes, lanes, count);
 }

@@ -436,6 +436,9 @@ bool wp_machine_expiry_row(const struct wp_machine *machine, const struct wp_exp
 /* A message comes soon to this lane of these users, at most WP_AHEAD_COUNT. */
 void wp_machine_users_expect(
     const struct wp_machine *machine, const struct wp_slice *users, uint32_t count, uint32_t lane);
+/* The first WP_AHEAD_COUNT of the `left` advances are applied soon. */
+void wp_machine_advances_expect(
+    const struct wp_machine *machine, Wp__CursorAdvance *const *advances, size_t left);
 /* The next WP_AHEAD_COUNT commands are applied soon. */
 void wp_machine_commands_expect(const struct wp_machine *machine, struct wp_record_reader reader);
 

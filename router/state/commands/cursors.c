@@ -146,6 +146,9 @@ static int apply_cursors(struct wp_machine *machine, const void *message, struct
     (void)result;
     const Wp__CommandCursors *command = message;
     for (size_t i = 0; i < command->n_advances; i++) {
+        if (i % WP_AHEAD_COUNT == 0) {
+            wp_machine_advances_expect(machine, command->advances + i, command->n_advances - i);
+        }
         int error = advance_apply(machine, command->advances[i]);
         if (error) {
             return error;
