@@ -162,14 +162,13 @@ static int message_merge(struct wp_page_run *run)
     return message_leave(run);
 }
 
-static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next, enum wp_page_trigger trigger)
+static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
     bool can_flood = next.kind >= WP_COVER_FALLBACK && page->chain.stage < WP_COVER_FALLBACK &&
                      !wp_page_not_yet_queued(page) && !page->head.merged &&
                      !wp_party_owner_awaited(&page->parties);
-    /* After a deadline, the recipient can still get the page. */
-    bool is_backlog = page->head.rules->passes_backlog && trigger != WP_WHEN_DEADLINE && was_queued(page);
+    bool is_backlog = page->head.rules->passes_backlog && was_queued(page);
     if (can_flood && run->world->view->is_flooded(run->world->context, page->head.sender, is_backlog)) {
         return message_merge(run);
     }
@@ -181,12 +180,12 @@ static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next,
 
 /* Without a last resort, a role's message ends with the role's steps. The sender gets a refusal, even if
  * somebody gets a notice afterwards. */
-static int role_refuse(struct wp_page_run *run, struct wp_page_successor next, enum wp_page_trigger trigger)
+static int role_refuse(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page_head *head = &run->page->head;
     WP_TRY(wp_page_record(
         run, (struct wp_step){WP_STEP_REFUSED, .name = head->address, .refusal.error = WP_E_VACANT}));
-    WP_TRY(reroute_begin(run, next, trigger));
+    WP_TRY(reroute_begin(run, next));
     return wp_page_receipt(
         run, head->sender, WP__RECEIPT_STATE__REFUSED, wp_address_parse(head->address).name, WP_E_VACANT);
 }
@@ -216,9 +215,9 @@ static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger
         return message_return(run);
     }
     if (wp_page_not_yet_queued(page) && next.kind != WP_COVER_NAMED && !run->world->last_resort[0]) {
-        return role_refuse(run, next, trigger);
+        return role_refuse(run, next);
     }
-    return reroute_begin(run, next, trigger);
+    return reroute_begin(run, next);
 }
 
 /* A page that is dropped can be followed no further, so an integration's is counted as lost. */

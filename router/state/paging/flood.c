@@ -1,8 +1,8 @@
 /* For each integration, how many of its pages have lately reached nobody.
  *
  * 1. A shard passes on a few of a sender's pages each minute, with their texts. It only counts the rest.
- *    A backlog, such as the waiting results of a leaver, fails all at once without any fault of its sender.
- *    Its allowance is separate, and only keeps the fallback's mailbox from filling.
+ *    A backlog, such as the waiting results of a leaver, is late or lost all at once without any fault of
+ *    its sender. Its allowance is separate, and only keeps the fallback's mailbox from filling.
  * 2. The sender's shard adds up the counts. It reports the sum a moment after the first, and then at most
  * once a minute.
  * 3. The table is sorted by name, and has only the senders of the last minute or two.

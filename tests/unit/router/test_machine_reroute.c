@@ -1100,6 +1100,16 @@ TEST_WITH(a_batch_that_expires_together_reaches_the_fallback, set_up_at_level_5,
     assert_int_equal(queued("sue", WP__LANE__ROUTINE), 50);
 }
 
+TEST_WITH(an_urgent_batch_that_is_late_together_reaches_the_fallback, set_up_at_level_5, machine_tear_down)
+{
+    page.lane = WP__LANE__URGENT;
+    backlog_queue(15);
+    pass(URGENT_MS);
+    assert_int_equal(APPLY(deactivate, "bob"), WP_OK);
+    pass(0);
+    assert_int_equal(queued("sue", WP__LANE__URGENT), 15);
+}
+
 TEST_WITH(a_backlog_that_would_bury_the_fallback_is_counted, set_up_at_level_5, machine_tear_down)
 {
     f.limits.mailbox_messages_max = 1000;
