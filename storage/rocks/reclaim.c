@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -13,6 +14,7 @@
 #define LOOK_MS 1000u
 #define PAUSE_MS_MIN 5000u
 #define PAUSE_FACTOR 9u           /* A pause is so many times as long as the pass before it. */
+#define WASTE_PAUSE_MS_MAX 20000u
 #define RETRY_MS 60000u           /* After a pass that could not do everything. */
 #define FREE_SHARE 4u             /* One round copies at most this fraction of the free space. */
 #define BOTTOM_FORCE_OPTIMIZED 3u /* BottommostLevelCompaction::kForceOptimized */
@@ -35,6 +37,18 @@ enum rocks_reclaim_reason rocks_reclaim_reason(
     uint64_t needed = view->blob_bytes > view->garbage_bytes ? view->blob_bytes - view->garbage_bytes : 0;
     needed = view->needed_bytes < needed ? view->needed_bytes : needed;
     return view->blob_bytes > 2 * needed + slack_bytes(sizes) ? ROCKS_RECLAIM_WASTE : ROCKS_RECLAIM_NONE;
+}
+
+uint64_t rocks_reclaim_pause_ms(enum rocks_reclaim_reason reason, uint64_t pass_ms, bool may_repeat)
+{
+    uint64_t pause_ms = PAUSE_FACTOR * pass_ms;
+    if (!may_repeat) {
+        return MAX(pause_ms, RETRY_MS);
+    }
+    if (reason == ROCKS_RECLAIM_WASTE) {
+        pause_ms = MIN(pause_ms, WASTE_PAUSE_MS_MAX);
+    }
+    return MAX(pause_ms, PAUSE_MS_MIN);
 }
 
 static uint64_t property(struct rocks_store *store, const char *name)
@@ -162,9 +176,8 @@ static void reclaimer_step(struct rocks_store *store, struct schedule *schedule)
         return;
     }
     bool done = rocks_reclaim(store, reason);
-    uint64_t now_ms = wp_clock_mono_us() / 1000, pause_ms = PAUSE_FACTOR * (now_ms - began_ms);
-    uint64_t pause_min_ms = done || disk.full ? PAUSE_MS_MIN : RETRY_MS;
-    schedule->pause_until_ms = now_ms + (pause_ms > pause_min_ms ? pause_ms : pause_min_ms);
+    uint64_t now_ms = wp_clock_mono_us() / 1000;
+    schedule->pause_until_ms = now_ms + rocks_reclaim_pause_ms(reason, now_ms - began_ms, done || disk.full);
     if (!done) {
         return;
     }

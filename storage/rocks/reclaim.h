@@ -6,7 +6,8 @@
  *
  * Invariants:
  *   1. Nothing is compacted without the free space for it, because RocksDB does not survive a full disk.
- *   2. Passes take at most a tenth of the time. */
+ *   2. Passes take at most a tenth of the time, unless waste builds up faster than that removes it. A busy
+ *      router's passes are slow, and the disk would otherwise grow by minutes of its traffic. */
 #ifndef WP_STORAGE_ROCKS_RECLAIM_H
 #define WP_STORAGE_ROCKS_RECLAIM_H
 
@@ -38,6 +39,8 @@ struct rocks_reclaim_view {
 /* Pure. */
 enum rocks_reclaim_reason rocks_reclaim_reason(
     const struct wp_store_sizes *sizes, const struct rocks_reclaim_view *view);
+/* The pause after a pass. `may_repeat` is false if another would soon fail in the same way. Pure. */
+uint64_t rocks_reclaim_pause_ms(enum rocks_reclaim_reason reason, uint64_t pass_ms, bool may_repeat);
 /* One pass. Returns whether it could do all that the reason asks for. An error fails the store. */
 bool rocks_reclaim(struct rocks_store *store, enum rocks_reclaim_reason reason);
 void *rocks_reclaimer_run(void *context);

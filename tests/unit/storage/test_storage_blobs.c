@@ -393,3 +393,12 @@ TEST_WITH(passes_have_a_reason, NULL, NULL)
     assert_int_equal(rocks_blobs_to_collect(&blobs, 0, 159), 2);
     assert_int_equal(rocks_blobs_to_collect(&blobs, 0, 9), 0);
 }
+
+TEST(slow_passes_do_not_let_waste_build_up_for_minutes)
+{
+    assert_int_equal(rocks_reclaim_pause_ms(ROCKS_RECLAIM_WASTE, 100, true), 5000);
+    assert_int_equal(rocks_reclaim_pause_ms(ROCKS_RECLAIM_WASTE, 2000, true), 18000);
+    assert_int_equal(rocks_reclaim_pause_ms(ROCKS_RECLAIM_WASTE, 30000, true), 20000);
+    assert_int_equal(rocks_reclaim_pause_ms(ROCKS_RECLAIM_PURGE, 30000, true), 270000);
+    assert_int_equal(rocks_reclaim_pause_ms(ROCKS_RECLAIM_WASTE, 100, false), 60000);
+}
