@@ -13,8 +13,9 @@
 #include "router/state/machine_inner.h"
 
 #define PACK_LEVEL 5U
-/* These bound the cost of reading one message, and of acknowledging it. */
-#define ROWS_MAX 16U
+/* These bound the cost of reading one message, and of acknowledging it. With so few rows, the index is
+ * also usually too small for a blob file, from which a start would have to read it on its own. */
+#define ROWS_MAX 5U
 #define BYTES_MAX ((size_t)32 * 1024)
 /* Most packs empty within this time, and are never rewritten. */
 #ifndef WP_PACK_ERASE_MS

@@ -46,6 +46,9 @@ static rocksdb_options_t *options_create(const struct rocks_store *store)
     rocksdb_options_set_max_open_files(options, 512);
     /* Without it a compaction reads block by block. Each of its files has a buffer of this size. */
     rocksdb_options_compaction_readahead_size(options, 256 * KIB);
+    /* A start reads large index records, which lie side by side in blob files. RocksDB reads each blob on its
+     * own, so only the kernel can read ahead. */
+    rocksdb_options_set_advise_random_on_open(options, 0);
     /* Spreads the write-back of a flush, so that the next sync of the log does not wait behind all of it. */
     rocksdb_options_set_bytes_per_sync(options, WRITE_BYTES);
     rocksdb_options_set_writable_file_max_buffer_size(options, WRITE_BYTES);
