@@ -144,7 +144,7 @@ tsan: ## routers and gateways under ThreadSanitizer, about a minute once built
 	@tools/setup test
 	@tools/test tsan
 
-goals: ## measure the performance goals as ratios, RUNS=3 rounds of 20 minutes and 35 minutes of long runs (ONLY=NAME: one measurement; AGAINST=DIR: another baseline)
+goals: ## measure the performance goals as ratios, RUNS=3 rounds of 20 minutes and 40 minutes of long runs (ONLY=NAME: one measurement; AGAINST=DIR: another baseline)
 	@tools/setup test
 	@tools/build release $(PROGRAMS)
 	@$(if $(AGAINST),true,tools/build-released --optimized)

@@ -64,8 +64,11 @@ class Cluster:
         self.playground.claims.release()
 
     def restart_s(self) -> float:
-        """Stops all servers, and returns the time from their start until they are ready."""
+        """Stops all servers, and returns the time from their start until they are ready.
+
+        As after a reboot, their files are not cached."""
         self.playground.down()
+        machine.cache_drop(self.playground.dir)
         began = time.monotonic()
         self.playground.up("--reactors", "1", "--shards", str(SHARDS))
         elapsed = time.monotonic() - began

@@ -17,6 +17,8 @@ BACKLOG_WAIT_S = 900
 SAME_TEXT = "--seed 1 --ttl 7200"  # One generator reads what another has sent.
 STARTS = 3
 OFFLINE_RATE = 4000
+OFFLINE_ROUNDS = 25  # They bring several times the manual's bound, so a disk that only grows exceeds it.
+RECENT_S = 60  # The manual allows for what has arrived in this time.
 HELD_BYTES = 3 * 180  # The key parts for the switchboard's phones, beside each queued message.
 DISK_FIXED_BYTES = 512 * MIB  # The log, and the slack of the store.
 HOSPITAL_USERS = 2000
@@ -63,25 +65,29 @@ def offline(settings: Settings) -> Round:
     """Ten of 1,000 recipients never connect, so every file of the store has messages that still wait.
 
     The others fetch their messages in rounds. If they were always connected, theirs would not reach the
-    store at all. The bound is that of the manual, for the largest backlog so far."""
+    store at all. The bound is the manual's, for the largest backlog and the busiest minute so far."""
     absent = f"{TO_PERSONS} --users 10 --prefix absent --ttl 7200 --rate {OFFLINE_RATE // 100}"
     rounds = f"drain --persons recipients --users 990 --messages {settings.seconds(100_000)}"
     with brokers.running(Cluster(brokers.PROGRAMS)) as cluster, ThreadPoolExecutor(1) as pool:
         with generator.started(settings.generator, cluster, absent) as waiting:
             waiting.await_measuring()
             runs = [pool.submit(generator.run, settings.generator, cluster, rounds, BACKLOG_WAIT_S)
-                    for _ in range(max(2, settings.seconds(10)))]
-            largest, samples = 0.0, []
+                    for _ in range(max(2, settings.seconds(OFFLINE_ROUNDS)))]
+            largest, recent, logged, samples = 0.0, 0.0, [], []
             while not runs[-1].done():
                 largest = max(largest, cluster.leader_metric("queued_bytes")
                               + HELD_BYTES * cluster.leader_metric("queued_messages"))
-                samples.append((cluster.disk_bytes(), DISK_FIXED_BYTES + 2 * largest))
+                now, total = time.monotonic(), cluster.leader_metric("log_bytes_total")
+                logged = [(at, count) for at, count in logged if at >= now - RECENT_S] + [(now, total)]
+                recent = max(recent, total - logged[0][1])
+                samples.append((cluster.disk_bytes(), DISK_FIXED_BYTES + 2 * largest + recent))
                 time.sleep(1)
             delivered = sum(complete(run.result())["queued"] for run in runs)
             complete(waiting.stop())
         await_idle([cluster])
         used, bound = max(samples, key=lambda sample: sample[0] / sample[1])
         return {OURS: {"disk_mib": used / MIB, "bound_mib": bound / MIB, "delivered": delivered,
+                       "logged_mib": total / MIB, "minute_mib": recent / MIB,
                        "waiting": cluster.leader_metric("queued_messages")}}
 
 

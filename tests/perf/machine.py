@@ -30,6 +30,14 @@ def folder_bytes(folder: pathlib.Path) -> int:
     return total
 
 
+def cache_drop(folder: pathlib.Path) -> None:
+    """Removes the folder's files from the page cache."""
+    for path in filter(pathlib.Path.is_file, folder.rglob("*")):
+        with path.open("rb") as file:
+            os.fdatasync(file)
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
 class Times(NamedTuple):
     """Seconds since boot, summed over all processors (proc(5), /proc/stat)."""
     busy: float
