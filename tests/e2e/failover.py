@@ -21,7 +21,7 @@ import rawmqtt
 from conftest import BIN, Playground, count_kill, folder_for_playgrounds, wait_until
 from rawmqtt import PUBACK, Closed, Device
 from replicas import ROUTERS, leaders  # noqa: F401
-from site_settings import site_up
+from site_settings import SHARDS as SITE_SHARDS, site_up
 
 SHARDS = 8
 LATE_S = 0.03  # an answer that takes longer was not at once
@@ -95,7 +95,7 @@ class Prober(threading.Thread):
             raise self.error
 
 
-def safe(playground):
+def safe(playground, shards=SHARDS, spread=2):
     """Whether any router may go: each shard has its leader and every replica is in step (one that was started again catches up first)."""
     try:
         if not playground.admin("GET", "/v1/cluster")["safe"]:
@@ -103,13 +103,13 @@ def safe(playground):
     except (OSError, AssertionError):
         return False
     led = leaders(playground)
-    return len(led) == SHARDS and len(set(led.values())) > 1
+    return len(led) == shards and len(set(led.values())) >= spread
 
 
-def probes_make(playground):
+def probes_make(playground, shards):
     """One recipient in each shard, and a sender for each."""
     found, number = {}, 0
-    while len(found) < SHARDS:
+    while len(found) < shards:
         answer = playground.admin("POST", "/v1/users", {"user": f"target-{number}"})
         found.setdefault(answer["shard"], answer["user"])
         number += 1
@@ -134,11 +134,11 @@ def all_answered(probes, since):
     return all(any(row[2] == 0 for row in probe.rows[-200:] if row[0] > since) for probe in probes)
 
 
-def measure(playground, kills, rate=50, seed=None, how="KILL", stop_s=15):
+def measure(playground, kills, rate=50, seed=None, how="KILL", stop_s=15, shards=SHARDS, spread=2):
     """Kills leaders in turn. Answers [(router, shard, seconds away, number of the kill)] of the shards that it led, and how many submits
     were refused."""
     generator = random.Random(seed)
-    probes = probes_make(playground)
+    probes = probes_make(playground, shards)
     prober = Prober(playground, probes, rate)
     prober.start()
     marks = []
@@ -146,7 +146,7 @@ def measure(playground, kills, rate=50, seed=None, how="KILL", stop_s=15):
         wait_until(lambda: all(probe.rows and probe.rows[0][2] == 0 for probe in probes), 30, "the probes")
         for _ in range(kills):
             time.sleep(generator.uniform(0.5, 1.5))
-            wait_until(lambda: safe(playground), 60, "a cluster that bears the loss of a router")
+            wait_until(lambda: safe(playground, shards, spread), 60, "a cluster that bears the loss of a router")
             led = leaders(playground)
             router = generator.choice(sorted(set(led.values())))
             pid = playground.pid(router)
@@ -199,7 +199,8 @@ def main():
             words = [BIN / "wardpost-bench", "accept", "--playground", playground.dir, "--rate", arguments.load, "--seconds", 3600]
             load = subprocess.Popen([str(word) for word in words], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             time.sleep(5)
-        rows, refused = measure(playground, arguments.kills, arguments.rate, arguments.seed, arguments.signal)
+        # With one reactor each, a site's routers lead all shards in one place.
+        rows, refused = measure(playground, arguments.kills, arguments.rate, arguments.seed, arguments.signal, shards=SITE_SHARDS, spread=1)
         for router, shard, seconds, _ in rows:
             print(f"{router} shard {shard}: {seconds:.3f} s")
         print(summary(rows) + f"; submits refused: {refused}")

@@ -32,7 +32,8 @@ def request_make(protocol, user, token):
     if protocol == "mqtt":
         return rawmqtt.publish(f"wp/v1/to/{user}", TEXT)
     if protocol == "mllp":
-        return hl7_result(f"{user}-{MARK}", f"p{user}")
+        # Each result has an order of its own. Otherwise all would be later reports of the first.
+        return hl7_result(f"{user}-{MARK}", f"p{user}").replace(b"|F17|", f"|{user}-{MARK}|".encode())
     body = json.dumps({"to": f"p{user}", "text": TEXT})
     return (f"POST /v1/messages HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token}\r\n"
             f"Idempotency-Key: {user}-{MARK}\r\nContent-Length: {len(body)}\r\n\r\n{body}").encode()
