@@ -133,11 +133,11 @@ static void expire_after(uint64_t time_ms)
     }
 }
 
-TEST(a_pack_has_two_to_sixteen_small_messages_and_goes_with_the_last)
+TEST(a_pack_has_two_to_five_small_messages_and_goes_with_the_last)
 {
     entry_send(1, 100);
     assert_records(0, 1);
-    entry_send(33, 100);
+    entry_send(11, 100);
     assert_records(2, 2);
     entry_send(2, 20000);
     assert_records(2, 4);
@@ -155,7 +155,7 @@ TEST_WITH(packs_begin_at_level_5_beside_the_earlier_records, NULL, restart_and_t
     entry_send(30, 100);
     assert_records(0, 30);
     assert_int_equal(APPLY(level, 5), WP_OK);
-    entry_send(10, 100);
+    entry_send(5, 100);
     entry_send(1, 100);
     assert_records(1, 31);
 }
