@@ -13,7 +13,7 @@
 
 #define LOOK_MS 1000u
 #define PAUSE_MS_MIN 5000u
-#define PAUSE_FACTOR 9u           /* A pause is so many times as long as the pass before it. */
+#define PAUSE_FACTOR 9u /* A pause is so many times as long as the pass before it. */
 #define WASTE_PAUSE_MS_MAX 20000u
 #define RETRY_MS 60000u           /* After a pass that could not do everything. */
 #define FREE_SHARE 4u             /* One round copies at most this fraction of the free space. */
