@@ -150,12 +150,23 @@ static bool is_only_notice(const struct wp_page *page, const struct wp_page_even
                 ->released_ms;
 }
 
+/* A cover's notice for the name's former holder went with that person's mailbox. */
+static bool has_cover_notice(const struct wp_page_run *run, const char *person)
+{
+    const struct wp_party_contact *notice =
+        wp_party_contact_find(&run->page->parties, person, WP_CONTACT_COVER_NOTICE);
+    if (notice && run->page->head.awaits_opening) {
+        return notice->time_ms >= wp_page_user_find(run, person).reused_ms;
+    }
+    return notice != NULL;
+}
+
 /* Below STAT nobody answers, so a page ends when a person of a later round has the notice. */
 static int notice_delivery_handle(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     const char *person = event->delivered.person;
-    if (!wp_party_contact_find(&page->parties, person, WP_CONTACT_COVER_NOTICE)) {
+    if (!has_cover_notice(run, person)) {
         WP_TRY(wp_page_record(run, delivery_step(WP_STEP_NOTICE_DELIVERED, event)));
         if (page->head.awaits_opening && wp_page_has_text(run, person)) { /* The page has followed them. */
             return delivery_count(run, event, false);

@@ -592,6 +592,28 @@ TEST(the_desk_that_has_a_correction_is_told_who_has_not_seen_it)
     assert_int_equal(state_of(&correction), WP_PAGE_ROUTED);
 }
 
+TEST(a_new_holder_who_has_the_name_of_a_former_cover_needs_the_text)
+{
+    cardio_apply(ACTION(STEPS), "cem");
+    holder_set("bob");
+    const struct sent page = page_send(&lab, "%cardio", URGENT, NAMES("bob", "desk"));
+    pass(URGENT_MS);
+    assert_string_equal(got("cem", &page), "notice");
+
+    pass(URGENT_MS);
+    assert_string_equal(got("desk", &page), "text");
+    assert_int_equal(APPLY(deactivate, "cem"), WP_OK);
+    assert_int_equal(APPLY(reuse, "cem"), WP_OK);
+    assert_int_equal(fixture_enrol_now(&f, "cem", "new", ++keys)->error, WP_OK);
+    phone_ready("cem", true);
+    phone_upgrade("cem");
+    pass(1000);
+    holder_set("cem");
+    assert_string_equal(got("cem", &page), "notice");
+    store("cem");
+    assert_int_equal(state_of(&page), WP_PAGE_ROUTING);
+}
+
 TEST(a_corrected_stat_is_owed_to_whoever_took_the_earlier_one)
 {
     cover_set("bob", "cem");
