@@ -460,6 +460,18 @@ TEST(a_page_below_stat_that_a_vacant_role_has_passed_on_is_not_overdue)
     LISTS(ann, "");
 }
 
+TEST(a_page_that_the_step_of_a_vacant_role_does_not_open_warns_its_sender)
+{
+    rig->accept = page_accept;
+    page_to("%cardio", "urgent", "bed 2");
+    rig->accept = NULL;
+    notify(ann, "covered", "cat", "");
+    page_release(cat, 1, "role");
+    warn(ann, "unopened", "cardio", "bed 2");
+    SHOWS(ann, "bed 2", "No answer: call");
+    ALERTS(ann, "bed 2", "call");
+}
+
 TEST(a_new_member_has_the_teams_replies_under_the_page_that_the_cluster_released)
 {
     cluster.last_resort = "cat";

@@ -354,6 +354,18 @@ TEST(a_stored_page_warns_its_sender_unless_it_is_opened)
     assert_string_equal(got("desk", &unread), "nothing");
 }
 
+TEST(a_page_that_the_step_of_a_vacant_role_only_stores_warns_its_sender)
+{
+    cardio_apply(ACTION(STEPS), "cem");
+    const struct sent page = page_send(&ann, "%cardio", URGENT, EVERYBODY);
+    pass(3000);
+    assert_string_equal(got("cem", &page), "text");
+    store("cem");
+    assert_null(strstr(news("ann"), "UNOPENED"));
+    pass(URGENT_MS);
+    assert_string_equal(news("ann"), "UNOPENED cardio");
+}
+
 TEST(a_late_delivery_gets_a_deadline_of_its_own)
 {
     page_send(&ann, "bob", URGENT, NOBODY);
