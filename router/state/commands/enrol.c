@@ -44,6 +44,9 @@ static void grants_tidy(struct wp_machine *machine, struct wp_mailbox *mailbox)
 static int grant_check(
     const struct wp_machine *machine, const struct wp_mailbox *mailbox, const Wp__CommandGrantAdd *command)
 {
+    if (machine->time_ms == 0) {
+        return WP_E_UNAVAILABLE; /* The routers of a new cluster have yet to compare their clocks. */
+    }
     /* The policy link_valid_max goes up to 30 days; one more allows for the administrator's clock. */
     uint64_t life_max_ms = machine->level >= 2 ? 31 * DAY_MS : DAY_MS;
     if (command->key.len != 32 || command->issuer.len == 0 || command->issuer.len > WP_SIGNED_SIZE_MAX ||

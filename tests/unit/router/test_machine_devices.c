@@ -50,6 +50,19 @@ static void reload(struct fixture *f)
     assert_int_equal(fixture_hash(f), before);
 }
 
+static void test_a_shard_without_a_time_defers_a_grant(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f);
+    f.time_ms = 0;
+    user_add(&f, "bob");
+    assert_int_equal(grant(&f, 1, FIXTURE_START_MS + MINUTE_MS), WP_E_UNAVAILABLE);
+    f.time_ms = FIXTURE_START_MS;
+    assert_int_equal(grant(&f, 1, MINUTE_MS), WP_OK);
+    fixture_fini(&f);
+}
+
 static void test_a_grant_adds_one_device(void **state)
 {
     (void)state;
@@ -584,6 +597,7 @@ static void test_what_nobody_can_read_goes_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_shard_without_a_time_defers_a_grant),
         cmocka_unit_test(test_a_grant_adds_one_device),
         cmocka_unit_test(test_the_first_device_decides),
         cmocka_unit_test(test_a_token_opens_one_connection),
