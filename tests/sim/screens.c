@@ -178,6 +178,11 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
         content_read(content, unpacked, mailbox->user, MAX(sim_elapsed_max_ms(), own_ms));
         const struct wp_trace *trace = wp_trace_newest(machine, content->sight->id);
         content->is_early = content->sight->outran_text && trace && !trace->held;
+        if (content->is_late && content->key_count == 0 && content->sight->held[place]) {
+            content->sight->lost_text = true;
+        }
+        /* An owner who arrives that late opens the page again, and its covers cannot have the text either. */
+        content->is_late = content->is_late || (content->is_call && content->sight->lost_text);
         wp__envelope__free_unpacked(unpacked, NULL);
         content->sight->called |= (uint32_t)content->is_call << place;
         if (!content->sight->queued_us[place]) {

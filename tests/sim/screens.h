@@ -28,6 +28,7 @@ struct sim_sight {
     uint64_t held[SIM_WARD_USERS]; /* A bit for the id of each key that its sender made a held part for. */
     uint32_t fanned_out;           /* As members, they get a copy without the held parts. */
     uint32_t text_shards;          /* A bit for each shard that has accepted it with held parts. */
+    bool lost_text;                /* A late reader found the text of this ended replacement erased. */
     bool outran_text;              /* A round began before its home had heard from any of those. */
 };
 
