@@ -136,6 +136,7 @@ int wp_copy_queue_add(struct wp_copy_queue *queue, uint64_t publish, struct wp_s
         message_free(message);
         return WP_E_NOMEM;
     }
+    message->source->header->team_epoch = members->epoch;
     message->publish = publish;
     message->queued_ms = now_ms;
     message->batches = members->batches;

@@ -149,6 +149,7 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.awaits_opening = head->awaits_opening;
     stored.warns_sender = head->warns_sender;
     stored.is_update = head->is_update;
+    stored.team_epoch = head->team_epoch;
     if (head->has_link_key) {
         stored.link_key = wp_lend_bytes(head->link_key, WP_ALERT_SIZE);
     }
@@ -203,6 +204,7 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
         ret_head->awaits_opening = stored->awaits_opening && stored->lane != WP__LANE__STAT;
         ret_head->warns_sender = stored->warns_sender && ret_head->awaits_opening;
         ret_head->is_update = stored->is_update;
+        ret_head->team_epoch = stored->team_epoch;
         ret_head->has_link_key = stored->link_key.len == WP_ALERT_SIZE;
     }
     if (ret_head->has_link_key) {

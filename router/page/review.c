@@ -68,13 +68,34 @@ int wp_page_ability_report(struct wp_page_run *run)
                                   .report = {(uint16_t)run->world->shard, best}});
 }
 
+/* An integration's copies go straight to the members' shards, so somebody can join the team after the gateway
+ * has read its members and before the home knows the page. The page follows them as if they had joined now.
+ */
+static int newcomers_follow(struct wp_page_run *run)
+{
+    const struct wp_page_head *head = &run->page->head;
+    struct wp_page_event joined = {WP_ON_TEAM_CHANGED, .team = {.address = head->address, .joined = true}};
+    WP_TRY(run->world->view->newcomers(
+        run->world->context, wp_address_parse(head->address).name, head->team_epoch, &joined.team.people));
+    if (joined.team.people.count == 0) {
+        return WP_OK;
+    }
+    return wp_page_raise(run, joined);
+}
+
 int wp_page_on_review(struct wp_page_run *run, const struct wp_page_event *event)
 {
     (void)event;
-    if (!wp_page_open(run->page->state)) {
+    const struct wp_page *page = run->page;
+    if (!wp_page_open(page->state)) {
         return WP_OK;
     }
-    return wp_page_ability_report(run);
+    bool is_first = !page->has_reported;
+    WP_TRY(wp_page_ability_report(run));
+    if (is_first && page->is_home && page->head.team_epoch) {
+        return newcomers_follow(run);
+    }
+    return WP_OK;
 }
 
 /* When the person's newest device last got the STAT or a notice; 0: never. They must have a device. */

@@ -47,6 +47,7 @@ struct wp_page_head {
     bool is_update;      /* The page corrects nothing in the page that it replaces. */
     bool has_link_key;
     uint8_t link_key[WP_ALERT_SIZE]; /* All reports of one order have the same. */
+    uint64_t team_epoch; /* If not 0, only the members of this epoch of the team were sent a copy. */
     /* These are only reported. */
     const char *meant_for;  /* The address that the gateway skipped, or NULL. Borrowed like `address`. */
     uint64_t first_sent_ms; /* 0, unless the page was first sent before the last restore or recovery. */

@@ -109,6 +109,8 @@ struct wp_page_view {
     /* The members are borrowed only until the next call. WP_OK or WP_E_NOMEM. */
     int (*team)(void *context, const char *name, struct wp_page_team *ret_team);
     bool (*is_member)(void *context, const char *team, const char *person);
+    /* The members who joined after this epoch of the team. They replace the members that `team` returned. */
+    int (*newcomers)(void *context, const char *team, uint64_t epoch, struct wp_page_people *ret_people);
     /* Returns NULL if there is none. */
     const Wp__RecordRole *(*role)(void *context, const char *name);
     struct wp_page_covers (*covers)(void *context, const char *address);

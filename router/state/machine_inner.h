@@ -171,7 +171,7 @@ struct wp_team_seat {
     bool person;     /* as far as this shard has heard (paging/staff.c) */
     bool synced;     /* the team's directory group listed the member */
     bool owner;      /* of a group */
-    uint32_t joined; /* in a group: its epoch at that time */
+    uint32_t joined; /* as in RecordMember */
 };
 
 /* What a group has beyond a team (groups.h). */

@@ -80,7 +80,7 @@ struct user {
 
 /* A team after the newest entry. Sets of users have a bit for each place. */
 struct team_view {
-    uint64_t index;
+    uint64_t index, epoch;
     uint32_t members;
     bool had_person;
 };
@@ -959,6 +959,7 @@ static void page_send(bool as_copies)
     page->batch = 0;
     if (as_copies) {
         page->left = team_of(page->address).members;
+        page->header.team_epoch = team_of(page->address).epoch;
         page->for_people = sim_stat_level() >= 4 && team_of(page->address).had_person;
         batch_send(page);
     } else {
@@ -1232,7 +1233,8 @@ static void teams_look(const struct wp_machine *machine)
         if (!team || machine->applied_index <= ward.teams[i].index) {
             continue;
         }
-        ward.teams[i] = (struct team_view){.index = machine->applied_index, .had_person = team->had_person};
+        ward.teams[i] = (struct team_view){
+            .index = machine->applied_index, .epoch = team->epoch, .had_person = team->had_person};
         for (int place = 0; place <= SIM_WARD_DISPLAY; place++) {
             ward.teams[i].members |=
                 (uint32_t)wp_team_has(machine, team, wp_text_slice(ward.users[place].name)) << place;

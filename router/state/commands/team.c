@@ -220,6 +220,9 @@ static int apply_team_member_add(struct wp_machine *machine, const void *message
     int error = newcomers ? members_add(machine, team, command->users, command->n_users, result) : WP_E_NOMEM;
     uint32_t changed = team->member_count - before;
     error = error ? error : team_changed(machine, team, changed);
+    for (size_t i = 0; i < count && changed > 0 && machine->level >= 5 && !error; i++) {
+        wp_team_seat_find(machine, team, wp_text_slice(newcomers[i]))->joined = (uint32_t)team->epoch;
+    }
     /* Names that were members already are put again with the others: cheaper than to tell them apart. */
     for (size_t i = 0; i < command->n_users && changed > 0 && !error; i++) {
         error = wp_team_member_put(machine, team, wp_text_slice(command->users[i]));

@@ -198,6 +198,9 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
         ret_head->is_update =
             header->is_update || (header->alert_condition != 0 && header->link_key.len == 0);
         ret_head->has_link_key = ret_head->from_system && header->link_key.len == WP_ALERT_SIZE;
+        if (header->team[0] && header->sealing != WP__SEALING__DEVICE) {
+            ret_head->team_epoch = header->team_epoch;
+        }
     }
     if (ret_head->has_link_key) {
         memcpy(ret_head->link_key, header->link_key.data, WP_ALERT_SIZE);

@@ -113,6 +113,28 @@ static bool is_member(void *context, const char *name, const char *person)
     return team && wp_team_has(view->machine, team, wp_text_slice(person));
 }
 
+static int newcomers_find(void *context, const char *name, uint64_t epoch, struct wp_page_people *ret_people)
+{
+    struct wp_paging_view *view = context;
+    const struct wp_team *team = wp_machine_team(view->machine, wp_text_slice(name));
+    *ret_people = (struct wp_page_people){0};
+    if (!team || team->epoch <= epoch) {
+        return WP_OK;
+    }
+    free((void *)view->members);
+    view->members = wp_team_names(view->machine, team);
+    if (!view->members) {
+        return WP_E_NOMEM;
+    }
+    for (uint32_t i = 0; i < team->member_count; i++) {
+        if (team->members[i].joined > epoch) {
+            view->members[ret_people->count++] = view->members[i];
+        }
+    }
+    ret_people->many = view->members;
+    return WP_OK;
+}
+
 static const Wp__RecordRole *role_find(void *context, const char *name)
 {
     const struct wp_paging_view *view = context;
@@ -208,6 +230,7 @@ struct wp_page_world wp_paging_world(struct wp_paging_view *view)
         .user = user_find,
         .team = team_find,
         .is_member = is_member,
+        .newcomers = newcomers_find,
         .role = role_find,
         .covers = covers_find,
         .has_key_part = has_key_part,

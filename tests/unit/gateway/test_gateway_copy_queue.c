@@ -9,6 +9,7 @@
 #include "tests/support/test.h"
 
 #define MEMBERS_MAX 300U
+#define TEAM_EPOCH 7U
 #define NOW_MS UINT64_C(1700000000000)
 #define HOUR_MS 3600000U
 
@@ -80,7 +81,7 @@ static void add(uint64_t publish, Wp__Lane lane, uint32_t count, const char *tex
     envelope.body = wp_lend_bytes((const uint8_t *)text, strlen(text));
     assert_int_equal(
         wp_copy_queue_add(&queue, publish, wp_slice(packed, wp__envelope__pack(&envelope, packed)),
-            &(struct wp_copy_members){members, shards, count, 1, batches, false}, 0),
+            &(struct wp_copy_members){members, shards, count, 1, batches, false, TEAM_EPOCH}, 0),
         WP_OK);
 }
 
@@ -102,6 +103,7 @@ static const Wp__Envelope *expect(uint64_t publish, uint32_t members, size_t par
     assert_int_equal(wp_envelope_check(envelope), WP_OK);
     assert_int_equal(wp_members_count(taken.batch.members, envelope->header), members);
     assert_int_equal(envelope->n_key_parts, parts);
+    assert_int_equal(envelope->header->team_epoch, TEAM_EPOCH);
     return envelope;
 }
 

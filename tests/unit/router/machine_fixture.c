@@ -592,6 +592,7 @@ void fixture_envelope(const struct fixture *f, const struct sender *sender, cons
     header.purpose = message->purpose;
     header.keyed = message->keyed;
     header.lost_ms = message->lost_ms;
+    header.team_epoch = message->team_epoch;
     header.ledger_entry = wp_lend_bytes(message->ledger_entry.data, message->ledger_entry.size);
     Wp__Envelope envelope = WP__ENVELOPE__INIT;
     envelope.header = &header;

@@ -59,7 +59,7 @@ struct message {
     bool quiet;
     Wp__Purpose purpose;
     bool keyed;
-    uint64_t lost_ms;
+    uint64_t lost_ms, team_epoch;
     struct wp_slice ledger_entry;
     struct sealed_for parts[16]; /* up to the first without a device */
     uint8_t id[16];              /* all zero: a fresh one is made and stands here afterwards */

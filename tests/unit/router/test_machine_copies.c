@@ -92,6 +92,25 @@ TEST(members_share_one_body_and_each_has_one_outcome)
     assert_int_equal(fixture_rows(&f, WP_KEY_MESSAGE), 0);
 }
 
+TEST(a_page_follows_somebody_who_joined_after_the_gateway_read_the_members)
+{
+    struct wp_team_view team;
+    fixture_begin(&f);
+    fixture_level(&f, 5);
+    fixture_apply(&f);
+    person_enrol("cem", 3);
+    person_enrol("dev", 4);
+    assert_int_equal(APPLY(members_add, "icu", MEMBERS("cem"), 1), WP_OK);
+    assert_int_equal(wp_machine_team_find(f.machine, "icu", &team), WP_OK);
+    page.team_epoch = team.epoch;
+    assert_int_equal(APPLY(members_add, "icu", MEMBERS("dev"), 1), WP_OK);
+    restart();
+
+    assert_batch(batch_send(1, MEMBERS("ann", "bob")), WP_OK, 2, 0);
+    assert_int_equal(queued("dev", WP__LANE__STAT), 1);
+    assert_int_equal(queued("cem", WP__LANE__STAT), 0); /* His copy is in a later batch. */
+}
+
 TEST(a_retry_may_be_split_differently_or_into_single_copies)
 {
     struct message copy = page;
