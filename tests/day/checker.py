@@ -141,7 +141,7 @@ def answer_faults(case: Case, roster: Roster) -> Iterator[str]:
         yield f"unanswered: the sender reads that {person} acknowledged, who did not"
     elif others := set(message.ended_by) - takers:
         yield f"unanswered: it was ended by {sorted(others)}, who did not acknowledge its text"
-    elif is_stat and not any(map(is_attended, [case, *case.later])):
+    elif is_stat and not message.ended_by and not any(map(is_attended, [case, *case.later])):
         yield "unanswered: nobody who was shown it acknowledged, and there is no alarm"
     elif is_stat and not (message.from_system or person or message.overdue or message.refused
                           or (message.taken_back and message.withdrawn)):

@@ -231,6 +231,12 @@ def test_a_notice_stands_in_only_for_a_report_that_corrects_nothing(report, is_l
     assert any(line.startswith("lost") for line in found) == is_lost
 
 
+@pytest.mark.parametrize("ended_by, expected", [(["bob"], False), ([], True)])
+def test_a_take_attends_to_a_closed_stat_only_if_the_cluster_has_heard_of_it(ended_by, expected):
+    facts = {**ANSWERED, "taker": "", "ended_by": ended_by, "at_level_5": True}
+    assert ("unanswered" in verdicts("bob", "bob-1", copy={"took": True}, **facts)) == expected
+
+
 @pytest.mark.parametrize("answered, expected", [(127, []), (125.1, ["textless"])])
 def test_only_a_slow_correction_may_reach_a_reader_as_a_notice(answered, expected):
     facts = {**CORRECTION, "answered": answered, "notified": ["dev"]}
