@@ -14,7 +14,7 @@
 
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 _Static_assert(
-    sizeof(void *) != 8 || (sizeof(struct wp_page) == 552 && sizeof(struct wp_party) == 56 &&
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 560 && sizeof(struct wp_party) == 56 &&
                                sizeof(struct wp_party_contact) == 32 &&
                                sizeof(struct wp_party_device) == 48 && sizeof(struct wp_listed) == 32 &&
                                sizeof(struct wp_forward) == 40 && sizeof(struct wp_link) == 24),

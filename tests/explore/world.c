@@ -219,8 +219,9 @@ static bool view_is_flooded(void *context, const char *sender, bool is_backlog)
 
 struct wp_page_world world_view(const struct world *world, uint32_t shard)
 {
-    static const struct wp_page_view view = {view_shard_of, view_user, view_team, view_is_member, view_role,
-        view_covers, view_has_key_part, view_is_queued, view_opens, view_is_flooded};
+    /* No page here has a team's epoch, so none asks for newcomers. */
+    static const struct wp_page_view view = {view_shard_of, view_user, view_team, view_is_member, NULL,
+        view_role, view_covers, view_has_key_part, view_is_queued, view_opens, view_is_flooded};
     viewer = shard;
     return (struct wp_page_world){.now_ms = world->now_ms,
         .shard = shard + 1,
