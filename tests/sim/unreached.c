@@ -158,6 +158,9 @@ static bool has_arrived(const struct sim_page *page)
  * was sent just before the upgrade may have been accepted after it. */
 static uint32_t turns_of(const struct sim_page *page)
 {
+    if (page->to_team) {
+        return page->turns | page->final_places; /* A member has had her turn, even if her copy expired. */
+    }
     if (!page->to_role || sim_stat_level() < 5) {
         return page->turns;
     }
