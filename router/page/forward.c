@@ -115,6 +115,16 @@ int wp_page_on_forward(struct wp_page_run *run, const struct wp_page_event *even
         (struct wp_step){WP_STEP_FORWARD_OWED, .name = reader, .forwarder = forwarder});
 }
 
+int wp_page_forward_without_list(struct wp_page_run *run, const struct wp_step *step)
+{
+    bool is_undone = step->kind == WP_STEP_FORWARD_ENDED && step->forward_end.reason == WP_FORWARD_UNDONE;
+    if (!run->page->is_home || !run->page->head.alert_order ||
+        !(is_undone || step->kind == WP_STEP_FORWARD_OWED)) {
+        return WP_OK;
+    }
+    return reader_register(run, step->name, step->forwarder, is_undone);
+}
+
 static uint32_t forwards_count(const struct wp_parties *parties)
 {
     uint32_t count = 0;

@@ -14,5 +14,8 @@ wp_page_handler wp_page_on_forwarded, wp_page_on_forward_owed, wp_page_on_forwar
 int wp_page_forwards_decline(struct wp_page_run *run, const char *reader);
 /* At the home, ends one forward that is due. */
 int wp_page_forwards_review(struct wp_page_run *run);
+/* Handles a step that needs a list, for a page that has none. A team's page can begin at its home before the
+ * upgrade to feature level 5, and on a forwarder's shard after it. */
+int wp_page_forward_without_list(struct wp_page_run *run, const struct wp_step *step);
 
 #endif

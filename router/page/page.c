@@ -64,8 +64,10 @@ static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
     if (!steps[kind].handle) {
         return wp_page_on_step(run, event);
     }
-    if ((steps[kind].needs_list && !wp_page_has_list(run->page)) ||
-        (steps[kind].needs_home && !run->page->is_home)) {
+    if (steps[kind].needs_list && !wp_page_has_list(run->page)) {
+        return wp_page_forward_without_list(run, &event->step);
+    }
+    if (steps[kind].needs_home && !run->page->is_home) {
         return WP_OK;
     }
     return steps[kind].handle(run, event);

@@ -20,6 +20,13 @@ static struct wp_page_user user_without_device(void *context, const char *name)
     return (struct wp_page_user){.kind = WP_PAGE_USER_PERSON};
 }
 
+static uint32_t only_shard(void *context, const char *name)
+{
+    (void)context;
+    (void)name;
+    return 1;
+}
+
 static const Wp__RecordRole *role_of_load_test(void *context, const char *name)
 {
     static Wp__RoleEntry step, *steps[] = {&step};
@@ -52,7 +59,8 @@ TEST_FIXTURE(NULL, tear_down);
 
 static void handle_at(uint64_t now_ms, struct wp_page_event event)
 {
-    static const struct wp_page_view view = {.user = user_without_device, .role = role_of_load_test};
+    static const struct wp_page_view view = {
+        .shard_of = only_shard, .user = user_without_device, .role = role_of_load_test};
     const struct wp_page_world world = {.now_ms = now_ms,
         .shard = 1,
         .shard_count = 1,
@@ -113,6 +121,23 @@ TEST(the_held_text_travels_to_a_new_member_from_level_4)
     handle(joined);
     assert_int_equal(effects.items[effects.count - 1].kind, WP_DO_SEND_PEOPLE);
     assert_true(effects.items[effects.count - 1].send.with_text);
+}
+
+/* A team's copy can reach a member's shard after the upgrade to level 5, and its home before. */
+TEST(a_home_without_a_list_registers_the_forward_of_a_shard_with_one)
+{
+    const struct wp_step owed = {WP_STEP_FORWARD_OWED, .name = "dee", .forwarder = "bob"};
+    const struct wp_step undone = {
+        WP_STEP_FORWARD_ENDED, .name = "dee", .forwarder = "bob", .forward_end.reason = WP_FORWARD_UNDONE};
+    page_begin("#icu", WP__LANE__STAT);
+    page.head.rules = &wp_page_rules_level_4;
+    page.head.alert_order = 1;
+    for (int is_undone = 0; is_undone < 2; is_undone++) {
+        handle((struct wp_page_event){WP_ON_STEP, .step = is_undone ? undone : owed});
+        assert_int_equal(effects.count, 1);
+        assert_int_equal(effects.items[0].event.step.kind, WP_STEP_FORWARDED);
+        assert_int_equal(effects.items[0].event.step.forward.undone, is_undone);
+    }
 }
 
 /* Returns false if the page's home would ignore this step from another shard. */
