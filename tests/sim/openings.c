@@ -163,7 +163,8 @@ void sim_openings_warned(const struct sim_page *page, uint64_t now_ms)
     uint32_t staff =
         sim_staff_throughout(page->address, settled_us) & sim_staff_present(page->address, page->sent_us);
     for (int place = 0; place < SIM_WARD_USERS; place++) {
-        if (staff >> place & 1 && has_reported_by(page, place, settled_us)) {
+        /* A copy that expires on its way to the phone ends its recipient's turn. */
+        if ((staff & ~page->expired) >> place & 1 && has_reported_by(page, place, settled_us)) {
             sim_breach(
                 "I46", "page %td is called unopened, and %s has opened it", number, sim_ward_user(place));
         }
