@@ -43,7 +43,7 @@ def arrival_faults(case: Case, roster: Roster) -> Iterator[str]:
     message, holders = case.message, case.holders()
     if message.from_system or not message.accepted or message.refused:
         return
-    if message.is_recalled() and message.withdrawn:
+    if case.is_recalled() and message.withdrawn:
         return
     if message.to[0] == "%" and not (holders or message.missed or message.overdue or message.notice_only):
         yield "lost: it reached nobody"
@@ -195,7 +195,7 @@ def storage_faults(case: Case, roster: Roster) -> Iterator[str]:
     """Only a recall or a correction takes a text off a screen. A closing or an upgrade does not."""
     lost = roster.possibly("locked", 0, math.inf)
     for copy in case.copies:
-        if not (copy.kept or case.message.is_recalled() or case.later or copy.device in lost):
+        if not (copy.kept or case.is_recalled() or case.later or copy.device in lost):
             yield f"erased: from {copy.device}"
 
 

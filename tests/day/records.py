@@ -157,6 +157,12 @@ class Case:
             each.may_be_open_stat() and each.message.ended + SLACK_S > self.message.written
             for each in self.earlier[-1:])
 
+    def is_recalled(self) -> bool:
+        """The recall of a page takes along what its sender has written below it."""
+        message, page = self.message, self.thread[0].message
+        return message.is_recalled() or (
+            page.is_recalled() and message.sender == page.sender and message.withdrawn)
+
     def holders(self) -> set[str]:
         return {copy.user for copy in self.copies}
 

@@ -237,6 +237,13 @@ def test_a_take_attends_to_a_closed_stat_only_if_the_cluster_has_heard_of_it(end
     assert ("unanswered" in verdicts("bob", "bob-1", copy={"took": True}, **facts)) == expected
 
 
+@pytest.mark.parametrize("sender, page_facts, is_erased", [("ann", RECALLED, False), ("bob", RECALLED, True),
+                                                           ("ann", {}, True)])
+def test_the_recall_of_a_page_erases_only_its_senders_replies(sender, page_facts, is_erased):
+    text = reply("cem", "cem-1", copy={"kept": False}, sender=sender, withdrawn=True)
+    assert ("erased" in verdicts_of(page("bob-1", **page_facts), text)) == is_erased
+
+
 @pytest.mark.parametrize("answered, expected", [(127, []), (125.1, ["textless"])])
 def test_only_a_slow_correction_may_reach_a_reader_as_a_notice(answered, expected):
     facts = {**CORRECTION, "answered": answered, "notified": ["dev"]}
