@@ -4,6 +4,7 @@
 
 #include "proto/intake.h"
 #include "tests/sim/links.h"
+#include "tests/sim/rota.h"
 #include "tests/sim/screens.h"
 #include "tests/sim/staff.h"
 #include "tests/sim/stat.h"
@@ -68,7 +69,8 @@ static bool has_moved_on(const struct sim_page *page, int place)
     }
     uint64_t queued_us = sight->queued_us[__builtin_ctz(holders)];
     /* Otherwise the person may have got it as a step of the role. */
-    bool was_holder = page->first_holder >> place & 1 && sight->queued_us[place] < queued_us;
+    bool was_holder = page->first_holder >> place & 1 && !sim_rota_began_vacant(page->id) &&
+                      sight->queued_us[place] < queued_us;
     return was_holder && queued_us < settled_us && !(sight->called & holders);
 }
 

@@ -45,6 +45,7 @@ struct sent {
     uint32_t reached, targets;    /* Users and TARGETS whose turn has come. */
     uint32_t given, declined, former_holders;
     bool stat, expires, vacant, routed;
+    bool began_vacant;
     bool awaits_delivery; /* Below STAT, it goes on until a device has it, and I45 checks who is shown it. */
     bool is_urgent;
 };
@@ -405,6 +406,8 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
         }
     } else if (step->kind == WP_STEP_HOLDER && holder) {
         sent->reached |= sim_ward_bit(holder->address);
+    } else if (step->kind == WP_STEP_HOLDER && !sent->reached) {
+        sent->began_vacant = true;
     } else if (step->kind == WP_STEP_INHERITED) {
         sent->since_ms = sim_elapsed_ms(machine, machine->time_ms) - step->inherit.waited_ms;
         sent->vacant = sent->vacant || step->inherits_alarm; /* I14 checks the alarm. */
@@ -491,6 +494,12 @@ bool sim_rota_reached_team(const uint8_t *id)
 {
     const struct sent *sent = sent_find(id);
     return sent && sent->targets >> ROLES;
+}
+
+bool sim_rota_began_vacant(const uint8_t *id)
+{
+    const struct sent *sent = sent_find(id);
+    return sent && sent->began_vacant;
 }
 
 uint32_t sim_rota_turns(const uint8_t *id)

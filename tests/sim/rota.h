@@ -17,6 +17,8 @@ void sim_rota_look(const struct wp_machine *machine);
 bool sim_rota_former_holder(const uint8_t *id, int place);
 /* Whether this message to a role has gone to a team, as one of the role's steps. */
 bool sim_rota_reached_team(const uint8_t *id);
+/* Whether the role had no holder when it accepted this message. */
+bool sim_rota_began_vacant(const uint8_t *id);
 /* A bit for each place whose turn may have come in this message to a role. */
 uint32_t sim_rota_turns(const uint8_t *id);
 /* Returns NULL, or what is still awaited. */

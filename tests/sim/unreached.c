@@ -154,7 +154,7 @@ static bool has_arrived(const struct sim_page *page)
     return sim_screens_sight(page->id)->addressees & keepers_of(page) && !is_late && !owners_missed(page);
 }
 
-/* Whose turn has come. The sender does not hear of a new holder who has opened the page already. A page that
+/* Whose turn has come. The sender does not hear of a new holder who has the page already. A page that
  * was sent just before the upgrade may have been accepted after it. */
 static uint32_t turns_of(const struct sim_page *page)
 {
@@ -164,7 +164,7 @@ static uint32_t turns_of(const struct sim_page *page)
     if (!page->to_role || sim_stat_level() < 5) {
         return page->turns;
     }
-    return page->turns | (sim_staff_ever(page->address, page->sent_us) & sim_openings_possible(page));
+    return page->turns | sim_staff_ever(page->address, page->sent_us);
 }
 
 /* Whether it should have been shown to somebody, and was not. */
