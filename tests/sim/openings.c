@@ -200,7 +200,8 @@ static int newcomer_missed(const struct sim_page *page)
     /* A system's page that did not arrive at once has gone down its path, and I45 follows it. */
     bool is_rerouted = !page->from_person && (page->is_delayed || page->is_lost || sight->called);
     /* So has one of which a newcomer got only a notice, although nobody at the path's end could be called. */
-    if (!page->from_person && has_bare_notice(sight) && !sim_ward_on_duty(SIM_WARD_FALLBACK, page->sent_us) &&
+    if (!page->from_person && has_bare_notice(sight) &&
+        (page->skips_fallback || !sim_ward_on_duty(SIM_WARD_FALLBACK, page->sent_us)) &&
         !sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->sent_us)) {
         is_rerouted = true;
     }
