@@ -299,7 +299,9 @@ void wp_gateway_on_members(struct wp_gateway *gateway, const Wp__SubmitReply *re
     } else if (copied) {
         client->copies.batches = members.batches = reply->batches;
         members.for_people = reply->for_people;
-        members.epoch = team->epoch;
+        if (wp_routing_level(gateway->routing) >= 5) { /* An older router refuses unknown fields. */
+            members.epoch = team->epoch;
+        }
         copies_queue(client, &answer, line, packed, &members);
         followers_queue(client, answer.shard, line, reply, &members);
         wp_client_copies_submit(client, 0);

@@ -38,7 +38,7 @@ struct wp_copy_members {
     uint32_t shard_count;
     bool batches;    /* False below feature level 3, where each member's copy is a submit of its own. */
     bool for_people; /* SubmitReply.for_people. */
-    uint64_t epoch;  /* Team.epoch. */
+    uint64_t epoch;  /* Team.epoch; 0 below feature level 5. */
 };
 
 struct wp_copy_turn {
