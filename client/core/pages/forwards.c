@@ -163,13 +163,29 @@ static void brought_add(
     }
 }
 
+static bool forwards_to(const Wp__Letter *letter, const char *person)
+{
+    return letter->thread && wp_names_have(letter->thread->newcomers, letter->thread->n_newcomers, person);
+}
+
+/* The page's copy is no longer sent, so the forward's note would stand alone: an order without its patient.
+ */
+bool wp_forward_is_outdated(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
+{
+    struct wp_row row;
+    Wp__HomeMessage *reply, *page;
+    return forwards_to(letter, outgoing->to) &&
+           wp_message_get(core, outgoing->message, &row, &reply) == WP_OK &&
+           wp_message_get(core, reply->page_key, &row, &page) == WP_OK &&
+           (page->recall || (page->stat && page->stat->withdrawn));
+}
+
 void wp_forward_accepted(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
 {
     struct wp_row row;
     Wp__HomeMessage *reply, *page;
     struct wp_thread thread;
-    if (!core->policy.is_level_5 || !letter->thread ||
-        !wp_names_have(letter->thread->newcomers, letter->thread->n_newcomers, outgoing->to) ||
+    if (!core->policy.is_level_5 || !forwards_to(letter, outgoing->to) ||
         wp_message_get(core, outgoing->message, &row, &reply) != WP_OK || reply->recall) {
         return;
     }

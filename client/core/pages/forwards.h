@@ -12,6 +12,8 @@ bool wp_page_was_forwarded_to(const Wp__HomeMessage *page, const char *person);
 /* A reply has been stored with its page. Does nothing unless it is a forward, a Can't, or this user's Take.
  */
 void wp_forward_take(struct wp_core *core, int64_t page, const Wp__HomeMessage *reply);
+/* Whether the letter would forward to its recipient a page that has been recalled, cancelled or replaced. */
+bool wp_forward_is_outdated(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 /* The cluster has accepted a letter. If that forwards a page to its recipient, the copies have gone before
  * it, and the cluster is now asked to wait for that person. */
 void wp_forward_accepted(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);

@@ -577,6 +577,10 @@ static bool entry_try(struct wp_core *core, struct wp_outgoing *entry, bool *ret
         *ret_removed = wp_outbox_remove(core, entry) == WP_OK;
         return false;
     }
+    if (!outgoing->submitted && wp_forward_is_outdated(core, outgoing, letter)) {
+        *ret_removed = entry_refuse(core, entry, WP_E_RECALLED, wp_slice(NULL, 0)) == WP_OK;
+        return false;
+    }
     wp_stat_raise_check(core, outgoing);
     if (outgoing->renew[0] && !entry->asked) {
         entry->asked = wp_question_devices(core, entry->to, outgoing->renew) == WP_OK;

@@ -281,15 +281,60 @@ TEST(a_forward_is_reported_after_its_copies_and_undone_by_its_recall)
     REPORTED("undo page dan at 'bob' with 0;");
 }
 
+/* Forwards a page to Dan, and lets nothing else happen yet. */
+static void forward_queue(struct rig_device *device, const char *text, const char *note)
+{
+    json_int_t key = key_of(device, text);
+    rig_ask(device, json_pack("{s:s, s:I, s:s, s:s}", "do", "forward", "key", key, "to", "dan", "text", note),
+        NULL);
+}
+
 TEST(a_forward_that_crosses_the_correction_is_still_reported)
 {
     system_page("K 7.2");
     act(bob, "take", "K 7.2");
     reports[0] = '\0';
-    rig_ask(
-        bob, json_pack("{s:s, s:I, s:s}", "do", "forward", "key", key_of(bob, "K 7.2"), "to", "dan"), NULL);
+    rig->accept = purpose_note;
+    forward_queue(bob, "K 7.2", "give insulin");
+    while (published == 0) { /* The notice then arrives while the note is on its way. */
+        assert_true(rig_step(bob));
+    }
     notify(bob, "replaced", "lab", "");
     REPORTED("forward page dan at '' with 0;");
+    assert_non_null(found(dan, "give insulin"));
+    LISTS(dan, "K 7.2");
+}
+
+TEST(a_queued_forward_fails_when_its_page_is_corrected_or_cancelled)
+{
+    const char *const states[] = {"replaced", "cancelled"}, *const texts[] = {"K 7.2", "Hb 5.1"};
+    const char *const notes[] = {"give insulin", "transfuse"};
+    for (size_t i = 0; i < 2; i++) {
+        system_page(texts[i]);
+        act(bob, "take", texts[i]);
+        reports[0] = '\0';
+        rig_down(bob);
+        forward_queue(bob, texts[i], notes[i]);
+        rig_up(bob);
+        notify(bob, states[i], "lab", "");
+        assert_null(found(dan, notes[i]));
+        SHOWS(bob, notes[i], "Not delivered: call");
+        REPORTED("");
+    }
+    LISTS(dan, "Hb 5.1"); /* With Dan's keys at hand, the second copy had left before the notice came. */
+    SHOWS(dan, "Hb 5.1", "Withdrawn");
+}
+
+TEST(a_queued_forward_fails_when_its_page_is_recalled)
+{
+    page_to("bob", "urgent", "bed 2");
+    rig_down(bob);
+    forward_queue(bob, "bed 2", "give insulin");
+    act(ann, "recall", "bed 2");
+    rig_up(bob);
+    rig_run(rig);
+    assert_null(found(dan, "give insulin"));
+    LISTS(dan, "");
 }
 
 TEST(cant_and_a_forward_back_or_on_answer_a_forward)
