@@ -2,9 +2,12 @@
 
 wardpostctl picks ports that are free and that nobody has claimed (ctl/playground/ports.c), but its own claims
 end when it exits. Tests run side by side, so another playground could take the ports of a stopped server.
+
+As a program, it claims the ports that it is given, prints whether it got them all, and holds them until its input ends.
 """
 import json
 import socket
+import sys
 import time
 
 ENDPOINTS = ("management", "mqtt", "mqtts", "ws", "wss", "web", "http", "https", "mllp", "smtp")
@@ -44,3 +47,9 @@ class PortClaims:
     def release(self):
         while self.held:
             self.held.popitem()[1].close()
+
+
+if __name__ == "__main__":
+    holders = [claim(int(port)) for port in sys.argv[1:]]
+    print(json.dumps(all(holder.getsockname() for holder in holders)), flush=True)
+    sys.stdin.read()

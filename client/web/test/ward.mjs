@@ -1,5 +1,5 @@
 // A playground with staff, and their terminals.
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { createHash, randomInt, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -69,13 +69,22 @@ export function trusting(certificate) {
   return `--ignore-certificate-errors-spki-list=${createHash("sha256").update(key).digest("base64")}`;
 }
 
-const claim = (port) => createServer().listen(`\0wardpost-playground-port-${port}`.padEnd(108, "\0")).unref();
+/**
+ * Keeps playgrounds from picking these ports until this process ends, and tells whether nobody else had claimed one.
+ * A claim is an abstract socket, which the Node.js of Debian 12 cannot name.
+ */
+async function claim(...ports) {
+  const holder = spawn("/usr/bin/python3", [join(ROOT, "tests/e2e/port_claims.py"), ...ports], { stdio: ["pipe", "pipe", "inherit"] });
+  const [answer] = await once(holder.stdout, "data");
+  for (const handle of [holder, holder.stdin, holder.stdout]) handle.unref();
+  return JSON.parse(answer);
+}
 
 /** A port that stays free: no playground picks it, and it is below those of outgoing connections. */
 export const sparePort = () =>
   eventually(async () => {
     const port = randomInt(10_240, 32_768);
-    await once(claim(port), "listening");
+    if (!(await claim(port))) throw new Error(`port ${port} is claimed`);
     const probe = createServer().listen(port, "127.0.0.1");
     await once(probe, "listening");
     await once(probe.close(), "close");
@@ -111,20 +120,20 @@ export class Ward {
   async start(...options) {
     cpSync(this.web, this.app, { recursive: true });
     this.info = await this.ctl("playground", "up", ...options);
-    this.claimPorts();
+    await this.claimPorts();
     this.url = this.info.gateways[0].web;
     // WebRTC would use this machine's real network.
     if (this.inside.length === 0) await eventually(() => this.ctl("policy", "set", "direct_path", "off"));
   }
 
-  /** Keeps other playgrounds from picking the ports while a server is down, as tests/e2e/port_claims.py does. */
-  claimPorts() {
+  /** Keeps other playgrounds from picking the ports while a server is down. */
+  async claimPorts() {
     const portOf = (endpoint) => Number(endpoint.split(":").at(-1));
     const ports = [...this.info.routers, ...this.info.gateways].flatMap((node) => [
       ...[node.management, node.mqtt, node.mqtts, node.ws, node.wss, node.web].filter(Boolean).map(portOf),
       ...Array.from({ length: node.fabric ? this.info.reactors : 0 }, (_, reactor) => portOf(node.fabric) + reactor),
     ]);
-    for (const port of ports) claim(port).on("error", () => undefined);
+    await claim(...ports);
   }
 
   /** Changes the configuration of the first gateway, and restarts it. */

@@ -60,5 +60,8 @@ export async function startProvider({ port, client, accounts }) {
     logIn(request, response).catch(() => response.writeHead(400).end("This page has expired. Start again from the app."));
   });
   await once(server.listen(port, "127.0.0.1"), "listening");
-  return () => server.close().closeAllConnections();
+  return () => {
+    server.close();
+    server.closeAllConnections();
+  };
 }
