@@ -404,12 +404,13 @@ static void monitor_step(void)
     }
 }
 
-/* Whether the later page was answered, and had a successor before the earlier one's home heard of either. */
+/* Whether the later page had a successor before the earlier one's home heard of either, and could end without
+ * a STAT to take over: it was answered, or was replaced at once, as below feature level 4. */
 static bool has_come_and_gone(const struct item *later, const struct item *earlier)
 {
     for (const struct item *next = later + 1; next < world.items + earlier->superseded_after; next++) {
         if (next->episode == later->episode) {
-            return later->acknowledged && later->ended_ms;
+            return (later->acknowledged || !later->superseded_after) && later->ended_ms;
         }
     }
     return false;
