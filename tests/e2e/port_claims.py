@@ -3,7 +3,8 @@
 wardpostctl picks ports that are free and that nobody has claimed (ctl/playground/ports.c), but its own claims
 end when it exits. Tests run side by side, so another playground could take the ports of a stopped server.
 
-As a program, it claims the ports that it is given, prints whether it got them all, and holds them until its input ends.
+As a program, it claims the ports that it is given, prints whether it got them all, and holds them until its
+input ends.
 """
 import json
 import socket
