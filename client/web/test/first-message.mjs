@@ -1,18 +1,18 @@
 // Two phones enrol with an installed cluster and write to each other, for tests/install.
 // Usage: node first-message.mjs FOLDER ADDRESS CERTIFICATE ALICE_LINK BOB_LINK
-import { Phone, PHONE, PIN } from "./phone.mjs";
+import { Phone, PIN } from "./phone.mjs";
 import { trusting } from "./ward.mjs";
 
 const [folder, address, certificate, ...links] = process.argv.slice(2);
-const args = [
+const browserArgs = [
   "--no-proxy-server",
   `--host-resolver-rules=MAP ${new URL(links[0]).hostname} ${address}, MAP * ~NOTFOUND`,
   trusting(certificate),
 ];
-const ward = { folder, closers: [] };
+const ward = { folder, browserArgs, closers: [] };
 
 async function enrolled(link) {
-  const phone = new Phone(ward, { ...PHONE, args });
+  const phone = new Phone(ward);
   await phone.launch(link);
   await phone.choosePin(PIN);
   await phone.button("New message").waitFor();
