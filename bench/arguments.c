@@ -120,7 +120,7 @@ static const struct option_row option_rows[] = {
     NUMBER("senders", 'n', "N", "sending devices (default 16; fanout: 1, mixed and stat: 200)", senders, 1, 1000),
     NUMBER("ttl", 't', "SECONDS", "time to live of the messages (default 600; --check: longer than the run)",
         ttl, 1, 2592000),
-    NUMBER("seed", 'e', "N", "seed of the choice of recipients (default random)", seed, 1, UINT32_MAX),
+    NUMBER("seed", 'e', "N", "seed of the recipients and the mix (default random)", seed, 1, UINT32_MAX),
     NUMBER(
         "messages", 'm', "N", "end when so many were published (warm-up included)", messages, 1, 1000000000),
     NUMBER("beside", 'B', "R", "also R messages a second to 500 others, who are offline", beside, 1, 1000000),

@@ -203,18 +203,22 @@ void wp_load_follow_up(struct client *client, struct wp_traffic_message message,
     }
 }
 
+/* Each message has a random sequence of its own, so that neither reconnects nor busy senders change the mix. */
 static bool publish_one(struct load *load, uint64_t due_us)
 {
     const struct wp_load_config *config = load->config;
     uint32_t senders = config->hospital ? config->receiver_count : config->sender_count;
+    struct wp_prng sequence;
+    wp_prng_init(&sequence, (config->seed << 32) + load->written);
     if (config->hospital) {
-        load->next_sender = (uint32_t)wp_prng_below(&load->prng, senders);
+        load->next_sender = (uint32_t)wp_prng_below(&sequence, senders);
     }
     for (uint32_t tried = 0; tried < senders; tried++) {
         uint32_t sender = load->next_sender;
         struct client *client = &load->clients[sender];
         load->next_sender = (sender + 1) % senders;
-        if (client->ready && message_publish(client, wp_traffic_draw(config, &load->prng, sender), due_us)) {
+        struct wp_prng draws = sequence;
+        if (client->ready && message_publish(client, wp_traffic_draw(config, &draws, sender), due_us)) {
             load->written++;
             return true;
         }

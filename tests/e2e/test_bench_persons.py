@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import struct
 from typing import Any
 
 import pytest
@@ -62,8 +63,9 @@ def test_a_wrong_key_fails_the_run_and_lost_keys_are_replaced(shared: Playground
 @pytest.mark.slow
 def test_a_hospital_delivers_its_whole_mix(shared: Playground) -> None:
     """With 31 people, the last team has a single member. A device that is owed over 64 messages gets its own
-    back, so the traffic is too light for a slow machine to cause that."""
-    words = "hospital --users 31 --per-hour 2400 --seed 1 --seconds 8 --reconnect 4 --check --prefix general"
+    back, so the traffic is too light for a slow machine to cause that. The seed puts several photos and STATs
+    in the middle of the measured time."""
+    words = "hospital --users 31 --per-hour 2400 --seed 6 --seconds 8 --reconnect 4 --check --prefix general"
     result = bench(shared, words)
     assert_all_decrypted(result)
     hospital = result["hospital"]
@@ -78,6 +80,22 @@ def test_a_hospital_delivers_its_whole_mix(shared: Playground) -> None:
     assert result["server_cpu_us_per_message"] == pytest.approx(sum(costs.values()))
     assert hospital["cpu_us_per_message_above_idle"] <= result["server_cpu_us_per_message"]
     assert hospital["bytes_per_person"] * 31 < sum(process["rss_bytes"] for process in result["processes"])
+
+
+def pressing_lanes(history: pathlib.Path) -> list[int]:
+    """The lanes of the first 20 urgent or STAT messages, in the order of sending (bench/check/history.h)."""
+    submit, routine = 3, 0
+    records = struct.iter_unpack("<44xBB2x", history.read_bytes()[32:])
+    return [lane for kind, lane in records if kind == submit and lane != routine][:20]
+
+
+@pytest.mark.slow
+def test_the_seed_decides_the_mix_whoever_reconnects(shared: Playground, tmp_path: pathlib.Path) -> None:
+    words = "hospital --users 20 --rate 50 --messages 200 --seconds 60 --seed 6"
+    bench(shared, f"{words} --reconnect 3600 --history {tmp_path}/steady --prefix steady")
+    bench(shared, f"{words} --reconnect 2 --history {tmp_path}/roaming --prefix roaming")
+    lanes = pressing_lanes(tmp_path / "steady")
+    assert len(set(lanes)) == 2 and pressing_lanes(tmp_path / "roaming") == lanes
 
 
 @pytest.mark.parametrize(
