@@ -380,9 +380,12 @@ static enum wp_page_step_kind kind_decode(const Wp__Step *stored)
     return kind;
 }
 
-/* In a call, `device` holds the list of the owners who were missed. */
+/* In a call, `device` holds the list of the owners who were missed, or the address that a notice is about. */
 static bool device_valid(const Wp__Step *stored)
 {
+    if (stored->kind == STORED(INFORM)) {
+        return wp_address_well_formed(stored->device);
+    }
     if (stored->kind != STORED(COVER) && stored->kind != STORED(COVER_NOTIFIED)) {
         return wp_address_valid(stored->device);
     }

@@ -5,7 +5,7 @@
 #include "router/page/run.h"
 
 wp_page_handler wp_page_on_inform, wp_page_on_stranded;
-/* `about` is the person whom the reason concerns. An empty address stands for the last resort. */
+/* `about` is the person or address concerned. An empty `address` stands for the last resort. */
 int wp_page_inform(
     struct wp_page_run *run, const char *address, enum wp_call_reason reason, const char *about);
 /* The sender has been warned that `awaited` has not opened her follow-up or, with "", that the page itself is

@@ -279,7 +279,8 @@ int wp_page_follow_ups_review(struct wp_page_run *run)
         if (name) {
             const struct wp_page_effect warning = {WP_DO_LINK_WARN, .link = {{.party.person = name}, i}};
             WP_TRY(wp_page_emit(run, warning));
-            WP_TRY(wp_page_sender_check(run, name));
+            const char *callee = has_responsible(&page->list) ? name : page->head.address;
+            WP_TRY(wp_page_sender_check(run, callee));
             return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}); /* More may be due. */
         }
     }

@@ -948,6 +948,17 @@ TEST(the_desk_hears_of_an_unopened_follow_up_only_if_its_sender_has_no_phone)
     assert_true(is_told("desk", "bob has not opened a follow-up to a page from ann"));
 }
 
+TEST(the_desk_is_told_to_call_the_role_if_nobody_has_taken_its_page)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&ann, "%cardio", URGENT, EVERYBODY);
+    open_on("bob", &page, NULL);
+    LINK("ann", &page, .planned = EVERYBODY, .is_follow_up = true);
+    assert_int_equal(APPLY(lock, "ann", "phone", true), WP_OK);
+    pass(URGENT_MS);
+    assert_true(is_told("desk", "%cardio has not opened a follow-up to a page from ann"));
+}
+
 TEST(follow_ups_and_a_forward_can_be_due_at_once)
 {
     const struct sent page = page_send(&ann, "bob", URGENT, NOBODY);
