@@ -193,10 +193,14 @@ json_t *wp_page_people_json(struct wp_core *core, int64_t key, const Wp__HomeMes
         return NULL;
     }
     const Wp__PageState *state = wp_page_people(page);
+    struct wp_assignment assignment;
+    wp_assignment_get(core, page, &assignment);
     json_t *people = json_array();
     for (size_t i = 0; state && i < state->n_people; i++) {
         json_t *person = wp_person_json(core, state->people[i]->name);
-        if (state->people[i]->is_awaited) {
+        /* Below STAT, the cluster does not hear of an addressee's Can't. */
+        if (state->people[i]->is_awaited &&
+            wp_assignment_state(&assignment, state->people[i]->name) != WP_ASSIGNEE_DECLINED) {
             json_object_set_new(person, "awaited", json_true());
         }
         if (strcmp(state->people[i]->name, core->identity.user) == 0) {

@@ -29,10 +29,14 @@ static const Wp__HomePerson *holder_of(const Wp__HomeMessage *page)
     return holder;
 }
 
-static const char *addressee_of(const Wp__HomeMessage *page)
+/* A vacant role's step may be a team, whose other members are still awaited after one has said Can't. */
+static const char *addressee_of(const Wp__HomeMessage *page, const struct wp_assignment *assignment)
 {
     const Wp__HomePerson *holder = holder_of(page);
-    return holder ? holder->person : wp_address_of_chat(page->chat);
+    if (!holder || wp_assignment_state(assignment, holder->person) == WP_ASSIGNEE_DECLINED) {
+        return wp_address_of_chat(page->chat);
+    }
+    return holder->person;
 }
 
 /* Only the sender hears to whom a role's page goes. Its list tells the others whom it awaits. */
@@ -115,8 +119,8 @@ static struct wp_warning follow_up_warning(
             if (!taker) {
                 taker = taker_of(assignment, event->warning->name);
             }
-            return (struct wp_warning){WP_WARNING_FOLLOW_UP, taker ? taker : addressee_of(page), taker,
-                event->warning->time_ms, event->reply};
+            return (struct wp_warning){WP_WARNING_FOLLOW_UP, taker ? taker : addressee_of(page, assignment),
+                taker, event->warning->time_ms, event->reply};
         }
     }
     return (struct wp_warning){0};
@@ -187,7 +191,8 @@ struct wp_warning wp_warning_get(
     /* Until a delayed page arrives, its status says that it has not. */
     if (page->mine && stat && stands(stat->unopened) && !wp_stat_is_delayed(row, page) &&
         !assignment->was_taken && !is_page_opened(row, page)) {
-        return (struct wp_warning){WP_WARNING_PAGE, addressee_of(page), NULL, stat->unopened->time_ms, 0};
+        return (struct wp_warning){
+            WP_WARNING_PAGE, addressee_of(page, assignment), NULL, stat->unopened->time_ms, 0};
     }
     struct wp_warning warning = follow_up_warning(page, assignment);
     if (warning.kind == WP_WARNING_NONE) {

@@ -1035,3 +1035,14 @@ TEST(everybody_sees_the_list_and_who_gets_a_reply)
     assert_string_equal(text_at(shown, "reasons.1"), "Still to open or take this page: dan.");
     assert_int_equal(home.page_asks, 2);
 }
+
+TEST(somebody_who_has_said_cant_is_not_awaited)
+{
+    bob_page("urgent", "bed 4");
+    home.people[0] = "?bob";
+    act(bob, "cant", "bed 4");
+    screen(ann, "bed 4");
+    rig_run(rig);
+    const json_t *shown = ask(ann, json_pack("{s:s, s:I}", "do", "details", "key", key_of(ann, "bed 4")));
+    assert_string_equal(joined(at(shown, "reasons"), ""), "Who has this page: bob.");
+}

@@ -517,6 +517,16 @@ TEST(a_page_that_the_step_of_a_vacant_role_does_not_open_warns_its_sender)
     ALERTS(ann, "bed 2", "call");
 }
 
+TEST(a_warning_does_not_send_the_sender_to_somebody_who_has_said_cant)
+{
+    page("urgent", "bed 2"); /* Bob and Cat stand for the members of a vacant role's step. */
+    warn(ann, "routed", "cat", "bed 2");
+    page_release(cat, 1, "role");
+    act(cat, "cant", "bed 2");
+    warn(ann, "unopened", "cardio", "bed 2");
+    NOTES(ann, "bed 2", "%cardio has not opened it");
+}
+
 TEST(a_new_member_has_the_teams_replies_under_the_page_that_the_cluster_released)
 {
     cluster.last_resort = "cat";
