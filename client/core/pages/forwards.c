@@ -134,16 +134,32 @@ static Wp__HomeCopy *copy_find(const Wp__HomeMessage *message, int64_t key, cons
     return NULL;
 }
 
-/* Whether the cluster is to wait for the person. A resent forward must not ask for a second answer. */
-static bool is_owed(struct wp_core *core, const Wp__HomeMessage *page, const char *person, bool is_resend)
+/* The cluster has ignored a Take that was quicker than the forward's report, and knows nothing of its taker.
+ */
+static bool had_taken_by(const struct wp_assignment *assignment, const char *person, uint64_t time_ms)
+{
+    for (size_t i = 0; i < assignment->count; i++) {
+        const struct wp_assignee *each = &assignment->people[i];
+        if (strcmp(each->person, person) == 0) {
+            return each->state == WP_ASSIGNEE_TAKEN && each->taken_ms <= time_ms;
+        }
+    }
+    return false;
+}
+
+/* Whether the cluster is to hear of the person, who otherwise gets no correction. A resent forward must not
+ * ask for a second answer. */
+static bool is_owed(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeMessage *forward,
+    const char *person, bool is_resend)
 {
     struct wp_assignment assignment;
     wp_assignment_get(core, page, &assignment);
-    enum wp_assignee_state state = wp_assignment_state(&assignment, person);
     if (is_resend) {
-        return state == WP_ASSIGNEE_ASKED && wp_assignment_is_forwarding(&assignment, core->identity.user);
+        return wp_assignment_state(&assignment, person) == WP_ASSIGNEE_ASKED &&
+               wp_assignment_is_forwarding(&assignment, core->identity.user);
     }
-    return state != WP_ASSIGNEE_TAKEN && assignment.people[0].state != WP_ASSIGNEE_DECLINED;
+    return !had_taken_by(&assignment, person, wp_message_written_ms(forward)) &&
+           assignment.people[0].state != WP_ASSIGNEE_DECLINED;
 }
 
 static void brought_add(
@@ -200,7 +216,7 @@ void wp_forward_accepted(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
                                      strcmp(each->person, outgoing->to) == 0);
     }
     Wp__HomeCopy *copy = copy_find(page, outgoing->message, outgoing->to);
-    if (!copy || !is_owed(core, page, outgoing->to, is_resend)) {
+    if (!copy || !is_owed(core, page, reply, outgoing->to, is_resend)) {
         return;
     }
     uint8_t ids[WP_THREAD_MESSAGES_MAX * WP_UUID_SIZE];

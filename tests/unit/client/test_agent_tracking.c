@@ -305,6 +305,25 @@ TEST(a_forward_that_crosses_the_correction_is_still_reported)
     LISTS(dan, "K 7.2");
 }
 
+TEST(a_forward_is_reported_although_its_reader_was_quick_to_take_it)
+{
+    system_page("K 7.2");
+    act(bob, "take", "K 7.2");
+    rig->accept = purpose_note;
+    forward_queue(bob, "K 7.2", "give insulin");
+    while (published == 0) {
+        assert_true(rig_step(bob));
+    }
+    rig_down(bob); /* The copy has left, but Bob has no answer yet. */
+    rig_run(rig);
+    rig->now_ms += 60000;
+    act(dan, "take", "K 7.2");
+    reports[0] = '\0';
+    agent_reconnect(bob);
+    SHOWS(bob, "K 7.2", "Taken by dan");
+    assert_non_null(strstr(reports, "forward page dan")); /* Otherwise Dan would get no correction. */
+}
+
 TEST(a_queued_forward_fails_when_its_page_is_corrected_or_cancelled)
 {
     const char *const states[] = {"replaced", "cancelled"}, *const texts[] = {"K 7.2", "Hb 5.1"};
