@@ -135,6 +135,8 @@ struct wp_page_event {
             uint32_t tag;
             uint32_t version; /* Of the list for which the key parts were made. */
             bool is_follow_up;
+            const char
+                *awaited; /* The only person whose opening of the follow-up counts; NULL or "": any taker. */
         } link;
         struct {
             const char *sender, *device; /* NULL: an operator closes the page. */

@@ -8,7 +8,8 @@
  * 1. Only the home sends links, and only to the sender and the people on the list.
  * 2. A link replaces and ends nothing. Only the people who are or may become responsible are woken.
  * 3. Somebody without a key part gets a notice, and the devices that may have the message are asked for it.
- * 4. A follow-up is owed like an urgent page, to whoever is responsible.
+ * 4. A follow-up is owed like an urgent page, to whoever is responsible. Only its sender knows that they have
+ *    finished, and then names the role's new holder.
  * 5. One later report earns nobody the next. That comes from the earlier page, while they are on its list. */
 #include "router/page/link.h"
 
@@ -124,11 +125,14 @@ int wp_page_link_refusal(
 }
 
 /* The sender's device is online, and passes the page and the earlier messages on to a new holder. */
-static int follow_up_begin(struct wp_page_run *run, const Wp__RoleEntry *holder)
+static int follow_up_begin(struct wp_page_run *run, const Wp__RoleEntry *holder, const char *awaited)
 {
-    if (run->world->urgent_deadline_s) {
-        WP_TRY(wp_page_record(
-            run, (struct wp_step){WP_STEP_FOLLOW_UP, .start.deadline_s = run->world->urgent_deadline_s}));
+    struct wp_step owed = {WP_STEP_FOLLOW_UP, .start.deadline_s = run->world->urgent_deadline_s};
+    if (awaited && wp_page_can_be_party(run->page, awaited)) {
+        owed.name = awaited;
+    }
+    if (owed.start.deadline_s) {
+        WP_TRY(wp_page_record(run, owed));
     }
     if (!holder) {
         return WP_OK;
@@ -150,7 +154,7 @@ int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
     const Wp__RoleEntry *holder = NULL;
     if (event->link.is_follow_up && wp_page_is_sender(page, event->link.writer)) {
         holder = wp_page_new_holder(page, run->world);
-        WP_TRY(follow_up_begin(run, holder));
+        WP_TRY(follow_up_begin(run, holder, event->link.awaited));
     }
     if (holder) {
         const struct wp_step given = {
@@ -250,9 +254,10 @@ static const char *follow_up_missed_by(const struct wp_page *page, uint32_t numb
         return NULL; /* A STAT that nobody has taken is escalating or closed. */
     }
     const char *name = wp_address_parse(page->head.address).name;
+    const struct wp_listed *awaited = wp_page_list_find(&page->list, page->list.links[number].awaited);
     for (uint32_t i = 0; i < page->list.count; i++) {
         const struct wp_listed *listed = &page->list.people[i];
-        if (is_taken && !listed->is_responsible) {
+        if ((is_taken && !listed->is_responsible) || (awaited->is_responsible && listed != awaited)) {
             continue;
         }
         if (listed->opened_links >> number & 1 || listed->cannot_report) {

@@ -176,6 +176,7 @@ int wp_page_list_replay(struct wp_page_list *list, const struct wp_step *step, b
         if (list->link_count > 0) {
             list->links[list->link_count - 1].due_ms =
                 step->time_ms + step->start.deadline_s * UINT64_C(1000);
+            list->links[list->link_count - 1].awaited = step->name;
         }
         break;
     case WP_STEP_FOLLOW_UP_DUE:

@@ -32,9 +32,10 @@ struct wp_forward {
 };
 
 struct wp_link {
-    const char *writer; /* Interned. */
-    uint64_t due_ms;    /* When a follow-up must have been opened; 0: nothing is owed. */
-    uint32_t tag;       /* The end of the message's ID. */
+    const char *writer;  /* Interned. */
+    const char *awaited; /* Interned. With `due_ms`: who must open the follow-up; "": any taker. */
+    uint64_t due_ms;     /* When a follow-up must have been opened; 0: nothing is owed. */
+    uint32_t tag;        /* The end of the message's ID. */
     bool is_recalled;
 };
 

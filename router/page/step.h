@@ -50,7 +50,7 @@ enum wp_page_step_kind {
     WP_STEP_FORWARD_ENDED,    /* That forward is no longer owed, for the reason in `forward_end`. */
     WP_STEP_FORWARD_RETURNED, /* Only a signal to the `forwarder`'s shard: `name` has not taken the page. */
     WP_STEP_LINKED,           /* `name` has written the message `link`. */
-    WP_STEP_FOLLOW_UP,        /* The last link must be opened by the deadline `start`. */
+    WP_STEP_FOLLOW_UP,        /* The last link must be opened by the deadline `start`, by `name` if any. */
     WP_STEP_FOLLOW_UP_DUE, /* The deadline of `link` has passed. `name` has not opened it; empty: all is well.
                             */
     WP_STEP_LINK_OPENED,   /* `name` has opened `link`. */

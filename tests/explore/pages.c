@@ -17,7 +17,7 @@ _Static_assert(
     sizeof(void *) != 8 || (sizeof(struct wp_page) == 560 && sizeof(struct wp_party) == 56 &&
                                sizeof(struct wp_party_contact) == 32 &&
                                sizeof(struct wp_party_device) == 48 && sizeof(struct wp_listed) == 32 &&
-                               sizeof(struct wp_forward) == 40 && sizeof(struct wp_link) == 24),
+                               sizeof(struct wp_forward) == 40 && sizeof(struct wp_link) == 32),
     "The page has changed.");
 
 static void *bytes_copy(const void *bytes, size_t size)
@@ -130,7 +130,7 @@ static uint64_t list_hash(const struct wp_page_list *list, bool has_links)
     }
     for (uint32_t i = 0; i < list->link_count; i++) {
         const struct wp_link *link = &list->links[i];
-        hash = HASH(hash, NAME(link->writer), link->due_ms, link->is_recalled);
+        hash = HASH(hash, NAME(link->writer), NAME(link->awaited), link->due_ms, link->is_recalled);
     }
     return hash;
 }

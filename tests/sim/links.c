@@ -32,6 +32,7 @@ struct link {
     const char *sent_to;        /* NULL, or the address to which its writer has sent it directly. */
     uint32_t direct;            /* Who has it from the phone of its writer, a forwarder or the sender. */
     uint32_t new_holder;        /* Whom this follow-up brings into the page. */
+    uint32_t awaited;           /* That holder, if the sender says that the earlier takers have finished. */
     bool is_follow_up, is_warned;
     bool is_open; /* The page was open when its list was last fetched. */
     struct sim_act opened[SIM_WARD_USERS];
@@ -109,6 +110,7 @@ static void list_fetch(const struct wp_machine *machine, struct link *link)
     if (link->is_follow_up) { /* Nothing else puts a new holder on the list. */
         link->new_holder = sim_ward_bit(reply.state.holder);
     }
+    link->awaited = link->id[WP_UUID_SIZE - 1] & 1 ? link->new_holder : 0;
     link->listed = link->new_holder;
     for (size_t i = 0; i < reply.state.n_people; i++) {
         link->listed |= sim_ward_bit(reply.state.people[i]->name);
@@ -162,6 +164,9 @@ static void link_send(struct link *link)
     ask.n_sent_to = link->sent_to != NULL;
     ask.version = link->version;
     ask.is_follow_up = link->is_follow_up;
+    if (link->awaited) {
+        ask.awaited = sim_ward_user(__builtin_ctz(link->awaited));
+    }
     command.user = writer_of(link);
     command.device = wp_lend_text("phone");
     command.message = &ask;
@@ -305,6 +310,9 @@ static bool has_opened(const struct link *link, int place)
         queued_us >= link->opened[place].sent_us) {
         return false;
     }
+    if (link->awaited && link->awaited != 1U << place) {
+        return false;
+    }
     bool may_be_taken = page->to_role; /* A follow-up makes a new holder responsible. */
     for (int other = 0; other < SIM_WARD_USERS; other++) {
         const struct sim_forward *forward = sim_forwards_find(page, other);
@@ -334,6 +342,24 @@ void sim_links_warned(const uint8_t *id, uint64_t now_ms)
     }
 }
 
+/* Whether the follow-up has certainly made the holder whom it awaits responsible, and nobody has relieved
+ * them. */
+static bool has_sole_opener(const struct link *link)
+{
+    const struct sim_page *page = link->page;
+    if (!(sim_staff_throughout(page->address, link->first.sent_us) & link->awaited)) {
+        return false;
+    }
+    int place = __builtin_ctz(link->awaited);
+    for (int other = 0; other < SIM_WARD_USERS; other++) {
+        const struct sim_forward *forward = sim_forwards_find(page, other);
+        if (forward && (other == place || forward->forwarder == place)) {
+            return false;
+        }
+    }
+    return !sim_screens_sight(page->id)->queued_us[place] && !(sim_rota_turns(page->id) & link->awaited);
+}
+
 /* Whether the follow-up is owed, and nobody whose opening may count has opened it. Once a page is taken, only
  * its takers and its role's holders count. */
 static bool is_unopened(const struct link *link)
@@ -352,6 +378,9 @@ static bool is_unopened(const struct link *link)
     }
     if (is_taken && !page->to_role) {
         openers &= takers;
+    }
+    if (has_sole_opener(link)) {
+        openers &= link->awaited;
     }
     bool is_owed = link->is_follow_up && page->has_deadline && !page->is_recalled &&
                    (is_taken || page->lane != WP__LANE__STAT);

@@ -1051,7 +1051,7 @@ static bool belongs(
     if (list == WARNED) {
         struct wp_work work;
         wp_work_get(core, row, message, &work);
-        return work.warning.kind != WP_WARNING_NONE;
+        return work.warning.kind != WP_WARNING_NONE && work.warning.kind != WP_WARNING_DECLINED;
     }
     if (list == TAKEN) {
         return message->stat && message->stat->assigned;

@@ -28,6 +28,7 @@
 #include "client/core/sending/held_parts.h"
 #include "client/core/sending/seal.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/assignment.h"
 #include "client/core/status/link_status.h"
 #include "proto/address.h"
 
@@ -234,6 +235,15 @@ static const char *new_holder(const struct link *link)
     return applies ? holder : NULL;
 }
 
+/* The cluster does not hear of Done, and would let a former holder's opening count for the new holder's. */
+static char *awaited_holder(const struct wp_core *core, const Wp__HomeMessage *page)
+{
+    struct wp_assignment assignment;
+    wp_assignment_get(core, page, &assignment);
+    const char *holder = wp_assignment_successor_awaited(&assignment, page);
+    return wp_lend_text(holder ? holder : "");
+}
+
 /* A person's urgent page to a user or a team goes to no cover. */
 static bool follows_plan(const Wp__HomeMessage *page)
 {
@@ -425,6 +435,9 @@ static void deposit(struct wp_core *core, struct link *link)
     bool was_read = link->row.state == WP__HOME_STATE__HOME_READ || message->link->n_read_by > 0;
     ask.is_follow_up =
         link->page->mine && wp_message_is_follow_up(message) && (!was_read || new_holder(link));
+    if (ask.is_follow_up) {
+        ask.awaited = awaited_holder(core, link->page);
+    }
     ask.sealed = link_seal(core, link, ask.id, &readers);
     if (!core->failed) {
         rpc_open(core, link, &ask);

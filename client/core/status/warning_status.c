@@ -8,6 +8,7 @@
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
+#include "proto/group_id.h"
 
 static bool stands(const Wp__HomeWarning *warning)
 {
@@ -80,15 +81,41 @@ static bool is_page_opened(const struct wp_row *row, const Wp__HomeMessage *page
     return row->state == WP__HOME_STATE__HOME_READ;
 }
 
+/* The first opening ends the cluster's deadline, even if that member then says Can't. No notice will come, so
+ * the page needs a call from then until another member opens it. */
+static bool is_left_unopened(const Wp__HomeMessage *page, const struct wp_assignment *assignment)
+{
+    if (!page->mine || page->lane != WP__LANE__URGENT || assignment->was_taken ||
+        wp_assignment_has_answerer(assignment) || wp_group_id_of_chat(page->chat)) {
+        return false;
+    }
+    bool has_decliner = false, has_others = false;
+    for (size_t i = 0; i < page->n_people; i++) {
+        const Wp__HomePerson *person = page->people[i];
+        if (person->outsider) {
+            continue;
+        }
+        if (wp_assignment_state(assignment, person->person) == WP_ASSIGNEE_DECLINED) {
+            has_decliner = true;
+        } else if (person->state == WP__HOME_STATE__HOME_READ) {
+            return false;
+        } else {
+            has_others = true;
+        }
+    }
+    return has_decliner && has_others;
+}
+
 static bool is_follow_up_opened(
     const Wp__HomeMessage *page, const Wp__HomeEvent *event, const struct wp_assignment *assignment)
 {
     const char *successor = wp_assignment_successor_awaited(assignment, page);
+    bool is_successors = successor && strcmp(event->warning->name, successor) == 0;
     for (size_t i = 0; i < event->n_readers; i++) {
         const char *reader = event->readers[i];
-        bool stands_in =
-            wp_assignment_has_taker(assignment, reader) || (successor && strcmp(reader, successor) == 0);
-        if (!assignment->was_taken || stands_in || strcmp(reader, event->warning->name) == 0) {
+        bool stands_in = !assignment->was_taken || wp_assignment_has_taker(assignment, reader) ||
+                         (successor && strcmp(reader, successor) == 0);
+        if ((stands_in && !is_successors) || strcmp(reader, event->warning->name) == 0) {
             return true;
         }
     }
@@ -201,6 +228,9 @@ struct wp_warning wp_warning_get(
     if (warning.kind == WP_WARNING_NONE) {
         warning = added_warning(page, assignment);
     }
+    if (warning.kind == WP_WARNING_NONE && !(stat && stat->dismissed) && is_left_unopened(page, assignment)) {
+        warning = (struct wp_warning){.kind = WP_WARNING_DECLINED, .awaited = wp_address_of_chat(page->chat)};
+    }
     return warning;
 }
 
@@ -211,13 +241,16 @@ json_t *wp_warning_note(struct wp_core *core, const Wp__HomeMessage *page, const
         [WP_WARNING_FORWARD] = "taken it",
         [WP_WARNING_ADDED] = "taken it"};
     WP_ASSERT(warning->kind != WP_WARNING_NONE);
+    if (warning->kind == WP_WARNING_DECLINED) {
+        return json_string("nobody else has opened it");
+    }
     return json_sprintf("%s has not %s%s", wp_display_name(core, warning->awaited), omissions[warning->kind],
         page->mine || warning->kind == WP_WARNING_ADDED ? "" : "; still yours");
 }
 
 void wp_warning_json_add(struct wp_core *core, const struct wp_warning *warning, json_t *out)
 {
-    if (warning->kind == WP_WARNING_NONE) {
+    if (warning->kind == WP_WARNING_NONE || warning->kind == WP_WARNING_DECLINED) {
         return;
     }
     json_t *shown = wp_peer_json(core, warning->awaited);

@@ -15,6 +15,7 @@ enum wp_warning_kind {
     WP_WARNING_FOLLOW_UP, /* Nobody who is responsible has opened this user's follow-up. */
     WP_WARNING_FORWARD,   /* The page has gone back to its forwarder. */
     WP_WARNING_ADDED,     /* Nobody has taken a page to which its sender has added this user. */
+    WP_WARNING_DECLINED,  /* Everybody who has opened this user's page has said Can't, and others have it. */
 };
 
 /* Its names are borrowed from the page. */
@@ -33,7 +34,7 @@ struct wp_warning wp_warning_get(
     const struct wp_row *row, const Wp__HomeMessage *page, const struct wp_assignment *assignment);
 /* The note for the page's status. */
 json_t *wp_warning_note(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_warning *warning);
-/* Adds `unopened` or `returned` to the page's JSON, if there is a warning. */
+/* Adds `unopened` or `returned` to the page's JSON, if a deadline has passed. */
 void wp_warning_json_add(struct wp_core *core, const struct wp_warning *warning, json_t *out);
 
 #endif

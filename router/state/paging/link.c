@@ -160,7 +160,8 @@ static int link_add(struct wp_machine *machine, struct wp_trace *trace, const Wp
             .sent_to = {.count = ask->n_sent_to, .many = ask->sent_to},
             .tag = tag_of(ask->id.data),
             .version = ask->version,
-            .is_follow_up = ask->is_follow_up}};
+            .is_follow_up = ask->is_follow_up,
+            .awaited = ask->awaited}};
     struct wp_paging_view view = {.machine = machine, .trace = trace};
     const struct wp_page_world world = wp_paging_world(&view);
     result->error = wp_page_link_refusal(&trace->page, &world, &event);

@@ -876,6 +876,36 @@ TEST(a_reopened_page_awaits_the_roles_new_holder)
     SHOWS(ann, "Waiting for dan");
 }
 
+static void only_the_former_holder_opens(const char *answer)
+{
+    page("urgent", "bed 4");
+    act(bob, answer, "bed 4");
+    successor_bring();
+    assert_string_equal(home.links[home.count - 1]->awaited, "dan");
+    ask(bob, json_pack("{s:s, s:s}", "do", "read", "chat", "@ann"));
+    (void)snprintf(page_id, sizeof page_id, "%s", text_at(found(ann, "BP now 70"), "id"));
+    notify(ann, "unopened", "dan", "");
+    assert_string_equal(text_at(found(ann, "bed 4"), "status.note"), "dan has not opened your follow-up");
+}
+
+TEST(a_former_holder_who_has_declined_does_not_stand_in_for_the_new_one)
+{
+    only_the_former_holder_opens("cant");
+}
+
+TEST(a_former_holder_who_has_finished_does_not_stand_in_for_the_new_one)
+{
+    only_the_former_holder_opens("finish");
+}
+
+TEST(a_former_holder_who_still_works_on_the_page_may_open_its_follow_up)
+{
+    page("urgent", "bed 4");
+    act(bob, "take", "bed 4");
+    successor_bring();
+    assert_string_equal(home.links[home.count - 1]->awaited, "");
+}
+
 TEST(a_role_without_a_number_offers_its_holders)
 {
     Wp__DirectoryEntry entry = WP__DIRECTORY_ENTRY__INIT;

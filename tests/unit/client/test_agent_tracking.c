@@ -546,6 +546,30 @@ TEST(a_warning_does_not_send_the_sender_to_somebody_who_has_said_cant)
     NOTES(ann, "bed 2", "%cardio has not opened it");
 }
 
+TEST(a_members_cant_leaves_a_teams_page_unanswered_until_another_opens_it)
+{
+    page_to("#nurses", "urgent", "bed 2");
+    page_to("#nurses", "urgent", "bed 3");
+    message_read(bob, "bed 2");
+    SHOWS(ann, "bed 2", "Waiting for #nurses");
+    act(bob, "cant", "bed 2"); /* His opening has ended the cluster's deadline. */
+    SHOWS(ann, "bed 2", "No answer: call");
+    NOTES(ann, "bed 2", "nobody else has opened it");
+    ALERTS(ann, "bed 2", "call");
+    SHOWS(ann, "bed 3", "Waiting for #nurses");
+    message_read(dan, "bed 2");
+    SHOWS(ann, "bed 2", "Waiting for #nurses");
+}
+
+TEST(a_members_cant_does_not_end_the_warning)
+{
+    page_to("#nurses", "urgent", "bed 2");
+    warn(ann, "unopened", "nurses", "bed 2");
+    message_read(bob, "bed 2");
+    act(bob, "cant", "bed 2");
+    SHOWS(ann, "bed 2", "No answer: call");
+}
+
 TEST(a_new_member_has_the_teams_replies_under_the_page_that_the_cluster_released)
 {
     cluster.last_resort = "cat";

@@ -241,6 +241,7 @@ static const char *list_for(const char *user, const struct sent *page)
 struct writing {
     const char *const *planned, *const *sent_to;
     const struct sent *recalls;
+    const char *awaited;
     size_t body_size;
     bool is_follow_up, is_stale;
     int refusal;
@@ -268,6 +269,7 @@ static struct sent link_write(const char *writer, const struct sent *page, struc
     ask.sealed = &sealed;
     ask.version = reply.state.version - how.is_stale;
     ask.is_follow_up = how.is_follow_up;
+    ask.awaited = wp_lend_text(how.awaited ? how.awaited : "");
     ask.sent_to = (char **)(uintptr_t)how.sent_to;
     while (how.sent_to && how.sent_to[ask.n_sent_to]) {
         ask.n_sent_to++;
@@ -983,6 +985,30 @@ TEST(a_follow_up_also_goes_to_the_next_holder)
     assert_string_equal(got("cem", &link), "text");
     open_on("cem", &page, &link);
     news("ann");
+    pass(URGENT_MS);
+    assert_string_equal(news("ann"), "");
+}
+
+TEST(only_the_holder_whom_a_follow_up_awaits_can_open_it)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    take("bob", &page);
+    holder_set("cem");
+    const char *const openers[] = {"bob", "cem"}, *const warnings[] = {"UNOPENED cem", ""};
+    for (size_t i = 0; i < 2; i++) {
+        const struct sent link =
+            LINK("ann", &page, .planned = EVERYBODY, .is_follow_up = true, .awaited = "cem");
+        open_on(openers[i], &page, &link);
+        news("ann");
+        pass(URGENT_MS);
+        assert_string_equal(news("ann"), warnings[i]);
+    }
+
+    /* Somebody who is not responsible for the page is not awaited. */
+    const struct sent link =
+        LINK("ann", &page, .planned = EVERYBODY, .is_follow_up = true, .awaited = "desk");
+    open_on("bob", &page, &link);
     pass(URGENT_MS);
     assert_string_equal(news("ann"), "");
 }
