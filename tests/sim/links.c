@@ -33,6 +33,7 @@ struct link {
     uint32_t direct;            /* Who has it from the phone of its writer, a forwarder or the sender. */
     uint32_t new_holder;        /* Whom this follow-up brings into the page. */
     uint32_t awaited;           /* That holder, if the sender says that the earlier takers have finished. */
+    bool was_awaited_holder;    /* They held the role until the link was answered. */
     bool is_follow_up, is_warned;
     bool is_open; /* The page was open when its list was last fetched. */
     struct sim_act opened[SIM_WARD_USERS];
@@ -188,6 +189,8 @@ static void answer_take(struct link *link)
     if (link->sent_to) {
         link->direct |= sim_staff_ever(link->sent_to, link->first.sent_us);
     }
+    link->was_awaited_holder =
+        link->awaited && sim_staff_throughout(link->page->address, link->first.sent_us) & link->awaited;
     link->stage = error == WP_E_STALE_DEVICES ? NEEDS_LIST : DONE;
 }
 
@@ -347,7 +350,7 @@ void sim_links_warned(const uint8_t *id, uint64_t now_ms)
 static bool has_sole_opener(const struct link *link)
 {
     const struct sim_page *page = link->page;
-    if (!(sim_staff_throughout(page->address, link->first.sent_us) & link->awaited)) {
+    if (!link->was_awaited_holder) {
         return false;
     }
     int place = __builtin_ctz(link->awaited);
