@@ -177,6 +177,8 @@ def close_faults(case: Case, roster: Roster) -> Iterator[str]:
     message, closed = case.message, case.message.first("closed")
     if not message.handled or not message.withdrawn or message.at_risk:
         return
+    if message.may_guess and message.lane != "stat":  # 0.4.0 offers to close it once it has gone to a step.
+        return
     if closed == math.inf and message.steps:
         yield "closed: only on its sender's screen"
     if any(step.kind == "passed-to-cover" and step.time > closed for step in message.steps):

@@ -330,6 +330,13 @@ def test_a_record_passes_until_it_is_doctored(expected, facts, doctored):
     assert verdicts(**{**facts, **doctored}) == expected
 
 
+@pytest.mark.parametrize("lane, may_guess, expected", [
+    ("routine", True, []), ("routine", False, ["closed"]), ("stat", True, ["closed"])])
+def test_only_0_4_0_may_close_a_page_below_stat_without_telling_its_readers(lane, may_guess, expected):
+    facts = {**CLOSED, "lane": lane, "may_guess": may_guess, "copy": {}}
+    assert verdicts(to="bob", devices="bob-1", **facts) == expected
+
+
 @pytest.mark.parametrize("closed, expected", [(True, []), (False, ["closed"])])
 def test_a_closing_follows_a_forward(closed, expected):
     message, copies = page("bob-1", **CLOSED)
@@ -606,3 +613,14 @@ def test_a_notice_in_the_app_stands_for_the_stats_of_the_sender_whom_it_names(se
     screen.texts = {"1": "ref-1", "2": "ref-2"}
     screen.rows = {"1": {"text": f"{sender}\nSTAT\n\nref-1"}, "2": {"text": "lab\nSTAT\n\nref-2"}}
     assert screen.texts_behind(f"Cardio on call has a STAT from {sender} (16:43).") == {"1"}
+
+
+@pytest.mark.parametrize("details, linked", [
+    ("Written", ["cem"]), ("It was written to Bob Staff.\nIt was written to Cem Staff.", [])])
+def test_a_reply_whose_details_name_nobody_was_written_to_its_first_reader(details, linked):
+    screen = Screen(False, "")
+    screen.names["cem"] = "Cem Staff"
+    screen.texts["1"], screen.rows["1"] = "reply", {"status": "Read", "details": details}
+    message = Message("reply", "ann", "bob,cem", "routine", 100, listed=["bob", "cem"])
+    screen.report(message)
+    assert message.linked == linked
