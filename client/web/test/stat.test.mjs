@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 
-import { ONLY_SEND, Phone, TAKE } from "./phone.mjs";
+import { ONLY_SEND, Phone, PHONE, TAKE } from "./phone.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
 const ward = new Ward();
@@ -184,6 +184,29 @@ test("a long STAT can be acknowledged only after all of it was on screen", async
   await ben.page.getByRole("region", { name: "Text of the page" }).evaluate((text) => text.scrollTo(0, text.scrollHeight));
   await ben.tap("Take");
   await acknowledged("long page");
+});
+
+test("a STAT's banner holds still at every width, whether or not its text fits", async () => {
+  await calm();
+  await stat("still page: Doe, Jane, ID 4711. Potassium 6.9 mmol/L, preliminary. Please repeat it and call the laboratory");
+  await banner("still page").waitFor();
+  const restless = [];
+  for (let width = 320; width <= 560; width += 8) {
+    await ben.layout({ viewport: { ...PHONE.viewport, width } });
+    const looks = await banner("still page").evaluate(async (element) => {
+      const seen = [];
+      while (seen.length < 8) {
+        await new Promise(requestAnimationFrame);
+        seen.push(`${element.offsetHeight} ${element.textContent}`);
+      }
+      return new Set(seen.slice(4)).size;
+    });
+    if (looks > 1) restless.push(width);
+  }
+  await ben.layout(PHONE);
+  await inBanner("still page", "Can't").tap();
+  await declined("still page");
+  assert.deepEqual(restless, []);
 });
 
 test("the sender sees a decline, a closure, and a recipient who cannot be woken", async () => {
