@@ -257,7 +257,7 @@ class Browser:
         written_to = self.named_in(details, r"It was written to (.+)\.")
         if message.forwarded_to:
             address_reply(message, written_to)
-        written_to = written_to or message.listed[:1]  # The details do not name a single recipient.
+        written_to = written_to or message.listed[:1]  # The details omit a sole recipient.
         message.linked = [user for user in message.listed if user not in written_to]
         answers = self.named_in(details, "(.+) saw only a notice")
         message.notice_only = bool(answers)
