@@ -48,5 +48,6 @@ add_custom_command(OUTPUT ${WP_MANUALS}/done
   COMMAND ${CMAKE_COMMAND} -E touch ${WP_MANUALS}/done
   DEPENDS ${CMAKE_SOURCE_DIR}/tools/manuals.py ${CMAKE_CURRENT_SOURCE_DIR}/wardpost-journal ${WP_PROGRAMS})
 add_custom_target(manuals ALL DEPENDS ${WP_MANUALS}/done)
+add_custom_target(programs DEPENDS ${WP_PROGRAMS} wardpost_shared manuals)
 install(DIRECTORY ${WP_MANUALS}/man1 ${WP_MANUALS}/man8 DESTINATION share/man)
 install(DIRECTORY ${WP_MANUALS}/completions DESTINATION share/bash-completion)

@@ -28,3 +28,5 @@ if [ ! -d "${caches%/*}" ] || ! mkdir -p "$caches" 2>/dev/null || [ ! -w "$cache
     caches=$root/build/cache
     export CCACHE_DIR=${CCACHE_DIR:-$caches/ccache}
 fi
+# In its depend mode, ccache does not run the preprocessor a second time after a miss.
+export CCACHE_DEPEND=1

@@ -3,6 +3,7 @@ option(WP_WERROR "Treat warnings as errors" OFF)
 option(WP_ASAN "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(WP_TSAN "ThreadSanitizer" OFF)
 option(WP_COVERAGE "gcov instrumentation" OFF)
+option(WP_LTO "Link-time optimization and full debug information, for packages and benchmarks" OFF)
 option(WP_FUZZ "Build libFuzzer targets with fresh-fuzzing support (clang only)" OFF)
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -14,7 +15,7 @@ target_include_directories(wp_flags INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY
 target_compile_definitions(wp_flags INTERFACE _GNU_SOURCE WP_BUG=0 WP_VERSION="${PROJECT_VERSION}")
 target_compile_options(wp_flags INTERFACE
   -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wundef -Wvla
-  -Wwrite-strings -Wcast-qual -Wformat=2 -fno-common -fstack-protector-strong -fno-omit-frame-pointer)
+  -Wwrite-strings -Wcast-qual -Wformat=2 -pipe -fno-common -fstack-protector-strong -fno-omit-frame-pointer)
 
 # With ccache, every clone on a machine shares its objects, so they must not name the clone. Start a debugger in the root.
 # In its depend mode, a miss does not run the preprocessor a second time.
@@ -44,18 +45,19 @@ if(WP_COVERAGE)
   target_sources(wp_flags INTERFACE ${CMAKE_SOURCE_DIR}/tools/cmake/coverage_exit.c)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
-  target_compile_options(wp_flags INTERFACE -fPIE -U_FORTIFY_SOURCE)
+  # Line numbers are all that a backtrace or a sanitizer's report needs, and full debug information is slow to write.
+  target_compile_options(wp_flags INTERFACE -fPIE -U_FORTIFY_SOURCE -g1)
   if(WP_ASAN OR WP_TSAN)
-    target_compile_options(wp_flags INTERFACE -O1 -g1) # line numbers are all that a sanitizer's report needs
+    target_compile_options(wp_flags INTERFACE -O1)
   else()
-    target_compile_options(wp_flags INTERFACE -O2 -g -D_FORTIFY_SOURCE=2) # as a definition it would stand before -U
+    target_compile_options(wp_flags INTERFACE -O2 -D_FORTIFY_SOURCE=2) # as a definition it would stand before -U
   endif()
   target_link_options(wp_flags INTERFACE -pie -Wl,-z,relro,-z,now)
 endif()
 
 # Objects hold machine code and what the linker needs to make it anew. Only programs with the property WP_WHOLE have that done: it takes
 # seconds for each, and tests replace functions with --wrap, which does not reach a call that was inlined.
-if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
-  target_compile_options(wp_flags INTERFACE -flto -ffat-lto-objects -fno-plt)
+if(WP_LTO AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(wp_flags INTERFACE -g2 -flto -ffat-lto-objects -fno-plt)
   target_link_options(wp_flags INTERFACE $<IF:$<BOOL:$<TARGET_PROPERTY:WP_WHOLE>>,-flto=auto,-fno-lto>)
 endif()
