@@ -178,13 +178,14 @@ def check_digests(playground):
 def others_go(playground, queued, timeout_s):
     """Each router goes once, and those that stay serve everything."""
     routers = members(playground)
+    count = len(shards(playground, routers[0]))
     for router in routers:
         playground.kill(router)
         rest = [other for other in routers if other != router]
 
         def all_led():
             found = leading(playground, rest)
-            return found if len(found) == 8 else None
+            return found if len(found) == count else None
         held_now = sum(row["messages"] for row in wait_until(all_led, 30, f"service without {router}").values())
         assert held_now >= queued, f"{held_now} of {queued} queued messages without {router}"
         playground.start(router)
