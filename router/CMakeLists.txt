@@ -1,5 +1,5 @@
 # The replicated state machine of a shard: no socket, no RocksDB, no Raft.
-wp_library(wp_machine SOURCES page/*.c state/*.c state/tables/*.c state/intake/*.c state/paging/*.c state/ring/*.c state/commands/*.c
+wp_library(wp_machine SOURCES page/*.c state/*.c state/*/*.c
   PUBLIC wp_base wp_proto LINK dep_sodium wp_storage)
 
 # Delivery: soft state beside the machine (no socket, no clock).

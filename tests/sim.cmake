@@ -20,10 +20,10 @@ if(WP_BUG_TESTS)
     wp_sim_store_bugs)
   target_sources(wardpost-sim PRIVATE "$<FILTER:$<TARGET_OBJECTS:wp_storage_bugs>,EXCLUDE,/storage/rocks/>")
 else()
-  target_sources(wardpost-sim PRIVATE ${CMAKE_SOURCE_DIR}/router/state/pack.c)
+  target_sources(wardpost-sim PRIVATE ${CMAKE_SOURCE_DIR}/router/state/store/pack.c)
 endif()
 # A run is shorter than the minute after which a pack is rewritten.
-set_source_files_properties(${CMAKE_SOURCE_DIR}/router/state/pack.c PROPERTIES COMPILE_DEFINITIONS WP_PACK_ERASE_MS=200U)
+set_source_files_properties(${CMAKE_SOURCE_DIR}/router/state/store/pack.c PROPERTIES COMPILE_DEFINITIONS WP_PACK_ERASE_MS=200U)
 
 # Each commit: a hundred seeds, fewer under sanitizers.
 set(sim_seeds 100)

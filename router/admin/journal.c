@@ -6,7 +6,7 @@
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
 #include "router/admin/admin_state.h"
-#include "router/state/journal.h"
+#include "router/state/audit/journal.h"
 
 static bool request_journalled(const struct admin_request *request)
 {

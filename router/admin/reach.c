@@ -9,9 +9,9 @@
 #include "base/json.h"
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
-#include "router/state/listing.h"
+#include "router/state/directory/roles.h"
+#include "router/state/reads/listing.h"
 #include "router/state/ring/table.h"
-#include "router/state/roles.h"
 
 #define PEOPLE_MAX 256U /* Each one without a device costs a look-up. */
 

@@ -11,10 +11,10 @@
 #include "router/admin/history.h"
 #include "router/admin/page.h"
 #include "router/delivery/dispatch.h"
-#include "router/state/directory.h"
+#include "router/state/reads/directory.h"
 #include "router/state/intake/intake.h"
-#include "router/state/listing.h"
-#include "router/state/push.h"
+#include "router/state/reads/listing.h"
+#include "router/state/push/push.h"
 
 #define USERS_LIMIT_DEFAULT 1000u
 

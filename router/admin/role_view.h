@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "router/state/roles.h"
+#include "router/state/directory/roles.h"
 
 /* A row of the list of roles. */
 json_t *admin_role_summary(const struct wp_rota *rota, uint32_t shard, uint64_t now_ms);

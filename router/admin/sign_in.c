@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "cluster/raft/group.h"
 #include "router/admin/admin_state.h"
-#include "router/state/linked_users.h"
+#include "router/state/reads/linked_users.h"
 
 struct search {
     uint8_t key[WP_UUID_SIZE];

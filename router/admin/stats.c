@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "base/try.h"
 #include "router/report/scan.h"
-#include "router/state/epoch.h"
+#include "router/state/records/epoch.h"
 
 #define BASE64 sodium_base64_VARIANT_ORIGINAL
 

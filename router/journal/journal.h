@@ -3,7 +3,7 @@
 #ifndef WP_ROUTER_JOURNAL_JOURNAL_H
 #define WP_ROUTER_JOURNAL_JOURNAL_H
 
-#include "router/state/journal.h"
+#include "router/state/audit/journal.h"
 
 struct wp_journal;
 struct wp_vault;

@@ -11,7 +11,7 @@
 #define WP_ROUTER_JOURNAL_LINE_H
 
 #include "proto/crypto/witness.h"
-#include "router/state/journal.h"
+#include "router/state/audit/journal.h"
 
 #define WP_JOURNAL_WORD "wardpost-journal "
 #define WP_JOURNAL_LINE_SIZE 640u

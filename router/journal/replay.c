@@ -7,12 +7,12 @@
 
 #include "router/journal/coverage.h"
 #include "router/reactor/devices/vault.h"
-#include "router/state/groups.h"
+#include "router/state/directory/sign_ins.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/tombstones.h"
+#include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
-#include "router/state/sign_ins.h"
-#include "router/state/teams.h"
-#include "router/state/tombstones.h"
-#include "router/state/users.h"
+#include "router/state/membership/groups.h"
 
 /* Like the functions below, it returns WP_E_NOT_FOUND if there is nothing to change. */
 static int command_run(struct wp_machine *machine, const struct wp_command_kind *kind, const void *command)

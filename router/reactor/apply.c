@@ -8,10 +8,10 @@
 #include "base/log.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
-#include "router/state/epoch.h"
-#include "router/state/journal.h"
+#include "router/state/records/epoch.h"
+#include "router/state/audit/journal.h"
 #include "router/state/paging/paging.h"
-#include "router/state/retime.h"
+#include "router/state/records/retime.h"
 
 static void responses_observe(const struct shard *shard)
 {

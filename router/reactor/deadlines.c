@@ -6,9 +6,9 @@
 #include "router/reactor/replicas/clock.h"
 #include "router/reactor/replicas/space.h"
 #include "router/reactor/shard.h"
-#include "router/state/epoch.h"
-#include "router/state/groups.h"
+#include "router/state/membership/groups.h"
 #include "router/state/paging/paging.h"
+#include "router/state/records/epoch.h"
 
 #define EXPIRE_LIMIT 1000u
 #define HEARTBEAT_MS 1000u

@@ -14,7 +14,7 @@
 #include "router/reactor/replicas/report.h"
 #include "router/reactor/replicas/space.h"
 #include "router/state/paging/paging.h"
-#include "router/state/roles.h"
+#include "router/state/directory/roles.h"
 #include "router/state/tables/expiry.h"
 #include "router/state/tables/mailbox.h"
 

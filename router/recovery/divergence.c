@@ -11,9 +11,9 @@
 #include "cluster/raft/group.h"
 #include "proto/frame.h"
 #include "proto/wire.h"
-#include "router/state/epoch.h"
-#include "router/state/outbox.h"
-#include "router/state/retime.h"
+#include "router/state/records/epoch.h"
+#include "router/state/records/retime.h"
+#include "router/state/store/outbox.h"
 
 struct comparison {
     struct wp_machine *const *machines;

@@ -9,7 +9,7 @@
 
 #include "cluster/meta/meta.h"
 #include "node/fabric/fabric.h"
-#include "router/state/epoch.h"
+#include "router/state/records/epoch.h"
 
 enum wp_rebuild_origin { WP_REBUILD_MISSING, WP_REBUILD_SURVIVOR, WP_REBUILD_BACKUP };
 

@@ -7,6 +7,7 @@
 #include "proto/alias.h"
 #include "router/reactor/replicas/epoch.h"
 #include "router/recovery/rebuild.h"
+#include "router/state/paging/paging.h"
 #include "router/state/tables/keys.h"
 
 #define EPOCH_LEVEL 2u

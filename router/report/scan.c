@@ -8,8 +8,8 @@
 #include "proto/load_test.h"
 #include "proto/report.pb-c.h"
 #include "proto/ring.h"
-#include "router/state/epoch.h"
 #include "router/state/paging/paging.h"
+#include "router/state/records/epoch.h"
 
 #define STEPS_MAX 16384U /* A batch ends early if its traces are those of large teams. */
 

@@ -12,11 +12,11 @@
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
 #include "router/state/paging/paging.h"
-#include "router/state/refusals.h"
+#include "router/state/commands/refusals.h"
 #include "router/state/ring/table.h"
-#include "router/state/roles.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
+#include "router/state/directory/roles.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
 
 #define COMMAND_ARENA_MAX                                                                                    \
     (64u * 1024 * 1024) /* an entry of 2 MiB of one-byte positions decodes to 16 MiB                         \

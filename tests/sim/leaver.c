@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "router/state/users.h"
+#include "router/state/directory/users.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/world.h"

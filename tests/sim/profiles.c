@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "router/state/directory.h"
+#include "router/state/reads/directory.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/world.h"

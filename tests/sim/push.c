@@ -3,7 +3,7 @@
 #include "router/state/machine_inner.h"
 #include "router/state/paging/notice.h"
 #include "router/state/paging/paging.h"
-#include "router/state/push.h"
+#include "router/state/push/push.h"
 #include "tests/sim/history.h"
 #include "tests/sim/world.h"
 

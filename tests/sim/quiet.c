@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "gateway/mqtt/session.h"
+#include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
-#include "router/state/users.h"
 #include "tests/sim/history.h"
 #include "tests/sim/recall.h"
 

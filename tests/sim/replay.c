@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "proto/frame.h"
-#include "router/state/history.h"
+#include "router/state/directory/history.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disk.h"

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "router/state/reroute.h"
-#include "router/state/roles.h"
+#include "router/state/directory/roles.h"
+#include "router/state/mailbox/reroute.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/ports.h"

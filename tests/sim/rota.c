@@ -6,12 +6,12 @@
 #include <sys/param.h>
 
 #include "base/error.h"
-#include "router/state/paging/held.h"
+#include "router/state/directory/roles.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/reroute.h"
 #include "router/state/paging/notice.h"
-#include "router/state/reroute.h"
-#include "router/state/roles.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
+#include "router/state/traces/held.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"

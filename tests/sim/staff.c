@@ -1,9 +1,9 @@
 /* An address is read from the newest state of its own shard, which is also the home of its pages. */
 #include "tests/sim/staff.h"
 
+#include "router/state/directory/roles.h"
+#include "router/state/directory/teams.h"
 #include "router/state/machine_inner.h"
-#include "router/state/roles.h"
-#include "router/state/teams.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/ward.h"
 

@@ -6,7 +6,7 @@
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/group_status.h"
 #include "router/reactor/replicas/report_table.h"
-#include "router/state/listing.h"
+#include "router/state/reads/listing.h"
 
 #define TICK_MS 1000U
 

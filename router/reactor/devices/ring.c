@@ -18,9 +18,9 @@
 #include "router/reactor/devices/push.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/clock.h"
-#include "router/state/directory.h"
+#include "router/state/directory/users.h"
+#include "router/state/reads/directory.h"
 #include "router/state/ring/due.h"
-#include "router/state/users.h"
 
 #define LOOK_MS 500U
 #define BRIDGE_SILENT_MS 5000U /* A bridge that has not polled for this long is not counted on. */

@@ -15,7 +15,7 @@
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/reactor/devices/vault_sync.h"
-#include "router/state/epoch.h"
+#include "router/state/records/epoch.h"
 
 #define ASK_LIFE_MS 5000u
 #define DEPOSIT_LEVEL 3u

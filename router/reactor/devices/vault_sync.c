@@ -21,7 +21,7 @@
 #include "router/reactor/router.h"
 #include "router/reactor/turn.h"
 #include "router/state/command.h"
-#include "router/state/epoch.h"
+#include "router/state/records/epoch.h"
 
 #define COMPARE_ALL_MS 30000u
 #define FETCH_MAX 128u /* of one shard in one second */

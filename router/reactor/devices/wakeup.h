@@ -3,7 +3,7 @@
 #ifndef WP_ROUTER_REACTOR_WAKEUP_H
 #define WP_ROUTER_REACTOR_WAKEUP_H
 
-#include "router/state/push.h"
+#include "router/state/push/push.h"
 
 #define WP_WAKEUP_REPEAT_MS 30000U
 

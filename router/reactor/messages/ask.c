@@ -20,10 +20,10 @@
 #include "router/reactor/messages/page.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
-#include "router/state/groups.h"
+#include "router/state/membership/groups.h"
 #include "router/state/paging/paging.h"
 #include "router/state/ring/table.h"
-#include "router/state/roles.h"
+#include "router/state/directory/roles.h"
 
 /* --- methods: WP_OK with the answer in `out`, WP_OK with *waits, or the refusal
  * ------------------------------

@@ -13,10 +13,10 @@
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
-#include "router/state/epoch.h"
+#include "router/state/records/epoch.h"
 #include "router/state/intake/intake.h"
-#include "router/state/refusals.h"
-#include "router/state/tombstones.h"
+#include "router/state/commands/refusals.h"
+#include "router/state/directory/tombstones.h"
 
 struct attach_wait {
     struct wp_map_node node; /* in attaches, by (peer, session) */

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "proto/key_parts.h"
 #include "router/reactor/reactor_state.h"
-#include "router/state/recall.h"
+#include "router/state/mailbox/recall.h"
 
 #define ALIKE_PER_EFFECT 8u /* deliveries that share a frame cost as much as one that has its own */
 #define TARGETS_MAX 256u    /* of one frame */

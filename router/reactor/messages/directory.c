@@ -5,9 +5,9 @@
 #include "base/error.h"
 #include "router/reactor/devices/push.h"
 #include "router/reactor/shard.h"
-#include "router/state/directory.h"
-#include "router/state/reroute.h"
-#include "router/state/users.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/reroute.h"
+#include "router/state/reads/directory.h"
 
 #define TURN_ENTRIES 2048U
 #define SLICE_ENTRIES_MIN 32U /* Every search advances, also when the budget is spent. */

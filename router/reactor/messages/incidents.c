@@ -1,4 +1,4 @@
-/* Logs and counts what goes wrong with pages (state/paging/incident.h), so that a site without Prometheus
+/* Logs and counts what goes wrong with pages (state/traces/incident.h), so that a site without Prometheus
  * hears of it.
  *
  * 1. Only a shard's leader does so, and only for entries of its own term. So nothing is logged twice, also

@@ -23,7 +23,7 @@
 #include "router/reactor/messages/route.h"
 #include "router/reactor/replicas/report_table.h"
 #include "router/reactor/replicas/space.h"
-#include "router/state/retime.h"
+#include "router/state/records/retime.h"
 
 #define GATHER_MS 20u        /* receipts wait so long for others */
 #define GATHER_RECEIPTS 256u /* but not when so many are there */

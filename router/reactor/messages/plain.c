@@ -16,7 +16,7 @@
 #include "router/reactor/messages/ask.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
-#include "router/state/member_keys.h"
+#include "router/state/reads/member_keys.h"
 
 void wp_plain_policies(struct wp_reactor *reactor, const struct wp_roster *roster)
 {

@@ -1,10 +1,10 @@
-/* The leader tells the senders of recalled messages which of them it has never sent (state/recall.h). It
- * looks after the entry's own deliveries. If it fails before this is committed, a sender reads "not
+/* The leader tells the senders of recalled messages which of them it has never sent (state/mailbox/recall.h).
+ * It looks after the entry's own deliveries. If it fails before this is committed, a sender reads "not
  * confirmed" until the recipient's devices reply. */
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/reactor/shard.h"
-#include "router/state/recall.h"
+#include "router/state/mailbox/recall.h"
 
 #define MESSAGES_MAX 64U /* In one command. */
 

@@ -6,7 +6,7 @@
 #include "router/reactor/devices/push.h"
 #include "router/reactor/shard.h"
 #include "router/state/paging/paging.h"
-#include "router/state/push.h"
+#include "router/state/push/push.h"
 
 static void unreachable_applied(struct shard *shard)
 {

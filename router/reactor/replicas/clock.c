@@ -19,8 +19,8 @@
 #include "base/metric.h"
 #include "cluster/meta/time_correction.h"
 #include "router/reactor/replicas/report_table.h"
-#include "router/state/epoch.h"
-#include "router/state/retime.h"
+#include "router/state/records/epoch.h"
+#include "router/state/records/retime.h"
 
 /* For the clocks of all, once so many routers are heard as a group needs to elect its leader. */
 #define CLOCK_WAIT_MS 2000u

@@ -18,7 +18,7 @@
 #include "router/reactor/replicas/space.h"
 #include "router/reactor/replicas/watch.h"
 #include "router/state/paging/paging.h"
-#include "router/state/roles.h"
+#include "router/state/directory/roles.h"
 
 /* --- nodes
  * -------------------------------------------------------------------------------------------------- */

@@ -19,8 +19,8 @@
 #include "router/reactor/replicas/space.h"
 #include "router/state/intake/intake.h"
 #include "router/state/paging/paging.h"
-#include "router/state/refusals.h"
-#include "router/state/roles.h"
+#include "router/state/commands/refusals.h"
+#include "router/state/directory/roles.h"
 
 /* --- sending
  * ------------------------------------------------------------------------------------------------

@@ -3,10 +3,10 @@
 
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/history_replay.h"
+#include "router/state/mailbox/history_replay.h"
 #include "router/state/paging/paging.h"
-#include "router/state/reroute.h"
-#include "router/state/users.h"
+#include "router/state/mailbox/reroute.h"
+#include "router/state/directory/users.h"
 
 /* A device answered with a negative PUBACK. The message is refused once no other device may still take it. */
 static int row_reject(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint32_t index)

@@ -8,11 +8,12 @@
  *    deactivation by the help desk. */
 #include "base/assert.h"
 #include "base/error.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
+#include "router/state/mailbox/reroute.h"
+#include "router/state/membership/staff.h"
 #include "router/state/paging/paging.h"
-#include "router/state/reroute.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
 
 static bool has_key(const struct wp_mailbox *mailbox, const Wp__DirectoryChange *change)
 {

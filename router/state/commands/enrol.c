@@ -14,13 +14,14 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/wire.h"
-#include "router/state/grants.h"
-#include "router/state/history_keys.h"
-#include "router/state/history_replay.h"
+#include "router/state/directory/grants.h"
+#include "router/state/mailbox/history_keys.h"
+#include "router/state/mailbox/history_replay.h"
+#include "router/state/membership/staff.h"
 #include "router/state/paging/paging.h"
-#include "router/state/reroute.h"
-#include "router/state/sign_ins.h"
-#include "router/state/users.h"
+#include "router/state/mailbox/reroute.h"
+#include "router/state/directory/sign_ins.h"
+#include "router/state/directory/users.h"
 
 #define GRANT_KEPT_MS (24ull * 3600 * 1000) /* after it expired */
 #define DAY_MS (24ull * 3600 * 1000)

@@ -9,10 +9,11 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "proto/group_id.h"
-#include "router/state/groups.h"
-#include "router/state/outbox.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
+#include "router/state/membership/groups.h"
+#include "router/state/membership/staff.h"
+#include "router/state/store/outbox.h"
 
 /* Groups that their creator has left still take room, so they have a bound too. */
 #define STARTED_FACTOR 10U

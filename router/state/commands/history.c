@@ -1,16 +1,16 @@
 /* MAILBOX_KEY and HISTORY_TRIM: a person's history begins, and its old end is cut off.
  *
  * A new device starts exactly at the policy's limit, so the trim only frees space and may be late. */
-#include "router/state/history.h"
+#include "router/state/directory/history.h"
 
 #include <sys/param.h>
 
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/grants.h"
-#include "router/state/history_keys.h"
-#include "router/state/history_replay.h"
-#include "router/state/users.h"
+#include "router/state/directory/grants.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/history_keys.h"
+#include "router/state/mailbox/history_replay.h"
 
 #define TRIM_INTERVAL_MS (UINT64_C(10) * 60 * 1000)
 #define TRIM_ROWS_MAX 20000U /* For one entry. */

@@ -5,9 +5,9 @@
  * 2. A device is never both held and locked, so a release never unlocks one. */
 #include "base/bug.h"
 #include "base/error.h"
+#include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
-#include "router/state/reroute.h"
-#include "router/state/users.h"
+#include "router/state/mailbox/reroute.h"
 
 /* Changes the device `only`, or all if it is NULL. */
 static int mailbox_hold(

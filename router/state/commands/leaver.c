@@ -8,12 +8,13 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/grants.h"
-#include "router/state/history_keys.h"
+#include "router/state/directory/grants.h"
+#include "router/state/directory/sign_ins.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/history_keys.h"
+#include "router/state/membership/staff.h"
 #include "router/state/paging/paging.h"
 #include "router/state/ring/table.h"
-#include "router/state/sign_ins.h"
-#include "router/state/users.h"
 
 /* An acknowledged message has had its receipt. */
 static int lane_empty(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane)

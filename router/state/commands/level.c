@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
+#include "router/state/membership/staff.h"
 
 static int level_apply(struct wp_machine *machine, const Wp__CommandLevel *command)
 {

@@ -2,7 +2,7 @@
  * of the routers cannot make replicas differ. LIMITS brings them; until the first one, those given at create
  * hold. */
 #include "router/state/machine_inner.h"
-#include "router/state/roles.h"
+#include "router/state/directory/roles.h"
 
 #include "base/error.h"
 

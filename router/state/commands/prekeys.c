@@ -11,10 +11,10 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/wire.h"
-#include "router/state/history.h"
+#include "router/state/directory/history.h"
 #include "router/state/paging/paging.h"
-#include "router/state/reroute.h"
-#include "router/state/users.h"
+#include "router/state/mailbox/reroute.h"
+#include "router/state/directory/users.h"
 
 #define PREKEY_SIZE_MAX 256u /* packed Signed */
 

@@ -2,13 +2,13 @@
  *
  * A publish is identified by its id. It is counted and yields a receipt when it first arrives as dropped.
  * With a count in place of publishes, the command only adds to the sender's flood notice. */
-#include "router/state/refusals.h"
+#include "router/state/commands/refusals.h"
 
 #include "base/bug.h"
 #include "base/error.h"
+#include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
 #include "router/state/paging/paging.h"
-#include "router/state/users.h"
 
 static struct wp_slice record_key(const void *record)
 {

@@ -12,10 +12,10 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/roles.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
 #include "router/state/ring/due.h"
-#include "router/state/roles.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
 
 #define CLAIM_PAGES_MAX 1000U /* Further ones get the next ring. */
 /* A phone can admit a repeated caller through Do Not Disturb. */

@@ -10,9 +10,10 @@
 #include "base/error.h"
 #include "proto/audit.h"
 #include "proto/profile.h"
+#include "router/state/directory/roles.h"
 #include "router/state/machine_inner.h"
+#include "router/state/membership/staff.h"
 #include "router/state/ring/table.h"
-#include "router/state/roles.h"
 
 #define ACTION(name) WP__COMMAND_ROLE__ACTION__##name
 #define HOUR_MS UINT64_C(3600000)

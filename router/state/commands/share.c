@@ -14,11 +14,11 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/grants.h"
+#include "router/state/directory/grants.h"
 #include "router/state/paging/paging.h"
-#include "router/state/reroute.h"
-#include "router/state/sign_ins.h"
-#include "router/state/users.h"
+#include "router/state/mailbox/reroute.h"
+#include "router/state/directory/sign_ins.h"
+#include "router/state/directory/users.h"
 
 #define PROOFS_WRONG_MAX 10u
 #define WIPE_CONFIRM_MS (10ull * 60 * 1000)

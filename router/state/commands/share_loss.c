@@ -4,10 +4,10 @@
  * 2. A wiped device has no share to lose.
  * 3. A vault that turns up does not bring back a lost proof. Only the device can (commands/share.c). */
 #include "base/error.h"
-#include "router/state/grants.h"
+#include "router/state/directory/grants.h"
+#include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
-#include "router/state/reroute.h"
-#include "router/state/users.h"
+#include "router/state/mailbox/reroute.h"
 
 static bool change_applies(const struct wp_share *share, uint32_t loss)
 {

@@ -7,10 +7,10 @@
 
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/history_keys.h"
-#include "router/state/reroute.h"
-#include "router/state/sign_ins.h"
-#include "router/state/users.h"
+#include "router/state/directory/sign_ins.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/history_keys.h"
+#include "router/state/mailbox/reroute.h"
 
 static int device_retire(
     struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device, const char *action)

@@ -13,14 +13,15 @@
 #include "proto/frame.h"
 #include "proto/group_id.h"
 #include "proto/wire.h"
-#include "router/state/outbox.h"
+#include "router/state/membership/staff.h"
+#include "router/state/store/outbox.h"
 #include "router/state/paging/paging.h"
-#include "router/state/push.h"
-#include "router/state/recall.h"
-#include "router/state/reroute.h"
+#include "router/state/push/push.h"
+#include "router/state/mailbox/recall.h"
+#include "router/state/mailbox/reroute.h"
 #include "router/state/ring/table.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
 
 /* --- commands ----------------------------------------------------------------------------------------------
  */

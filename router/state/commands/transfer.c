@@ -9,8 +9,9 @@
 #include "base/try.h"
 #include "proto/wire.h"
 #include "router/state/machine_inner.h"
-#include "router/state/outbox.h"
+#include "router/state/membership/staff.h"
 #include "router/state/paging/paging.h"
+#include "router/state/store/outbox.h"
 
 static int apply_outbox_advance(struct wp_machine *machine, const void *message, struct wp_result *result)
 {

@@ -11,12 +11,12 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/address.h"
-#include "router/state/grants.h"
+#include "router/state/directory/grants.h"
 #include "router/state/paging/paging.h"
-#include "router/state/reroute.h"
-#include "router/state/sign_ins.h"
-#include "router/state/tombstones.h"
-#include "router/state/users.h"
+#include "router/state/mailbox/reroute.h"
+#include "router/state/directory/sign_ins.h"
+#include "router/state/directory/tombstones.h"
+#include "router/state/directory/users.h"
 
 static struct wp_mailbox *user_find(const struct wp_machine *machine, const char *user)
 {

@@ -5,9 +5,9 @@
  * 3. Enrolled devices are not affected. */
 #include "base/bug.h"
 #include "base/error.h"
-#include "router/state/grants.h"
+#include "router/state/directory/grants.h"
+#include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
-#include "router/state/users.h"
 
 static int apply_grants_void(struct wp_machine *machine, const void *message, struct wp_result *result)
 {

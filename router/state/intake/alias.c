@@ -9,12 +9,12 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/roles.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
-#include "router/state/reroute.h"
-#include "router/state/roles.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
+#include "router/state/mailbox/reroute.h"
 
 _Static_assert(WP_ALIAS_SIZE_MAX + 5 <= WP_KEY_SIZE_MAX, "an alias fits into a key");
 

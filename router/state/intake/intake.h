@@ -43,9 +43,6 @@ int wp_ledger_state(const struct wp_machine *machine, const char *sender, const 
 int wp_ledger_changes(struct wp_machine *machine, const char *sender, uint32_t count, uint32_t hold_s,
     uint64_t now_ms, struct wp_arena *arena, Wp__Changes *ret_changes);
 
-/* The WP_UUID_SIZE bytes that identify an alert key's last cancel, or NULL. It is in paging/alert.c. */
-const uint8_t *wp_alert_last_cancel(struct wp_machine *machine, const char *sender, const uint8_t *key);
-
 /* 0: the user is not watched. */
 uint32_t wp_machine_silence_max_s(const struct wp_machine *machine, const char *user);
 

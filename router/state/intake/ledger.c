@@ -16,9 +16,9 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/users.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
-#include "router/state/users.h"
 
 #define REPEAT_MS ((uint64_t)WP_SEEN_KEEP_MS)
 #define KEEP_MS (7 * REPEAT_MS)

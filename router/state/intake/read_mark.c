@@ -5,10 +5,10 @@
  * and a ledger ignores ids that it does not have. */
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/users.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
 #include "router/state/paging/paging.h"
-#include "router/state/users.h"
 
 static int pages_notify(struct wp_machine *machine, const Wp__CommandRead *command)
 {

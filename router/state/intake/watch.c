@@ -6,9 +6,9 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "router/state/directory/users.h"
 #include "router/state/intake/intake.h"
 #include "router/state/machine_inner.h"
-#include "router/state/users.h"
 
 struct watch {
     uint64_t heard_ms; /* Or when the watch began. */

@@ -6,11 +6,11 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/cover.h"
+#include "router/state/directory/users.h"
 #include "router/state/paging/apply.h"
-#include "router/state/paging/cover.h"
 #include "router/state/paging/flood.h"
 #include "router/state/paging/notice.h"
-#include "router/state/users.h"
 
 #define ENTRY_RECORDS_MAX 10000U /* An entry stops once it has added about this many steps. */
 

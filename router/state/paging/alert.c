@@ -31,13 +31,12 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/alert_order.h"
-#include "router/state/intake/intake.h"
-#include "router/state/outbox.h"
+#include "router/state/directory/users.h"
 #include "router/state/paging/alert_signal.h"
 #include "router/state/paging/apply.h"
-#include "router/state/paging/trace.h"
-#include "router/state/retime.h"
-#include "router/state/users.h"
+#include "router/state/store/outbox.h"
+#include "router/state/store/time_step.h"
+#include "router/state/traces/trace.h"
 
 #define SIGNAL(kind) WP__ALERT_SIGNAL__KIND__##kind
 

@@ -7,7 +7,7 @@
 #include "router/state/paging/alert_signal.h"
 
 #include "router/page/codec.h"
-#include "router/state/outbox.h"
+#include "router/state/store/outbox.h"
 
 int wp_alert_signal_send(struct wp_machine *machine, uint32_t shard, const struct wp_alert_signal *signal)
 {

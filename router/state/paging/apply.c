@@ -8,14 +8,14 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/codec.h"
-#include "router/state/outbox.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/recall.h"
 #include "router/state/paging/flood.h"
-#include "router/state/paging/held.h"
-#include "router/state/paging/link_store.h"
 #include "router/state/paging/notice.h"
 #include "router/state/paging/view.h"
-#include "router/state/recall.h"
-#include "router/state/users.h"
+#include "router/state/store/outbox.h"
+#include "router/state/traces/held.h"
+#include "router/state/traces/link_store.h"
 
 /* What one event shares with all that it raises. */
 struct apply {

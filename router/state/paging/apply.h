@@ -3,7 +3,8 @@
 #ifndef WP_ROUTER_STATE_PAGING_APPLY_H
 #define WP_ROUTER_STATE_PAGING_APPLY_H
 
-#include "router/state/paging/trace.h"
+#include "router/state/paging/paging.h"
+#include "router/state/traces/trace.h"
 
 /* Returns when the event, and all that it raises, have had their effects. */
 int wp_paging_apply(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event);

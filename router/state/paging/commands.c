@@ -3,18 +3,18 @@
  *
  * 1. One id can reach a person under several addresses, and is displayed once. An answer or a closing
  *    therefore goes to every page with that id.
- * 2. A recalled text leaves the mailboxes separately (state/recall.h), so a STAT stops even if nothing can be
- *    encrypted for its recipients. */
+ * 2. A recalled text leaves the mailboxes separately (state/mailbox/recall.h), so a STAT stops even if
+ *    nothing can be encrypted for its recipients. */
 #include <stdio.h>
 
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/audit.h"
 #include "proto/profile.h"
-#include "router/state/outbox.h"
+#include "router/state/directory/users.h"
 #include "router/state/paging/apply.h"
 #include "router/state/paging/link.h"
-#include "router/state/users.h"
+#include "router/state/store/outbox.h"
 
 /* Gives the event to the page, and lets the command succeed if it concerned that page. */
 static int page_ask(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event,

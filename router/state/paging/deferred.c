@@ -18,11 +18,11 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/recall.h"
+#include "router/state/mailbox/reroute.h"
 #include "router/state/paging/apply.h"
-#include "router/state/paging/held.h"
-#include "router/state/recall.h"
-#include "router/state/reroute.h"
-#include "router/state/users.h"
+#include "router/state/traces/held.h"
 
 #define FOLLOWED_MEMBERS_MIN 8U
 

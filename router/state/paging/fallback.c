@@ -8,8 +8,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/epoch.h"
-#include "router/state/outbox.h"
+#include "router/state/store/outbox.h"
 
 static bool fallback_parse(struct wp_machine *machine, const Wp__Choice *fallback)
 {

@@ -16,7 +16,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/outbox.h"
+#include "router/state/store/outbox.h"
 
 #define PASSED_MAX 10U
 #define PASSED_BACKLOG_MAX 500U

@@ -13,18 +13,17 @@
  * 6. A notice waits until the latest end that any of the person's devices may have been told.
  * 7. If a correction of the time puts such an end back into the future, the former holder is told again,
  *    even if the role has been removed. */
-#include "router/state/paging/handover.h"
-
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/outbox.h"
+#include "router/state/directory/roles.h"
 #include "router/state/paging/active.h"
 #include "router/state/paging/notice.h"
-#include "router/state/roles.h"
+#include "router/state/paging/paging.h"
+#include "router/state/store/outbox.h"
 
 /* A rota that is imported a fixed time ahead extends a permanent holder's shift at every import. */
 #define EXTENSION_AHEAD_MS (UINT64_C(7) * 24 * 3600 * 1000)

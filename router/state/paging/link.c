@@ -9,11 +9,11 @@
 #include "router/page/codec.h"
 #include "router/page/link.h"
 #include "router/page/people.h"
-#include "router/state/outbox.h"
+#include "router/state/directory/users.h"
 #include "router/state/paging/apply.h"
-#include "router/state/paging/link_store.h"
 #include "router/state/paging/view.h"
-#include "router/state/users.h"
+#include "router/state/store/outbox.h"
+#include "router/state/traces/link_store.h"
 
 #define PAGE_BYTES_MAX (UINT64_C(1) << 20)
 #define SENT_TO_MAX 80U

@@ -12,14 +12,14 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/history.h"
+#include "router/state/directory/history.h"
+#include "router/state/directory/roles.h"
+#include "router/state/directory/sign_ins.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/reroute.h"
 #include "router/state/paging/apply.h"
 #include "router/state/paging/notice.h"
-#include "router/state/paging/trace.h"
-#include "router/state/reroute.h"
-#include "router/state/roles.h"
-#include "router/state/sign_ins.h"
-#include "router/state/users.h"
+#include "router/state/traces/trace.h"
 
 #define AGE_MAX_MS (UINT64_C(72) * 3600 * 1000) /* A replacement can take a weekend. */
 #define PAGES_MAX 1000U                         /* For one entry. */

@@ -14,10 +14,10 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/wire.h"
-#include "router/state/history.h"
-#include "router/state/paging/held.h"
-#include "router/state/reroute.h"
-#include "router/state/users.h"
+#include "router/state/directory/history.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/reroute.h"
+#include "router/state/traces/held.h"
 
 #define SENDER "wardpost"
 #define PROPERTIES_MAX 8U

@@ -1,7 +1,6 @@
-/* Paging in a shard's state machine: the table of traced messages, who covers for whom, and the calls through
- * which the rest of the machine gives events to pages (docs/operator/paging.md). The pages' own decisions are
- * in router/page. This is the only header of the folder that other code includes, and other code only reads
- * its structs.
+/* Paging in a shard's state machine: the calls through which commands give events to pages, and the reads of
+ * their state (docs/operator/paging.md). The pages' own decisions are in router/page. This is the only header
+ * of the folder that other code includes, and other code only reads its structs.
  *
  * It belongs to the state machine's thread, and does nothing below feature level 2. Times are leader times.
  */
@@ -15,58 +14,9 @@
 #include "proto/alert_order.h"
 #include "proto/role.h"
 #include "router/page/page.h"
+#include "router/state/directory/cover.h"
 #include "router/state/machine.h"
-#include "router/state/paging/incident.h"
-
-/* The receipt_state of a mailbox row that is a notice about a page. The row has the page's id and sender. */
-#define WP_ROW_NOTICE WP__RECEIPT_STATE__OVERDUE
-
-/* The words of the policy trace_lanes. */
-enum wp_trace_lanes { WP_TRACE_URGENT, WP_TRACE_STAT, WP_TRACE_ROUTINE, WP_TRACE_OFF };
-
-/* A page, with its steps for operators to see and its place in the shard's tables. */
-struct wp_trace {
-    TAILQ_ENTRY(wp_trace) all, active;
-    struct wp_trace *same_id; /* The next older trace with the same id. */
-    struct wp_step *steps;
-    struct wp_held_text *held; /* The message and its held key parts (held.h); NULL: none. */
-    Wp__RecordLink **links;    /* The messages of the page's links (link_store.h). */
-    uint64_t number;
-    uint32_t step_count, step_capacity;
-    uint32_t link_count;
-    bool in_review; /* Only during an entry. */
-    uint8_t noted;  /* A bit for each kind of incident that it has had. Not replicated. */
-    struct wp_page page;
-    char address[]; /* The page borrows it. */
-};
-
-TAILQ_HEAD(wp_trace_list, wp_trace);
-
-struct wp_traces {
-    struct wp_names by_id;       /* The newest trace with each id. */
-    struct wp_trace_list all;    /* Oldest first, but a deferred page joins it only when it starts. */
-    struct wp_trace_list active; /* The pages of wp_page_is_live, in the same order. */
-    struct wp_trace *pinned;     /* Neither it nor an older one can age out; NULL: unknown. Not replicated. */
-    struct wp_buffer reviews;    /* struct wp_review, of the entry being applied. */
-    struct wp_buffer hand_overs; /* struct wp_hand_over, likewise. */
-    struct wp_buffer deferred_starts;  /* struct wp_deferred_start, likewise. */
-    struct wp_buffer untraced_losses;  /* struct wp_untraced_loss, likewise. */
-    struct wp_buffer deferred_records; /* Those that the entry has written (deferred.c). */
-    struct wp_page_effects effects;    /* Of the events under way, the innermost last. */
-    struct wp_buffer
-        responses; /* The uint64_t waits, in ms, of the STATs that the last entry acknowledged. */
-    uint64_t records;
-    uint64_t dropped_ms; /* See wp_traces_dropped_ms; 0 below feature level 4. */
-    LIST_HEAD(, wp_held_text) held;
-    LIST_HEAD(, wp_held_text) held_ended; /* Those of them whose pages have ended during this entry. */
-    uint64_t held_bytes, link_bytes;
-    struct wp_trace *loading; /* Only while links are loaded: the trace of the last one. */
-    uint64_t held_due_ms;     /* A lower bound of their expiry; not replicated. */
-    uint64_t released_bytes;  /* By the entry being applied. */
-    uint64_t due_ms;          /* A lower bound of every wp_page_due_ms; not replicated. */
-    uint32_t in_lane[WP_LANE_COUNT];
-    struct wp_incidents incidents[WP_INCIDENT_KINDS];
-};
+#include "router/state/traces/traces.h"
 
 /* The alert keys of this shard's integrations (alert_key.c). */
 struct wp_alerts {
@@ -90,36 +40,7 @@ struct wp_floods {
     uint32_t count, capacity;
 };
 
-struct wp_cover {
-    uint64_t named_ms;             /* Somebody who took over the name later is not meant. */
-    char address[WP_ADDRESS_SIZE]; /* Empty: nobody. */
-    bool left;                     /* The user has been deactivated since. */
-};
-
-struct wp_covers {
-    struct wp_cover standing; /* Named by an operator. */
-    struct wp_cover chosen;   /* Named by the person, who is off duty unless its time is 0. */
-    char address[WP_ADDRESS_SIZE];
-    uint64_t off_duty_until_ms; /* 0: no end. */
-};
-
-/* Never somebody who has left. */
-const struct wp_cover *wp_cover_in_effect(const struct wp_covers *covers);
-
-/* A cover who is still named but has left, or "". */
-const char *wp_cover_former(const struct wp_covers *covers);
-
 /* The following are reads. What they return is borrowed until the next apply. */
-
-const struct wp_traces *wp_machine_traces(const struct wp_machine *machine);
-/* Whether the policy lets operators see traces of this lane. STAT is tracked either way. */
-bool wp_trace_lane_shown(const struct wp_machine *machine, uint32_t lane);
-/* The newest trace with this id, or NULL. */
-struct wp_trace *wp_trace_newest(const struct wp_machine *machine, const uint8_t id[WP_UUID_SIZE]);
-/* Searches the trace for operators: the last step of this kind, with this name unless that is NULL; or NULL.
- * Valid until a step is added. */
-const struct wp_step *wp_trace_step(
-    const struct wp_trace *trace, enum wp_page_step_kind kind, const char *name);
 
 struct wp_stat_totals {
     uint32_t overdue;
@@ -159,10 +80,8 @@ bool wp_machine_role_copy(
 /* Whether the leader should propose STAT_DUE. It changes no replicated state. */
 bool wp_machine_stat_due(struct wp_machine *machine, uint64_t now_ms);
 
-/* Never NULL. */
-const struct wp_covers *wp_machine_covers(const struct wp_machine *machine, const char *address);
-/* What the user and colleagues see. */
-Wp__Duty wp_machine_duty(const struct wp_machine *machine, const char *user);
+/* The WP_UUID_SIZE bytes that identify an alert key's last cancel, or NULL. */
+const uint8_t *wp_alert_last_cancel(struct wp_machine *machine, const char *sender, const uint8_t *key);
 
 #define WP_PLAN_ELIGIBLE_MAX 16U
 
@@ -204,14 +123,10 @@ int wp_machine_page(struct wp_machine *machine, const char *user, const Wp__Page
 
 /* The following are for the life of the machine. */
 
-void wp_traces_init(struct wp_traces *traces);
-void wp_traces_fini(struct wp_traces *traces);
 void wp_alerts_init(struct wp_alerts *alerts);
 void wp_alerts_fini(struct wp_alerts *alerts);
 void wp_reports_init(struct wp_reports *reports);
 void wp_reports_fini(struct wp_reports *reports);
-void wp_machine_covers_init(struct wp_machine *machine);
-void wp_machine_covers_fini(struct wp_machine *machine);
 
 /* The following are for apply, and inform this module of what happened elsewhere. An int result is WP_OK or
  * WP_E_NOMEM. */
@@ -236,6 +151,9 @@ int wp_stat_pass_on(struct wp_machine *machine, const Wp__Header *header, int re
 int wp_flood_add(struct wp_machine *machine, const char *sender, uint32_t count);
 /* The alias "*", which is this shard's, has a new target; empty: none. */
 int wp_fallback_changed(struct wp_machine *machine, const char *target, uint64_t named_ms);
+/* Inside wp_machine_edit, takes the fallback from the shard that has its alias. A backup may have read the
+ * two shards on either side of a change, and a recovery may have lost the signal between them. */
+int wp_machine_fallback_agree(struct wp_machine *machine, const struct wp_machine *owner);
 /* The message is accepted, and `person` is one of its recipients. Empty: they follow, or live elsewhere. */
 int wp_stat_accepted(
     struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person);
@@ -246,9 +164,6 @@ bool wp_page_can_defer(const struct wp_machine *machine, const Wp__Header *heade
 /* In place of wp_stat_accepted and wp_stat_hold: marks the row, which must be the next one that is queued. */
 int wp_page_defer(struct wp_machine *machine, const Wp__Header *header, const struct wp_mailbox *mailbox,
     struct wp_slice envelope, struct wp_slice parts, struct wp_row *row);
-/* Has the page of a deferred row started by the end of the entry, and clears the row's mark. The caller
- * stores or drops the row. */
-int wp_page_start_later(struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_row *row);
 /* Precedes wp_stat_delivered for a deferred row, and likewise clears its mark. */
 int wp_page_deferred_delivered(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_row *row);
@@ -257,8 +172,6 @@ int wp_page_deferred_delivered(
 int wp_stat_earlier_refusal(const struct wp_machine *machine, const Wp__Header *header);
 /* Whether the message has begun to escalate. */
 bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header);
-/* Deletes the held text of the trace, if it has one. */
-void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace);
 /* After wp_stat_accepted, if the message has an alert key: it replaces the page before it. */
 int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header);
 /* Likewise, if the message has a link key: it goes to the people of the key's earlier pages. */
@@ -269,9 +182,9 @@ int wp_stat_hold(
     struct wp_machine *machine, const Wp__Header *header, struct wp_slice envelope, struct wp_slice parts);
 /* Announces the holders that have changed, by time or otherwise, and passes open STAT messages to them. */
 int wp_roles_hand_over(struct wp_machine *machine);
-/* It expired for the person or, with `refusal`, was refused. */
-int wp_stat_undelivered(struct wp_machine *machine, struct wp_slice sender, const uint8_t *id,
-    struct wp_slice person, int refusal);
+/* Records what a role's shard says about a user of this shard, and notifies the user. It ignores a malformed
+ * update. */
+int wp_holding_handle(struct wp_machine *machine, const Wp__RecordHolding *update);
 /* Whether the row is a role's message that has key parts only for the person's other devices. */
 bool wp_stat_lacks_text(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, const struct wp_row *row);
@@ -284,14 +197,8 @@ int wp_stat_opened(struct wp_machine *machine, const char *person, const char *s
 /* A push service took a wake-up for the row. Also notifies the sender. */
 int wp_machine_notified(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, struct wp_row *row);
-/* Has the page record a step that calls for no decision. */
-int wp_trace_note(struct wp_machine *machine, struct wp_trace *trace, struct wp_step step);
 /* Applies a packed TraceSignal from another shard, and ignores a malformed one. */
 int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed);
-/* Removes the covers of a name that is given up. */
-void wp_machine_covers_drop(struct wp_machine *machine, const char *address);
-/* The user's devices have changed. */
-int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox *mailbox);
 /* Reports the urgent messages on a lost device to their senders and its owner, or to the last resort. Call it
  * in apply, after a device was locked, unlocked, wiped or removed, or has got its first prekey. It reads all
  * of the shard's traces, and does nothing below feature level 4. Returns WP_OK or WP_E_NOMEM. */
@@ -302,14 +209,6 @@ int wp_notice_new_device(
 /* These users have joined or left the team. */
 int wp_stat_team_changed(
     struct wp_machine *machine, const struct wp_team *team, char *const *users, size_t count, bool joined);
-/* Finds out which of these new members of `team` are persons. */
-int wp_staff_ask(struct wp_machine *machine, const char *team, char *const *users, size_t count);
-/* The same for all members and covers, when the shard reaches feature level 3. */
-int wp_staff_survey(struct wp_machine *machine);
-/* The user has become a person or has left, or the name has a new holder. */
-int wp_staff_changed(struct wp_machine *machine, struct wp_mailbox *mailbox);
-/* Applies a packed StaffSignal from another shard, and ignores a malformed one. */
-int wp_staff_signal_apply(struct wp_machine *machine, struct wp_slice packed);
 /* Reviews the STAT messages that the entry has touched, and removes the traces that exceed the bounds of age
  * and size. It makes notices, so it precedes wp_machine_ended_close. */
 int wp_paging_entry_close(struct wp_machine *machine);

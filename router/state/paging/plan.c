@@ -1,9 +1,9 @@
 /* A shard's part of the plan: who may get a message, so that its sender can encrypt the key for them ahead.
  * It must name everybody whom router/page/successor.c can choose. */
 #include "base/error.h"
+#include "router/state/directory/roles.h"
+#include "router/state/directory/teams.h"
 #include "router/state/machine_inner.h"
-#include "router/state/roles.h"
-#include "router/state/teams.h"
 
 #define HOUR_MS UINT64_C(3600000)
 /* The next holder is left out if their shift begins later than this. */

@@ -14,7 +14,7 @@
 #include "router/state/machine_inner.h"
 #include "router/state/paging/alert_key.h"
 #include "router/state/paging/reports.h"
-#include "router/state/paging/trace.h"
+#include "router/state/traces/trace.h"
 
 #define UNANSWERED_STANDS_MS UINT64_C(86400000) /* Then a condition that nobody has taken on pages again. */
 

@@ -17,10 +17,10 @@
 #include "base/try.h"
 #include "router/page/codec.h"
 #include "router/state/machine_inner.h"
-#include "router/state/outbox.h"
 #include "router/state/paging/alert_key.h"
 #include "router/state/paging/link.h"
-#include "router/state/paging/trace.h"
+#include "router/state/store/outbox.h"
+#include "router/state/traces/trace.h"
 
 /* RecordLinkedPage in memory. */
 struct wp_linked_page {

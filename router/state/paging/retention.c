@@ -8,13 +8,13 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/cover.h"
 #include "router/state/machine_inner.h"
 #include "router/state/paging/alert.h"
 #include "router/state/paging/apply.h"
-#include "router/state/paging/cover.h"
 #include "router/state/paging/deferred.h"
 #include "router/state/paging/flood.h"
-#include "router/state/paging/held.h"
+#include "router/state/traces/held.h"
 
 #define CLUSTER_RECORDS_MAX 1000000U
 #define SHARD_RECORDS_MIN 20000U

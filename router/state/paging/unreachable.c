@@ -2,8 +2,8 @@
  * receipt `queued`, so it never follows the final receipt, nor hides that all devices are locked. */
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/reroute.h"
-#include "router/state/users.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/reroute.h"
 
 /* Only a person's message has this warning, as when it is addressed to a person. */
 static bool is_waiting(const struct wp_row *row)

@@ -5,14 +5,14 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "router/state/history.h"
-#include "router/state/outbox.h"
+#include "router/state/directory/history.h"
+#include "router/state/directory/roles.h"
+#include "router/state/directory/sign_ins.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
 #include "router/state/paging/flood.h"
-#include "router/state/paging/held.h"
-#include "router/state/roles.h"
-#include "router/state/sign_ins.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
+#include "router/state/store/outbox.h"
+#include "router/state/traces/held.h"
 
 static uint32_t shard_of(void *context, const char *name)
 {

@@ -12,12 +12,12 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
-#include "router/state/outbox.h"
-#include "router/state/reroute.h"
+#include "router/state/directory/roles.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
+#include "router/state/mailbox/reroute.h"
 #include "router/state/ring/table.h"
-#include "router/state/roles.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
+#include "router/state/store/outbox.h"
 
 #define EARLIER_TRACES_MAX 4096U /* Bounds the search for the pages that one replaces. */
 

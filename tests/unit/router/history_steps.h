@@ -5,8 +5,8 @@
 
 #include <sys/param.h>
 
-#include "router/state/history.h"
-#include "router/state/listing.h"
+#include "router/state/directory/history.h"
+#include "router/state/reads/listing.h"
 #include "tests/unit/router/machine_steps.h"
 
 #define ROUTINE WP__LANE__ROUTINE

@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "router/state/directory/users.h"
 #include "router/state/tables/keys.h"
-#include "router/state/users.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"
 

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "router/delivery/lag.h"
 #include "router/reactor/reactor_state.h"
-#include "router/state/recall.h"
+#include "router/state/mailbox/recall.h"
 #include "tests/support/test.h"
 
 #define SHARDS 4U

@@ -1,8 +1,8 @@
 /* SUBMIT_COPIES: an integration's team message for several members of one shard. */
 #include "base/error.h"
 #include "proto/frame.h"
-#include "router/state/member_keys.h"
 #include "router/state/paging/paging.h"
+#include "router/state/reads/member_keys.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"

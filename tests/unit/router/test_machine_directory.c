@@ -1,6 +1,6 @@
 /* Links to the staff directory, and people who leave it and come back. Every step survives a restart. */
 #include "base/error.h"
-#include "router/state/directory.h"
+#include "router/state/reads/directory.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 

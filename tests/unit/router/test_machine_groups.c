@@ -3,10 +3,10 @@
 
 #include "base/error.h"
 #include "proto/group_id.h"
-#include "router/state/directory.h"
-#include "router/state/groups.h"
-#include "router/state/teams.h"
-#include "router/state/users.h"
+#include "router/state/directory/teams.h"
+#include "router/state/directory/users.h"
+#include "router/state/membership/groups.h"
+#include "router/state/reads/directory.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 

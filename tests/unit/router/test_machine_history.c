@@ -1,6 +1,6 @@
 /* Mailbox keys, the rows that stay as history, and their replay to a new device, on one shard and in fake
  * time. The steps restart the machine, so all state that decides must be stored. */
-#include "router/state/retime.h"
+#include "router/state/records/retime.h"
 #include "tests/unit/router/history_steps.h"
 
 TEST_FIXTURE(history_set_up, restart_and_tear_down);

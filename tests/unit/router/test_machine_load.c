@@ -15,7 +15,7 @@
 #include "proto/frame.h"
 #include "proto/intake.h"
 #include "proto/ring.h"
-#include "router/state/epoch.h"
+#include "router/state/records/epoch.h"
 #include "router/state/paging/paging.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/sim_store/sim.h"

@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
-#include "router/state/listing.h"
+#include "router/state/reads/listing.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 

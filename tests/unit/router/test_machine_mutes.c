@@ -1,5 +1,5 @@
 /* Which messages wake Pat's sleeping phone when she has muted a chat. */
-#include "router/state/push.h"
+#include "router/state/push/push.h"
 #include "tests/unit/router/machine_steps.h"
 
 static struct sender ann;

@@ -4,9 +4,9 @@
 
 #include "base/error.h"
 #include "proto/load_test.h"
-#include "router/state/push.h"
+#include "router/state/directory/users.h"
+#include "router/state/push/push.h"
 #include "router/state/tables/keys.h"
-#include "router/state/users.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 

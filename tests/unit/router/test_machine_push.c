@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "proto/frame.h"
-#include "router/state/push.h"
+#include "router/state/push/push.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"

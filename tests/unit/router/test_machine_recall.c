@@ -3,11 +3,11 @@
 
 #include "base/error.h"
 #include "proto/alert_order.h"
+#include "router/state/directory/users.h"
 #include "router/state/intake/intake.h"
+#include "router/state/mailbox/recall.h"
 #include "router/state/paging/alert.h"
-#include "router/state/push.h"
-#include "router/state/recall.h"
-#include "router/state/users.h"
+#include "router/state/push/push.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 

@@ -3,8 +3,8 @@
 
 #include "proto/load_test.h"
 #include "router/admin/trace_query.h"
-#include "router/state/epoch.h"
 #include "router/state/intake/intake.h"
+#include "router/state/records/epoch.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"

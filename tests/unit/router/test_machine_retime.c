@@ -2,12 +2,12 @@
  * jump ahead first, as after a start with wrong clocks. The simulator covers several shards. */
 #include "proto/alert_order.h"
 #include "router/page/codec.h"
-#include "router/state/epoch.h"
-#include "router/state/outbox.h"
+#include "router/state/directory/roles.h"
 #include "router/state/paging/alert.h"
 #include "router/state/paging/alert_key.h"
-#include "router/state/retime.h"
-#include "router/state/roles.h"
+#include "router/state/records/epoch.h"
+#include "router/state/records/retime.h"
+#include "router/state/store/outbox.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 

@@ -4,11 +4,12 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "router/state/directory.h"
-#include "router/state/push.h"
-#include "router/state/roles.h"
+#include "router/state/directory/roles.h"
+#include "router/state/directory/users.h"
+#include "router/state/membership/staff.h"
+#include "router/state/push/push.h"
+#include "router/state/reads/directory.h"
 #include "router/state/tables/keys.h"
-#include "router/state/users.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"
 

@@ -1,6 +1,6 @@
 /* A large team on one shard: shared index records, receipts that list members, and deferred copies. */
 #include "proto/frame.h"
-#include "router/state/outbox.h"
+#include "router/state/store/outbox.h"
 #include "router/state/tables/keys.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"

@@ -2,8 +2,8 @@
 #include <malloc.h>
 
 #include "proto/audit.h"
-#include "router/state/sign_ins.h"
-#include "router/state/tombstones.h"
+#include "router/state/directory/sign_ins.h"
+#include "router/state/directory/tombstones.h"
 #include "tests/unit/router/history_steps.h"
 
 TEST_FIXTURE(history_set_up, restart_and_tear_down);

@@ -8,8 +8,8 @@
 
 #include "router/journal/feed.h"
 #include "router/journal/reader.h"
+#include "router/state/directory/teams.h"
 #include "router/state/machine_inner.h"
-#include "router/state/teams.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_fixture.h"
 

@@ -1,7 +1,7 @@
 /* A recovery from a survivor whose two shards stopped at different moments. The simulator covers the rest. */
 #include "cluster/raft/group.h"
 #include "router/recovery/rebuild.h"
-#include "router/state/outbox.h"
+#include "router/state/store/outbox.h"
 #include "tests/support/sim_store/sim.h"
 #include "tests/support/test.h"
 #include "tests/unit/router/machine_steps.h"

@@ -6,7 +6,7 @@
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
 #include "router/state/paging/paging.h"
-#include "router/state/push.h"
+#include "router/state/push/push.h"
 #include "tests/support/test.h"
 
 #define PAGED_PER_TICK 50U

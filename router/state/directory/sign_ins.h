@@ -1,0 +1,33 @@
+/* What outlives a person's devices: the list of recent sign-ins, the shift devices that were revoked, and the
+ * bar from self-service after a theft. Below feature level 5, nothing is recorded. For the state machine's
+ * thread. An int result is WP_OK or WP_E_NOMEM. */
+#ifndef WP_ROUTER_STATE_DIRECTORY_SIGN_INS_H
+#define WP_ROUTER_STATE_DIRECTORY_SIGN_INS_H
+
+#include "router/state/machine_inner.h"
+
+#define WP_SIGN_INS_MAX 16U
+#define WP_REVOKED_MAX 16U
+
+static inline bool wp_device_is_shift(const struct wp_device *device)
+{
+    return device->enrolled && device->enrolled->until_ms != 0;
+}
+
+int wp_sign_in_begin(struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device);
+/* For a device that is about to be removed. Readers stop believing a shift device that `is_revoked`. */
+int wp_sign_in_end(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device, bool is_revoked);
+
+/* Since when the person may not use self-service; 0 if they may. */
+uint64_t wp_mailbox_barred_ms(const struct wp_mailbox *mailbox);
+/* Whether an operator or the owner has locked or wiped the device, as opposed to wrong PINs or the directory.
+ * A lock for wrong PINs from below feature level 5 counts too, because nothing tells it apart. */
+bool wp_device_is_reported_lost(const struct wp_device *device);
+/* Sets the bar and voids the person's links from self-service and for shifts, or lifts the bar. */
+int wp_mailbox_bar_set(struct wp_machine *machine, struct wp_mailbox *mailbox, bool is_barred);
+
+/* For the next holder of the name. */
+void wp_sign_ins_drop(struct wp_machine *machine, struct wp_mailbox *mailbox);
+
+#endif

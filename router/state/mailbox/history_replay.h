@@ -1,0 +1,19 @@
+/* Hands a person's history to a new device (docs/developer/history.md). For the state machine's thread. An
+ * int result is WP_OK or WP_E_NOMEM. */
+#ifndef WP_ROUTER_STATE_MAILBOX_HISTORY_REPLAY_H
+#define WP_ROUTER_STATE_MAILBOX_HISTORY_REPLAY_H
+
+#include "router/state/directory/history.h"
+
+/* Lets an acknowledged row that the history keeps outlive its time to live. If that has passed, the devices
+ * that have missed the row no longer get it. */
+int wp_history_row_prolong(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row);
+
+/* Starts a new device's cursors at the history, and at the waiting messages that it can read. */
+int wp_history_replay_begin(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
+
+/* Whether the device is still owed a row that it is being replayed. */
+bool wp_device_is_replaying(const struct wp_mailbox *mailbox, const struct wp_device *device);
+
+#endif

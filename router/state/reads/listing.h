@@ -1,0 +1,44 @@
+/* A shard's users for the operator, a page at a time. These are reads of the state machine, on its thread. */
+#ifndef WP_ROUTER_STATE_READS_LISTING_H
+#define WP_ROUTER_STATE_READS_LISTING_H
+
+#include "proto/search.h"
+#include "router/state/machine.h"
+
+enum wp_user_filter {
+    WP_USERS_ALL,
+    WP_USERS_HELD,       /* A device is held. */
+    WP_USERS_SHARE_LOST, /* A device has lost its share. */
+    WP_USERS_NO_DEVICE,  /* Active, and no device is usable. */
+    WP_USERS_DEACTIVATED,
+    WP_USERS_HISTORY,    /* Has a mailbox key. */
+    WP_USERS_NO_HISTORY, /* An active person without one. */
+};
+
+struct wp_user_page {
+    char after[WP_NAME_SIZE_MAX + 1]; /* Empty: from the start. */
+    uint32_t limit;
+    enum wp_user_filter filter;
+    struct wp_search_query query;
+};
+
+/* Calls `each`, in name order, for the first `limit` matching users after `after`. It takes one pass and
+ * sorts only about a page. `ret_matches` counts the matches on all pages. WP_OK or WP_E_NOMEM. */
+int wp_machine_users_page(const struct wp_machine *machine, const struct wp_user_page *page,
+    void (*each)(void *context, const struct wp_user_view *view), void *context, uint32_t *ret_matches);
+
+/* WP_OK or WP_E_NOT_FOUND. The view is borrowed until the next apply. */
+int wp_machine_user_find(const struct wp_machine *machine, const char *user, struct wp_user_view *ret_view);
+
+struct wp_bridge_device {
+    const char *bridge, *user;
+    uint64_t mailbox;
+    uint32_t number;
+    bool is_paired; /* The bridge's other device in this account exists. */
+};
+
+/* Calls `each` for every device of a bridge (proto/bridge.h), in no order. */
+void wp_machine_bridge_devices_each(const struct wp_machine *machine,
+    void (*each)(void *context, const struct wp_bridge_device *device), void *context);
+
+#endif
