@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ctl/help.h"
+#include "ctl/cli/help.h"
 #include "ctl/playground/ports.h"
-#include "ctl/remote.h"
+#include "ctl/access/remote.h"
 #include "ctl/setup/paths.h"
-#include "ctl/verbs.h"
+#include "ctl/cli/verbs.h"
 #include "proto/address.h"
 
 /* -- parsing

@@ -14,7 +14,7 @@ import yaml
 ROOT = Path(__file__).resolve().parent.parent
 MANUAL = ROOT / "docs/reference/alerts.md"
 ADVICE = ROOT / "client/web/src/console/advice.json"
-POINTERS = ROOT / "ctl/verbs/alarm_manuals.inc"
+POINTERS = ROOT / "ctl/cluster/alarm_manuals.inc"
 INTRODUCTION = """# Alerts
 
 Generated from `deploy/prometheus/alert-rules.yml` by `tools/alerts.py`. "In status" is the alarm or

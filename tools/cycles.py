@@ -25,7 +25,7 @@ CYCLES: dict[str, list[int]] = {
     "client/device": [5],
     "cluster/meta": [2],
     "cluster/raft": [3],
-    "ctl": [3],
+    "ctl/cluster": [3],
     "ctl/pki": [2],
     "ctl/verbs": [3, 2],
     "gateway/edge": [3],

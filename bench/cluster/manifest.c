@@ -13,7 +13,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/input_json.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "proto/load_test.h"
 
 #define FILE_NAME "manifest.json"

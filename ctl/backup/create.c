@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/json.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "ctl/backup/destination.h"
 #include "ctl/backup/predecessor.h"
 #include "ctl/backup/summary.h"

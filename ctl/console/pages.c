@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "base/json.h"
-#include "ctl/html.h"
+#include "ctl/io/html.h"
 
 const char ctl_pages_style[] =
     ":root { color-scheme: light dark; font: 1rem/1.45 system-ui, sans-serif }\n"

@@ -13,8 +13,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "ctl/access.h"
-#include "ctl/verbs.h"
+#include "ctl/access/access.h"
+#include "ctl/cli/verbs.h"
 
 #define REQUEST_WORDS_MAX 1000u
 #define OWN_WORDS_MAX 16u

@@ -23,7 +23,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "ctl/console/listener.h"
 #include "ctl/console/pages.h"
 #include "ctl/console/run.h"

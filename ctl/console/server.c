@@ -22,10 +22,10 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "ctl/cluster/cluster.h"
 #include "ctl/console/listener.h"
 #include "ctl/console/run.h"
 #include "ctl/console/self_service.h"
-#include "ctl/verbs/cluster.h"
 #include "node/http/respond.h"
 #include "proto/audit.h"
 

@@ -11,8 +11,8 @@
 
 #include "base/assert.h"
 #include "base/json.h"
-#include "ctl/goal.h"
-#include "ctl/names.h"
+#include "ctl/cluster/goal.h"
+#include "ctl/import/names.h"
 
 static bool is_deactivated(const json_t *user)
 {

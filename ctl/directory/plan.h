@@ -5,8 +5,8 @@
 
 #include "base/json.h"
 #include "ctl/directory/snapshot.h"
-#include "ctl/import.h"
-#include "ctl/ring/import.h"
+#include "ctl/import/import.h"
+#include "ctl/import/ring.h"
 
 struct ctl_plan {
     struct ctl_import import; /* Profiles and new members. Planning updates its `users` to their new state. */

@@ -10,8 +10,8 @@
 #include <strings.h>
 
 #include "base/json.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/csv/filler.h"
-#include "ctl/goal.h"
 #include "ctl/ring/target.h"
 
 static const json_t *values_of(const struct ctl_plan *plan, const char *key, Wp__RingChannel channel)

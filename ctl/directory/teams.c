@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "ctl/goal.h"
-#include "ctl/names.h"
+#include "ctl/cluster/goal.h"
+#include "ctl/import/names.h"
 
 /* Adds the group's key to `keys` under the name of its team. */
 static void group_place(struct ctl_plan *plan, const char *key, const json_t *group, json_t *keys)

@@ -22,7 +22,7 @@
 #include "base/error.h"
 #include "base/input.h"
 #include "base/try.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 
 #define PATH_SIZE (WP_PLAYGROUND_PATH_SIZE + 32)
 #define ARENA_SIZE ((size_t)64 << 10)

@@ -14,7 +14,7 @@
 
 #include "base/error.h"
 #include "base/input.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "node/config/config.h"
 #include "proto/x509/chain.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 #include "base/io.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 
 static int half_save(zcert_t *certificate, bool secret, const char *path, char *ret_text, size_t text_size)
 {

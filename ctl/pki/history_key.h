@@ -4,7 +4,7 @@
 #ifndef WP_CTL_HISTORY_KEY_H
 #define WP_CTL_HISTORY_KEY_H
 
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "ctl/pki/authority.h"
 #include "proto/crypto/mailbox.h"
 

@@ -13,7 +13,7 @@
 #include "base/error.h"
 #include "base/input.h"
 #include "ctl/command.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "ctl/pki/curve.h"
 #include "proto/backup/key.h"
 

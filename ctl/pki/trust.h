@@ -7,7 +7,7 @@
 #ifndef WP_CTL_TRUST_H
 #define WP_CTL_TRUST_H
 
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "ctl/pki/authority.h"
 #include "proto/crypto/link.h"
 

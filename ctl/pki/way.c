@@ -11,7 +11,7 @@
 
 #include "base/error.h"
 #include "base/input_json.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "ctl/pki/certificate.h"
 
 #define PATH_SIZE (WP_PLAYGROUND_PATH_SIZE + 32)

@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "base/input.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "proto/origin.h"
 
 #define FILE_NAME "web-url"

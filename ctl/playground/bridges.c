@@ -8,12 +8,12 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/try.h"
-#include "ctl/file.h"
-#include "ctl/goal.h"
+#include "ctl/cluster/goal.h"
+#include "ctl/io/file.h"
+#include "ctl/pki/bridge_secrets.h"
 #include "ctl/pki/certificate.h"
 #include "ctl/playground/ports.h"
 #include "ctl/playground/settings.h"
-#include "ctl/verbs/bridge.h"
 #include "node/config/bridge.h"
 
 #define PATH_SIZE (WP_PLAYGROUND_PATH_SIZE + 64u)

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "ctl/pki/certificate.h"
 #include "ctl/pki/keygen.h"
 #include "ctl/playground/ports.h"

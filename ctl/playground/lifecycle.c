@@ -21,7 +21,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "ctl/playground/processors.h"
 #include "ctl/playground/settings.h"
 

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "ctl/command.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "ctl/pki/authority.h"
 #include "ctl/pki/certificate.h"
 #include "ctl/playground/bridges.h"

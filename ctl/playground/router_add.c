@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "ctl/file.h"
-#include "ctl/goal.h"
+#include "ctl/io/file.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/pki/keygen.h"
 #include "ctl/playground/lifecycle.h"
 #include "ctl/playground/ports.h"

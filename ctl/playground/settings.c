@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "ctl/pki/certificate.h"
 
 #define MIB ((uint64_t)1 << 20)

@@ -6,10 +6,10 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "ctl/goal.h"
+#include "ctl/cluster/goal.h"
+#include "ctl/io/program.h"
 #include "ctl/playground/lifecycle.h"
 #include "ctl/playground/settings.h"
-#include "ctl/program.h"
 
 #define SERVICE "wardpost-router"
 #define STOP_TIMEOUT_MS 60000u

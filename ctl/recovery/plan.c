@@ -4,7 +4,7 @@
 #include <time.h>
 
 #include "base/json.h"
-#include "ctl/goal.h"
+#include "ctl/cluster/goal.h"
 
 #define NAMES_SHOWN 10u
 #define TIME_TOLERANCE_S 10 /* Of the alarm time-off. */

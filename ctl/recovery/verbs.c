@@ -6,8 +6,8 @@
 
 #include "base/clock.h"
 #include "base/json.h"
-#include "ctl/confirm.h"
-#include "ctl/program.h"
+#include "ctl/io/confirm.h"
+#include "ctl/io/program.h"
 #include "ctl/recovery/plan.h"
 
 #define JOURNAL_FRESH_MS (UINT64_C(30) * 60 * 1000) /* Two checkpoint intervals. */

@@ -3,7 +3,7 @@
 #ifndef WP_CTL_RING_RINGS_H
 #define WP_CTL_RING_RINGS_H
 
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "proto/ring.h"
 
 /* What warnings say about an address with a target and no device. */

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/json.h"
-#include "ctl/list.h"
+#include "ctl/access/list.h"
 #include "ctl/schedule/difference.h"
 #include "ctl/schedule/meaning.h"
 #include "ctl/schedule/people.h"

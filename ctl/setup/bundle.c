@@ -9,7 +9,7 @@
 
 #include "base/input_json.h"
 #include "ctl/command.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "node/config/config.h"
 
 #define VERSION 1

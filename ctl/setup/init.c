@@ -19,7 +19,7 @@
 #include "base/clock.h"
 #include "base/input_json.h"
 #include "ctl/command.h"
-#include "ctl/file.h"
+#include "ctl/io/file.h"
 #include "ctl/pki/authority.h"
 #include "ctl/pki/certificate.h"
 #include "ctl/pki/curve.h"

@@ -15,9 +15,9 @@
 #include <unistd.h>
 
 #include "base/input.h"
-#include "ctl/file.h"
-#include "ctl/goal.h"
-#include "ctl/program.h"
+#include "ctl/cluster/goal.h"
+#include "ctl/io/file.h"
+#include "ctl/io/program.h"
 #include "ctl/setup/changes.h"
 #include "ctl/setup/edits.h"
 #include "ctl/setup/paths.h"

@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "base/json.h"
-#include "ctl/goal.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/setup/paths.h"
 #include "node/config/bridge.h"
 #include "node/config/config.h"

@@ -7,10 +7,10 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "ctl/alias_file.h"
-#include "ctl/goal.h"
-#include "ctl/import.h"
-#include "ctl/list.h"
+#include "ctl/access/list.h"
+#include "ctl/cluster/goal.h"
+#include "ctl/import/alias_file.h"
+#include "ctl/import/import.h"
 #include "proto/alias.h"
 #include "proto/profile.h"
 

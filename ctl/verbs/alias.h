@@ -2,7 +2,7 @@
 #ifndef WP_CTL_VERBS_ALIAS_H
 #define WP_CTL_VERBS_ALIAS_H
 
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 
 /* Reads all aliases into a new object, by their canonical form. CTL_OK, or an exit status after printing the
  * reason; the caller frees the object in both cases. */

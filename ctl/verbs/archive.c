@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/try.h"
-#include "ctl/access.h"
-#include "ctl/filter.h"
+#include "ctl/access/access.h"
+#include "ctl/access/filter.h"
 #include "proto/report/figures.h"
 #include "proto/report/sync.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "ctl/verbs/audit_export_file.h"
 #include "ctl/verbs/audit_restores.h"
 #include "proto/audit.h"

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 
 /* Reads and proves every chain. An exit status; with CTL_OK a new reference. */
 int ctl_audit_read(const struct ctl_arguments *arguments, json_t **ret_all);

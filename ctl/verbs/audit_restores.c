@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "base/json.h"
-#include "ctl/goal.h"
+#include "ctl/cluster/goal.h"
 
 static void number_add(json_t *object, const char *member, long long amount)
 {

@@ -12,7 +12,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/json.h"
-#include "ctl/filter.h"
+#include "ctl/access/filter.h"
 #include "ctl/verbs/audit.h"
 #include "proto/audit.h"
 #include "proto/schema.h"

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/goal.h"
-#include "ctl/verbs.h"
+#include "ctl/cluster/goal.h"
+#include "ctl/cli/verbs.h"
 #include "ctl/verbs/audit.h"
 #include "proto/audit.h"
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "base/json.h"
-#include "ctl/goal.h"
-#include "ctl/list.h"
+#include "ctl/access/list.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/verbs/bridge.h"
 #include "proto/bridge.h"
 

@@ -7,8 +7,8 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "ctl/access.h"
-#include "ctl/goal.h"
+#include "ctl/access/access.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/ring/rings.h"
 
 static int role_look_up(struct ctl_access *access, const char *role)

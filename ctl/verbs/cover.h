@@ -2,7 +2,7 @@
 #ifndef WP_CTL_VERBS_COVER_H
 #define WP_CTL_VERBS_COVER_H
 
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 
 /* Checks that `typed` is "none", an active user or a team, and gives a team its "#". A user takes precedence
  * over a team of the same name. Returns CTL_OK, or an exit status after printing the reason. */

@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "ctl/command.h"
-#include "ctl/file.h"
-#include "ctl/goal.h"
-#include "ctl/list.h"
+#include "ctl/io/file.h"
+#include "ctl/cluster/goal.h"
+#include "ctl/access/list.h"
 #include "ctl/verbs/profile.h"
 #include "ctl/verbs/references.h"
 #include "proto/address.h"

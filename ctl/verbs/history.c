@@ -9,8 +9,8 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "ctl/goal.h"
-#include "ctl/list.h"
+#include "ctl/access/list.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/pki/history_key.h"
 #include "ctl/pki/way.h"
 

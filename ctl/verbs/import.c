@@ -1,16 +1,16 @@
 /* `user import`: adds and updates the people of a staff list. Everything that can be checked is checked
  * before the first change. */
-#include "ctl/import.h"
+#include "ctl/import/import.h"
 
 #include <stdio.h>
 
 #include "base/json.h"
 #include "base/try.h"
-#include "ctl/goal.h"
-#include "ctl/ring/import.h"
+#include "ctl/cluster/goal.h"
+#include "ctl/import/ring.h"
+#include "ctl/import/staff.h"
+#include "ctl/import/staff_check.h"
 #include "ctl/ring/target.h"
-#include "ctl/staff.h"
-#include "ctl/staff_check.h"
 #include "ctl/verbs/profile.h"
 
 /* Below feature level 3 the column is ignored, as it was by earlier releases. */

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "ctl/command.h"
 #include "ctl/pki/certificate.h"
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "base/json.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 
 /* The devices are listed after the links are void, so that one that was enrolled a moment ago is among them.
  */

@@ -4,8 +4,8 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "ctl/access.h"
-#include "ctl/goal.h"
+#include "ctl/access/access.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/verbs/references.h"
 
 #define POLL_MS 100L

@@ -6,9 +6,9 @@
 
 #include "base/json.h"
 #include "base/try.h"
-#include "ctl/access.h"
-#include "ctl/filter.h"
-#include "ctl/goal.h"
+#include "ctl/access/access.h"
+#include "ctl/access/filter.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/verbs/references.h"
 #include "proto/uuid.h"
 

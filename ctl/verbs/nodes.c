@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ctl/goal.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/playground/ports.h"
 #include "ctl/playground/work.h"
 #include "node/fabric/certificate.h"

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/try.h"
-#include "ctl/confirm.h"
-#include "ctl/goal.h"
+#include "ctl/io/confirm.h"
+#include "ctl/cluster/goal.h"
 #include "proto/address.h"
 #include "proto/policy.h"
 #include "ctl/verbs/cover.h"

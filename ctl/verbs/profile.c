@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "proto/address.h"
 #include "proto/phone.h"
 

@@ -4,7 +4,7 @@
 #ifndef WP_CTL_VERBS_REFERENCES_H
 #define WP_CTL_VERBS_REFERENCES_H
 
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 
 /* For users, teams and roles that are gone. It takes the array `addresses`. A team whose members are all
  * among them counts too. */

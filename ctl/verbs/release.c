@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "base/json.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 
 static int device_release(const struct ctl_arguments *arguments)
 {

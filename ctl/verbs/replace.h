@@ -2,7 +2,7 @@
 #ifndef WP_CTL_VERBS_REPLACE_H
 #define WP_CTL_VERBS_REPLACE_H
 
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "proto/address.h"
 
 /* The device is the one named by --device, or the user's only one. `ret_device` is empty without --replace.

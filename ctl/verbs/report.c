@@ -10,9 +10,9 @@
 #include "base/duration.h"
 #include "base/json.h"
 #include "base/try.h"
-#include "ctl/access.h"
-#include "ctl/filter.h"
-#include "ctl/goal.h"
+#include "ctl/access/access.h"
+#include "ctl/access/filter.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/verbs/archive.h"
 
 /* The columns from FIRST_SHARE on are shares of a row's STATs. */

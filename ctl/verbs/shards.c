@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "ctl/goal.h"
+#include "ctl/cluster/goal.h"
 #include "proto/address.h"
 
 #define TRANSFER_TIMEOUT_MS 5000u

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "ctl/api/ssh_hosts.h"
 #include "ctl/command.h"
-#include "ctl/remote.h"
-#include "ctl/verbs/cluster.h"
+#include "ctl/access/remote.h"
+#include "ctl/cluster/cluster.h"
 
 /* --- asking
  * ------------------------------------------------------------------------------------------------- */

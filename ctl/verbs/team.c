@@ -5,9 +5,9 @@
 
 #include "base/error.h"
 #include "base/try.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "ctl/command.h"
-#include "ctl/goal.h"
+#include "ctl/cluster/goal.h"
 #include "ctl/verbs/profile.h"
 #include "ctl/verbs/references.h"
 #include "proto/address.h"

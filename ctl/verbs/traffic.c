@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "base/json.h"
-#include "ctl/goal.h"
-#include "ctl/verbs/cluster.h"
+#include "ctl/cluster/cluster.h"
+#include "ctl/cluster/goal.h"
 
 /* Appends the counters of the shard's leader, unless `routers` has them. */
 static int leader_add(struct ctl_access *access, const json_t *shard, json_t *routers)

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "ctl/access.h"
+#include "ctl/access/access.h"
 #include "proto/intake.h"
 
 static int user_watch(const struct ctl_arguments *arguments)

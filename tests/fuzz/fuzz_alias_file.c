@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "ctl/alias_file.h"
+#include "ctl/import/alias_file.h"
 #include "proto/address.h"
 #include "proto/alias.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "ctl/directory/entry.h"
-#include "ctl/names.h"
+#include "ctl/import/names.h"
 #include "proto/profile.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

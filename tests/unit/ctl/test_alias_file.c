@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/alias_file.h"
+#include "ctl/import/alias_file.h"
 #include "tests/support/test.h"
 
 /* "ALIAS>TARGET" for each row, or the first problem. */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/filter.h"
+#include "ctl/access/filter.h"
 #include "tests/support/test.h"
 
 #define BERLIN "CET-1CEST,M3.5.0,M10.5.0/3"

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "ctl/next_steps.h"
+#include "ctl/cluster/next_steps.h"
 #include "ctl/pki/authority.h"
 #include "tests/support/test.h"
 

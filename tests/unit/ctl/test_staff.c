@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/staff.h"
-#include "ctl/staff_check.h"
+#include "ctl/import/staff.h"
+#include "ctl/import/staff_check.h"
 #include "proto/profile.h"
 #include "tests/support/test.h"
 

@@ -38,7 +38,7 @@ interface Sheet {
   expires_ms: number;
 }
 
-/** It says what a card of ctl/sheet.c says. */
+/** It says what a card of ctl/io/sheet.c says. */
 function Face({ card, until }: { card: Card; until: number }): VNode {
   const { user, name, title, department, replaces, link, web_link } = card;
   return (

@@ -1,0 +1,11 @@
+/* Reads a list of aliases from CSV (docs/operator/aliases.md). Single-threaded. */
+#ifndef WP_CTL_IMPORT_ALIAS_FILE_H
+#define WP_CTL_IMPORT_ALIAS_FILE_H
+
+#include "ctl/csv/reader.h"
+
+/* Returns a new object with a row {"alias", "target", "line"} for each canonical alias, in the order of the
+ * file. A target is an address in lower case, which may still lack its sigil. Problems are left in `csv`. */
+json_t *ctl_alias_file_parse(struct ctl_csv *csv, const char *text, size_t size);
+
+#endif
