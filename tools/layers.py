@@ -1,26 +1,25 @@
 #!/usr/bin/env python3
 """Checks that includes follow the layers: a folder includes only what its row allows, rooted at the repository.
 
-Usage: tools/layers.py [ROOT]; prints each breach as FILE:LINE and exits 1 when there is one.
+Usage: tools/layers.py [ROOT [BUILD]]; prints each breach as FILE:LINE and exits 1 when there is one.
+With BUILD, an up-to-date release build, it also checks the calls between the layers of layer_order.py.
 """
 import pathlib
 import re
 import sys
 
+from layer_order import Breach, call_findings, include_findings, layer_rows, layers_of
+
 # Each room, and the rooms that it may include besides itself, base and proto. A subfolder without a row is part of
 # the room above it.
 NODE = {"node", "node/fabric", "node/config", "node/http", "node/tls"}
 CLUSTER = {"storage", "cluster/raft", "cluster/meta"}
-STATE = {"storage", "router/page", "router/state", "router/state/tables"}
+STATE = {"storage", "router/page", *layers_of("router/state")}
 REACTOR = NODE | CLUSTER | STATE | {"proto/crypto", "router/delivery", "router/reactor"}
 CODECS = {"proto/mqtt", "proto/crypto"}
 RELAY = NODE | CODECS | {"gateway/mqtt", "gateway/upstream", "gateway/relay"}
 ADAPTER = {"node/config", "bridge/core"}
-# The folders of the device core, lowest first. Each may include only those before it.
-CORE_LAYERS = [f"client/core/{name}" for name in (
-    "state", "people", "keys", "status", "history", "outbox", "directory", "pages", "recall", "sending", "receiving",
-    "requests")] + ["client/core"]
-CORE = CODECS | {"client/mqtt", *CORE_LAYERS}
+CORE = CODECS | {"client/mqtt", *layers_of("client/core")}
 ALLOWED = {
     "base": set(),
     "proto": set(),
@@ -36,9 +35,9 @@ ALLOWED = {
     "node/tls": {"proto/x509"},
     "cluster/raft": {"storage"},
     "cluster/meta": {"storage", "cluster/raft"},
+    **layer_rows("router/state", {"storage", "router/page"}),
     "router/state/tables": set(),
     "router/page": {"router/state/tables"},
-    "router/state": STATE,
     "router/delivery": STATE,
     "router/reactor": REACTOR,
     "router/journal": REACTOR,
@@ -53,7 +52,7 @@ ALLOWED = {
     "gateway/push": RELAY,
     "gateway": RELAY | {"gateway/edge", "gateway/push", "gateway/web"},
     "client/mqtt": CODECS | {"proto/x509"},
-    **{layer: CODECS | {"client/mqtt", *CORE_LAYERS[:i]} for i, layer in enumerate(CORE_LAYERS)},
+    **layer_rows("client/core", CODECS | {"client/mqtt"}),
     "client/device": CORE,
     "client/agent": CORE | {"client/device"},
     "client/wasm": {"client/device"},
@@ -72,10 +71,10 @@ ALLOWED = {
     "bridge/ring": ADAPTER | {"bridge/call", "bridge/cluster", "bridge/dispatch", "bridge/net", "bridge/wctp"},
     "bridge": ADAPTER | NODE | {"proto/x509", "bridge/cluster", "bridge/net", "bridge/hl7", "bridge/http",
                                 "bridge/wctp", "bridge/smtp", "bridge/ring"},
+    **layer_rows("ctl", {"proto/crypto", "proto/x509", "node/config", "node/fabric", "node/http"}),
     "ctl/api": set(),
-    "ctl": {"proto/crypto", "proto/x509", "ctl/api", "node/config", "node/fabric", "node/http"},
     "bench/check": set(),
-    "bench": CORE | {"ctl", "ctl/api", "bench/check"},
+    "bench": CORE | {"ctl/api", "ctl/io", "ctl/pki", "bench/check"},
     "tools": NODE,
 }
 # Libraries that only the named folders may include; the rest reaches them through a facade.
@@ -97,7 +96,7 @@ LIBRARY_OWNERS = {
     "curl/": {"ctl/api", "ctl/schedule", "bridge/net", "gateway/edge", "gateway/push"},
     "sqlite3.h": {"client/core/state", "client/wasm"},
     "ncurses.h": {"client/cli"},
-    "qrencode.h": {"ctl"},
+    "qrencode.h": {"ctl/io", "ctl/console"},
     "csv.h": {"ctl/csv"},
     "ldap.h": {"ctl/directory"},
     "libical/": {"ctl/schedule"},
@@ -107,12 +106,17 @@ LIBRARY_OWNERS = {
 SINGLE_HEADERS = {
     "router/state/intake/": "router/state/intake/intake.h",
     "router/state/paging/": "router/state/paging/paging.h",
+    "router/state/traces/": "router/state/traces/traces.h",
 }
+# For such a folder, the one other folder that may include all of its headers.
+FRIENDS = {"router/state/traces/": "router/state/paging/"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^">]+)[">]')
 
 
 def room_of(path):
     """The nearest folder above `path` that has a row; None when there is none."""
+    if path in ALLOWED:  # A header that is a layer by itself.
+        return path
     return next((folder.as_posix() for folder in pathlib.PurePosixPath(path).parents if folder.as_posix() in ALLOWED), None)
 
 
@@ -124,7 +128,7 @@ def breaches(root):
             relative = path.relative_to(root).as_posix()
             room = room_of(relative)
             if room is None:
-                yield f"{relative}:1: its folder has no row in tools/layers.py"
+                yield Breach(relative, None, f"{relative}:1: its folder has no row in tools/layers.py")
                 continue
             allowed = ALLOWED[room] | {room, "base"} | (set() if room == "base" else {"proto"})
             for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
@@ -134,20 +138,22 @@ def breaches(root):
                 name = match.group(2)
                 place = f"{relative}:{number}"
                 if ".." in name.split("/"):
-                    yield f"{place}: include \"{name}\" from the repository root, not through .."
+                    yield Breach(relative, None, f"{place}: include \"{name}\" from the repository root, not through ..")
                 if (match.group(1) == '"' or room_of(name)) and room_of(name) not in allowed:
-                    yield f"{place}: {room}/ may not include \"{name}\" (allowed: {', '.join(sorted(allowed))})"
+                    yield Breach(relative, name, f"{place}: {room} may not include \"{name}\" (allowed: {', '.join(sorted(allowed))})")
                 for folder, header in SINGLE_HEADERS.items():
-                    if name.startswith(folder) and name != header and not relative.startswith(folder):
-                        yield f"{place}: \"{name}\" is private to {folder}; include \"{header}\""
+                    if name.startswith(folder) and name != header and not relative.startswith((folder, FRIENDS.get(folder, folder))):
+                        yield Breach(relative, None, f"{place}: \"{name}\" is private to {folder}; include \"{header}\"")
                 for library, owners in LIBRARY_OWNERS.items():
                     if name.startswith(library) and not any(relative.startswith(o + "/") for o in owners):
-                        yield f"{place}: only {', '.join(sorted(owners))} may include <{name}>"
+                        yield Breach(relative, None, f"{place}: only {', '.join(sorted(owners))} may include <{name}>")
 
 
 def main():
     root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".").resolve()
-    found = list(breaches(root))
+    found = include_findings(root, breaches(root))
+    if len(sys.argv) > 2:
+        found += call_findings(root, pathlib.Path(sys.argv[2]))
     for breach in found:
         print(breach)
     print(f"layers: {len(found)} breaches")
