@@ -6,6 +6,7 @@ import { after, before, test } from "node:test";
 import { ONLY_SEND, Phone, PHONE, TAKE } from "./phone.mjs";
 import { eventually, Ward } from "./ward.mjs";
 
+const REMINDER_MS = 28_000;
 const ward = new Ward();
 let ann, ben, cy;
 
@@ -15,6 +16,18 @@ const acknowledged = (text) => eventually(async () => assert.equal((await sent(t
 const declined = (text) => eventually(async () => assert.equal((await sent(text)).declined?.[0].person, "ben"));
 const banner = (text) => ben.page.locator(".unanswered", { hasText: text });
 const inBanner = (text, name) => banner(text).getByRole("button", { name, exact: true });
+
+/** Moves the clocks of a phone's device core forward. */
+async function passDeviceTime(phone, ms) {
+  for (const worker of phone.page.workers()) {
+    await worker.evaluate((step) => {
+      for (const clock of [Date, performance]) {
+        const now = clock.now.bind(clock);
+        clock.now = () => now() + step;
+      }
+    }, ms);
+  }
+}
 
 /** Leaves Ben at his list, with nothing that becomes overdue by itself. */
 async function calm() {
@@ -91,7 +104,11 @@ test("an overdue STAT warns its sender everywhere, and its cover is reminded unt
   await ben.openPage("Bed 4");
   await ben.shows(["Bed 4: K 6.1"]);
   await ben.audit();
-  await ben.page.waitForFunction(() => window.rings >= 2, undefined, { timeout: 90_000, polling: 500 });
+  await ben.page.waitForFunction(() => window.rings >= 1);
+  await passDeviceTime(ben, REMINDER_MS);
+  await ben.toList(); // The device reads its clocks when it has work.
+  await ben.page.waitForFunction(() => window.rings >= 2, undefined, { timeout: 90_000, polling: 200 });
+  await ben.openPage("Bed 4");
   await ben.tap("Take");
   await ann.openPage("Bed 4");
   await ann.status("Bed 4", "Taken by Ben Okafor");
