@@ -1,5 +1,5 @@
-# Each folder of unit/, and the simulator, is an area with a file AREA.cmake. What that file defines is built by the target
-# check_AREA, and its tests carry the label AREA (make check AREA=...).
+# Each folder of unit/ is an area with a file AREA.cmake; sim.cmake also has the simulator.
+# What that file defines is built by the target check_AREA, and its tests carry the label AREA (make check AREA=...).
 include(${CMAKE_SOURCE_DIR}/tools/cmake/testing.cmake)
 
 wp_test_library(wp_support_test SOURCES support/test.c LINK dep_cmocka)
@@ -15,7 +15,7 @@ foreach(library IN ITEMS wp_secure wp_storage wp_sim_store wp_cluster wp_meta wp
 endforeach()
 
 file(GLOB areas CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/unit unit/*)
-foreach(area IN LISTS areas ITEMS sim)
+foreach(area IN LISTS areas)
   wp_area(${area})
 endforeach()
 wp_bug_tests_check()

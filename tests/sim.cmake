@@ -25,6 +25,9 @@ endif()
 # A run is shorter than the minute after which a pack is rewritten.
 set_source_files_properties(${CMAKE_SOURCE_DIR}/router/state/store/pack.c PROPERTIES COMPILE_DEFINITIONS WP_PACK_ERASE_MS=200U)
 
+wp_unit_tests()
+target_sources(test_fault_names PRIVATE sim/fault_names.c)
+
 # Each commit: a hundred seeds, fewer under sanitizers.
 set(sim_seeds 100)
 if(WP_ASAN)
@@ -34,34 +37,37 @@ elseif(WP_COVERAGE)
 endif()
 wp_test(test_sim COMMAND wardpost-sim --seed 1 --count ${sim_seeds} TIMEOUT 600) # seconds; minutes on a busy machine
 # A removed router loses its disk once more before it is added again.
-wp_test(test_sim_removed_router_emptied COMMAND wardpost-sim --seed 864100125 --seconds 20 --faults 1023)
+wp_test(test_sim_removed_router_emptied COMMAND wardpost-sim --seed 864100125 --seconds 20 --faults default)
 # The same faults after the loss of a majority and the recovery.
 math(EXPR recovery_seeds "${sim_seeds} / 2")
-wp_test(test_sim_recovery COMMAND wardpost-sim --faults 3071 --seed 1 --count ${recovery_seeds} TIMEOUT 600)
-wp_bug_test(test_sim_bug_OUTBOX_AGREEMENT_SKIPPED OUTBOX_AGREEMENT_SKIPPED COMMAND wardpost-sim --faults 3071 --seed 1 --count 40)
-wp_bug_test(test_sim_bug_RAISED_STAT_UNTIMED RAISED_STAT_UNTIMED COMMAND wardpost-sim --faults 3071 --seed 1 --count 40)
+wp_test(test_sim_recovery COMMAND wardpost-sim --faults default,disaster --seed 1 --count ${recovery_seeds} TIMEOUT 600)
+wp_bug_test(test_sim_bug_OUTBOX_AGREEMENT_SKIPPED OUTBOX_AGREEMENT_SKIPPED
+  COMMAND wardpost-sim --faults default,disaster --seed 1 --count 40)
+wp_bug_test(test_sim_bug_RAISED_STAT_UNTIMED RAISED_STAT_UNTIMED COMMAND wardpost-sim --faults default,disaster --seed 1 --count 40)
 # The same over links that take one delivery at a time.
 math(EXPR narrow_seeds "${sim_seeds} / 5")
-wp_test(test_sim_narrow COMMAND wardpost-sim --faults 17407 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
-wp_bug_test(test_sim_bug_LOWEST_SHARD_SERVED_FIRST LOWEST_SHARD_SERVED_FIRST COMMAND wardpost-sim --faults 17407 --seed 1 --count 60)
+wp_test(test_sim_narrow COMMAND wardpost-sim --faults default,narrow --seed 1 --count ${narrow_seeds} TIMEOUT 600)
+wp_bug_test(test_sim_bug_LOWEST_SHARD_SERVED_FIRST LOWEST_SHARD_SERVED_FIRST
+  COMMAND wardpost-sim --faults default,narrow --seed 1 --count 60)
 # The same with on-call roles.
 math(EXPR role_seeds "${sim_seeds} / 4")
-wp_test(test_sim_roles COMMAND wardpost-sim --faults 525311 --seed 1 --count ${role_seeds} TIMEOUT 600)
+wp_test(test_sim_roles COMMAND wardpost-sim --faults default,roles --seed 1 --count ${role_seeds} TIMEOUT 600)
 foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED STEPS_OUTLAST_ANSWER
     PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 525311 --seed 1 --count 100)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,roles --seed 1 --count 100)
 endforeach()
 # The rules of feature level 5: openings, forwards and linked messages.
 foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 5 --faults 524800 --seconds 20 --seed 1 --count 40)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 5 --faults teams,roles --seconds 20 --seed 1 --count 40)
 endforeach()
 wp_bug_test(test_sim_bug_DEFERRED_TEXT_NOT_READ DEFERRED_TEXT_NOT_READ
-  COMMAND wardpost-sim --level 5 --faults 524800 --seconds 20 --seed 1 --count 40)
+  COMMAND wardpost-sim --level 5 --faults teams,roles --seconds 20 --seed 1 --count 40)
 # The rules of feature level 4, in a ward that has time to work.
 foreach(bug FALLBACK_SKIPPED DEFERRED_PAGE_NEVER_STARTS STORED_COUNTS_AS_SHOWN HELPDESK_WIPES_ALONE)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 512 --seconds 20 --seed 1 --count 60)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults teams --seconds 20 --seed 1 --count 60)
 endforeach()
-wp_bug_test(test_sim_bug_OWNER_NOT_AWAITED OWNER_NOT_AWAITED COMMAND wardpost-sim --level 4 --faults 655872 --seconds 20 --seed 17 --count 60)
+wp_bug_test(test_sim_bug_OWNER_NOT_AWAITED OWNER_NOT_AWAITED
+  COMMAND wardpost-sim --level 4 --faults teams,recall,roles --seconds 20 --seed 17 --count 60)
 foreach(bug SHARED_INDEX_KEEPS_ROW RECEIPT_NAMES_ONE_MEMBER)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --seed 1 --count 100)
 endforeach()
@@ -69,27 +75,30 @@ foreach(bug PACK_INDEX_KEEPS_ROW PACK_LOSES_WAITING_TEXT)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 5 --seed 1 --count 100)
 endforeach()
 # The same with a hospital system that repeats its pages.
-wp_test(test_sim_repeats COMMAND wardpost-sim --faults 263167 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
+wp_test(test_sim_repeats COMMAND wardpost-sim --faults default,repeats --seed 1 --count ${narrow_seeds} TIMEOUT 600)
 foreach(bug REPEAT_PER_DEVICE_AT_GATEWAY LEDGER_NOT_STORED OTHER_CONTENT_IS_REPEAT REPEAT_PER_DEVICE_AT_SHARD)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 263167 --seed 1 --count 60)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,repeats --seed 1 --count 60)
 endforeach()
 # The same while people start and change groups.
-wp_test(test_sim_groups COMMAND wardpost-sim --faults 1049599 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
+wp_test(test_sim_groups COMMAND wardpost-sim --faults default,groups --seed 1 --count ${narrow_seeds} TIMEOUT 600)
 foreach(bug REMOVED_MEMBER_SERVED STAT_FOLLOWS_NEW_MEMBER LEAVER_STAYS_IN_GROUPS)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 1049599 --seed 1 --count 40)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,groups --seed 1 --count 40)
 endforeach()
 # A request that added a leaver is repeated after its author's removal.
-wp_test(test_sim_groups_leaver_added COMMAND wardpost-sim --seed 101422 --level 3 --seconds 5 --faults 1967103)
+wp_test(test_sim_groups_leaver_added COMMAND wardpost-sim --seed 101422 --level 3 --seconds 5 --faults default,paging-no-rings)
 # Roles, recall, repeats and groups at once. The ward's pages are then recalled and replaced too.
 math(EXPR together_seeds "${sim_seeds} / 10")
-wp_test(test_sim_together COMMAND wardpost-sim --faults 1967103 --seed 1 --count ${together_seeds} TIMEOUT 600)
+wp_test(test_sim_together COMMAND wardpost-sim --faults default,paging-no-rings --seed 1 --count ${together_seeds} TIMEOUT 600)
 # A run must also end, and repeat its digests, at a level that lacks what its scenarios need.
 foreach(level 1 2 3 4)
-  wp_test(test_sim_level_${level} COMMAND wardpost-sim --level ${level} --faults 1967103 --seconds 5 --count 3 --digest --twice)
+  wp_test(test_sim_level_${level}
+    COMMAND wardpost-sim --level ${level} --faults default,paging-no-rings --seconds 5 --count 3 --digest --twice)
 endforeach()
 # A name that is not in the table must abort the program, so that it cannot count as a bug found.
 wp_test(test_sim_unknown_bug COMMAND sh -c "ulimit -c 0 && $0 --help && exit 1 || test $? = 134" $<TARGET_FILE:wardpost-sim>
   ENV WP_BUG=NO_SUCH_BUG)
+# A misspelt fault is a usage error, and starts no run.
+wp_test(test_sim_unknown_fault COMMAND sh -c "$0 --faults default,pagin && exit 1 || test $? = 64" $<TARGET_FILE:wardpost-sim>)
 # Test the tester: what the simulator finds within a few seeds it must go on finding. It stops at the first.
 foreach(bug VOTE_NOT_STORED APPLY_BEFORE_COMMIT OLD_WRITE_COMPLETES_NEW HARD_STATE_NOT_AWAITED CONFIGURATION_INSIDE_BATCH
     OLD_TERM_COMMITTED DUPLICATE_WINDOW_NOT_STORED FIRST_DEVICE_DROPS_MESSAGE INDEX_ROW_STAYS LEASE_FROM_ANSWER
@@ -118,26 +127,28 @@ wp_bug_test(test_sim_bug_ATTACH_EPOCH_RESTARTS ATTACH_EPOCH_RESTARTS COMMAND war
 wp_bug_test(test_sim_bug_COPIES_REPEAT_AFTER_ATTACH COPIES_REPEAT_AFTER_ATTACH COMMAND wardpost-sim --seed 1 --count 200 TIMEOUT 600)
 # Senders take messages back, under the usual faults.
 math(EXPR recall_seeds "${sim_seeds} / 3")
-wp_test(test_sim_recall COMMAND wardpost-sim --faults 132095 --seed 1 --count ${recall_seeds} TIMEOUT 600)
+wp_test(test_sim_recall COMMAND wardpost-sim --faults default,recall --seed 1 --count ${recall_seeds} TIMEOUT 600)
 foreach(bug EARLIER_LEADERS_FORGOTTEN RACING_DELIVERY_OVERLOOKED RECALL_STAYS_AT_HOME ALERT_PAGE_NOT_STORED
     REPLACEMENT_RESTARTS_WAIT REPLACEMENT_SKIPS_READERS LAST_ARRIVAL_WINS FORWARD_NOT_JOINED)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 132095 --seed 1 --count 200 TIMEOUT 600)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,recall --seed 1 --count 200 TIMEOUT 600)
 endforeach()
 # The usual faults while the routers' clocks are stepped, start wrong and are corrected.
-wp_test(test_sim_clocks COMMAND wardpost-sim --faults 2098175 --seed 1 --count ${narrow_seeds} TIMEOUT 600)
+wp_test(test_sim_clocks COMMAND wardpost-sim --faults default,clock-steps --seed 1 --count ${narrow_seeds} TIMEOUT 600)
 # With recalls, bridges, roles and groups too.
 math(EXPR combined_seeds "(${sim_seeds} + 24) / 25")
-wp_test(test_sim_clocks_combined COMMAND wardpost-sim --faults 4064255 --seed 1 --count ${combined_seeds} TIMEOUT 600)
-wp_bug_test(test_sim_bug_DEADLINE_FOLLOWS_WALL_CLOCK DEADLINE_FOLLOWS_WALL_CLOCK COMMAND wardpost-sim --faults 2098175 --seed 1 --count 40)
+wp_test(test_sim_clocks_combined
+  COMMAND wardpost-sim --faults default,paging-no-rings,clock-steps --seed 1 --count ${combined_seeds} TIMEOUT 600)
+wp_bug_test(test_sim_bug_DEADLINE_FOLLOWS_WALL_CLOCK DEADLINE_FOLLOWS_WALL_CLOCK
+  COMMAND wardpost-sim --faults default,clock-steps --seed 1 --count 40)
 # The same while two bridges ring people about their STAT messages.
-wp_test(test_sim_rings COMMAND wardpost-sim --level 5 --faults 4195327 --seed 1 --count ${together_seeds} TIMEOUT 600)
+wp_test(test_sim_rings COMMAND wardpost-sim --level 5 --faults default,rings --seed 1 --count ${together_seeds} TIMEOUT 600)
 wp_bug_test(test_sim_bug_UNANNOUNCED_RING_COUNTS UNANNOUNCED_RING_COUNTS
-  COMMAND wardpost-sim --level 5 --faults 4195327 --seed 1 --count 40)
+  COMMAND wardpost-sim --level 5 --faults default,rings --seed 1 --count 40)
 foreach(bug RING_CLAIMED_TWICE LOST_RING_COUNTS RING_OUTLASTS_STAT)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults 4195327 --seed 1 --count 40)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults default,rings --seed 1 --count 40)
 endforeach()
 # The usual faults while a person with history replaces phones and works shifts.
-wp_test(test_sim_history COMMAND wardpost-sim --faults 8389631 --seed 1 --count ${role_seeds} TIMEOUT 600)
+wp_test(test_sim_history COMMAND wardpost-sim --faults default,history --seed 1 --count ${role_seeds} TIMEOUT 600)
 foreach(bug REPLAY_TAKES_UNREADABLE HISTORY_NOT_KEPT MAILBOX_PART_NOT_STORED)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults 8389631 --seed 1 --count 40)
+  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,history --seed 1 --count 40)
 endforeach()

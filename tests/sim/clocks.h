@@ -1,5 +1,6 @@
-/* Wrong clocks, and the operator who sets the cluster's time (fault 2097152). It checks, in the world's true
- * time, that no escalation is late (I50) and that a running cluster does not follow a false step (I51). */
+/* Wrong clocks, and the operator who sets the cluster's time (--faults clock-steps). It checks, in the
+ * world's true time, that no escalation is late (I50) and that a running cluster does not follow a false step
+ * (I51). */
 #ifndef WP_SIM_CLOCKS_H
 #define WP_SIM_CLOCKS_H
 

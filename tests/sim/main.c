@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "proto/frame.h"
+#include "tests/sim/fault_names.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/record.h"
 #include "tests/sim/run.h"
@@ -96,9 +97,10 @@ static void breach_print(const struct sim_options *options, const struct sim_res
     if (wp_bug) {
         snprintf(bug, sizeof bug, "WP_BUG=%s ", wp_bug_name());
     }
-    printf("BREACH seed %llu: %s\n  replay: %swardpost-sim --seed %llu --seconds %llu --faults %u",
+    printf("BREACH seed %llu: %s\n  replay: %swardpost-sim --seed %llu --seconds %llu --faults ",
         (unsigned long long)options->seed, result->breach, bug, (unsigned long long)options->seed,
-        (unsigned long long)options->seconds, options->kinds);
+        (unsigned long long)options->seconds);
+    sim_fault_names_print(options->kinds, stdout);
     if (options->level) {
         printf(" --level %u", options->level);
     }
@@ -223,7 +225,7 @@ static void run_all(void)
 /* --- command line --- */
 
 static const char usage[] =
-    "usage: wardpost-sim [--seed N] [--count N] [--jobs N] [--for S] [--seconds S] [--faults SET]\n"
+    "usage: wardpost-sim [--seed N] [--count N] [--jobs N] [--for S] [--seconds S] [--faults LIST]\n"
     "                    [--level N] [--without LIST] [--shrink] [--twice] [--digest]\n"
     "                    [--record FOLDER] [--trace] [--log]\n"
     "\n"
@@ -234,19 +236,7 @@ static const char usage[] =
     "  --jobs N        so many at once (1)\n"
     "  --for S         begin no run after S seconds of real time\n"
     "  --seconds S     simulated time with faults (5, 10 or 20: the seed decides)\n"
-    "  --faults SET    sum of: 1 kill, 2 kill all, 4 pause, 8 cut, 16 slow, 32 disk, 64 clock, 128 "
-    "transfer,\n"
-    "                  256 routers come and go, 512 teams and devices change (1023);\n"
-    "                  1024 with 32: disks that were rolled back too;\n"
-    "                  2048: a majority is lost first, and the cluster is recovered;\n"
-    "                  16384: links to gateways take one delivery at a time;\n"
-    "                  131072: senders recall messages, and cancel and replace pages;\n"
-    "                  262144: a hospital system repeats its pages at two bridges;\n"
-    "                  524288: the ward has on-call roles;\n"
-    "                  1048576: people start and change groups;\n"
-    "                  2097152: all clocks are stepped, and the operator sets the time (from level 4);\n"
-    "                  4194304: two bridges ring people about their STAT messages (from level 4);\n"
-    "                  8388608: a person has history and shift devices (from level 5)\n"
+    "  --faults LIST   faults and sets of faults, separated by commas (default); --help lists them\n"
     "  --level N       stay at this feature level (the seed picks one, and the cluster is upgraded)\n"
     "  --without LIST  leave out these faults, as a replay says\n"
     "  --shrink        after a breach, search for a run with fewer faults that ends alike\n"
@@ -292,7 +282,9 @@ static bool option_take(int choice)
         plan.options.seconds = number_of(optarg);
         return true;
     case 'f':
-        plan.options.kinds = (uint32_t)number_of(optarg);
+        if (!sim_fault_names_parse(optarg, stderr, &plan.options.kinds)) {
+            exit(64);
+        }
         return true;
     case 'e':
         plan.options.level = (uint32_t)number_of(optarg);
@@ -333,6 +325,8 @@ int main(int argc, char **argv)
     for (int choice; (choice = getopt_long(argc, argv, "", rows, NULL)) != -1;) {
         if (choice == 'h') {
             fputs(usage, stdout);
+            fputs("\nSets and faults for --faults, which also takes the number of a recorded run:\n", stdout);
+            sim_fault_names_help(stdout);
             return 0;
         }
         if (!option_take(choice)) {
@@ -341,7 +335,7 @@ int main(int argc, char **argv)
         }
     }
     if (plan.options.level == 1 && plan.options.kinds & SIM_FAULT_DISASTER) {
-        fputs("wardpost-sim: a recovery (fault 2048) needs feature level 2\n", stderr);
+        fputs("wardpost-sim: a recovery (--faults disaster) needs feature level 2\n", stderr);
         return 64;
     }
     sim_entropy_install();
