@@ -16,14 +16,16 @@ wp_wrap(wardpost-sim wp_machine_apply)
 wp_wrap(wardpost-sim wp_mailbox_queue wp_page_defer wp_stat_pass_on wp_stat_rejected wp_machine_ended_close)
 wp_wrap(wardpost-sim wp_state_put wp_state_insert wp_state_delete wp_state_delete_run wp_state_delete_range wp_state_install_add)
 if(WP_BUG_TESTS)
-  target_link_libraries(wardpost-sim PRIVATE wp_cluster_bugs wp_meta_bugs wp_machine_bugs wp_dispatch_bugs wp_router_bugs wp_gateway_bugs
-    wp_sim_store_bugs)
-  target_sources(wardpost-sim PRIVATE "$<FILTER:$<TARGET_OBJECTS:wp_storage_bugs>,EXCLUDE,/storage/rocks/>")
-else()
-  target_sources(wardpost-sim PRIVATE ${CMAKE_SOURCE_DIR}/router/state/store/pack.c)
+  target_link_libraries(wardpost-sim PRIVATE wp_cluster_bugs wp_meta_bugs wp_dispatch_bugs wp_router_bugs wp_gateway_bugs wp_sim_store_bugs)
+  target_sources(wardpost-sim PRIVATE "$<FILTER:$<TARGET_OBJECTS:wp_machine_bugs>,EXCLUDE,/pack\\.c\\.o$>"
+    "$<FILTER:$<TARGET_OBJECTS:wp_storage_bugs>,EXCLUDE,/storage/rocks/>")
 endif()
-# A run is shorter than the minute after which a pack is rewritten.
-set_source_files_properties(${CMAKE_SOURCE_DIR}/router/state/store/pack.c PROPERTIES COMPILE_DEFINITIONS WP_PACK_ERASE_MS=200U)
+# A run is shorter than the minute after which a pack is rewritten, so the simulator compiles its own pack.c. Other programs must keep
+# the product's delay, or test_machine_replay_bugs would fail without a seeded bug.
+wp_sources_naming(pack_source WP_PACK_ERASE_MS wp_machine)
+target_sources(wardpost-sim PRIVATE ${pack_source})
+set_source_files_properties(${pack_source} PROPERTIES
+  COMPILE_DEFINITIONS "$<$<STREQUAL:$<TARGET_PROPERTY:NAME>,wardpost-sim>:WP_PACK_ERASE_MS=200U>")
 
 wp_unit_tests()
 target_sources(test_fault_names PRIVATE sim/fault_names.c)
