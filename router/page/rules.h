@@ -54,6 +54,7 @@ extern const struct wp_page_rules wp_page_rules_level_2;
 extern const struct wp_page_rules wp_page_rules_level_3;
 /* Release 0.4.0. */
 extern const struct wp_page_rules wp_page_rules_level_4;
+/* Release 0.5.0. */
 extern const struct wp_page_rules wp_page_rules_level_5;
 
 /* The rule set of a message that begins at this feature level. `is_page`: see state.h. */

@@ -6,7 +6,8 @@
  *     test_machine_replay FILE.log     prints the digests of one log
  *
  * tests/sim/released_digests compiles this file against the release, so it may use only interfaces that the
- * release has. It digests members one by one, so that a new member changes nothing. */
+ * release has. Their headers may move, but must keep their file names. This file digests members one by one,
+ * so that a new member changes nothing. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -127,6 +128,9 @@ static void result_add(uint64_t *digest, const struct wp_machine *machine, const
         break;
     case WP_COMMAND_PREKEY_TAKE:
         keys_taken_add(digest, machine, result);
+        break;
+    case WP_COMMAND_LINK:
+        NUMBERS_ADD(digest, result->link.was_released);
         break;
     default: /* The remaining commands fill `admin`, or leave the result zero. */
         NUMBERS_ADD(digest, result->admin.mailbox, result->admin.device, result->admin.had_receipts,
