@@ -10,7 +10,7 @@ import time
 
 from compat.versions import CURRENT
 from conftest import ROOT
-from phones import REPLACED, TOKEN, address_reply, is_worded, reaction, record_cant, token_in
+from phones import REPLACED, address_reply, is_worded, reaction, record_cant, token_in
 from records import Copy, Notice
 
 PIN = "246810"
@@ -26,7 +26,6 @@ class Browser:
     def __init__(self, folder, version, user, link, seed, names, compose):
         folder.mkdir()
         self.compose, self.declined, self.by_notice = compose, {}, set()
-        self.address = ""  # Of the open conversation in release 0.4.0.
         self.took, self.finished, self.missing, self.cant = set(), set(), set(), set()
         self.version, self.user, self.device, self.seed, self.names = version, user, folder.name, seed, names
         self.rows, self.texts, self.acknowledged, self.notices = {}, {}, set(), []
@@ -71,39 +70,15 @@ class Browser:
         lane = "STAT" if message.lane == "stat" else None
         name = self.last_written = self.names.get(message.to, message.to)
         with self.busy:  # Or another thread opens another screen before this one is read.
-            if not (sent := self.attempt("send", name, f"Bed 4, {message.token}", lane)):
+            if not self.attempt("send", name, f"Bed 4, {message.token}", lane):
                 return True
-            self.address, message.answered = message.to, time.time()
-            rows = self.read(None)
-            if self.version != CURRENT:
-                self.note_audience(message, sent)
-                self.answerable |= {row["key"] for row in rows if not row["mine"] and token_in(row["text"])}
-                if not lane and not sent["fresh"]:
-                    message.below = self.continued_by(message, rows)
+            message.answered = time.time()
+            self.read(None)
         return True
-
-    def note_audience(self, message, composer):
-        """Release 0.4.0 chooses further recipients by itself, and names them."""
-        people = {name: user for user, name in list(self.names.items()) if user[0] != "%"}
-        message.also = [user for name, user in people.items()
-                        if f"{name} is outside this team and also gets" in composer["pagers"]]
-        named = [people[name] for name in composer["named"] if name in people]
-        if named and named != [message.to]:
-            message.listed, message.to = named, ",".join(named)
-
-    def continued_by(self, message, rows):
-        """In 0.4.0, a message continues the thread that it quotes, or else that of the message above it."""
-        above = ""
-        for row in rows:
-            tokens = TOKEN.findall(row["text"])
-            if tokens[-1:] == [message.token]:
-                return tokens[0] if len(tokens) > 1 else above
-            above = self.texts.get(row["key"], above)
-        return ""
 
     def reply(self, row, token, answer):
         """Returns whether the reply has also given the answer."""
-        to = self.addresses_in(row["audience"]) if self.version == CURRENT else [self.address]
+        to = self.addresses_in(row["audience"])
         if not all(to):
             return False
         message = self.compose(self, f"{self.user}_reply", to[0], "routine")
@@ -112,10 +87,7 @@ class Browser:
             return False
         if not sent.get("queued"):
             message.answered = time.time()
-        if self.version == CURRENT:
-            address_reply(message, self.addresses_in(sent["audience"]))
-        else:
-            self.note_audience(message, sent)
+        address_reply(message, self.addresses_in(sent["audience"]))
         return sent["answered"]
 
     def forward(self, token, user):
@@ -136,8 +108,6 @@ class Browser:
 
     def read(self, place):
         """Reads and answers the page with this key, the conversation with this name, or the open screen."""
-        if isinstance(place, str):
-            self.address = self.address_of(place)
         rows = self.attempt("read", place) or []
         for row in rows:
             is_new = row["key"] not in self.rows
@@ -195,7 +165,7 @@ class Browser:
         if not token:
             self.by_notice |= self.texts_behind(row["text"])
             self.answerable |= {each for each in self.texts if self.rows[each]["open"]}
-        elif self.version == CURRENT:
+        else:
             self.took.add(key)
             self.work_on(key, token)
 

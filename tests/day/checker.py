@@ -28,14 +28,9 @@ def addressed(message: Message, roster: Roster) -> set[str]:
 
 
 def repeat_faults(case: Case, _: Roster) -> Iterator[str]:
-    message = case.message
     for device, count in collections.Counter(copy.device for copy in case.copies).items():
         if count > 1:
             yield f"repeated: {count} times on {device}"
-    holders = {copy.user for copy in case.copies if not copy.passed}
-    has_one_holder = message.to[0] == "%" and message.lane != "stat" and not message.escalated
-    if has_one_holder and len(holders) > 1 and not case.earlier and not message.at_level_5:
-        yield f"repeated: to the holders {sorted(holders)}"
 
 
 def arrival_faults(case: Case, roster: Roster) -> Iterator[str]:
@@ -133,8 +128,7 @@ def is_attended(case: Case) -> bool:
 def answer_faults(case: Case, roster: Roster) -> Iterator[str]:
     """A STAT, or a page that follows it, is attended to. Its sender and the alarm say truly whether it is."""
     message, takers = case.message, case.takers()
-    if message.at_level_5:  # The cluster hears of every Take.
-        takers |= {copy.user for copy in case.copies if copy.took}
+    takers |= {copy.user for copy in case.copies if copy.took}  # The cluster hears of every Take.
     person, is_stat = message.acknowledged_by, message.lane == "stat" and message.accepted
     readers = takers | {copy.user for copy in case.copies if copy.by_notice}
     if person and person not in (case.notified if message.notice_only else readers):
@@ -160,7 +154,7 @@ def decline_faults(case: Case, roster: Roster) -> Iterator[str]:
     decliners = {copy.user: copy.declined for copy in case.copies if copy.declined < math.inf}
     for user in set(message.declined_by or ()) - set(decliners) - case.notified:
         yield f"declined: its sender reads that {user} did, who did not"
-    for reply in case.thread[1:] if message.at_level_5 else ():
+    for reply in case.thread[1:]:
         decliners.pop(reply.message.forwarded_to, None)  # Their Can't answers the forwarder.
     for user, time in decliners.items():
         limit = roster.after_calm(time, LATE_S)
@@ -176,8 +170,6 @@ def close_faults(case: Case, roster: Roster) -> Iterator[str]:
     """After its sender closes a STAT, no further cover is told, and everybody who has it sees that."""
     message, closed = case.message, case.message.first("closed")
     if not message.handled or not message.withdrawn or message.at_risk:
-        return
-    if message.may_guess and message.lane != "stat":  # 0.4.0 offers to close it once it has gone to a step.
         return
     if closed == math.inf and message.steps:
         yield "closed: only on its sender's screen"
@@ -269,11 +261,6 @@ def cases_of(messages: list[Message], copies: list[Copy], notices: list[Notice])
             page = named[page.message.below]
         case.thread = page.thread
         case.thread.insert(0 if page is case else len(case.thread), case)
-    for page in cases:
-        for case in cases if page.message.to[0] == "%" else ():
-            is_back = case.message.to == page.message.sender and case.message.sender in page.holders()
-            if is_back and case.message.may_guess and case.message.answered > page.message.written:
-                case.role_pages.append(page)
     return cases
 
 
@@ -325,7 +312,7 @@ def evidence(cases: list[Case], roster: Roster, calls: Sequence[Call]) -> dict[s
             "warning that was due": is_warning_due(case, roster),
             "unopened page with a new holder or member": not case.may_be_open_stat() and heirs(case, roster),
             "reply owed to a taker": message.is_reply and linked_readers(case, roster),
-            "later report at an earlier reader": message.at_level_5 and not is_correction and any(
+            "later report at an earlier reader": not is_correction and any(
                 holders & each.holders() for each in case.reports),
             "forward that had to return": is_return_due(case, roster),
             "call that was due": any(calls_owed(message, calls, roster)),

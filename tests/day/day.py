@@ -50,7 +50,6 @@ class Day:
     def __init__(self, servers, directory, push_service, folder, seed, is_calm, has_history):
         self.servers, self.folder, self.seed, self.is_calm = servers, folder, seed, is_calm
         self.has_history, self.compared = has_history, 0
-        self.level_5_since = 0 if is_calm else math.inf
         self.evening, self.night = threading.Event(), threading.Event()
         self.hospital = Hospital(servers, directory, push_service, folder, seed, self.evening.wait, is_calm)
         self.chaos = Chaos(servers, seed, FAULTS)
@@ -171,6 +170,7 @@ class Day:
         """Starts what happens all day."""
         hospital, servers, partial = self.hospital, self.servers, functools.partial
         servers.open(hospital.push_service)
+        servers.insist("policy", "set", "urgent_deadline_s", URGENT_DEADLINE_S)
         if self.has_history:
             servers.insist("policy", "set", "history_hours", 72)
         hospital.open()
@@ -196,7 +196,6 @@ class Day:
         self.repeat("nurse call", 4, partial(hospital.call_nurse, system=self.nurse_call))
 
     def equip(self):
-        self.servers.insist("policy", "set", "urgent_deadline_s", URGENT_DEADLINE_S)
         self.hospital.is_upgraded = True
         with self.hospital.outage("bridge down"):
             self.hospital.add_telephones()
@@ -219,12 +218,9 @@ class Day:
         self.evening.wait(seconds / 20)
         with hospital.outage():
             servers.upgrade_all()
-            self.level_5_since = time.time()
             servers.upgrade()
         hospital.note("cluster upgraded", f"to feature level {servers.level()}")
         self.equip()
-        for system in self.lab, self.nurse_call:
-            hospital.roster.remove("old app", system.user, time.time(), time.time())
         self.begin_threads()
         # Two terminals stay on the release until noon.
         terminals = [phone for phone in hospital.terminals() if phone.user not in AT_DESKS]
@@ -299,7 +295,7 @@ class Day:
         logged = self.servers.logged_pages()
         self.hospital.list_overdue()
         for sender, message in list(self.hospital.sent):
-            message.surveyed, message.at_level_5 = time.time(), message.answered >= self.level_5_since
+            message.surveyed = time.time()
             sender.report(message)
             if message.lane == "stat" or message.to[0] == "%" or message.from_system:
                 self.trace(message, logged)

@@ -1,5 +1,5 @@
 """The two rules of feature level 5: a page reaches whoever has to see it, and its messages reach its people
-(docs/operator/paging.md). They hold between devices of the current release, and not across a restore."""
+(docs/operator/paging.md). They do not hold across a restore."""
 import math
 from collections.abc import Iterator, Sequence
 
@@ -8,15 +8,13 @@ from records import ACT_S, LAST_RESORT, SLACK_S, URGENT_DEADLINE_S, Call, Case, 
 
 def is_bound(message: Message, roster: Roster, *people: str, until: float = math.inf) -> bool:
     """Whether both rules held for it, its sender and these people, from its writing until then."""
-    if not message.at_level_5 or message.released or not message.accepted or message.refused:
+    if not message.accepted or message.refused:
         return False
     if message.taken_back or message.closing or message.to.startswith("#group-"):
         return False
     if message.at_risk or roster.possibly("restore", message.written, until):
         return False
-    outdated = {span.member for span in roster.spans["old app"]
-                if message.written < roster.after_calm(span.ended, ACT_S)}
-    return not {message.sender, *people} & (outdated | roster.possibly("away", message.written, until))
+    return not {message.sender, *people} & roster.possibly("away", message.written, until)
 
 
 def is_page(message: Message) -> bool:
@@ -87,7 +85,6 @@ def heirs(case: Case, roster: Roster) -> set[str]:
             is_awaited = message.alarmed and limit < message.ended and not case.takers()
         else:
             is_awaited = all(copy.opened > limit for copy in case.copies if copy.user != span.member)
-        # For somebody on 0.4.0, a delivery counts as an opening.
         people = case.holders() | roster.people(message.to, message.written, limit)
         if is_awaited and is_bound(message, roster, *people, until=limit):
             found.add(span.member)

@@ -8,6 +8,7 @@ import time
 
 from browser import Browser
 from compat.versions import CURRENT
+from duties import is_page
 from phones import Terminal, offers
 from records import ACT_S, DEADLINE_S, LAST_RESORT, SLACK_S, URGENT_DEADLINE_S, Message, Roster
 from rings import RING_AFTER_S
@@ -31,18 +32,6 @@ LANES = ["routine", "routine", "urgent", "stat", "stat"]
 SEQUELS = {"critical": ["corrected", "corrected", "second critical"],
            "preliminary": ["confirmed", "normal final", "corrected", "cancelled", "second critical"],
            "confirmed": ["corrected"], "normal of a STAT order": ["critical", "normal final"]}
-
-
-def can_forward(row):
-    if "status" in row:
-        return offers(row, "forward")
-    return "withdrawn" not in row and "group" not in row
-
-
-def is_page(message):
-    """Release 0.4.0 may have made a reply of an urgent message."""
-    is_urgent = message.lane == "urgent" and not message.may_guess
-    return not message.below and (message.lane == "stat" or message.to[0] == "%" or is_urgent)
 
 
 class Hospital:
@@ -163,8 +152,6 @@ class Hospital:
         for user in list(self.entries):
             self.enrol(user, version)
         self.unused = [self.add_device(user, version) for user in AT_DESKS]
-        for user in (*self.entries, "lab", "nurse-call") if version != CURRENT else ():
-            self.roster.add("old app", user)
         for user in self.teams[LAST_RESORT] if self.is_calm else ():
             self.unused.append(self.phones.pop(user))
         self.sync()
@@ -208,7 +195,7 @@ class Hospital:
         message = Message(token, sender.user, to, lane, time.time(), released=not self.is_upgraded,
                           restores=self.counts["restored"])
         if isinstance(sender, (Browser, Terminal)):
-            message.device, message.may_guess = sender.device, sender.version != CURRENT
+            message.device = sender.device
         self.sent.append((sender, message))
         return message
 
@@ -261,7 +248,7 @@ class Hospital:
 
     def forward(self, random, wanted=lambda message: not message.from_system, reader=None):
         """Returns the page, if there was one."""
-        phone, page = self.some_page(random, lambda message, row: wanted(message) and can_forward(row))
+        phone, page = self.some_page(random, lambda message, row: wanted(message) and offers(row, "forward"))
         if phone:
             reader = reader or self.someone(random, lambda other: other.user not in (phone.user, page.sender))
             phone.reply(page.token, forward_to=reader.user)
@@ -307,13 +294,11 @@ class Hospital:
             if not earlier or random.random() < 0.55:
                 kinds = ["normal", "normal of a STAT order", "critical", "preliminary", "preliminary"]
                 self.report(lab, random.choice(sorted(self.aliases)), random.choice(kinds))
-            elif "lab" not in self.roster.possibly("old app", earlier.written, math.inf):
+            else:
                 # The provider can change between two reports, so only their order relates them.
                 kind = random.choice(SEQUELS[earlier.report])
                 to = random.choice(sorted(self.aliases)) if kind == "second critical" else earlier.to
                 self.report(lab, to, kind, earlier)
-            elif earlier.lane == "stat":
-                self.report(lab, earlier.to, "corrected", earlier)
 
     def call_nurse(self, random, system):
         self.page(system, random.choice(sorted(self.aliases)), random.choice(LANES))
@@ -334,7 +319,6 @@ class Hospital:
                 for device in [each for each in self.unused if each.user == phone.user] + [phone]:
                     device.update()
                     self.note("app updated", device.device)
-                self.roster.remove("old app", phone.user, time.time(), time.time())
 
     @contextlib.contextmanager
     def absence(self, kind, random, wanted):
@@ -404,7 +388,6 @@ class Hospital:
             self.roster.add("locked", phone.device, time.time(), time.time())
             self.pause(random.uniform(2, 12))
             self.enrol(phone.user, CURRENT, "--replace")
-            self.roster.remove("old app", phone.user, time.time(), time.time())
             self.roster.remove("away", phone.user, time.time(), time.time() + DEADLINE_S)
             self.note("phone replaced", phone.device)
         phone.close()

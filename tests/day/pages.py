@@ -5,19 +5,16 @@ from collections.abc import Iterator
 from records import Case, Roster
 
 
-def filing_faults(case: Case, roster: Roster) -> Iterator[str]:
+def filing_faults(case: Case, _: Roster) -> Iterator[str]:
     """A text stands under the page on whose screen it was typed, and under no other."""
     message, page = case.message, case.thread[0]
-    guesses = {each.message.token for each in page.role_pages}
     # On a device that lacks the page, one of its replies can stand in for it.
     stand_ins = {"", *(each.message.token for each in case.thread if message.below)}
     devices = {copy.device for copy in page.copies if copy.kept}
     for copy in case.copies:
         has_page = copy.device in devices or copy.device == page.message.device
         allowed = {page.message.token} if message.is_reply and has_page else stand_ins
-        if copy.user in roster.possibly("old app", message.written, math.inf):
-            allowed = {*allowed, ""}  # The update moves no message out of the chat in which 0.4.0 stored it.
-        if copy.under is not None and copy.under not in allowed | guesses:
+        if copy.under is not None and copy.under not in allowed:
             yield f"misfiled: {copy.device} has it under {copy.under or 'no page'}"
 
 
@@ -40,7 +37,7 @@ def status_faults(case: Case, _: Roster) -> Iterator[str]:
 def progress_faults(case: Case, roster: Roster) -> Iterator[str]:
     """Its sender learns of Take and Done. A forward or a follow-up can make a page wait again."""
     message, takers = case.message, takers_of(case)
-    if not takers or not message.status or message.may_guess or message.taken_back or message.closing:
+    if not takers or not message.status or message.taken_back or message.closing:
         return
     if message.below or roster.possibly("away", message.written, math.inf) & {message.sender, *takers}:
         return

@@ -233,28 +233,16 @@ class Terminal(Home):
             return next((self.rows[key] for key, each in self.texts.items() if each == token), {})
 
     def screen_of(self, key):
-        """The page of a message, who would get a reply, and the members of the `send` for that."""
-        if self.version == CURRENT:
-            screen = self.request("page", key=key)
-            page, to = screen.get("page", {}), [each["chat"].lstrip("@") for each in screen.get("to", [])]
-            return page, to, {"page": page.get("key")}
-        if not (thread := self.request("thread", key=key).get("thread")):
-            return {}, [], {}
-        page, to = thread["page"], thread["chat"].lstrip("@")
-        people = [each["person"] for each in thread["people"]]
-        if thread["to_people"]:
-            return page, people, {"reply_to": key, "people": people}
-        if to[0] != "#":
-            return page, [to], {"reply_to": key, "to": to}
-        also = [page["from"]] if "non_member" in page and page["from"] in people else []
-        return page, [to, *also], {"reply_to": key, "team": to[1:], "also": also}
+        """The page of a message, and who would get a reply."""
+        screen = self.request("page", key=key)
+        return screen.get("page", {}), [each["chat"].lstrip("@") for each in screen.get("to", [])]
 
     def reply(self, token, answer="", forward_to=""):
         """Writes on the screen of a message's page, or forwards that page."""
         with self.busy:
             if not (key := self.row_of(token).get("key")):
                 return
-            page, to, members = self.screen_of(key)
+            page, to = self.screen_of(key)
             if not (below := token_in(page.get("text", ""))) or (to[0] in SYSTEMS and not forward_to):
                 return
             assert self.texts.get(page["key"], below) == below, f"another message's text: {page}"
@@ -265,7 +253,7 @@ class Terminal(Home):
                 message.forwarded_to, message.brings = forward_to, self.replies_to(page)
                 sent = self.request("forward", key=key, to=forward_to, text=text)
             else:
-                sent = self.request("send", text=text, **members)
+                sent = self.request("send", text=text, page=page["key"])
             if "error" in sent:
                 print(f"{self.device} could not reply to {token}: {sent}", flush=True)
                 return
@@ -284,7 +272,7 @@ class Terminal(Home):
         return bool(row) and "error" not in self.request(do, key=row["key"])
 
     def end(self, message):
-        return self.take_back(message, "finish" if self.version == CURRENT else "close")
+        return self.take_back(message, "finish")
 
     def recall(self, message):
         return self.take_back(message, "recall")
@@ -312,8 +300,7 @@ class Terminal(Home):
             self.notices.append(Notice(self.user, sender, row["cover"]["time"] / 1000))
         elif REPLACED in row.get("text", ""):
             self.notices.append(Notice(self.user, replaces=True))
-        marks = {"keys": [key]} if self.version == CURRENT else {"from": key, "until": key}
-        self.request("read", chat=row["chat"], **marks)
+        self.request("read", chat=row["chat"], keys=[key])
         self.react(row, token, rows)
         if self.is_calm and token and "forwarded_by" in row.get("work", {}):
             self.work_on(token, random.Random(f"{self.seed} {token} {self.user}"))
@@ -356,7 +343,7 @@ class Terminal(Home):
     def work_on(self, token, choices):
         """Takes, declines or finishes a page that the user has read, and that does not ring as a STAT."""
         with self.busy:
-            row, to, _ = self.screen_of(key := self.row_of(token)["key"])
+            row, to = self.screen_of(key := self.row_of(token)["key"])
             actions = [action for action in ("take", "take", "cant", "finish")
                        if offers(row, action) and not (self.is_calm and action == "cant")]
             if not actions or row["key"] != key or (key, token) not in self.shown or "acknowledgeable" in row:
@@ -387,8 +374,6 @@ class Terminal(Home):
         return nearest if nearest in self.shown and gaps[nearest] < 1000 * SLACK_S else None
 
     def page_above(self, row):
-        if self.version != CURRENT:
-            return None
         return self.texts.get(row["page_key"]) if "page_key" in row else ""
 
     def copies(self):

@@ -48,14 +48,12 @@ class Message:
     order: str = ""  # All reports of a laboratory order share it.
     report: str = ""  # Which kind of laboratory report it is (systems.py).
     released: bool = False  # It was written before the upgrade had finished.
-    at_level_5: bool = False  # The cluster may have accepted it at that feature level.
     surveyed: float = math.inf  # When it was last noted what became of it.
     restores: int = 0  # How many had happened before it was written.
     at_risk: bool = False  # A restore may have made the cluster forget it.
 
     # Its place in a thread.
     below: str = ""  # The token of the message whose thread it may continue.
-    may_guess: bool = False  # Release 0.4.0 wrote it, which can choose a page by itself.
     is_reply: bool = False  # Its writer chose that message, so it certainly does.
     listed: list[str] = field(default_factory=list)  # Whom the composer named in place of an address.
     linked: list[str] = field(default_factory=list)  # Those of them who get only its link, without a receipt.
@@ -64,7 +62,7 @@ class Message:
     answer: str = ""  # It went with an "acknowledge" or "decline" of its page.
 
     # What a person who sent it was last shown.
-    status: str = ""  # Release 0.4.0 has none.
+    status: str = ""
     taken_by: str = ""  # The user whom the status names.
     refused: bool = False
     planned: list[str] = field(default_factory=list)  # Who could read it, as the composer said.
@@ -145,7 +143,6 @@ class Case:
     later: list["Case"] = field(default_factory=list)
     reports: list["Case"] = field(default_factory=list)  # The earlier ones of the same order.
     thread: list["Case"] = field(default_factory=list)  # The page and its replies, including this one.
-    role_pages: list["Case"] = field(default_factory=list)  # Those that release 0.4.0 may have guessed.
 
     def may_be_stat(self) -> bool:
         """The correction of an open STAT is raised to one."""
@@ -182,8 +179,8 @@ class Span:
 
 class Roster:
     """Who was what, and when. A key is an address, "cover ADDRESS", "ring ADDRESS", "number USER", "away",
-    "left", "off duty", "switched off", "new phone", "old app", "locked", "outage", "bridge down", "restore"
-    or "wrong clock". A role has whoever may have held it, and "shift ROLE" the confirmed shifts."""
+    "left", "off duty", "switched off", "new phone", "locked", "outage", "bridge down", "restore" or
+    "wrong clock". A role has whoever may have held it, and "shift ROLE" the confirmed shifts."""
 
     def __init__(self) -> None:
         self.spans: dict[str, list[Span]] = collections.defaultdict(list)

@@ -36,7 +36,7 @@ def may_ring(message: Message, call: Call, roster: Roster) -> bool:
 def may_ring_reader(page: Case, call: Call, roster: Roster) -> bool:
     """Whether a forward of the STAT to that person was owed, which it can be after anybody's earlier Take."""
     message = page.message
-    for forward in (reply.message for reply in page.thread if message.at_level_5):
+    for forward in (reply.message for reply in page.thread):
         answers = [step.time for step in message.steps
                    if step.name == call.address and step.time > forward.answered
                    and step.kind in ("acknowledged", "also-acknowledged", "declined")]

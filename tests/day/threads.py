@@ -14,21 +14,18 @@ def awaited_until(case: Case, roster: Roster) -> float:
         end = roster.after_calm(copy.opened, ACT_S)
         has_turn = copy.user in roster.certainly(key, copy.opened, end) and (
             message.to[0] == "#" or roster.possibly(message.to, copy.opened, end) == {copy.user})
-        excused = roster.possibly("old app", copy.opened, end) | roster.possibly("away", copy.opened, end)
-        if copy.opened and has_turn and copy.user not in excused:
+        if copy.opened and has_turn and copy.user not in roster.possibly("away", copy.opened, end):
             ends.append(end)
     end = min(ends, default=math.inf)
     return math.inf if roster.possibly("restore", message.written, end) else end
 
 
 def later_readers(case: Case, roster: Roster) -> set[str]:
-    """Whom feature level 5 adds: new holders and members while a page is unopened, and a role's holder at the
-    time of a follow-up."""
+    """New holders and members while a page is unopened, and a role's holder at the time of a follow-up."""
     message, people = case.message, set()
-    if not message.at_level_5 or message.to[0] not in "#%":
+    if message.to[0] not in "#%":
         return people
-    # Release 0.4.0 does not tell the cluster which of its messages to a role are replies.
-    if message.lane != "stat" and (is_page(message) or (message.may_guess and message.to[0] == "%")):
+    if message.lane != "stat" and is_page(message):
         people |= roster.people(message.to, message.written, awaited_until(case, roster))
     for reply in case.thread[1:] if message.to[0] == "%" and case is case.thread[0] else ():
         if reply.message.sender == message.sender:
@@ -51,8 +48,7 @@ def audience(case: Case, roster: Roster) -> set[str]:
     if message.from_system and to in absent(message, roster):
         addresses.add(LAST_RESORT)
     people = set(message.also).union(*(roster.people(each, start, end) for each in addresses))
-    sources = case.reports if message.at_level_5 else case.earlier
-    return people.union(later_readers(case, roster), *(entitled(each, roster) for each in sources[-1:]))
+    return people.union(later_readers(case, roster), *(entitled(each, roster) for each in case.reports[-1:]))
 
 
 def entitled(case: Case, roster: Roster) -> set[str]:
@@ -61,17 +57,14 @@ def entitled(case: Case, roster: Roster) -> set[str]:
     is_team_only = message.to[0] == "#" and page.message.sender not in {message.sender, *people}
     if message.to.startswith("#group-"):
         return people
-    if page is not case and page.message.at_level_5 and message.is_reply:
+    if page is not case and message.is_reply:
         return people | {page.message.sender} | entitled(page, roster)
     if is_team_only:
         return people
     for reply in case.thread:
         if reply.message.answered > message.written and reply.message.to[0] != "#":
             people |= audience(reply, roster)
-    if page.may_be_stat() or page.message.at_level_5:
-        people |= audience(page, roster)
-    forwards = [reply.message for role_page in page.role_pages for reply in role_page.thread]
-    return people | {forward.forwarded_to for forward in forwards if forward.answered > message.written}
+    return people | audience(page, roster)
 
 
 def reader_faults(case: Case, roster: Roster) -> Iterator[str]:

@@ -12,7 +12,6 @@ sys.path += [str(ROOT / "tests/day"), str(ROOT / "tests")]
 
 from browser import Browser  # noqa: E402
 from checker import cases_of, check, evidence  # noqa: E402
-from compat.versions import CURRENT  # noqa: E402
 from phones import Terminal  # noqa: E402
 from records import Call, Copy, Message, Notice, Roster, Step  # noqa: E402
 
@@ -181,7 +180,7 @@ CORRECTION = {**PAGE, "lane": "urgent", "matter": "K", "written": 125, "answered
 
 @pytest.mark.parametrize("expected, cases", [
     ([], [COVERED, reply("bob", "bob-1 cem-1")]),
-    (["lost"], [COVERED, reply("bob", "bob-1")]),
+    (["lost", "unlinked"], [COVERED, reply("bob", "bob-1")]),
     (["misdirected"], [COVERED, reply("bob", "bob-1 cem-1 dev-1")]),
     (["misdirected"], [COVERED, reply("bob", "bob-1 cem-1", below="", is_reply=False)]),
     (["misdirected"], [page("bob-1", **ANSWERED), reply("bob", "bob-1 cem-1")]),
@@ -203,7 +202,7 @@ CORRECTION = {**PAGE, "lane": "urgent", "matter": "K", "written": 125, "answered
     (["lost"], [page("bob-1"), forward("ann-1")]),
     (["misdirected"], [page("bob-1 dev-1 cem-1"), forward()]),
     (["misdirected"], [page("bob-1 dev-1", GROUP), forward()]),
-    (["misdirected"], [FORWARDED, forward(), reply("bob", "bob-1 dev-1", written=130, answered=131)]),
+    ([], [FORWARDED, forward(), reply("bob", "bob-1 dev-1", written=130, answered=131)]),
     ([], [*RESULT, sent("correction", "bob", "bob-1 dev-1", **CORRECTION)]),
     (["lost"], [*RESULT, sent("correction", "bob", "bob-1", **CORRECTION)])])
 def test_a_thread_reaches_its_people_and_nobody_else(expected, cases):
@@ -233,7 +232,7 @@ def test_a_notice_stands_in_only_for_a_report_that_corrects_nothing(report, is_l
 
 @pytest.mark.parametrize("ended_by, expected", [(["bob"], False), ([], True)])
 def test_a_take_attends_to_a_closed_stat_only_if_the_cluster_has_heard_of_it(ended_by, expected):
-    facts = {**ANSWERED, "taker": "", "ended_by": ended_by, "at_level_5": True}
+    facts = {**ANSWERED, "taker": "", "ended_by": ended_by}
     assert ("unanswered" in verdicts("bob", "bob-1", copy={"took": True}, **facts)) == expected
 
 
@@ -265,17 +264,10 @@ def test_a_text_stands_only_under_the_page_on_which_it_was_typed(devices, under,
     assert verdicts_of(page("bob-1"), sent("other", "bob", "bob-1"), text) == expected
 
 
-@pytest.mark.parametrize("updated, under, expected", [(115, "", []), (115, "other", ["misfiled"]),
-                                                      (105, "", ["misfiled"])])
-def test_a_reply_that_the_release_has_stored_may_stay_in_its_chat(updated, under, expected):
-    cases = page("bob-1"), reply("bob", "bob-1", copy={"under": under})
-    assert verdicts_of(*cases, spans=[("old app", "bob", 0, updated)]) == expected
-
-
-@pytest.mark.parametrize("may_guess, expected", [(True, []), (False, ["misdirected", *["misfiled"] * 2])])
-def test_only_the_release_may_take_chat_for_a_reply_to_a_role(may_guess, expected):
-    chat = sent("chat", "ann", "ann-1 dev-1", sender="bob", may_guess=may_guess, copy={"under": "page"})
-    assert verdicts_of(page("bob-1 dev-1", "%cardio", escalated=True), chat, forward()) == expected
+def test_chat_is_not_taken_for_a_reply_to_a_role():
+    chat = sent("chat", "ann", "ann-1 dev-1", sender="bob", copy={"under": "page"})
+    found = verdicts_of(page("bob-1 dev-1", "%cardio", escalated=True), chat, forward())
+    assert found == ["misdirected", "misfiled", "misfiled"]
 
 
 TAKEN = {"lane": "urgent", "status": "Taken by Bob", "taken_by": "bob", "copy": {"took": True}}
@@ -330,11 +322,9 @@ def test_a_record_passes_until_it_is_doctored(expected, facts, doctored):
     assert verdicts(**{**facts, **doctored}) == expected
 
 
-@pytest.mark.parametrize("lane, may_guess, expected", [
-    ("routine", True, []), ("routine", False, ["closed"]), ("stat", True, ["closed"])])
-def test_only_0_4_0_may_close_a_page_below_stat_without_telling_its_readers(lane, may_guess, expected):
-    facts = {**CLOSED, "lane": lane, "may_guess": may_guess, "copy": {}}
-    assert verdicts(to="bob", devices="bob-1", **facts) == expected
+@pytest.mark.parametrize("lane", ["routine", "stat"])
+def test_a_closing_in_any_lane_is_shown_to_its_readers(lane):
+    assert verdicts(to="bob", devices="bob-1", **{**CLOSED, "lane": lane, "copy": {}}) == ["closed"]
 
 
 @pytest.mark.parametrize("closed, expected", [(True, []), (False, ["closed"])])
@@ -349,7 +339,7 @@ def test_a_closing_follows_a_forward(closed, expected):
     ("bob", 124, [], {}, True), ("dev", 130, ["also-acknowledged dev 122"], {}, True),
     ("bob", 124, [], {"sender": "ann", "listed": ["bob"], "lane": "urgent", "forwarded_to": ""}, True)])
 def test_a_taken_stat_rings_only_for_a_forward_that_is_owed(address, time, steps, facts, is_fault):
-    taken = page("bob-1 dev-1", **ANSWERED, ended=102, at_level_5=True,
+    taken = page("bob-1 dev-1", **ANSWERED, ended=102,
                  **trace("acknowledged bob 102", *steps))
     assert ("ring" in verdicts_of(taken, forward(**facts), calls=[Call(address, time, WAITING)])) == is_fault
 
@@ -381,7 +371,7 @@ def test_only_an_earlier_reader_is_dated_by_an_earlier_correction(step, expected
     assert verdicts_of(*earlier, sent("ref", "bob", "bob-1", **PAGE, matter="k", **trace(step))) == expected
 
 
-LEVEL_5 = {"at_level_5": True, "surveyed": 300}
+LEVEL_5 = {"surveyed": 300}
 UNOPENED = {"shown": False, "opened": math.inf}
 URGENT = {**LEVEL_5, "lane": "urgent", "warned": False}
 TAKEN_STAT = {**LEVEL_5, **ANSWERED, "ended": 105}
@@ -411,10 +401,7 @@ def verdicts_at_level_5(*cases, notices=(), spans=(), is_calm=False, calls=()):
     ([], {"warned": True}, []),
     ([], {"copy": {"opened": 115}}, []),
     ([], {"copy": {"opened": 130}}, [("outage", "cluster", 105, 125)]),
-    ([], {}, [("old app", "bob", 0, 200)]),
-    (["unopened"], {}, [("old app", "bob", 0, 50)]),
     ([], {}, [("restore", "cluster", 105, 125)]),
-    ([], {"at_level_5": False}, []),
     ([], {"lane": "routine"}, [])])
 def test_a_stored_page_that_nobody_opens_warns_its_sender(expected, facts, spans):
     case = page("bob-1", **{**URGENT, "copy": UNOPENED, **facts})
@@ -532,7 +519,7 @@ class Screen(Browser):
     def __init__(self, send_fails, after_recall):
         self.user, self.device, self.names = "ann", "ann-1", {"ann": "Ann Staff", "bob": "Bob Staff"}
         self.rows, self.texts, self.notices, self.answerable, self.by_notice = {}, {}, [], set(), set()
-        self.busy, self.version, self.status = threading.RLock(), CURRENT, "Waiting for Bob Staff"
+        self.busy, self.status = threading.RLock(), "Waiting for Bob Staff"
         self.took, self.acknowledged, self.first_seen = set(), set(), {}
         self.send_fails, self.after_recall, self.chat, self.text = send_fails, after_recall, None, ""
 
@@ -601,7 +588,7 @@ def test_the_sentence_of_a_refusal_is_not_taken_for_a_message():
     replies = {"page": {"page": page, "to": [{"chat": GROUP}]},
                "send": {"error": "unknown-recipient", "message": "you are not in this group"}}
     vars(phone).update(device="bob-1", busy=threading.RLock(), texts={}, row_of=lambda _: page,
-                       version=CURRENT, compose=lambda *_: message, request=lambda do, **_: replies[do])
+                       compose=lambda *_: message, request=lambda do, **_: replies[do])
     phone.reply("ref-ann-1")
     assert (message.below, message.to, message.listed) == ("ref-ann-1", GROUP, [])
     assert not phone.write(message)

@@ -1,4 +1,4 @@
-// The steps of remote.mjs in the current app. A place is a page's key, or the name of a chat.
+// The steps of remote.mjs in the current app and that of the latest release. A place is a page's key, or the name of a chat.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 

@@ -5,13 +5,12 @@ import { createInterface } from "node:readline";
 
 import { PHONE, Phone } from "./phone.mjs";
 import { currentSteps } from "./remote-current.mjs";
-import { releasedSteps } from "./remote-released.mjs";
 import { eventually } from "./ward.mjs";
 
 const ward = { folder: process.argv[2], closers: [], browserArgs: [] };
 const phone = new Phone(ward, { ...PHONE, viewport: { width: 420, height: 900 }, reducedMotion: "reduce" });
 
-let screens = releasedSteps(phone);
+const screens = currentSteps(phone);
 
 const steps = {
   async enrol(link, pin) {
@@ -29,7 +28,6 @@ const steps = {
     });
     await phone.close();
     await phone.launch();
-    screens = currentSteps(phone);
     await phone.unlock(pin);
     await phone.button("New message").waitFor();
   },
