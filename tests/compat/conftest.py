@@ -10,8 +10,8 @@ import pytest
 import conftest as harness
 from sites import site  # noqa: F401
 
-from .recordings import Left
-from .versions import LATEST, RELEASES, Cluster, Home
+from .recordings import Left, run_in_user_namespace
+from .versions import CURRENT, LATEST, RELEASES, Cluster, Home, combined
 from .ward import Ward
 
 # Reports the logs of a failed test, and tells tools/test whether the failure was a time-out.
@@ -29,13 +29,28 @@ def pytest_configure(config):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """`make test` needs only the latest release. Of the others, CI uses only the recordings."""
+    """`make test` opens some recordings of the latest release, and needs no release's programs.
+
+    CI adds that release's programs, in place of its other recordings, and all older recordings."""
     for item in items:
-        release = item.callspec.params.get("release", LATEST) if hasattr(item, "callspec") else LATEST
-        if release != LATEST:
+        release = item.callspec.params.get("release") if hasattr(item, "callspec") else None
+        if release is None:
+            continue
+        is_latest = release.name == LATEST.name
+        if not (is_latest and release.recorded):
             item.add_marker("slow")
-            if not release.recorded:
-                item.add_marker("superseded")
+        if item.get_closest_marker("slow") and is_latest == release.recorded:
+            item.add_marker("superseded")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem):
+    """Only root can give a recording its network namespace, so other users need a user namespace."""
+    release = pyfuncitem.funcargs.get("release")
+    if release is None or not release.recorded or os.geteuid() == 0:
+        return None
+    run_in_user_namespace(pyfuncitem)
+    return True
 
 
 @pytest.fixture(params=RELEASES, ids=lambda version: version.name)
@@ -49,6 +64,14 @@ def release(request):
         (pytest.fail if harness.EFFORT == "ci" else pytest.skip)(done.stderr.strip())
     assert done.returncode == 0, done.stdout + done.stderr
     return request.param
+
+
+@pytest.fixture
+def higher(release, tmp_path):
+    """A version with a higher feature level: the current one, or else the servers of tests/rolling.cmake."""
+    if CURRENT.level > release.level:
+        return CURRENT
+    return combined("next", tmp_path / "next", CURRENT, CURRENT.tree / "next", CURRENT.level + 1)
 
 
 @pytest.fixture(autouse=True)

@@ -9,14 +9,16 @@ import io
 import os
 import pathlib
 import pprint
+import sys
 import tarfile
+import tempfile
 import time
 
 import pytest
 
 from conftest import EFFORT, need_program, run
 
-from .versions import CURRENT, LATEST, Home
+from .versions import CURRENT, Home
 
 FOLDER = pathlib.Path(__file__).with_name("recordings")
 CLONE_NEWNET = 0x40000000
@@ -25,14 +27,32 @@ OMITTED = ("log", "log.start", "pid", "LOG", "LOG.old.*", "agent.log")
 WITH_PATHS = (".yaml", ".json")
 
 
+def no_namespace(why):
+    (pytest.fail if EFFORT == "ci" else pytest.skip)(f"no network namespace for a recording: {why}")
+
+
+def run_in_user_namespace(item):
+    """Runs a test in a new process, because one with threads cannot enter a user namespace."""
+    inside = [need_program("unshare"), "--map-root-user", "--net"]
+    probe = run(*inside, need_program("ip"), "link", "set", "lo", "up")
+    if probe.returncode != 0:
+        no_namespace(f"it needs root or unprivileged user namespaces ({probe.stderr.strip()})")
+    # With this effort the test cannot skip, which would look like a pass.
+    with tempfile.TemporaryDirectory() as folder:  # The default is named after the user, who is root there.
+        done = run(*inside, sys.executable, "-m", "pytest", "-q", "--tb=short", "-p", "no:cacheprovider",
+                   f"--basetemp={folder}/inside", f"{item.path}::{item.name}",
+                   env={**os.environ, "WP_EFFORT": "ci"}, timeout_s=540)
+    if done.returncode != 0:
+        pytest.fail(done.stdout + done.stderr, pytrace=False)
+
+
 @contextlib.contextmanager
 def private_network():
     """Until it ends, this thread and all that it starts have a loopback interface of their own."""
     libc = ctypes.CDLL(None, use_errno=True)
     with open("/proc/thread-self/ns/net", "rb") as original:
         if libc.unshare(CLONE_NEWNET) != 0:
-            reason = f"no network namespace for a recording: {os.strerror(ctypes.get_errno())}"
-            (pytest.fail if EFFORT == "ci" else pytest.skip)(reason)
+            no_namespace(os.strerror(ctypes.get_errno()))
         try:
             run(need_program("ip"), "link", "set", "lo", "up", check=0)
             yield
@@ -59,7 +79,7 @@ class Left:
             return
         given = set(vars(self))
         store(self, *arguments)
-        if "WP_RECORD" in os.environ and self.release != LATEST:
+        if "WP_RECORD" in os.environ:
             self.record(path, {name: getattr(self, name) for name in vars(self).keys() - given})
 
     def shift_clock(self, by_ms):

@@ -77,6 +77,11 @@ def report_hl7(bridge, phase, time, result):
              f'OBX|1|NM|NA^Sodium |""|{result}', f"OBX|2|NM|CL^Chloride||{result}")
 
 
+def report_potassium(bridge, status, result):
+    send_hl7(bridge, "ORU^R01", f"K{status}", "PV1||I|4711", "OBR|1||F19|CHEM|||202603010800",
+             f"OBX|1|NM|K^Potassium||{result}|||{status}")
+
+
 @pytest.mark.slow
 @since(V0_3)
 def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(release, make_cluster, make_home):
@@ -118,6 +123,9 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
         report_hl7(bridge, "start", "20260301080100", "112|||LL|||F")
         wait_until(lambda: len(rows("Asystole") + rows("Sodium: 112")) == 3, 60, "the HL7 pages")
         asystoles, (sodium,) = rows("Asystole"), rows("Sodium: 112")
+        if release.level >= 5:
+            report_potassium(bridge, "P", "6.9|||HH")
+            wait_until(lambda: rows("Potassium: 6.9"), 60, "the preliminary result")
 
         cluster.switch_node(bridge.name, CURRENT)
         page_in_each_protocol(bridge, "first")
@@ -134,6 +142,9 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
                 bridge.await_state(asystole, "acknowledged")
             else:
                 bridge.await_state(asystole, "cancelled")
+        if release.level >= 5:  # Both bridges make the same link key for an order.
+            report_potassium(bridge, "F", "4.1|||N")
+            wait_until(lambda: rows("Potassium: 6.9")[0].get("has_later_report"), 60, "the later report")
         page_and_acknowledge("K 7.1")
 
     def count(name):

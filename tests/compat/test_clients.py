@@ -9,12 +9,14 @@ import pytest
 from conftest import ROOT, need_program, run, wait_until
 from enrolled import await_plan
 from photos import PHOTO
+from screens import differences, screens_of
 
-from .versions import CURRENT, V0_1, V0_2, V0_3, since, stored_since
+from .versions import CURRENT, V0_1, V0_2, V0_3, V0_5, since, stored_since
 
 LIBRARY = "lib/libwardpost.so.0"
 
 
+@pytest.mark.slow
 def test_the_released_client_works_with_a_current_cluster(release, make_cluster, make_home):
     cluster = make_cluster(CURRENT)
     old = make_home(release, cluster.link("old", "--tls"), pin="246813")
@@ -118,6 +120,49 @@ def test_the_released_client_uses_roles_groups_and_recalls(release, make_cluster
         assert "wrong bed" not in cover.texts(group)
 
 
+@pytest.mark.slow
+@since(V0_5)
+def test_the_released_client_works_on_pages_and_has_history(release, make_cluster, make_home):
+    """Each version in turn sends an urgent page, and the other one takes it, answers and forwards it."""
+    cluster = make_cluster(CURRENT)
+    for policy in ("history_hours 72", "shift_hours 13", "urgent_deadline_s 3600"):
+        cluster.ctl("policy", "set", *policy.split())
+    homes = {user: make_home(version, cluster.link(user))
+             for user, version in (("old", release), ("new", CURRENT), ("next", release))}
+    colleague = homes["next"]
+
+    for writer, reader in (("old", "new"), ("new", "old")):
+        sender, taker, page = homes[writer], homes[reader], f"page of {writer}"
+        sender.send(reader, page, lane="urgent")
+        taker.ask("take", key=taker.read(page))
+        sender.await_status(page, f"Taken by {reader}")
+        taker.reply(page, f"answer of {reader}")
+        answer = sender.await_text(f"answer of {reader}")
+        assert answer["page_key"] == sender.await_text(page)["key"] and "caution" not in answer
+        taker.ask("forward", key=taker.await_text(page)["key"], to="next", text="yours")
+        colleague.ask("take", key=colleague.read(page))
+        sender.await_status(page, "Taken by next")
+        sender.reply(page, f"follow-up of {writer}")
+        colleague.read(f"follow-up of {writer}")
+        colleague.ask("finish", key=colleague.await_text(page)["key"])
+        for home in sender, taker:
+            home.await_status(page, "Done")
+        sender.send(reader, f"thanks from {writer}")
+        taker.ask("react", key=taker.read(f"thanks from {writer}"))
+        sender.await_text(f"thanks from {writer}", lambda row: row.get("reactions"))
+
+    # A shared phone of each version replays what a device of the other one wrote and read.
+    for user, version in (("old", CURRENT), ("new", release)):
+        shared = make_home(version, cluster.link(user, "--shift"), "246813", "shared")
+        shared.ask("unlock", pin="246813")
+        shared.await_replay()
+        wait_until(lambda: not differences(screens_of(homes[user].ask), screens_of(shared.ask)), 30,
+                   "the same screens")
+        wait_until(lambda: shared.ask("sign-out").get("connect"), 30, "an empty outbox")
+        wait_until(lambda: len(cluster.admin("GET", f"/v1/users/{user}/devices")["devices"]) == 1, 30,
+                   "the end of the shift")
+
+
 def store_links(left):
     left.cluster = cluster = left.make_cluster(left.release)
     left.links = cluster.link("ann"), cluster.link("bob", "--tls"), cluster.link("cem")
@@ -201,6 +246,7 @@ def test_a_program_built_against_the_released_header_runs(release, make_cluster,
     assert process.returncode == 0 and pong["state"] == "read"
 
 
+@pytest.mark.slow
 def test_the_library_exports_every_released_symbol(release):
     def exported(version):
         listing = run(need_program("nm"), "-D", "--defined-only", version.tree / LIBRARY, check=0).stdout
@@ -210,6 +256,7 @@ def test_the_library_exports_every_released_symbol(release):
     assert exported(release) - exported(CURRENT) == set()
 
 
+@pytest.mark.slow
 def test_error_numbers_keep_their_slugs(release):
     errors = re.findall(r'X\(WP_E_\w+, (-\d+), \w+, "([a-z-]+)"', release.source("base/error.h"))
     word = ctypes.CDLL(str(CURRENT.tree / LIBRARY)).wardpost_word

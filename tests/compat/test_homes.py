@@ -5,9 +5,11 @@ import json
 import pytest
 
 from conftest import wait_until
+from paging import Pager
 from photos import padded
 
-from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, restricted, stored_since
+from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, V0_5, restricted, stored_since
+from .ward import YEAR_2100_MS
 
 PIN = "246813"
 PHOTO = base64.b64encode(padded(10_000)).decode()
@@ -64,7 +66,8 @@ def store_conversations(left, pin):
 
 
 @stored_since(V0_1)
-@pytest.mark.parametrize("pin", [None, PIN], ids=["without-pin", "with-pin"])
+@pytest.mark.parametrize("pin", [pytest.param(None, marks=pytest.mark.slow), PIN],
+                         ids=["without-pin", "with-pin"])
 def test_a_home_opens_whole(release, left, pin):
     """With a PIN, the store's key also needs the share that the released router put into its vault."""
     left.by(store_conversations, "home-with-pin" if pin else "home", pin)
@@ -84,6 +87,9 @@ def test_a_home_opens_whole(release, left, pin):
     for message in before["messages"]["@bob"][6:]:
         assert message["state"] == "waiting"
         message["state"] = "sent"
+        if release.level >= 5:
+            assert message["status"]["code"] == "sending"
+            message["status"] = {"code": "sent", "text": "Sent"}
     for part in ("messages", "contacts", "found"):
         assert restricted(after[part], before[part]) == before[part]
     assert {row["chat"]: row["unread"] for row in after["chats"]} == {"@bob": 4, "#icu": 1}
@@ -207,6 +213,9 @@ def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(left):
     after = {**contents(ann), **ann.ask("groups")}
     stored = {message["id"]: message for message in before["messages"]["@bob"]}
     assert stored[declined].pop("declined_here")["unsent"] == "queued"
+    if left.release.level >= 5:
+        assert stored[declined]["status"]["code"] == "sending"
+        stored[declined]["status"] = {"code": "waiting", "text": "Waiting for somebody else"}
     assert stored[to_role]["addressed"]["chat"] == "%cardio" and stored[recalled]["text"] == ""
     for part in ("messages", "contacts", "groups", "unacknowledged"):
         assert restricted(after[part], before[part]) == before[part]
@@ -278,6 +287,95 @@ def test_signatures_threads_and_forwards_of_a_home_open_whole(left):
         assert copy["from"] == "bob" and "unauthenticated" not in copy
     cem.ask("done", key=cem.await_message("@bob", taken, "taken")["key"])
     assert bob.await_message("@ann", taken, "done")["done"]["person"] == "cem"
+
+
+def screens(home):
+    """The contents, with the list of pages and the screen of each page."""
+    overview, others = home.ask("overview"), home.ask("pages")["pages"]
+    pages = {row["text"]: home.ask("page", key=row["key"]) for row in overview["pages"] + others}
+    for page in pages.values():
+        for member in ("fetching", "current"):  # They depend on the age of the cached list.
+            page.get("list", {}).pop(member, None)
+    return {**contents(home), "overview": overview, "others": others, "pages": pages}
+
+
+def store_pages(left):
+    """Ann has Bob's urgent pages in each state, and a laboratory's result with its later report."""
+    left.cluster = cluster = left.make_cluster(left.release)
+    cluster.ctl("policy", "set", "urgent_deadline_s", "3600")
+    cluster.ctl("policy", "set", "device_keep_days", "400", "--yes")
+    ann, bob = enrol_ann_and_bob(left, None)
+    left.cem = cem = left.make_home(left.release, cluster.link("cem"))
+    cluster.ctl("team", "add", "icu")
+    cluster.ctl("team", "member", "add", "icu", "ann", "bob")
+    for state in ("unopened", "opened", "taken", "finished", "declined", "forwarded"):
+        bob.send("ann", f"bed {state}", lane="urgent")
+    ann.read("bed opened")
+    for request, state in ("take", "taken"), ("finish", "finished"), ("cant", "declined"):
+        ann.ask(request, key=ann.read(f"bed {state}"))
+    bob.send("#icu", "bed hidden", lane="urgent")
+    ann.ask("hide", key=ann.await_text("bed hidden")["key"])
+    ann.ask("forward", key=ann.read("bed forwarded"), to="cem", text="yours")
+    cem.await_text("bed forwarded", lambda row: "forwarded_by" in row["work"])
+    ann.reply("bed taken", "since when?")
+    bob.await_text("since when?")
+    bob.reply("bed taken", "since noon")
+    bob.await_status("bed finished", "Done")
+    bob.await_text("yours")
+    with Pager(cluster, *cluster.add_person("lab")) as lab:
+        for text in ("preliminary", "final"):
+            assert lab.page(text, "ann", lane="urgent", link="order-17").code == 0
+    ann.await_text("preliminary", lambda row: row.get("has_later_report"))
+    bob.send("ann", "lunch?")
+    ann.ask("react", key=ann.read("lunch?"))
+    bob.await_text("lunch?", lambda row: row.get("reactions"))
+    ann.ask("preference", chat="@bob", pinned=True, muted_until=YEAR_2100_MS)
+    taken = ann.await_text("bed taken")["key"]
+    ann.ask("draft", page=taken, **DRAFT)
+    wait_until(lambda: ann.ask("page", key=taken).get("list", {}).get("people"), 30, "the page's list")
+
+    cluster.stop_all()
+    homes = ann, bob, cem
+    wait_until(lambda: not any(home.ask("state")["online"] for home in homes), 30, "the agents are offline")
+    ann.ask("take", key=ann.await_text("bed opened")["key"])
+    ann.ask("send", page=taken, text="queued reply")
+    for home in homes:  # What a running agent only remembers is not in the store.
+        home.kill()
+        home.start()
+    left.before = [screens(home) for home in homes]
+    for home in homes:
+        home.kill()
+
+
+@pytest.mark.slow
+@stored_since(V0_5)
+def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
+    left.by(store_pages, "urgent-pages")
+    homes = ann, bob, cem = left.ann, left.bob, left.cem
+    members = {name for before in left.before for chat in before["messages"].values()
+               for message in chat for name in message}
+    assert members >= {"work", "status", "page_key", "link", "reactions", "has_later_report", "forwards"}
+    (chat,) = (row for row in left.before[0]["overview"]["chats"] if row["chat"] == "@bob")
+    assert (chat["pinned"], chat["muted_until"]) == (True, YEAR_2100_MS)
+
+    # The cluster stays down, so all of this comes from the stores.
+    for home, before in zip(homes, left.before):
+        home.start(CURRENT)
+        assert restricted(screens(home), before) == before
+    assert ann.ask("draft", page=ann.await_text("bed taken")["key"]).items() >= DRAFT.items()
+    assert ann.ask("state")["keep_days"] == 400
+    for home in homes:
+        home.stop()
+
+    left.cluster.start_all(CURRENT)
+    for home in homes:
+        home.start()
+    bob.await_status("bed opened", "Taken by ann")
+    assert bob.await_text("queued reply")["page_key"] == bob.await_text("bed taken")["key"]
+    ann.await_text("queued reply", lambda row: row["link"]["state"] == "linked")
+    cem.ask("take", key=cem.read("bed forwarded"))
+    for home in ann, bob:
+        home.await_status("bed forwarded", "Taken by cem")
 
 
 @pytest.mark.slow

@@ -26,6 +26,14 @@ BRIDGE = "  - {name: bridge-1, role: bridge, address: 10.20.0.1}\n"
 BRIDGE_SETTINGS = """listen: {http: 127.0.0.1:8444}
 senders: [{name: lab, protocols: json, addresses: 127.0.0.1}]
 """
+SIGN_IN = """sign_in:
+  name: sign-in.ward.example
+  address: 10.20.0.9
+  provider: https://login.ward.example/.well-known/openid-configuration
+  client_id: pager
+  claim: entryUUID
+  scope: openid profile
+"""
 RELEASED = "/opt/released"
 
 
@@ -94,7 +102,8 @@ def store_bundles(left):
     pki.issue("root", days=3650)
     pki.issue("leaf", "root", days=3650)
     tls = f"tls: {{certificate: {pki.chain('leaf', 'root').name}, key: leaf.key}}\n"
-    (left.folder / "inventory.yaml").write_text(tls + INVENTORY)
+    sign_in = SIGN_IN if left.release.level >= 5 else ""
+    (left.folder / "inventory.yaml").write_text(tls + sign_in + INVENTORY)
     left.release.run("wardpostctl", "cluster", "init", "inventory.yaml", cwd=left.folder)
 
 

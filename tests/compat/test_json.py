@@ -9,7 +9,6 @@ import datetime
 import itertools
 import json
 import re
-import shutil
 import socket
 import time
 
@@ -19,16 +18,19 @@ from conftest import admin_exchange, wait_until
 from crowd import crowd
 from disasters import empty
 from enrolled import await_plan
+from paging import Pager
 from photos import PHOTO
+from rawdevice import Fixed, base64url, pack
 
 from . import released_help
 from .shapes import Shapes
-from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, Home
+from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, V0_5, Home, combined
 from .ward import DIRECTORY_KEYS, YEAR_2100_MS
 
 pytestmark = pytest.mark.slow
 
 PIN = "246813"
+SIGN_IN_KEY = "6f1c2a34-9b7d-4e21-8c55-0a1b2c3d4e53"
 INVENTORY = """public_name: localhost
 machines:
   - {name: core, role: router, address: 10.20.0.1}
@@ -40,6 +42,7 @@ MINIMUM = {
     V0_2: {"wardpostctl": 700, "routes": 53, "admin": 480, "wardpost": 250, "requests": 26, "agent": 340},
     V0_3: {"wardpostctl": 950, "routes": 70, "admin": 680, "wardpost": 330, "requests": 30, "agent": 520},
     V0_4: {"wardpostctl": 1000, "routes": 90, "admin": 770, "wardpost": 410, "requests": 44, "agent": 790},
+    V0_5: {"wardpostctl": 1280, "routes": 98, "admin": 820, "wardpost": 560, "requests": 56, "agent": 1500},
 }
 # Release 0.1.0 has no table of its reading routes.
 READ_ROUTES = ["/v1/status", "/v1/cluster", "/v1/gateways", "/v1/policies", "/v1/users",
@@ -181,6 +184,28 @@ def verbs_of_0_4(cluster, ctl):
     ctl("bridge forget", "bridge-1", "--yes")
 
 
+def verbs_of_0_5(cluster, ctl, shapes, folder):
+    ctl("policy set", "history_hours", "72")
+    ctl("policy set", "shift_hours", "13")
+    ctl("user publish-keys")
+    ctl("user list", "--state", "history", label="user list --state history")
+    ctl("enrol", "ann", "--shift", label="enrol --shift")
+    ctl("user unbar", "cem")
+    ctl("device list", "cem", label="device list with history")
+    day = datetime.date.today() + datetime.timedelta(10)
+    (folder / "table.csv").write_text(f"Quand,Qui\n{day},dee\n")
+    ctl("role preview", "table.csv", "--layout", "Quand=date, Qui=name 08:00-20:00", "--zone", "UTC",
+        label="role preview --layout")
+    ctl("report archive", "--out", "archive")
+    ctl("report", "--archive", "archive", label="report --archive")
+    # The --ssh of another version reads this line.
+    path = cluster.node("router-1")["socket"]
+    greeting = cluster.version.run("wardpostctl", "relay", "--socket", path).stdout
+    start = greeting.index("{")
+    shapes.add_fact("relay", greeting[:start])
+    shapes.add_output("relay", greeting[start:])
+
+
 def offline_verbs(cluster, ctl):
     """Restore and recovery are only planned. A plan has the members of a report."""
     def members():
@@ -236,6 +261,8 @@ def operator_scenario(cluster, release, tmp_path, unused_address):
         verbs_of_0_3(cluster, ctl, folder)
     if release.level >= 4:
         verbs_of_0_4(cluster, ctl)
+    if release.level >= 5:
+        verbs_of_0_5(cluster, ctl, shapes, folder)
     for verb in ("user list", "team list", "policy list", "gateway list", "node list", "shard list", "status",
                  "cluster status", "cluster upgrade", "playground status", "audit show", "audit verify",
                  "ca show", "keygen id"):
@@ -278,11 +305,7 @@ def operator_scenario(cluster, release, tmp_path, unused_address):
 
 def test_wardpostctl_prints_every_released_member(release, make_cluster, tmp_path, unused_address):
     """The third run shows that the released wardpostctl operates the current servers."""
-    mixed = CURRENT._replace(name="mixed", tree=tmp_path / "mixed-programs")
-    (mixed.tree / "bin").mkdir(parents=True)
-    shutil.copy2(release.program("wardpostctl"), mixed.tree / "bin")
-    for server in ("wardpost-router", "wardpost-gateway"):
-        mixed.program(server).symlink_to(CURRENT.program(server))
+    mixed = combined("mixed", tmp_path / "mixed-programs", release, CURRENT.tree / "bin", CURRENT.level)
     clusters = [make_cluster(version, "--routers", "3") for version in (release, CURRENT, mixed)]
     clusters[2].assert_node_runs("router-1", CURRENT)
 
@@ -376,6 +399,34 @@ def routes_of_0_4(cluster, request):
     request("POST", "/v1/rings", body={"rings": [{"address": "bob", "call": None, "text": None}]})
 
 
+def unsigned_mailbox_key(user):
+    """A SignedMailboxKey. Only senders check its signatures."""
+    key = pack((1, 1), (2, Fixed(1)), (3, user), (4, b"k" * 32), (5, 1), (6, b"s" * 16))
+    signed = pack((1, key), (2, bytes(64)))
+    return base64url(pack((1, signed), (2, signed)))
+
+
+def routes_of_0_5(cluster, request):
+    request("POST", "/v1/directory/links", body={"users": [{"user": "bob", "key": SIGN_IN_KEY}]})
+    request("GET", "/v1/sign-in/users/*", SIGN_IN_KEY)
+    for shard in (1, 2, 3, 4):
+        request("GET", "/v1/shards/*/linked/*", shard, SIGN_IN_KEY)
+    request("POST", "/v1/sign-in/refusals", body={"reason": "left", "user": "bob", "key": SIGN_IN_KEY})
+
+    cluster.ctl("policy", "set", "history_hours", "72")  # It returns when the shards have applied it.
+    crowd(cluster, ["pia"])
+    request("POST", "/v1/users/*/mailbox-key", "pia", body={"key": unsigned_mailbox_key("pia")})
+    request("GET", "/v1/users/*/devices", "pia")
+    request("POST", "/v1/users/*/unbar", "pia")
+
+    request("POST", "/v1/archive")
+    # The index has a member for each day, so its shape is taken from a period without files.
+    request("GET", "/v1/archive/index/*/*", 0, 1)
+    files = cluster.admin("GET", f"/v1/archive/index/0/{YEAR_2100_MS}")["files"]
+    request("GET", "/v1/archive/files/*/*", min(files), 0)
+    request("POST", "/v1/report", body={})
+
+
 def admin_scenario(cluster, release, tmp_path, unused_address):
     shapes, folder = Shapes(), tmp_path / cluster.version.name
     folder.mkdir()
@@ -431,6 +482,8 @@ def admin_scenario(cluster, release, tmp_path, unused_address):
         routes_of_0_3(cluster, request)
     if release.level >= 4:
         routes_of_0_4(cluster, request)
+    if release.level >= 5:
+        routes_of_0_5(cluster, request)
     for node in ("router-1", "router-2", "router-3"):  # a list covers the shards that the router leads
         for route in ("status", "cluster", "gateways", "policies", "users", "teams", "teams?replica=any",
                       "users?replica=any&after=user-1&limit=2"):
@@ -592,6 +645,67 @@ def requests_of_0_4(cluster, make_home, command, ask):
         ask(home, "messages", chat=chat, count=20)
 
 
+def requests_of_0_5(cluster, make_home, command, ask):
+    for policy in ("history_hours 72", "shift_hours 13", "urgent_deadline_s 1"):
+        cluster.ctl("policy", "set", *policy.split())
+    kim, max_ = (make_home(cluster.version, cluster.link(user)) for user in ("kim", "max"))
+    lea = make_home(cluster.version, cluster.link("lea", "--shift"), PIN, "shared")
+    lea.ask("unlock", pin=PIN)
+    lea.await_replay()
+    ask(lea, "state")
+    ask(lea, "sign-ins")
+
+    # Lea does not open this page, and Max does not take its forward.
+    kim.send("lea", "late", lane="urgent")
+    kim.await_text("late", lambda row: "unopened" in row)
+    for request in ("overview", "chats"):
+        ask(kim, request)
+    lea.ask("forward", key=lea.read("late"), to="max", text="yours")
+    for home in kim, lea:
+        home.await_text("late", lambda row: "returned" in row)
+    max_.await_text("yours")
+    for home in kim, lea, max_:
+        ask(home, "overview")
+
+    cluster.ctl("policy", "set", "urgent_deadline_s", "3600")
+    for request in ("take", "cant", "finish"):
+        kim.send("lea", f"to {request}", lane="urgent")
+        ask(lea, request, key=lea.read(f"to {request}"))
+    cluster.ctl("team", "add", "night")
+    cluster.ctl("team", "member", "add", "night", "kim", "lea")
+    kim.send("#night", "to hide", lane="urgent")
+    ask(lea, "hide", key=lea.await_text("to hide")["key"])
+    page = kim.await_status("to take", "Taken by lea")
+    kim.await_status("to finish", "Done")
+    lea.reply("to take", "since when?")
+    kim.read("since when?")
+    kim.reply("to take", "since noon")
+    lea.read("since noon")
+    kim.await_text("since noon", lambda row: row["state"] == "read")
+    wait_until(lambda: kim.ask("page", key=page["key"]).get("list", {}).get("current"), 30, "the list")
+    ask(kim, "page", key=page["key"])
+    ask(kim, "details", key=page["key"])
+    ask(kim, "pages")
+    ask(kim, "draft", page=page["key"], draft={"text": "half a senten"})
+    ask(kim, "drafts")
+    command(kim, "status", page["id"], label="status of a page")
+    command(lea, "done", page["id"], label="done with a page")
+
+    with Pager(cluster, *cluster.add_person("analyser")) as analyser:
+        for text in ("preliminary", "final"):
+            assert analyser.page(text, "kim", lane="urgent", link="order-17").code == 0
+    earlier = kim.await_text("preliminary", lambda row: row.get("has_later_report"))
+    wait_until(lambda: kim.ask("page", key=earlier["key"]).get("list", {}).get("current"), 30, "the list")
+    ask(kim, "page", key=earlier["key"])
+
+    kim.send("lea", "lunch?")
+    ask(lea, "react", key=lea.read("lunch?"))
+    ask(kim, "message", id=kim.await_text("lunch?", lambda row: row.get("reactions"))["id"])
+    ask(kim, "preference", chat="@lea", pinned=True, muted_until=YEAR_2100_MS)
+    ask(kim, "overview")
+    wait_until(lambda: "connect" in ask(lea, "sign-out"), 30, "an empty outbox")
+
+
 def device_scenario(cluster, release, make_home):
     """Returns the shapes of the commands and those of the agent's requests."""
     version, commands, requests = cluster.version, Shapes(), Shapes()
@@ -674,6 +788,8 @@ def device_scenario(cluster, release, make_home):
         requests_of_0_3(cluster, make_home, command, ask)
     if release.level >= 4:
         requests_of_0_4(cluster, make_home, command, ask)
+    if release.level >= 5:
+        requests_of_0_5(cluster, make_home, command, ask)
     return commands, requests
 
 
@@ -688,7 +804,7 @@ def test_wardpost_and_its_agent_answer_with_every_released_member(release, make_
     assert set(released_help.verbs(release, "wardpost")) - covered == set()
     tables = release.source("agent/requests.c", "agent/service.c", "client/core/**/requests.c",
                             "client/device/service.c")
-    offered = set(re.findall(r'\{"([a-z]+)", (?:do|wp)_\w+[,}]', tables))
+    offered = set(re.findall(r'\{"([a-z-]+)", (?:do|wp)_\w+[,}]', tables))
     # An agent starts only in an enrolled home, so it always refuses `enrol`.
     assert len(offered) >= MINIMUM[release]["requests"] and offered - old_requests.labels() <= {"enrol"}
     assert {f"event {name}" for name in ("message", "delete", "state", "stop")} <= old_requests.labels()

@@ -1,6 +1,6 @@
-"""STAT messages that are open when a release stops go on, and end, under the current programs.
+"""Pages that are open when a release stops go on, and end, under the current programs.
 
-Every page here has the same chain: Ben, Cem, the team #icu with Dee, and Eve as the last resort. No deadline
+Every STAT here has the same chain: Ben, Cem, the team #icu with Dee, and Eve as the last resort. No deadline
 passes by itself. The current servers start with a clock that is ahead by just over one deadline."""
 import pytest
 
@@ -9,7 +9,7 @@ from enrolled import await_plan, found_in
 from paging import Pager, outcome
 
 from .recordings import Left
-from .versions import CURRENT, V0_3, V0_4, restricted, since, stored_since
+from .versions import CURRENT, LINK, REPORTS, V0_3, V0_4, V0_5, restricted, since, stored_since
 
 DEADLINE_S = 1200
 CHAIN = ("ben", "cem", "dee", "eve")
@@ -211,6 +211,73 @@ def test_a_correction_reaches_the_readers_that_the_release_stored(pages):
     for home in pages.dee, pages.eve, pages.ben:
         home.start(CURRENT)
         wait_until(lambda: "corrected" in home.texts("@lab"), 60, "the correction")
+
+
+def store_lists_and_links(pages, signal):
+    """Of Ben's four urgent pages, one each is unopened, opened, forwarded and taken."""
+    pages.open()
+    cluster, ann, ben = pages.cluster, pages.ann, pages.ben
+    cluster.ctl("role", "eligible", "cardio", "ben", "eve")
+    cluster.ctl("policy", "set", "urgent_deadline_s", DEADLINE_S)
+    await_plan(ann, "%cardio", "ben", "cem")
+    pages.ids = {text: ann.send(to, text, lane="urgent")["id"] for to, text in
+                 (("%cardio", "CANARY unopened"), ("%cardio", "CANARY opened"), ("ben", "CANARY forwarded"))}
+    ben.await_text("CANARY unopened")
+    ann.reply("CANARY unopened", "CANARY follow-up")
+    ben.read("CANARY opened")
+    ben.ask("take", key=ben.read("CANARY forwarded"))
+    ben.ask("forward", id=pages.ids["CANARY forwarded"], to="dee", text="yours")
+    pages.dee.await_text("CANARY forwarded")
+    with Pager(cluster, *pages.lab) as lab:
+        result = lab.page("CANARY preliminary", "ben", lane="urgent", link="order-17").user("wp-id")
+    pages.ids["CANARY preliminary"] = result
+    ben.ask("take", key=ben.read("CANARY preliminary"))
+    ann.await_text("yours")
+    for text, step in ("opened", "opened"), ("forwarded", "forwarded"), ("preliminary", "opened"):
+        wait_until(lambda: pages.names(pages.ids[f"CANARY {text}"], step), 60, f"the trace of {text}")
+    wait_until(lambda: not any(home.ask("state")["waiting"] for home in pages.homes.values()), 60, "outboxes")
+    pages.traces = {page: pages.steps(page) for page in pages.ids.values()}
+    pages.stop(signal)
+
+
+@stored_since(V0_5)
+@pytest.mark.parametrize("signal", ["TERM", pytest.param("KILL", marks=pytest.mark.slow)])
+def test_lists_links_and_forwards_go_on(pages, signal):
+    """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
+    pages.by(store_lists_and_links, f"lists-{signal}", signal)
+    cluster, ann, ben, eve = pages.cluster, pages.ann, pages.ben, pages.eve
+    if signal == "TERM":
+        assert cluster.stored_kinds() >= {LINK, REPORTS}
+
+    pages.shift_clock(1000 * (DEADLINE_S + 1))
+    cluster.start_all(CURRENT)
+    for page, steps in pages.traces.items():
+        assert restricted(pages.steps(page)[:len(steps)], steps) == steps
+
+    # Ann and Ben are offline, so the next holder can get these only from the cluster.
+    cluster.ctl("role", "assign", "cardio", "eve", "--until", "12h")
+    eve.start(CURRENT)
+    key = eve.await_text("CANARY unopened")["key"]
+    eve.await_text("CANARY follow-up", lambda row: row.get("page_key") == key)
+
+    # A later report reaches the earlier one's taker, although it is addressed to somebody else.
+    with Pager(cluster, *pages.lab) as lab:
+        assert lab.ask("previous", link="order-17") == {"to": "@ben"}
+        assert lab.page("CANARY final", "eve", link="order-17").code == 0
+    ben.start(CURRENT)
+    ben.await_text("CANARY preliminary", lambda row: row.get("has_later_report"))
+    for home in ben, eve:
+        home.await_text("CANARY final")
+    assert sorted(eve.texts("@ann")) == ["CANARY follow-up", "CANARY unopened"]
+
+    # The deadline has passed for the page that nobody opened, and for the forward that nobody took.
+    ann.start(CURRENT)
+    ann.await_text("CANARY unopened", lambda row: "unopened" in row)
+    for home in ann, ben:
+        page = home.await_text("CANARY forwarded", lambda row: "returned" in row)
+        assert page["returned"]["chat"] == "@dee"
+    assert "unopened" not in ann.await_text("CANARY opened")
+    assert found_in(cluster.dir, "CANARY") == []
 
 
 @pytest.mark.slow

@@ -4,7 +4,7 @@ import pytest
 
 from conftest import wait_until
 
-from .versions import CURRENT, V0_4, only
+from .versions import CURRENT, V0_4, only, stored_by
 
 
 def find(home, text, holds=lambda message: True):
@@ -83,12 +83,11 @@ def test_two_patients_in_both_directions(release, make_cluster, make_home):
     assert find(old, "can't take")["page"]["id"] == find(old, "bed 17")["id"]
 
 
-@pytest.mark.slow
-@only(V0_4)
-def test_only_unfinished_pages_are_work_after_an_upgrade_or_a_rollback(release, make_cluster, make_home):
-    cluster = make_cluster(CURRENT)
+def store_pages_in_each_state(left):
+    left.cluster = cluster = left.make_cluster(left.release)
     cluster.ctl("policy", "set", "stat_deadline_s", "3600")
-    homes = noor, mira, otto = [make_home(release, cluster.link(user)) for user in ("noor", "mira", "otto")]
+    homes = [left.make_home(left.release, cluster.link(user)) for user in ("noor", "mira", "otto")]
+    left.noor, left.mira, left.otto = noor, mira, otto = homes
     for text in ("was done", "was forwarded", "was taken"):
         noor.send("mira", text, lane="stat")
         act(mira, "acknowledge", text)
@@ -103,20 +102,33 @@ def test_only_unfinished_pages_are_work_after_an_upgrade_or_a_rollback(release, 
     find(noor, "was read", lambda page: page["state"] == "read")
     noor.send("mira", "was unread", lane="urgent")
     find(mira, "was unread")
-    texts = [message["text"] for message in mira.chat("@noor")]
-
+    left.texts = mira.texts("@noor")
     for home in homes:
         home.stop()
+    cluster.stop_all()
+
+
+@pytest.mark.slow
+@stored_by(V0_4)
+def test_only_unfinished_pages_are_work_after_an_upgrade_or_a_rollback(release, left):
+    left.by(store_pages_in_each_state, "unsorted")
+    homes = noor, mira, otto = left.noor, left.mira, left.otto
+
+    left.cluster.start_all(CURRENT)
+    left.cluster.upgrade()
+    for home in homes:
         home.start(CURRENT)
     expected = {"was taken": "Taken by you", "was forwarded": "Waiting for otto",
                 "was open": "Waiting for you", "was unread": "Waiting for you"}
-    assert [message["text"] for message in mira.chat("@noor")] == texts
+    assert mira.texts("@noor") == left.texts
     assert open_pages(mira) == expected
     assert open_pages(noor).keys() == expected.keys()
     assert open_pages(otto) == {"was forwarded": "Waiting for you"}
     assert replies(noor, "was taken") == [("give atropine", "check")]
     shows(mira, "was read", "Read")
 
+    if release.recorded:
+        return
     mira.stop()
     mira.start(release)
     noor.send("mira", "meanwhile", lane="urgent")

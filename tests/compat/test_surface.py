@@ -8,10 +8,10 @@ import re
 
 import pytest
 
-from conftest import run
+from conftest import need_program, run
 
 from . import released_help
-from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_3, V0_4, with_releases
+from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_3, V0_4, V0_5, with_releases
 
 USAGE, CONFIG = 64, 78
 
@@ -26,7 +26,7 @@ SAMPLES = {
     "NUMBER": "2", "NAMES": "router-2", "B": "1", "LIMIT": "10m", "WHEN": "oldest", "HOURS": "2",
     "OVERRIDE": "2", "ORDER": "dmy", "COPIES": "3", "--zone": "Europe/London",
     "--listen": "missing/console.sock", "MS": "2", "GROUP": "sender", "ROUTE:TARGET": "pager:4711",
-    "--shifts": "Day 08:00-20:00",
+    "--shifts": "Day 08:00-20:00", "--layout": "Date=date", "--clock-change": "after",
 }
 # Lower bounds on what is found in each release, so that a broken pattern cannot pass for success.
 MINIMUM = {
@@ -40,6 +40,9 @@ MINIMUM = {
     V0_4: {"wardpostctl verbs": 115, "wardpostctl probes": 980, "wardpost verbs": 29, "wardpost probes": 200,
            "router keys": 44, "gateway keys": 37, "bridge keys": 42, "metrics": 175, "policies": 29,
            "log events": 170},
+    V0_5: {"wardpostctl verbs": 119, "wardpostctl probes": 1100, "wardpost verbs": 29, "wardpost probes": 200,
+           "router keys": 44, "gateway keys": 38, "bridge keys": 42, "metrics": 182, "policies": 33,
+           "log events": 180},
 }
 # What a verb needs besides its arguments. With these, no command starts a process or opens a connection.
 REQUIRED = {
@@ -62,6 +65,8 @@ REQUIRED = {
     "user cards": ["--replace"],
     "console --listen": ["--url", SAMPLES["URL"]],
     "console --url": ["--listen", SAMPLES["--listen"]],
+    "console --self-service": ["--listen", SAMPLES["--listen"], "--url", SAMPLES["URL"]],
+    "relay": ["--socket", "missing"],
     "delete": ["--yes"],
     "notices": ["--as", "ann/phone"],
     "receipts": ["--as", "ann/phone"],
@@ -81,7 +86,9 @@ def exit_status(version, program, words, folder):
     """Runs a command where the playground is empty, and there is no home or configuration."""
     # Without this folder, wardpostctl would turn to a router that is installed on the machine.
     (folder / "playground").mkdir(parents=True)
-    environment = {**os.environ, "HOME": str(folder), "WARDPOST_HOME": "home"}
+    (folder / "ssh").symlink_to(need_program("false"))  # So that --ssh reaches no host.
+    environment = {**os.environ, "HOME": str(folder), "WARDPOST_HOME": "home",
+                   "PATH": f"{folder}:{os.environ['PATH']}"}
     return version.run(program, *words, check=None, cwd=folder, env=environment).returncode
 
 
@@ -242,6 +249,7 @@ def constants_of(program, folder):
     return (folder / "rodata").read_bytes()
 
 
+@pytest.mark.slow
 def test_log_event_names_exist(release, tmp_path):
     """Most events need a fault to occur, so this looks for their names in the programs."""
     sources = release.source("**/*.c")

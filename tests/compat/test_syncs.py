@@ -10,7 +10,7 @@ import yaml
 from slapd import Slapd
 
 from .shapes import Shapes
-from .versions import CURRENT, V0_3, since, stored_since
+from .versions import CURRENT, V0_3, V0_5, restricted, since, stored_since
 
 pytestmark = pytest.mark.slow
 
@@ -112,3 +112,40 @@ def test_a_feed_keeps_its_settings_and_its_shifts(left):
     assert shifts(left) == left.before == [(0, "omar"), (1, "priya")]
     sync_rota(left, "Registrar: Omar Müller", "priya", "Omar Müller")
     assert shifts(left) == [*left.before, (2, "omar")]
+
+
+def sync_table(left, *rows):
+    first = datetime.date(1970, 1, 1) + datetime.timedelta(left.first_day)
+    lines = (f"{first + datetime.timedelta(day)},{row}\n" for day, row in enumerate(rows))
+    (left.folder / "rota.csv").write_text("Quand,Qui,Quoi,Secours\n" + "".join(lines))
+    left.cluster.ctl("role", "sync", "--config", left.folder / "feeds")
+
+
+def store_a_layout(left):
+    left.cluster = cluster = left.make_cluster(left.release)
+    for words in ("user add omar", "user add priya", "role add cardio"):
+        cluster.ctl(*words.split())
+    feed = left.folder / "feeds/cardio.yaml"
+    feed.parent.mkdir()
+    feed.touch(0o600)
+    feed.write_text(f"url: {left.folder}/rota.csv\nzone: UTC\nclock_change: after\n"
+                    "layout: 'Quand=date, Qui=name, Quoi=shift, *=ignore'\n"
+                    "shifts: 'Q=18:00-06:00, Z=06:00-18:00, K=off'\n")
+    left.first_day = int(1000 * time.time()) // DAY_MS + 10
+    sync_table(left, "omar,Q,priya", "priya,K,omar", "priya,Z,omar")
+    left.before = cluster.ctl_json("role", "show", "cardio")["shifts"]
+    cluster.stop_all()
+
+
+@stored_since(V0_5)
+def test_a_feed_keeps_its_layout(left):
+    """Only the layout says what the columns and the shifts mean."""
+    left.by(store_a_layout, "layout")
+
+    left.cluster.start_all(CURRENT)
+
+    assert shifts(left) == [(0.75, "omar"), (2.25, "priya")]
+    sync_table(left, "omar,Q,priya", "priya,K,omar", "priya,Z,omar", "omar,Z,priya")
+    *kept, added = left.cluster.ctl_json("role", "show", "cardio")["shifts"]
+    assert restricted(kept, left.before) == left.before
+    assert shifts(left)[-1] == (3.25, "omar") and added["until_ms"] - added["from_ms"] == DAY_MS / 2

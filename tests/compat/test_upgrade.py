@@ -13,7 +13,7 @@ from rawmqtt import Device, new_id
 from sealing import enrol_on_the_wire, make_team
 from traffic import Receiver, compare, people, start_senders
 
-from .versions import CURRENT, RELEASES, V0_1, V0_2, below, only
+from .versions import CURRENT, V0_1, V0_2, below, since
 
 ROUTERS = ["router-1", "router-2", "router-3"]
 GATEWAYS = ("gateway-1", "gateway-2")
@@ -100,6 +100,7 @@ class Alarms:
             assert [display.take().payload.decode() for _ in texts] == texts
 
 
+@pytest.mark.slow
 def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, request, tmp_path):
     roomy = {router: {"limits.mailbox_messages_max": 1000000} for router in ROUTERS}
     cluster = make_cluster(release, "--routers", "3", "--gateways", "2", settings=roomy)
@@ -209,15 +210,14 @@ def test_settings_of_later_levels_wait_for_the_upgrade(release, released, tmp_pa
 
 
 @pytest.mark.slow
-@below(CURRENT.level)
-def test_a_released_gateway_is_refused_after_the_upgrade(release, released):
+def test_a_released_gateway_is_refused_after_the_upgrade(release, released, higher):
     cluster = released
     assert cluster.level() == release.level
     cluster.stop_all()
-    cluster.start_all(CURRENT)
+    cluster.start_all(higher)
     assert cluster.level() == release.level
     upgraded = cluster.ctl_json("cluster", "upgrade")
-    assert (upgraded["before"], upgraded["feature_level"]) == (release.level, CURRENT.level)
+    assert (upgraded["before"], upgraded["feature_level"]) == (release.level, higher.level)
 
     cluster.kill("gateway-1", "TERM")
     command = [release.program("wardpost-gateway"), "--config", cluster.dir / "gateway-1/gateway.yaml"]
@@ -232,13 +232,13 @@ def test_a_released_gateway_is_refused_after_the_upgrade(release, released):
 
 
 @pytest.mark.slow
-@only(*(release for release in RELEASES if V0_2.level <= release.level < CURRENT.level))
-def test_a_released_router_does_not_start_on_data_of_a_higher_level(release, make_cluster):
-    cluster = make_cluster(CURRENT)
+@since(V0_2)
+def test_a_released_router_does_not_start_on_data_of_a_higher_level(release, make_cluster, higher):
+    cluster = make_cluster(higher)
     cluster.add_user("ann")
     cluster.kill("router-1", "TERM")
     refused = release.run("wardpost-router", "--config", cluster.dir / "router-1/router.yaml", check=None)
-    assert refused.returncode > 0 and f"level {CURRENT.level}" in refused.stderr, refused
+    assert refused.returncode > 0 and f"level {higher.level}" in refused.stderr, refused
     cluster.start("router-1")
     assert [row["user"] for row in cluster.ctl_json("user", "list")["users"]] == ["ann"]
 

@@ -1,8 +1,12 @@
 """The releases and the current build, and playgrounds and device homes that can switch between them."""
+import contextlib
 import json
 import os
 import pathlib
+import shutil
 import subprocess
+import sys
+import tempfile
 from typing import NamedTuple
 
 import pytest
@@ -43,10 +47,13 @@ V0_1 = Version("0.1.0", ROOT / "build/released-0.1.0", 1)
 V0_2 = Version("0.2.0", ROOT / "build/released-0.2.0", 2)
 V0_3 = Version("0.3.0", ROOT / "build/released-0.3.0", 3)
 V0_4 = Version("0.4.0", ROOT / "build/released-0.4.0", 4)
-RELEASES = [V0_1, V0_2, V0_3, V0_4]
+V0_5 = Version("0.5.0", ROOT / "build/released-0.5.0", 5)
+RELEASES = [V0_1, V0_2, V0_3, V0_4, V0_5]
 LATEST = RELEASES[-1]
 CURRENT = Version("current", BUILD, 5)
 SERVERS = {"router": V0_1, "gateway": V0_1, "bridge": V0_3}  # with the first release that has each
+# Tags of router/state/tables/keys.h, which never change.
+LINK, REPORTS, HISTORY, SIGN_INS, PACK = 48, 49, 50, 51, 53
 
 
 def only(*releases):
@@ -60,11 +67,14 @@ def since(first):
     return only(*RELEASES[RELEASES.index(first):])
 
 
+def stored_by(*releases):
+    """The same for a test that uses `Left.by`. It also runs on the recordings of these releases."""
+    programs = [pytest.param(release, marks=pytest.mark.recordable) for release in releases]
+    return only(*programs, *(release._replace(recorded=True) for release in releases))
+
+
 def stored_since(first):
-    """The same for a test that uses `Left.by`. It also runs on the recordings of the superseded releases."""
-    releases = RELEASES[RELEASES.index(first):]
-    recordings = [release._replace(recorded=True) for release in releases[:-1]]
-    return lambda test: pytest.mark.recordable(only(*releases, *recordings)(test))
+    return stored_by(*RELEASES[RELEASES.index(first):])
 
 
 def below(level):
@@ -77,6 +87,16 @@ def with_releases(name, firsts):
     pairs = [pytest.param(release, key, id=f"{release.name}-{key}")
              for key, first in firsts.items() for release in RELEASES[RELEASES.index(first):]]
     return pytest.mark.parametrize(("release", name), pairs, indirect=["release"])
+
+
+def combined(name, tree, control, servers, level):
+    """A version in `tree` with the wardpostctl of `control`, and the servers of the folder `servers`."""
+    version = Version(name, tree, level)
+    (tree / "bin").mkdir(parents=True)
+    shutil.copy2(control.program("wardpostctl"), tree / "bin")
+    for server in ("wardpost-router", "wardpost-gateway"):
+        version.program(server).symlink_to(servers / server)
+    return version
 
 
 def assert_runs(pid, program):
@@ -129,6 +149,13 @@ class Cluster(Playground):
     def link(self, user, *options):
         return self.ctl_json("enrol", user, *options)["link"]
 
+    def stored_kinds(self, text=""):
+        """The tags of the stopped first router's records that contain the text. It reads a copy."""
+        with tempfile.TemporaryDirectory() as copy:
+            shutil.copytree(self.dir / "router-1/data/state", copy, dirs_exist_ok=True)
+            keys = run(sys.executable, ROOT / "tests/e2e/state_tool.py", copy, "find", text, check=0).stdout
+        return {bytes.fromhex(key)[5] for key in keys.split() if len(key) >= 12}  # after a prefix and a shard
+
     def level(self):
         return self.ctl_json("cluster", "status")["feature_level"]
 
@@ -171,11 +198,41 @@ class Home(Agent):
 
         return wait_until(found, 60, f"{member!r} of {message_id} in {chat}")[0]
 
+    def await_text(self, text, holds=bool):
+        """Returns the message with this text, once holds(message) is true. Searching opens nothing."""
+        def found():
+            rows = self.ask("search", text=text, count=1000)["messages"]
+            return [row for row in rows if row["text"] == text and holds(row)]
+
+        return wait_until(found, 60, f"{text!r} on {self.home.name}")[0]
+
+    def await_status(self, text, status):
+        return self.await_text(text, lambda row: row.get("status", {}).get("text") == status)
+
+    def read(self, text):
+        """Opens the message with this text as a person does, and returns its key."""
+        row = self.await_text(text)
+        self.ask("read", chat=row["chat"], keys=[row["key"]])
+        return row["key"]
+
+    def reply(self, page, text):
+        """Writes on the screen of the page with that text, and waits until the cluster has the link."""
+        self.ask("send", page=self.await_text(page)["key"], text=text)
+        return self.await_text(text, lambda row: row.get("link", {}).get("state") == "linked")
+
+    def await_replay(self):
+        self.online()
+        wait_until(lambda: "replaying" not in self.ask("state"), 60, "the end of the replay")
+
     def close(self):
         """Stops the agent, including one that a command started. A refused PIN would prevent that."""
-        self.version.run("wardpost", "--home", self.home, "stop", check=None)
-        if self.process:
+        if self.process:  # The command would wait a second for a process that nobody has reaped.
+            self.process.terminate()
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self.process.wait(20)
             self.kill()
+        if self.pid():
+            self.version.run("wardpost", "--home", self.home, "stop", check=None)
 
 
 def json_values(text):

@@ -1,4 +1,4 @@
-"""A released cluster with one of everything that feature levels 2 to 4 added to the directory."""
+"""A released cluster with one of everything that feature levels 2 to 5 added to the directory."""
 from conftest import wait_until
 from disasters import connect
 from paging import Pager, outcome
@@ -40,6 +40,8 @@ class Ward(Left):
                       "user add reused --reuse --name Rosa"):
             cluster.ctl(*words.split())
         cluster.publish_gateways()
+        if release.level >= 5:  # Only then is Ann's enrolment stored as a sign-in.
+            cluster.ctl("policy", "set", "history_hours", "72")
 
         self.ann = ann = self.make_home(release, cluster.link("ann"))
         ann.online()
@@ -50,6 +52,8 @@ class Ward(Left):
             self.add_level_3()
         if release.level >= 4:
             self.add_level_4()
+        if release.level >= 5:
+            self.add_level_5()
         ann.stop()
 
     def add_level_3(self):
@@ -77,6 +81,19 @@ class Ward(Left):
                       "policy set urgent_deadline_s 900"):
             self.cluster.ctl(*words.split())
 
+    def add_level_5(self):
+        """Everybody has history. Noor is on a shared phone. Ida's is locked, which bars her."""
+        for policy in ("shift_hours 13", "reroute_unopened all", "device_keep_days 400"):
+            self.cluster.ctl("policy", "set", *policy.split(), "--yes")
+        for user in ("noor", "ida"):
+            self.make_home(self.release, self.cluster.link(user, "--shift"), "246813", "shared").stop()
+        self.cluster.ctl("device", "lock", "ida/shared")
+        self.sign_ins = self.ann.ask("sign-ins")["sign_ins"]
+
+    def level_5_directory(self):
+        noor, ida = (self.cluster.admin("GET", f"/v1/users/{user}/devices") for user in ("noor", "ida"))
+        return {"end of the shift": noor["devices"][0]["until_ms"], "barred": ida["barred_ms"]}
+
     def level_4_directory(self):
         rings, teams = self.cluster.ctl_json("ring", "list"), self.cluster.admin("GET", "/v1/teams")
         return {"rings": {(row["address"], kind): row[kind]["target"]
@@ -102,6 +119,7 @@ class Ward(Left):
         teams = rows("teams", "team", "members", "senders", "cover", "phone", "directory_key")
         return {**(self.level_3_directory() if self.release.level >= 3 else {}),
                 **(self.level_4_directory() if self.release.level >= 4 else {}),
+                **(self.level_5_directory() if self.release.level >= 5 else {}),
                 "users": users, "teams": teams,
                 "devices": {user: rows(f"users/{user}/devices", "device", "locked", "push")
                             for user, *_ in users},
@@ -117,6 +135,11 @@ class Ward(Left):
         if self.release.level >= 4:
             for word in ("'4001'", "pager:4002", "'4003'", "sms:+447700900123", "Intensive"):
                 assert word in str(before)
+        if self.release.level >= 5:
+            wanted = {"history_hours": "72", "shift_hours": "13", "reroute_unopened": "all",
+                      "device_keep_days": "400"}
+            assert before["policies"].items() >= wanted.items()
+            assert before["end of the shift"] > before["barred"] > 0
         assert before["gateway list"]["list"]
         assert restricted(self.directory(), before) == before
 
@@ -138,3 +161,6 @@ class Ward(Left):
             wait_until(lambda: "by alias" in self.ann.texts("@lab"), 30, "the page to her role")
             people = self.ann.ask("group", group=self.group)["group"]["people"]
             assert {row["user"]: row["owner"] for row in people} == {"ann": True, "bob": False}
+        if self.release.level >= 5:
+            assert [row["device"] for row in self.sign_ins] == ["phone"]
+            assert restricted(self.ann.ask("sign-ins")["sign_ins"], self.sign_ins) == self.sign_ins

@@ -21,7 +21,6 @@ def next_control(tmp_path):
     return tmp_path / "wardpostctl"
 
 
-@pytest.mark.slow
 def test_restart_node_by_node_into_the_next_release(make_playground, next_control):
     cluster = make_playground("--routers", "3", settings={f"router-{i}": {"limits.mailbox_messages_max": 1000000} for i in (1, 2, 3)})
     cluster.ctl("cluster", "await-safe")

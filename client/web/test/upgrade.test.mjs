@@ -1,5 +1,8 @@
 // An app that was installed from a release works with the current servers, updates itself and keeps its store.
 // WP_RELEASE names a release other than the latest.
+
+// Only CI runs the tests below.
+
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync, readdirSync, realpathSync, rmSync } from "node:fs";
@@ -12,14 +15,11 @@ import { BIN, eventually, ROOT, Ward } from "./ward.mjs";
 
 const NO_HISTORY = 3;
 const CODE = /^(app-\w+\.js|wardpost-\w+\.wasm)$/;
-const RELEASE = process.env.WP_RELEASE ?? "0.4.0";
-const LEVEL = { "0.2.0": 2, "0.3.0": 3, "0.4.0": 4 }[RELEASE];
-const built = spawnSync(join(ROOT, "tools/build-released"), [RELEASE, `${RELEASE}-web`], { encoding: "utf8" });
-const skip = built.status === NO_HISTORY && process.env.WP_EFFORT !== "ci" && built.stderr;
-const ward = new Ward();
+const RELEASE = process.env.WP_RELEASE ?? "0.5.0";
+const LEVEL = { "0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5 }[RELEASE];
 const expected = []; // The whole conversation.
-let ann, released;
-after(() => ward.stop());
+let ward, ann, released, skipped;
+after(() => ward?.stop());
 
 /** The script and the device core of a built app. Each name holds the hash of its file. */
 function codeIn(folder) {
@@ -36,8 +36,13 @@ function runs(phone, folder) {
   });
 }
 
-test("an installed app of a release outlives the upgrade, updates itself and opens its store whole", { skip }, async () => {
+test("an installed app of a release outlives the upgrade, updates itself and opens its store whole", async (t) => {
+  // This file is also loaded when none of its tests is selected, so the release is built only here.
+  const built = spawnSync(join(ROOT, "tools/build-released"), [RELEASE, `${RELEASE}-web`], { encoding: "utf8" });
+  skipped = built.status === NO_HISTORY && process.env.WP_EFFORT !== "ci" && built.stderr;
+  if (skipped) return t.skip(skipped);
   assert.equal(built.status, 0, built.stdout + built.stderr);
+  ward = new Ward();
   const current = ward.web;
   released = realpathSync(join(ROOT, `build/released-${RELEASE}-web`));
   assert.equal(codeIn(released).length, 2);
@@ -64,6 +69,14 @@ test("an installed app of a release outlives the upgrade, updates itself and ope
   await exchange("left heel");
   // It comes from a third person, because a reply would have to answer it.
   await di.wardpost("send", "ann", "bed 4", "--lane", "stat", "--wait");
+  if (LEVEL >= 5) {
+    await di.wardpost("send", "ann", "bed 7", "--lane", "urgent", "--wait");
+    await ann.openPage("bed 7");
+    await ann.tap("Take");
+    await ann.status("bed 7", "Taken by you");
+    await ann.field.fill("typed on the page");
+    await ann.open("Cy Young");
+  }
   await ann.installed();
 
   // The servers and the app that they serve are replaced under the open page.
@@ -80,9 +93,13 @@ test("an installed app of a release outlives the upgrade, updates itself and ope
 
   await ward.gateways("kill");
   await ann.send("queued across the update");
-  await ann.status("queued across the update", "Queued");
+  await ann.status("queued across the update", LEVEL >= 5 ? "Sending" : "Queued");
   const draft = LEVEL >= 3 ? "an old draft" : "";
-  if (draft) {
+  if (LEVEL >= 5) {
+    await ann.field.fill(draft);
+    await ann.toList();
+    await ann.row("Cy Young").getByText("Draft").waitFor();
+  } else if (draft) {
     await ann.field.fill(draft);
     await ann.open("Di Eng");
     await ann.field.fill("typed under the STAT");
@@ -106,7 +123,12 @@ test("an installed app of a release outlives the upgrade, updates itself and ope
   const photo = ann.page.getByRole("dialog").getByRole("img");
   await eventually(async () => assert.deepEqual(await photo.evaluate(({ width, height }) => [width, height]), [24, 16]));
   await ann.tap("Close");
-  if (draft) {
+  if (LEVEL >= 5) {
+    await ann.lists(["bed 4", "bed 7"]);
+    await ann.openPage("bed 7");
+    await ann.status("bed 7", "Taken by you");
+    assert.equal(await ann.field.inputValue(), "typed on the page");
+  } else if (draft) {
     await ann.open("Di Eng");
     assert.equal(await ann.field.inputValue(), "typed under the STAT");
   }
@@ -120,9 +142,8 @@ test("an installed app of a release outlives the upgrade, updates itself and ope
   assert.deepEqual(ann.faults, []);
 });
 
-// Only CI runs the tests below.
-
-test("it can then unlock with a face or finger, and the release still opens its files with the PIN", { skip }, async () => {
+test("it can then unlock with a face or finger, and the release still opens its files with the PIN", async (t) => {
+  if (skipped) return t.skip(skipped);
   await ann.field.fill("a draft");
   await ann.toList();
   await ann.sees("Draft");
