@@ -66,6 +66,7 @@ void rig_map_send(struct rig_router *router)
         map.n_places += router->terms[i] > 0;
     }
     map.version = router->roster;
+    map.feature_level = router->feature_level;
     map.hash_key = (ProtobufCBinaryData){16, rig->router.hash_key};
     map.shard_count = RIG_SHARDS;
     map.places = rows;
@@ -171,6 +172,8 @@ static void submit_answer(struct rig_router *router, uint64_t ticket, int error)
     if (error == WP_E_NOT_SEALED) {
         reply.devices =
             (ProtobufCBinaryData){router->devices.size, (uint8_t *)(uintptr_t)router->devices.data};
+        reply.team = (ProtobufCBinaryData){router->team.size, (uint8_t *)(uintptr_t)router->team.data};
+        reply.batches = router->team.size > 0;
     }
     reply.ticket = ticket;
     reply.error = error;
@@ -207,6 +210,7 @@ static void submit_take(struct rig_router *router, const Wp__Submit *submit)
     row->gateway_made_id = envelope->header->gateway_made_id;
     row->sealing = envelope->header->sealing;
     row->key_parts = envelope->n_key_parts;
+    row->team_epoch = envelope->header->team_epoch;
     bool plain = row->sealing == WP__SEALING__PLAIN && router->devices.size > 0;
     if (!router->silent) {
         int error = router->answer                          ? router->answer

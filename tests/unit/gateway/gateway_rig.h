@@ -31,6 +31,7 @@ struct rig_submit {
     bool gateway_made_id;
     Wp__Sealing sealing;
     size_t key_parts;
+    uint64_t team_epoch;
 };
 
 struct rig_attached {
@@ -47,6 +48,8 @@ struct rig_router {
     const char *name;
     uint64_t terms[RIG_SHARDS]; /* in which it leads; 0 = it does not */
     uint64_t roster;            /* version of the list of routers that it tells; 0 = it tells none */
+    uint32_t feature_level;     /* that its map names */
+    struct wp_slice team;       /* packed Team, which it names when it answers WP_E_NOT_SEALED */
     bool lists_other;           /* the other router stands in the list */
     bool no_lease;              /* lease requests are not answered */
     uint32_t lease_count;
