@@ -8,7 +8,7 @@ import pytest
 from conftest import EFFORT, SLOW, wait_until
 from rawmqtt import DISCONNECT, PUBACK, Device
 from replicas import ROOMY, ROUTERS, leaders
-from traffic import Receiver, await_acknowledged, compare, drain, drain_all, finish_and_compare, people, start_senders
+from traffic import Receiver, await_acknowledged, compare, drain, drain_all, finish_all, finish_and_compare, people, start_senders
 
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
 KILLS = {"soak": 20}.get(EFFORT, 6) if SLOW == 1 else 4
@@ -44,7 +44,7 @@ def test_a_router_killed_under_load_loses_nothing(cluster):
     await_acknowledged(senders, 20 * KILLS)
     for sender in senders:
         sender.finish()
-    received = {receiver.person[0].split("/")[0]: receiver.finish() for receiver in receivers}
+    received = finish_all(receivers)
     acknowledged = compare(senders, received)
     print(f"{KILLS} kills, {acknowledged} acknowledged messages, 0 lost")
     assert acknowledged > 20 * KILLS

@@ -10,7 +10,7 @@ import time
 import pytest
 
 from conftest import EFFORT, SLOW
-from traffic import ROOMY, Receiver, await_acknowledged, compare, finish_and_compare, people, start_senders
+from traffic import ROOMY, Receiver, await_acknowledged, compare, finish_all, finish_and_compare, people, start_senders
 
 KILLS = {"soak": 25}.get(EFFORT, 20) if SLOW == 1 else 5
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
@@ -50,7 +50,7 @@ def test_router_killed_while_devices_receive(make_playground):
     await_acknowledged(senders, 50)
     for sender in senders:
         sender.finish()
-    received = {receiver.person[0].split("/")[0]: receiver.finish() for receiver in receivers}
+    received = finish_all(receivers)
     assert compare(senders, received) > 50
 
 

@@ -10,7 +10,7 @@ import pytest
 from conftest import EFFORT, SLOW, await_stopped, wait_until
 from failover import SHARDS, measure, summary
 from replicas import ROOMY, ROUTERS, leaders
-from traffic import Receiver, await_acknowledged, compare, people, start_senders
+from traffic import Receiver, await_acknowledged, compare, finish_all, people, start_senders
 
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
 KILLS = {"soak": 30}.get(EFFORT, 8) if SLOW == 1 else 3
@@ -66,7 +66,7 @@ def test_routers_and_gateways_killed_under_load_lose_nothing(cluster):
     await_acknowledged(senders, 50 * KILLS)
     for sender in senders:
         sender.finish()
-    received = {receiver.person[0].split("/")[0]: receiver.finish() for receiver in receivers}
+    received = finish_all(receivers)
     acknowledged = compare(senders, received)
     print(f"{KILLS} kills, {acknowledged} acknowledged messages, 0 lost")
     assert acknowledged > 50 * KILLS
@@ -115,5 +115,5 @@ def test_a_leader_that_returns_after_15_s_serves_nothing(cluster):
     await_acknowledged(senders, 500)
     for sender in senders:
         sender.finish()
-    received = {receiver.person[0].split("/")[0]: receiver.finish() for receiver in receivers}
+    received = finish_all(receivers)
     assert compare(senders, received) > 500

@@ -9,7 +9,7 @@ import pytest
 
 from conftest import EFFORT, SLOW, await_stopped, wait_until
 from rawmqtt import DISCONNECT, Closed, Device
-from traffic import ROOMY, Receiver, await_acknowledged, compare, people, start_senders
+from traffic import ROOMY, Receiver, await_acknowledged, compare, finish_all, people, start_senders
 
 GATEWAYS = ["gateway-1", "gateway-2"]
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
@@ -43,7 +43,7 @@ def test_killed_gateways_lose_nothing(pair):
     await_acknowledged(senders, 50 * KILLS)
     for sender in senders:
         sender.finish()
-    received = {receiver.person[0].split("/")[0]: receiver.finish() for receiver in receivers}
+    received = finish_all(receivers)
     acknowledged = compare(senders, received)
     moved = sum(worker.reconnects for worker in senders + receivers)
     print(f"{KILLS} kills, {acknowledged} acknowledged messages, 0 lost; {moved} moves")

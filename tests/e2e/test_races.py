@@ -12,7 +12,7 @@ import pytest
 
 from conftest import BIN, counted, wait_until
 from failover import ROUTERS, leaders, safe
-from traffic import Receiver, compare, people, start_senders
+from traffic import Receiver, compare, finish_all, people, start_senders
 
 GATEWAYS = ("gateway-1", "gateway-2")
 SUPPRESSIONS = pathlib.Path(__file__).with_name("tsan.supp")
@@ -77,5 +77,5 @@ def test_no_data_races_under_load_and_failover(cluster):
 
     for sender in senders:
         sender.finish()
-    received = {receiver.person[0].split("/")[0]: receiver.finish() for receiver in receivers}
+    received = finish_all(receivers)
     counted("messages under ThreadSanitizer", compare(senders, received))

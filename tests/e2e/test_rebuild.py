@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from traffic import Receiver, await_progress, compare, people, start_senders
+from traffic import Receiver, await_progress, compare, finish_all, people, start_senders
 
 ROUTERS = ["router-1", "router-2", "router-3"]
 VICTIM = "router-2"
@@ -76,5 +76,5 @@ def test_a_router_with_a_bad_disk_is_rebuilt_under_load(make_playground, tmp_pat
         receiver.start()
     for sender in senders:
         sender.finish()
-    received = {receiver.person[0].split("/")[0]: receiver.finish() for receiver in receivers}
+    received = finish_all(receivers)
     print(f"{compare(senders, received)} acknowledged messages, 0 lost")

@@ -7,7 +7,7 @@ import shutil
 import pytest
 
 from conftest import BIN, BUILD
-from traffic import Receiver, await_progress, compare, people, start_senders
+from traffic import Receiver, await_progress, compare, finish_all, people, start_senders
 
 NODES = ["router-1", "router-2", "router-3", "gateway-1"]
 
@@ -40,7 +40,7 @@ def test_restart_node_by_node_into_the_next_release(make_playground, next_contro
         assert not refused or node == "gateway-1", f"the restart of {node} refused messages: {refused}"
     for sender in senders:
         sender.finish()
-    received = {receiver.person[0].split("/")[0]: receiver.finish() for receiver in receivers}
+    received = finish_all(receivers)
     acknowledged = compare(senders, received)
     reconnects = sum(sender.reconnects for sender in senders)
     print(f"{acknowledged} acknowledged messages over 4 restarts, {reconnects} reconnects, 0 lost")

@@ -9,7 +9,7 @@ import pytest
 
 from conftest import EFFORT, SLOW, run, wait_until
 from replicas import data, leaders, rebuilt
-from traffic import compare, drain, people, start_senders
+from traffic import compare, drain_all, people, start_senders
 
 ROUTERS = ["router-1", "router-2", "router-3"]
 AWAY = "router-2"
@@ -74,7 +74,7 @@ def check_all_on(playground, router, senders, receiving):
         sender.finish()
     wait_until(lambda: in_step(playground), 60, "all in step")
     wait_until(lambda: led_by(playground, router), 60, f"leadership of {router}")
-    return compare(senders, {person[0].split("/")[0]: drain(playground, person) for person in receiving})
+    return compare(senders, drain_all(playground, receiving))
 
 
 @pytest.mark.slow

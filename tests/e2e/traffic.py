@@ -53,16 +53,18 @@ def take_all(playground, username, device, quiet_s):
 
 
 def await_drained(receivers, quiet_s, timeout_s):
-    """Waits until nothing more comes for them, and the cluster has nothing more."""
+    """Waits until nothing has come for them for quiet_s, and the cluster has nothing more."""
     count, start = -1, time.monotonic()
     while True:
         before, count = count, sum(len(receiver.got) for receiver in receivers)
         if count != before:
             came = time.monotonic()
             assert came < start + timeout_s, "the mailboxes do not get empty"
-        elif time.monotonic() > came + OWED_S or not any(is_owed(one.playground, one.person[0]) for one in receivers):
+        elif time.monotonic() > came + OWED_S:
             return
-        time.sleep(quiet_s)
+        elif time.monotonic() >= came + quiet_s and not any(is_owed(one.playground, one.person[0]) for one in receivers):
+            return
+        time.sleep(0.1)
 
 
 def endpoint(self):
@@ -224,6 +226,11 @@ def drain_all(playground, persons, quiet_s=1.5, timeout_s=90):
     receivers = [Receiver(playground, person, stays=True) for person in persons]
     for receiver in receivers:
         receiver.start()
+    return finish_all(receivers, quiet_s, timeout_s)
+
+
+def finish_all(receivers, quiet_s=1.5, timeout_s=90):
+    """Receiver.finish for several, which share one period of silence: {user: [(id, payload, dup)]}."""
     await_drained(receivers, quiet_s, timeout_s)
     for receiver in receivers:
         receiver.stopping.set()
@@ -286,5 +293,4 @@ def await_progress(senders, what, count=20):
 def finish_and_compare(playground, senders, recipients):
     for sender in senders:
         sender.finish()
-    received = {person[0].split("/")[0]: drain(playground, person) for person in recipients}
-    return compare(senders, received)
+    return compare(senders, drain_all(playground, recipients, timeout_s=90 * len(recipients)))
