@@ -14,7 +14,7 @@ import yaml
 from conftest import ROOT, SLOW, Playground, wait_until
 from enrolled import enrol
 
-API = yaml.safe_load((ROOT / "docs/integrator/openapi.yaml").read_text())
+API = yaml.load((ROOT / "docs/integrator/openapi.yaml").read_text(), yaml.CSafeLoader)
 # Clients must accept new members, but this server must send none that the file does not list.
 for _schema in API["components"]["schemas"].values():
     _schema.setdefault("additionalProperties", False)

@@ -29,6 +29,7 @@ def prose(path):
     return FENCED.sub("", path.read_text())
 
 
+@functools.cache
 def anchors(path):
     """Returns the anchors that GitHub gives to the headings of a page."""
     headings = re.findall(r"^#+ (.+)$", prose(path), re.MULTILINE)
@@ -52,8 +53,11 @@ def test_relative_links_resolve():
 
 def test_pages_that_sources_name_exist():
     sources = [path for path in project_files() if not any(map(path.is_relative_to, HISTORIC))]
-    named = [(source, ROOT / "docs" / page, anchor) for source in sources
-             for page, anchor in PAGE.findall(source.read_text(errors="replace"))]
+    # The expression is slow, and few lines can match it.
+    lines = [(source, line) for source in sources for line in source.read_text(errors="replace").split("\n")
+             if ".md" in line or ".png" in line or ".svg" in line]
+    named = [(source, ROOT / "docs" / page, anchor) for source, line in lines
+             for page, anchor in PAGE.findall(line)]
     assert len(named) > 100
     assert broken(named) == []
 

@@ -1,4 +1,5 @@
 """The operator's manual is true: its commands are ones that the programs know, its names are those of the units."""
+import functools
 import re
 import shlex
 
@@ -22,6 +23,11 @@ def of_program(name):
     return sorted({tuple(words[1:]) for words in lines if words and words[0] == name})
 
 
+@functools.cache
+def help_of(*verb):
+    return run("wardpostctl", *verb, "--help", check=0).stdout
+
+
 def test_there_are_commands_to_check():
     assert len(of_program("wardpostctl")) >= 8 and of_program("wardpost-router") and of_program("make")
 
@@ -33,10 +39,10 @@ def test_the_operators_program_knows_the_command(words):
         place = next(i for i, word in enumerate(words) if word.startswith("--"))
         options.append(words[place])
         del words[place:place + (1 if place + 1 == len(words) or words[place] in ("--json", "--wait") else 2)]
-    verbs = [" ".join(line.split()) for line in run("wardpostctl", "--help", check=0).stdout.splitlines()]
+    verbs = [" ".join(line.split()) for line in help_of().splitlines()]
     verb = next((" ".join(words[:n]) for n in (3, 2, 1) if any(line.startswith(" ".join(words[:n]) + " ") for line in verbs)), None)
     assert verb, f"no such verb: {' '.join(words)}"
-    text = run("wardpostctl", *verb.split(), "--help", check=0).stdout
+    text = help_of(*verb.split())
     names = text.splitlines()[0].split("wardpostctl ")[1].removeprefix(verb).replace("[OPTION]...", "").split()
     required = [name for name in names if not name.startswith("[")]
     assert len(required) <= len(words) - len(verb.split()) <= len(names), f"{verb} takes {names}"
