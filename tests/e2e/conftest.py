@@ -4,14 +4,12 @@ Fixtures: `playground` is fresh and of one test alone; `shared` lives as long as
 running cluster (take names from `unique`); `make_playground` makes more, or ones with other settings. WP_BUILD names the build
 tree (default build/release), WP_E2E_DIR where playgrounds go (a real disk; default in the build tree).
 """
-import http.client
 import itertools
 import json
 import os
 import pathlib
 import re
 import shutil
-import socket
 import subprocess
 import threading
 import time
@@ -20,6 +18,8 @@ import urllib.request
 
 import pytest
 
+import polls
+from polls import AdminConnection
 from port_claims import PortClaims
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -111,7 +111,7 @@ def wait_until(predicate, timeout_s=10, what="condition", setup=False):
             return value
         if time.monotonic() >= end:
             raise (SetupTimedOut if setup else TimedOut)(f"{what} did not come true in {timeout_s * SLOW} s")
-        time.sleep(min(0.15, 0.02 + (time.monotonic() - start) / 10))  # Most predicates start a program.
+        time.sleep(min(0.15, 0.02 + (time.monotonic() - start) / 10))  # Some predicates start a program.
 
 
 def await_stopped(pid):
@@ -165,19 +165,6 @@ def run(*words, timeout_s=60, check=None, **options):
             raise Breach(f"{words}\n{verdict(done.stdout)}\n{done.stdout}\n{done.stderr}")
         raise AssertionError(f"{words} -> {done.returncode}\n{done.stdout}\n{done.stderr}")
     return done
-
-
-class AdminConnection(http.client.HTTPConnection):
-    """HTTP on a unix socket."""
-
-    def __init__(self, path, timeout):
-        super().__init__("router", timeout=timeout)
-        self.path = path
-
-    def connect(self):
-        self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-        self.sock.settimeout(self.timeout)
-        self.sock.connect(self.path)
 
 
 def admin_exchange(socket_path, method, path, body=None, expected=None):
@@ -248,14 +235,14 @@ class Playground:
         return self.start(node, *words)
 
     def status(self):
-        """State of each node by its name."""
+        """State of each node by its name, as wardpostctl prints it. To wait for a state, use polls.node_state."""
         done = self.ctl("playground", "status", "-o", "json", check=None)
         info = json.loads(done.stdout)
         return {node["id"]: node for node in info["routers"] + info["gateways"] + info.get("bridges", [])}
 
     def await_ready(self):
         """A node that takes more than a second to answer is shown as starting."""
-        wait_until(lambda: {node["state"] for node in self.status().values()} == {"ready"}, 30, "every node is ready")
+        wait_until(lambda: polls.all_ready(self), 30, "every node is ready")
 
     # -- people
 
@@ -296,7 +283,7 @@ class Playground:
 
     def pid(self, name):
         """Process number now (it changes with each start)."""
-        return self.status()[name]["pid"]
+        return polls.node_pid(self, name)
 
     def log(self, name):
         path = self.dir / name / "log"
@@ -470,7 +457,7 @@ def shared_playground(playground_folder):
 @pytest.fixture
 def shared(shared_playground):
     """The session's playground. A test that broke it before is answered with one that is up again."""
-    if any(node["state"] != "ready" for node in shared_playground.status().values()):
+    if not polls.all_ready(shared_playground):
         shared_playground.up()
     return shared_playground
 

@@ -152,6 +152,9 @@ class NetCluster(Playground):
         return {name: {"id": name, "pid": process.pid, "state": "ready" if process.poll() is None and self.ready(name) else "down"}
                 for name, process in self.processes.items()}
 
+    def pid(self, name):
+        return self.processes[name].pid
+
     def destroy(self, keep):
         for name in self.gateways + self.routers:
             process = self.processes.get(name)

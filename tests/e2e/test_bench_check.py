@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+import polls
 from conftest import BIN, SLOW, run, wait_until
 from power import BUG, BUG_SLOW_MS, SLOW_MS, power_make
 
@@ -62,9 +63,9 @@ def test_a_fault_is_repaired_when_the_load_is_killed(make_playground):
     playground = make_playground()
     load = [str(word) for word in words(playground, "online", "--users", 5, "--rate", 50, "--seconds", 30, "--fault", "pause-leader@1s+4s")]
     with subprocess.Popen(load, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
-        wait_until(lambda: playground.status()["router-1"]["state"] == "stopped", 20, "the fault")
+        wait_until(lambda: polls.node_state(playground, "router-1") == "stopped", 20, "the fault")
         process.kill()
-    wait_until(lambda: playground.status()["router-1"]["state"] == "ready", 20, "the repair")
+    wait_until(lambda: polls.node_state(playground, "router-1") == "ready", 20, "the repair")
 
 
 @pytest.mark.slow

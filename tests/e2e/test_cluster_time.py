@@ -1,6 +1,7 @@
 """The way back after a start with a wrong clock. Unit tests and the simulator cover the rest in fake time."""
 import time
 
+import polls
 from conftest import wait_until
 
 AHEAD_MS = 3 * 3600_000
@@ -8,8 +9,7 @@ AHEAD_MS = 3 * 3600_000
 
 def test_deadlines_run_while_the_time_is_ahead_and_an_operator_sets_it_back(playground, people):
     def alarms():
-        status = playground.ctl_json("cluster", "status", check=None)
-        return {row["alarm"]: row["text"] for row in status["alarms"]}
+        return {row["alarm"]: row["text"] for row in polls.alarms(playground)}
 
     ann, bob = people("ann"), people("bob")
     playground.restart("router-1", "--env", f"WARDPOST_CLOCK_SKEW_MS={AHEAD_MS}", signal="TERM")

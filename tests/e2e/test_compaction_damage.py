@@ -1,6 +1,7 @@
 """Damage in a block that only a compaction reads stops the router, and its next start rebuilds it."""
 import re
 
+import polls
 from catchup import check_digests
 from conftest import wait_until
 from rawmqtt import PUBACK, Device
@@ -25,7 +26,7 @@ def test_corruption_found_by_a_compaction_exits_65_and_is_rebuilt(make_playgroun
                 assert device.wait(PUBACK).code == 0
 
     def down():
-        return cluster.status()[VICTIM]["state"] == "down"
+        return polls.node_state(cluster, VICTIM) == "down"
 
     def flush():
         """A router first flushes after a random amount, so only a new file shows that it has done so."""

@@ -13,6 +13,7 @@ import time
 
 import pytest
 
+import polls
 from conftest import BIN, SLOW, wait_until
 from rawmqtt import PUBACK, Device
 from traffic import Receiver, drain, drain_all
@@ -248,7 +249,7 @@ def dies_naming(damaged, user, *names):
     playground.start("router-1")
     receiver = Receiver(playground, damaged.persons[user])
     receiver.start()
-    wait_until(lambda: playground.status()["router-1"]["state"] == "down", 20, "the end of the router")
+    wait_until(lambda: polls.node_state(playground, "router-1") == "down", 20, "the end of the router")
     receiver.stopping.set()
     receiver.join(30)
     line = next(line for line in reversed(playground.log("router-1").splitlines()) if "event=router_failed" in line)

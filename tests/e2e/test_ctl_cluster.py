@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+import polls
 from conftest import SLOW, run, unused_path, wait_until
 from replicas import ROUTERS, await_loss
 
@@ -262,7 +263,7 @@ def test_leadership_of_a_shard_is_handed_over(cluster):
 @pytest.mark.slow
 def test_shards_of_a_reactor_are_led_by_the_same_router(cluster):
     def together():  # each router has two reactors
-        leaders = {(row["shard"] % 2, row["leader"]) for row in cluster.ctl_json("shard", "list")["shards"] if row["shard"]}
+        leaders = {(row["shard"] % 2, row["leader"]) for row in polls.cluster_view(cluster)["shards"] if row["shard"]}
         return leaders == {(1, "router-1"), (0, "router-2")}
     wait_until(together, 40, "one leader for the shards of each reactor")
 
@@ -271,7 +272,7 @@ def test_shards_of_a_reactor_are_led_by_the_same_router(cluster):
 def test_what_the_operator_put_somewhere_stays_there(cluster):
     """It stays for the leader's term. On a busy machine an election may end that early, which proves nothing."""
     def leadership():
-        return next((row["leader"], row["term"]) for row in cluster.ctl_json("shard", "list")["shards"] if row["shard"] == 3)
+        return next((row["leader"], row["term"]) for row in polls.cluster_view(cluster)["shards"] if row["shard"] == 3)
 
     def stays():
         to = "router-2" if leader_of(cluster, 3) != "router-2" else "router-3"  # by itself the first one would lead it
@@ -289,7 +290,7 @@ def test_what_the_operator_put_somewhere_stays_there(cluster):
 def test_routers_that_stop_together_do_not_hand_shards_to_and_fro(cluster):
     for pid in [cluster.pid(router) for router in ROUTERS]:
         os.kill(pid, signal.SIGTERM)
-    wait_until(lambda: all(cluster.status()[router]["state"] == "down" for router in ROUTERS), 30, "the end of all routers")
+    wait_until(lambda: all(polls.node_state(cluster, router) == "down" for router in ROUTERS), 30, "the end of all routers")
     given = [re.search(r"shard=(\d+)", line).group(1) for router in ROUTERS for line in cluster.log(router).splitlines()
              if "leadership_handed_over" in line and "reason=stop" in line]
     assert all(given.count(shard) <= 3 for shard in set(given)), given

@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+import polls
 from conftest import BIN, SLOW, run, wait_until
 from power import Power
 from rawmqtt import PUBACK, Device
@@ -97,7 +98,7 @@ def test_a_full_disk_is_told_beside_full_memory(disk):
     playground.up()
 
     def alarms():
-        return {alarm["alarm"] for alarm in playground.ctl_json("cluster", "status")["alarms"]}
+        return {alarm["alarm"] for alarm in polls.alarms(playground)}
 
     alice, bob = playground.add_person("alice"), playground.add_person("bob")
     with Device(playground.endpoint(), *alice) as sender:
@@ -217,7 +218,7 @@ def test_failed_sync(make_playground):
     power.environment = {"WP_POWERCUT_FAIL_SYNC": 40, "WP_POWERCUT_FAIL_NAME": ".log"}
     power.on()
     senders = start_senders(playground, sending, receiving)
-    wait_until(lambda: playground.status()["router-1"]["state"] == "down", 30, "the end of the router")
+    wait_until(lambda: polls.node_state(playground, "router-1") == "down", 30, "the end of the router")
     assert re.search(r"event=(storage_failed|router_failed) exit=74 text=.*Input/output error", playground.log("router-1"))
     power.environment = {}
     power.restore()

@@ -1,10 +1,10 @@
 """Pages by alias, their repeats and states, and silent senders (docs/integrator/pages.md)."""
-import json
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
+import polls
 from conftest import Playground, wait_until
 from enrolled import Agent
 from paging import USER_PROPERTY, Pager, outcome
@@ -203,7 +203,7 @@ def test_an_alias_follows_the_holder_of_its_role(playground, people: Callable[..
 
 
 def silent(playground: Playground) -> list[str]:
-    alarms = json.loads(playground.ctl("cluster", "status", "--json", check=None).stdout)["alarms"]
+    alarms = polls.alarms(playground)
     return [alarm["subject"] for alarm in alarms if alarm["alarm"] == "sender-silent"]
 
 

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 import yaml
 
+import polls
 from conftest import BIN, SLOW, wait_until
 from disasters import REFUSED, connect, empty
 from replicas import data, whole
@@ -30,7 +31,7 @@ def saved_routers(cluster):
 
 
 def warned(cluster, kind):
-    warnings = cluster.ctl_json("cluster", "status")["warnings"]
+    warnings = polls.cluster_view(cluster)["warnings"]
     return [row["text"] for row in warnings if row["warning"] == kind]
 
 
@@ -53,7 +54,7 @@ def test_all_routers_are_replaced_and_everything_is_restarted(make_playground):
         assert device.publish("recipient-0", "before").code == 0
 
     def alarms():
-        return [(row["alarm"], row["subject"]) for row in cluster.ctl_json("cluster", "status")["alarms"]]
+        return [(row["alarm"], row["subject"]) for row in polls.alarms(cluster)]
 
     # The gateway that knows only the first routers is loud on both sides, until it is corrected.
     cluster.info = cluster.ctl_json("playground", "status", check=None)
@@ -134,7 +135,7 @@ def test_a_pilot_grows_to_three_copies_under_load(make_playground, tmp_path):
     # The first router loses its disk. It gets the configuration of a new bundle, which lists only router-2
     # and merely allows router-3, and must be rebuilt although router-3 leads the meta group.
     def meta_leader():
-        return cluster.ctl_json("shard", "list")["shards"][0]["leader"]
+        return polls.cluster_view(cluster)["shards"][0]["leader"]
 
     cluster.info = cluster.ctl_json("playground", "status")
     cluster.kill("router-1")

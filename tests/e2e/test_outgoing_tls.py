@@ -7,6 +7,7 @@ import threading
 
 import pytest
 
+import polls
 from bridges import Bridge
 from conftest import run, wait_until
 from enrolled import enrol
@@ -96,6 +97,6 @@ def test_a_push(old, make_playground, tmp_path, request):
     subscription = service.ask("subscribe", ask_push(bob, app=app)["server_key"])
     ask_push(bob, app=app, subscription={**subscription, "endpoint": f"https://{old.host}/bob"})
     bob.stop()
-    wait_until(lambda: not playground.ctl_json("device", "list", "bob")["devices"][0]["attached"], 30)
+    wait_until(lambda: not polls.devices(playground, "bob")[0]["attached"], 30)
     ann.send("bob", "Hb 6.1", lane="stat")
     old.refusal_await()

@@ -4,6 +4,7 @@ import time
 
 import pytest
 
+import polls
 from conftest import SLOW, wait_until
 from traffic import Sender, await_progress, finish_and_compare, people, start_senders
 
@@ -29,7 +30,7 @@ def add_router(cluster):
 
 
 def nodes(cluster):
-    return {row["node"]: row for row in cluster.ctl_json("node", "list")["nodes"]}
+    return {row["node"]: row for row in polls.cluster_view(cluster)["nodes"]}
 
 
 def replicas(cluster):

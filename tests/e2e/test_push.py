@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+import polls
 from conftest import run, wait_until
 from enrolled import enrol
 from push_service import PushService, ask_push
@@ -68,7 +69,7 @@ class Phone:
         assert self.push(subscription=self.subscription)["state"] == "on"
 
     def listed(self):
-        devices = self.ward.cluster.ctl_json("device", "list", self.user)["devices"]
+        devices = polls.devices(self.ward.cluster, self.user)
         return next(row for row in devices if row["device"] == self.device)
 
     def becomes(self, state):

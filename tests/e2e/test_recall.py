@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+import polls
 from conftest import Playground, wait_until
 from enrolled import Agent, await_plan, enrol
 from persons import Person
@@ -27,10 +28,8 @@ def await_outcomes(agent: Agent, chat: str, sent: str, **expected: str) -> None:
 
 
 def await_step(playground: Playground, sent: str, step: str) -> None:
-    def trace() -> str:
-        return playground.ctl("message", "trace", sent, "-o", "json", check=None).stdout
-
-    wait_until(lambda: f'"step":"{step}"' in trace().replace(" ", ""), 30, f"the step {step}")
+    wait_until(lambda: any(row["step"] == step for row in polls.trace_steps(playground, sent)), 30,
+               f"the step {step}")
 
 
 def await_connected(playground: Playground, count: int) -> None:

@@ -8,6 +8,7 @@ import socket
 import pytest
 import yaml
 
+import polls
 from bridges import Bridge, Receiver
 from conftest import BIN, ROOT, run, wait_until
 from enrolled import enrol
@@ -35,14 +36,14 @@ def desk_add(site, *targets):
 
 def await_steps(site, page, *wanted):
     def found():
-        trace = site.ctl("message", "trace", page["id"], "--json", check=None).stdout
-        steps = re.findall(r'"step": ?"((?:ring|text)-\w+)"', trace)
+        steps = [row["step"] for row in polls.trace_steps(site, page["id"])
+                 if re.fullmatch(r"(ring|text)-\w+", row["step"])]
         return all(steps.count(step) >= wanted.count(step) for step in wanted) and steps
     return wait_until(found, 60, f"the steps {wanted}")
 
 
 def has_alarm(site):
-    return '"ring-unavailable"' in site.ctl("cluster", "status", "--json", check=None).stdout
+    return any(row["alarm"] == "ring-unavailable" for row in polls.alarms(site))
 
 
 @pytest.fixture

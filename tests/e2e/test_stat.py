@@ -4,6 +4,7 @@ import time
 
 import pytest
 
+import polls
 import rawmqtt
 from conftest import SLOW, wait_until
 from persons import Person
@@ -41,8 +42,7 @@ def refuse_next(device):
 
 
 def steps(playground, message):
-    done = playground.ctl("message", "trace", message, "--json", check=None)
-    rows = json.loads(done.stdout)["steps"] if done.returncode == 0 else []
+    rows = polls.trace_steps(playground, message)
     return [" ".join(row[key] for key in ("step", "name", "device", "error") if key in row) for row in rows]
 
 
@@ -289,7 +289,9 @@ def test_the_trace_says_why_and_follows_its_policy(playground, lab):
     assert lab.publish("nobody/urgent", "x", extra=[(0x26, ("wp-id", refused))]).code == 0x90
     # There is no fallback or last resort to take it.
     returned = ["refused nobody unknown-recipient", "nobody-can-answer nobody", "refused nobody vacant"]
-    wait_until(lambda: steps(playground, refused.upper()) == returned, 30)
+    wait_until(lambda: steps(playground, refused) == returned, 30)
+    printed = playground.ctl_json("message", "trace", refused.upper())["steps"]
+    assert printed == polls.trace_steps(playground, refused)
     expired = page(lab, "away", "urgent/1")
     wait_until(lambda: steps(playground, expired) == ["accepted away", "expired away"], 30)
     playground.ctl("message", "trace", page(lab, "away", "routine"), check=66)

@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+import polls
 import rawmqtt
 from conftest import BIN, SLOW, need_program, run, wait_until
 from rawmqtt import PUBACK, PUBLISH, Closed, Device
@@ -148,7 +149,7 @@ def test_older_clients_too(shared, crew, unique):
     tablet = (f"{ann}/tablet", (shared.dir / "devices" / ann / "tablet").read_text().strip())
     listener = subprocess.Popen(command("mosquitto_sub", tablet, "-c", "-t", RECEIPTS, "-C", "1", "-W", "30", "-F", "%t %p"),
                                 stdout=subprocess.PIPE, text=True)
-    wait_until(lambda: any(row["device"] == "tablet" and row["receipts"] for row in shared.ctl_json("device", "list", ann)["devices"]),
+    wait_until(lambda: any(row["device"] == "tablet" and row["receipts"] for row in polls.devices(shared, ann)),
                20, "the subscription")
     done = subprocess.run(command("mosquitto_pub", who[ann], "-t", f"wp/v1/team/{team}/stat/600", "-m", "old and well"), timeout=60)
     assert done.returncode == 0
@@ -376,7 +377,7 @@ def test_kills_in_between_lose_and_double_nothing(make_playground):
     told = Collector(playground, who["ann"], RECEIPTS, gateways)
     for thread in collectors + [told]:
         thread.start()
-    wait_until(lambda: playground.ctl_json("device", "list", "ann")["devices"][0]["receipts"], 30, "the subscription", setup=True)
+    wait_until(lambda: polls.devices(playground, "ann")[0]["receipts"], 30, "the subscription", setup=True)
     wanted = [rawmqtt.new_id() for _ in range(60)]
     accepted, unanswered = set(), list(wanted)
     killed = 0

@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+import polls
 from conftest import BIN, SLOW, run, wait_until
 from crowd import crowd
 from rawdevice import ask, pack
@@ -107,7 +108,7 @@ def test_a_share_reaches_a_router_that_was_away_or_lost_its_vault(make_playgroun
     cluster.kill("router-1")
     (cluster.dir / "router-1/data.vault").unlink()
     cluster.start("router-1")
-    wait_until(lambda: cluster.ctl_json("cluster", "status")["safe"], 60, what="all in step")
+    wait_until(lambda: polls.cluster_view(cluster)["safe"], 60, what="all in step")
     wait_until(lambda: [len(slots(cluster, f"router-{i}")) for i in (1, 2, 3)] == [1, 1, 1], timeout_s=60, what="a share in each vault")
     assert opens(home, PIN)
 
@@ -220,7 +221,7 @@ def locked(cluster):
 
 
 def confirmed(cluster):
-    return cluster.ctl_json("device", "list", "bob")["devices"][0]["confirmed_ms"]
+    return polls.devices(cluster, "bob")[0]["confirmed_ms"]
 
 
 @pytest.mark.slow
