@@ -4,6 +4,7 @@ Fixtures: `playground` is fresh and of one test alone; `shared` lives as long as
 running cluster (take names from `unique`); `make_playground` makes more, or ones with other settings. WP_BUILD names the build
 tree (default build/release), WP_E2E_DIR where playgrounds go (a real disk; default in the build tree).
 """
+import fcntl
 import itertools
 import json
 import os
@@ -11,6 +12,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import threading
 import time
 import urllib.error
@@ -44,6 +46,9 @@ UNDER_ASAN = {
     "test_call", "test_ring", "test_ring_peers", "test_rules", "test_stat", "test_team_sealing", "test_a_router_with_a_bad_disk_is_rebuilt_under_load[emptied]"}
 # Modules with the longest tests. They begin first, then the other slow tests, so that at the end no worker has long to do while the rest wait.
 LONG = ["test_chaos", "test_partitions", "test_runbooks", "test_catchup", "test_snapshot", "test_recover", "test_failover"]
+# Modules with the longest tests of `make test`, which are those of guarantees. They begin before the other tests that are not slow.
+MEDIUM = {"test_canary", "test_cluster", "test_cluster_time", "test_compaction_damage", "test_conversation", "test_gateway_cut",
+          "test_gateways", "test_powercut", "test_restore", "test_ring", "test_wipe"}
 # Modules of many short tests. They come last, and keep the other workers busy during the last long ones.
 SHORT = {"test_bad_input", "test_bench", "test_cluster_init", "test_config", "test_ctl_cli", "test_input"}
 
@@ -61,11 +66,26 @@ def starting_order(item):
         return LONG.index(module)
     if item.get_closest_marker("slow"):
         return len(LONG)
-    return len(LONG) + 1 + (module in SHORT)
+    if module in MEDIUM:
+        return len(LONG) + 1
+    return len(LONG) + 2 + (module in SHORT)
 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "slow: takes several seconds; CI runs it, and `make test` does not")
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_make_collect_report(collector):
+    """Every worker imports every module, and rewriting its assertions takes most of that time. The lock lets the first worker do
+    it for all, through __pycache__, even where PYTHONDONTWRITEBYTECODE is set."""
+    if not isinstance(collector, pytest.Module):
+        yield
+        return
+    with open(collector.path, "rb") as source, pytest.MonkeyPatch.context() as patch:
+        fcntl.flock(source, fcntl.LOCK_EX)
+        patch.setattr(sys, "dont_write_bytecode", False)
+        yield
 
 
 def pytest_collection_modifyitems(config, items):

@@ -13,6 +13,7 @@ from conftest import SLOW, run, unused_path, wait_until
 from replicas import ROUTERS, await_loss
 
 REFUSED, NOT_FOUND, UNAVAILABLE, TEMPORARY = 65, 66, 69, 75
+ON_THREE = pytest.mark.xdist_group("three")  # One worker runs them all, so that their cluster starts once.
 
 
 @pytest.fixture(scope="module")
@@ -43,6 +44,7 @@ def leader_of(playground, shard):
 # -- looking
 
 
+@ON_THREE
 def test_cluster_status_shows_routers_and_shards(three):
     view = three.ctl_json("cluster", "status")
     assert view["safe"] and view["summary"] == "all 8 shards have 3 of 3 replicas in sync" and view["alarms"] == []
@@ -63,6 +65,7 @@ def test_cluster_status_shows_routers_and_shards(three):
 
 
 @pytest.mark.slow
+@ON_THREE
 def test_every_router_sees_the_same_cluster(three):
     def views():
         return [three.admin("GET", "/v1/cluster", node=router) for router in ROUTERS]
@@ -75,6 +78,7 @@ def test_every_router_sees_the_same_cluster(three):
     assert [view["asked"] for view in views()] == ROUTERS
 
 
+@ON_THREE
 def test_status_says_what_each_router_is_for_each_shard(three):
     answer = three.ctl_json("status")
     assert [router["node"] for router in answer["routers"]] == ROUTERS and answer["alarms"] == []
@@ -90,6 +94,7 @@ def test_status_says_what_each_router_is_for_each_shard(three):
 
 
 @pytest.mark.slow
+@ON_THREE
 def test_users_of_all_shards_are_listed_whoever_leads_them(three, unique):
     names = sorted(unique("bob") for _ in range(40))
     three.provision({name: ["phone"] for name in names})
@@ -104,6 +109,7 @@ def test_users_of_all_shards_are_listed_whoever_leads_them(three, unique):
     assert sorted(covered) == list(range(1, 9))
 
 
+@ON_THREE
 def test_teams_are_listed_by_the_leaders_of_their_shards(three, unique):
     names = sorted(unique("icu") for _ in range(12))
     for name in names:
@@ -119,6 +125,7 @@ def test_teams_are_listed_by_the_leaders_of_their_shards(three, unique):
 
 
 @pytest.mark.slow
+@ON_THREE
 def test_one_socket_is_enough_for_what_only_leaders_know(three, unique):
     """On a machine of a cluster there is one admin socket, and its router leads a part of the shards."""
     name = unique("carl")
@@ -136,6 +143,7 @@ def test_one_socket_is_enough_for_what_only_leaders_know(three, unique):
 
 
 @pytest.mark.slow
+@ON_THREE
 def test_one_router_by_its_socket_shows_what_it_holds(three, unique):
     names = [unique("dora") for _ in range(20)]
     three.provision({name: ["phone"] for name in names})
@@ -301,6 +309,7 @@ def test_routers_that_stop_together_do_not_hand_shards_to_and_fro(cluster):
     (["shard", "transfer", "1", "router-9"], NOT_FOUND, 'router "router-9" not found'),
     (["shard", "transfer", "1", "Router"], REFUSED, "a valid router name"),
 ])
+@ON_THREE
 def test_what_cannot_be_transferred_is_refused_with_a_reason(three, words, status, complaint):
     assert complaint in three.ctl(*words, check=status).stderr
 
@@ -325,6 +334,7 @@ def test_what_cannot_be_transferred_is_refused_with_a_reason(three, words, statu
     (["gateway", "revoke", "gateway-9"], NOT_FOUND, "gateway not found"),
     (["gateway", "add", "gateway-9", "--key", "short"], REFUSED, "40-character public key"),
 ])
+@ON_THREE
 def test_refusals_say_why_and_what_to_do(three, words, status, complaint):
     before = three.ctl_json("node", "list")
     done = three.ctl(*words, check=status)
@@ -332,6 +342,7 @@ def test_refusals_say_why_and_what_to_do(three, words, status, complaint):
     assert [node["state"] for node in three.ctl_json("node", "list")["nodes"]] == ["active"] * 3 == [node["state"] for node in before["nodes"]]
 
 
+@ON_THREE
 def test_reviving_what_is_active_and_upgrading_to_what_is_there_change_nothing(three):
     assert three.ctl_json("node", "revive", "router-1") == {"node": "router-1", "did": "revive"}
     answer = three.ctl_json("cluster", "upgrade")
@@ -355,6 +366,7 @@ def test_without_a_leader_of_the_meta_group_changes_are_put_off(cluster):
     assert "meta group" in done.stderr or "has no quorum" in done.stderr
 
 
+@ON_THREE
 def test_gateways_are_added_listed_and_revoked(three, tmp_path):
     key = run("wardpostctl", "keygen", "curve", tmp_path / "gateway.key", check=0).stdout.strip()
     assert three.ctl_json("gateway", "add", "gateway-8", "--key", key) == {"gateway": "gateway-8"}
