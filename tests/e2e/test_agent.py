@@ -45,6 +45,7 @@ def test_stop_and_lock_do_not_start_an_agent_that_was_killed(people):
         assert (ann.home / "agent.sock").stat() == left  # a new agent would have replaced it
 
 
+@pytest.mark.slow
 def test_messages_wait_for_the_network_and_leave_in_order(playground, people):
     ann, bob = people("ann"), people("bob")
     ann.online()
@@ -62,6 +63,7 @@ def test_messages_wait_for_the_network_and_leave_in_order(playground, people):
     whole(bob.texts("@ann"), 20)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("skew_ms", [3600_000, -3600_000])
 def test_a_device_whose_clock_is_wrong_by_an_hour_works(playground, people, skew_ms):
     """From its enrolment on; others see the true time of what it sent."""
@@ -484,6 +486,7 @@ def test_two_machines_of_one_name_are_two_devices(playground, people, tmp_path):
     enrolled("c", third, "--device", "tablet")  # the link is still good, and the home takes the other name
 
 
+@pytest.mark.slow
 def test_an_agent_is_small(playground, people):
     """20 MiB at rest; a sanitizer build is another thing."""
     ann = people("ann")

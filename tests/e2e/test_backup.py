@@ -215,6 +215,7 @@ def test_bad_files_and_destinations(shared, tmp_path):
     assert path.read_bytes() == b"key" and sorted(os.listdir(tmp_path)) == ["b", "pipe"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("copied", [False, True])
 def test_a_backup_of_an_emptied_cluster_displaces_no_good_one(playground, tmp_path, copied):
     """A copy has lost the attribute with its counts, and is encrypted, so only its size is known."""

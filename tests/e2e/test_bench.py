@@ -55,6 +55,7 @@ def test_stat_messages_are_measured_alone_and_beside_routine_ones(shared):
     assert answer["alone"]["routine_per_s"] > 100 and answer["beside"]["accepted_per_s"] > 100
 
 
+@pytest.mark.slow
 def test_single_stat_messages_keep_their_interval(shared):
     answer = bench(shared, "stat", "--users", 5, "--senders", 2, "--interval", 800, "--phase", 500, "--seconds", 2, "--prefix", "single")
     # Two are due in the measured time. They count by arrival, so a slow machine can add those of the warm-up.
@@ -62,6 +63,7 @@ def test_single_stat_messages_keep_their_interval(shared):
     assert answer["refused"] == answer["undelivered"] == 0
 
 
+@pytest.mark.slow
 def test_stat_messages_are_measured_beside_a_given_routine_rate(shared):
     answer = bench(shared, "mixed", "--users", 20, "--seconds", 2, "--warmup", 1, "--beside", 100, "--prefix", "mixed")
     assert answer["end_to_end_us"]["count"] > 0 and "alone" not in answer
@@ -163,6 +165,7 @@ def bench_plain(broker, scenario, *more, check=0):
                "--json", "-", *more, check=check)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version, level", [("3.1.1", 4), ("5", 5)])
 @pytest.mark.parametrize("scenario, more", [("online", ("--rate", 50)), ("drain", ("--messages", 100)), ("fanout", ())])
 def test_any_broker_can_be_measured(scenario, more, version, level):
@@ -181,6 +184,7 @@ def test_a_broker_may_want_a_login(tmp_path):
     assert "0x86" in bench_plain(broker, "online", "--mqtt", 5, "--login", login, check=UNAVAILABLE).stderr
 
 
+@pytest.mark.slow
 def test_a_broken_connection_does_not_end_it():
     words = ["wardpost-bench", "online", "--null", "--users", "10", "--rate", "50", "--seconds", "3", "--warmup", "1", "--json", "-"]
     with subprocess.Popen([BIN / words[0], *words[1:]], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as running:
@@ -196,6 +200,7 @@ def test_the_highest_rate_is_found(shared):
     assert answer["delivered_per_s"] > 100 and answer["undelivered"] == answer["refused"] == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scenario, more, latency", [("accept", (), "ack_us"), ("online", ("--rate", 50), "end_to_end_us"),
                                                      ("fanout", ("--rate", 50), "end_to_end_us")])
 def test_the_generator_shows_what_it_can_drive_by_itself(scenario, more, latency):

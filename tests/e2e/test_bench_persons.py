@@ -25,6 +25,7 @@ def assert_all_decrypted(result: Any) -> None:
     assert result["persons"]["unreadable"] == 0
 
 
+@pytest.mark.slow
 def test_what_the_gateway_encrypts_is_decrypted(shared: Playground) -> None:
     result = bench(shared, "accept --persons recipients --users 10 --rate 50 --check --prefix lab")
     assert_all_decrypted(result)

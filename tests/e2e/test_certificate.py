@@ -130,6 +130,7 @@ def test_a_key_that_is_no_text_is_refused(shared, unique):
     assert "must be a string" in answer["message"]
 
 
+@pytest.mark.slow
 def test_a_signing_request_keeps_the_key_where_it_is(shared, unique, tmp_path):
     name = f"{unique('lab')}/engine"
     shared.ctl("user", "add", name.split("/")[0])

@@ -15,6 +15,7 @@ def message_with(agent: Agent, chat: str, member: str) -> dict:
     return wait_until(lambda: [each for each in agent.chat(chat) if member in each], 60, member)[0]
 
 
+@pytest.mark.slow
 def test_a_refused_stat_goes_to_the_cover_and_its_sender_closes_it(
     playground: Playground, people: People
 ) -> None:

@@ -184,6 +184,7 @@ def test_log_rolled_back(stopped):
     assert "reason=forgotten" in line and "rolled back" in line and re.search(r"shard \d+", line)
 
 
+@pytest.mark.slow
 def test_log_and_watermark_rolled_back_under_the_state(stopped):
     """Both as they were; the state holds more than the log ever had."""
     older = stopped.playground.dir / "older"

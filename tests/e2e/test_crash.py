@@ -86,6 +86,7 @@ def cpu_seconds(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+@pytest.mark.slow
 def test_gateway_idles_while_the_router_is_away(playground):
     pid = playground.pid("gateway-1")
     playground.kill("router-1")

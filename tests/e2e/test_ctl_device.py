@@ -1,9 +1,12 @@
 """`wardpost` beside wardpostctl: a person's commands end in time and say what is the matter when the cluster is not well."""
 import time
 
+import pytest
+
 UNAVAILABLE = 69
 
 
+@pytest.mark.slow
 def test_without_a_router_every_verb_ends_within_its_timeout(playground):
     playground.add_person("alice")
     playground.kill("router-1")
@@ -21,6 +24,7 @@ def test_without_a_gateway_too(playground):
     assert "timed out connecting to a gateway" in done.stderr
 
 
+@pytest.mark.slow
 def test_a_router_that_comes_back_meanwhile_is_waited_for(playground):
     import threading
     playground.add_person("alice")

@@ -130,6 +130,7 @@ def test_staff_lists_are_read_as_spreadsheets_save_them(playground, tmp_path):
     assert [(row["user"], row["name"], row["title"]) for row in users] == [("jo", 'Groß, Jörg; "Œ"', None)]
 
 
+@pytest.mark.slow
 def test_an_export_is_imported_in_its_encoding_with_telephone_numbers(playground, people, tmp_path):
     staff = tmp_path / "staff.csv"
     staff.write_text("Username;Name;Title;Phone;Team\n00417;Łucja Żak;NULL;020 7946 0958;Ward 4\n"
@@ -207,6 +208,7 @@ def test_a_teams_name_is_listed_found_and_learnt_by_devices(playground, people):
     assert "name" not in ann.ask("chats")["chats"][0]
 
 
+@pytest.mark.slow
 def test_links_last_as_long_as_policy_allows_and_print_as_a_sheet(playground, tmp_path):
     assert "unit" in playground.ctl("enrol", "ann", "--valid", "8", check=64).stderr
     assert "at most 1d" in playground.ctl("enrol", "ann", "--valid", "7d", check=65).stderr

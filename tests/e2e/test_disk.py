@@ -190,6 +190,7 @@ def test_full_disk_under_load(disk, tmp_path):
     assert acknowledged > 50
 
 
+@pytest.mark.slow
 def test_start_on_a_full_disk(disk):
     playground = disk.playground
     bob = playground.add_person("bob")

@@ -44,6 +44,7 @@ def ann(shared, unique, home):
     return home
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", SAVED)
 def test_a_cluster_runs_on_resaved_files(make_playground, home, form):
     playground = make_playground(start=False)
@@ -154,6 +155,7 @@ def test_a_pin_with_a_trailing_blank_is_one_attempt(shared, unique, home, pin):
 # -- nothing fails silently
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("script, mode, key, words", [
     (None, 0, "alert", "No such file"),
     (b"#!/bin/sh\n", 0o600, "alert", "chmod +x"),
@@ -173,6 +175,7 @@ def test_a_broken_alert_setting_is_reported_at_start_and_by_status(ann, script, 
     assert "event=settings_warning" in (ann / "agent.log").read_text()
 
 
+@pytest.mark.slow
 def test_status_reports_settings_that_are_not_in_effect_and_an_alert_that_failed(shared, unique, home):
     user = unique("ann")
     enrol(shared, home, user).stop()

@@ -134,6 +134,7 @@ def test_a_unit_that_is_named_like_an_integration_is_skipped(make_playground):
         assert outcome(lab.page("SpO2 80", "RADIOLOGY", lane="stat")) == "plain-refused"
 
 
+@pytest.mark.slow
 def test_either_bridge_learns_what_became_of_a_page(playground, people: Callable[..., Agent]):
     ann = people("ann")
     first, second = bridges(playground, "lab")
@@ -181,6 +182,7 @@ def test_an_alert_key_finds_its_page_wherever_the_alias_points_now(shared, uniqu
     assert [texts(shared, first, login) for login in logins] == [[], []]
 
 
+@pytest.mark.slow
 def test_an_alias_follows_the_holder_of_its_role(playground, people: Callable[..., Agent]):
     ann, bob = people("ann"), people("bob")
     playground.ctl("role", "add", "cardio")

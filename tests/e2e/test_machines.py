@@ -85,6 +85,7 @@ def test_all_routers_are_replaced_and_everything_is_restarted(make_playground):
     wait_until(lambda: alarms() == [], what="the end of the alarm")
 
 
+@pytest.mark.slow
 def test_no_problem_with_its_file_stops_a_gateway(playground):
     path = playground.dir / "gateway-1/routers.json"
     wait_until(lambda: saved_routers(playground) == ["router-1"], what="the saved list")

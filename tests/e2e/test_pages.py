@@ -48,6 +48,7 @@ def test_pages_add_up_to_the_whole_list(playground):
         assert playground.ctl("user", "list", *words, check=None).returncode in (USAGE, REFUSED)
 
 
+@pytest.mark.slow
 def test_audit_pages_add_up_to_the_verified_log(playground):
     fill(playground, 300)
     for team in "a", "b":  # 200 records each, and as many that say "asked".

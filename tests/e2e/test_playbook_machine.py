@@ -57,6 +57,7 @@ def offer(root, name, version, depends="", postinst=""):
                     f"SHA256: {hashlib.sha256(package.read_bytes()).hexdigest()}\n\n")
 
 
+@pytest.mark.slow
 def test_only_unneeded_kernels_are_removed(machine, root):
     kernels = [f"linux-image-1.0.0-{number}-amd64" for number in range(4)]
     for number, name in enumerate([*kernels, "tool"]):

@@ -59,6 +59,7 @@ def test_acknowledged_messages_survive_power_cuts(power):
     assert acknowledged > 10 * CUTS
 
 
+@pytest.mark.slow
 def test_devices_and_users_survive_a_power_cut(power):
     """What the operator was told to be done is on the disk too."""
     person = power.playground.add_person("eve")

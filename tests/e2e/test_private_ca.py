@@ -37,6 +37,7 @@ class Site:
         return self.verifies("leaf")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("public_name, permitted", [
     ("localhost", ["DNS:localhost", "DNS:gw1.localhost"]), ("127.0.0.1", ["IP:127.0.0.1"])])
 def test_openssl_accepts_only_its_own_names(tmp_path, public_name, permitted):

@@ -311,6 +311,7 @@ def test_a_gateway_with_the_wrong_key_does_not_stop_wake_ups(ward):
     assert refusals() == before
 
 
+@pytest.mark.slow
 def test_a_bad_subscription_is_refused_and_the_old_one_stays(ward):
     ward.start()
     ann, good = ward.ann, ward.ann.subscription

@@ -12,6 +12,8 @@ from collections import Counter
 from datetime import date, datetime, time, timedelta
 from zoneinfo import ZoneInfo
 
+import pytest
+
 from conftest import run
 
 SEEDS = range(int(os.environ.get("WP_ROTA_SEEDS", 105)))
@@ -140,6 +142,7 @@ LAYOUTS = [Rota.timed_rows, Rota.fraction_rows, Rota.range_rows, Rota.named_rows
            Rota.hours_grid, Rota.role_grid]
 
 
+@pytest.mark.slow
 def test_each_layout_gives_the_schedule_or_names_the_cause(tmp_path):
     imported = Counter()
     for seed in SEEDS:

@@ -197,6 +197,7 @@ def test_a_shift_change_passes_the_stat_on_and_an_empty_team_raises_an_alarm(pla
     wait_until(lambda: alarms(playground) == [])
 
 
+@pytest.mark.slow
 def test_a_person_pages_a_team_that_is_empty_or_has_only_an_integration(playground, people, lab):
     ann = people("ann")
     wardpost = Person(ann.home).wardpost

@@ -214,6 +214,7 @@ def test_the_device_on_the_command_line(shared, crew, unique):
     assert "unknown recipient" in shared.wardpost(f"{bob}/desk", "send", "--team", "none-such", "x", check=65).stderr
 
 
+@pytest.mark.slow
 def test_bench_fanout(playground, tmp_path):
     run("wardpost-bench", "fanout", "--playground", playground.dir, "--users", "20", "--seconds", "4", "--warmup", "1", "--json", tmp_path / "out", check=0)
     result = json.loads((tmp_path / "out").read_text())

@@ -117,6 +117,7 @@ def test_an_answer_to_one_page_of_a_team_stays_with_that_page(playground: Playgr
     assert "for an hour" not in cem.texts("#icu")
 
 
+@pytest.mark.slow
 def test_reply_finds_the_only_page_of_the_only_outsider(playground: Playground, people: People) -> None:
     ann, cem = people("ann"), people("cem")
     for words in ("team add icu", "team member add icu cem", "team senders icu anyone"):
@@ -131,6 +132,7 @@ def test_reply_finds_the_only_page_of_the_only_outsider(playground: Playground, 
     member("send", "#icu", "which one?", "--reply", check=64)
 
 
+@pytest.mark.slow
 def test_the_verbs_act_on_pages_below_stat(playground: Playground, people: People) -> None:
     ann, ben, _ = map(people, ("ann", "ben", "cem"))
     for words in ("role add cardio", "role eligible cardio ben cem", "role assign cardio ben --until 12h"):
