@@ -3,12 +3,12 @@
 By itself: how long a message to a team of so many members takes, its sender being one, in a playground of its own.
     /usr/bin/python3 tests/e2e/crowd.py 1000 5000
 """
+import argparse
 import base64
 import concurrent.futures
 import json
 import os
 import pathlib
-import sys
 import tempfile
 import time
 import types
@@ -113,6 +113,8 @@ def _measure(folder, count):
 
 
 if __name__ == "__main__":
-    for argument in sys.argv[1:]:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("members", type=int, nargs="*", default=[1000, 5000], help="sizes of the team (default 1000 5000)")
+    for members in parser.parse_args().members:
         with tempfile.TemporaryDirectory(dir="/var/tmp") as path:
-            _measure(pathlib.Path(path), int(argument))
+            _measure(pathlib.Path(path), members)
