@@ -20,7 +20,7 @@ foreach(area IN LISTS areas)
 endforeach()
 wp_bug_tests_check()
 # These wait longest for the product's timers, so ctest starts them first and runs the others meanwhile.
-set_property(TEST test_router_reactor test_client_device test_router_peer test_router_devices test_storage_crash PROPERTY COST 100)
+set_property(TEST test_router_reactor test_client_device test_agent_run test_router_peer test_router_devices test_storage_crash PROPERTY COST 100)
 
 # Programs for the end-to-end tests.
 include(faults.cmake)

@@ -37,6 +37,8 @@ before(async () => {
 });
 after(() => ward.stop());
 
+// Only CI runs the tests below.
+
 test("two people with one name differ in the list and the header", async () => {
   for (const sender of [sam, namesake]) await sender.wardpost("send", "ann", "hello");
   const identities = (place) => ann.page.locator(`${place} .identity`).allTextContents();
@@ -45,8 +47,6 @@ test("two people with one name differ in the list and the header", async () => {
   await openSam();
   await eventually(async () => assert.deepEqual(await identities(".conversation header"), [both[1]]));
 });
-
-// Only CI runs the tests below.
 
 test("a misspelt name is marked in the search and in the choice of a cover", async () => {
   async function marked() {

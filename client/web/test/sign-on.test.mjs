@@ -51,6 +51,8 @@ before(async () => {
 });
 after(() => ward.stop());
 
+// Only CI runs the tests below.
+
 test("a nurse signs in and sets up her phone, which ends the session", async () => {
   const { enrol_url } = await (await fetch(new URL("config.json", ward.url))).json();
   assert.equal(enrol_url, signOn.url);
@@ -68,8 +70,6 @@ test("a nurse signs in and sets up her phone, which ends the session", async () 
   await kiosk.page.goto(signOn.url);
   await kiosk.sees("Each sign-in can be used only once");
 });
-
-// Only CI runs the tests below.
 
 test("she replaces it with a new phone", async () => {
   const [old] = await devices("maya");
