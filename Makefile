@@ -22,7 +22,7 @@ build_with_web = printf '%s\n' tools/build-web 'tools/build $(1)' | xargs -P 2 -
 demo: ## start a playground, send to someone who is offline, kill the router, see the message arrive (ROUTERS=3: kill a leader)
 	@tools/demo estimate
 	@tools/setup build
-	@$(call build_with_web,release $(DEMO_PROGRAMS))
+	@$(call build_with_web,demo $(DEMO_PROGRAMS))
 	@ROUTERS=$(ROUTERS) tools/demo
 
 test: ## a test for each guarantee, under 6 minutes on two cores once built (EFFORT=ci: every suite, with lint, sanitizers and fuzzing)
@@ -55,7 +55,7 @@ demo-stop: ## stop the demo cluster
 demo-sign-in: ## start a playground with single sign-on, history and shared phones, and a test provider
 	@tools/demo estimate
 	@tools/setup sign-in
-	@$(call build_with_web,release $(DEMO_PROGRAMS))
+	@$(call build_with_web,demo $(DEMO_PROGRAMS))
 	@tools/demo sign-in
 
 install: optimized manual ## install under PREFIX=/usr/local (DESTDIR=DIR for packaging); see deploy/README.md

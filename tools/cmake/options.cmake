@@ -4,6 +4,7 @@ option(WP_ASAN "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(WP_TSAN "ThreadSanitizer" OFF)
 option(WP_COVERAGE "gcov instrumentation" OFF)
 option(WP_LTO "Link-time optimization and full debug information, for packages and benchmarks" OFF)
+set(WP_OPTIMIZATION -O2 CACHE STRING "The optimization level of a Release build")
 option(WP_FUZZ "Build libFuzzer targets with fresh-fuzzing support (clang only)" OFF)
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -50,7 +51,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebI
   if(WP_ASAN OR WP_TSAN)
     target_compile_options(wp_flags INTERFACE -O1)
   else()
-    target_compile_options(wp_flags INTERFACE -O2 -D_FORTIFY_SOURCE=2) # as a definition it would stand before -U
+    target_compile_options(wp_flags INTERFACE ${WP_OPTIMIZATION} -D_FORTIFY_SOURCE=2) # as a definition it would stand before -U
   endif()
   target_link_options(wp_flags INTERFACE -pie -Wl,-z,relro,-z,now)
 endif()
