@@ -9,6 +9,7 @@ import pytest
 from conftest import ROOT, need_program, run, wait_until
 from enrolled import await_plan
 from photos import PHOTO
+from polls import trace_steps
 from screens import differences, screens_of
 
 from .versions import CURRENT, V0_1, V0_2, V0_3, V0_5, since, stored_since
@@ -140,6 +141,10 @@ def test_the_released_client_works_on_pages_and_has_history(release, make_cluste
         answer = sender.await_text(f"answer of {reader}")
         assert answer["page_key"] == sender.await_text(page)["key"] and "caution" not in answer
         taker.ask("forward", key=taker.await_text(page)["key"], to="next", text="yours")
+        # The copy can arrive before the cluster and the sender know its reader, whose Take they would ignore.
+        page_id = sender.await_status(page, "Waiting for next")["id"]
+        wait_until(lambda: any(step["step"] == "forwarded" for step in trace_steps(cluster, page_id)), 60,
+                   "the forward in the trace")
         colleague.ask("take", key=colleague.read(page))
         sender.await_status(page, "Taken by next")
         sender.reply(page, f"follow-up of {writer}")
