@@ -57,7 +57,9 @@ static int device_provide(struct wp_operator *op, const char *dir, const char *s
         snprintf(ret_text, text_size, "the router's response contains no secret");
         error = WP_E_UNAVAILABLE;
     }
-    error = error ? error : ctl_bridge_secret_write(path, secret, written, ret_text, text_size);
+    if (!error) {
+        error = ctl_bridge_secret_write(path, secret, written, ret_text, text_size);
+    }
     if (error == WP_E_EXISTS && strstr(ret_text, "already has a device")) { /* Not every conflict is this. */
         size_t used = strlen(ret_text);
         snprintf(ret_text + used, text_size - used,
