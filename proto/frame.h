@@ -19,7 +19,7 @@
 /* Feature levels that this build can work at (docs/developer/cluster.md). A build may raise the upper one to try a step up. */
 #define WP_FEATURE_LEVEL_MIN 1u
 #ifndef WP_FEATURE_LEVEL_MAX
-#define WP_FEATURE_LEVEL_MAX 5u
+#define WP_FEATURE_LEVEL_MAX 6u
 #endif
 #define WP_PACKET_IDS_PER_LANE 16383u /* of deliveries: docs/integrator/mqtt.md */
 #define WP_REFUSAL_MEMORY_MS 180000u  /* how long a refused publish is expected to be repeated */

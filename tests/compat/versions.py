@@ -50,7 +50,7 @@ V0_4 = Version("0.4.0", ROOT / "build/released-0.4.0", 4)
 V0_5 = Version("0.5.0", ROOT / "build/released-0.5.0", 5)
 RELEASES = [V0_1, V0_2, V0_3, V0_4, V0_5]
 LATEST = RELEASES[-1]
-CURRENT = Version("current", BUILD, 5)
+CURRENT = Version("current", BUILD, 6)
 SERVERS = {"router": V0_1, "gateway": V0_1, "bridge": V0_3}  # with the first release that has each
 # Tags of router/state/tables/keys.h, which never change.
 LINK, REPORTS, HISTORY, SIGN_INS, PACK = 48, 49, 50, 51, 53

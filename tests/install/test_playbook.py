@@ -216,7 +216,7 @@ def test_upgrade(tmp_path):
         version = admin.run("wardpostctl --version").stdout.split()[1]
         assert "would restart" in assert_no_change(hospital, "--check")
         with load(hospital, "upgrade"):
-            assert "-e feature_level=5" in hospital.apply()
+            assert "-e feature_level=6" in hospital.apply()
             assert versions() == (3, {version})
             assert " changed=1 " in admin.run(finish).stdout
         assert versions() == (5, {version})
