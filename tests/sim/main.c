@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "proto/frame.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/fault_names.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/record.h"
@@ -37,7 +38,8 @@ static struct {
     uint64_t count;
     uint64_t real_seconds; /* no run begins later; 0: any time */
     uint32_t jobs;
-    bool twice, shrink;
+    bool twice, shrink, counts;
+    const char *expected; /* Prefixes of the counters that must be above zero. */
 } plan = {.options = {.seed = 1, .kinds = SIM_FAULT_EVERY}, .count = 1, .jobs = 1};
 
 static struct {
@@ -227,7 +229,8 @@ static void run_all(void)
 static const char usage[] =
     "usage: wardpost-sim [--seed N] [--count N] [--jobs N] [--for S] [--seconds S] [--faults LIST]\n"
     "                    [--level N] [--without LIST] [--shrink] [--twice] [--digest]\n"
-    "                    [--record FOLDER] [--trace] [--log]\n"
+    "                    [--record FOLDER] [--counts] [--expect LIST] [--stop-at HAZARD]\n"
+    "                    [--trace] [--log]\n"
     "\n"
     "Runs a whole cluster (routers, gateways, devices) on a simulated clock, network and disk. A seed is a "
     "run.\n"
@@ -243,6 +246,9 @@ static const char usage[] =
     "  --twice         every seed twice; the traces must be equal (always for one in a hundred)\n"
     "  --digest        print for each seed the digests of all state written and all frames sent\n"
     "  --record FOLDER write the entries that each shard applies to a file there\n"
+    "  --counts        print how often each check applied and each known hazard occurred\n"
+    "  --expect LIST   fail if a check or hazard whose name begins with one of these was never counted\n"
+    "  --stop-at NAME  treat this hazard as a breach\n"
     "  --trace         print every message and fault; --log: the programs' log lines too\n"
     "WP_BUG=NAME in the environment switches a seeded bug on (base/bug.h).\n"
     "example: wardpost-sim --seed 1 --count 200 --jobs 2\n";
@@ -298,6 +304,14 @@ static bool option_take(int choice)
     case 'w':
         without_take(optarg);
         return true;
+    case 'n':
+        plan.counts = true;
+        return true;
+    case 'E':
+        plan.expected = optarg;
+        return true;
+    case 'S':
+        return sim_counters_stop_at(optarg);
     case 'x':
         plan.shrink = true;
         return true;
@@ -321,6 +335,7 @@ int main(int argc, char **argv)
         {"for", 1, 0, 'r'}, {"seconds", 1, 0, 't'}, {"faults", 1, 0, 'f'}, {"without", 1, 0, 'w'},
         {"shrink", 0, 0, 'x'}, {"twice", 0, 0, '2'}, {"trace", 0, 0, 'v'}, {"log", 0, 0, 'l'},
         {"level", 1, 0, 'e'}, {"digest", 0, 0, 'd'}, {"record", 1, 0, 'o'},
+        {"counts", 0, 0, 'n'}, {"expect", 1, 0, 'E'}, {"stop-at", 1, 0, 'S'},
         {"help", 0, 0, 'h'}, {0, 0, 0, 0}};
     for (int choice; (choice = getopt_long(argc, argv, "", rows, NULL)) != -1;) {
         if (choice == 'h') {
@@ -342,6 +357,13 @@ int main(int argc, char **argv)
     if (sodium_init() < 0) {
         return 70;
     }
+    sim_counters_init();
     run_all();
+    if (plan.counts) {
+        sim_counters_print(stdout);
+    }
+    if (plan.expected && !sim_counters_expect(plan.expected, stdout)) {
+        return 1;
+    }
     return sum.breaches ? 1 : 0;
 }
