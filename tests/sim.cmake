@@ -92,7 +92,7 @@ wp_test(test_sim_groups_leaver_added COMMAND wardpost-sim --seed 101422 --level 
 math(EXPR together_seeds "${sim_seeds} / 10")
 wp_test(test_sim_together COMMAND wardpost-sim --faults default,paging-no-rings --seed 1 --count ${together_seeds} TIMEOUT 600)
 # A run must also end, and repeat its digests, at a level that lacks what its scenarios need.
-foreach(level 1 2 3 4)
+foreach(level 1 2 3 4 5)
   wp_test(test_sim_level_${level}
     COMMAND wardpost-sim --level ${level} --faults default,paging-no-rings --seconds 5 --count 3 --digest --twice)
 endforeach()

@@ -80,7 +80,7 @@ def test_init_prints_the_command_and_no_harmful_advice(tmp_path):
     ({"remove": "ruoter-1"}, "does not know"),
     ({"copies": "2"}, "must be 3 or 5"),
     ({"copies": "5"}, "need 5 routers"),
-    ({"feature_level": "yes"}, "must be 5"),
+    ({"feature_level": "yes"}, "must be 6"),
     ({"feature_level": 4, "down": "gateway-2"}, "gateway-2 was not reached"),
     ({"patch": "router-1"}, "must be true or false"),
     ({"patch": True, "down": "gateway-2"}, "only while all of them can be reached"),

@@ -219,7 +219,7 @@ def test_upgrade(tmp_path):
             assert "-e feature_level=6" in hospital.apply()
             assert versions() == (3, {version})
             assert " changed=1 " in admin.run(finish).stdout
-        assert versions() == (5, {version})
+        assert versions() == (6, {version})
         pid = bridge.unit("wardpost-bridge", "MainPID")
         assert version in bridge.run(f"/proc/{pid}/exe --version").stdout
         assert bridge.run("cksum /etc/wardpost/bridge/*").stdout == credentials

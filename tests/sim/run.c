@@ -204,7 +204,7 @@ static void phases(const struct sim_options *options, uint32_t users)
     sim_throttle_check();
 }
 
-/* Five clusters in eight begin at the level of a release. */
+/* Six clusters in eight begin at the level of a release. */
 static uint32_t first_level_choose(void)
 {
     static const uint32_t released[] = {1, 3, 2};
@@ -214,6 +214,9 @@ static uint32_t first_level_choose(void)
     }
     if (per_mille < 625) {
         return 4;
+    }
+    if (per_mille < 750) {
+        return 5;
     }
     return WP_FEATURE_LEVEL_MAX;
 }
