@@ -15,6 +15,7 @@
 #include "router/reactor/replicas/epoch.h"
 #include "router/reactor/replicas/roster_form.h"
 #include "router/state/command.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/fairness.h"
 #include "tests/sim/net.h"
@@ -139,7 +140,7 @@ static void on_fatal(void *context, int error, const char *text)
     if (!sim_disk_expects(router, error) && sim_effective()) {
         sim_breach("I7", "%s ended with %s: %s", router->process.name, wp_error_slug(error), text);
     }
-    sim_trace("%s ends with %s: %s", router->process.name, wp_error_slug(error), text);
+    sim_chronicle_all("%s ends with %s: %s", router->process.name, wp_error_slug(error), text);
     sim_process_kill(&router->process, false);
 }
 
@@ -226,7 +227,7 @@ static int reactors_create(struct sim_router *router)
         char text[512];
         int error = wp_reactor_create(&config, &router->reactors[i], text, sizeof text);
         if (error) {
-            sim_trace("cannot start: %s", text);
+            sim_chronicle_all("cannot start: %s", text);
             return error;
         }
     }
@@ -302,7 +303,7 @@ static void router_run(void *context, uint64_t argument)
         sim_process_kill(&router->process, false);
         return;
     }
-    sim_trace("start boot=%llu", (unsigned long long)wp_store_boot(router->store));
+    sim_chronicle_all("%s starts, boot=%llu", router->process.name, (unsigned long long)wp_store_boot(router->store));
     for (uint32_t i = 0; i < SIM_REACTORS; i++) {
         wp_reactor_begin(router->reactors[i]);
     }
@@ -407,7 +408,7 @@ void sim_process_kill(struct sim_process *process, bool silent)
     if (!process->alive) {
         return;
     }
-    sim_trace("%s dies%s", process->name, silent ? " silently" : "");
+    sim_chronicle_all("%s dies%s", process->name, silent ? " silently" : "");
     process->alive = false;
     sim_net_gone(process, silent);
     if (router && router->store) {

@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 
 #include "base/assert.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/world.h"
 
 #define COUNTERS_MAX 256U
@@ -32,7 +33,8 @@ static int name_compare(const void *first, const void *second)
 
 void sim_counters_init(void)
 {
-    counts = mmap(NULL, COUNTERS_MAX * sizeof *counts, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    counts =
+        mmap(NULL, COUNTERS_MAX * sizeof *counts, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     WP_ASSERT(counts != MAP_FAILED);
     qsort(counters, counter_count, sizeof(const struct sim_counter *), name_compare);
 }
@@ -43,6 +45,14 @@ void sim_count(const struct sim_counter *counter)
     if (counter == stop_at) {
         sim_breach(counter->name, "%s", counter->meaning);
     }
+}
+
+void sim_count_page(const struct sim_counter *counter, const uint8_t *id)
+{
+    if (counter == stop_at) {
+        sim_breach(counter->name, "page %s: %s", sim_id_text(id), counter->meaning);
+    }
+    sim_count(counter);
 }
 
 bool sim_counters_stop_at(const char *name)

@@ -1,7 +1,8 @@
 /* Counts how often each check applied and each known hazard occurred, over all seeds of one command.
  *
- * A check that never applies passes without proving anything, so `--expect` fails when its count is zero. A hazard is a
- * wrong or unwanted outcome that the product is known to have. An oracle reports it by name instead of ignoring it.
+ * A check that never applies passes without proving anything, so `--expect` fails when its count is zero. A
+ * hazard is a wrong or unwanted outcome that the product is known to have. An oracle reports it by name
+ * instead of ignoring it.
  *
  *     SIM_CHECK(key_part_named, "I41-named", "a key part goes to somebody who was named");
  *     ...
@@ -35,14 +36,19 @@ void sim_counter_register(struct sim_counter *counter);
 
 /* Call once, before the first run is forked. */
 void sim_counters_init(void);
-/* Counts one application of a check, or one occurrence of a hazard. The hazard that `--stop-at` names is a breach. */
+/* Counts one application of a check, or one occurrence of a hazard. The hazard that `--stop-at` names is a
+ * breach. */
 void sim_count(const struct sim_counter *counter);
-/* Makes a hazard a breach, so that its seed and story are printed. Returns false if no hazard has this name. */
+/* As sim_count, for a hazard that the page with this ID has met. The breach then has its story (chronicle.h).
+ */
+void sim_count_page(const struct sim_counter *counter, const uint8_t *id);
+/* Makes a hazard a breach, so that its seed and story are printed. Returns false if no hazard has this name.
+ */
 bool sim_counters_stop_at(const char *name);
 /* Prints every counter that is above zero. */
 void sim_counters_print(FILE *out);
-/* `prefixes` is separated by commas. Returns false, and says why, unless each prefix matches a counter and every
- * counter that it matches is above zero. */
+/* `prefixes` is separated by commas. Returns false, and says why, unless each prefix matches a counter and
+ * every counter that it matches is above zero. */
 bool sim_counters_expect(const char *prefixes, FILE *out);
 
 #endif

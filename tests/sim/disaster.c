@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "router/reactor/replicas/epoch.h"
 #include "router/reactor/router.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/people.h"
@@ -132,7 +133,7 @@ static bool recover(void)
     if (error) {
         sim_breach("I15", "the recovery fails: %s", wp_error_slug(error));
     } else {
-        sim_trace("router-%u recovers from %u survivors", disaster.first + 1, count);
+        sim_chronicle_all("router-%u recovers from %u survivors", disaster.first + 1, count);
         sim_salvage_finished(rebuild);
         sim_cluster.epoch = rebuild->epoch.number;
         sim_cluster.level = sim_cluster.level < 2 ? 2 : sim_cluster.level; /* Epochs need level 2. */

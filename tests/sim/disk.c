@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/digest.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
@@ -68,7 +69,7 @@ bool sim_disk_expects(struct sim_router *router, int error)
 
 void sim_router_disk(struct sim_router *router, enum sim_disk what)
 {
-    sim_trace("%s: disk %s", router->process.name, what == SIM_DISK_EMPTIED ? "emptied" : "rolled back");
+    sim_chronicle_all("%s: disk %s", router->process.name, what == SIM_DISK_EMPTIED ? "emptied" : "rolled back");
     if (what == SIM_DISK_ROLLED_BACK && !router->earlier) {
         return;
     }
@@ -87,7 +88,7 @@ void sim_disk_fail(struct sim_router *router)
 {
     router->disk_fails = true;
     wp_sim_fail_sync(router->store, sim_chance(500) ? WP_E_IO : WP_E_NO_SPACE);
-    sim_trace("%s: the next sync fails", router->process.name);
+    sim_chronicle_all("%s: the next sync fails", router->process.name);
 }
 
 static void space_back(void *context, uint64_t argument)
@@ -101,7 +102,7 @@ static void space_back(void *context, uint64_t argument)
 
 void sim_disk_fill(struct sim_router *router, uint64_t for_us, bool hard)
 {
-    sim_trace("%s: disk full for %llu us%s", router->process.name, (unsigned long long)for_us,
+    sim_chronicle_all("%s: disk full for %llu us%s", router->process.name, (unsigned long long)for_us,
         hard ? ", reserve and all" : "");
     router->disk_full_us = sim_now_us() + for_us;
     full_until_us = router->disk_full_us > full_until_us ? router->disk_full_us : full_until_us;
@@ -152,7 +153,7 @@ void sim_disk_flip(struct sim_router *router)
 {
     bool entry = sim_chance(500);
     router->disk_flipped = entry ? entry_flip(router) : state_flip(router);
-    sim_trace("%s: a bit turns in %s: %d", router->process.name, entry ? "the log" : "the state",
+    sim_chronicle_all("%s: a bit turns in %s: %d", router->process.name, entry ? "the log" : "the state",
         router->disk_flipped);
 }
 

@@ -2,6 +2,7 @@
 #include "tests/sim/faults.h"
 
 #include "router/reactor/replicas/clock.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/net.h"
@@ -94,7 +95,7 @@ static void pause_one(void)
     uint64_t for_us = sim_chance(200) ? 2000000 + sim_random(8000000) : sim_random(2000000);
     if (process->alive && process->paused_until_us <= sim_now_us()) { /* what waits must not be overtaken */
         process->paused_until_us = sim_now_us() + for_us;
-        sim_trace("%s pauses for %llu us", process->name, (unsigned long long)for_us);
+        sim_chronicle_all("%s pauses for %llu us", process->name, (unsigned long long)for_us);
     }
 }
 
@@ -141,8 +142,8 @@ static void cut_some(void)
     uint32_t other = process_number((uint32_t)sim_random(all));
     uint64_t for_us = sim_chance(300) ? sim_random(12000000) : sim_random(2000000);
     uint64_t kind = sim_random(6);
-    sim_trace("cut kind=%llu one=%u other=%u for %llu us", (unsigned long long)kind, one, other,
-        (unsigned long long)for_us);
+    sim_chronicle_all("the network of process %u is cut for %llu us (kind=%llu other=%u)", one,
+        (unsigned long long)for_us, (unsigned long long)kind, other);
     if (kind == 0 && one != other) {
         break_some(one, other);
         return;
@@ -194,7 +195,7 @@ void sim_faults_elected(uint32_t process)
     }
     uint64_t for_us = 1000000 + sim_random(3000000);
     faults.ambush_until_us = 0;
-    sim_trace("router-%u is cut off as soon as it is elected", process + 1);
+    sim_chronicle_all("router-%u is cut off as soon as it is elected", process + 1);
     isolate(process, for_us);
 }
 
@@ -222,7 +223,7 @@ static void hang_one(void)
 {
     struct sim_router *router = any_router();
     router->disk_slow_us = 1500000 + sim_random(2000000);
-    sim_trace("%s: the disk hangs", router->process.name);
+    sim_chronicle_all("%s: the disk hangs", router->process.name);
     sim_after(10000 + sim_random(300000), NULL, isolate_fire, &router->process, 700000 + sim_random(1000000));
     sim_after(1000000, NULL, unslow, router, 0);
 }

@@ -114,6 +114,7 @@ static void breach_print(const struct sim_options *options, const struct sim_res
         }
     }
     printf(" --trace --log   (build of %s)\n", wp_sim_commit);
+    fputs(result->story, stdout);
 }
 
 static void digests_print(uint64_t seed, const struct sim_result *result)

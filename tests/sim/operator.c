@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/meta.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/orders.h"
 
@@ -201,7 +202,7 @@ static bool ask(struct plan *plan, uint8_t command, const struct wp_roster_asked
     if (!sim_order_pursue(plan->order)) {
         return false;
     }
-    sim_trace("operator: %s %s: %s %s", plan->script->name, asked->name, wp_error_slug(plan->order->error),
+    sim_chronicle_all("operator: %s %s: %s %s", plan->script->name, asked->name, wp_error_slug(plan->order->error),
         plan->order->change.sentence);
     return true;
 }
@@ -455,7 +456,7 @@ static void plan_begin(const struct script *script)
         return;
     }
     plan->script = script;
-    sim_trace("operator: plan %s %s %s", script->name, plan->router ? plan->router->process.name : "",
+    sim_chronicle_all("operator: plan %s %s %s", script->name, plan->router ? plan->router->process.name : "",
         plan->other ? plan->other->process.name : "");
     if (!operator.stepping) {
         operator.stepping = true;

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disaster.h"
@@ -169,7 +170,7 @@ static void phases(const struct sim_options *options, uint32_t users)
     if (!sim_run_until(sim_now_us() + options->seconds * 1000000)) {
         return;
     }
-    sim_trace("healing");
+    sim_chronicle_all("the faults end");
     sim_faults_end();
     sim_sender_calm();
     sim_fairness_congest(false);
@@ -294,6 +295,8 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     result->faults = sim_faults_count();
     sim_history_counts(&result->sent, &result->accepted, &result->shown);
     snprintf(result->breach, sizeof result->breach, "%s", sim_breach_text());
+    sim_chronicle_story(result->breach, result->story);
+    sim_chronicle_free();
     sim_people_free();
     sim_recall_free();
     sim_sender_free();

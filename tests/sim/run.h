@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "tests/sim/chronicle.h"
 #include "tests/sim/digest.h"
 #include "tests/sim/faults.h"
 
@@ -21,6 +22,7 @@ struct sim_result {
     uint64_t hash, events, sent, accepted, shown, faults;
     struct sim_digests digests;
     char breach[600]; /* empty: none */
+    char story[SIM_STORY_SIZE]; /* of the page that the breach names */
 };
 
 void sim_run(const struct sim_options *options, struct sim_result *ret_result);
