@@ -107,6 +107,7 @@
     X(ALARM_REPEATED, 80, "a deadline raises the alarm again")                                               \
     X(DEADLINE_EARLY, 81, "a deadline fires early")                                                          \
     X(LAST_RESORT_SKIPPED, 90, "the last resort is notified only if there is no other cover")                \
+    X(UNNAMED_COVER_CALLED, 92, "a person without a cover is covered by somebody whom nobody named")         \
     X(DISPLAY_SETTLES_STAT, 91, "a ward display settles a STAT for people")                                  \
     X(RECALL_STAYS_AT_HOME, 147, "other shards ignore a recall")                                             \
     X(ALERT_PAGE_NOT_STORED, 148, "the page of an alert key is not stored")                                  \

@@ -29,6 +29,8 @@ set_source_files_properties(${pack_source} PROPERTIES
 
 wp_unit_tests()
 target_sources(test_fault_names PRIVATE sim/fault_names.c)
+target_sources(test_chronicle PRIVATE sim/chronicle.c sim/world.c)
+target_link_libraries(test_chronicle PRIVATE wp_proto)
 
 # Each commit: a hundred seeds, fewer under sanitizers.
 set(sim_seeds 100)
@@ -58,6 +60,14 @@ foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PAR
     PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,roles --seed 1 --count 100)
 endforeach()
+wp_bug_test(test_sim_bug_UNNAMED_COVER_CALLED UNNAMED_COVER_CALLED
+  COMMAND wardpost-sim --level 5 --faults default,roles --seed 1 --count 20)
+if(WP_BUG_TESTS)
+  # The breach names its page, and the story has the page's submit, the wrong step and the mailbox that got the key.
+  wp_test(test_sim_breach_story COMMAND wardpost-sim --level 5 --faults default,roles --seed 1 --count 20 ENV WP_BUG=UNNAMED_COVER_CALLED)
+  set_tests_properties(test_sim_breach_story PROPERTIES PASS_REGULAR_EXPRESSION
+    "I41 at [^\n]* page [-0-9a-f]+.*story of page [-0-9a-f]+.*[*] lab submits it.*[*] shard .: COVER .*[*] the mailbox of [^ ]+ gets a notice")
+endif()
 # The rules of feature level 5: openings, forwards and linked messages.
 foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 5 --faults teams,roles --seconds 20 --seed 1 --count 40)

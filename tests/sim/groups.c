@@ -13,6 +13,7 @@
 #include "router/state/directory/teams.h"
 #include "router/state/directory/users.h"
 #include "router/state/membership/groups.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
@@ -63,7 +64,6 @@ static struct {
     struct act acts[ORDERS_MAX];
     uint32_t act_count;
     struct {
-        uint64_t index;
         uint32_t level, groups;
     } shards[SIM_SHARDS + 1];
 } all;
@@ -253,7 +253,8 @@ static const char *arrivals_missing(void)
 {
     for (uint32_t i = 0; i < all.act_count && sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY; i++) {
         if (all.acts[i].readers & ~all.acts[i].reached & ~all.gone) {
-            return sim_text("message %u does not reach every member of %s", i, all.acts[i].group->id);
+            return sim_text("message %s does not reach every member of %s", sim_id_text(all.acts[i].id),
+                all.acts[i].group->id);
         }
     }
     for (uint32_t i = 0; i < all.group_count; i++) {
@@ -323,6 +324,8 @@ static void change_follow(const Wp__GroupAsk *ask, const struct wp_result *resul
         act->group->members &= ~named;
     }
     act->group->owners &= act->group->members;
+    sim_chronicle_name(
+        act->group->id, "has the members %02x, with a bit for each medic", act->group->members);
     /* The change log has only what changed something. A leaver may have dropped out, and is then added anew.
      */
     bool adds_leaver = ask->kind == WP_GROUP_CHANGE(ADD) && named & all.gone;
@@ -393,15 +396,16 @@ static void row_check(const struct wp_machine *machine, const struct wp_appended
             sim_breach("I35", "%s is told of %s, and was never a member", mailbox->user, group->id);
         }
         if (act && row->receipt_state == WP__RECEIPT_STATE__WANTED) {
-            sim_breach("I35", "%s is asked to pass on message %td of a group", mailbox->user, act - all.acts);
+            sim_breach(
+                "I35", "%s is asked to pass on message %s of a group", mailbox->user, sim_id_text(act->id));
         }
         person = row->receipt_state == WP__RECEIPT_STATE__RESEND ? bit_of(name) : 0;
     } else if (act) {
         act->reached |= person;
     }
     if (act && (person & ~act->readers)) {
-        sim_breach("I35", "message %td of %s goes to somebody who was not a member when it was accepted",
-            act - all.acts, act->group->id);
+        sim_breach("I35", "message %s of %s goes to somebody who was not a member when it was accepted",
+            sim_id_text(act->id), act->group->id);
     }
 }
 
@@ -437,23 +441,17 @@ static void state_look(const struct wp_machine *machine)
     }
 }
 
-typedef int apply_fn(
-    struct wp_machine *, uint64_t, uint64_t, struct wp_slice, struct wp_arena *, struct wp_applied *);
-apply_fn __real_wp_machine_apply, __wrap_wp_machine_apply;
-int __wrap_wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t term, struct wp_slice entry,
-    struct wp_arena *arena, struct wp_applied *ret_applied)
+void sim_groups_follow(
+    const struct wp_machine *machine, struct wp_slice entry, const struct wp_applied *applied)
 {
-    int error = __real_wp_machine_apply(machine, index, term, entry, arena, ret_applied);
-    /* The first replica to apply an entry speaks for all. */
-    if (!error && all.present && sim_effective() && index > all.shards[machine->shard].index) {
-        all.shards[machine->shard].index = index;
-        commands_follow(entry, ret_applied);
-        for (uint32_t i = 0; i < ret_applied->appended_count; i++) {
-            row_check(machine, &ret_applied->appended[i]);
-        }
-        state_look(machine);
+    if (!all.present) {
+        return;
     }
-    return error;
+    commands_follow(entry, applied);
+    for (uint32_t i = 0; i < applied->appended_count; i++) {
+        row_check(machine, &applied->appended[i]);
+    }
+    state_look(machine);
 }
 
 void sim_groups_create(void)

@@ -3,10 +3,15 @@
 #ifndef WP_SIM_GROUPS_H
 #define WP_SIM_GROUPS_H
 
+#include "router/state/machine.h"
+
 #include <stdbool.h>
 
 /* Without this call a run has no groups. */
 void sim_groups_create(void);
+/* After the first replica has applied an entry. */
+void sim_groups_follow(
+    const struct wp_machine *machine, struct wp_slice entry, const struct wp_applied *applied);
 /* Nothing new happens from now on. Once everything has arrived, the people are deactivated. */
 void sim_groups_calm(void);
 /* NULL, or what is still awaited. */

@@ -7,10 +7,12 @@
 #include <stdio.h>
 
 #include "base/error.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/forwards.h"
 #include "tests/sim/links.h"
+#include "tests/sim/narrator.h"
 #include "tests/sim/openings.h"
 #include "tests/sim/staff.h"
 #include "tests/sim/stat.h"
@@ -144,6 +146,8 @@ static void key_link(struct sim_page *page)
             memcmp(other->alert, page->alert, WP_ALERT_SIZE) == 0) {
             page->earlier = other;
             other->later = page;
+            sim_chronicle_page(page->id, "it replaces page %s", sim_id_text(other->id));
+            sim_chronicle_page(other->id, "page %s replaces it", sim_id_text(page->id));
         }
     }
 }
@@ -153,7 +157,7 @@ void sim_pages_submitted(uint32_t members, int error)
     if (!all.last) {
         return;
     }
-    sim_trace("ward page %td: its submit is answered %s", all.last - sim_pages, wp_error_slug(error));
+    sim_chronicle_page(all.last->id, "its sender is answered: %s", wp_error_slug(error));
     if (!error) {
         all.last->is_accepted = true;
         all.last->members |= members;
@@ -237,8 +241,6 @@ static void receipt_note(struct sim_page *page, const struct wp_ended *receipt)
 {
     int place = sim_ward_place(receipt->person);
     uint32_t person = place >= 0 ? 1U << place : 0;
-    sim_trace("ward page %td: receipt %u (%s) of %.*s", page - sim_pages, receipt->state,
-        wp_error_slug(receipt->error), (int)receipt->person.size, (const char *)receipt->person.data);
     if (!page->ended_us && is_ending(receipt)) {
         page->ended_us = sim_now_us();
     }
@@ -282,6 +284,10 @@ static void receipt_note(struct sim_page *page, const struct wp_ended *receipt)
 
 static void receipt_take(const struct wp_machine *machine, const struct wp_ended *receipt)
 {
+    sim_narrate_receipt(machine, receipt);
+    if (sim_page_count == 0) {
+        return;
+    }
     uint64_t now_ms = sim_elapsed_ms(machine, machine->time_ms);
     struct sim_page *page = sim_page_find(receipt->id);
     bool is_senders = page && wp_slice_equal(receipt->sender, wp_text_slice(page->sender));
@@ -304,8 +310,7 @@ int __real_wp_machine_ended_close(struct wp_machine *machine);
 int __wrap_wp_machine_ended_close(struct wp_machine *machine);
 int __wrap_wp_machine_ended_close(struct wp_machine *machine)
 {
-    if (sim_page_count > 0 && sim_effective() &&
-        machine->entry_index > all.shards[machine->shard].receipts_index) {
+    if (sim_effective() && machine->entry_index > all.shards[machine->shard].receipts_index) {
         all.shards[machine->shard].receipts_index = machine->entry_index;
         const struct wp_ended *receipts = (const void *)machine->ended.data;
         const struct wp_ended_other *others = (const void *)machine->ended_others.data;

@@ -10,6 +10,7 @@
 #include "proto/frame.h"
 #include "proto/mqtt/mqtt.h"
 #include "router/state/machine_inner.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/orders.h"
@@ -114,10 +115,10 @@ static void truth_check(const struct item *item)
     /* The times of two notices cannot be compared across a correction. Their order can. */
     bool is_late = sim_clocks_corrected() ? item->overdue_follows : item->overdue_ms > item->ended_ms;
     if (item->shown & item->undelivered) {
-        sim_breach(
-            "I30", "recalled message %td is called never delivered, and a device got it", item - world.items);
+        sim_breach("I30", "recalled message %s is called never delivered, and a device got it",
+            sim_id_text(item->id));
     } else if (item->ended_ms && is_late) {
-        sim_breach("I30", "STAT %td becomes overdue after it was taken back", item - world.items);
+        sim_breach("I30", "STAT %s becomes overdue after it was taken back", sim_id_text(item->id));
     }
 }
 
@@ -155,7 +156,7 @@ static void forward_order(struct item *item, const struct device *reader)
     item->forward.user = reader->user.user;
     item->forward.message = &item->forward_ask;
     item->forwarded = order_make(reader->user.user, WP_COMMAND_FORWARD, &item->forward.base);
-    sim_trace("%s forwards item %td", reader->name, item - world.items);
+    sim_chronicle_page(item->id, "%s asks to forward it", reader->name);
 }
 
 /* Returns false if the device goes away without acknowledging it. */
@@ -168,10 +169,12 @@ static bool message_take(struct device *device, const struct wp_connection_event
         item = item_find(id);
     }
     if (item) { /* These readers have no keys, so the cluster holds no text for them. */
+        sim_chronicle_page(item->id, "%s shows a notice", device->name);
         item->noticed |= 1U << (device - world.devices);
     }
     item = item_find(message->id);
     if (item) {
+        sim_chronicle_page(item->id, "%s shows the text", device->name);
         item->rang |= (uint32_t)(message->lane == WP__LANE__STAT) << (device - world.devices);
         item->shown |= 1U << (device - world.devices);
         truth_check(item);
@@ -181,7 +184,7 @@ static bool message_take(struct device *device, const struct wp_connection_event
         forward_order(item, device);
     }
     if (item && item->recalled_us && item->recalled_us < device->opened_us && strcmp(item->to, TEAM) != 0) {
-        sim_breach("I30", "message %td is delivered after its recall", item - world.items);
+        sim_breach("I30", "message %s is delivered after its recall", sim_id_text(item->id));
     }
     return world.calm || !sim_chance(250);
 }
@@ -195,8 +198,8 @@ static void notice_take(const struct device *device, const struct wp_connection_
     if (!item) {
         return;
     }
-    sim_trace("%s hears %.*s of item %td", device->name, (int)notice->state.size,
-        (const char *)notice->state.data, item - world.items);
+    sim_chronicle_page(
+        item->id, "%s hears %.*s", device->name, (int)notice->state.size, (const char *)notice->state.data);
     if (ends && (device >= &world.devices[READER] || (device == &world.devices[CLERK]) == !!item->episode)) {
         item->told |= 1U << (device - world.devices); /* The senders are in the team too. */
     } else if (ends) {
@@ -218,7 +221,7 @@ static void notice_take(const struct device *device, const struct wp_connection_
 static void puback_take(const struct wp_connection_event *event)
 {
     struct item *item = event->user;
-    sim_trace("item %td is answered: %s", item - world.items, wp_error_slug(event->error));
+    sim_chronicle_page(item->id, "the publish is answered: %s", wp_error_slug(event->error));
     item->state = event->code == 0 ? ACCEPTED : FAILED;
     item->unknown_alert = wp_connection_property(event, "wp-warning").size > 0 && !item->to;
     if (item->episode && event->code != 0) {
@@ -315,8 +318,14 @@ static struct item *publish(struct device *device, struct item draft)
     if (wp_connection_publish(device->connection, &what)) {
         return NULL;
     }
-    sim_trace("%s publishes item %u to %s, lane %d, key %s", device->name, world.item_count,
+    sim_chronicle_page(item->id, "%s publishes it to %s, lane %d, key %s", device->name,
         item->to ? item->to : "cancel", item->lane, item->episode ? key : "none");
+    for (const struct item *other = world.items; other < item; other++) {
+        if (other == item->recalls || (item->episode && other->episode == item->episode)) {
+            sim_chronicle_page(item->id, "it follows %s", sim_id_text(other->id));
+            sim_chronicle_page(other->id, "%s follows it", sim_id_text(item->id));
+        }
+    }
     world.item_count++;
     return item;
 }
@@ -457,11 +466,11 @@ static const char *readers_unfinished(const struct episode *episode)
     }
     uint32_t lacking = readers & ~(last->shown | last->noticed);
     if (lacking) {
-        return sim_text("%s had an earlier text, and does not get page %td",
-            world.devices[__builtin_ctz(lacking)].name, last - world.items);
+        return sim_text("%s had an earlier text, and does not get page %s",
+            world.devices[__builtin_ctz(lacking)].name, sim_id_text(last->id));
     }
     if (episode->storm && !(rang & 1U << ABSENT)) {
-        return sim_text("no STAT is left for the absent reader of page %td", last - world.items);
+        return sim_text("no STAT is left for the absent reader of page %s", sim_id_text(last->id));
     }
     return NULL;
 }
@@ -477,23 +486,24 @@ static const char *episode_unfinished(const struct episode *episode)
             continue;
         }
         if (item->state == OPEN || (page && !page->ended_ms && !may_outlast(page))) {
-            return sim_text("item %td has no answer, or does not end the page before it", item - world.items);
+            return sim_text(
+                "item %s has no answer, or does not end the page before it", sim_id_text(item->id));
         }
         if (!item->to && !first && !item->unknown_alert) {
-            sim_breach("I31", "cancel %td finds a page, and there was none", item - world.items);
+            sim_breach("I31", "cancel %s finds a page, and there was none", sim_id_text(item->id));
         }
         page = item->to ? item : NULL;
         first = first ? first : page;
         escalated = escalated || (page && page->escalated && page->started_ms == first->started_ms);
     }
     if (page && page->ended_ms) {
-        sim_breach("I31", "page %td has ended, although nothing followed it", page - world.items);
+        sim_breach("I31", "page %s has ended, although nothing followed it", sim_id_text(page->id));
     }
     bool inherits = episode->storm && !episode->fades && page && page != first && first->has_deadline;
     if (inherits && (page->since_ms ? page->since_ms : page->started_ms) > first->started_ms &&
         !(page->since_ms && escalated)) {
         return sim_text(
-            "page %td does not inherit the wait of page %td", page - world.items, first - world.items);
+            "page %s does not inherit the wait of page %s", sim_id_text(page->id), sim_id_text(first->id));
     }
     return NULL;
 }
@@ -514,15 +524,15 @@ const char *sim_recall_unfinished(void)
 {
     for (const struct item *item = world.items; item < world.items + world.item_count; item++) {
         if (item->ask_us || (item->ask_answered && !item->ended_ms)) {
-            return sim_text("the recall of STAT %td is not confirmed", item - world.items);
+            return sim_text("the recall of STAT %s is not confirmed", sim_id_text(item->id));
         }
         if (item->forwarded && !item->forwarded->answered) {
-            return sim_text("the forward of page %td is not confirmed", item - world.items);
+            return sim_text("the forward of page %s is not confirmed", sim_id_text(item->id));
         }
         uint32_t untold = item->ended_ms ? item->shown & ~item->told & ~(1U << ABSENT) : 0;
         if (untold) {
-            return sim_text("%s has item %td, and is not told that it was taken back",
-                world.devices[__builtin_ctz(untold)].name, item - world.items);
+            return sim_text("%s has item %s, and is not told that it was taken back",
+                world.devices[__builtin_ctz(untold)].name, sim_id_text(item->id));
         }
     }
     const char *lacks = alerts_unfinished();
@@ -569,7 +579,7 @@ static void step(void *context, uint64_t argument)
     }
     for (struct item *item = world.items; item < world.items + world.item_count; item++) {
         if (item->forwarded && sim_order_pursue(item->forwarded) && item->forwarded->error) {
-            sim_breach("I31", "a reader cannot forward page %td: %s", item - world.items,
+            sim_breach("I31", "a reader cannot forward page %s: %s", sim_id_text(item->id),
                 wp_error_slug(item->forwarded->error));
         }
         if (item->forwarded && item->forwarded->answered) {

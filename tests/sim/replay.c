@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "proto/frame.h"
 #include "router/state/directory/history.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disk.h"
@@ -237,10 +238,12 @@ static void offer_check(
         bool is_waiting = row && !row->acknowledged && message->holder_key > 0;
         bool is_offered = row && wp_cursor_owing(&device->cursors[lane], row->sequence) == WP_OWED;
         if (is_history && !(is_offered && row->expires_ms > machine->time_ms)) {
-            sim_breach("I80", "%s is not offered message %u, which was delivered", device->name, place);
+            sim_breach("I80", "%s is not offered message %s, which was delivered", device->name,
+                sim_id_text(message->id));
         }
         if (is_waiting && !is_offered) {
-            sim_breach("I80", "%s is not offered message %u, which waits for it", device->name, place);
+            sim_breach("I80", "%s is not offered message %s, which waits for it", device->name,
+                sim_id_text(message->id));
         }
         offered += is_history;
     }

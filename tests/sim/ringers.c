@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "bridge/dispatch/dispatcher.h"
 #include "client/mqtt/connection.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/rings.h"
@@ -158,8 +159,8 @@ static void port_start(void *context, const struct wp_ring_job *job)
             ring->sender_bits |= claim->sender_bits[i];
         }
     }
-    sim_trace("ring %td: %s begins a %s to %s, which will be %s", ring - all.rings, bridge->username,
-        wp_ring_channel_word(job->channel), job->address, wp_ring_outcome_find(ring->outcome)->word);
+    sim_chronicle_name(job->address, "gets ring %td from %s, a %s that will be %s", ring - all.rings,
+        bridge->username, wp_ring_channel_word(job->channel), wp_ring_outcome_find(ring->outcome)->word);
     if (!sim_rings_is_needed(ring->place, claim->sent_us, false) ||
         sim_now_us() > claim->sent_us + CLAIM_AGE_US_MAX) {
         sim_breach("I71", "ring %td begins after its STAT has ended, or on an old claim", ring - all.rings);
@@ -255,7 +256,7 @@ static void bridge_start(struct bridge *bridge)
 /* Its calls end with it, without an outcome. */
 static void bridge_kill(struct bridge *bridge)
 {
-    sim_trace("%s is killed", bridge->username);
+    sim_chronicle_all("%s is killed", bridge->username);
     go_offline(bridge, 8 * SECOND_US);
     wp_dispatcher_destroy(&bridge->dispatcher);
     for (struct ring *ring = all.rings; ring < all.rings + all.ring_count; ring++) {
@@ -272,7 +273,7 @@ static void fault_inject(struct bridge *bridge)
     if (sim_chance(5)) {
         bridge_kill(bridge);
     } else if (sim_chance(3)) {
-        sim_trace("%s is cut off", bridge->username);
+        sim_chronicle_all("%s is cut off", bridge->username);
         go_offline(bridge, 20 * SECOND_US);
     } else if (sim_chance(2)) {
         bridge->pbx_up_us = sim_now_us() + sim_random(10 * SECOND_US);

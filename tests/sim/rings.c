@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/state/machine_inner.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/orders.h"
@@ -187,7 +188,6 @@ static void stat_send(void)
     command.sequence = 1;
     command.envelope = wp_lend_bytes(packed, wp__envelope__pack(&envelope, packed));
     page->submit = order_make(addresses[page->to], WP_COMMAND_SUBMIT, &command.base);
-    sim_trace("ring STAT %td is for %s", page - rings.pages, addresses[page->to]);
 }
 
 static struct sim_order *end_order(const struct page *page)
@@ -278,7 +278,7 @@ void sim_rings_look(const struct wp_machine *machine, bool is_leader)
         }
         if (!wp_page_open(trace->page.state) && !page->ended_us[machine->shard]) {
             page->ended_us[machine->shard] = sim_now_us();
-            sim_trace("ring STAT %td ends on shard %u", page - rings.pages, machine->shard);
+            sim_chronicle_page(page->id, "it ends on shard %u", machine->shard);
         }
     }
 }
@@ -316,16 +316,16 @@ static const char *stat_unfinished(const struct page *page)
             return NULL; /* Its sender was refused. */
         }
         return sim_text(
-            "ring STAT %td is not submitted: %s", page - rings.pages, wp_error_slug(page->submit->error));
+            "STAT %s is not submitted: %s", sim_id_text(page->id), wp_error_slug(page->submit->error));
     }
     if (page->end_at_us && !page->ended_us[shard_of(page->to)]) {
-        return sim_text("ring STAT %td does not end", page - rings.pages);
+        return sim_text("STAT %s does not end", sim_id_text(page->id));
     }
     for (uint32_t place = 0; place < SIM_RINGS_PLACES && !page->end_at_us; place++) {
         for (uint32_t channel = 0; channel < WP_RING_CHANNELS && is_for(page, place); channel++) {
             if (!sim_ringers_have_rung(place, (Wp__RingChannel)channel, page->sender, page->sent_us)) {
-                return sim_text("ring STAT %td is open, and %s gets no %s for it, or only one that fails",
-                    page - rings.pages, addresses[place], wp_ring_channel_word((Wp__RingChannel)channel));
+                return sim_text("STAT %s is open, and %s gets no %s for it, or only one that fails",
+                    sim_id_text(page->id), addresses[place], wp_ring_channel_word((Wp__RingChannel)channel));
             }
         }
     }

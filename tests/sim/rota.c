@@ -12,8 +12,11 @@
 #include "router/state/mailbox/reroute.h"
 #include "router/state/paging/notice.h"
 #include "router/state/traces/held.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/namings.h"
+#include "tests/sim/narrator.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/screens.h"
@@ -208,6 +211,9 @@ int __wrap_wp_roles_hand_over(struct wp_machine *machine)
         targets_look(machine);
         sim_staff_look(machine, machine->entry_index);
     }
+    if (sim_entry_is_new(machine)) {
+        sim_namings_look(machine);
+    }
     return __real_wp_roles_hand_over(machine);
 }
 
@@ -263,7 +269,8 @@ void sim_rota_look(const struct wp_machine *machine)
         bool may_replace =
             page->head.alert_order && machine->time_ms < page->head.time_ms + REPLACEMENT_HELD_MS;
         if (!wp_page_open(page->state) && !may_replace) {
-            sim_breach("I41", "shard %u keeps the held parts of a message that has ended", machine->shard);
+            sim_breach("I41", "shard %u keeps the held parts of page %s, which has ended", machine->shard,
+                sim_id_text(page->head.id));
         }
     }
 }
@@ -350,14 +357,13 @@ static uint64_t round_began_ms(const struct sent *sent)
 
 static void step_check(const struct wp_machine *machine, struct sent *sent, const char *address)
 {
-    ptrdiff_t number = sent - rota.messages;
     while (sent->fired < sent->step_count && sent->steps[sent->fired].is_optional &&
            strcmp(address, sent->steps[sent->fired].address) != 0) {
         sent->fired++;
     }
     if (sent->fired == sent->step_count || strcmp(address, sent->steps[sent->fired].address) != 0) {
-        sim_breach("I40", "step %u of message %td goes to %s, whose turn it is not", sent->fired + 1, number,
-            address);
+        sim_breach("I40", "step %u of page %s goes to %s, whose turn it is not", sent->fired + 1,
+            sim_id_text(sent->id), address);
         return;
     }
     bool is_lost = sim_clocks_round_lost(machine, round_began_ms(sent));
@@ -371,9 +377,10 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
               (sent->since_ms && now_ms >= sent->since_ms + (uint64_t)sent->rounds * SIM_URGENT_DEADLINE_MS);
     }
     if (!sent->vacant && !due && !is_lost) {
-        sim_breach("I40", "step %u of message %td fires early", sent->fired + 1, number);
+        sim_breach("I40", "step %u of page %s fires early", sent->fired + 1, sim_id_text(sent->id));
     } else if (sim_stat_answered(sent->id)) {
-        sim_breach("I42", "step %u of message %td fires after its acknowledgement", sent->fired + 1, number);
+        sim_breach("I42", "step %u of page %s fires after its acknowledgement", sent->fired + 1,
+            sim_id_text(sent->id));
     }
     sent->fired++;
     sent->vacant = false;
@@ -390,7 +397,6 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
     const Wp__RoleEntry *holder = role && role->role->created_ms == sent->created_ms
                                       ? wp_rota_span(role, machine->time_ms)->holder
                                       : NULL;
-    ptrdiff_t number = sent - rota.messages;
     if (step->kind == WP_STEP_COVER) {
         step_check(machine, sent, step->name);
     } else if (step->kind == WP_STEP_VACANT) {
@@ -402,7 +408,8 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
             local && (local->deactivated_ms || local->device_count == 0 || wp_mailbox_unreachable(local));
         if (sent->stat && sent->fired == 0 && holder && !lacks_phone &&
             is_able(sent, sim_ward_place(wp_text_slice(holder->address)))) {
-            sim_breach("I40", "message %td passes over %s, who holds the role", number, holder->address);
+            sim_breach(
+                "I40", "page %s passes over %s, who holds the role", sim_id_text(sent->id), holder->address);
         }
     } else if (step->kind == WP_STEP_HOLDER && holder) {
         sent->reached |= sim_ward_bit(holder->address);
@@ -417,7 +424,8 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
                step->kind == WP_STEP_RETURNED) {
         sent->routed = true;
         if (!sent->awaits_delivery && (step->kind != WP_STEP_RETURNED) != (sent->given != 0)) {
-            sim_breach("I43", "the sender of message %td is told wrongly whether anybody got it", number);
+            sim_breach(
+                "I43", "the sender of page %s is told wrongly whether anybody got it", sim_id_text(sent->id));
         }
     }
 }
@@ -460,6 +468,10 @@ trace_store_fn __real_wp_trace_store, __wrap_wp_trace_store;
 int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, const struct wp_step *step)
 {
     struct sent *sent = sent_find(trace->page.head.id);
+    if (sim_entry_is_new(machine)) {
+        sim_namings_look(machine);
+    }
+    sim_narrate_step(machine, trace->page.head.id, step);
     if (step->kind == WP_STEP_ACCEPTED || step->kind == WP_STEP_ADDED || step->kind == WP_STEP_FORWARDED) {
         struct wp_page_head head = trace->page.head;
         sim_ward_key_fill(&head);
@@ -526,11 +538,11 @@ static void part_check(
     const struct wp_device *device = owner ? wp_mailbox_device_named(owner, name) : NULL;
     uint32_t reached = sent ? sim_rota_turns(head->id) : UINT32_MAX;
     if (!(reached >> place & 1) && !is_earlier_reader(head, place)) {
-        sim_breach("I41", "a key part of %.*s is released before their step", (int)part->user.size,
-            (const char *)part->user.data);
+        sim_breach("I41", "page %s releases a key part of %.*s before their step", sim_id_text(head->id),
+            (int)part->user.size, (const char *)part->user.data);
     } else if (!device || device->enrolled->key_id != part->key_id) {
-        sim_breach("I41", "a key part is released to %.*s/%s, for which it was not made",
-            (int)part->user.size, (const char *)part->user.data, name);
+        sim_breach("I41", "page %s releases a key part to %.*s/%s, for which it was not made",
+            sim_id_text(head->id), (int)part->user.size, (const char *)part->user.data, name);
     }
 }
 
@@ -560,11 +572,13 @@ const char *sim_rota_unfinished(void)
         int holder =
             rota.roles[sent->role].created_ms == sent->created_ms ? rota.roles[sent->role].holder : -1;
         if (!sent->stat && !sent->routed) {
-            return sim_text("message %u to a role is neither queued for anybody nor returned", i);
+            return sim_text(
+                "page %s to a role is neither queued for anybody nor returned", sim_id_text(sent->id));
         }
         if (sent->stat && !sim_stat_answered(sent->id) && is_able(sent, holder) &&
             !(sent->given >> holder & 1)) {
-            return sim_text("message %u is open, and has not passed to the role's holder", i);
+            return sim_text(
+                "page %s is open, and has not passed to the role's holder", sim_id_text(sent->id));
         }
     }
     return NULL;

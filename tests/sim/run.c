@@ -13,6 +13,7 @@
 #include "tests/sim/groups.h"
 #include "tests/sim/history.h"
 #include "tests/sim/holder.h"
+#include "tests/sim/keys.h"
 #include "tests/sim/links.h"
 #include "tests/sim/net.h"
 #include "tests/sim/openings.h"
@@ -94,7 +95,8 @@ static void unfinished(void)
     const char *lacks = sim_cluster_lacks();
     if (!sim_history_complete(&missing)) {
         uint64_t devices = sim_history_missing(missing);
-        sim_breach("I1", "accepted message %u from device %u %s device %d%s%s", missing->place,
+        sim_breach("I1", "accepted message %u (%s) from device %u %s device %d%s%s", missing->place,
+            sim_id_text(missing->id),
             missing->sender,
             missing->surfaced & devices & -devices ? "does not come again, unacknowledged, to"
                                                    : "is not delivered to",
@@ -297,6 +299,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     snprintf(result->breach, sizeof result->breach, "%s", sim_breach_text());
     sim_chronicle_story(result->breach, result->story);
     sim_chronicle_free();
+    sim_keys_free();
     sim_people_free();
     sim_recall_free();
     sim_sender_free();

@@ -12,7 +12,9 @@
 #include "base/try.h"
 #include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
+#include "tests/sim/keys.h"
 #include "tests/sim/links.h"
 #include "tests/sim/staff.h"
 #include "tests/sim/stat.h"
@@ -164,6 +166,9 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
     struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope)
 {
     WP_TRY(__real_wp_mailbox_append(machine, mailbox, lane, row, accepted_ms, envelope));
+    if (lane < WP_LANE_COUNT && sim_entry_is_new(machine)) {
+        sim_keys_queued(row->id, mailbox->user, envelope);
+    }
     int place = sim_ward_place(wp_mailbox_key(mailbox));
     if (place < 0 || lane >= WP_LANE_COUNT || !sim_effective()) {
         return WP_OK;
@@ -233,6 +238,20 @@ static bool has_stored_text(const struct owner *owner, const struct item *item)
     return false;
 }
 
+static void item_narrate(int place, const struct item *item, const char *verb)
+{
+    const char *what = "a notice";
+    if (item->has_text) {
+        what = "the text";
+    }
+    const char *remark = "";
+    if (item->is_overlooked) {
+        remark = ", which its owner overlooks";
+    }
+    sim_chronicle_page(item->content->sight->id, "phone %u of %s %s %s%s", item->phone, sim_ward_user(place),
+        verb, what, remark);
+}
+
 static bool is_overlooked(int place)
 {
     return place < SIM_WARD_NURSES && sim_stat_level() >= 5 && sim_chance(OVERLOOKED_PER_MILLE);
@@ -263,6 +282,7 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
         return; /* It was encrypted for other phones. */
     }
     item.is_overlooked = is_overlooked(place);
+    item_narrate(place, &item, "stores");
     owner->items[owner->item_count++] = item;
     sight->phones[place] |= UINT64_C(1) << phone % 64;
     sight->holders |= (uint32_t)item.has_text << place;
@@ -282,10 +302,8 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     bool has_part = sight->held[place] >> key_id % 64 & 1;
     sight->keyed |= (uint32_t)has_part << place;
     if (has_part && !may_lack_text && !has_stored_text(owner, &item)) {
-        char id[WP_UUID_TEXT_SIZE];
-        wp_uuid_format(sight->id, id);
-        sim_breach(
-            "I45", "%s gets only a notice of %s, on a phone that had a key part", sim_ward_user(place), id);
+        sim_breach("I45", "%s gets only a notice of page %s, on a phone that had a key part",
+            sim_ward_user(place), sim_id_text(sight->id));
     }
 }
 
@@ -310,6 +328,7 @@ struct sim_screen sim_screens_show(int place, uint64_t phones)
             continue;
         }
         item->shown = true;
+        item_narrate(place, item, "shows");
         if (!item->content->is_forward) {
             item->content->sight->viewers |= 1U << place;
             item->content->sight->readers |= (uint32_t)item->has_text << place;

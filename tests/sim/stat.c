@@ -14,8 +14,10 @@
 #include "base/names.h"
 #include "router/state/directory/users.h"
 #include "router/state/paging/paging.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/entries.h"
 #include "tests/sim/history.h"
 #include "tests/sim/holder.h"
 #include "tests/sim/people.h"
@@ -252,15 +254,7 @@ static struct page *page_add(const struct wp_machine *machine, const Wp__Header 
         .accepted_us = sim_now_us()};
     memcpy(page->id, header->message_id.data, WP_UUID_SIZE);
     snprintf(page->sender, sizeof page->sender, "%s", header->sender);
-    if (header->team[0]) {
-        wp_address_format(WP_ADDRESS_TEAM, header->team, page->address);
-    } else if (header->to_team) {
-        wp_address_format(WP_ADDRESS_TEAM, header->recipient, page->address);
-    } else if (header->to_role) {
-        wp_address_format(WP_ADDRESS_ROLE, header->recipient, page->address);
-    } else {
-        wp_address_format(WP_ADDRESS_USER, header->recipient, page->address);
-    }
+    sim_header_address(header, page->address);
     page->to = wp_address_parse(page->address);
     if (header->alert.len == WP_ALERT_SIZE) {
         memcpy(page->alert, header->alert.data, WP_ALERT_SIZE);
@@ -273,10 +267,6 @@ static struct page *page_add(const struct wp_machine *machine, const Wp__Header 
         page->ended_at = early.ended_at;
         page->is_answered = early.ended_at > 0;
     }
-    char id[WP_UUID_TEXT_SIZE];
-    wp_uuid_format(page->id, id);
-    sim_trace("STAT %td is %s, from %s to %s in lane %d, key %02x%02x", page - pages, id, page->sender,
-        page->address, header->lane, page->alert[0], page->alert[1]);
     int error = wp_names_insert(&pages_by_id, page, wp_names_hash(page_key(page)));
     WP_ASSERT(!error);
     return page;
@@ -413,11 +403,11 @@ static void overdue_check(const struct wp_machine *machine, struct page *page, u
     bool is_due = has_waited(machine, page, SIM_STAT_DEADLINE_MS);
     if (!is_due && !may_be_vacant(machine, page) && !may_inherit(machine, page) &&
         !sim_clocks_round_lost(machine, page->accepted_ms)) {
-        sim_breach("I14", "the deadline of STAT %td fires early", page - pages);
+        sim_breach("I14", "the deadline of STAT %s fires early", sim_id_text(page->id));
     } else if (page->overdue_at && page->overdue_at != at) {
-        sim_breach("I13", "the deadline of STAT %td fires twice", page - pages);
+        sim_breach("I13", "the deadline of STAT %s fires twice", sim_id_text(page->id));
     } else if (page->ended_at && page->ended_at < at) {
-        sim_breach("I13", "the deadline of STAT %td fires after its acknowledgement", page - pages);
+        sim_breach("I13", "the deadline of STAT %s fires after its acknowledgement", sim_id_text(page->id));
     }
     page->overdue_at = at;
 }
@@ -439,23 +429,26 @@ static void answer_check(const struct page *page, const char *person, bool by_de
         return; /* They have read and taken a forward. */
     }
     if (place < 0 || !sight->phones[place]) {
-        sim_breach("I18", "STAT %td counts as answered by somebody who never got it", page - pages);
+        sim_breach("I18", "STAT %s counts as answered by somebody who never got it", sim_id_text(page->id));
     } else if (!(sight->holders >> place & 1) && (by_delivery || !notice_counts(page, place))) {
-        sim_breach("I18", "STAT %td is ended by somebody who got only a notice", page - pages);
+        sim_breach("I18", "STAT %s is ended by somebody who got only a notice", sim_id_text(page->id));
     } else if (by_delivery && place != SIM_WARD_LEGACY && page->for_nurse) {
-        sim_breach("I18", "delivery to %s settles STAT %td, which is for people", person, page - pages);
-    } else if (!by_delivery && page->level >= 4 && !(page->takers >> place & 1)) {
         sim_breach(
-            "I18", "STAT %td is ended by %s, who has not read and acknowledged it", page - pages, person);
+            "I18", "delivery to %s settles STAT %s, which is for people", person, sim_id_text(page->id));
+    } else if (!by_delivery && page->level >= 4 && !(page->takers >> place & 1)) {
+        sim_breach("I18", "STAT %s is ended by %s, who has not read and acknowledged it",
+            sim_id_text(page->id), person);
     }
 }
 
 static void outside_answer_check(const struct page *page, const char *person, bool by_delivery)
 {
     if (sim_history_find(page->id) && !is_shown_outside(page, person)) {
-        sim_breach("I18", "STAT %td counts as answered by %s, who was never shown it", page - pages, person);
+        sim_breach(
+            "I18", "STAT %s counts as answered by %s, who was never shown it", sim_id_text(page->id), person);
     } else if (!by_delivery && !(page->order && strcmp(page->person, person) == 0)) {
-        sim_breach("I18", "STAT %td is ended by %s, who has not acknowledged it", page - pages, person);
+        sim_breach(
+            "I18", "STAT %s is ended by %s, who has not acknowledged it", sim_id_text(page->id), person);
     }
 }
 
@@ -490,7 +483,7 @@ static bool end_check(const struct page *page, struct wp_slice name, Wp__Receipt
         return false;
     }
     if (!is_asked) {
-        sim_breach("I18", "STAT %td is closed or taken back, and nobody has asked", page - pages);
+        sim_breach("I18", "STAT %s is closed or taken back, and nobody has asked", sim_id_text(page->id));
     }
     return true;
 }
@@ -546,13 +539,13 @@ const char *sim_stat_unfinished(void)
     for (uint32_t i = 0; i < page_count; i++) {
         const struct page *page = &pages[i];
         if (page->is_stat && page->has_deadline && !page->overdue_at && !page->ended_at) {
-            return sim_text("STAT %u is neither acknowledged nor overdue", i);
+            return sim_text("STAT %s is neither acknowledged nor overdue", sim_id_text(page->id));
         }
         /* The recipient may have left meanwhile. */
         if (page->order &&
             !(page->order->answered && (page->by_recipient || page->order->error == WP_E_NOT_FOUND))) {
-            return sim_text("the sender of STAT %u is not told of its acknowledgement (%s)", i,
-                wp_error_slug(page->order->error));
+            return sim_text("the sender of STAT %s is not told of its acknowledgement (%s)",
+                sim_id_text(page->id), wp_error_slug(page->order->error));
         }
     }
     return NULL;
@@ -622,7 +615,7 @@ const char *sim_stat_unanswered(void)
         }
         const char *fault = rest_fault(page);
         if (fault) {
-            return sim_text("STAT %td for %s %s", page - pages, page->address, fault);
+            return sim_text("STAT %s for %s %s", sim_id_text(page->id), page->address, fault);
         }
         open += !page->ended_at;
     }
@@ -648,7 +641,8 @@ const char *sim_stat_stranded(void)
         uint64_t usable = sim_ward_phones(place);
         if (usable && !(page->passers >> place & 1) &&
             !(sim_screens_sight(page->id)->phones[place] >> (63 - __builtin_clzll(usable)) & 1)) {
-            return sim_text("STAT %u is open, and not on the newest usable phone of %s", i, page->address);
+            return sim_text("STAT %s is open, and not on the newest usable phone of %s",
+                sim_id_text(page->id), page->address);
         }
     }
     return NULL;
@@ -670,7 +664,6 @@ void sim_stat_answer(const uint8_t *id, int place, bool takes_on, const struct s
 {
     struct page *page = page_find(id);
     if (takes_on) {
-        sim_trace("%s acknowledges STAT %td", sim_ward_user(place), page - pages);
         page->takers |= 1U << place;
         page->ending = order;
     } else {
@@ -700,7 +693,6 @@ void sim_stat_end(const uint8_t *id, Wp__ReceiptState state, const struct sim_or
         memcpy(early.id, id, WP_UUID_SIZE);
         return;
     }
-    sim_trace("STAT %td is to end in state %d", page - pages, state);
     page->may_close = page->may_close || state == WP__RECEIPT_STATE__CLOSED;
     page->may_recall = page->may_recall || state == WP__RECEIPT_STATE__RECALLED;
     page->ending = order;

@@ -6,6 +6,7 @@
 
 #include "router/state/machine_inner.h"
 #include "router/state/paging/paging.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/forwards.h"
@@ -57,8 +58,8 @@ static void deadline_check(const struct wp_machine *machine, struct sim_page *pa
     page->late_ms += gap_ms;
     if (page->late_ms >= GRACE_MS && sim_page_is_for_people(page) && !page->is_delayed && !page->is_lost &&
         !page->is_replaced) {
-        sim_breach("I45", "no phone takes the urgent page %td for %s in time, and its sender is not told",
-            page - sim_pages, page->to);
+        sim_breach("I45", "no phone takes the urgent page %s for %s in time, and its sender is not told",
+            sim_id_text(page->id), page->to);
     }
 }
 
@@ -216,8 +217,8 @@ static const char *count_fault(const char *sender)
     uint32_t counted = sim_screens_counted(sender);
     if (counted < missed) {
         return sim_text(
-            "page %td for %s reaches neither a nurse nor the next in its path; notices count %u of %s's %u",
-            first - sim_pages, first->to, counted, sender, missed);
+            "page %s for %s reaches neither a nurse nor the next in its path; notices count %u of %s's %u",
+            sim_id_text(first->id), first->to, counted, sender, missed);
     }
     if (counted > unpassed && strcmp(sender, SIM_WARD_SENDER) != 0) {
         return sim_text(
@@ -248,9 +249,9 @@ static const char *takers_fault(void)
         for (int place = 0; place < SIM_WARD_NURSES; place++) {
             missed[place] += takers >> place & 1;
             if (missed[place] > sim_screens_missed_count(SIM_WARD_LAST_RESORT, place)) {
-                return sim_text("%s has not opened page %td, which corrects a STAT that they took, and the "
+                return sim_text("%s has not opened page %s, which corrects a STAT that they took, and the "
                                 "last resort is not told",
-                    sim_ward_user(place), page - sim_pages);
+                    sim_ward_user(place), sim_id_text(page->id));
             }
         }
     }
@@ -262,14 +263,14 @@ const char *sim_unreached_unfinished(void)
     for (const struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
         if (!has_right_receipts(page)) {
             return sim_text(
-                "page %td for %s has %u final receipts", page - sim_pages, page->to, page->finals);
+                "page %s for %s has %u final receipts", sim_id_text(page->id), page->to, page->finals);
         }
         if (page->is_replaced && !page->later) {
-            return sim_text("page %td for %s is replaced by no page", page - sim_pages, page->to);
+            return sim_text("page %s for %s is replaced by no page", sim_id_text(page->id), page->to);
         }
         if (is_missed(page) && page->lane == WP__LANE__STAT) {
             return sim_text(
-                "page %td, a refused STAT for %s, is shown to nobody", page - sim_pages, page->to);
+                "page %s, a refused STAT for %s, is shown to nobody", sim_id_text(page->id), page->to);
         }
         if (page == sim_pages || strcmp(page->sender, page[-1].sender) != 0) {
             const char *fault = count_fault(page->sender);

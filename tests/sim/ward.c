@@ -13,6 +13,7 @@
 #include "router/state/directory/teams.h"
 #include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
+#include "tests/sim/chronicle.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/forwards.h"
 #include "tests/sim/links.h"
@@ -1182,6 +1183,24 @@ bool sim_ward_was_silent(int place, uint64_t since_us)
     return !reports_pages(&ward.users[place]) || ward.users[place].silent_us >= since_us;
 }
 
+static void phones_narrate(const struct user *user)
+{
+    char list[64] = "";
+    for (uint32_t i = 0; i < user->view.phone_count; i++) {
+        size_t used = strlen(list);
+        if (user->view.phones[i].usable) {
+            snprintf(list + used, sizeof list - used, " %u", user->view.phones[i].number);
+        }
+    }
+    if (list[0]) {
+        sim_chronicle_name(user->name, "has the usable phones%s", list);
+    } else if (user->view.deactivated) {
+        sim_chronicle_name(user->name, "has left");
+    } else {
+        sim_chronicle_name(user->name, "has no usable phone");
+    }
+}
+
 /* `before` has the phones that were usable after the previous entry. */
 static void phones_note(struct user *user, uint64_t before)
 {
@@ -1190,6 +1209,9 @@ static void phones_note(struct user *user, uint64_t before)
     for (uint32_t i = 0; i < view->phone_count; i++) {
         has_prekey = has_prekey || (view->phones[i].usable && view->phones[i].has_prekey);
         lacks_prekey = lacks_prekey || (view->phones[i].usable && !view->phones[i].has_prekey);
+    }
+    if (phones_usable(view) != before) {
+        phones_narrate(user);
     }
     if (view->full || lacks_prekey || phones_usable(view) != before) {
         user->changed_us = sim_now_us();
@@ -1296,6 +1318,9 @@ void sim_ward_look(const struct wp_machine *machine)
         }
         uint64_t messages, bytes;
         wp_mailbox_backlog(mailbox, &messages, &bytes);
+        if (!view->full && messages >= sim_cluster.mailbox_messages_max) {
+            sim_chronicle_name(user->name, "has a full mailbox");
+        }
         view->full = messages >= sim_cluster.mailbox_messages_max;
         phones_note(user, phones);
         if (view->full || view->phone_count == 0) {

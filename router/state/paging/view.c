@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "router/state/directory/history.h"
 #include "router/state/directory/roles.h"
@@ -150,15 +151,6 @@ static struct wp_page_target target_of(const struct wp_cover *cover)
     return (struct wp_page_target){cover->address, cover->named_ms};
 }
 
-static struct wp_page_covers covers_find(void *context, const char *address)
-{
-    const struct wp_paging_view *view = context;
-    const struct wp_covers *covers = wp_machine_covers(view->machine, address);
-    return (struct wp_page_covers){.chosen = target_of(&covers->chosen),
-        .standing = target_of(&covers->standing),
-        .in_effect = target_of(wp_cover_in_effect(covers))};
-}
-
 static bool has_key_part(void *context, const char *person)
 {
     const struct wp_paging_view *view = context;
@@ -168,6 +160,32 @@ static bool has_key_part(void *context, const char *person)
     struct wp_key_parts parts;
     return device && wp_held_read(view->machine, view->trace, &parts) &&
            wp_held_part(&parts, mailbox, device);
+}
+
+/* Only for the seeded bug: somebody else on this shard who has a held key part. */
+static struct wp_page_target stranger_find(void *context, const char *address)
+{
+    const struct wp_paging_view *view = context;
+    for (uint32_t i = 0; i < view->machine->mailbox_count; i++) {
+        const char *user = view->machine->mailboxes[i]->user;
+        if (strcmp(user, address) != 0 && has_key_part(context, user)) {
+            return (struct wp_page_target){user, view->machine->time_ms};
+        }
+    }
+    return (struct wp_page_target){NULL, 0};
+}
+
+static struct wp_page_covers covers_find(void *context, const char *address)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_covers *covers = wp_machine_covers(view->machine, address);
+    if (WP_BUG_IS(UNNAMED_COVER_CALLED) && wp_machine_user_active(view->machine, address) &&
+        !wp_cover_in_effect(covers)->address[0]) {
+        return (struct wp_page_covers){.standing = stranger_find(context, address)};
+    }
+    return (struct wp_page_covers){.chosen = target_of(&covers->chosen),
+        .standing = target_of(&covers->standing),
+        .in_effect = target_of(wp_cover_in_effect(covers))};
 }
 
 static bool opens(void *context, const Wp__RecordLink *message, const char *person)

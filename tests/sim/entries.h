@@ -1,0 +1,23 @@
+/* Reads the commands of each shard's log for the modules that follow what operators, senders and phones have
+ * asked for (namings.h, keys.h, narrator.h and groups.h). Every replica applies each entry, and the first one
+ * to do so speaks for all. */
+#ifndef WP_SIM_ENTRIES_H
+#define WP_SIM_ENTRIES_H
+
+#include "router/state/machine.h"
+
+/* Whether the machine is in the middle of an entry that no replica has applied before. */
+bool sim_entry_is_new(const struct wp_machine *machine);
+
+/* Writes the user, team or role to which the message is addressed. */
+void sim_header_address(const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE]);
+
+/* A command of the entry. It is valid until the entry ends. */
+struct sim_command {
+    uint8_t type;
+    const void *message;          /* Of the type's schema; NULL: no module reads this type. */
+    const Wp__Envelope *envelope; /* Of a submit; otherwise NULL. */
+    int error;                    /* Its result, once the entry has been applied. */
+};
+
+#endif
