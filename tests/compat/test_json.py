@@ -63,6 +63,17 @@ def without_alarms(value):
     return [without_alarms(item) for item in value] if isinstance(value, list) else value
 
 
+def without_overtaking(value):
+    """Drops the members that a message has only if a newer one arrived first, which no scenario can arrange.
+
+    test_agent_time.c arranges that order, and checks them.
+    """
+    if isinstance(value, dict):
+        return {name: without_overtaking(member) for name, member in value.items()
+                if name not in {"overtaken", "overtaken_elsewhere", "preview"}}
+    return [without_overtaking(item) for item in value] if isinstance(value, list) else value
+
+
 def settle(cluster):
     """Waits until no replica is moving and all are in sync."""
     def settled():
@@ -712,7 +723,8 @@ def device_scenario(cluster, release, make_home):
     ann, bob = (make_home(version, cluster.link(user)) for user in ("ann", "bob"))
 
     def command(home, verb, *words, label=None, **options):
-        return commands.add_output(label or verb, home.wardpost(verb, *words, "-o", "json", **options).stdout)
+        output = home.wardpost(verb, *words, "-o", "json", **options).stdout
+        return commands.add_output(label or verb, output, without_overtaking)
 
     def as_integration(user, verb, *words, check=0):
         done = version.run("wardpost", "--dir", cluster.dir, "--as", f"{user}/phone", verb, *words,
@@ -720,7 +732,8 @@ def device_scenario(cluster, release, make_home):
         return commands.add_output(f"{verb} --as" + (f" exits with {check}" if check else ""), done.stdout)
 
     def ask(home, request, **members):
-        return requests.add(f"{request} {members.get('error', '')}".strip(), home.ask(request, **members))
+        label = f"{request} {members.get('error', '')}".strip()
+        return requests.add(label, without_overtaking(home.ask(request, **members)))
 
     for user in ("pump", "lab"):
         cluster.add_person(user)
@@ -781,7 +794,7 @@ def device_scenario(cluster, release, make_home):
         ask(bob, "unlock", pin=PIN)
         ask(bob, "stop")
         for event in map(json.loads, events):
-            requests.add(f"event {event['event']}", event)
+            requests.add(f"event {event['event']}", without_overtaking(event))
     if release != V0_1:
         requests_of_0_2(cluster, make_home, command, as_integration, ask)
     if release.level >= 3:
