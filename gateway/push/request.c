@@ -7,45 +7,16 @@
 
 #include "base/clock.h"
 #include "gateway/push/encrypt.h"
+#include "gateway/push/wording.h"
 
 #define RESPONSE_SIZE_MAX 16384U
 #define SECRET_SIZE_MIN 32U
 #define SECRET_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_+/=%"
 
-static const struct wording {
-    const char *kind, *title, *body;
-} wordings[] = {
-    [WP__PUSH_KIND__PUSH_ROUTINE] = {"routine", "New message", "Open Wardpost to read it."},
-    [WP__PUSH_KIND__PUSH_URGENT] = {"urgent", "Urgent message", "Open Wardpost to read it."},
-    [WP__PUSH_KIND__PUSH_TEST] = {"test", "Test notification", "Wardpost can wake this device."},
-    [WP__PUSH_KIND__PUSH_OVERDUE] = {"overdue", "STAT not acknowledged", "Nobody has answered. Call now."},
-    [WP__PUSH_KIND__PUSH_STAT] = {"stat", "STAT message", "Open Wardpost to acknowledge it."},
-};
-
-static const struct wording *wording_of(const Wp__Push *push)
-{
-    static const struct wording resend = {
-        "resend", "Message not delivered", "Open Wardpost to send it again."};
-    static const struct wording delayed = {
-        "delayed", "Urgent message not answered", "Open Wardpost to see whom to call."};
-    static const struct wording recalled[] = {{"recalled", "STAT taken back", "Open Wardpost to see which."},
-        {"ended", "STAT taken back", "No STAT is waiting for you."}};
-    if (push->resend) {
-        return &resend;
-    }
-    if (push->delayed) {
-        return &delayed;
-    }
-    if (push->recalled) {
-        return &recalled[push->no_stat != 0];
-    }
-    return &wordings[push->kind];
-}
-
 /* The text is a Declarative Web Push message, which Safari can display without the service worker. */
 static bool body_make(const Wp__Push *push, uint8_t ret_body[WP_PUSH_BODY_SIZE])
 {
-    const struct wording *wording = wording_of(push);
+    const struct wp_push_wording *wording = wp_push_wording_of(push);
     char text[WP_PUSH_TEXT_SIZE];
     json_t *tag = push->position ? json_sprintf("%s-%" PRIu64, wording->kind, push->position) : NULL;
     /* Safari reports a tap only by opening this address. One that ends with "=" asks for the kind. */

@@ -8,7 +8,7 @@ declare const self: ServiceWorkerGlobalScope;
 const RENEWAL_WAIT_MS = 10_000;
 const BURST_MS = 15_000;
 
-// The gateway sends the same words for Safari to display by itself (gateway/push/request.c). Only the app uses the last six.
+// The gateway sends the same words for Safari to display by itself (gateway/push/wording.c). Only the app uses the last six.
 const ROUTINE = { title: "New message", body: "Open Wardpost to read it." };
 const WORDS = new Map<string, { title: string; body: string; stays?: true }>([
   ["urgent", { ...ROUTINE, title: "Urgent message" }],
