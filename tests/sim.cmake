@@ -4,8 +4,21 @@ set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/sim_commit.c)
 add_custom_target(sim_commit BYPRODUCTS ${commit_source} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=${commit_source} -P tools/cmake/commit.cmake)
 # wp_client comes first: gateway/edge, which is not simulated, also exports names that begin with wp_connection.
-wp_test_program(wardpost-sim SOURCES sim/*.c ${commit_source}
-  LINK wp_bug wp_client wp_bridge_dispatcher wp_router wp_gateway wp_sim_store dep_raft dep_sodium dep_zmq dep_jansson)
+wp_test_program(wardpost-sim SOURCES sim/*.c sim/phones/*.c ${CMAKE_SOURCE_DIR}/ctl/pki/history_key.c ${commit_source}
+  LINK wp_bug wp_sim_device wp_client wp_bridge_dispatcher wp_router wp_gateway_push wp_gateway wp_sim_store
+  dep_raft dep_sodium dep_zmq dep_jansson dep_sqlite)
+# The device and the servers both export these names, so the simulator links a device whose sources that use them are compiled again.
+set(shared_names wp_store_close wp_store_error_text wp_plain_check)
+list(JOIN shared_names | pattern)
+wp_sources_naming(renamed ${pattern} wp_core wp_device)
+string(REPLACE "${CMAKE_SOURCE_DIR}/client/" "" pattern "${renamed}")
+list(JOIN pattern | pattern)
+add_library(wp_sim_device STATIC EXCLUDE_FROM_ALL ${renamed}
+  "$<FILTER:$<TARGET_OBJECTS:wp_core>,EXCLUDE,${pattern}>" "$<FILTER:$<TARGET_OBJECTS:wp_device>,EXCLUDE,${pattern}>")
+target_link_libraries(wp_sim_device PRIVATE wp_flags wp_client wp_secure dep_jansson dep_sodium dep_sqlite)
+list(TRANSFORM shared_names REPLACE "^(.+)$" "\\1=device_\\1")
+target_compile_definitions(wp_sim_device PRIVATE ${shared_names})
+wp_wrap(wardpost-sim pthread_cond_timedwait nanosleep wp_management_argument)
 wp_wrap(wardpost-sim wp_log_submit wp_state_commit wp_shard_apply wp_meta_group_apply wp_store_shard_wipe wp_state_install_commit
   wp_group_lease_ms wp_lease_held wp_leases_granted wp_shard_send wp_replica_start wp_replica_finish wp_stat_accepted wp_machine_ended
   wp_machine_outbox_add wp_mailbox_append wp_session_input wp_machine_notified wp_push_skip_muted)
@@ -164,3 +177,7 @@ wp_test(test_sim_history COMMAND wardpost-sim --faults default,history --seed 1 
 foreach(bug REPLAY_TAKES_UNREADABLE HISTORY_NOT_KEPT MAILBOX_PART_NOT_STORED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,history --seed 1 --count 40)
 endforeach()
+
+# Stories (stories/README.md). Their variants with a cut after each packet take minutes, and run only in the release build.
+file(GLOB stories CONFIGURE_DEPENDS stories/*.story)
+wp_test(test_stories COMMAND wardpost-sim story ${stories})

@@ -14,7 +14,8 @@ const struct wp_push_wording *wp_push_wording_of(const Wp__Push *push)
         "resend", "Message not delivered", "Open Wardpost to send it again."};
     static const struct wp_push_wording delayed = {
         "delayed", "Urgent message not answered", "Open Wardpost to see whom to call."};
-    static const struct wp_push_wording recalled[] = {{"recalled", "STAT taken back", "Open Wardpost to see which."},
+    static const struct wp_push_wording recalled[] = {
+        {"recalled", "STAT taken back", "Open Wardpost to see which."},
         {"ended", "STAT taken back", "No STAT is waiting for you."}};
     if (push->resend) {
         return &resend;

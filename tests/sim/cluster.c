@@ -29,7 +29,7 @@
 #include "tests/sim/zap.h"
 #include "tests/support/sim_store/sim.h"
 
-#define CLUSTER_ID UINT64_C(0x5157415244504f53)
+#define CLUSTER_ID SIM_CLUSTER_ID
 
 struct sim_cluster sim_cluster;
 
@@ -114,8 +114,10 @@ static struct wp_roster *roster_form(struct sim_router *router, uint32_t *ret_se
         roster->feature_level = sim_cluster.level;
     }
     wp_policy_put(roster, WP_POLICY_INTEGRATIONS_TO_TEAMS, sim_cluster.plain_to_teams ? "plain" : "sealed");
-    wp_policy_put(roster, WP_POLICY_STAT_DEADLINE_S, SIM_STAT_DEADLINE_S);
-    wp_policy_put(roster, WP_POLICY_URGENT_DEADLINE_S, SIM_URGENT_DEADLINE_S);
+    if (!sim_cluster.has_real_phones) {
+        wp_policy_put(roster, WP_POLICY_STAT_DEADLINE_S, SIM_STAT_DEADLINE_S);
+        wp_policy_put(roster, WP_POLICY_URGENT_DEADLINE_S, SIM_URGENT_DEADLINE_S);
+    }
     if (sim_cluster.reroutes_unopened) {
         wp_policy_put(roster, WP_POLICY_REROUTE_UNOPENED, "all");
     }
@@ -361,7 +363,7 @@ static void gateway_run(void *context, uint64_t argument)
                         .keys = &gateway->keys},
             .routers = rows,
             .router_count = row_count},
-        .push.send = sim_push_send,
+        .push = sim_cluster.push,
         .context = gateway,
         .output = sim_edge_output,
         .resume = sim_edge_resume};
@@ -449,6 +451,7 @@ void sim_cluster_create(uint32_t routers, uint32_t gateways)
     sim_cluster.gateway_count = gateways;
     sim_cluster.mailbox_messages_max = sim_chance(200) ? 60 : SIM_MAILBOX_ROOMY;
     sim_cluster.has_last_resort = true;
+    sim_cluster.push.send = sim_push_send;
     sim_cluster.plain_to_teams = sim_chance(500);
     sim_cluster.delivery_timeout_ms = sim_chance(200) ? 1500 : 30000;
     sim_random_bytes(sim_cluster.hash_key, sizeof sim_cluster.hash_key);

@@ -8,6 +8,7 @@
 #include "router/reactor/reactor.h"
 #include "tests/sim/world.h"
 
+#define SIM_CLUSTER_ID UINT64_C(0x5157415244504f53)
 #define SIM_ROUTERS_MAX 8u /* founders and those that are added later */
 #define SIM_GATEWAYS_MAX 3u
 #define SIM_REACTORS 2u
@@ -63,6 +64,8 @@ struct sim_cluster {
     bool disaster;       /* This run loses a majority. */
     uint64_t epoch;      /* 0 until the recovery. */
     uint64_t delivery_timeout_ms;
+    bool has_real_phones;     /* The operator sets the deadlines, and the screens are judged (phones/). */
+    struct wp_push_port push; /* Of every gateway. */
     uint8_t hash_key[16], secret_key[32];
 };
 extern struct sim_cluster sim_cluster;

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/digest.h"
 
 #define CONNECT_TIMEOUT_US 3000000u
@@ -30,10 +31,22 @@ struct packet {
 };
 
 static struct sim_wire *wires;
+bool sim_wires_steady;
+
+uint32_t sim_gateway_count(void)
+{
+    return sim_cluster.gateway_count;
+}
+
+struct sim_gateway *sim_gateway_at(uint32_t index)
+{
+    WP_ASSERT(index < sim_cluster.gateway_count);
+    return &sim_cluster.gateways[index];
+}
 
 static uint64_t way_us(uint64_t *arrival_us)
 {
-    uint64_t at_us = sim_now_us() + 100 + sim_random(2000) + (sim_chance(10) ? sim_random(300000) : 0);
+    uint64_t at_us = sim_now_us() + 100 + sim_random(2000) + (!sim_wires_steady && sim_chance(10) ? sim_random(300000) : 0);
     *arrival_us = at_us > *arrival_us ? at_us : *arrival_us + 1;
     return *arrival_us - sim_now_us();
 }
@@ -222,17 +235,22 @@ void sim_wire_write(struct sim_wire *wire, struct wp_buffer *buffer)
     wp_buffer_consume(buffer, buffer->size);
 }
 
-void sim_wire_cut(struct sim_wire **wire)
+void sim_wire_end(struct sim_wire **wire, bool is_heard)
 {
     struct sim_wire *taken = *wire;
     *wire = NULL;
     if (taken && taken->device_here) {
         taken->device_here = false;
-        /* The gateway hears of it, or only notices by silence (a radio that is gone). */
-        if (!sim_chance(200)) {
+        if (is_heard) {
             sim_after(way_us(&taken->up_us), &taken->gateway->process, gateway_lost, taken, 0);
         }
     }
+}
+
+void sim_wire_cut(struct sim_wire **wire)
+{
+    /* The gateway hears of it, or only notices by silence (a radio that is gone). */
+    sim_wire_end(wire, *wire && (*wire)->device_here && !sim_chance(200));
 }
 
 void sim_edge_gone(struct sim_gateway *gateway)

@@ -29,6 +29,7 @@ enum sim_fault {
     SIM_FAULT_TIME = 2097152,   /* All clocks are stepped, and the operator sets the time (clocks.h). */
     SIM_FAULT_RINGS = 4194304,  /* Two bridges ring people about their STAT messages (rings.h). */
     SIM_FAULT_HISTORY = 8388608, /* A person has history and shift devices (replay.h). */
+    SIM_FAULT_PHONES = 67108864, /* Real phones play a day, in place of every other scenario (phones/day.h). */
 };
 
 struct sim_process;

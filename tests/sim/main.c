@@ -14,6 +14,7 @@
 #include "proto/frame.h"
 #include "tests/sim/counters.h"
 #include "tests/sim/fault_names.h"
+#include "tests/sim/phones/story.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/record.h"
 #include "tests/sim/run.h"
@@ -232,6 +233,7 @@ static const char usage[] =
     "                    [--level N] [--without LIST] [--shrink] [--twice] [--digest]\n"
     "                    [--record FOLDER] [--counts] [--expect LIST] [--stop-at HAZARD]\n"
     "                    [--trace] [--log]\n"
+    "       wardpost-sim story --help\n"
     "\n"
     "Runs a whole cluster (routers, gateways, devices) on a simulated clock, network and disk. A seed is a "
     "run.\n"
@@ -338,6 +340,14 @@ int main(int argc, char **argv)
         {"level", 1, 0, 'e'}, {"digest", 0, 0, 'd'}, {"record", 1, 0, 'o'},
         {"counts", 0, 0, 'n'}, {"expect", 1, 0, 'E'}, {"stop-at", 1, 0, 'S'},
         {"help", 0, 0, 'h'}, {0, 0, 0, 0}};
+    sim_entropy_install();
+    if (sodium_init() < 0) {
+        return 70;
+    }
+    sim_counters_init();
+    if (argc > 1 && strcmp(argv[1], "story") == 0) {
+        return sim_story_main(argc - 1, argv + 1);
+    }
     for (int choice; (choice = getopt_long(argc, argv, "", rows, NULL)) != -1;) {
         if (choice == 'h') {
             fputs(usage, stdout);
@@ -354,11 +364,6 @@ int main(int argc, char **argv)
         fputs("wardpost-sim: a recovery (--faults disaster) needs feature level 2\n", stderr);
         return 64;
     }
-    sim_entropy_install();
-    if (sodium_init() < 0) {
-        return 70;
-    }
-    sim_counters_init();
     run_all();
     if (plan.counts) {
         sim_counters_print(stdout);

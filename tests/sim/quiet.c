@@ -6,6 +6,7 @@
 #include "gateway/mqtt/session.h"
 #include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/history.h"
 #include "tests/sim/recall.h"
 
@@ -18,7 +19,7 @@ size_t __wrap_wp_session_input(struct wp_session *session, struct wp_session_tur
     struct wp_slice input, struct wp_session_effect *ret_effect)
 {
     size_t size = __real_wp_session_input(session, turn, input, ret_effect);
-    if (ret_effect->kind == WP_SESSION_SUBMIT) {
+    if (ret_effect->kind == WP_SESSION_SUBMIT && !sim_cluster.has_real_phones) {
         Wp__Header *header = ret_effect->submit.envelope->header;
         const struct sim_message *message = sim_history_find(header->message_id.data);
         header->quiet = message && message->quiet;

@@ -12,6 +12,7 @@
 #include "router/state/machine_inner.h"
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"

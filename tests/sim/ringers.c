@@ -11,6 +11,7 @@
 #include "client/mqtt/connection.h"
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/rings.h"
 

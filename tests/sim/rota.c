@@ -314,7 +314,7 @@ hold_fn __real_wp_stat_hold, __wrap_wp_stat_hold;
 int __wrap_wp_stat_hold(
     struct wp_machine *machine, const Wp__Header *header, struct wp_slice envelope, struct wp_slice parts)
 {
-    if (header->to_role && sim_effective() && !sent_find(header->message_id.data) &&
+    if (rota.present && header->to_role && sim_effective() && !sent_find(header->message_id.data) &&
         wp_machine_role(machine, header->recipient) && rota.count < MESSAGES_MAX) {
         const Wp__RecordRole *role = wp_machine_role(machine, header->recipient)->role;
         struct sent *sent = &rota.messages[rota.count++];

@@ -22,6 +22,7 @@
 #include "tests/sim/pages.h"
 #include "tests/sim/people.h"
 #include "tests/sim/leaver.h"
+#include "tests/sim/phones/day.h"
 #include "tests/sim/profiles.h"
 #include "tests/sim/recall.h"
 #include "tests/sim/record.h"
@@ -227,6 +228,10 @@ static uint32_t first_level_choose(void)
 void sim_run(const struct sim_options *options, struct sim_result *result)
 {
     sim_world_init(options->seed);
+    if (options->kinds & SIM_FAULT_PHONES) {
+        sim_day_run(options, result);
+        return;
+    }
     bool clocks = options->kinds & SIM_FAULT_TIME && !(options->kinds & SIM_FAULT_DISASTER) &&
                   (options->level == 0 || options->level >= 4);
     sim_clocks_init(clocks);

@@ -15,6 +15,7 @@
 #include "proto/frame.h"
 #include "proto/intake.h"
 #include "proto/mqtt/mqtt.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/orders.h"
 

@@ -276,6 +276,9 @@ static struct page *page_add(const struct wp_machine *machine, const Wp__Header 
 static struct page *page_watch(
     const struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person)
 {
+    if (sim_cluster.has_real_phones) {
+        return NULL;
+    }
     /* A recovery may lose any step of an earlier STAT. */
     const struct sim_message *message = sim_history_find(header->message_id.data);
     bool at_risk = sim_cluster.disaster && (sim_cluster.epoch == 0 || (message && message->before_recovery));

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/error.h"
@@ -41,6 +42,7 @@ struct sim_loop {
 
 static struct sim_handle *handles;
 static struct sim_loop *loops;
+uint64_t sim_period_min_ms;
 
 static struct sim_loop *loop_of(const uv_loop_t *loop)
 {
@@ -191,8 +193,8 @@ static void timer_fire(void *context, uint64_t version)
     uv_timer_t *timer = (uv_timer_t *)inner->handle;
     inner->pending = inner->repeat_ms > 0;
     if (inner->repeat_ms) {
-        sim_after(
-            inner->repeat_ms * 1000 + sim_random(500), inner->loop->process, timer_fire, inner, version);
+        sim_after(MAX(inner->repeat_ms, sim_period_min_ms) * 1000 + sim_random(500), inner->loop->process,
+            timer_fire, inner, version);
     }
     timer->timer_cb(timer);
     sim_loop_turned(timer->loop);

@@ -14,4 +14,7 @@ void sim_loop_turned(uv_loop_t *loop);
 /* What is left of handles; at the end of a run. */
 void sim_uv_free(void);
 
+/* While this is not 0, no periodic timer fires more often, so that an idle hour costs little. */
+extern uint64_t sim_period_min_ms;
+
 #endif

@@ -2,6 +2,7 @@
 #include "node/fabric/zloop.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "tests/sim/net.h"
@@ -50,8 +51,8 @@ static void tick_fire(void *context, uint64_t argument)
     zloop->events--;
     if (!zloop->gone) {
         zloop->events++;
-        sim_after(
-            zloop->tick_ms * 1000 + sim_random(500), sim_loop_process(zloop->loop), tick_fire, zloop, 0);
+        sim_after(MAX(zloop->tick_ms, sim_period_min_ms) * 1000 + sim_random(500),
+            sim_loop_process(zloop->loop), tick_fire, zloop, 0);
         zloop->callbacks.tick(zloop->callbacks.context);
         wp_zloop_wake(zloop);
     }

@@ -1,0 +1,345 @@
+/* One day in four is calm: nothing fails, and after each turn everybody opens and takes what has come. On the
+ * other days people overlook pages, and phones lose their signal or power, often in the middle of an action.
+ */
+#include "tests/sim/phones/day.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "proto/frame.h"
+#include "tests/sim/phones/hospital.h"
+#include "tests/sim/phones/oracles.h"
+#include "tests/sim/phones/screen.h"
+#include "tests/sim/phones/step.h"
+#include "tests/sim/phones/transcript.h"
+#include "tests/sim/phones/use.h"
+#include "tests/sim/world.h"
+
+#define PEOPLE 5U
+#define TURNS_PER_SECOND 2U
+#define DEADLINE_S 60U
+#define DEADLINE_MARGIN_S 15U
+#define CLUSTER_FAULTS                                                                                       \
+    (SIM_FAULT_KILL | SIM_FAULT_KILL_ALL | SIM_FAULT_PAUSE | SIM_FAULT_CUT | SIM_FAULT_SLOW |                \
+        SIM_FAULT_TRANSFER)
+
+static const char *const people[PEOPLE] = {"ana", "nina", "omar", "priya", "tom"};
+static const char *const lanes[] = {"", " urgent", " urgent", " urgent", " stat", " stat"};
+
+static struct {
+    bool is_calm;
+    unsigned post_count;
+} day;
+
+__attribute__((format(printf, 1, 2))) static void play(const char *format, ...)
+{
+    char line[256];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(line, sizeof line, format, arguments);
+    va_end(arguments);
+    if (!sim_breach_text()[0]) {
+        sim_step_run(line);
+    }
+}
+
+static const char *anybody(void)
+{
+    return people[sim_random(PEOPLE)];
+}
+
+static const char *somebody_else(const char *user)
+{
+    const char *other = anybody();
+    while (strcmp(other, user) == 0) {
+        other = anybody();
+    }
+    return other;
+}
+
+static const char *any_lane(void)
+{
+    return lanes[sim_random(sizeof lanes / sizeof lanes[0])];
+}
+
+/* Nobody pages a role that they hold. */
+static const char *any_address(const char *sender)
+{
+    uint64_t choice = sim_random(10);
+    if (choice < 3 && !(sim_members("%medicine") & sim_person_bit(sender))) {
+        return "%medicine";
+    }
+    return choice == 3 ? "#pharmacy" : somebody_else(sender);
+}
+
+static void page_send(const char *user)
+{
+    const char *address = any_address(user);
+    unsigned number = ++day.post_count;
+    play("%s pages %s%s \"Page %u\" as p%u", user, address, any_lane(), number, number);
+}
+
+/* A post of the laboratory that has not been corrected or cancelled, or NULL. */
+static const struct sim_post *any_result(void)
+{
+    const struct sim_post *chosen = NULL;
+    uint64_t count = 0;
+    for (const struct sim_post *post = sim_post_next(NULL); post; post = sim_post_next(post)) {
+        if (post->is_from_system && !post->correction && !post->is_withdrawn && sim_random(++count) == 0) {
+            chosen = post;
+        }
+    }
+    return chosen;
+}
+
+static void result_correct(const struct sim_post *result)
+{
+    unsigned number = ++day.post_count;
+    play("lab reports to %s urgent \"Correction %u\" with key %s as p%u", result->to, number,
+        result->alert_key, number);
+}
+
+static void laboratory_turn(void)
+{
+    const struct sim_post *result = any_result();
+    if (result && sim_chance(100)) {
+        play("lab cancels %s", result->label);
+    } else if (result && sim_chance(600)) {
+        result_correct(result);
+    } else {
+        const char *address = any_address("lab");
+        unsigned number = ++day.post_count;
+        play("lab reports to %s %s \"Result %u\" with key k%u as p%u", address,
+            sim_chance(400) ? "stat" : "urgent", number, number, number);
+    }
+}
+
+/* Chooses a page on the person's list. Returns it as a new reference, or NULL. */
+static json_t *listed_page(struct sim_phone *phone)
+{
+    const json_t *overview = sim_phone_ask(phone, "overview", "{}");
+    size_t count = wp_json_count(overview, "pages");
+    json_t *page = count > 0 ? json_array_get(json_object_get(overview, "pages"), sim_random(count)) : NULL;
+    const struct sim_post *post = sim_post_of(page);
+    return post && post->page == post && post->id[0] ? json_incref(page) : NULL;
+}
+
+static void reply_write(const char *user, const struct sim_post *post)
+{
+    unsigned number = ++day.post_count;
+    play("%s writes on %s \"Reply %u\" as r%u", user, post->label, number, number);
+}
+
+/* The reader is somebody who has nothing to do with the page yet. */
+static void page_pass(const char *user, const struct sim_post *post, bool adds)
+{
+    const char *reader = somebody_else(user);
+    unsigned number = ++day.post_count;
+    if (sim_person_bit(reader) & (sim_person_bit(post->writer) | post->forwarded | sim_members(post->to))) {
+        reply_write(user, post);
+    } else if (adds) {
+        play("%s adds %s to %s \"Note %u\" as f%u", user, reader, post->label, number, number);
+    } else {
+        play("%s forwards %s to %s \"Note %u\" as f%u", user, post->label, reader, number, number);
+    }
+}
+
+static void page_act(const char *user, const json_t *page)
+{
+    const struct sim_post *post = sim_post_of(page);
+    bool is_mine = wp_json_true(page, "mine");
+    uint64_t choice = sim_random(100);
+    if (choice < 30 && sim_screen_offers(page, "forward")) {
+        page_pass(user, post, is_mine && sim_chance(750));
+    } else if (choice < 50 && sim_screen_offers(page, "take")) {
+        play("%s takes %s", user, post->label);
+    } else if (choice < 55 && sim_screen_offers(page, "cant") && !day.is_calm) {
+        play("%s declines %s", user, post->label);
+    } else if (choice >= 55 && choice < 65 && sim_screen_offers(page, "finish")) {
+        play("%s finishes %s", user, post->label);
+    } else if (choice == 65 && is_mine) {
+        play("%s withdraws %s", user, post->label);
+    } else if (!post->is_from_system && (is_mine || choice < 80)) {
+        reply_write(user, post);
+    } else {
+        play("%s opens %s", user, post->label);
+    }
+}
+
+static void mishap(const char *user)
+{
+    uint64_t choice = sim_random(100);
+    if (choice < 30) {
+        play("%s loses the signal after %u packets", user, 1 + (unsigned)sim_random(16));
+    } else if (choice < 35) {
+        play("%s loses the signal", user);
+    } else if (choice < 42) {
+        play("%s loses power after %u writes", user, 1 + (unsigned)sim_random(60));
+    }
+}
+
+static void person_turn(const char *user)
+{
+    struct sim_phone *phone = sim_phone_find(user);
+    if ((!phone->has_signal || phone->packets_left > 0) && sim_chance(600)) {
+        play("%s has a signal again", user);
+    }
+    sim_transcript_flush();
+    size_t opening = sim_transcript_size();
+    play("%s keeps the app open", user);
+    json_t *page = sim_chance(850) ? listed_page(phone) : NULL;
+    if (!day.is_calm) {
+        mishap(user);
+    }
+    if (page) {
+        page_act(user, page);
+    } else {
+        page_send(user);
+    }
+    json_decref(page);
+    sim_transcript_join(opening);
+    const struct sim_post *subject = sim_transcript_subject();
+    play("%s puts the phone away", user);
+    sim_transcript_about(subject);
+}
+
+/* Opens whatever is unread, and takes what waits. Returns whether there was anything. */
+static bool person_answer(const char *user)
+{
+    struct sim_phone *phone = sim_phone_find(user);
+    sim_use_begin(phone);
+    json_t *overview = json_deep_copy(sim_phone_ask(phone, "overview", "{}"));
+    bool has_acted = false;
+    for (size_t i = 0; i < wp_json_count(overview, "pages"); i++) {
+        const json_t *page = json_array_get(json_object_get(overview, "pages"), i);
+        const struct sim_post *post = sim_post_of(page);
+        bool waits =
+            wp_json_is(json_object_get(page, "status"), "code", "waiting") && sim_screen_offers(page, "take");
+        if (post && (waits || wp_json_number(page, "unread") > 0)) {
+            play("%s %s %s", user, waits ? "takes" : "opens", post->label);
+            has_acted = true;
+        }
+    }
+    json_decref(overview);
+    sim_phone_sleep(phone);
+    return has_acted;
+}
+
+static void everybody_answer(void)
+{
+    bool has_acted = true;
+    for (unsigned round = 0; round < PEOPLE && has_acted; round++) {
+        has_acted = false;
+        for (unsigned i = 0; i < PEOPLE; i++) {
+            has_acted |= person_answer(people[i]);
+        }
+    }
+}
+
+/* People who have something on their lists are the busiest, so a day's turns gather on a few pages. */
+static const char *busy_person(void)
+{
+    const char *user = anybody();
+    for (unsigned attempt = 0; attempt < 3; attempt++) {
+        for (const struct sim_post *post = sim_post_next(NULL); post; post = sim_post_next(post)) {
+            if (sim_person_bit(user) & (sim_person_bit(post->writer) | sim_members(post->to))) {
+                return user;
+            }
+        }
+        user = anybody();
+    }
+    return user;
+}
+
+static void turn(void)
+{
+    uint64_t choice = sim_random(100);
+    if (choice < 18) {
+        laboratory_turn();
+    } else if (choice < 22) {
+        play("operator gives %%medicine to %s", anybody());
+    } else {
+        person_turn(busy_person());
+    }
+    if (day.is_calm) {
+        everybody_answer();
+    }
+}
+
+static void ward_set_up(void)
+{
+    play("policy urgent_deadline_s is %u", DEADLINE_S);
+    play("policy stat_deadline_s is %u", DEADLINE_S / 2);
+    if (sim_chance(300)) {
+        play("policy history_hours is 72");
+    }
+    play("staff ana nina omar priya tom");
+    play("system lab");
+    play("role %%medicine held by omar then priya");
+    play("team #pharmacy of priya tom");
+    play("cover of tom is omar");
+    if (sim_chance(500)) {
+        play("last resort is tom");
+    }
+    play("00:00 time passes");
+}
+
+static void judge_at_rest(void)
+{
+    sim_transcript_line("# Everything is repaired, every phone catches up, and every deadline passes.");
+    sim_oracles_rest();
+    for (struct sim_phone *phone = sim_phone_next(NULL); phone; phone = sim_phone_next(phone)) {
+        sim_phone_sleep(phone);
+    }
+    sim_hospital_wait((DEADLINE_S + DEADLINE_MARGIN_S) * UINT64_C(1000000));
+    sim_oracles_rest();
+    sim_oracles_judge(true);
+}
+
+/* The day's lines about the breached page, and then what the cluster did with it. */
+static void story_write(struct sim_result *result)
+{
+    static char steps[SIM_STORY_SIZE];
+    char *lines = sim_transcript_text(0, sim_oracles_subject());
+    size_t excess = strlen(lines) > SIM_STORY_SIZE / 2 ? strlen(lines) - SIM_STORY_SIZE / 2 : 0;
+    sim_chronicle_story(result->breach, steps);
+    (void)snprintf(
+        result->story, sizeof result->story, "%s%.*s", lines + excess, (int)SIM_STORY_SIZE / 2 - 1, steps);
+    free(lines);
+}
+
+void sim_day_run(const struct sim_options *options, struct sim_result *ret_result)
+{
+    uint32_t faults = options->kinds & CLUSTER_FAULTS;
+    day.is_calm = options->seed % 4 == 0;
+    if (day.is_calm) {
+        faults = 0;
+    }
+    sim_use_init();
+    sim_hospital_start(
+        faults ? 3 : 1, 1 + (uint32_t)sim_random(2), options->level ? options->level : WP_FEATURE_LEVEL_MAX);
+    ward_set_up();
+    if (day.is_calm) {
+        sim_oracles_expect_calm();
+    } else if (faults) {
+        sim_faults_begin(faults, options->without);
+    }
+    uint64_t turns = options->seconds * TURNS_PER_SECOND;
+    for (uint64_t i = 0; i < (day.is_calm ? turns / 2 : turns) && !sim_breach_text()[0]; i++) {
+        turn();
+    }
+    sim_faults_end();
+    judge_at_rest();
+
+    ret_result->hash = sim_trace_hash();
+    ret_result->digests = sim_digest_finish();
+    ret_result->events = sim_event_count();
+    ret_result->faults = sim_faults_count();
+    ret_result->sent = day.post_count;
+    (void)snprintf(ret_result->breach, sizeof ret_result->breach, "%s", sim_breach_text());
+    if (ret_result->breach[0]) {
+        story_write(ret_result);
+    }
+}

@@ -1,0 +1,188 @@
+/* Somebody who was once named for a page stays named, so `named` is extended after every change. */
+#include "tests/sim/phones/facts.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/assert.h"
+#include "base/json.h"
+#include "tests/sim/world.h"
+
+#define PEOPLE_MAX 32U
+#define POSTS_MAX 1024U
+#define ADDRESSES_MAX 64U
+#define COVERS_MAX 64U
+
+static char people[PEOPLE_MAX][16];
+static uint32_t person_count;
+
+static struct sim_post posts[POSTS_MAX];
+static uint32_t post_count;
+
+static struct {
+    char address[64];
+    uint32_t people;
+} memberships[ADDRESSES_MAX];
+static uint32_t membership_count;
+
+static struct {
+    char address[64], cover[64];
+} covers[COVERS_MAX];
+static uint32_t cover_count;
+
+void sim_person_add(const char *user)
+{
+    WP_ASSERT(person_count < PEOPLE_MAX);
+    (void)snprintf(people[person_count++], sizeof people[0], "%s", user);
+}
+
+uint32_t sim_person_bit(const char *name)
+{
+    for (uint32_t i = 0; i < person_count; i++) {
+        if (strcasecmp(people[i], name + (name[0] == '@')) == 0) {
+            return 1U << i;
+        }
+    }
+    return 0;
+}
+
+uint32_t sim_members(const char *address)
+{
+    for (uint32_t i = 0; i < membership_count; i++) {
+        if (strcmp(memberships[i].address, address) == 0) {
+            return memberships[i].people;
+        }
+    }
+    return sim_person_bit(address);
+}
+
+/* The people at the covers of `address`, and at their covers. `visited` has a bit for each row of `covers`.
+ */
+static uint32_t covering(const char *address, uint64_t visited)
+{
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < cover_count; i++) {
+        bool is_of_holder =
+            address[0] == '%' && (sim_person_bit(covers[i].address) & sim_members(address)) != 0;
+        if ((strcmp(covers[i].address, address) == 0 || is_of_holder) && !(visited & UINT64_C(1) << i)) {
+            found |= sim_members(covers[i].cover) | covering(covers[i].cover, visited | UINT64_C(1) << i);
+        }
+    }
+    return found;
+}
+
+/* Whether one is a correction or a later report of the other. */
+static bool are_related(const struct sim_post *earlier, const struct sim_post *later)
+{
+    bool share_link = earlier->link_key[0] && strcmp(earlier->link_key, later->link_key) == 0;
+    return earlier->correction == later || share_link;
+}
+
+static void named_extend(void)
+{
+    for (struct sim_post *post = posts; post < posts + post_count; post++) {
+        struct sim_post *page = post->page;
+        page->named |= sim_person_bit(post->writer) | sim_members(post->to);
+        if (post != page) {
+            continue;
+        }
+        /* A page below STAT leaves its address only if it is a system's, or if its role is vacant. */
+        bool is_vacant = page->to[0] == '%' && sim_members(page->to) == 0;
+        if (strcmp(page->lane, "stat") == 0 || page->is_from_system || is_vacant) {
+            page->named |= covering(page->to, 0) | covering("*", 0);
+        }
+    }
+    for (struct sim_post *later = posts; later < posts + post_count; later++) {
+        for (const struct sim_post *earlier = posts; earlier < later && later->is_from_system; earlier++) {
+            if (are_related(earlier, later)) {
+                later->named |= earlier->named;
+            }
+        }
+    }
+}
+
+void sim_members_set(const char *address, uint32_t members)
+{
+    uint32_t i = 0;
+    while (i < membership_count && strcmp(memberships[i].address, address) != 0) {
+        i++;
+    }
+    if (i == membership_count) {
+        WP_ASSERT(membership_count < ADDRESSES_MAX);
+        (void)snprintf(memberships[membership_count++].address, sizeof memberships[0].address, "%s", address);
+    }
+    memberships[i].people = members;
+    named_extend();
+}
+
+void sim_cover_add(const char *address, const char *cover)
+{
+    WP_ASSERT(cover_count < COVERS_MAX);
+    (void)snprintf(covers[cover_count].address, sizeof covers[0].address, "%s", address);
+    (void)snprintf(covers[cover_count++].cover, sizeof covers[0].cover, "%s", cover);
+    named_extend();
+}
+
+struct sim_post *sim_post_add(const struct sim_post *post)
+{
+    WP_ASSERT(post_count < POSTS_MAX);
+    struct sim_post *added = &posts[post_count++];
+    *added = *post;
+    added->written_us = sim_now_us();
+    if (!added->page) {
+        added->page = added;
+    }
+    for (struct sim_post *earlier = posts; earlier < added && added->alert_key[0]; earlier++) {
+        if (strcmp(earlier->alert_key, added->alert_key) == 0 && !earlier->correction &&
+            !earlier->is_withdrawn) {
+            earlier->correction = added;
+        }
+    }
+    named_extend();
+    return added;
+}
+
+struct sim_post *sim_post_next(const struct sim_post *post)
+{
+    size_t index = post ? (size_t)(post - posts) + 1 : 0;
+    return index < post_count ? &posts[index] : NULL;
+}
+
+struct sim_post *sim_post_labelled(const char *label)
+{
+    for (uint32_t i = 0; i < post_count; i++) {
+        if (strcmp(posts[i].label, label) == 0) {
+            return &posts[i];
+        }
+    }
+    return NULL;
+}
+
+struct sim_post *sim_post_of(const json_t *message)
+{
+    for (uint32_t i = 0; i < post_count; i++) {
+        if (posts[i].id[0] && wp_json_is(message, "id", posts[i].id)) {
+            return &posts[i];
+        }
+    }
+    /* A page that is sent again has a new ID, and a system's may arrive before its sender knows the ID. */
+    for (uint32_t i = post_count; i-- > 0;) {
+        if (posts[i].text[0] && wp_json_is(message, "text", posts[i].text) &&
+            wp_json_is(message, "from", posts[i].writer)) {
+            return &posts[i];
+        }
+    }
+    return NULL;
+}
+
+const struct sim_post *sim_post_origin(const struct sim_post *post)
+{
+    const struct sim_post *origin = post->page;
+    for (uint32_t i = post_count; i-- > 0;) {
+        if (posts[i].correction == origin) {
+            origin = &posts[i];
+        }
+    }
+    return origin;
+}

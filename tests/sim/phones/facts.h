@@ -1,0 +1,59 @@
+/* What people, systems and the operator have done. The oracles judge the screens by these facts, which know
+ * nothing of what the cluster or a device has concluded. A set of people has one bit for each person. */
+#ifndef WP_SIM_PHONES_FACTS_H
+#define WP_SIM_PHONES_FACTS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "proto/uuid.h"
+
+/* Something that a person or a system has written. */
+struct sim_post {
+    char label[32]; /* Its name in the story, or empty. */
+    char id[WP_UUID_TEXT_SIZE];
+    char text[256];
+    char writer[16];
+    char to[64]; /* "@omar", "#icu" or "%cardio"; for a forward its reader, and for a reply empty. */
+    char lane[8];
+    enum { SIM_POST_FIRST, SIM_POST_REPLY, SIM_POST_FORWARD } kind;
+    struct sim_post *page; /* What it replies to or forwards. A first post names itself. */
+    uint64_t written_us;
+    uint32_t openers; /* Who has opened it. */
+    bool is_withdrawn;
+
+    /* The rest is only for a first post. */
+    bool is_from_system;
+    char alert_key[32], link_key[32];
+    struct sim_post *correction; /* The next page with its alert key. */
+    uint32_t named;              /* Who may get its texts. */
+    uint32_t takers;             /* Who has tapped Take or Done. */
+    uint32_t added;              /* Whom its sender has only added. */
+    uint32_t forwarded;          /* To whom anybody has forwarded it. */
+    uint64_t ended_us;           /* When its sender last ended it; 0: never. */
+};
+
+void sim_person_add(const char *user);
+/* Takes a username or a display name, with or without "@". Returns 0 for anybody else. */
+uint32_t sim_person_bit(const char *name);
+
+/* Copies a post, which then lives until the run ends. A NULL `page` makes it a first post. */
+struct sim_post *sim_post_add(const struct sim_post *post);
+/* Iterates in the order of writing; begin with NULL. */
+struct sim_post *sim_post_next(const struct sim_post *post);
+/* These return NULL if there is none. */
+struct sim_post *sim_post_labelled(const char *label);
+/* The post that a message of a device (docs/integrator/agent.md) is, or is a notice of. */
+struct sim_post *sim_post_of(const json_t *message);
+/* The first page of the series of corrections that `post` belongs to. */
+const struct sim_post *sim_post_origin(const struct sim_post *post);
+
+/* Who holds a role, or belongs to a team or group. */
+uint32_t sim_members(const char *address);
+void sim_members_set(const char *address, uint32_t people);
+/* Names a cover of a person or team, or a step of a role. With the address "*", it names a fallback or last
+ * resort. */
+void sim_cover_add(const char *address, const char *cover);
+
+#endif

@@ -1,0 +1,23 @@
+/* Prints what the app shows, from the same requests that the app makes. The phone must be awake. No time is
+ * printed. */
+#ifndef WP_SIM_PHONES_SCREEN_H
+#define WP_SIM_PHONES_SCREEN_H
+
+#include "tests/sim/phones/facts.h"
+#include "tests/sim/phones/phone.h"
+
+/* Returns the reply to the request `page`, or for chat an object whose `page` is the message. Returns NULL if
+ * the phone lacks the post. The caller releases the result. */
+json_t *sim_screen_find(struct sim_phone *phone, const struct sim_post *post);
+/* Whether the page offers this action, such as "take". */
+bool sim_screen_offers(const json_t *page, const char *action);
+
+/* Prints the open pages, and the chats with something unread. */
+void sim_screen_list(struct sim_phone *phone);
+/* Prints a result of sim_screen_find: the page, its buttons, and its replies. */
+void sim_screen_page(const struct sim_phone *phone, const json_t *found);
+/* Prints each message of an array. */
+void sim_screen_messages(const struct sim_phone *phone, const json_t *messages);
+void sim_screen_message(const struct sim_phone *phone, const json_t *message);
+
+#endif

@@ -1,0 +1,271 @@
+/* The lines of a story in which a person writes, reads or answers. Each makes the requests that the app
+ * makes. */
+#include <string.h>
+
+#include "base/json.h"
+#include "tests/sim/phones/oracles.h"
+#include "tests/sim/phones/screen.h"
+#include "tests/sim/phones/step.h"
+#include "tests/sim/phones/transcript.h"
+#include "tests/sim/phones/use.h"
+#include "tests/sim/world.h"
+
+static void field_copy(char *field, size_t size, const char *value)
+{
+    (void)snprintf(field, size, "%s", value ? value : "");
+}
+
+/* Makes a request that writes something, and records the post. The post is recorded first, because a phone
+ * that loses power may send it without having replied. Takes `members`. */
+static void post_write(
+    const struct sim_step *step, struct sim_post draft, const char *request, json_t *members)
+{
+    field_copy(draft.label, sizeof draft.label, sim_step_word(step, "NAME"));
+    field_copy(draft.text, sizeof draft.text, step->text);
+    field_copy(draft.writer, sizeof draft.writer, step->phone->user);
+    struct sim_post *post = sim_post_add(&draft);
+    sim_transcript_about(sim_post_origin(post));
+    json_object_set_new(members, "text", json_string(post->text));
+    const json_t *reply = sim_phone_ask(step->phone, request, "o", members);
+    if (sim_use_succeeded(step->phone, reply)) {
+        const json_t *message = json_object_get(reply, "message");
+        field_copy(post->id, sizeof post->id, wp_json_text(message, "id"));
+        field_copy(post->lane, sizeof post->lane, wp_json_text(message, "lane"));
+    }
+}
+
+static void message_send(const struct sim_step *step)
+{
+    struct sim_post draft = {0};
+    const char *lane = sim_step_word(step, "urgent");
+    field_copy(draft.to, sizeof draft.to, sim_use_address(sim_step_word(step, "ADDRESS")));
+    field_copy(draft.lane, sizeof draft.lane, lane ? lane : "routine");
+    sim_use_begin(step->phone);
+    if (strcmp(draft.lane, "stat") == 0) { /* The app fetches the covers' keys while she types. */
+        sim_phone_ask(step->phone, "plan", "{s:s}", "chat", draft.to);
+    }
+    json_t *members = json_pack("{s:s, s:s}", draft.to[0] == '#' ? "team" : "to",
+        draft.to + (draft.to[0] != '%'), "lane", draft.lane);
+    if (step->post) {
+        json_object_set_new(members, "reply_to", json_string(step->post->id));
+    }
+    post_write(step, draft, "send", members);
+    sim_use_end(step->phone);
+}
+
+/* Reports the unread messages of an array as read, as the app does for what is on the screen. */
+static void messages_read(struct sim_phone *phone, const json_t *messages)
+{
+    for (size_t i = 0; i < json_array_size(messages); i++) {
+        const json_t *message = json_array_get(messages, i);
+        struct sim_post *post = sim_post_of(message);
+        if (wp_json_true(message, "mine")) {
+            continue;
+        }
+        if (post) {
+            post->openers |= sim_person_bit(phone->user);
+        }
+        if (wp_json_is(message, "state", "new") || wp_json_true(message, "new")) {
+            sim_phone_ask(phone, "read", "{s:s, s:[I]}", "chat", wp_json_text(message, "chat"), "keys",
+                wp_json_number(message, "key"));
+        }
+    }
+}
+
+/* Takes the phone out and opens the step's page. Returns as sim_screen_find, after the page was read. */
+static json_t *page_open(const struct sim_step *step)
+{
+    struct sim_phone *phone = step->phone;
+    sim_use_begin(phone);
+    json_t *found = sim_screen_find(phone, step->post);
+    if (!found) {
+        sim_transcript_print("%s: does not have [%s]", phone->name, step->post->label);
+        return NULL;
+    }
+    json_t *shown = json_pack("[O]", json_object_get(found, "page"));
+    json_array_extend(shown, json_object_get(found, "replies"));
+    json_array_extend(shown, json_object_get(found, "later_reports"));
+    messages_read(phone, shown);
+    json_decref(shown);
+    json_decref(found);
+    return sim_screen_find(phone, step->post);
+}
+
+static json_int_t key_of(const json_t *found)
+{
+    return wp_json_number(json_object_get(found, "page"), "key");
+}
+
+static void page_close(const struct sim_step *step, json_t *found)
+{
+    json_decref(found);
+    sim_use_end(step->phone);
+}
+
+static void page_show(const struct sim_step *step)
+{
+    json_t *found = page_open(step);
+    if (found) {
+        sim_screen_page(step->phone, found);
+    }
+    page_close(step, found);
+}
+
+/* Returns whether the page has the button, and otherwise says so. */
+static bool is_offered(const struct sim_step *step, const json_t *found, const char *action)
+{
+    bool offers = sim_screen_offers(json_object_get(found, "page"), action);
+    if (found && !offers) {
+        sim_transcript_print("%s: [%s] has no button \"%s\"", step->phone->name, step->post->label, action);
+    }
+    return offers;
+}
+
+static void page_answer(const struct sim_step *step)
+{
+    static const char *const actions[][2] = {
+        {"takes", "take"}, {"declines", "cant"}, {"finishes", "finish"}, {"hides", "hide"}};
+    size_t row = 0;
+    while (!sim_step_has(step, actions[row][0])) {
+        row++;
+    }
+    const char *action = actions[row][1];
+    struct sim_post *page = step->post->page;
+    json_t *found = page_open(step);
+    if (is_offered(step, found, action)) {
+        if (strcmp(page->writer, step->phone->user) == 0 && strcmp(action, "finish") == 0) {
+            page->ended_us = sim_now_us();
+        } else if (strcmp(action, "take") == 0 || strcmp(action, "finish") == 0) {
+            page->takers |= sim_person_bit(step->phone->user);
+        }
+        const json_t *reply = sim_phone_ask(step->phone, action, "{s:I}", "key", key_of(found));
+        sim_use_succeeded(step->phone, reply);
+        sim_oracles_button(step->phone, page, reply);
+    }
+    page_close(step, found);
+}
+
+static void page_reply(const struct sim_step *step)
+{
+    json_t *found = page_open(step);
+    if (found) {
+        json_t *members =
+            json_pack("{s:I, s:s*}", "page", key_of(found), "lane", sim_step_word(step, "urgent"));
+        if (sim_step_has(step, "quietly")) {
+            json_object_set_new(members, "quiet", json_true());
+        }
+        post_write(
+            step, (struct sim_post){.kind = SIM_POST_REPLY, .page = step->post->page}, "send", members);
+    }
+    page_close(step, found);
+}
+
+static void page_forward(const struct sim_step *step)
+{
+    const char *reader = sim_step_word(step, "USER");
+    struct sim_post draft = {.kind = SIM_POST_FORWARD, .page = step->post->page};
+    field_copy(draft.to, sizeof draft.to, sim_use_address(reader));
+    json_t *found = page_open(step);
+    bool is_page = json_object_get(json_object_get(found, "page"), "work") != NULL;
+    if (found && (!is_page || is_offered(step, found, "forward"))) {
+        bool is_own = strcmp(draft.page->writer, step->phone->user) == 0;
+        bool adds = sim_step_has(step, "adds");
+        draft.page->forwarded |= sim_person_bit(reader);
+        if (is_own && adds) {
+            draft.page->added |= sim_person_bit(reader);
+        }
+        post_write(step, draft, "forward",
+            json_pack("{s:I, s:s, s:b}", "key", key_of(found), "to", reader, "instead", is_own && !adds));
+    }
+    page_close(step, found);
+}
+
+static void post_act(const struct sim_step *step)
+{
+    static const char *const requests[][2] = {
+        {"withdraws", "recall"}, {"closes", "close"}, {"likes", "react"}};
+    json_t *found = page_open(step);
+    for (size_t i = 0; found && i < sizeof requests / sizeof requests[0]; i++) {
+        if (sim_step_has(step, requests[i][0])) {
+            sim_use_succeeded(
+                step->phone, sim_phone_ask(step->phone, requests[i][1], "{s:s}", "id", step->post->id));
+        }
+    }
+    if (found && sim_step_has(step, "withdraws")) {
+        step->post->is_withdrawn = true;
+    } else if (found && sim_step_has(step, "closes")) {
+        step->post->ended_us = sim_now_us();
+    }
+    page_close(step, found);
+}
+
+static void warning_dismiss(const struct sim_step *step)
+{
+    json_t *found = page_open(step);
+    if (found) {
+        sim_use_succeeded(step->phone, sim_phone_ask(step->phone, "dismiss", "{s:I}", "key", key_of(found)));
+    }
+    page_close(step, found);
+}
+
+static void chat_read(const struct sim_step *step)
+{
+    struct sim_phone *phone = step->phone;
+    sim_use_begin(phone);
+    json_t *reply = json_deep_copy(sim_phone_ask(phone, "messages", "{s:s, s:i, s:b}", "chat",
+        sim_use_address(sim_step_word(step, "ADDRESS")), "count", 50, "replies", false));
+    json_t *chat = json_array();
+    for (size_t i = 0; i < wp_json_count(reply, "messages"); i++) { /* The card of a page does not open it. */
+        json_t *message = json_array_get(json_object_get(reply, "messages"), i);
+        if (!json_object_get(message, "work")) {
+            json_array_append(chat, message);
+        }
+    }
+    if (sim_use_succeeded(phone, reply)) {
+        sim_screen_messages(phone, json_object_get(reply, "messages"));
+    }
+    messages_read(phone, chat);
+    json_decref(chat);
+    json_decref(reply);
+    sim_use_end(phone);
+}
+
+static void text_search(const struct sim_step *step)
+{
+    sim_use_begin(step->phone);
+    const json_t *reply = sim_phone_ask(step->phone, "search", "{s:s, s:i}", "text", step->text, "count", 50);
+    if (sim_use_succeeded(step->phone, reply) && wp_json_count(reply, "messages") == 0) {
+        sim_transcript_print("%s: nothing is found", step->phone->name);
+    }
+    sim_screen_messages(step->phone, json_object_get(reply, "messages"));
+    sim_use_end(step->phone);
+}
+
+static void list_show(const struct sim_step *step)
+{
+    for (size_t i = 0; i < step->list_count; i++) {
+        struct sim_phone *phone = sim_phone_find(step->list[i]);
+        if (!phone) {
+            sim_step_fail("%s has no phone", step->list[i]);
+            return;
+        }
+        sim_use_begin(phone);
+        sim_screen_list(phone);
+        sim_use_end(phone);
+    }
+}
+
+const struct sim_verb sim_page_verbs[] = {
+    {"LIST looks|look", list_show},
+    {"PHONE pages|texts ADDRESS [urgent|stat] TEXT [quoting POST] [as NAME]", message_send},
+    {"PHONE opens POST", page_show},
+    {"PHONE takes|declines|finishes|hides POST", page_answer},
+    {"PHONE writes on POST [urgent] [quietly] TEXT [as NAME]", page_reply},
+    {"PHONE forwards POST to USER [TEXT] [as NAME]", page_forward},
+    {"PHONE adds USER to POST [TEXT] [as NAME]", page_forward},
+    {"PHONE withdraws|closes|likes POST", post_act},
+    {"PHONE dismisses POST", warning_dismiss},
+    {"PHONE reads ADDRESS", chat_read},
+    {"PHONE searches for TEXT", text_search},
+    {0},
+};

@@ -1,0 +1,91 @@
+/* The lines of a story in which a person changes who gets pages: roles, duty and groups. */
+#include <string.h>
+
+#include "base/json.h"
+#include "tests/sim/phones/step.h"
+#include "tests/sim/phones/transcript.h"
+#include "tests/sim/phones/use.h"
+
+/* Takes `members`. */
+static bool online_act(const struct sim_step *step, const char *request, json_t *members)
+{
+    sim_use_begin(step->phone);
+    bool succeeded = sim_use_succeeded(step->phone, sim_use_ask_online(step->phone, request, members));
+    sim_use_end(step->phone);
+    return succeeded;
+}
+
+/* A request without an answer may still take effect, so after a failure both people count as holders. */
+static void role_hand_over(const struct sim_step *step)
+{
+    const char *role = sim_step_word(step, "ROLE");
+    const char *holder = sim_step_has(step, "takes") ? step->phone->user : sim_step_word(step, "USER");
+    sim_members_set(role, sim_members(role) | sim_person_bit(holder));
+    json_t *members = json_pack("{s:s}", "role", role + 1);
+    if (sim_step_has(step, "takes")) {
+        json_object_set_new(members, "take", json_true());
+    } else {
+        json_object_set_new(members, "holder", json_string(holder));
+    }
+    if (online_act(step, "role", members)) {
+        sim_members_set(role, sim_person_bit(holder));
+    }
+}
+
+static void duty_change(const struct sim_step *step)
+{
+    const char *cover = sim_step_word(step, "COVER");
+    const char *until = sim_step_word(step, "TIME");
+    json_t *members = json_pack("{s:b, s:s*}", "off_duty", sim_step_has(step, "off"), "cover", cover);
+    if (until) {
+        json_object_set_new(members, "until", json_integer((json_int_t)sim_step_wall_ms(until)));
+    }
+    if (cover) {
+        char address[32];
+        (void)snprintf(address, sizeof address, "@%s", step->phone->user);
+        sim_cover_add(address, sim_use_address(cover));
+    }
+    online_act(step, "duty", members);
+}
+
+static void group_change(const struct sim_step *step)
+{
+    const char *name = sim_step_word(step, "GROUP");
+    bool starts = sim_step_has(step, "starts");
+    bool removes = sim_step_has(step, "removes");
+    json_t *users = json_array();
+    uint32_t people = 0;
+    for (size_t i = 0; i < step->list_count; i++) {
+        json_array_append_new(users, json_string(step->list[i]));
+        people |= sim_person_bit(step->list[i]);
+    }
+    json_t *members;
+    if (starts) {
+        members = json_pack("{s:s, s:s, s:o}", "action", "create", "name", name, "users", users);
+    } else {
+        members = json_pack("{s:s, s:s, s:o}", "action", removes ? "remove" : "add", "group",
+            sim_use_address(name), "users", users);
+    }
+    sim_use_begin(step->phone);
+    const json_t *reply = sim_use_ask_online(step->phone, "group", members);
+    bool succeeded = sim_use_succeeded(step->phone, reply);
+    if (succeeded && starts) {
+        sim_use_group_name(name, wp_json_text(reply, "chat"));
+    }
+    const char *chat = sim_use_address(name);
+    if (!removes) {
+        sim_members_set(chat, sim_members(chat) | people | sim_person_bit(step->phone->user));
+    } else if (succeeded) {
+        sim_members_set(chat, sim_members(chat) & ~people);
+    }
+    sim_use_end(step->phone);
+}
+
+const struct sim_verb sim_people_verbs[] = {
+    {"PHONE takes the role ROLE", role_hand_over},
+    {"PHONE hands the role ROLE to USER", role_hand_over},
+    {"PHONE goes off|on duty [until TIME] [covered by COVER]", duty_change},
+    {"PHONE starts the group GROUP with LIST", group_change},
+    {"PHONE adds|removes LIST to|from the group GROUP", group_change},
+    {0},
+};

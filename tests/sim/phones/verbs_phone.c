@@ -1,0 +1,111 @@
+/* The lines of a story in which something happens to a phone. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/json.h"
+#include "tests/sim/phones/hospital.h"
+#include "tests/sim/phones/step.h"
+#include "tests/sim/phones/transcript.h"
+#include "tests/sim/phones/use.h"
+#include "tests/sim/world.h"
+
+static uint32_t number_of(const struct sim_step *step)
+{
+    const char *number = sim_step_word(step, "NUMBER");
+    return number ? (uint32_t)strtoul(number, NULL, 10) : 0;
+}
+
+static void app_open(const struct sim_step *step)
+{
+    sim_use_begin(step->phone);
+    step->phone->stays_open = true;
+}
+
+static void app_close(const struct sim_step *step)
+{
+    step->phone->stays_open = false;
+    sim_phone_sleep(step->phone);
+}
+
+static void signal_lose(const struct sim_step *step)
+{
+    if (number_of(step) > 0) {
+        sim_phone_signal_lose_after(step->phone, number_of(step));
+    } else {
+        sim_phone_signal_set(step->phone, false);
+    }
+}
+
+static void signal_regain(const struct sim_step *step)
+{
+    sim_phone_signal_set(step->phone, true);
+    sim_phones_settle();
+}
+
+static void power_lose(const struct sim_step *step)
+{
+    step->phone->stays_open = false;
+    sim_phone_power_fail_after(step->phone, number_of(step));
+}
+
+static void phone_enrol(const char *name, struct sim_enrolment enrolment)
+{
+    struct sim_phone *phone = sim_phone_create(name);
+    const char *failure = sim_hospital_enrol(phone, enrolment);
+    if (failure) {
+        sim_transcript_print("%s: cannot enrol: %s", name, failure);
+        phone->is_retired = true;
+    }
+    sim_use_end(phone);
+}
+
+static void phone_add(const struct sim_step *step)
+{
+    const char *name = sim_step_word(step, "NAME");
+    if (sim_phone_find(name)) {
+        sim_step_fail("%s is already in use; name a further phone as %s/NAME", name, name);
+        return;
+    }
+    phone_enrol(name, (struct sim_enrolment){.is_for_shift = sim_step_has(step, "signs")});
+}
+
+static void phone_retire(struct sim_phone *phone)
+{
+    sim_phone_sleep(phone);
+    phone->is_retired = true;
+}
+
+static void phone_replace(const struct sim_step *step)
+{
+    phone_retire(step->phone);
+    phone_enrol(step->phone->name, (struct sim_enrolment){.replaces = step->phone->device});
+}
+
+static void sign_out(const struct sim_step *step)
+{
+    struct sim_phone *phone = step->phone;
+    sim_use_begin(phone);
+    const json_t *reply = sim_phone_ask(phone, "sign-out", "{s:b}", "discard", sim_step_has(step, "anyway"));
+    bool has_ended = json_object_get(reply, "connect") != NULL;
+    if (sim_use_succeeded(phone, reply) && !has_ended) {
+        sim_transcript_print("%s: still signed in, with %lld unsent and %lld unreported", phone->name,
+            (long long)wp_json_number(reply, "unsent"), (long long)wp_json_number(reply, "unreported"));
+    }
+    sim_use_end(phone);
+    if (has_ended) {
+        phone_retire(phone);
+    }
+}
+
+const struct sim_verb sim_phone_verbs[] = {
+    {"PHONE keeps the app open", app_open},
+    {"PHONE puts the phone away", app_close},
+    {"PHONE loses the signal [after NUMBER packets]", signal_lose},
+    {"PHONE has a signal again", signal_regain},
+    {"PHONE loses power [after NUMBER writes]", power_lose},
+    {"PHONE replaces the phone", phone_replace},
+    {"NAME enrols", phone_add},
+    {"NAME signs in on a shared phone", phone_add},
+    {"PHONE signs out [anyway]", sign_out},
+    {0},
+};
