@@ -13,6 +13,8 @@
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/allow.h"
 #include "router/reactor/replicas/epoch.h"
+#include "router/reactor/replicas/report.h"
+#include "router/reactor/replicas/report_table.h"
 #include "router/reactor/replicas/roster_form.h"
 #include "router/state/command.h"
 #include "tests/sim/chronicle.h"
@@ -322,7 +324,10 @@ static void process_begin(struct sim_process *process)
 
 void sim_clock_right(struct sim_router *router)
 {
-    router->process.skew_ms = router->process.skew_ms > SIM_SKEW_MS_MAX ? 0 : router->process.skew_ms;
+    if (router->process.skew_ms > SIM_SKEW_MS_MAX) {
+        router->process.skew_ms = 0;
+        sim_cluster.jump_remembered_us = sim_now_us() + (WP_REPORT_FRESH_MS + WP_REPORT_MS) * UINT64_C(1000);
+    }
 }
 
 void sim_router_start(struct sim_router *router)

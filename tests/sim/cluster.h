@@ -60,6 +60,7 @@ struct sim_cluster {
     bool reroutes_unopened; /* policy reroute_unopened */
     bool plain_to_teams; /* policy integrations_to_teams */
     uint32_t level;      /* The feature level that no shard may exceed; the upgrade raises it. */
+    uint64_t jump_remembered_us; /* Until then, a router may remember a clock that had jumped. */
     uint32_t last_level; /* The feature level at which the run ends. */
     bool disaster;       /* This run loses a majority. */
     uint64_t epoch;      /* 0 until the recovery. */

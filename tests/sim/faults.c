@@ -295,7 +295,8 @@ static void transfer_some(void)
 }
 
 /* A clock is set ahead by up to a day while its router runs. One at a time: of two wrong ones nobody could
- * say that they are. One that does not know the others yet would begin with it. */
+ * say that they are, and the others remember a wrong one until its last report is stale. One that does not
+ * know the others yet would begin with it. */
 static void clock_jump(void)
 {
     struct sim_router *router = any_router();
@@ -308,6 +309,7 @@ static void clock_jump(void)
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
         sim_clock_right(&sim_cluster.routers[i]);
     }
+    known = known && sim_now_us() >= sim_cluster.jump_remembered_us;
     router->process.skew_ms = known ? (int64_t)sim_random(24 * 3600 * 1000) : 0;
 }
 
@@ -319,6 +321,7 @@ static void clock_skew(void)
         return;
     }
     struct sim_router *router = any_router();
+    sim_clock_right(router);
     router->process.skew_ms =
         sim_chance(500) ? 0 : (int64_t)sim_random(2 * SIM_SKEW_MS_MAX) - SIM_SKEW_MS_MAX;
     for (uint64_t shard = 1; shard <= SIM_SHARDS && (faults.kinds & SIM_FAULT_TRANSFER); shard++) {
