@@ -52,6 +52,7 @@ static const struct {
     [WP_STEP_COVER_DELIVERED] = {"cover-delivered", "notice stored on a device of", false},
     [WP_STEP_COVER_REFUSED] = {"cover-refused", "could not notify the cover", false},
     [WP_STEP_ENDED] = {"no-cover-left", "no further cover for", false},
+    [WP_STEP_EXHAUSTED] = {"no-cover-left", "no further cover for", true},
     [WP_STEP_DECLINED] = {"declined", "declined by", false},
     [WP_STEP_NOTICE_ACKNOWLEDGED] = {"notice-acknowledged", "notice acknowledged, text not seen, by", false},
     [WP_STEP_CLOSED] = {"closed", "closed by an operator, no answer from", true},
@@ -193,7 +194,7 @@ static json_t *state_text_pack(const struct wp_page *page, size_t state, const c
 {
     const char *text = state_text(page, state, user), *cover = wp_page_chain_cover(&page->chain);
     bool is_missed = states[state].personal || states[state].kind == WP_STEP_ACCEPTED;
-    if (!is_missed || !cover || page->state == WP_PAGE_RETURNED || wp_page_has(page, WP_STEP_MERGED)) {
+    if (!is_missed || !cover || wp_page_reached_nobody(page) || wp_page_has(page, WP_STEP_MERGED)) {
         return json_string(text);
     }
     int size = (int)strcspn(text, ",");

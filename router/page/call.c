@@ -49,6 +49,9 @@ int wp_page_on_call_cover(struct wp_page_run *run, const struct wp_page_event *e
     struct wp_page_event called = {WP_ON_COVER_CALLED, .cover = event->cover};
     struct wp_page_resolved resolved;
     WP_TRY(call_note(run, call));
+    if (addressing->has_holder) {
+        WP_TRY(wp_page_role_bind(run, call.address));
+    }
     WP_TRY(addressing->resolve(run->world, wp_address_parse(call.address).name, call.named_ms, &resolved));
     called.cover.shards = 1;
     if (addressing->vacancy && !any_can_cover(run->page, resolved.people)) {

@@ -38,7 +38,9 @@ enum value {
     OPENING,
     LISTED,
     FORWARD_END,
-    LINK
+    LINK,
+    ROLE,
+    READER
 };
 
 static const struct {
@@ -90,7 +92,7 @@ static const struct {
     [WP_STEP_INHERITED] = {STORED(INHERITED), INHERIT},
     [WP_STEP_DEADLINE] = {STORED(DEADLINE), START},
     [WP_STEP_SUPERSEDED] = {STORED(SUPERSEDED), NONE},
-    [WP_STEP_READER] = {STORED(READER), NONE},
+    [WP_STEP_READER] = {STORED(READER), READER},
     [WP_STEP_FORWARDED] = {STORED(FORWARDED), FORWARD},
     [WP_STEP_WANTED] = {STORED(WANTED), NONE},
     [WP_STEP_RING] = {STORED(RING), RING},
@@ -111,6 +113,9 @@ static const struct {
     [WP_STEP_UNOPENED] = {STORED(UNOPENED), NONE},
     [WP_STEP_OWNER_MISSED] = {STORED(OWNER_MISSED), NONE},
     [WP_STEP_TEXT_KEPT] = {STORED(TEXT_KEPT), NONE},
+    [WP_STEP_ROLE_BOUND] = {STORED(ROLE_BOUND), ROLE},
+    [WP_STEP_EXHAUSTED] = {STORED(EXHAUSTED), NONE},
+    [WP_STEP_TEXT_MISSING] = {STORED(TEXT_MISSING), JOIN},
     [WP_STEP_OVERDUE] = {STORED(OVERDUE), NONE},
     [WP_STEP_ACKNOWLEDGED] = {STORED(ACKNOWLEDGED), ACK},
     [WP_STEP_CLOSED] = {STORED(CLOSED), NONE},
@@ -144,7 +149,8 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.lane = head->lane;
     stored.time_ms = head->time_ms;
     stored.level_3_rules = head->rules == &wp_page_rules_level_3;
-    stored.level_5_rules = head->rules == &wp_page_rules_level_5;
+    stored.level_6_rules = head->rules == &wp_page_rules_level_6;
+    stored.level_5_rules = head->rules == &wp_page_rules_level_5 || stored.level_6_rules;
     stored.level_4_rules = head->rules == &wp_page_rules_level_4 || stored.level_5_rules;
     stored.awaits_opening = head->awaits_opening;
     stored.warns_sender = head->warns_sender;
@@ -206,6 +212,9 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
         ret_head->is_update = stored->is_update;
         ret_head->team_epoch = stored->team_epoch;
         ret_head->has_link_key = stored->link_key.len == WP_ALERT_SIZE;
+        if (stored->level_6_rules) {
+            ret_head->rules = &wp_page_rules_level_6;
+        }
     }
     if (ret_head->has_link_key) {
         memcpy(ret_head->link_key, stored->link_key.data, WP_ALERT_SIZE);
@@ -262,6 +271,10 @@ static int32_t value_encode(const struct wp_step *step)
         return (int32_t)step->forward_end.reason;
     case LINK:
         return (int32_t)step->link.tag;
+    case ROLE:
+        return (int32_t)step->role.generation;
+    case READER:
+        return step->reader.of_earlier_report;
     default:
         return 0;
     }
@@ -331,6 +344,12 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
         return value >= WP_FORWARD_TAKEN && value < WP_FORWARD_ENDS;
     case LINK:
         step->link.tag = (uint32_t)value;
+        return true;
+    case ROLE:
+        step->role.generation = (uint32_t)value;
+        return true;
+    case READER:
+        step->reader.of_earlier_report = value != 0;
         return true;
     default:
         return true;

@@ -5,7 +5,9 @@
  * 1. Only the home begins a round, and successor.c chooses the address.
  * 2. A deadline moves the page on even if a cover's shard has not replied. Only a role's message below STAT
  *    that is not yet queued keeps waiting, because two rounds could each give the sender a final receipt.
- * 3. When one sender floods the fallback or last resort, further pages are merged into a count. A flood never
+ * 3. A queued page that follows its role or team does not end for want of a successor. The operator is
+ * warned, and the page stays unopened, because the next holder or member may be able to read it.
+ * 4. When one sender floods the fallback or last resort, further pages are merged into a count. A flood never
  *    merges a STAT, which somebody has to answer, or a correction that an owner lacks. */
 #include "router/page/escalation.h"
 
@@ -130,11 +132,17 @@ static int delay_report(struct wp_page_run *run)
     return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__DELAYED, name, WP_OK);
 }
 
-/* Gives up a page below STAT that has reached nobody. A delay is reported now, because the deadline ends. */
+/* Ends the path of a page below STAT that has reached nobody. A delay is reported now, because the deadline
+ * ends. */
 static int message_return(struct wp_page_run *run)
 {
-    if (!wp_page_not_yet_queued(run->page)) { /* Otherwise the sender gets a refusal. */
+    const struct wp_page *page = run->page;
+    if (!wp_page_not_yet_queued(page)) { /* Otherwise the sender gets a refusal. */
         WP_TRY(delay_report(run));
+    }
+    if (page->head.rules->outlasts_chain && wp_page_follows_unopened(page) && page->chain.was_queued &&
+        !wp_page_not_yet_queued(page)) {
+        return wp_page_record(run, (struct wp_step){.kind = WP_STEP_EXHAUSTED});
     }
     return wp_page_announce(run, (struct wp_step){WP_STEP_RETURNED, .refusal.error = WP_E_VACANT});
 }

@@ -15,6 +15,7 @@ enum wp_page_event_kind {
     WP_ON_REJECTED,        /* rejected: a submit of the message was refused. */
     WP_ON_ACCEPTED,        /* accepted */
     WP_ON_TEXT_HELD,       /* Any text is now held, so the page can go to a role's holder. */
+    WP_ON_TEXT_ARRIVED,    /* This shard had no text so far, and has just been given one. */
     WP_ON_DELIVERED,       /* delivered */
     WP_ON_LOST,            /* lost: an accepted copy expired or was refused. */
     WP_ON_ANSWER,          /* answer: a person acknowledges or declines. */
@@ -45,7 +46,7 @@ enum wp_page_event_kind {
 
     /* Signals, from the page of the same message on this or another shard. */
     WP_ON_STEP,          /* step: a report to the home, an outcome from the home, or a forward. */
-    WP_ON_TEXT,          /* The signal only brings `text` to the home. */
+    WP_ON_TEXT,          /* The signal only brings `text`. */
     WP_ON_CALL_COVER,    /* cover: at the shard of the cover's address. */
     WP_ON_CALL_PEOPLE,   /* people: they are covers. */
     WP_ON_ADD_PEOPLE,    /* people: they have joined the addressed team, or hold the addressed role. */
@@ -75,6 +76,8 @@ enum wp_page_event_kind {
     WP_ON_FORWARD_TURN,    /* step: a WP_STEP_FORWARD_OWED whose reader lives on the home's shard. */
     WP_ON_HOLDER_REVIEW,   /* A role's message has been queued, and the holder may have changed meanwhile. */
     WP_ON_NOTICE_QUEUED,   /* party */
+    WP_ON_TEXT_TURN,       /* party: the person had only a notice when the text arrived. */
+    WP_ON_TEXT_OFFERED,    /* turn */
 
     WP_PAGE_EVENT_KINDS
 };
@@ -167,9 +170,8 @@ struct wp_page_event {
         } team;
         struct {
             const char *address;
-            uint64_t created_ms;
-            const Wp__RoleEntry *holder; /* NULL: nobody. */
-            const char *former;          /* Empty: nobody. */
+            const Wp__RecordRole *role; /* With its new holder, if any. */
+            const char *former;         /* Empty: nobody. */
         } hand_over;
         struct wp_step step;
         struct {

@@ -337,6 +337,7 @@ int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms)
     }
     const char *name = wp_address_parse(page->head.address).name;
     if (page->addressing->has_holder && !page->head.is_unrouted) {
+        WP_TRY(wp_page_role_bind(run, page->head.address));
         WP_TRY(role_plan(run, name));
     }
     WP_TRY(wp_page_record(

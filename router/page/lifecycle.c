@@ -72,6 +72,7 @@ enum wp_page_trigger wp_page_trigger_of(const struct wp_step *step)
     case WP_STEP_ROUTED:
         return WP_WHEN_QUEUED;
     case WP_STEP_STORED:
+    case WP_STEP_EXHAUSTED:
         return WP_WHEN_STORED;
     case WP_STEP_OWNER:
         if (step->owner.kind != WP_OWNER_AWAITED) {

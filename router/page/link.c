@@ -13,15 +13,17 @@
  * 5. One later report earns nobody the next. That comes from the earlier page, while they are on its list. */
 #include "router/page/link.h"
 
+#include <sys/param.h>
+
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/inform.h"
 #include "router/page/people.h"
 
-static bool is_report(const struct wp_page *page, const struct wp_link *link)
+static bool is_report(const struct wp_page *page, const char *writer)
 {
-    return page->head.from_system && wp_page_is_sender(page, link->writer);
+    return page->head.from_system && wp_page_is_sender(page, writer);
 }
 
 static bool has_responsible(const struct wp_page_list *list)
@@ -51,7 +53,7 @@ static int link_send(struct wp_page_run *run, uint32_t number, const char *perso
     const struct wp_page_call call = {
         .address = page->head.address, .named_ms = since_ms, .wakes = is_woken(page, person)};
     struct wp_page_event event = {WP_ON_LINK_COPY, .people = {call, wp_page_people_one(person)}};
-    if (is_report(page, &page->list.links[number])) {
+    if (is_report(page, page->list.links[number].writer)) {
         if (!wp_page_is_listed_directly(page, run->world, wp_page_list_find(&page->list, person))) {
             return WP_OK;
         }
@@ -118,7 +120,8 @@ int wp_page_link_refusal(
     if (page->list.link_count == WP_PAGE_LINKS_MAX) {
         return WP_E_FULL;
     }
-    if (event->link.version < wp_page_list_version(&page->list)) {
+    /* A later report has no key parts for the list. */
+    if (!is_report(page, event->link.writer) && wp_page_version_is_stale(page, world, event->link.version)) {
         return WP_E_STALE_DEVICES;
     }
     return WP_OK;
@@ -141,6 +144,18 @@ static int follow_up_begin(struct wp_page_run *run, const Wp__RoleEntry *holder,
         run, (struct wp_step){WP_STEP_LISTED, .name = holder->address, .listed.reason = WP_LISTED_HOLDER});
 }
 
+/* The sender's device cannot have passed on what was linked between its fetch of the list and the follow-up
+ * with this number. */
+static int crossed_links_send(struct wp_page_run *run, uint32_t version, uint32_t number, const char *holder)
+{
+    if (!run->page->head.rules->versions_holder) {
+        return WP_OK;
+    }
+    uint32_t known = MIN(wp_page_version_link_count(version), number);
+    uint64_t except = ((UINT64_C(1) << known) - 1) | UINT64_C(1) << number;
+    return wp_page_links_send(run, holder, except);
+}
+
 int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -160,6 +175,7 @@ int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
         const struct wp_step given = {
             WP_STEP_FORWARDED, .name = holder->address, .forwarder = page->head.sender};
         WP_TRY(wp_page_send(run, given.name, (struct wp_page_event){WP_ON_STEP, .step = given}, false));
+        WP_TRY(crossed_links_send(run, event->link.version, number, holder->address));
     }
     return link_spread(run, number, event->link.sent_to);
 }

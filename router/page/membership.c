@@ -25,10 +25,10 @@ static bool follows_unopened(const struct wp_page_run *run)
            run->world->now_ms < page->timer.started_ms + WP_PAGE_FOLLOW_MS;
 }
 
-/* Whether the page follows this team or role. If so, *ret_call is the call that made the
- * address a cover, or NULL for the addressee. */
-static bool has_reached(const struct wp_page_run *run, const char *address, uint64_t created_ms,
-    const struct wp_page_call **ret_call)
+/* Whether the page follows this address. If so, *ret_call is the call that made the address a cover, or NULL
+ * for the addressee. */
+static bool follows_address(
+    const struct wp_page_run *run, const char *address, const struct wp_page_call **ret_call)
 {
     const struct wp_page *page = run->page;
     *ret_call = NULL;
@@ -37,11 +37,23 @@ static bool has_reached(const struct wp_page_run *run, const char *address, uint
     } else if (!follows_unopened(run)) {
         return false;
     }
-    if (*ret_call) {
-        return (*ret_call)->named_ms >= created_ms;
+    return *ret_call || (!page->head.is_unrouted && strcmp(page->head.address, address) == 0);
+}
+
+/* When the page turned to the cover of this call, or with NULL to the addressee. */
+static uint64_t named_ms(const struct wp_page *page, const struct wp_page_call *call)
+{
+    if (call) {
+        return call->named_ms;
     }
-    return !page->head.is_unrouted && strcmp(page->head.address, address) == 0 &&
-           page->head.time_ms >= created_ms;
+    return page->head.time_ms;
+}
+
+static bool follows_role(const struct wp_page_run *run, const char *address, const Wp__RecordRole *role,
+    const struct wp_page_call **ret_call)
+{
+    return follows_address(run, address, ret_call) &&
+           wp_page_means_role(run->page, address, named_ms(run->page, *ret_call), role);
 }
 
 static bool has_aged(const struct wp_page_run *run)
@@ -55,8 +67,8 @@ static bool has_aged(const struct wp_page_run *run)
 int wp_page_on_team_changed(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page_call *as_cover;
-    if (!has_reached(run, event->team.address, event->team.created_ms, &as_cover) ||
-        (event->team.joined && has_aged(run))) {
+    if (!follows_address(run, event->team.address, &as_cover) ||
+        named_ms(run->page, as_cover) < event->team.created_ms || (event->team.joined && has_aged(run))) {
         return WP_OK;
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
@@ -105,7 +117,7 @@ int wp_page_on_holder_review(struct wp_page_run *run, const struct wp_page_event
     const char *address = run->page->head.address;
     const Wp__RecordRole *role = run->world->view->role(run->world->context, wp_address_parse(address).name);
     const struct wp_page_call *as_cover;
-    if (!role || !has_reached(run, address, role->created_ms, &as_cover)) {
+    if (!role || !follows_role(run, address, role, &as_cover)) {
         return WP_OK;
     }
     return unopened_hand_over(run, role->holder);
@@ -114,10 +126,9 @@ int wp_page_on_holder_review(struct wp_page_run *run, const struct wp_page_event
 int wp_page_on_holder_changed(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
-    const Wp__RoleEntry *holder = event->hand_over.holder;
+    const Wp__RoleEntry *holder = event->hand_over.role->holder;
     const struct wp_page_call *as_cover;
-    if (!has_reached(run, event->hand_over.address, event->hand_over.created_ms, &as_cover) ||
-        has_aged(run)) {
+    if (!follows_role(run, event->hand_over.address, event->hand_over.role, &as_cover) || has_aged(run)) {
         return WP_OK;
     }
     if ((!as_cover && !page->is_home) ||

@@ -5,7 +5,8 @@
  * 1. A superseded page passes on each new reader and owner to the later page.
  * 2. An ended page ignores another shard's calls and changes of membership, unless the page is only ROUTED.
  * 3. A shard that is called for covers joins the home first, and so learns the outcome.
- * 4. Whoever is given the page is reported to the home's list. */
+ * 4. Whoever is given the page is reported to the home's list.
+ * 5. Any signal can bring the text, which then goes to the people who have only a notice. */
 #include "router/page/page.h"
 
 #include "base/assert.h"
@@ -20,6 +21,7 @@
 #include "router/page/holder.h"
 #include "router/page/home.h"
 #include "router/page/inform.h"
+#include "router/page/late_text.h"
 #include "router/page/link.h"
 #include "router/page/membership.h"
 #include "router/page/opening.h"
@@ -45,6 +47,12 @@ static int on_wanted(struct wp_page_run *run, const struct wp_page_event *event)
     return wp_page_request_handle(run, event->step);
 }
 
+static int on_notice_queued(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    WP_TRY(wp_page_text_fetch(run, event->party.person));
+    return wp_page_text_request(run, event->party.person, NULL);
+}
+
 static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
 {
     static const struct {
@@ -52,6 +60,7 @@ static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
         bool needs_list, needs_home;
     } steps[WP_STEP_KINDS] = {
         [WP_STEP_WANTED] = {on_wanted, false, false},
+        [WP_STEP_TEXT_MISSING] = {wp_page_on_text_missing, false, true},
         [WP_STEP_FORWARDED] = {wp_page_on_forwarded, false, false},
         [WP_STEP_FORWARD_OWED] = {wp_page_on_forward_owed, true, false},
         [WP_STEP_FORWARD_ENDED] = {wp_page_on_forward_ended, true, false},
@@ -153,7 +162,11 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
     [WP_ON_REVIEW] = wp_page_on_review,
     [WP_ON_NOTICE_TURN] = wp_page_on_notice_turn,
     [WP_ON_NOTICE_OFFERED] = wp_page_on_notice_offered,
-    [WP_ON_NOTICE_QUEUED] = wp_page_on_notice_queued,
+    [WP_ON_NOTICE_QUEUED] = on_notice_queued,
+
+    [WP_ON_TEXT_ARRIVED] = wp_page_on_text_arrived,
+    [WP_ON_TEXT_TURN] = wp_page_on_text_turn,
+    [WP_ON_TEXT_OFFERED] = wp_page_on_text_offered,
 };
 
 static bool calls_covers(const struct wp_page_event *event)
@@ -223,6 +236,9 @@ int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, cons
         WP_TRY(handle_with_list(&run, event));
     } else {
         WP_TRY(handlers[event->kind](&run, event));
+    }
+    if (event->text && !world->holds_text && wp_page_serves_late_text(page)) {
+        WP_TRY(wp_page_raise(&run, (struct wp_page_event){.kind = WP_ON_TEXT_ARRIVED}));
     }
     if (!wp_page_has(page, WP_STEP_SUPERSEDED) || WP_BUG_IS(REPLACEMENT_SKIPS_READERS)) {
         return WP_OK;

@@ -133,6 +133,7 @@ static int party_replay(struct wp_parties *parties, const struct wp_step *step)
     case WP_STEP_ADDED:
         return contact_add(parties, party, WP_CONTACT_ADDED, step);
     case WP_STEP_READER:
+        party->has_earlier_report = step->reader.of_earlier_report;
         return contact_add(parties, party, WP_CONTACT_READER, step);
     case WP_STEP_FORWARDED:
         return forward_replay(parties, party, step);

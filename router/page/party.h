@@ -49,6 +49,7 @@ struct wp_party {
     bool is_opener;                   /* As an owner, the party has only opened an earlier page. */
     bool has_opened, is_assumed_open; /* A device has reported the opening, or a delivery counts as one. */
     bool has_opened_in_turn;
+    bool has_earlier_report; /* The party is a reader because of an earlier report, and not a replacement. */
     uint8_t wanted_round;
     uint64_t wanted_ms; /* When the text was last requested for them, in `wanted_round`; 0: never. */
     uint64_t owner_ms;  /* Since when they have been an owner; 0: they are none. */

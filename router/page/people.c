@@ -6,7 +6,15 @@
  * 2. Everybody else stays on the list as long as the page is kept. */
 #include "router/page/people.h"
 
+#include <xxhash.h>
+
 #include "proto/address.h"
+
+/* The lower bits of a version stand for the people. With a new holder, the others are the number of links. */
+#define VERSION_PEOPLE_BITS 25U
+#define VERSION_PEOPLE_MASK ((1U << VERSION_PEOPLE_BITS) - 1)
+_Static_assert(
+    WP_PAGE_LINKS_MAX <= UINT32_MAX >> VERSION_PEOPLE_BITS, "A version must hold any number of links.");
 
 static const Wp__RoleEntry *holder_find(const struct wp_page *page, const struct wp_page_world *world)
 {
@@ -14,7 +22,7 @@ static const Wp__RoleEntry *holder_find(const struct wp_page *page, const struct
         return NULL;
     }
     const Wp__RecordRole *role = world->view->role(world->context, wp_address_parse(page->head.address).name);
-    if (!role || role->created_ms > page->head.time_ms) {
+    if (!role || !wp_page_means_role(page, page->head.address, page->head.time_ms, role)) {
         return NULL;
     }
     return role->holder;
@@ -83,4 +91,29 @@ const Wp__RoleEntry *wp_page_new_holder(const struct wp_page *page, const struct
         return NULL;
     }
     return holder;
+}
+
+uint32_t wp_page_people_version(const struct wp_page *page, const struct wp_page_world *world)
+{
+    uint32_t version = wp_page_list_version(&page->list);
+    const Wp__RoleEntry *holder = wp_page_new_holder(page, world);
+    if (!holder || !page->head.rules->versions_holder) {
+        return version;
+    }
+    uint32_t hash = XXH32(holder->address, strlen(holder->address), version);
+    return page->list.link_count << VERSION_PEOPLE_BITS | (hash & VERSION_PEOPLE_MASK);
+}
+
+bool wp_page_version_is_stale(const struct wp_page *page, const struct wp_page_world *world, uint32_t version)
+{
+    uint32_t current = wp_page_people_version(page, world);
+    if (!page->head.rules->versions_holder) {
+        return version < current;
+    }
+    return (version & VERSION_PEOPLE_MASK) != (current & VERSION_PEOPLE_MASK);
+}
+
+uint32_t wp_page_version_link_count(uint32_t version)
+{
+    return version >> VERSION_PEOPLE_BITS;
 }

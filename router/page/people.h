@@ -24,4 +24,13 @@ bool wp_page_awaits(
 /* If the page has ended, returns the present holder of its role who has never had it; or NULL. */
 const Wp__RoleEntry *wp_page_new_holder(const struct wp_page *page, const struct wp_page_world *world);
 
+/* Returns the version that a writer fetches with the list, and sends back with a link. */
+uint32_t wp_page_people_version(const struct wp_page *page, const struct wp_page_world *world);
+/* Whether a link now needs key parts for other people than at this version: the list has grown or, if the
+ * rule set says so, wp_page_new_holder has changed. */
+bool wp_page_version_is_stale(
+    const struct wp_page *page, const struct wp_page_world *world, uint32_t version);
+/* How many links the page had at a version that covers a new holder. */
+uint32_t wp_page_version_link_count(uint32_t version);
+
 #endif

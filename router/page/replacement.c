@@ -191,7 +191,9 @@ int wp_page_on_reader_turn(struct wp_page_run *run, const struct wp_page_event *
         reason = WP_NOTICE_LATER;
         since_ms = run->world->now_ms; /* The call is dated by the earlier page. */
     }
-    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_READER, .time_ms = since_ms, .name = person}));
+    const struct wp_step reader = {WP_STEP_READER, .time_ms = since_ms, .name = person,
+        .reader.of_earlier_report = reason == WP_NOTICE_LATER && page->head.rules->serves_late_text};
+    WP_TRY(wp_page_record(run, reader));
     if (page->state == WP_PAGE_RECALLED) {
         return WP_OK;
     }

@@ -63,8 +63,37 @@ const struct wp_page_rules wp_page_rules_level_5 = {
     .alarm_ms = UINT64_MAX,
 };
 
+const struct wp_page_rules wp_page_rules_level_6 = {
+    .detects_vacancy = true,
+    .ends_with_last_resort = true,
+    .follows_people = true,
+    .needs_reader = true,
+    .holds_text = true,
+    .routes_below_stat = true,
+    .kept_until_answered = true,
+    .continues_replaced = true,
+    .needs_shown_text = true,
+    .reroutes = true,
+    .holds_text_until_end = true,
+    .releases_to_new_members = true,
+    .asks_readers = true,
+    .ages = true,
+    .starts_by_own_time = true,
+    .rings_on_return = true,
+    .lists_people = true,
+    .passes_backlog = true,
+    .outlasts_chain = true,
+    .binds_roles = true,
+    .serves_late_text = true,
+    .versions_holder = true,
+    .alarm_ms = UINT64_MAX,
+};
+
 const struct wp_page_rules *wp_page_rules_choose(uint32_t level, bool is_page)
 {
+    if (level >= 6 && is_page) {
+        return &wp_page_rules_level_6;
+    }
     if (level >= 5 && is_page) {
         return &wp_page_rules_level_5;
     }

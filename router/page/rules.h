@@ -44,6 +44,15 @@ struct wp_page_rules {
     bool lists_people;
     /* Queued pages that become undeliverable have a much larger allowance than a flood of new pages. */
     bool passes_backlog;
+    /* A queued page stays unopened when no successor is left, and so goes on following its role or team. */
+    bool outlasts_chain;
+    /* A generation tells a role from an earlier role of the same name. Otherwise, a time does. */
+    bool binds_roles;
+    /* A system's text that arrives after a notice is released to the people who have only that notice. */
+    bool serves_late_text;
+    /* The version of the list also covers the role's new holder, who gets the links that are newer than it.
+     */
+    bool versions_holder;
     /* An overdue page counts for the alarm until this long after the start. */
     uint64_t alarm_ms;
 };
@@ -56,6 +65,8 @@ extern const struct wp_page_rules wp_page_rules_level_3;
 extern const struct wp_page_rules wp_page_rules_level_4;
 /* Release 0.5.0. */
 extern const struct wp_page_rules wp_page_rules_level_5;
+/* Release 0.6.0. */
+extern const struct wp_page_rules wp_page_rules_level_6;
 
 /* The rule set of a message that begins at this feature level. `is_page`: see state.h. */
 const struct wp_page_rules *wp_page_rules_choose(uint32_t level, bool is_page);

@@ -126,6 +126,19 @@ int wp_page_notice_queue(struct wp_page_run *run, const char *person, bool as_me
     return wp_page_raise(run, (struct wp_page_event){WP_ON_NOTICE_QUEUED, .party.person = person});
 }
 
+int wp_page_role_bind(struct wp_page_run *run, const char *address)
+{
+    if (!run->page->head.rules->binds_roles) {
+        return WP_OK;
+    }
+    const Wp__RecordRole *role = run->world->view->role(run->world->context, wp_address_parse(address).name);
+    if (!role) {
+        return WP_OK;
+    }
+    return wp_page_record(
+        run, (struct wp_step){WP_STEP_ROLE_BOUND, .name = address, .role.generation = role->generation});
+}
+
 struct wp_page_user wp_page_user_find(const struct wp_page_run *run, const char *name)
 {
     return run->world->view->user(run->world->context, name);

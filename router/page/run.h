@@ -40,6 +40,8 @@ int wp_page_notice_offer(struct wp_page_run *run, enum wp_notice_reason reason, 
     struct wp_page_call call, const char *person);
 /* Queues the open notice. */
 int wp_page_notice_queue(struct wp_page_run *run, const char *person, bool as_message);
+/* Records which role of this shard the address means now, if there is one (wp_page_means_role). */
+int wp_page_role_bind(struct wp_page_run *run, const char *address);
 
 struct wp_page_user wp_page_user_find(const struct wp_page_run *run, const char *name);
 /* Checks that the user is active, and is the one who had the username at `named_ms`. Returns WP_OK,

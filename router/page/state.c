@@ -45,6 +45,7 @@ void wp_page_fini(struct wp_page *page)
     wp_page_list_fini(&page->list);
     free(page->peers);
     free(page->calls);
+    free(page->roles);
 }
 
 const char *wp_page_intern(struct wp_intern *names, const char *name)
@@ -179,7 +180,25 @@ static int peer_add(struct wp_page *page, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(page->peers, page->peer_count, page->peer_capacity, 2));
     page->peers[page->peer_count++] =
-        (struct wp_page_peer){step->join.shard, step->kind == WP_STEP_COVER_JOINED};
+        (struct wp_page_peer){.shard = step->join.shard, .for_covers = step->kind == WP_STEP_COVER_JOINED};
+    return WP_OK;
+}
+
+/* Of a shard that is listed twice, only the first entry is marked. */
+static void peer_mark(struct wp_page *page, uint32_t shard)
+{
+    for (uint32_t i = 0; i < page->peer_count; i++) {
+        if (page->peers[i].shard == shard) {
+            page->peers[i].lacks_text = true;
+            return;
+        }
+    }
+}
+
+static int role_add(struct wp_page *page, const struct wp_step *step)
+{
+    WP_TRY(WP_ARRAY_RESERVE(page->roles, page->role_count, page->role_capacity, 1));
+    page->roles[page->role_count++] = (struct wp_page_role){step->name, step->role.generation};
     return WP_OK;
 }
 
@@ -202,6 +221,11 @@ static int facts_replay(struct wp_page *page, uint32_t shard, const struct wp_st
         return peer_add(page, step);
     case WP_STEP_CALLED:
         return call_add(page, step);
+    case WP_STEP_ROLE_BOUND:
+        return role_add(page, step);
+    case WP_STEP_TEXT_MISSING:
+        peer_mark(page, step->join.shard);
+        break;
     case WP_STEP_REPORT:
         if (step->report.shard == shard) {
             page->has_reported = true;
@@ -350,6 +374,20 @@ const struct wp_page_call *wp_page_call_find(const struct wp_page *page, const c
         }
     }
     return NULL;
+}
+
+bool wp_page_means_role(
+    const struct wp_page *page, const char *address, uint64_t named_ms, const Wp__RecordRole *role)
+{
+    if (!page->head.rules->binds_roles) {
+        return role->created_ms <= named_ms;
+    }
+    for (uint32_t i = 0; i < page->role_count; i++) {
+        if (strcmp(page->roles[i].address, address) == 0) {
+            return page->roles[i].generation == role->generation;
+        }
+    }
+    return false;
 }
 
 const char *wp_page_settled_by(const struct wp_page *page)

@@ -57,6 +57,13 @@ struct wp_page_head {
 struct wp_page_peer {
     uint32_t shard;
     bool for_covers; /* A shard that has both recipients and covers is listed twice. */
+    bool lacks_text; /* The shard has queued a notice before it had the text. */
+};
+
+/* A role of this shard that is the page's address or one of its covers. */
+struct wp_page_role {
+    const char *address; /* Interned. */
+    uint32_t generation;
 };
 
 struct wp_page_timer {
@@ -92,6 +99,8 @@ struct wp_page {
     /* This shard's first call for each cover. */
     struct wp_page_call *calls;
     uint32_t call_count, call_capacity;
+    struct wp_page_role *roles;
+    uint32_t role_count, role_capacity;
     uint8_t called_round;             /* The newest of their rounds. */
     uint8_t reported_round, reported; /* With `has_reported`: this shard's last report. */
     bool has_reported;
@@ -177,6 +186,18 @@ static inline bool wp_page_follows_unopened(const struct wp_page *page)
            (page->addressing->has_holder || page->addressing->has_members);
 }
 
+/* Whether the text may arrive after a notice, and is then released. Only a system cannot resend a text. */
+static inline bool wp_page_serves_late_text(const struct wp_page *page)
+{
+    return page->head.rules->serves_late_text && page->head.from_system;
+}
+
+/* At the home: whether a page below STAT has come to the end of its path without reaching anybody. */
+static inline bool wp_page_reached_nobody(const struct wp_page *page)
+{
+    return page->state == WP_PAGE_RETURNED || wp_page_has(page, WP_STEP_EXHAUSTED);
+}
+
 /* Whether somebody of a later round has the page, and can tell the owners whom it has not reached. */
 static inline bool wp_page_has_stand_in(const struct wp_page *page)
 {
@@ -254,6 +275,10 @@ uint64_t wp_page_wait_ms(const struct wp_page *page, uint32_t round);
 bool wp_page_round_began_by(const struct wp_page *page, uint64_t time_ms);
 /* This shard's first call for the address, or NULL. */
 const struct wp_page_call *wp_page_call_find(const struct wp_page *page, const char *address);
+/* Whether `role`, which now has this address, is the role that the page turned to at `named_ms`. A new role
+ * does not get the pages of a removed role with the same name. */
+bool wp_page_means_role(
+    const struct wp_page *page, const char *address, uint64_t named_ms, const Wp__RecordRole *role);
 /* The user whose delivery counts as the answer to an open STAT, or NULL. */
 const char *wp_page_settled_by(const struct wp_page *page);
 /* Whether a replacement of this page inherits a wait. If so, *ret_since_ms is when a page would have had to

@@ -35,7 +35,7 @@ enum wp_page_step_kind {
     WP_STEP_COVER_DELIVERED,     /* The delivery was to `device`. */
     WP_STEP_COVER_REFUSED,       /* With `refusal`: a person in `round`, or a whole team or role. */
     WP_STEP_CALLED,              /* This shard takes part in `round`, a `call` to the address `name`. */
-    WP_STEP_READER,              /* The party has had the text of an earlier page since `time_ms`. */
+    WP_STEP_READER,              /* The `reader` has had the text of an earlier page since `time_ms`. */
     WP_STEP_FORWARDED,           /* The `forwarder` has made or undone a `forward` to the party. */
     WP_STEP_WANTED, /* The notice of `round` lacks the text, and was acknowledged on `device` if that is set.
                        The home also records this step when asking the readers. */
@@ -43,6 +43,11 @@ enum wp_page_step_kind {
                        `ring_cause`. No decision of the page reads this step. */
     WP_STEP_OPENED, /* The party has seen the text, as `opening` says, in `round`. The home records this too.
                      */
+
+    /* This shard, from feature level 6. */
+    WP_STEP_ROLE_BOUND,   /* The page has turned to this shard's role `name`, in the generation in `role`. */
+    WP_STEP_TEXT_MISSING, /* The shard `join` had no text for the notice to `name`. The home records this too.
+                           */
 
     /* The list (list.h), at the home. The shard of a forward's reader also records that forward. */
     WP_STEP_LISTED,           /* `name` has the page, for the reason in `listed`. */
@@ -87,6 +92,7 @@ enum wp_page_step_kind {
     WP_STEP_OWNER,     /* `name` has been an `owner` since `time_ms`. Other shards record an awaited one. */
     WP_STEP_SUPERSEDED,   /* A later page has the same alert key. The other shards record this too. */
     WP_STEP_STORED,       /* A page below STAT goes to no further round, but has yet to be opened. */
+    WP_STEP_EXHAUSTED,    /* As WP_STEP_STORED, for a page that is only queued and has no successor left. */
     WP_STEP_UNOPENED,     /* The sender was told that nobody has opened the page in time. */
     WP_STEP_OWNER_MISSED, /* Others were told that the owner `name` has not opened this STAT in time. */
     WP_STEP_TEXT_KEPT,    /* An earlier report is open, and whoever gets that report needs this text. */
@@ -218,6 +224,12 @@ struct wp_step {
         struct {
             uint32_t tag;
         } link;
+        struct {
+            uint32_t generation;
+        } role;
+        struct {
+            bool of_earlier_report; /* Otherwise, this page replaces the reader's page. */
+        } reader;
     };
     uint64_t time_ms; /* When the fact came about, in leader time. Recording replaces 0 with the present. */
     /* Recording interns the strings that the kind uses. Until then, NULL stands for an empty string. */

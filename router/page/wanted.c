@@ -70,6 +70,32 @@ static bool has_only_notice(
            world->view->is_queued(world->context, party->name);
 }
 
+/* Whether the person's turn is over. Somebody who has acknowledged the notice still waits for the text. */
+static bool is_out(const struct wp_parties *parties, const struct wp_party *party)
+{
+    return wp_party_had_turn(parties, party->name) && !wp_party_turn_find(parties, party->name) &&
+           !party->acknowledged_notice;
+}
+
+const struct wp_party_contact *wp_page_bare_notice_find(const struct wp_page_run *run, const char *person)
+{
+    const struct wp_parties *parties = &run->page->parties;
+    const struct wp_party_contact *notice = notice_find(parties, person);
+    if (!notice) {
+        return NULL;
+    }
+    const struct wp_party *party = wp_party_of(parties, notice);
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    if (!is_person(&user) || wp_page_user_check(&user, notice->time_ms) || is_out(parties, party)) {
+        return NULL;
+    }
+    const struct wp_party_device *device = wp_party_device_find(parties, person, user.device);
+    if (device->released_ms >= user.device_created_ms || !has_only_notice(run, party, &user)) {
+        return NULL;
+    }
+    return notice;
+}
+
 static bool is_within_limit(const struct wp_parties *parties, const struct wp_step *request)
 {
     if (request->device && request->device[0]) {
@@ -103,9 +129,7 @@ static int text_request(
         wp_page_user_check(&user, notice->time_ms)) {
         return WP_OK;
     }
-    bool is_out = wp_party_had_turn(parties, person) && !wp_party_turn_find(parties, person) &&
-                  !party->acknowledged_notice;
-    if (is_out || !(is_unopened || has_only_notice(run, party, &user))) {
+    if (is_out(parties, party) || !(is_unopened || has_only_notice(run, party, &user))) {
         return WP_OK;
     }
     const struct wp_step request = {
@@ -128,11 +152,6 @@ int wp_page_text_request(struct wp_page_run *run, const char *person, const char
 int wp_page_unopened_handle(struct wp_page_run *run, const char *person)
 {
     return text_request(run, person, NULL, true);
-}
-
-int wp_page_on_notice_queued(struct wp_page_run *run, const struct wp_page_event *event)
-{
-    return wp_page_text_request(run, event->party.person, NULL);
 }
 
 static enum text_evidence evidence_of(const struct wp_page_run *run, const struct wp_party *party)

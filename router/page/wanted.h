@@ -4,8 +4,9 @@
 
 #include "router/page/run.h"
 
-wp_page_handler wp_page_on_notice_queued;
-
+/* The notice of a party of this shard who still needs the page, and whose newest device has been given
+ * neither the text nor a key part. Otherwise returns NULL. */
+const struct wp_party_contact *wp_page_bare_notice_find(const struct wp_page_run *run, const char *person);
 /* Requests the text for a party of this shard, if their newest device has only a notice. `answered_on` is the
  * device on which they have just acknowledged that notice, or NULL. */
 int wp_page_text_request(struct wp_page_run *run, const char *person, const char *answered_on);

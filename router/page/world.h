@@ -135,6 +135,7 @@ struct wp_page_world {
     uint64_t ring_ms;           /* How long an overdue STAT follows a team or role; 0: without end. */
     bool reroutes_unopened;     /* Every urgent page of a system goes onward until it is opened. */
     bool has_original;          /* The page is a resend whose original is on this shard. */
+    bool holds_text;            /* This shard holds the page's text, as of the start of the event. */
     struct wp_intern *names;    /* This pool holds the names that pages keep, and must outlive the pages. */
     const struct wp_page_view *view;
     void *context;

@@ -283,6 +283,7 @@ struct wp_machine {
     struct wp_names roles;         /* struct wp_role (roles.h) */
     struct wp_names holdings;      /* Wp__RecordHolding by role, of this shard's users */
     struct wp_names removed_roles; /* Wp__RecordRole by name */
+    uint32_t last_role_generation; /* The highest that any role has had; 0 below feature level 6. */
     struct wp_names rings[WP_RING_CHANNELS]; /* Wp__RecordRing by address */
     uint64_t roles_due_ms;         /* A lower bound of the next change of a holder; not replicated. */
     uint64_t duty_due_ms;          /* A lower bound of every end of off duty; not replicated. */

@@ -366,13 +366,14 @@ static uint32_t hand_over_where(const struct world *world, uint32_t person)
 static void hand_over(struct world *world, uint32_t person)
 {
     Wp__RoleEntry holder = WP__ROLE_ENTRY__INIT;
-    struct wp_page_event event = {WP_ON_HOLDER_CHANGED, .hand_over = {.address = ROLE, .former = ""}};
+    Wp__RecordRole role = WP__RECORD_ROLE__INIT;
+    struct wp_page_event event = {WP_ON_HOLDER_CHANGED, .hand_over = {ROLE, &role, .former = ""}};
     if (world->holder != NOBODY) {
         event.hand_over.former = person_name(world->holder);
     }
     if (person != NOBODY) {
         holder.address = wp_lend_text(person_name(person));
-        event.hand_over.holder = &holder;
+        role.holder = &holder;
     }
     world->holder = (uint8_t)person;
     ORACLES_CALL(observe, world);

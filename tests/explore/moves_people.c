@@ -219,9 +219,10 @@ void link_write(struct world *world, uint32_t writer)
     struct link *link = &world->history.links[number];
     *link = (struct link){.sent_ms = age_ms(world), .writer = (uint8_t)writer, .has = BIT(SENDER)};
     world->link_parts[number] = (uint8_t)parts_make(world);
+    const struct wp_page_world view = world_view(world, HOME);
     struct wp_page_event event = {
         WP_ON_LINK, .link = {person_name(writer), wp_page_people_one(person_name(SENDER)), .tag = number,
-                        .version = wp_page_list_version(&world->pages[HOME]->list)}};
+                        .version = wp_page_people_version(world->pages[HOME], &view)}};
     if (writer == SENDER) {
         event.link.sent_to = wp_page_people_one(ROLE);
         event.link.is_follow_up = true;

@@ -103,8 +103,7 @@ static void opening_at_rest(struct world *world, struct rest rest)
     if (history->may_be_opened || history->recalled) {
         return;
     }
-    bool is_given_up = history->rounds + 1U == ROUNDS && !rest.waits &&
-                       (history->sender_saw_overdue || history->sender_saw_refusal);
+    bool is_given_up = history->rounds + 1U == ROUNDS && !rest.waits && history->sender_saw_refusal;
     if (world->holder != NOBODY && !(world->left & BIT(world->holder)) && !is_given_up && !rest.is_due) {
         require(history->given & BIT(world->holder), "nobody has opened it, and it is not with the holder");
     }

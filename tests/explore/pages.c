@@ -2,7 +2,7 @@
  *
  * A hash leaves out the times of contacts, calls and outcomes. A page compares them only with the time at
  * which a name was reused, which never happens in the small world. Only links also depend on the times
- * of contacts, and on the order of the list. */
+ * of contacts, and on the order of the list. The one role never changes its generation. */
 #include "tests/explore/pages.h"
 
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 _Static_assert(
-    sizeof(void *) != 8 || (sizeof(struct wp_page) == 560 && sizeof(struct wp_party) == 56 &&
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 576 && sizeof(struct wp_party) == 56 &&
                                sizeof(struct wp_party_contact) == 32 &&
                                sizeof(struct wp_party_device) == 48 && sizeof(struct wp_listed) == 32 &&
                                sizeof(struct wp_forward) == 40 && sizeof(struct wp_link) == 32),
@@ -57,6 +57,7 @@ struct wp_page *page_copy(const struct wp_page *page)
     ARRAY_COPY(copy->list.links, copy->list.link_count, copy->list.link_capacity);
     ARRAY_COPY(copy->peers, copy->peer_count, copy->peer_capacity);
     ARRAY_COPY(copy->calls, copy->call_count, copy->call_capacity);
+    ARRAY_COPY(copy->roles, copy->role_count, copy->role_capacity);
     return copy;
 }
 
@@ -90,7 +91,7 @@ static uint64_t parties_hash(const struct wp_parties *parties, bool has_links)
         hash += HASH(1, NAME(party->name), party->refused_ms, (uint64_t)party->refusal, party->removed,
             party->expired, party->declined, party->acknowledged_notice, party->acknowledged,
             party->is_awaited, party->owner_ms, party->wanted_ms, party->wanted_round, party->is_opener,
-            party->has_opened, party->is_assumed_open, party->has_opened_in_turn);
+            party->has_opened, party->is_assumed_open, party->has_opened_in_turn, party->has_earlier_report);
     }
     for (uint32_t i = 0; i < parties->device_count; i++) {
         const struct wp_party_device *device = &parties->devices[i];
@@ -146,7 +147,7 @@ uint64_t page_hash(const struct wp_page *page, bool has_links)
         page->reported_round, page->reported, timer->reached_ms * page->head.warns_sender,
         list_hash(&page->list, has_links), parties_hash(&page->parties, has_links), chain_hash(&page->chain));
     for (uint32_t i = 0; i < page->peer_count; i++) {
-        hash = HASH(hash, page->peers[i].shard, page->peers[i].for_covers);
+        hash = HASH(hash, page->peers[i].shard, page->peers[i].for_covers, page->peers[i].lacks_text);
     }
     for (uint32_t i = 0; i < page->call_count; i++) {
         hash = HASH(hash, NAME(page->calls[i].address), page->calls[i].round);

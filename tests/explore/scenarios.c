@@ -6,17 +6,17 @@
 #define LAB .sender = "lab", .from_system = true
 #define STAT .lane = WP__LANE__STAT
 #define URGENT .lane = WP__LANE__URGENT
-#define NURSE_URGENT HEAD(5), NURSE, URGENT, .awaits_opening = true, .warns_sender = true
-#define LAB_URGENT HEAD(5), LAB, URGENT, .awaits_opening = true
+#define NURSE_URGENT HEAD(6), NURSE, URGENT, .awaits_opening = true, .warns_sender = true
+#define LAB_URGENT HEAD(6), LAB, URGENT, .awaits_opening = true
 #define LAB_STAT(level) HEAD(level), LAB, STAT, .alert_order = 1
 #define STAFF (WITH_TEAM | WITH_LEAVERS | WITH_NEW_PHONES)
 #define PROMPT (WITH_REPEATS | WITH_ENDS | WITH_EXPIRY | STAFF)
 #define USUAL (PROMPT | WITH_DELAYS)
 
 const struct scenario scenarios[] = {
-    {"stat", {HEAD(5), NURSE, STAT}, {&stat_oracle}, .events = USUAL},
-    {"stat-upheavals", {HEAD(5), NURSE, STAT}, {&stat_oracle}, USUAL | WITH_UPHEAVALS, .older = BIT(BOB)},
-    {"lab-stat", {LAB_STAT(5)}, {&stat_oracle, &owner_oracle}, .events = USUAL | WITH_CORRECTION},
+    {"stat", {HEAD(6), NURSE, STAT}, {&stat_oracle}, .events = USUAL},
+    {"stat-upheavals", {HEAD(6), NURSE, STAT}, {&stat_oracle}, USUAL | WITH_UPHEAVALS, .older = BIT(BOB)},
+    {"lab-stat", {LAB_STAT(6)}, {&stat_oracle, &owner_oracle}, .events = USUAL | WITH_CORRECTION},
     {"lab-urgent", {LAB_URGENT}, {&opening_oracle, &urgent_oracle}, .events = USUAL | WITH_OPENING},
     {"lab-correction", {LAB_URGENT, .alert_order = 2}, {&opening_oracle, &urgent_oracle},
         USUAL | WITH_OPENING | WITH_OWNER, .is_brief = true},
@@ -27,18 +27,18 @@ const struct scenario scenarios[] = {
     {"urgent-vacant", {NURSE_URGENT}, {&opening_oracle}, USUAL | WITH_OPENING, .first_holder = NOBODY},
     {"lab-urgent-corrected", {LAB_URGENT, .alert_order = 1}, {&opening_oracle, &urgent_oracle},
         PROMPT | WITH_OPENING | WITH_CORRECTION, .older = BIT(DEE)},
-    {"lab-stat-corrected", {LAB_STAT(5)}, {&stat_oracle, &owner_oracle, &forward_oracle},
+    {"lab-stat-corrected", {LAB_STAT(6)}, {&stat_oracle, &owner_oracle, &forward_oracle},
         WITH_OPENING | WITH_CORRECTION | WITH_FORWARDS, .older = BIT(CAL)},
-    {"stat-forwards", {HEAD(5), NURSE, STAT}, {&stat_oracle, &forward_oracle},
+    {"stat-forwards", {HEAD(6), NURSE, STAT}, {&stat_oracle, &forward_oracle},
         .events = WITH_FORWARDS | WITH_ENDS},
     {"urgent-forwards", {NURSE_URGENT}, {&opening_oracle, &forward_oracle},
         .events = WITH_OPENING | WITH_FORWARDS | WITH_ENDS | WITH_LEAVERS | WITH_DELAYS},
 
-    {"stat-links", {HEAD(5), NURSE, STAT}, {&stat_oracle, &link_oracle},
+    {"stat-links", {HEAD(6), NURSE, STAT}, {&stat_oracle, &link_oracle},
         .events = WITH_LINKS | WITH_ENDS | STAFF},
     {"urgent-links", {NURSE_URGENT}, {&opening_oracle, &forward_oracle, &link_oracle},
         .events = WITH_OPENING | WITH_FORWARDS | WITH_LINKS | WITH_NEW_PHONES},
-    {"late-signals", {HEAD(5), NURSE, STAT}, {&stat_oracle, &forward_oracle, &link_oracle},
+    {"late-signals", {HEAD(6), NURSE, STAT}, {&stat_oracle, &forward_oracle, &link_oracle},
         WITH_FORWARDS | WITH_LINKS | WITH_DELAYS, .is_brief = true},
 
     {"level-4-stat", {HEAD(4), NURSE, STAT}, {&stat_oracle}, USUAL | WITH_UPHEAVALS, .is_brief = true},

@@ -230,6 +230,7 @@ struct wp_page_world world_view(const struct world *world, uint32_t shard)
         .urgent_deadline_s = URGENT_WAIT_S,
         .fallback = {round_addresses[role_step_count() + 1], 0},
         .last_resort = round_addresses[ROUNDS - 1],
+        .holds_text = world->has_text[shard],
         .names = &names,
         .view = &view,
         .context = (void *)(uintptr_t)world};

@@ -55,6 +55,14 @@ void sim_count_page(const struct sim_counter *counter, const uint8_t *id)
     sim_count(counter);
 }
 
+void sim_count_once(const struct sim_counter *counter, bool *is_counted)
+{
+    if (!*is_counted) {
+        *is_counted = true;
+        sim_count(counter);
+    }
+}
+
 bool sim_counters_stop_at(const char *name)
 {
     for (uint32_t i = 0; i < counter_count; i++) {

@@ -42,6 +42,8 @@ void sim_count(const struct sim_counter *counter);
 /* As sim_count, for a hazard that the page with this ID has met. The breach then has its story (chronicle.h).
  */
 void sim_count_page(const struct sim_counter *counter, const uint8_t *id);
+/* The same for a check that is repeated. It counts only if *is_counted is false, and sets that. */
+void sim_count_once(const struct sim_counter *counter, bool *is_counted);
 /* Makes a hazard a breach, so that its seed and story are printed. Returns false if no hazard has this name.
  */
 bool sim_counters_stop_at(const char *name);

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "router/state/paging/paging.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/forwards.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/rota.h"
@@ -19,6 +20,9 @@
 #define LINKS_MAX 256U
 #define RECENT_PAGES 12U
 #define BY_SENDER (-1)
+
+SIM_HAZARD(follow_up_is_crossed, "follow-up-is-crossed",
+    "below level 6, a hand-over or a reply crosses a follow-up, and a role's holder lacks a message");
 
 struct link {
     uint8_t id[WP_UUID_SIZE];
@@ -34,6 +38,9 @@ struct link {
     uint32_t new_holder;        /* Whom this follow-up brings into the page. */
     uint32_t awaited;           /* That holder, if the sender says that the earlier takers have finished. */
     bool was_awaited_holder;    /* They held the role until the link was answered. */
+    uint64_t fetched_us, answered_us; /* Its last list, and its last attempt. */
+    uint32_t crossed;       /* Who gained or lost the role from then until this follow-up was answered. */
+    bool has_missed_holder; /* It was counted as a hazard. */
     bool is_follow_up, is_warned;
     bool is_open; /* The page was open when its list was last fetched. */
     struct sim_act opened[SIM_WARD_USERS];
@@ -107,6 +114,7 @@ static void list_fetch(const struct wp_machine *machine, struct link *link)
     }
     link->stage = HAS_LIST;
     link->version = reply.state.version;
+    link->fetched_us = sim_now_us();
     link->is_open = reply.state.is_open;
     if (link->is_follow_up) { /* Nothing else puts a new holder on the list. */
         link->new_holder = sim_ward_bit(reply.state.holder);
@@ -191,6 +199,12 @@ static void answer_take(struct link *link)
     }
     link->was_awaited_holder =
         link->awaited && sim_staff_throughout(link->page->address, link->first.sent_us) & link->awaited;
+    if (link->is_follow_up && link->page->to_role && !error) {
+        const char *role = link->page->address;
+        link->crossed =
+            sim_staff_ever(role, link->fetched_us) & ~sim_staff_throughout(role, link->fetched_us);
+    }
+    link->answered_us = sim_now_us();
     link->stage = error == WP_E_STALE_DEVICES ? NEEDS_LIST : DONE;
 }
 
@@ -303,6 +317,23 @@ static const char *reader_fault(const struct link *link, int place)
     return NULL;
 }
 
+/* Whether the person gained or lost the page's role while a follow-up was on its way, or was brought in by a
+ * follow-up that this message crossed. */
+static bool has_crossed_follow_up(const struct link *message, int place)
+{
+    for (const struct link *link = links; link < links + link_count; link++) {
+        if (link->page != message->page) {
+            continue;
+        }
+        bool is_crossed =
+            message->first.sent_us >= link->last.sent_us && message->first.sent_us < link->answered_us;
+        if (link->crossed >> place & 1 || (link != message && is_crossed && link->new_holder >> place & 1)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether the person's opening of the follow-up certainly counts: they have taken the page and kept it, or
  * nobody can have taken it. */
 static bool has_opened(const struct link *link, int place)
@@ -392,7 +423,7 @@ static bool is_unopened(const struct link *link)
 
 const char *sim_links_unfinished(void)
 {
-    for (const struct link *link = links; link < links + link_count; link++) {
+    for (struct link *link = links; link < links + link_count; link++) {
         ptrdiff_t number = link - links, page = link->page - sim_pages;
         if (link->stage == HAS_LIST || link->stage == SENT) {
             return sim_text("link %td gets no answer", number);
@@ -402,7 +433,9 @@ const char *sim_links_unfinished(void)
         }
         for (int place = 0; place < SIM_WARD_USERS; place++) {
             const char *fault = place == SIM_WARD_DISPLAY ? NULL : reader_fault(link, place);
-            if (fault) {
+            if (fault && link->page->level < 6 && has_crossed_follow_up(link, place)) {
+                sim_count_once(&follow_up_is_crossed, &link->has_missed_holder);
+            } else if (fault) {
                 return sim_text(
                     "%s has page %td, and gets %s link %td", sim_ward_user(place), page, fault, number);
             }

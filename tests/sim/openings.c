@@ -3,6 +3,7 @@
 #include "tests/sim/openings.h"
 
 #include "proto/intake.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/links.h"
 #include "tests/sim/rota.h"
 #include "tests/sim/screens.h"
@@ -11,6 +12,9 @@
 #include "tests/sim/world.h"
 
 #define UNREPORTED_MAX 1024U
+
+SIM_HAZARD(returned_page_stays, "returned-page-stays",
+    "below level 6, a queued page ends for want of a successor, and does not follow its role or team");
 
 /* What each person has opened, in order. The reports from `next` on are still to be sent. */
 static struct unreported {
@@ -182,29 +186,12 @@ bool sim_page_is_for_people(const struct sim_page *page)
     return !is_plain || page->final_places & SIM_NURSES;
 }
 
-/* Whether a phone of somebody who lacks the text has stored a notice, seen or not. */
-static bool has_bare_notice(const struct sim_sight *sight)
-{
-    for (int place = 0; place < SIM_WARD_USERS; place++) {
-        if (sight->phones[place] && !(sight->holders >> place & 1)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns somebody at the page's address who could have it and does not, or -1. */
 static int newcomer_missed(const struct sim_page *page)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
     /* A system's page that did not arrive at once has gone down its path, and I45 follows it. */
     bool is_rerouted = !page->from_person && (page->is_delayed || page->is_lost || sight->called);
-    /* So has one of which a newcomer got only a notice, although nobody at the path's end could be called. */
-    if (!page->from_person && has_bare_notice(sight) &&
-        (page->skips_fallback || !sim_ward_on_duty(SIM_WARD_FALLBACK, page->sent_us)) &&
-        !sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->sent_us)) {
-        is_rerouted = true;
-    }
     if (!(page->to_role || page->to_team) || !sight->holders || is_rerouted) {
         return -1;
     }
@@ -235,7 +222,7 @@ static bool lacks_warning(const struct sim_page *page)
 
 const char *sim_openings_unfinished(void)
 {
-    for (const struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
+    for (struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
         if (!page->is_accepted || !sim_page_awaits_opening(page) || page->ended_us || may_be_opened(page)) {
             continue;
         }
@@ -244,7 +231,9 @@ const char *sim_openings_unfinished(void)
                 page - sim_pages, page->address);
         }
         int missed = newcomer_missed(page);
-        if (missed >= 0) {
+        if (missed >= 0 && page->level < 6 && sim_screens_sight(page->id)->is_returned) {
+            sim_count_once(&returned_page_stays, &page->has_stayed);
+        } else if (missed >= 0) {
             return sim_text("page %td is unopened, and has not followed %s to %s", page - sim_pages,
                 page->address, sim_ward_user(missed));
         }

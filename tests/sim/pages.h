@@ -41,6 +41,7 @@ struct sim_page {
     bool is_accepted, is_unreachable; /* What a submit was answered. */
     bool is_misdated;                 /* It is refused for its id, and is still its key's page. */
     bool is_replaced, is_recalled, is_delayed, is_lost, is_warned;
+    bool has_stayed;   /* It was counted for not following its address. */
     uint64_t ended_us; /* When its sender heard that it is answered, closed, recalled or replaced. */
 
     /* Each person's first report of opening it, and last Take and Can't. */

@@ -15,6 +15,7 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/namings.h"
 #include "tests/sim/narrator.h"
 #include "tests/sim/orders.h"
@@ -34,6 +35,9 @@
 #define SHIFTS 4U
 #define LONG_SHIFT_MS 3600000U
 
+SIM_HAZARD(new_role_gets_page, "new-role-gets-page",
+    "below level 6, a role that is no younger than a page gets the text that was for a removed role of its name");
+
 struct sent {
     uint8_t id[WP_UUID_SIZE];
     uint32_t role, home, step_count, fired, seen;
@@ -43,12 +47,14 @@ struct sent {
         bool is_optional;
     } steps[WP_ROLE_STEPS_MAX + REROUTES_MAX];
     uint64_t accepted_us, accepted_ms, round_ms, created_ms;
+    uint32_t level, generation; /* Of its home and its role, when it was accepted. */
+    uint32_t heirs; /* Below level 6, holders of a later role of that name whom its home has turned to. */
     uint32_t rounds;
     uint64_t since_ms, delays_ms; /* When a page that it replaces began (0: none), and the delays so far. */
     uint32_t reached, targets;    /* Users and TARGETS whose turn has come. */
     uint32_t given, declined, former_holders;
     bool stat, expires, vacant, routed;
-    bool began_vacant;
+    bool began_vacant, has_reached_heir;
     bool awaits_delivery; /* Below STAT, it goes on until a device has it, and I45 checks who is shown it. */
     bool is_urgent;
 };
@@ -60,6 +66,7 @@ static struct {
     struct sim_order *order;
     struct {
         uint64_t index, created_ms; /* 0: there is no such role. */
+        uint32_t generation;
         bool planned;
         int holder;
     } roles[ROLES];
@@ -232,9 +239,10 @@ int __wrap_wp_stat_team_changed(
 }
 
 /* A correction of the time may give a role that stays the same another time of creation. */
-static void created_note(uint32_t role, uint64_t created_ms)
+static void created_note(uint32_t role, uint64_t created_ms, uint32_t generation)
 {
     uint64_t before_ms = rota.roles[role].created_ms;
+    rota.roles[role].generation = generation;
     for (uint32_t i = 0; before_ms && created_ms && created_ms != before_ms && i < rota.count; i++) {
         if (rota.messages[i].role == role && rota.messages[i].created_ms == before_ms) {
             rota.messages[i].created_ms = created_ms;
@@ -255,7 +263,7 @@ void sim_rota_look(const struct wp_machine *machine)
             machine->applied_index > rota.roles[i].index) {
             const Wp__RoleEntry *holder = role ? wp_rota_span(role, machine->time_ms)->holder : NULL;
             rota.roles[i].index = machine->applied_index;
-            created_note(i, role ? role->role->created_ms : 0);
+            created_note(i, role ? role->role->created_ms : 0, role ? role->role->generation : 0);
             rota.roles[i].planned = role && role->role->n_shifts > 0;
             rota.roles[i].holder = holder ? sim_ward_place(wp_text_slice(holder->address)) : -1;
         }
@@ -326,6 +334,8 @@ int __wrap_wp_stat_hold(
         sent->accepted_us = sim_now_us();
         sent->accepted_ms = sent->round_ms = sim_elapsed_ms(machine, machine->time_ms);
         sent->created_ms = role->created_ms;
+        sent->generation = role->generation;
+        sent->level = machine->level;
         sent->is_urgent = machine->level >= 4 && header->lane == WP__LANE__URGENT;
         sent->awaits_delivery = machine->level >= 4 && !sent->stat && header->sealing == WP__SEALING__GATEWAY;
         steps_expect(machine, sent, header);
@@ -391,12 +401,21 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
     }
 }
 
+static bool is_same_role(const struct sent *sent, uint64_t created_ms, uint32_t generation)
+{
+    return created_ms == sent->created_ms && generation == sent->generation;
+}
+
 static void home_step_check(const struct wp_machine *machine, struct sent *sent, const struct wp_step *step)
 {
     const struct wp_rota *role = wp_machine_role(machine, targets[sent->role] + 1);
-    const Wp__RoleEntry *holder = role && role->role->created_ms == sent->created_ms
-                                      ? wp_rota_span(role, machine->time_ms)->holder
-                                      : NULL;
+    const Wp__RoleEntry *holder = NULL;
+    if (role && is_same_role(sent, role->role->created_ms, role->role->generation)) {
+        holder = wp_rota_span(role, machine->time_ms)->holder;
+    } else if (role && step->kind == WP_STEP_HOLDER && sent->level < 6 &&
+               role->role->created_ms <= wp_trace_newest(machine, sent->id)->page.head.time_ms) {
+        sent->heirs |= sim_ward_bit(step->name);
+    }
     if (step->kind == WP_STEP_COVER) {
         step_check(machine, sent, step->name);
     } else if (step->kind == WP_STEP_VACANT) {
@@ -421,7 +440,7 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
     } else if (step->kind == WP_STEP_RECALLED) {
         sent->routed = true;
     } else if (step->kind == WP_STEP_ROUTED || step->kind == WP_STEP_STORED ||
-               step->kind == WP_STEP_RETURNED) {
+               step->kind == WP_STEP_EXHAUSTED || step->kind == WP_STEP_RETURNED) {
         sent->routed = true;
         if (!sent->awaits_delivery && (step->kind != WP_STEP_RETURNED) != (sent->given != 0)) {
             sim_breach(
@@ -480,6 +499,9 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
     if (rota.present && step->kind == WP_STEP_COVER && trace->page.addressing->has_members) {
         team_round_note(machine, &trace->page);
     }
+    if (step->kind == WP_STEP_RETURNED && sim_effective()) {
+        sim_screens_return(trace->page.head.id);
+    }
     if (sent && (step->kind == WP_STEP_DECLINED || step->kind == WP_STEP_NOTICE_ACKNOWLEDGED)) {
         sent->declined |= sim_ward_bit(step->name);
     }
@@ -530,14 +552,17 @@ uint32_t sim_rota_turns(const uint8_t *id)
 static void part_check(
     const struct wp_machine *machine, const struct wp_page_head *head, const struct wp_key_part *part)
 {
-    const struct sent *sent = sent_find(head->id);
+    struct sent *sent = sent_find(head->id);
     int place = sim_ward_place(part->user);
     const struct wp_mailbox *owner = wp_machine_user(machine, part->user);
     char name[WP_ADDRESS_SIZE];
     snprintf(name, sizeof name, "%.*s", (int)part->device.size, (const char *)part->device.data);
     const struct wp_device *device = owner ? wp_mailbox_device_named(owner, name) : NULL;
     uint32_t reached = sent ? sim_rota_turns(head->id) : UINT32_MAX;
-    if (!(reached >> place & 1) && !is_earlier_reader(head, place)) {
+    bool is_early = !(reached >> place & 1) && !is_earlier_reader(head, place);
+    if (is_early && sent->heirs >> place & 1) {
+        sim_count_once(&new_role_gets_page, &sent->has_reached_heir);
+    } else if (is_early) {
         sim_breach("I41", "page %s releases a key part of %.*s before their step", sim_id_text(head->id),
             (int)part->user.size, (const char *)part->user.data);
     } else if (!device || device->enrolled->key_id != part->key_id) {
@@ -569,8 +594,10 @@ const char *sim_rota_unfinished(void)
 {
     for (uint32_t i = 0; i < rota.count; i++) {
         const struct sent *sent = &rota.messages[i];
-        int holder =
-            rota.roles[sent->role].created_ms == sent->created_ms ? rota.roles[sent->role].holder : -1;
+        int holder = -1;
+        if (is_same_role(sent, rota.roles[sent->role].created_ms, rota.roles[sent->role].generation)) {
+            holder = rota.roles[sent->role].holder;
+        }
         if (!sent->stat && !sent->routed) {
             return sim_text(
                 "page %s to a role is neither queued for anybody nor returned", sim_id_text(sent->id));

@@ -14,6 +14,7 @@
 #include "router/state/machine_inner.h"
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/links.h"
 #include "tests/sim/staff.h"
@@ -27,6 +28,11 @@
 #define REPLACEMENT_HELD_MS 60000U
 #define FORWARDS_MAX 256U
 #define OVERLOOKED_PER_MILLE 250U
+
+SIM_CHECK(late_text_owed, "I45-late-text",
+    "a notice comes before the text has reached the home, so the text must follow");
+SIM_HAZARD(late_text_withheld, "late-text-withheld",
+    "below level 6, a cover keeps a mere notice because the text reached the home after the round began");
 
 /* An envelope in a mailbox. */
 struct content {
@@ -182,7 +188,7 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
         uint64_t own_ms = sim_elapsed_ms(machine, machine->time_ms);
         content_read(content, unpacked, mailbox->user, MAX(sim_elapsed_max_ms(), own_ms));
         const struct wp_trace *trace = wp_trace_newest(machine, content->sight->id);
-        content->is_early = content->sight->outran_text && trace && !trace->held;
+        content->is_early = content->sight->has_early_round && trace && !trace->held;
         if (content->is_late && content->key_count == 0 && content->sight->held[place]) {
             content->sight->lost_text = true;
         }
@@ -204,6 +210,9 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
 void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], uint32_t fanned_out)
 {
     struct sim_sight *sight = sight_get(id);
+    if (!sight->is_sealed) {
+        sight->level = sim_stat_level();
+    }
     for (int place = 0; place < SIM_WARD_USERS; place++) {
         sight->held[place] = sight->is_sealed ? sight->held[place] & held[place] : held[place];
     }
@@ -224,7 +233,12 @@ void sim_screens_start(const uint8_t *id, uint64_t elapsed_ms)
 void sim_screens_round(const uint8_t *id, uint32_t shards)
 {
     struct sim_sight *sight = sight_get(id);
-    sight->outran_text = sight->outran_text || !(sight->text_shards & shards);
+    sight->has_early_round = sight->has_early_round || !(sight->text_shards & shards);
+}
+
+void sim_screens_return(const uint8_t *id)
+{
+    sight_get(id)->is_returned = true;
 }
 
 static bool has_stored_text(const struct owner *owner, const struct item *item)
@@ -297,11 +311,19 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
     if (item.content->key_count > 0 && !item.has_text && sim_stat_level() < 4) {
         sight->heirs |= 1U << place;
     }
-    bool may_lack_text = item.content->is_late || item.content->is_early ||
-                         (item.content->replaces_copy && sight->fanned_out >> place & 1);
+    bool may_lack_text =
+        item.content->is_late || (item.content->replaces_copy && sight->fanned_out >> place & 1);
     bool has_part = sight->held[place] >> key_id % 64 & 1;
     sight->keyed |= (uint32_t)has_part << place;
-    if (has_part && !may_lack_text && !has_stored_text(owner, &item)) {
+    bool lacks_text = has_part && !may_lack_text && !has_stored_text(owner, &item);
+    if (lacks_text && item.content->is_early) {
+        sight->early |= 1U << place;
+        if (sight->level < 6) {
+            sim_count(&late_text_withheld);
+        } else {
+            sim_count(&late_text_owed);
+        }
+    } else if (lacks_text) {
         sim_breach("I45", "%s gets only a notice of page %s, on a phone that had a key part",
             sim_ward_user(place), sim_id_text(sight->id));
     }

@@ -29,7 +29,10 @@ struct sim_sight {
     uint32_t fanned_out;           /* As members, they get a copy without the held parts. */
     uint32_t text_shards;          /* A bit for each shard that has accepted it with held parts. */
     bool lost_text;                /* A late reader found the text of this ended replacement erased. */
-    bool outran_text;              /* A round began before its home had heard from any of those. */
+    uint32_t level;                /* The lowest feature level of any shard when it was first sealed. */
+    bool has_early_round;          /* A round began before its home had heard from a shard with the text. */
+    uint32_t early;                /* Despite their key part, they got a mere notice of such a round. */
+    bool is_returned;              /* Its home has ended it for want of a successor. */
 };
 
 /* What a person knows of a page from one phone. */
@@ -48,8 +51,11 @@ void sim_screens_hold(const uint8_t *id, uint32_t shard);
 void sim_screens_start(const uint8_t *id, uint64_t elapsed_ms);
 /* The page's home begins a round, and has heard from these shards. */
 void sim_screens_round(const uint8_t *id, uint32_t shards);
+/* The page's home has given it up. */
+void sim_screens_return(const uint8_t *id);
 /* The phone stores the message at this position of its mailbox. A notice must bring the text if every batch
- * had a held part for the phone, unless it takes the place of a copy that was fanned out (I45). */
+ * had a held part for the phone, unless it takes the place of a copy that was fanned out, or the text has yet
+ * to reach the home (I45). From level 6, that text must follow (unreached.c). */
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence);
 /* The phone stores a copy of the page that a colleague's phone has sent. */
 void sim_screens_forward(int place, uint32_t phone, const uint8_t *id);

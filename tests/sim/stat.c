@@ -560,8 +560,10 @@ static bool has_reached_end(const struct page *page)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
     uint32_t viewers = sight->viewers;
-    if (page->level >= 5) {
+    if (page->level >= 6) {
         viewers &= sight->readers | ~sight->keyed;
+    } else if (page->level == 5) { /* screens.c has counted the hazard of an early round. */
+        viewers &= sight->readers | ~sight->keyed | sight->early;
     }
     if (viewers >> SIM_WARD_LAST_RESORT & 1) {
         return true;

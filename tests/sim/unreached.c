@@ -258,9 +258,30 @@ static const char *takers_fault(void)
     return NULL;
 }
 
+/* Whether the fallback or the last resort was called before the text had reached the page's home, and still
+ * has only that notice of a page that needs them. */
+static bool lacks_late_text(const struct sim_page *page)
+{
+    const struct sim_sight *sight = sim_screens_sight(page->id);
+    if (page->level < 6 || page->ended_us || page->is_recalled || page->is_replaced) {
+        return false;
+    }
+    const int places[] = {SIM_WARD_FALLBACK, SIM_WARD_LAST_RESORT};
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+        if ((sight->early & ~sight->holders) >> places[i] & 1 && !page->declined[places[i]].order &&
+            sim_ward_on_duty(places[i], page->sent_us)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *sim_unreached_unfinished(void)
 {
     for (const struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
+        if (lacks_late_text(page)) {
+            return sim_text("the text of page %s does not follow its notice", sim_id_text(page->id));
+        }
         if (!has_right_receipts(page)) {
             return sim_text(
                 "page %s for %s has %u final receipts", sim_id_text(page->id), page->to, page->finals);

@@ -101,7 +101,7 @@ void wp_link_queue_add(struct wp_core *core, int64_t key)
         return;
     }
     WP_ASSERT(message->mine && !message->link);
-    /* A role can change hands while the list's version stays the same. */
+    /* Below feature level 6, a role can change hands while the list's version stays the same. */
     if (wp_message_is_follow_up(message) && wp_message_address(page).kind == WP_ADDRESS_ROLE) {
         list_expire(core, &page_row, page);
     }

@@ -4,7 +4,8 @@
 #include "proto/wire.h"
 
 /* Field numbers in command.proto and envelope.proto. */
-enum { ITEM_TEAM = 1, ITEM_SIGNAL = 3, ITEM_SIGNAL_3 = 4, ITEM_SIGNAL_4 = 6, ITEM_SIGNAL_5 = 8 };
+enum { ITEM_TEAM = 1 };
+enum { ITEM_SIGNAL = 3, ITEM_SIGNAL_3 = 4, ITEM_SIGNAL_4 = 6, ITEM_SIGNAL_5 = 8, ITEM_SIGNAL_6 = 9 };
 enum { TEAM_ENVELOPE = 1, TEAM_RECIPIENTS = 4 };
 enum { ENVELOPE_HEADER = 1, HEADER_LANE = 6 };
 
@@ -37,5 +38,6 @@ bool wp_outbox_item_stat(struct wp_slice item)
     struct wp_slice header = field_find(envelope, ENVELOPE_HEADER).bytes;
     return field_find(header, HEADER_LANE).value == WP__LANE__STAT ||
            field_find(item, ITEM_SIGNAL).number != 0 || field_find(item, ITEM_SIGNAL_3).number != 0 ||
-           field_find(item, ITEM_SIGNAL_4).number != 0 || field_find(item, ITEM_SIGNAL_5).number != 0;
+           field_find(item, ITEM_SIGNAL_4).number != 0 || field_find(item, ITEM_SIGNAL_5).number != 0 ||
+           field_find(item, ITEM_SIGNAL_6).number != 0;
 }

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/error.h"
+#include "base/try.h"
 #include "proto/audit.h"
 #include "proto/profile.h"
 #include "router/state/directory/roles.h"
@@ -100,7 +101,14 @@ static int role_add(struct wp_machine *machine, const Wp__CommandRole *command, 
     role->role = command->role;
     role->created_ms = machine->time_ms;
     role->warn_hours = WP_ROLE_WARN_HOURS_DEFAULT;
-    return machine->roles.count < WP_ROLES_MAX ? fields_set(machine, command, role) : WP_E_FULL;
+    if (machine->roles.count >= WP_ROLES_MAX) {
+        return WP_E_FULL;
+    }
+    WP_TRY(fields_set(machine, command, role));
+    if (machine->level >= 6) {
+        role->generation = ++machine->last_role_generation;
+    }
+    return WP_OK;
 }
 
 /* Leaves the role without a holder, so that its open STAT messages move on before it is deleted. */

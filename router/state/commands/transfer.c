@@ -144,7 +144,8 @@ static int item_apply(struct wp_machine *machine, struct wp_slice item)
             continue;
         }
         bool signal = field.number == WP_ITEM_SIGNAL || field.number == WP_ITEM_SIGNAL_3 ||
-                      field.number == WP_ITEM_SIGNAL_4 || field.number == WP_ITEM_SIGNAL_5;
+                      field.number == WP_ITEM_SIGNAL_4 || field.number == WP_ITEM_SIGNAL_5 ||
+                      field.number == WP_ITEM_SIGNAL_6;
         bool receipts = field.number == WP_ITEM_RECEIPTS || field.number == WP_ITEM_RECEIPTS_4;
         int error = field.number == 1               ? team_item_apply(machine, field.bytes)
                     : receipts                      ? receipts_item_apply(machine, field.bytes)
@@ -188,6 +189,8 @@ static uint32_t item_level(struct wp_slice item)
         return 4;
     case WP_ITEM_SIGNAL_5:
         return 5;
+    case WP_ITEM_SIGNAL_6:
+        return 6;
     default:
         return 1;
     }

@@ -118,8 +118,7 @@ int wp_stat_holder_changed(struct wp_machine *machine, const Wp__RecordRole *rol
 {
     char address[WP_ADDRESS_SIZE];
     wp_address_format(WP_ADDRESS_ROLE, role->role, address);
-    const struct wp_page_event event = {
-        WP_ON_HOLDER_CHANGED, .hand_over = {address, role->created_ms, role->holder, former}};
+    const struct wp_page_event event = {WP_ON_HOLDER_CHANGED, .hand_over = {address, role, former}};
     return change_apply(machine, &event, 1);
 }
 

@@ -282,6 +282,7 @@ static int event_apply(struct apply *apply, struct wp_trace *trace, const struct
     apply->view.trace = trace;
     struct wp_page_world world = wp_paging_world(&apply->view);
     world.has_original = original != trace;
+    world.holds_text = trace->held != NULL;
     uint32_t first = effects->count;
     WP_TRY(wp_trace_handle(apply->machine, trace, &world, event));
     for (uint32_t i = first; i < effects->count; i++) {

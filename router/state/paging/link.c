@@ -76,7 +76,7 @@ int wp_machine_page(struct wp_machine *machine, const char *user, const Wp__Page
     const Wp__RoleEntry *holder = wp_page_new_holder(page, &world);
     state->is_complete = true;
     state->is_open = wp_page_open(page->state);
-    state->version = wp_page_list_version(&page->list);
+    state->version = wp_page_people_version(page, &world);
     state->people = ret_state->list;
     if (holder) {
         state->holder = holder->address;
@@ -237,8 +237,8 @@ int wp_link_report(
     message.writer = report.sender;
     message.time_ms = machine->time_ms;
     message.report = &report;
-    const struct wp_page_event event = {WP_ON_LINK, .message = &message,
-        .link = {.writer = later->sender, .tag = tag_of(later->id), .version = UINT32_MAX}};
+    const struct wp_page_event event = {
+        WP_ON_LINK, .message = &message, .link = {.writer = later->sender, .tag = tag_of(later->id)}};
     return wp_paging_apply(machine, trace, &event);
 }
 

@@ -386,10 +386,14 @@ int wp_stat_hold(
     if (!trace || !wp_page_open(trace->page.state) || trace->page.head.is_resend) {
         return WP_OK;
     }
-    if (!trace->held && header->sealing != WP__SEALING__PLAIN) {
+    bool had_text = trace->held != NULL;
+    if (!had_text && header->sealing != WP__SEALING__PLAIN) {
         WP_TRY(text_hold(machine, trace, header, envelope, parts));
-    } else if (!trace->held) {
+    } else if (!had_text) {
         WP_TRY(attached_text_hold(machine, trace, header, parts));
+    }
+    if (!had_text && wp_page_serves_late_text(&trace->page)) {
+        WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_TEXT_ARRIVED}));
     }
     return wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_TEXT_HELD});
 }

@@ -56,7 +56,7 @@ static bool stands(const struct wp_page *page, uint64_t now_ms)
         return false;
     }
     bool may_be_lost = wp_page_has(page, WP_STEP_REJECTED) || wp_page_has(page, WP_STEP_REFUSED) ||
-                       wp_page_has(page, WP_STEP_EXPIRED) || page->state == WP_PAGE_RETURNED;
+                       wp_page_has(page, WP_STEP_EXPIRED) || wp_page_reached_nobody(page);
     return wp_page_is_answered(page) || (!may_be_lost && now_ms < page->head.time_ms + UNANSWERED_STANDS_MS);
 }
 

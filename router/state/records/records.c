@@ -23,6 +23,7 @@ static int load_machine(struct wp_machine *machine, struct wp_slice key, const v
     }
     machine->body_last = record->last_body;
     machine->traces.dropped_ms = record->stat_dropped_ms;
+    machine->last_role_generation = record->last_role_generation;
     int error = wp_seen_load_end(machine->seen, record->seen_floor_ms, record->seen_bucket);
     return error ? error : (machine->mailbox_count == record->last_mailbox ? WP_OK : WP_E_CORRUPT);
 }
@@ -33,6 +34,9 @@ static void hash_machine(const struct wp_machine *machine, XXH3_state_t *state)
     wp_hash_u64(state, machine->body_last);
     if (machine->traces.dropped_ms) { /* Released levels keep their hashes. */
         wp_hash_u64(state, machine->traces.dropped_ms);
+    }
+    if (machine->last_role_generation) {
+        wp_hash_u64(state, machine->last_role_generation);
     }
 }
 

@@ -69,6 +69,7 @@ static const struct {
     {"signal_3", &wp__trace_signal__descriptor},
     {"signal_4", &wp__trace_signal__descriptor},
     {"signal_5", &wp__trace_signal__descriptor},
+    {"signal_6", &wp__trace_signal__descriptor},
     {"staff", &wp__staff_signal__descriptor},
 };
 

@@ -146,7 +146,7 @@ static int collective_give(const struct search *search, struct wp_ring_turn turn
         turn.is_vacant = turn.is_vacant || team->person_count == 0;
     } else {
         const struct wp_rota *rota = wp_machine_role(search->machine, address.name);
-        if (!rota || rota->role->created_ms > turn.time_ms) {
+        if (!rota || !wp_page_means_role(&turn.trace->page, turn.address, turn.time_ms, rota->role)) {
             return WP_OK;
         }
         turn.is_vacant = turn.is_vacant || !rota->role->holder;

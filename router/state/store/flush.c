@@ -411,7 +411,7 @@ static int streams_flush(struct wp_machine *machine)
 
 static int put_machine(struct wp_machine *machine)
 {
-    uint8_t *p = value_begin(machine, 6 * WP_WIRE_FIELD_SIZE_MAX);
+    uint8_t *p = value_begin(machine, 7 * WP_WIRE_FIELD_SIZE_MAX);
     if (!p) {
         return WP_E_NOMEM;
     }
@@ -421,6 +421,7 @@ static int put_machine(struct wp_machine *machine)
     p = wp_wire_put_u64(p, 4, wp_seen_last_bucket(machine->seen));
     p = wp_wire_put_u64(p, 5, WP_BUG == 49 ? 0 : machine->body_last); /* 49: numbers are given out again */
     p = wp_wire_put_u64(p, 6, machine->traces.dropped_ms);
+    p = wp_wire_put_u64(p, 7, machine->last_role_generation);
     struct wp_key key;
     wp_key_tag(&key, machine->shard, WP_KEY_MACHINE);
     value_put(machine, &key, p);

@@ -54,7 +54,10 @@ int wp_machine_outbox_add(
 
 enum wp_item_field wp_machine_signal_field(const struct wp_machine *machine)
 {
-    if (machine->level >= 5) {
+    if (machine->level >= 6) {
+        return WP_ITEM_SIGNAL_6;
+    }
+    if (machine->level == 5) {
         return WP_ITEM_SIGNAL_5;
     }
     if (machine->level == 4) {

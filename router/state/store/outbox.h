@@ -23,7 +23,8 @@ enum wp_item_field {
     WP_ITEM_SIGNAL_3 = 4,
     WP_ITEM_STAFF = 5,
     WP_ITEM_SIGNAL_4 = 6,
-    WP_ITEM_SIGNAL_5 = 8
+    WP_ITEM_SIGNAL_5 = 8,
+    WP_ITEM_SIGNAL_6 = 9
 };
 /* The field for a TraceSignal, which makes the destination wait until it has this shard's feature level. */
 enum wp_item_field wp_machine_signal_field(const struct wp_machine *machine);

@@ -18,7 +18,7 @@ unsigned wp_incident_kinds(const struct wp_page *page, const char *last_resort)
     if (!page->is_home) {
         return 0;
     }
-    if (page->state == WP_PAGE_RETURNED) {
+    if (wp_page_reached_nobody(page)) {
         return 1U << WP_INCIDENT_RETURNED;
     }
     if (!wp_page_overdue(page->state)) {

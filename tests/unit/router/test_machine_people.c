@@ -1,5 +1,5 @@
-/* The list of a page's people, openings, forwards and links (feature level 5), on one shard and in fake time.
- * The explorer and the simulator cover several shards. */
+/* The list of a page's people, openings, forwards and links (from feature level 5), on one shard and in fake
+ * time. The explorer and the simulator cover several shards. */
 #include <stdio.h>
 
 #include "router/state/intake/intake.h"
@@ -38,12 +38,11 @@ static struct sender attached(const char *user, const char *device)
     return (struct sender){user, device, .epoch = fixture_attach_now(&f, user, device)->attach.epoch};
 }
 
-static int set_up(void **state)
+static void ward_start(uint32_t level)
 {
-    (void)state;
     fixture_init(&f);
     f.limits.urgent_deadline_s = URGENT_MS / 1000;
-    paging_start(5);
+    paging_start(level);
     keys = 0;
     memset(heard, 0, sizeof heard);
     for (size_t i = 0; i < sizeof people / sizeof people[0]; i++) {
@@ -60,6 +59,19 @@ static int set_up(void **state)
     APPLY(team_open, "icu", true);
     f.time_ms += 1000;
     wp__header__init(&next);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    ward_start(6);
+    return 0;
+}
+
+static int set_up_at_level_5(void **state)
+{
+    (void)state;
+    ward_start(5);
     return 0;
 }
 
@@ -243,6 +255,7 @@ struct writing {
     const struct sent *recalls;
     const char *awaited;
     size_t body_size;
+    const uint32_t *version; /* Of a list that was fetched earlier. */
     bool is_follow_up, is_stale;
     int refusal;
 };
@@ -268,6 +281,9 @@ static struct sent link_write(const char *writer, const struct sent *page, struc
     ask.lane = URGENT;
     ask.sealed = &sealed;
     ask.version = reply.state.version - how.is_stale;
+    if (how.version) {
+        ask.version = *how.version;
+    }
     ask.is_follow_up = how.is_follow_up;
     ask.awaited = wp_lend_text(how.awaited ? how.awaited : "");
     ask.sent_to = (char **)(uintptr_t)how.sent_to;
@@ -434,6 +450,124 @@ TEST(a_result_that_no_phone_has_goes_onward_if_the_new_holder_has_no_key)
     pass(3000);
     assert_string_equal(got("cem", &page), "notice");
     assert_string_equal(got("desk", &page), "text");
+}
+
+static void last_resort_clear(void)
+{
+    f.limits.default_cover[0] = '\0';
+    fixture_restart(&f);
+}
+
+static uint64_t returned_count(void)
+{
+    return f.machine->traces.incidents[WP_INCIDENT_RETURNED].count;
+}
+
+/* Bob's phone is off, Cem has no key part, and there is neither a fallback nor a last resort. */
+static struct sent result_pass_over_cem(void)
+{
+    last_resort_clear();
+    holder_set("bob");
+    const struct sent page = page_send(&lab, "%cardio", URGENT, NAMES("bob", "dev"));
+    holder_set("cem");
+    pass(3000);
+    assert_int_equal(returned_count(), 1);
+    holder_set("dev");
+    return page;
+}
+
+TEST(a_queued_result_without_a_successor_warns_the_operator_and_goes_on_following_its_role)
+{
+    const struct sent page = result_pass_over_cem();
+    assert_string_equal(got("dev", &page), "text");
+    assert_int_equal(state_of(&page), WP_PAGE_UNOPENED);
+    open_on("dev", &page, NULL);
+    assert_int_equal(state_of(&page), WP_PAGE_ROUTED);
+    assert_int_equal(returned_count(), 1);
+}
+
+TEST_WITH(below_level_6_a_result_without_a_successor_ends, set_up_at_level_5, paging_tear_down)
+{
+    const struct sent page = result_pass_over_cem();
+    assert_string_equal(got("dev", &page), "nothing");
+    assert_int_equal(state_of(&page), WP_PAGE_RETURNED);
+}
+
+TEST(a_late_result_without_a_successor_follows_its_team_for_twelve_hours)
+{
+    last_resort_clear();
+    APPLY(members_add, "icu", NAMES("bob"), 1);
+    const struct sent page = page_send(&lab, "#icu", URGENT, NAMES("cem", "dev"));
+    pass(URGENT_MS);
+    assert_true(wp_page_has(&wp_trace_newest(f.machine, page.id)->page, WP_STEP_DELAYED));
+    APPLY(members_add, "icu", NAMES("cem"), 1);
+    assert_string_equal(got("cem", &page), "text");
+    pass(UINT64_C(12) * HOUR_MS);
+    assert_int_equal(state_of(&page), WP_PAGE_ROUTED);
+    assert_null(wp_trace_newest(f.machine, page.id)->held);
+}
+
+TEST(a_result_that_was_never_queued_is_still_returned)
+{
+    last_resort_clear();
+    const struct sent page = page_send(&lab, "%cardio", URGENT, EVERYBODY);
+    pass(3000);
+    assert_int_equal(state_of(&page), WP_PAGE_RETURNED);
+    holder_set("bob");
+    assert_string_equal(got("bob", &page), "nothing");
+}
+
+/* No time passes, so the new role is as old as the pages that went to the removed one. */
+static void role_replace(const char *holder)
+{
+    cardio_apply(ACTION(REMOVE), NULL);
+    restart();
+    cardio_apply(ACTION(ADD), NULL);
+    restart();
+    holder_set(holder);
+}
+
+TEST(a_new_role_gets_no_page_of_a_removed_role_of_its_name)
+{
+    holder_set("bob");
+    const struct sent ended = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    take("bob", &ended);
+    const struct sent stat = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    const struct sent unopened = page_send(&lab, "%cardio", URGENT, EVERYBODY);
+    role_replace("cem");
+    assert_string_equal(got("cem", &stat), "nothing");
+    assert_string_equal(got("cem", &unopened), "nothing");
+    list_for("ann", &ended);
+    assert_string_equal(reply.state.holder, "");
+
+    const struct sent later = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    holder_set("dev");
+    assert_string_equal(got("dev", &later), "text");
+}
+
+TEST(a_new_role_does_not_cover_in_place_of_a_removed_role_of_its_name)
+{
+    holder_set("dev");
+    cover_set("bob", "%cardio");
+    const struct sent stat = page_send(&ann, "bob", STAT, EVERYBODY);
+    pass(DEADLINE_MS);
+    holder_set("old");
+    assert_string_equal(got("old", &stat), "notice");
+    role_replace("cem");
+    assert_string_equal(got("cem", &stat), "nothing");
+}
+
+TEST_WITH(a_page_tells_roles_apart_by_the_rules_of_its_own_level, set_up_at_level_5, paging_tear_down)
+{
+    holder_set("bob");
+    const struct sent before = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    assert_int_equal(APPLY(level, 6), WP_OK);
+    const struct sent after = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    holder_set("dev"); /* The role is from before the upgrade. */
+    assert_string_equal(got("dev", &after), "text");
+    role_replace("cem");
+    assert_string_equal(got("cem", &before), "text");
+    assert_string_equal(got("cem", &after), "nothing");
 }
 
 TEST(a_result_that_has_followed_its_role_does_not_expire_unnoticed)
@@ -987,6 +1121,55 @@ TEST(a_follow_up_also_goes_to_the_next_holder)
     news("ann");
     pass(URGENT_MS);
     assert_string_equal(news("ann"), "");
+}
+
+/* Ann fetches the list while Cem holds the role, and it passes to Dev before her follow-up arrives. */
+static struct sent follow_up_cross_hand_over(struct sent *ret_page, int refusal)
+{
+    holder_set("bob");
+    *ret_page = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    take("bob", ret_page);
+    holder_set("cem");
+    list_for("ann", ret_page);
+    const uint32_t version = reply.state.version;
+    holder_set("dev");
+    return LINK("ann", ret_page, .planned = NAMES("bob", "cem"), .is_follow_up = true, .version = &version,
+        .refusal = refusal);
+}
+
+TEST(a_follow_up_that_was_encrypted_for_an_earlier_holder_is_refused)
+{
+    struct sent page;
+    const struct sent stale = follow_up_cross_hand_over(&page, WP_E_STALE_DEVICES);
+    assert_string_equal(got("dev", &stale), "nothing");
+    const struct sent link = LINK("ann", &page, .planned = NAMES("bob", "dev"), .is_follow_up = true);
+    assert_string_equal(got("dev", &link), "text");
+}
+
+TEST(a_new_holder_hears_of_a_reply_that_has_crossed_the_follow_up)
+{
+    holder_set("bob");
+    const struct sent page = page_send(&ann, "%cardio", STAT, EVERYBODY);
+    take("bob", &page);
+    const struct sent passed_on = LINK("bob", &page, .planned = NAMES("ann"));
+    holder_set("cem");
+    list_for("ann", &page);
+    const uint32_t version = reply.state.version;
+    const struct sent crossed = LINK("bob", &page, .planned = NAMES("ann"));
+    news("bob");
+    const struct sent link =
+        LINK("ann", &page, .planned = NAMES("bob", "cem"), .is_follow_up = true, .version = &version);
+    assert_string_equal(got("cem", &link), "text");
+    assert_string_equal(got("cem", &crossed), "notice");
+    assert_string_equal(news("bob"), "WANTED cem");
+    assert_string_equal(got("cem", &passed_on), "nothing"); /* Ann's phone has sent that. */
+}
+
+TEST_WITH(below_level_6_a_follow_up_can_cross_a_hand_over, set_up_at_level_5, paging_tear_down)
+{
+    struct sent page;
+    const struct sent link = follow_up_cross_hand_over(&page, WP_OK);
+    assert_string_equal(got("dev", &link), "notice");
 }
 
 TEST(only_the_holder_whom_a_follow_up_awaits_can_open_it)

@@ -112,7 +112,7 @@ static void ward_start(uint32_t level)
 static int set_up(void **state)
 {
     (void)state;
-    ward_start(5);
+    ward_start(6);
     return 0;
 }
 
