@@ -52,7 +52,17 @@ if(WP_ASAN)
 elseif(WP_COVERAGE)
   set(sim_seeds 15) # not optimized
 endif()
-wp_test(test_sim COMMAND wardpost-sim --seed 1 --count ${sim_seeds} TIMEOUT 600) # seconds; minutes on a busy machine
+# A test fails if a check whose name begins with one of its prefixes never applied. With fewer seeds, that could happen by chance.
+function(wp_sim_expect variable)
+  list(JOIN ARGN "," prefixes)
+  set(${variable} "" PARENT_SCOPE)
+  if(sim_seeds EQUAL 100)
+    set(${variable} --expect ${prefixes} PARENT_SCOPE)
+  endif()
+endfunction()
+wp_sim_expect(expect I13-fires I13-once I14-not-early I18-alarm I18-asked I18-delivery I18-last-resort I18-taken I19-on-phone
+  I41-named-key I41-named-notice I41-named-text I45-passed-on I45-receipts)
+wp_test(test_sim COMMAND wardpost-sim --seed 1 --count ${sim_seeds} ${expect} TIMEOUT 600) # seconds; minutes on a busy machine
 # A removed router loses its disk once more before it is added again.
 wp_test(test_sim_removed_router_emptied COMMAND wardpost-sim --seed 864100125 --seconds 20 --faults default)
 # The same faults after the loss of a majority and the recovery.
@@ -68,7 +78,9 @@ wp_bug_test(test_sim_bug_LOWEST_SHARD_SERVED_FIRST LOWEST_SHARD_SERVED_FIRST
   COMMAND wardpost-sim --faults default,narrow --seed 1 --count 60)
 # The same with on-call roles.
 math(EXPR role_seeds "${sim_seeds} / 4")
-wp_test(test_sim_roles COMMAND wardpost-sim --faults default,roles --seed 1 --count ${role_seeds} TIMEOUT 600)
+wp_sim_expect(expect I40-not-early I40-order I41-deleted I41-device I41-held-removed I41-named-key I41-named-link I41-step
+  I42-no-step I43-holder I43-routed I43-told I44-order I44-true I45-text)
+wp_test(test_sim_roles COMMAND wardpost-sim --faults default,roles --seed 1 --count ${role_seeds} ${expect} TIMEOUT 600)
 foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED STEPS_OUTLAST_ANSWER
     PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER ROLE_NOTICES_IN_TWO_LANES)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,roles --seed 1 --count 100)
@@ -105,7 +117,8 @@ foreach(bug REPEAT_PER_DEVICE_AT_GATEWAY LEDGER_NOT_STORED OTHER_CONTENT_IS_REPE
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,repeats --seed 1 --count 60)
 endforeach()
 # The same while people start and change groups.
-wp_test(test_sim_groups COMMAND wardpost-sim --faults default,groups --seed 1 --count ${narrow_seeds} TIMEOUT 600)
+wp_sim_expect(expect I35-arrives I35-readers I35-verdict)
+wp_test(test_sim_groups COMMAND wardpost-sim --faults default,groups --seed 1 --count ${narrow_seeds} ${expect} TIMEOUT 600)
 foreach(bug REMOVED_MEMBER_SERVED STAT_FOLLOWS_NEW_MEMBER LEAVER_STAYS_IN_GROUPS)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,groups --seed 1 --count 40)
 endforeach()
@@ -124,6 +137,11 @@ wp_test(test_sim_unknown_bug COMMAND sh -c "ulimit -c 0 && $0 --help && exit 1 |
   ENV WP_BUG=NO_SUCH_BUG)
 # A misspelt fault is a usage error, and starts no run.
 wp_test(test_sim_unknown_fault COMMAND sh -c "$0 --faults default,pagin && exit 1 || test $? = 64" $<TARGET_FILE:wardpost-sim>)
+# A fault that cannot run is named.
+wp_test(test_sim_fault_left_out COMMAND wardpost-sim --faults history,disaster --count 0)
+set_tests_properties(test_sim_fault_left_out PROPERTIES PASS_REGULAR_EXPRESSION "left out[^\n]*: history\n")
+# A check that never applies fails the command: without the fault `groups`, nobody writes to a group.
+wp_test(test_sim_never_counted COMMAND sh -c "$0 --seed 3 --expect I35-verdict && exit 1 || test $? = 1" $<TARGET_FILE:wardpost-sim>)
 # Test the tester: what the simulator finds within a few seeds it must go on finding. It stops at the first.
 foreach(bug VOTE_NOT_STORED APPLY_BEFORE_COMMIT OLD_WRITE_COMPLETES_NEW HARD_STATE_NOT_AWAITED CONFIGURATION_INSIDE_BATCH
     OLD_TERM_COMMITTED DUPLICATE_WINDOW_NOT_STORED FIRST_DEVICE_DROPS_MESSAGE INDEX_ROW_STAYS LEASE_FROM_ANSWER
@@ -152,7 +170,8 @@ wp_bug_test(test_sim_bug_ATTACH_EPOCH_RESTARTS ATTACH_EPOCH_RESTARTS COMMAND war
 wp_bug_test(test_sim_bug_COPIES_REPEAT_AFTER_ATTACH COPIES_REPEAT_AFTER_ATTACH COMMAND wardpost-sim --seed 1 --count 200 TIMEOUT 600)
 # Senders take messages back, under the usual faults.
 math(EXPR recall_seeds "${sim_seeds} / 3")
-wp_test(test_sim_recall COMMAND wardpost-sim --faults default,recall --seed 1 --count ${recall_seeds} TIMEOUT 600)
+wp_sim_expect(expect I30-not-delivered I30-not-overdue I30-undelivered I31-inherits I31-last-open I31-told I41-named-earlier)
+wp_test(test_sim_recall COMMAND wardpost-sim --faults default,recall --seed 1 --count ${recall_seeds} ${expect} TIMEOUT 600)
 foreach(bug EARLIER_LEADERS_FORGOTTEN RACING_DELIVERY_OVERLOOKED RECALL_STAYS_AT_HOME ALERT_PAGE_NOT_STORED
     REPLACEMENT_RESTARTS_WAIT REPLACEMENT_SKIPS_READERS LAST_ARRIVAL_WINS FORWARD_NOT_JOINED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,recall --seed 1 --count 200 TIMEOUT 600)
@@ -166,14 +185,20 @@ wp_test(test_sim_clocks_combined
 wp_bug_test(test_sim_bug_DEADLINE_FOLLOWS_WALL_CLOCK DEADLINE_FOLLOWS_WALL_CLOCK
   COMMAND wardpost-sim --faults default,clock-steps --seed 1 --count 40)
 # The same while two bridges ring people about their STAT messages.
-wp_test(test_sim_rings COMMAND wardpost-sim --level 5 --faults default,rings --seed 1 --count ${together_seeds} TIMEOUT 600)
+wp_sim_expect(expect I70-rung I71-begins I71-ends I72-alone)
+wp_test(test_sim_rings COMMAND wardpost-sim --level 5 --faults default,rings --seed 1 --count ${together_seeds} ${expect} TIMEOUT 600)
 wp_bug_test(test_sim_bug_UNANNOUNCED_RING_COUNTS UNANNOUNCED_RING_COUNTS
   COMMAND wardpost-sim --level 5 --faults default,rings --seed 1 --count 40)
 foreach(bug RING_CLAIMED_TWICE LOST_RING_COUNTS RING_OUTLASTS_STAT)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 4 --faults default,rings --seed 1 --count 40)
 endforeach()
 # The usual faults while a person with history replaces phones and works shifts.
-wp_test(test_sim_history COMMAND wardpost-sim --faults default,history --seed 1 --count ${role_seeds} TIMEOUT 600)
+wp_sim_expect(expect I80-delivered I80-secret I80-waiting)
+wp_test(test_sim_history COMMAND wardpost-sim --faults default,history --seed 1 --count ${role_seeds} ${expect} TIMEOUT 600)
+# The same beside the ward with its roles, and beside groups.
+wp_sim_expect(expect I35-verdict I40-order I80-secret)
+wp_test(test_sim_history_together
+  COMMAND wardpost-sim --faults default,history,roles,groups --seed 1 --count ${combined_seeds} ${expect} TIMEOUT 600)
 foreach(bug REPLAY_TAKES_UNREADABLE HISTORY_NOT_KEPT MAILBOX_PART_NOT_STORED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,history --seed 1 --count 40)
 endforeach()

@@ -16,6 +16,7 @@ static const struct sim_counter *counters[COUNTERS_MAX];
 static uint32_t counter_count;
 static _Atomic uint64_t *counts;
 static const struct sim_counter *stop_at;
+static bool is_tallying;
 
 void sim_counter_register(struct sim_counter *counter)
 {
@@ -61,6 +62,22 @@ void sim_count_once(const struct sim_counter *counter, bool *is_counted)
         *is_counted = true;
         sim_count(counter);
     }
+}
+
+void sim_tally(const struct sim_counter *counter, const uint8_t *id)
+{
+    if (is_tallying && id) {
+        sim_count_page(counter, id);
+    } else if (is_tallying) {
+        sim_count(counter);
+    }
+}
+
+void sim_counters_tally(const char *(*check)(void))
+{
+    is_tallying = true;
+    (void)check();
+    is_tallying = false;
 }
 
 bool sim_counters_stop_at(const char *name)

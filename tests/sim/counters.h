@@ -44,6 +44,11 @@ void sim_count(const struct sim_counter *counter);
 void sim_count_page(const struct sim_counter *counter, const uint8_t *id);
 /* The same for a check that is repeated. It counts only if *is_counted is false, and sets that. */
 void sim_count_once(const struct sim_counter *counter, bool *is_counted);
+/* Some checks are polled until they hold: they return NULL, or what is still awaited. Such a check counts
+ * with sim_tally, which does nothing until sim_counters_tally runs the check once more. `id` is as in
+ * sim_count_page, or NULL. */
+void sim_tally(const struct sim_counter *counter, const uint8_t *id);
+void sim_counters_tally(const char *(*check)(void));
 /* Makes a hazard a breach, so that its seed and story are printed. Returns false if no hazard has this name.
  */
 bool sim_counters_stop_at(const char *name);

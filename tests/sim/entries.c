@@ -46,6 +46,13 @@ bool sim_entry_is_new(const struct wp_machine *machine)
     return machine == applying && sim_effective();
 }
 
+void sim_entry_count(const struct sim_counter *counter, const uint8_t *id)
+{
+    if (applying && sim_effective()) {
+        sim_count_page(counter, id);
+    }
+}
+
 void sim_header_address(const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE])
 {
     if (header->team[0]) {

@@ -5,9 +5,13 @@
 #define WP_SIM_ENTRIES_H
 
 #include "router/state/machine.h"
+#include "tests/sim/counters.h"
 
 /* Whether the machine is in the middle of an entry that no replica has applied before. */
 bool sim_entry_is_new(const struct wp_machine *machine);
+
+/* As sim_count_page, for a check that every replica runs within an entry. Only the first replica counts. */
+void sim_entry_count(const struct sim_counter *counter, const uint8_t *id);
 
 /* Writes the user, team or role to which the message is addressed. */
 void sim_header_address(const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE]);

@@ -15,6 +15,7 @@
 #include "router/state/membership/groups.h"
 #include "tests/sim/chronicle.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
 
@@ -24,6 +25,13 @@
 #define ORDERS_MAX 2048U
 #define REQUESTS_MAX 24U /* For one group, whose change log then still recognises every repeat. */
 #define STEP_US 30000U
+
+SIM_CHECK(
+    i35_verdict, "I35-verdict", "a group accepts or refuses a command, as its author is a member or not");
+SIM_CHECK(i35_readers, "I35-readers", "a group's message enters a mailbox, and somebody was not a member");
+SIM_CHECK(i35_arrives, "I35-arrives", "a group's message has reached every member");
+SIM_HAZARD(group_message_refused, "group-message-refused",
+    "a member misses a group's message, where mailboxes are small");
 
 enum stage { ADD, GRANT, ENROL, PREKEY, SUBSCRIBE, READY };
 
@@ -251,11 +259,19 @@ static void person_step(struct person *person)
 /* NULL, or what has not arrived. A full mailbox refuses a member's copy. */
 static const char *arrivals_missing(void)
 {
-    for (uint32_t i = 0; i < all.act_count && sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY; i++) {
-        if (all.acts[i].readers & ~all.acts[i].reached & ~all.gone) {
-            return sim_text("message %s does not reach every member of %s", sim_id_text(all.acts[i].id),
-                all.acts[i].group->id);
+    bool is_roomy = sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY;
+    for (const struct act *act = all.acts; act < all.acts + all.act_count; act++) {
+        if (is_roomy && act->readers & ~all.gone) {
+            sim_tally(&i35_arrives, act->id);
         }
+        if (!(act->readers & ~act->reached & ~all.gone)) {
+            continue;
+        }
+        if (is_roomy) {
+            return sim_text(
+                "message %s does not reach every member of %s", sim_id_text(act->id), act->group->id);
+        }
+        sim_tally(&group_message_refused, act->id);
     }
     for (uint32_t i = 0; i < all.group_count; i++) {
         if (all.groups[i].added & ~all.groups[i].told & ~all.gone) {
@@ -278,13 +294,19 @@ static void step(void *context, uint64_t argument)
         }
         idle = idle && !person->order && person->stage == READY;
     }
-    all.leaving = all.leaving || (all.calm && idle && !arrivals_missing());
+    if (!all.leaving && all.calm && idle && !arrivals_missing()) {
+        sim_counters_tally(arrivals_missing);
+        all.leaving = true;
+    }
 }
 
 /* The cluster must take a command from a member, and from nobody else. */
 static void verdict_check(const struct act *act, int error)
 {
     bool member = act->group->members & act->actor;
+    if (!(all.gone & act->actor)) {
+        sim_count(&i35_verdict);
+    }
     if (!(all.gone & act->actor) && (member ? error == WP_E_UNKNOWN_RECIPIENT : !error)) {
         sim_breach("I35", "%s answers a %s with \"%s\"", act->group->id, member ? "member" : "non-member",
             wp_error_slug(error));
@@ -402,6 +424,9 @@ static void row_check(const struct wp_machine *machine, const struct wp_appended
         person = row->receipt_state == WP__RECEIPT_STATE__RESEND ? bit_of(name) : 0;
     } else if (act) {
         act->reached |= person;
+    }
+    if (act && person && (act->readers | act->actor) != EVERYBODY) {
+        sim_count(&i35_readers);
     }
     if (act && (person & ~act->readers)) {
         sim_breach("I35", "message %s of %s goes to somebody who was not a member when it was accepted",

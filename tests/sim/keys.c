@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/names.h"
@@ -42,8 +43,8 @@ struct message {
     bool predates_held; /* Below feature level 3 a gateway removes held parts, but the ward has no gateway. */
     struct list further;     /* The sender's choices, the readers of forwards, and the members with copies. */
     struct list part_owners; /* For whom its sender has made key parts. */
-    const struct message *page; /* Of a linked message, a recall or a resend. */
-    uint64_t alert_order;
+    const struct message *page;           /* Of a linked message, a recall or a resend. */
+    uint64_t lowest_order, highest_order; /* Each attempt has its own; 0: it has no alert key. */
     uint8_t alert[WP_ALERT_SIZE], link_key[WP_ALERT_SIZE];
     bool has_link_key;
     struct message *next_keyed;
@@ -124,13 +125,13 @@ static struct message *submitted_add(const Wp__Header *header)
     }
     if (header->alert.len == WP_ALERT_SIZE) {
         memcpy(message->alert, header->alert.data, WP_ALERT_SIZE);
-        message->alert_order = header->alert_order;
+        message->lowest_order = header->alert_order;
     }
     if (header->link_key.len == WP_ALERT_SIZE) {
         memcpy(message->link_key, header->link_key.data, WP_ALERT_SIZE);
         message->has_link_key = true;
     }
-    if (message->alert_order || message->has_link_key) {
+    if (message->lowest_order || message->has_link_key) {
         message->next_keyed = keyed;
         keyed = message;
     }
@@ -145,6 +146,8 @@ static struct message *submit_follow(const Wp__Envelope *envelope)
     if (!message) {
         message = submitted_add(header);
     }
+    message->lowest_order = MIN(message->lowest_order, header->alert_order);
+    message->highest_order = MAX(message->highest_order, header->alert_order);
     message->is_stat = message->is_stat || header->lane == WP__LANE__STAT;
     if (!header->to_team && !header->to_role) {
         list_add(&message->further, header->recipient, strlen(header->recipient));
@@ -234,8 +237,8 @@ static bool is_named_directly(const struct message *message, const char *user)
 static bool passes_readers_on(const struct message *other, const struct message *message)
 {
     /* An order begins with a time, so orders cannot be compared once the operator has set the time. */
-    bool may_precede = other->alert_order < message->alert_order || sim_clocks_corrected();
-    bool is_earlier = other->alert_order && message->alert_order && may_precede &&
+    bool may_precede = other->lowest_order < message->highest_order || sim_clocks_corrected();
+    bool is_earlier = other->lowest_order && message->lowest_order && may_precede &&
                       memcmp(other->alert, message->alert, WP_ALERT_SIZE) == 0;
     bool is_same_order = other->has_link_key && message->has_link_key &&
                          memcmp(other->link_key, message->link_key, WP_ALERT_SIZE) == 0;
@@ -317,7 +320,7 @@ static void row_count(const struct row *row, const struct message *message)
     }
     if (message->is_link) {
         sim_count(&named_link);
-    } else if (message->alert_order && !is_named_directly(message, row->user)) {
+    } else if (message->lowest_order && !is_named_directly(message, row->user)) {
         sim_count(&named_earlier);
     }
     if (message->has_held && !message->predates_held) {

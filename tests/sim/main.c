@@ -41,6 +41,7 @@ static struct {
     uint32_t jobs;
     bool twice, shrink, counts;
     const char *expected; /* Prefixes of the counters that must be above zero. */
+    const char *stop_at;  /* The hazard that counts as a breach. */
 } plan = {.options = {.seed = 1, .kinds = SIM_FAULT_EVERY}, .count = 1, .jobs = 1};
 
 static struct {
@@ -106,6 +107,9 @@ static void breach_print(const struct sim_options *options, const struct sim_res
     sim_fault_names_print(options->kinds, stdout);
     if (options->level) {
         printf(" --level %u", options->level);
+    }
+    if (plan.stop_at) {
+        printf(" --stop-at %s", plan.stop_at);
     }
     const char *before = " --without ";
     for (uint32_t i = 0; i < SIM_FAULTS_MAX; i++) {
@@ -314,6 +318,7 @@ static bool option_take(int choice)
         plan.expected = optarg;
         return true;
     case 'S':
+        plan.stop_at = optarg;
         return sim_counters_stop_at(optarg);
     case 'x':
         plan.shrink = true;
@@ -363,6 +368,11 @@ int main(int argc, char **argv)
     if (plan.options.level == 1 && plan.options.kinds & SIM_FAULT_DISASTER) {
         fputs("wardpost-sim: a recovery (--faults disaster) needs feature level 2\n", stderr);
         return 64;
+    }
+    if (sim_run_left_out(&plan.options)) {
+        fputs("wardpost-sim: left out, because of --level, disaster or phones: ", stderr);
+        sim_fault_names_print(sim_run_left_out(&plan.options), stderr);
+        fputc('\n', stderr);
     }
     run_all();
     if (plan.counts) {

@@ -13,6 +13,7 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
@@ -22,6 +23,21 @@
 #define EPISODES_MAX 128U
 #define SWITCH_US 3500000U /* Beyond the time in which a key's order depends on arrival. */
 #define TEAM "readers"
+
+SIM_CHECK(i30_undelivered, "I30-undelivered",
+    "a recalled message is called never delivered, and no device may have got it");
+SIM_CHECK(
+    i30_not_overdue, "I30-not-overdue", "a STAT was taken back, and must not become overdue afterwards");
+SIM_CHECK(i30_not_delivered, "I30-not-delivered",
+    "a message to a person was recalled before any device had it, and must not come on a later connection");
+SIM_CHECK(i31_last_open, "I31-last-open", "of a key's pages, only the last is open");
+SIM_CHECK(i31_inherits, "I31-inherits", "a page inherits the wait of its key's first page");
+SIM_CHECK(i31_readers, "I31-readers", "a device that showed an earlier page of a key shows the last one");
+SIM_CHECK(i31_told, "I31-told", "a device that has a message is told that it was taken back");
+SIM_HAZARD(team_message_after_recall, "team-message-after-recall",
+    "a team's message is delivered after its recall was accepted");
+SIM_HAZARD(overtaken_stat_stays_open, "overtaken-stat-stays-open",
+    "a STAT stays open, although a later STAT with its key was answered or replaced");
 
 /* Devices. The first reader has two, and the absent one connects only after the faults. The relief is never
  * paged, and is only forwarded pages. */
@@ -184,7 +200,10 @@ static bool message_take(struct device *device, const struct wp_connection_event
         !item->forwarded && !world.calm && sim_chance(300)) {
         forward_order(item, device);
     }
-    if (item && item->recalled_us && item->recalled_us < device->opened_us && strcmp(item->to, TEAM) != 0) {
+    bool is_after_recall = item && item->recalled_us && item->recalled_us < device->opened_us;
+    if (is_after_recall && strcmp(item->to, TEAM) == 0) {
+        sim_count_page(&team_message_after_recall, item->id);
+    } else if (is_after_recall) {
         sim_breach("I30", "message %s is delivered after its recall", sim_id_text(item->id));
     }
     return world.calm || !sim_chance(250);
@@ -430,18 +449,22 @@ static bool has_come_and_gone(const struct item *later, const struct item *earli
  * one, and only lower lanes follow. A STAT that overtook it, and has come and gone, does not count. */
 static bool may_outlast(const struct item *page)
 {
-    bool has_stat = false;
+    bool has_stat = false, is_overtaken = false;
     for (const struct item *item = world.items; item < world.items + world.item_count; item++) {
         if (item->episode != page->episode || item->unknown_alert) {
             continue; /* The sender was told that such a cancel ended nothing. */
         }
         if (item > page && has_come_and_gone(item, page)) {
+            is_overtaken = is_overtaken || item->lane == WP__LANE__STAT;
             continue;
         }
         if (item > page && (!item->to || item->lane == WP__LANE__STAT)) {
             return false;
         }
         has_stat = item->to && (has_stat || item->lane == WP__LANE__STAT);
+    }
+    if (is_overtaken) {
+        sim_tally(&overtaken_stat_stays_open, page->id);
     }
     return has_stat && world.continuing;
 }
@@ -451,10 +474,11 @@ static bool may_outlast(const struct item *page)
 static const char *readers_unfinished(const struct episode *episode)
 {
     const struct item *last = NULL;
-    uint32_t readers = 0, rang = 0;
+    uint32_t readers = 0, earlier_readers = 0, rang = 0;
     for (const struct item *item = world.items; item < world.items + world.item_count; item++) {
         if (item->episode == episode && item->to) {
             last = item;
+            earlier_readers = readers;
             readers |= item->shown | item->noticed;
             rang |= item->rang;
         } else if (item->episode == episode) {
@@ -464,6 +488,9 @@ static const char *readers_unfinished(const struct episode *episode)
     }
     if (!last) {
         return NULL;
+    }
+    if (earlier_readers) {
+        sim_tally(&i31_readers, last->id);
     }
     uint32_t lacking = readers & ~(last->shown | last->noticed);
     if (lacking) {
@@ -490,6 +517,9 @@ static const char *episode_unfinished(const struct episode *episode)
             return sim_text(
                 "item %s has no answer, or does not end the page before it", sim_id_text(item->id));
         }
+        if (page) {
+            sim_tally(&i31_last_open, page->id);
+        }
         if (!item->to && !first && !item->unknown_alert) {
             sim_breach("I31", "cancel %s finds a page, and there was none", sim_id_text(item->id));
         }
@@ -501,6 +531,9 @@ static const char *episode_unfinished(const struct episode *episode)
         sim_breach("I31", "page %s has ended, although nothing followed it", sim_id_text(page->id));
     }
     bool inherits = episode->storm && !episode->fades && page && page != first && first->has_deadline;
+    if (inherits) {
+        sim_tally(&i31_inherits, page->id);
+    }
     if (inherits && (page->since_ms ? page->since_ms : page->started_ms) > first->started_ms &&
         !(page->since_ms && escalated)) {
         return sim_text(
@@ -521,16 +554,34 @@ static const char *alerts_unfinished(void)
     return lacks;
 }
 
+/* truth_check and message_take judge each event as it comes. This counts the items that they have judged. */
+static void item_tally(const struct item *item)
+{
+    if (item->undelivered) {
+        sim_tally(&i30_undelivered, item->id);
+    }
+    if (item->ended_ms && item->lane == WP__LANE__STAT) {
+        sim_tally(&i30_not_overdue, item->id);
+    }
+    if (item->recalled_us && !item->shown && strcmp(item->to, TEAM) != 0) {
+        sim_tally(&i30_not_delivered, item->id);
+    }
+    if (item->ended_ms && item->shown) {
+        sim_tally(&i31_told, item->id);
+    }
+}
+
 const char *sim_recall_unfinished(void)
 {
     for (const struct item *item = world.items; item < world.items + world.item_count; item++) {
+        item_tally(item);
         if (item->ask_us || (item->ask_answered && !item->ended_ms)) {
             return sim_text("the recall of STAT %s is not confirmed", sim_id_text(item->id));
         }
         if (item->forwarded && !item->forwarded->answered) {
             return sim_text("the forward of page %s is not confirmed", sim_id_text(item->id));
         }
-        uint32_t untold = item->ended_ms ? item->shown & ~item->told & ~(1U << ABSENT) : 0;
+        uint32_t untold = item->ended_ms ? item->shown & ~item->told : 0;
         if (untold) {
             return sim_text("%s has item %s, and is not told that it was taken back",
                 world.devices[__builtin_ctz(untold)].name, sim_id_text(item->id));

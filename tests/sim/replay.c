@@ -8,6 +8,7 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/holder.h"
 #include "tests/sim/ports.h"
@@ -16,6 +17,15 @@
 #define BATCHES_MAX 512U
 #define PUBLISHED_MAX 16U
 #define SHIFT_MS_MAX 3000U
+
+SIM_CHECK(
+    i80_delivered, "I80-delivered", "a phone with history must be offered a message that was delivered");
+SIM_CHECK(
+    i80_waiting, "I80-waiting", "a phone with history must be offered a waiting message with a mailbox part");
+SIM_CHECK(i80_secret, "I80-secret",
+    "a phone is enrolled with secrets, which must not include that of the current key");
+SIM_HAZARD(history_lost, "history-lost",
+    "a new phone is not offered a delivered message, where mailboxes are small or a disk has been full");
 
 struct signed_key {
     uint8_t body[128];
@@ -234,10 +244,20 @@ static void offer_check(
     for (uint32_t place = 0; (message = sim_history_at(place)); place++) {
         uint32_t lane = 0;
         const struct wp_row *row = message->to_holder ? row_find(mailbox, message, &lane) : NULL;
-        bool is_history = is_whole && message->holder_delivered_ms > mailbox->reused_ms;
+        bool is_delivered = message->holder_delivered_ms > mailbox->reused_ms;
+        bool is_history = is_whole && is_delivered;
         bool is_waiting = row && !row->acknowledged && message->holder_key > 0;
         bool is_offered = row && wp_cursor_owing(&device->cursors[lane], row->sequence) == WP_OWED;
-        if (is_history && !(is_offered && row->expires_ms > machine->time_ms)) {
+        bool is_kept = is_offered && row->expires_ms > machine->time_ms;
+        if (is_history) {
+            sim_count(&i80_delivered);
+        } else if (is_delivered && !is_kept) {
+            sim_count_page(&history_lost, message->id);
+        }
+        if (is_waiting) {
+            sim_count(&i80_waiting);
+        }
+        if (is_history && !is_kept) {
             sim_breach("I80", "%s is not offered message %s, which was delivered", device->name,
                 sim_id_text(message->id));
         }
@@ -285,6 +305,9 @@ void sim_replay_look(
             phone->has_history = replay.key_id != 0 && phone->terms.current_id == replay.key_id;
             if (newcomers > 1) { /* One entry has brought a key that was never seen as current. */
                 phone->has_history = device->enrolled->has_history;
+            }
+            if (device->enrolled->secrets) {
+                sim_count(&i80_secret);
             }
             if (phone->has_history) {
                 offer_check(machine, mailbox, device);

@@ -12,6 +12,7 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/rings.h"
 
@@ -20,6 +21,15 @@
 #define SECOND_US UINT64_C(1000000)
 #define CUT_OFF_US (WP_RING_LOST_MS * UINT64_C(1000) - SECOND_US / 10) /* Less the clocks' drift. */
 #define CLAIM_AGE_US_MAX (4 * SECOND_US)
+
+SIM_CHECK(i71_begins, "I71-begins", "a ring begins, and must have a fresh claim for an open STAT");
+SIM_CHECK(i71_ends, "I71-ends", "a running call is reported, and its STAT must still be open");
+SIM_CHECK(
+    i72_alone, "I72-alone", "a ring follows another to its target, and must wait for its end and its rest");
+SIM_HAZARD(ring_rest_shortened, "ring-rest-shortened",
+    "a ring falls into the rest after another, once clocks have been wrong");
+SIM_HAZARD(ring_doubled, "ring-doubled",
+    "a ring overlaps another or falls into its rest, because that one's bridge was killed or cut off");
 
 struct ask {
     uint64_t correlation, claim, sent_us;
@@ -95,9 +105,6 @@ static void cut_off_note(struct ring *ring)
 /* How long nothing may follow a ring whose result the cluster must have, less the error of its clocks. */
 static uint64_t rest_us(const struct ring *ring)
 {
-    if (sim_clocks_disturbed()) { /* A step forward ends a rest. */
-        return 0;
-    }
     if (ring->outcome == WP_RING(RING_CONFIRMED)) {
         return 55 * SECOND_US;
     }
@@ -109,13 +116,28 @@ static uint64_t rest_us(const struct ring *ring)
 
 static void double_check(const struct ring *new)
 {
+    bool follows = false;
     for (struct ring *ring = all.rings; ring < new; ring++) {
         cut_off_note(ring);
-        if (ring->place == new->place && ring->channel == new->channel && !ring->was_cut_off &&
-            (ring->is_running || sim_now_us() < ring->end_us + rest_us(ring))) {
+        if (ring->place != new->place || ring->channel != new->channel) {
+            continue;
+        }
+        follows = follows || !ring->was_cut_off;
+        if (!ring->is_running && sim_now_us() >= ring->end_us + rest_us(ring)) {
+            continue;
+        }
+        bool has_ended = !ring->is_running && sim_now_us() >= ring->end_us;
+        if (ring->was_cut_off) {
+            sim_count(&ring_doubled);
+        } else if (has_ended && sim_clocks_disturbed()) { /* A step forward ends a rest. */
+            sim_count(&ring_rest_shortened);
+        } else {
             sim_breach("I72", "ring %td doubles ring %td, whose bridge was not cut off", new - all.rings,
                 ring - all.rings);
         }
+    }
+    if (follows) {
+        sim_count(&i72_alone);
     }
 }
 
@@ -162,6 +184,7 @@ static void port_start(void *context, const struct wp_ring_job *job)
     }
     sim_chronicle_name(job->address, "gets ring %td from %s, a %s that will be %s", ring - all.rings,
         bridge->username, wp_ring_channel_word(job->channel), wp_ring_outcome_find(ring->outcome)->word);
+    sim_count(&i71_begins);
     if (!sim_rings_is_needed(ring->place, claim->sent_us, false) ||
         sim_now_us() > claim->sent_us + CLAIM_AGE_US_MAX) {
         sim_breach("I71", "ring %td begins after its STAT has ended, or on an old claim", ring - all.rings);
@@ -200,6 +223,9 @@ static void on_answer(struct bridge *bridge, const struct wp_connection_event *e
         bool goes_on = ring->is_running && ring->channel == WP_RING_CALL && ring->end_us > sim_now_us();
         /* The bridge has given up such a report and asks again. That answer is judged. */
         bool has_timed_out = now_ms() >= ask.sent_us / 1000 + WP_DISPATCHER_ANSWER_MS;
+        if (goes_on && !has_timed_out) {
+            sim_count(&i71_ends);
+        }
         if (goes_on && !has_timed_out && !sim_rings_is_needed(ring->place, ask.sent_us, true)) {
             sim_breach("I71", "ring %td goes on after its STAT has ended", ring - all.rings);
         }

@@ -12,6 +12,7 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/ringers.h"
@@ -22,6 +23,8 @@
 #define DESK SURGEONS
 #define PAGES_MAX 24U
 #define SETUP_MAX 40U
+
+SIM_CHECK(i70_rung, "I70-rung", "an open STAT has had its ring on one channel of its addressee or cover");
 
 static char addresses[SIM_RINGS_PLACES][16] = {
     "surgeon-0", "surgeon-1", "surgeon-2", "surgeon-3", "surgeon-4", "#reception"};
@@ -323,6 +326,7 @@ static const char *stat_unfinished(const struct page *page)
     }
     for (uint32_t place = 0; place < SIM_RINGS_PLACES && !page->end_at_us; place++) {
         for (uint32_t channel = 0; channel < WP_RING_CHANNELS && is_for(page, place); channel++) {
+            sim_tally(&i70_rung, page->id);
             if (!sim_ringers_have_rung(place, (Wp__RingChannel)channel, page->sender, page->sent_us)) {
                 return sim_text("STAT %s is open, and %s gets no %s for it, or only one that fails",
                     sim_id_text(page->id), addresses[place], wp_ring_channel_word((Wp__RingChannel)channel));
@@ -338,8 +342,9 @@ const char *sim_rings_unfinished(void)
         return "the theatre sends too few STAT messages";
     }
     for (const struct page *page = rings.pages; page < rings.pages + rings.page_count; page++) {
-        if (stat_unfinished(page)) {
-            return stat_unfinished(page);
+        const char *lacks = stat_unfinished(page);
+        if (lacks) {
+            return lacks;
         }
     }
     return NULL;

@@ -10,6 +10,7 @@
 #include "router/state/mailbox/reroute.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/rota.h"
 #include "tests/sim/ward.h"
@@ -17,6 +18,13 @@
 #define ROLES 2U
 #define PHONES 64U
 #define NOTICES_MAX 4096U
+
+SIM_CHECK(i44_order, "I44-order", "a phone shows a further notice about a role, which must be the newer one");
+SIM_CHECK(i44_true, "I44-true", "the last notice that a phone has shown about a role is true");
+SIM_HAZARD(role_notice_late, "role-notice-late",
+    "a notice about a role is shown after a newer one, for a person who heard of that role below level 4");
+SIM_HAZARD(role_notice_untrue, "role-notice-untrue",
+    "the last notice about a role is untrue, for a person who heard of that role below level 4");
 
 struct notice {
     int place;
@@ -107,7 +115,12 @@ void sim_role_notices_show(
             continue;
         }
         const struct notice **last = &notices.last[place][phone % PHONES][notice->role];
-        if (*last && *last > notice && !notices.is_exempt[place][notice->role]) {
+        if (*last && !notices.is_exempt[place][notice->role]) {
+            sim_count(&i44_order);
+        }
+        if (*last && *last > notice && notices.is_exempt[place][notice->role]) {
+            sim_count(&role_notice_late);
+        } else if (*last && *last > notice) {
             sim_breach("I44", "%s is shown a notice about %s after a newer one", sim_ward_user(place),
                 roles[notice->role]);
         }
@@ -142,13 +155,25 @@ static bool is_true(const struct notice *notice)
     return notice->until_ms <= sim_wall_ms();
 }
 
+static bool is_true_or_exempt(const struct notice *notice)
+{
+    if (!notices.is_exempt[notice->place][notice->role]) {
+        sim_tally(&i44_true, NULL);
+        return is_true(notice);
+    }
+    if (!is_true(notice)) {
+        sim_tally(&role_notice_untrue, NULL);
+    }
+    return true;
+}
+
 const char *sim_role_notices_untrue(void)
 {
     for (int place = 0; sim_rota_present() && place < SIM_WARD_NURSES; place++) {
         for (uint64_t phones = sim_ward_phones(place); phones; phones &= phones - 1) {
             for (uint32_t role = 0; role < ROLES; role++) {
                 const struct notice *last = notices.last[place][__builtin_ctzll(phones)][role];
-                if (last && !notices.is_exempt[place][role] && !is_true(last)) {
+                if (last && !is_true_or_exempt(last)) {
                     return sim_text(
                         "the last notice to %s about %s is untrue", sim_ward_user(place), roles[role]);
                 }

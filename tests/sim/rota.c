@@ -16,9 +16,11 @@
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/counters.h"
+#include "tests/sim/entries.h"
 #include "tests/sim/namings.h"
 #include "tests/sim/narrator.h"
 #include "tests/sim/orders.h"
+#include "tests/sim/pages.h"
 #include "tests/sim/ports.h"
 #include "tests/sim/screens.h"
 #include "tests/sim/staff.h"
@@ -35,6 +37,27 @@
 #define SHIFTS 4U
 #define LONG_SHIFT_MS 3600000U
 
+SIM_CHECK(i40_order, "I40-order", "a step of a role fires, and must be the next one");
+SIM_CHECK(i40_not_early, "I40-not-early", "a step fires while somebody could have answered");
+SIM_CHECK(i40_holder, "I40-holder",
+    "a STAT finds its role vacant, although it has a holder, who must then be unable to answer");
+SIM_CHECK(i41_step, "I41-step",
+    "a key part of a page to a role is released, while somebody has not had their turn");
+SIM_CHECK(
+    i41_device, "I41-device", "a key part is released, and must be for the present device of that name");
+SIM_CHECK(i41_deleted, "I41-deleted", "a page ends on a shard that has its held parts");
+SIM_CHECK(i42_no_step, "I42-no-step", "a STAT to a role is answered while it has a step left");
+SIM_CHECK(
+    i43_told, "I43-told", "the sender of a message below STAT hears whether anybody at the role got it");
+SIM_CHECK(i43_routed, "I43-routed", "a message below STAT to a role is queued for somebody or returned");
+SIM_CHECK(i43_holder, "I43-holder",
+    "an open STAT has reached the present holder of its role, who is not the first");
+SIM_HAZARD(step_early_after_clock_step, "step-early-after-clock-step",
+    "a role's step fires early, because the cluster cannot tell how much time has passed");
+SIM_HAZARD(holder_passed_over, "holder-passed-over",
+    "a STAT with a time to live, or where mailboxes are small, passes over a holder who has a phone");
+SIM_HAZARD(holder_lacks_open_stat, "holder-lacks-open-stat",
+    "an open STAT has not passed to its role's present holder, where mailboxes are small");
 SIM_HAZARD(new_role_gets_page, "new-role-gets-page",
     "below level 6, a role that is no younger than a page gets the text that was for a removed role of its name");
 
@@ -346,11 +369,10 @@ int __wrap_wp_stat_hold(
     return __real_wp_stat_hold(machine, header, envelope, parts);
 }
 
-/* Whether the user could have answered at any time since the message was accepted. */
+/* Whether the user has had a phone ever since the message was accepted, and has not declined it. */
 static bool is_able(const struct sent *sent, int place)
 {
-    return place >= 0 && rota.troubled_us[place] < sent->accepted_us && !(sent->declined >> place & 1) &&
-           !sent->expires && sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY;
+    return place >= 0 && rota.troubled_us[place] < sent->accepted_us && !(sent->declined >> place & 1);
 }
 
 /* When the round began that the next step ends. A replacement may take over one that had begun before it. */
@@ -367,6 +389,7 @@ static uint64_t round_began_ms(const struct sent *sent)
 
 static void step_check(const struct wp_machine *machine, struct sent *sent, const char *address)
 {
+    sim_count(&i40_order);
     while (sent->fired < sent->step_count && sent->steps[sent->fired].is_optional &&
            strcmp(address, sent->steps[sent->fired].address) != 0) {
         sent->fired++;
@@ -385,6 +408,11 @@ static void step_check(const struct wp_machine *machine, struct sent *sent, cons
     if (!sent->stat) {
         due = ((sent->is_urgent || sent->since_ms) && now_ms >= sent->round_ms + SIM_URGENT_DEADLINE_MS) ||
               (sent->since_ms && now_ms >= sent->since_ms + (uint64_t)sent->rounds * SIM_URGENT_DEADLINE_MS);
+    }
+    if (!sent->vacant && !is_lost) {
+        sim_count(&i40_not_early);
+    } else if (!sent->vacant && !due) {
+        sim_count_page(&step_early_after_clock_step, sent->id);
     }
     if (!sent->vacant && !due && !is_lost) {
         sim_breach("I40", "step %u of page %s fires early", sent->fired + 1, sim_id_text(sent->id));
@@ -406,6 +434,19 @@ static bool is_same_role(const struct sent *sent, uint64_t created_ms, uint32_t 
     return created_ms == sent->created_ms && generation == sent->generation;
 }
 
+static void pass_over_check(const struct sent *sent, const char *holder)
+{
+    sim_count(&i40_holder);
+    if (!is_able(sent, sim_ward_place(wp_text_slice(holder)))) {
+        return;
+    }
+    if (sent->expires || sim_cluster.mailbox_messages_max < SIM_MAILBOX_ROOMY) {
+        sim_count_page(&holder_passed_over, sent->id);
+    } else {
+        sim_breach("I40", "page %s passes over %s, who holds the role", sim_id_text(sent->id), holder);
+    }
+}
+
 static void home_step_check(const struct wp_machine *machine, struct sent *sent, const struct wp_step *step)
 {
     const struct wp_rota *role = wp_machine_role(machine, targets[sent->role] + 1);
@@ -425,10 +466,8 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
             holder ? wp_machine_user(machine, wp_text_slice(holder->address)) : NULL;
         bool lacks_phone =
             local && (local->deactivated_ms || local->device_count == 0 || wp_mailbox_unreachable(local));
-        if (sent->stat && sent->fired == 0 && holder && !lacks_phone &&
-            is_able(sent, sim_ward_place(wp_text_slice(holder->address)))) {
-            sim_breach(
-                "I40", "page %s passes over %s, who holds the role", sim_id_text(sent->id), holder->address);
+        if (sent->stat && sent->fired == 0 && holder && !lacks_phone) {
+            pass_over_check(sent, holder->address);
         }
     } else if (step->kind == WP_STEP_HOLDER && holder) {
         sent->reached |= sim_ward_bit(holder->address);
@@ -442,6 +481,9 @@ static void home_step_check(const struct wp_machine *machine, struct sent *sent,
     } else if (step->kind == WP_STEP_ROUTED || step->kind == WP_STEP_STORED ||
                step->kind == WP_STEP_EXHAUSTED || step->kind == WP_STEP_RETURNED) {
         sent->routed = true;
+        if (!sent->awaits_delivery) {
+            sim_count(&i43_told);
+        }
         if (!sent->awaits_delivery && (step->kind != WP_STEP_RETURNED) != (sent->given != 0)) {
             sim_breach(
                 "I43", "the sender of page %s is told wrongly whether anybody got it", sim_id_text(sent->id));
@@ -491,6 +533,9 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
         sim_namings_look(machine);
     }
     sim_narrate_step(machine, trace->page.head.id, step);
+    if (rota.present && trace->held && wp_step_is_outcome(step) && step->kind != WP_STEP_OVERDUE) {
+        sim_entry_count(&i41_deleted, trace->page.head.id);
+    }
     if (step->kind == WP_STEP_ACCEPTED || step->kind == WP_STEP_ADDED || step->kind == WP_STEP_FORWARDED) {
         struct wp_page_head head = trace->page.head;
         sim_ward_key_fill(&head);
@@ -559,7 +604,11 @@ static void part_check(
     snprintf(name, sizeof name, "%.*s", (int)part->device.size, (const char *)part->device.data);
     const struct wp_device *device = owner ? wp_mailbox_device_named(owner, name) : NULL;
     uint32_t reached = sent ? sim_rota_turns(head->id) : UINT32_MAX;
-    bool is_early = !(reached >> place & 1) && !is_earlier_reader(head, place);
+    if ((reached & SIM_NURSES) != SIM_NURSES) {
+        sim_entry_count(&i41_step, head->id);
+    }
+    sim_entry_count(&i41_device, head->id);
+    bool is_early = sent && !(reached >> place & 1) && !is_earlier_reader(head, place);
     if (is_early && sent->heirs >> place & 1) {
         sim_count_once(&new_role_gets_page, &sent->has_reached_heir);
     } else if (is_early) {
@@ -602,11 +651,26 @@ const char *sim_rota_unfinished(void)
             return sim_text(
                 "page %s to a role is neither queued for anybody nor returned", sim_id_text(sent->id));
         }
-        if (sent->stat && !sim_stat_answered(sent->id) && is_able(sent, holder) &&
-            !(sent->given >> holder & 1)) {
+        if (!sent->stat) {
+            sim_tally(&i43_routed, sent->id);
+        } else if (sim_stat_answered(sent->id) && sent->fired < sent->step_count) {
+            sim_tally(&i42_no_step, sent->id);
+        }
+        if (!sent->stat || sim_stat_answered(sent->id) || !is_able(sent, holder)) {
+            continue;
+        }
+        bool is_roomy = sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY;
+        if (is_roomy && (sent->former_holders || sent->began_vacant)) {
+            sim_tally(&i43_holder, sent->id);
+        }
+        if (sent->given >> holder & 1) {
+            continue;
+        }
+        if (is_roomy) {
             return sim_text(
                 "page %s is open, and has not passed to the role's holder", sim_id_text(sent->id));
         }
+        sim_tally(&holder_lacks_open_stat, sent->id);
     }
     return NULL;
 }

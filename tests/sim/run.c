@@ -3,9 +3,11 @@
 
 #include <stdio.h>
 
+#include "router/state/command.h"
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/disaster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/fairness.h"
@@ -164,7 +166,7 @@ static void phases(const struct sim_options *options, uint32_t users)
     }
     sim_fairness_congest(true);
     sim_leaver_begin(options->seed % 6 == 2 && sim_cluster_supports(WP_COMMAND_DIRECTORY));
-    sim_recall_begin(options->kinds & SIM_FAULT_RECALL && sim_cluster_supports(WP_COMMAND_RECALL));
+    sim_recall_begin(options->kinds & SIM_FAULT_RECALL & ~sim_run_left_out(options));
     sim_faults_begin(options->kinds, options->without);
     sim_clocks_begin();
     if (sim_cluster.level < sim_cluster.last_level) {
@@ -187,6 +189,7 @@ static void phases(const struct sim_options *options, uint32_t users)
         sim_breach("I70", "%s", sim_rings_unfinished());
         return;
     }
+    sim_counters_tally(sim_rings_unfinished);
     sim_rings_leave();
     if (!run_until_true(all_there, HEAL_US_MAX)) {
         unfinished();
@@ -204,6 +207,10 @@ static void phases(const struct sim_options *options, uint32_t users)
         unfinished();
         return;
     }
+    sim_counters_tally(sim_stat_unfinished);
+    sim_counters_tally(sim_stat_unanswered);
+    sim_counters_tally(sim_unreached_unfinished);
+    sim_counters_tally(sim_recall_unfinished);
     sim_replicas_compare();
     sim_throttle_check();
 }
@@ -225,6 +232,30 @@ static uint32_t first_level_choose(void)
     return WP_FEATURE_LEVEL_MAX;
 }
 
+uint32_t sim_run_left_out(const struct sim_options *options)
+{
+    const struct {
+        uint32_t kind, level;
+        bool fits_disaster;
+    } needs[] = {
+        {SIM_FAULT_RECALL, wp_command_find(WP_COMMAND_RECALL)->level, true},
+        {SIM_FAULT_ROLES, WP_FEATURE_LEVEL_MIN, false}, /* At a lower level, their commands are refused. */
+        {SIM_FAULT_GROUPS, wp_command_find(WP_COMMAND_GROUP)->level, false},
+        {SIM_FAULT_REPEATS, wp_command_find(WP_COMMAND_ALIASES)->level, false},
+        {SIM_FAULT_RINGS, wp_command_find(WP_COMMAND_RING_CLAIM)->level, false},
+        {SIM_FAULT_TIME, 4, false},
+        {SIM_FAULT_HISTORY, 5, false},
+    };
+    uint32_t left_out = 0;
+    for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
+        if (options->kinds & SIM_FAULT_PHONES || (options->level && options->level < needs[i].level) ||
+            (options->kinds & SIM_FAULT_DISASTER && !needs[i].fits_disaster)) {
+            left_out |= needs[i].kind;
+        }
+    }
+    return options->kinds & left_out;
+}
+
 void sim_run(const struct sim_options *options, struct sim_result *result)
 {
     sim_world_init(options->seed);
@@ -232,8 +263,8 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
         sim_day_run(options, result);
         return;
     }
-    bool clocks = options->kinds & SIM_FAULT_TIME && !(options->kinds & SIM_FAULT_DISASTER) &&
-                  (options->level == 0 || options->level >= 4);
+    uint32_t kinds = options->kinds & ~sim_run_left_out(options);
+    bool clocks = kinds & SIM_FAULT_TIME;
     sim_clocks_init(clocks);
     sim_throttle_begin(options->seed);
     uint32_t routers = sim_chance(250) ? 5 : sim_chance(150) ? 1 + (uint32_t)sim_random(2) : 3;
@@ -251,9 +282,7 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     uint32_t users = 4 + (uint32_t)sim_random(5);
     sim_cluster.level = first_level_choose();
     sim_cluster.last_level = WP_FEATURE_LEVEL_MAX;
-    uint32_t rivals = SIM_FAULT_DISASTER | SIM_FAULT_ROLES | SIM_FAULT_GROUPS; /* They have no such person. */
-    sim_replay_begin(options->kinds & SIM_FAULT_HISTORY && !(options->kinds & rivals) &&
-                     (options->level == 0 || options->level >= 5));
+    sim_replay_begin(kinds & SIM_FAULT_HISTORY);
     if (clocks || sim_replay_present()) {
         sim_cluster.level = WP_FEATURE_LEVEL_MAX;
     }
@@ -269,10 +298,13 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     sim_forwards_begin();
     sim_links_begin();
     sim_role_notices_begin();
-    sim_rota_begin(options->kinds & SIM_FAULT_ROLES && !disaster);
-    bool groups = options->kinds & SIM_FAULT_GROUPS && !disaster && sim_cluster_supports(WP_COMMAND_GROUP);
+    sim_rota_begin(kinds & SIM_FAULT_ROLES);
+    bool groups = kinds & SIM_FAULT_GROUPS;
     if (sim_rota_present()) {
         sim_ward_create(options->kinds & SIM_FAULT_RECALL);
+        if (sim_replay_present()) {
+            sim_holder_create();
+        }
     } else if (sim_replay_present()) {
         sim_holder_create();
     } else if (options->seed % 3 == 0 && !disaster && !groups && sim_cluster_supports(WP_COMMAND_USER_DEACTIVATE)) {
@@ -283,8 +315,8 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     if (groups) {
         sim_groups_create();
     }
-    sim_sender_begin(options->kinds & SIM_FAULT_REPEATS && !disaster && sim_cluster_supports(WP_COMMAND_ALIASES));
-    sim_rings_begin(options->kinds & SIM_FAULT_RINGS && !disaster && sim_cluster_supports(WP_COMMAND_RING_CLAIM));
+    sim_sender_begin(kinds & SIM_FAULT_REPEATS);
+    sim_rings_begin(kinds & SIM_FAULT_RINGS);
     sim_teams_create(disaster ? SIM_TEAMS_MAX : (uint32_t)sim_random(3), users);
     for (uint32_t i = 0; i < sim_cluster.router_count; i++) {
         sim_router_start(&sim_cluster.routers[i]);

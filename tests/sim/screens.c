@@ -33,6 +33,12 @@ SIM_CHECK(late_text_owed, "I45-late-text",
     "a notice comes before the text has reached the home, so the text must follow");
 SIM_HAZARD(late_text_withheld, "late-text-withheld",
     "below level 6, a cover keeps a mere notice because the text reached the home after the round began");
+SIM_CHECK(
+    i45_text, "I45-text", "a phone that had a held key part stores a notice, which must bring the text");
+SIM_HAZARD(late_reader_without_text, "late-reader-without-text",
+    "a correction comes without its text, which the cluster keeps for only a minute");
+SIM_HAZARD(member_without_text, "member-without-text",
+    "a member's outdated copy is replaced by a notice without the text, because held parts stay on the team's shard");
 
 /* An envelope in a mailbox. */
 struct content {
@@ -282,6 +288,15 @@ void sim_screens_forward(int place, uint32_t phone, const uint8_t *id)
         .content = content, .phone = phone, .has_text = true, .is_overlooked = is_overlooked(place)};
 }
 
+static void textless_count(const struct content *content, int place)
+{
+    if (content->is_late) {
+        sim_count_page(&late_reader_without_text, content->sight->id);
+    } else if (content->replaces_copy && content->sight->fanned_out >> place & 1) {
+        sim_count_page(&member_without_text, content->sight->id);
+    }
+}
+
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence)
 {
     struct owner *owner = owner_get(place);
@@ -315,6 +330,12 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
         item.content->is_late || (item.content->replaces_copy && sight->fanned_out >> place & 1);
     bool has_part = sight->held[place] >> key_id % 64 & 1;
     sight->keyed |= (uint32_t)has_part << place;
+    if (has_part && item.content->is_notice && !may_lack_text && !item.content->is_early) {
+        sim_count(&i45_text);
+    }
+    if (has_part && may_lack_text && !has_stored_text(owner, &item)) {
+        textless_count(item.content, place);
+    }
     bool lacks_text = has_part && !may_lack_text && !has_stored_text(owner, &item);
     if (lacks_text && item.content->is_early) {
         sight->early |= 1U << place;

@@ -17,6 +17,7 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/entries.h"
 #include "tests/sim/history.h"
 #include "tests/sim/holder.h"
@@ -31,8 +32,39 @@
 
 #define PAGES_MAX 2048U
 #define ANSWERS_MAX 48U
-#define MAILBOXES_MAX 32U
+#define MAILBOXES_MAX 128U
 #define RECENT_PAGES 64U
+
+SIM_CHECK(i13_fires, "I13-fires", "a STAT with a deadline has become overdue or has ended");
+SIM_CHECK(i13_once, "I13-once", "a deadline fires, and must not have fired before or after the STAT's end");
+SIM_CHECK(i14_not_early, "I14-not-early", "a deadline fires while somebody could have answered");
+SIM_CHECK(i18_taken, "I18-taken", "a STAT ends with a person's acknowledgement");
+SIM_CHECK(i18_delivery, "I18-delivery", "a STAT ends with a delivery");
+SIM_CHECK(i18_asked, "I18-asked", "a STAT ends as closed or recalled");
+SIM_CHECK(i18_continued, "I18-continued",
+    "a STAT was replaced without an answer, and a later page has the answer or the alarm");
+SIM_CHECK(i18_alarm, "I18-alarm", "an unanswered STAT has its alarm on");
+SIM_CHECK(i18_last_resort, "I18-last-resort",
+    "an unanswered STAT is shown to the last resort or the fallback, who could be reached");
+SIM_CHECK(i19_on_phone, "I19-on-phone", "an open STAT is on the newest usable phone of its recipient");
+SIM_HAZARD(overdue_early_after_clock_step, "overdue-early-after-clock-step",
+    "a STAT is overdue early, because the cluster cannot tell how much time has passed");
+SIM_HAZARD(stat_ended_by_notice, "stat-ended-by-notice",
+    "below level 4, a person who has only a notice ends a STAT");
+SIM_HAZARD(stat_ended_unread, "stat-ended-unread",
+    "below level 4, a person who was never shown a STAT's text ends it");
+SIM_HAZARD(stat_ended_by_old_phone, "stat-ended-by-old-phone",
+    "a delivery to a phone of release 0.1.0 ends a STAT that is for people");
+SIM_HAZARD(stat_ended_by_replacement, "stat-ended-by-replacement",
+    "below level 4, a replacement ends an unanswered STAT, and nothing continues it");
+SIM_HAZARD(stat_without_last_resort, "stat-without-last-resort",
+    "an unanswered STAT is shown to no last resort or fallback, because none can be reached");
+SIM_HAZARD(last_resort_without_text, "last-resort-without-text",
+    "the last resort is shown only a notice of an unanswered STAT");
+SIM_HAZARD(open_stat_expired, "open-stat-expired",
+    "an open STAT with a time to live is not on its recipient's phone");
+SIM_HAZARD(open_stat_mailbox_full, "open-stat-mailbox-full",
+    "an open STAT is not on its recipient's phone, where mailboxes are small");
 
 struct page {
     struct wp_address to;
@@ -138,7 +170,8 @@ void sim_stat_look(const struct wp_machine *machine)
     shards[machine->shard].level = machine->level;
     shards[machine->shard].deadline_s = machine->limits.stat_deadline_s;
     alarms_look(machine);
-    for (uint32_t i = 0; i < machine->mailbox_count && i < MAILBOXES_MAX; i++) {
+    WP_ASSERT(machine->mailbox_count <= MAILBOXES_MAX);
+    for (uint32_t i = 0; i < machine->mailbox_count; i++) {
         const struct wp_mailbox *mailbox = machine->mailboxes[i];
         bool usable = false;
         for (uint32_t k = 0; k < mailbox->device_count; k++) {
@@ -374,13 +407,13 @@ static bool may_be_vacant(const struct wp_machine *machine, const struct page *p
         return true; /* I40 checks it, and knows the holder. */
     }
     if (page->to.kind == WP_ADDRESS_TEAM) { /* Its copies get 2 seconds, which is longer than the deadline. */
-        return page->level < 4 || !page->has_copy;
+        return !page->has_copy;
     }
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(page->to.name));
     int place = sim_ward_place(wp_text_slice(page->to.name));
     bool expired = page->ttl_ms && has_waited(machine, page, page->ttl_ms);
     return (place >= 0 && page->passers >> place & 1) || page->refused || expired || !mailbox ||
-           mailbox->number > MAILBOXES_MAX ||
+
            shards[machine->shard].unusable[mailbox->number - 1] >= page->accepted_index;
 }
 
@@ -401,13 +434,27 @@ static bool may_inherit(const struct wp_machine *machine, const struct page *pag
     return false;
 }
 
+static void early_check(const struct wp_machine *machine, const struct page *page)
+{
+    if (may_be_vacant(machine, page) || may_inherit(machine, page)) {
+        return;
+    }
+    sim_entry_count(&i14_not_early, page->id);
+    if (has_waited(machine, page, SIM_STAT_DEADLINE_MS)) {
+        return;
+    }
+    if (sim_clocks_round_lost(machine, page->accepted_ms)) {
+        sim_entry_count(&overdue_early_after_clock_step, page->id);
+    } else {
+        sim_breach("I14", "the deadline of STAT %s fires early", sim_id_text(page->id));
+    }
+}
+
 static void overdue_check(const struct wp_machine *machine, struct page *page, uint64_t at)
 {
-    bool is_due = has_waited(machine, page, SIM_STAT_DEADLINE_MS);
-    if (!is_due && !may_be_vacant(machine, page) && !may_inherit(machine, page) &&
-        !sim_clocks_round_lost(machine, page->accepted_ms)) {
-        sim_breach("I14", "the deadline of STAT %s fires early", sim_id_text(page->id));
-    } else if (page->overdue_at && page->overdue_at != at) {
+    early_check(machine, page);
+    sim_entry_count(&i13_once, page->id);
+    if (page->overdue_at && page->overdue_at != at) {
         sim_breach("I13", "the deadline of STAT %s fires twice", sim_id_text(page->id));
     } else if (page->ended_at && page->ended_at < at) {
         sim_breach("I13", "the deadline of STAT %s fires after its acknowledgement", sim_id_text(page->id));
@@ -423,29 +470,45 @@ static bool notice_counts(const struct page *page, int place)
            (sim_rota_former_holder(page->id, place) || page->ended_at);
 }
 
+static void ending_count(const struct page *page, bool by_delivery)
+{
+    if (by_delivery) {
+        sim_entry_count(&i18_delivery, page->id);
+    } else {
+        sim_entry_count(&i18_taken, page->id);
+    }
+}
+
 /* The sender is told that the person has acknowledged it, or that a delivery to them counts. */
 static void answer_check(const struct page *page, const char *person, bool by_delivery)
 {
     const struct sim_sight *sight = sim_screens_sight(page->id);
+    const char *id = sim_id_text(page->id);
     int place = sim_ward_place(wp_text_slice(person));
     if (place >= 0 && !by_delivery && (sight->forwarded & page->takers) >> place & 1) {
         return; /* They have read and taken a forward. */
     }
+    ending_count(page, by_delivery);
     if (place < 0 || !sight->phones[place]) {
-        sim_breach("I18", "STAT %s counts as answered by somebody who never got it", sim_id_text(page->id));
-    } else if (!(sight->holders >> place & 1) && (by_delivery || !notice_counts(page, place))) {
-        sim_breach("I18", "STAT %s is ended by somebody who got only a notice", sim_id_text(page->id));
-    } else if (by_delivery && place != SIM_WARD_LEGACY && page->for_nurse) {
-        sim_breach(
-            "I18", "delivery to %s settles STAT %s, which is for people", person, sim_id_text(page->id));
-    } else if (!by_delivery && page->level >= 4 && !(page->takers >> place & 1)) {
-        sim_breach("I18", "STAT %s is ended by %s, who has not read and acknowledged it",
-            sim_id_text(page->id), person);
+        sim_breach("I18", "STAT %s counts as answered by somebody who never got it", id);
+    } else if (!(sight->holders >> place & 1) && !by_delivery && notice_counts(page, place)) {
+        sim_entry_count(&stat_ended_by_notice, page->id);
+    } else if (!(sight->holders >> place & 1)) {
+        sim_breach("I18", "STAT %s is ended by somebody who got only a notice", id);
+    } else if (by_delivery && page->for_nurse && place == SIM_WARD_LEGACY) {
+        sim_entry_count(&stat_ended_by_old_phone, page->id);
+    } else if (by_delivery && page->for_nurse) {
+        sim_breach("I18", "delivery to %s settles STAT %s, which is for people", person, id);
+    } else if (!by_delivery && !(page->takers >> place & 1) && page->level < 4) {
+        sim_entry_count(&stat_ended_unread, page->id);
+    } else if (!by_delivery && !(page->takers >> place & 1)) {
+        sim_breach("I18", "STAT %s is ended by %s, who has not read and acknowledged it", id, person);
     }
 }
 
 static void outside_answer_check(const struct page *page, const char *person, bool by_delivery)
 {
+    ending_count(page, by_delivery);
     if (sim_history_find(page->id) && !is_shown_outside(page, person)) {
         sim_breach(
             "I18", "STAT %s counts as answered by %s, who was never shown it", sim_id_text(page->id), person);
@@ -474,9 +537,11 @@ static bool end_check(const struct page *page, struct wp_slice name, Wp__Receipt
     case WP__RECEIPT_STATE__CLOSED:
     case WP__RECEIPT_STATE__CLOSED_TEAM:
     case WP__RECEIPT_STATE__CLOSED_ROLE:
+        sim_entry_count(&i18_asked, page->id);
         is_asked = page->may_close;
         break;
     case WP__RECEIPT_STATE__RECALLED:
+        sim_entry_count(&i18_asked, page->id);
         is_asked = page->may_recall;
         break;
     case WP__RECEIPT_STATE__REPLACED:
@@ -544,6 +609,9 @@ const char *sim_stat_unfinished(void)
         if (page->is_stat && page->has_deadline && !page->overdue_at && !page->ended_at) {
             return sim_text("STAT %s is neither acknowledged nor overdue", sim_id_text(page->id));
         }
+        if (page->is_stat && page->has_deadline) {
+            sim_tally(&i13_fires, page->id);
+        }
         /* The recipient may have left meanwhile. */
         if (page->order &&
             !(page->order->answered && (page->by_recipient || page->order->error == WP_E_NOT_FOUND))) {
@@ -565,14 +633,28 @@ static bool has_reached_end(const struct page *page)
     } else if (page->level == 5) { /* screens.c has counted the hazard of an early round. */
         viewers &= sight->readers | ~sight->keyed | sight->early;
     }
+    bool has_last_resort = sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->accepted_us);
+    bool has_fallback =
+        page->level >= 4 && !page->skips_fallback && sim_ward_on_duty(SIM_WARD_FALLBACK, page->accepted_us);
+    if (has_last_resort || has_fallback) {
+        sim_tally(&i18_last_resort, page->id);
+    }
     if (viewers >> SIM_WARD_LAST_RESORT & 1) {
+        if (page->of_ward && sim_rota_present() && !(sight->readers >> SIM_WARD_LAST_RESORT & 1)) {
+            sim_tally(&last_resort_without_text, page->id); /* Other pages have no held parts. */
+        }
         return true;
     }
-    if (sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->accepted_us)) {
+    if (has_last_resort) {
         return false;
     }
-    return page->level < 4 || page->skips_fallback || viewers >> SIM_WARD_FALLBACK & 1 ||
-           !sim_ward_on_duty(SIM_WARD_FALLBACK, page->accepted_us);
+    if (viewers >> SIM_WARD_FALLBACK & 1) {
+        return true;
+    }
+    if (page->of_ward) { /* A run without a ward has nobody to name. */
+        sim_tally(&stat_without_last_resort, page->id);
+    }
+    return !has_fallback;
 }
 
 /* A replacement ends nothing: a later page with the same key must have been answered, or raise the alarm. */
@@ -587,14 +669,30 @@ static bool is_continued(const struct page *page)
     return false;
 }
 
+/* What is wrong with a STAT that was replaced without an answer, or NULL. */
+static const char *replacement_fault(const struct page *page)
+{
+    if (page->level >= 4) {
+        sim_tally(&i18_continued, page->id);
+    }
+    if (is_continued(page)) {
+        return NULL;
+    }
+    if (page->level < 4) {
+        sim_tally(&stat_ended_by_replacement, page->id);
+        return NULL;
+    }
+    return "was replaced without an answer, and no later page has an answer or an alarm";
+}
+
 /* What is wrong with a STAT that has come to rest, or NULL. */
 static const char *rest_fault(const struct page *page)
 {
     if (page->ended_at && is_listed(page)) {
         return "has ended, and its alarm stays on";
     }
-    if (page->ended_at && !page->is_answered && page->level >= 4 && !is_continued(page)) {
-        return "was replaced without an answer, and no later page has an answer or an alarm";
+    if (page->ended_at && !page->is_answered) {
+        return replacement_fault(page);
     }
     if (page->ended_at) {
         return NULL;
@@ -602,6 +700,7 @@ static const char *rest_fault(const struct page *page)
     if (page->ending && page->ending->answered && !page->ending->error) {
         return "was acknowledged, closed or recalled, and its sender is not told";
     }
+    sim_tally(&i18_alarm, page->id);
     if (!page->overdue_at || !is_listed(page)) {
         return "is unanswered, and not overdue";
     }
@@ -636,16 +735,28 @@ const char *sim_stat_unanswered(void)
 
 const char *sim_stat_stranded(void)
 {
-    for (uint32_t i = 0; i < page_count && sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY; i++) {
-        const struct page *page = &pages[i];
+    for (const struct page *page = pages; page < pages + page_count; page++) {
         if (!page->is_stat || page->level < 3 || !page->for_nurse || page->to.kind != WP_ADDRESS_USER ||
-            page->ended_at || page->ttl_ms) {
+            page->ended_at) {
             continue;
         }
         int place = sim_ward_place(wp_text_slice(page->to.name));
         uint64_t usable = sim_ward_phones(place);
-        if (usable && !(page->passers >> place & 1) &&
-            !(sim_screens_sight(page->id)->phones[place] >> (63 - __builtin_clzll(usable)) & 1)) {
+        if (!usable || page->passers >> place & 1) {
+            continue;
+        }
+        bool is_roomy = sim_cluster.mailbox_messages_max >= SIM_MAILBOX_ROOMY;
+        if (is_roomy && !page->ttl_ms) {
+            sim_tally(&i19_on_phone, page->id);
+        }
+        if (sim_screens_sight(page->id)->phones[place] >> (63 - __builtin_clzll(usable)) & 1) {
+            continue;
+        }
+        if (page->ttl_ms) {
+            sim_tally(&open_stat_expired, page->id);
+        } else if (!is_roomy) {
+            sim_tally(&open_stat_mailbox_full, page->id);
+        } else {
             return sim_text("STAT %s is open, and not on the newest usable phone of %s",
                 sim_id_text(page->id), page->address);
         }

@@ -9,6 +9,7 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/forwards.h"
 #include "tests/sim/openings.h"
 #include "tests/sim/pages.h"
@@ -21,6 +22,22 @@
  * between two entries may be an outage, and counts only up to GAP_MS_MAX. */
 #define GRACE_MS 1000U
 #define GAP_MS_MAX 100U
+
+SIM_CHECK(i45_late, "I45-late", "no phone takes an urgent page in time, and its sender must be told");
+SIM_CHECK(i45_receipts, "I45-receipts",
+    "a page that a shard has accepted or passed on has the right final receipts");
+SIM_CHECK(i45_passed_on, "I45-passed-on",
+    "a page that has not reached its recipient is shown to the fallback or last resort");
+SIM_CHECK(i45_missed_taker, "I45-missed-taker",
+    "the last resort is told of a taker who has not opened a correction");
+SIM_HAZARD(page_reaches_nobody, "page-reaches-nobody",
+    "a page has not reached its recipient, and there is no fallback or last resort to be reached");
+SIM_HAZARD(page_only_counted, "page-only-counted",
+    "a page has not reached its recipient, and is only counted in the notice of a flood");
+SIM_HAZARD(urgent_page_unread, "urgent-page-unread",
+    "a system's urgent page is stored on a phone and goes no further, and nobody is shown its text");
+SIM_HAZARD(missed_correction_untold, "missed-correction-untold",
+    "a taker has not opened the correction of a STAT, and there is no last resort to be told");
 
 static struct {
     uint64_t looked_indexes[SIM_SHARDS + 1], elapsed_ms[SIM_SHARDS + 1];
@@ -56,6 +73,9 @@ static void deadline_check(const struct wp_machine *machine, struct sim_page *pa
         page->late_ms = 0;
     }
     page->late_ms += gap_ms;
+    if (page->late_ms >= GRACE_MS && sim_page_is_for_people(page)) {
+        sim_count(&i45_late);
+    }
     if (page->late_ms >= GRACE_MS && sim_page_is_for_people(page) && !page->is_delayed && !page->is_lost &&
         !page->is_replaced) {
         sim_breach("I45", "no phone takes the urgent page %s for %s in time, and its sender is not told",
@@ -183,12 +203,18 @@ static bool is_missed(const struct sim_page *page)
     }
     const struct sim_sight *sight = sim_screens_sight(page->id);
     if (has_arrived(page) || sight->deputies & keepers_of(page)) {
+        if (page->lane == WP__LANE__URGENT && !sight->readers && !page->is_recalled) {
+            sim_tally(&urgent_page_unread, page->id);
+        }
         return false;
     }
     if (sight->holders & turns_of(page) & ~sight->addressees & keepers_of(page) && !owners_missed(page)) {
         return false; /* When her turn came, she had its text as the correction of an earlier page. */
     }
     uint32_t viewers = sight->viewers & (sight->deputies | sight->addressees);
+    if (viewers & (1U << SIM_WARD_FALLBACK | 1U << SIM_WARD_LAST_RESORT)) {
+        sim_tally(&i45_passed_on, page->id);
+    }
     if (viewers >> SIM_WARD_FALLBACK & 1) {
         return false;
     }
@@ -197,7 +223,12 @@ static bool is_missed(const struct sim_page *page)
         /* The fallback comes first. A role's message may expire there, and then goes on. */
         return has_fallback && !is_stat && !(page->expired >> SIM_WARD_FALLBACK & 1);
     }
-    return has_fallback || sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->sent_us);
+    if (has_fallback || sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->sent_us)) {
+        sim_tally(&page_only_counted, page->id); /* count_fault checks that it is. */
+        return true;
+    }
+    sim_tally(&page_reaches_nobody, page->id);
+    return false;
 }
 
 /* The notices of a flood must count every page that was missed, and none that was passed on singly. */
@@ -210,7 +241,14 @@ static const char *count_fault(const char *sender)
             continue;
         }
         unpassed += !(sim_screens_sight(page->id)->viewers >> SIM_WARD_FALLBACK & 1);
-        if (is_missed(page) && missed++ == 0) {
+        if (!is_missed(page)) {
+            continue;
+        }
+        if (page->lane == WP__LANE__STAT) {
+            return sim_text(
+                "page %s, a refused STAT for %s, is shown to nobody", sim_id_text(page->id), page->to);
+        }
+        if (missed++ == 0) {
             first = page;
         }
     }
@@ -220,7 +258,7 @@ static const char *count_fault(const char *sender)
             "page %s for %s reaches neither a nurse nor the next in its path; notices count %u of %s's %u",
             sim_id_text(first->id), first->to, counted, sender, missed);
     }
-    if (counted > unpassed && strcmp(sender, SIM_WARD_SENDER) != 0) {
+    if (counted > unpassed) {
         return sim_text(
             "notices count %u pages of %s, and only %u were not passed on", counted, sender, unpassed);
     }
@@ -243,9 +281,14 @@ static const char *takers_fault(void)
     uint32_t missed[SIM_WARD_NURSES] = {0};
     for (const struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
         uint32_t takers = takers_missed(page);
-        if (!takers || !sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->sent_us)) {
+        if (!takers) {
             continue;
         }
+        if (!sim_ward_on_duty(SIM_WARD_LAST_RESORT, page->sent_us)) {
+            sim_tally(&missed_correction_untold, page->id);
+            continue;
+        }
+        sim_tally(&i45_missed_taker, page->id);
         for (int place = 0; place < SIM_WARD_NURSES; place++) {
             missed[place] += takers >> place & 1;
             if (missed[place] > sim_screens_missed_count(SIM_WARD_LAST_RESORT, place)) {
@@ -276,11 +319,23 @@ static bool lacks_late_text(const struct sim_page *page)
     return false;
 }
 
+static bool is_senders_first(const struct sim_page *page)
+{
+    const struct sim_page *first = sim_pages;
+    while (strcmp(first->sender, page->sender) != 0) {
+        first++;
+    }
+    return first == page;
+}
+
 const char *sim_unreached_unfinished(void)
 {
     for (const struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
         if (lacks_late_text(page)) {
             return sim_text("the text of page %s does not follow its notice", sim_id_text(page->id));
+        }
+        if (page->is_unreachable || (page->is_accepted && page->lane != WP__LANE__STAT)) {
+            sim_tally(&i45_receipts, page->id);
         }
         if (!has_right_receipts(page)) {
             return sim_text(
@@ -289,11 +344,7 @@ const char *sim_unreached_unfinished(void)
         if (page->is_replaced && !page->later) {
             return sim_text("page %s for %s is replaced by no page", sim_id_text(page->id), page->to);
         }
-        if (is_missed(page) && page->lane == WP__LANE__STAT) {
-            return sim_text(
-                "page %s, a refused STAT for %s, is shown to nobody", sim_id_text(page->id), page->to);
-        }
-        if (page == sim_pages || strcmp(page->sender, page[-1].sender) != 0) {
+        if (is_senders_first(page)) {
             const char *fault = count_fault(page->sender);
             if (fault) {
                 return fault;

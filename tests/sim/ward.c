@@ -15,6 +15,7 @@
 #include "router/state/machine_inner.h"
 #include "tests/sim/chronicle.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/counters.h"
 #include "tests/sim/forwards.h"
 #include "tests/sim/links.h"
 #include "tests/sim/openings.h"
@@ -1095,9 +1096,13 @@ static void step(void *context, uint64_t argument)
     sim_rota_step(ward.calm);
     sim_forwards_step(ward.calm);
     sim_links_step(ward.calm);
-    ward.leaving =
-        ward.leaving || (ward.calm && !ward.sender && !sim_stat_stranded() && !sim_stat_unanswered() &&
-                            !sim_rota_unfinished() && !sim_role_notices_untrue() && !owed_unfinished());
+    if (!ward.leaving && ward.calm && !ward.sender && !sim_stat_stranded() && !sim_stat_unanswered() &&
+        !sim_rota_unfinished() && !sim_role_notices_untrue() && !owed_unfinished()) {
+        sim_counters_tally(sim_stat_stranded);
+        sim_counters_tally(sim_rota_unfinished);
+        sim_counters_tally(sim_role_notices_untrue);
+        ward.leaving = true;
+    }
 }
 
 void sim_ward_create(bool takes_back)
