@@ -139,6 +139,9 @@
     X(FORWARD_NEVER_RETURNS, 257, "nobody is told of a forward that is not taken")                           \
     X(LINK_MISSES_LATECOMER, 258, "somebody who gets a page later does not get its messages")                \
     X(LINK_LEAVES_LIST, 259, "a page's messages go to somebody who is no longer on its list")                \
+    /* Replicas that diverge. */                                                                             \
+    X(FAILED_ALLOCATION_IGNORED, 440, "an entry is committed although an allocation failed")                 \
+    X(ACTIVITY_TIME_ROUNDED, 441, "a restart rounds the time at which a device was last active")             \
     /* Time. */                                                                                              \
     X(DEADLINE_FOLLOWS_WALL_CLOCK, 210, "leader time stands still until the wall clock has caught up")       \
     X(CORRECTION_DELAYS_DEADLINE, 211, "setting the time back restarts the round of an open page")           \

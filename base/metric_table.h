@@ -90,6 +90,10 @@
         "1 while the memory limit blocks submits")                                                           \
     X(CORRUPT, counter, "router", "wardpost_router_corrupt_records_total",                                   \
         "records that failed their checksum")                                                                \
+    X(DIGESTS_COMPARED, counter, "router", "wardpost_router_digests_compared_total",                         \
+        "digests of another replica's writes that were compared with this router's")                         \
+    X(DIGESTS_DIFFERED, counter, "router", "wardpost_router_digests_differed_total",                         \
+        "those that differed, which means that two replicas have diverged")                                  \
     X(SEEN_WINDOW, gauge, "router", "wardpost_router_seen_window_min_seconds",                               \
         "shortest deduplication window of any shard")                                                        \
     X(KICKS, counter, "router", "wardpost_router_kicks_total",                                               \

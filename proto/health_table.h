@@ -163,7 +163,10 @@
         "the telephone system is unavailable; search the log for pbx_down") \
     X(CERTIFICATE_REFUSED, "certificate-refused", ALARM, 0, 0, 0, \
         M(CERTIFICATE_REFUSED) && AGE(CERTIFICATE_EXPIRES) <= 0, \
-        "devices would reject the certificate files, which a restart uses; search the log for certificate_")
+        "devices would reject the certificate files, which a restart uses; search the log for certificate_") \
+    X(REPLICAS_DIFFER, "replicas-differ", WARNING, 0, 86400, 0, \
+        M(DIGESTS_DIFFERED), \
+        "two replicas stored different data in the last day; search the log for replicas_differ")
 // clang-format on
 
 #endif

@@ -1,6 +1,6 @@
 # The replicated state machine of a shard: no socket, no RocksDB, no Raft.
 wp_library(wp_machine SOURCES page/*.c state/*.c state/*/*.c
-  PUBLIC wp_base wp_proto LINK dep_sodium wp_storage)
+  PUBLIC wp_base wp_alloc wp_proto LINK dep_sodium wp_storage)
 
 # Delivery: soft state beside the machine (no socket, no clock).
 wp_library(wp_dispatch SOURCES delivery/*.c PUBLIC wp_machine)

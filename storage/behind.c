@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/metric.h"
+#include "storage/batch.h"
 #include "storage/body.h"
 #include "storage/rows.h"
 
@@ -19,22 +20,6 @@
 #define BRAKE_FACTOR 3u     /* all tables so many times too large: the largest lag, before they are late */
 #define BRAKE_US_MIN 50u    /* no sleep is shorter */
 #define BRAKE_US_MAX 20000u /* of one commit */
-
-enum operation { PUT, INSERT, DELETE, DELETE_RANGE, DELETE_RUN };
-
-/* An operation of a batch; key and value follow. */
-struct operation_head {
-    uint32_t value_size; /* DELETE_RANGE: of the end; DELETE_RUN: of the count */
-    uint16_t key_size;
-    uint8_t operation;
-    uint8_t reserved;
-};
-
-struct wp_state_batch {
-    struct wp_store *store;
-    struct wp_buffer operations;
-    bool incomplete; /* out of memory */
-};
 
 struct wp_behind_shard {
     pthread_mutex_t guard; /* of everything below, but of the settling table only for its end */
@@ -90,6 +75,7 @@ void wp_state_batch_destroy(struct wp_state_batch **batch)
 void wp_state_batch_clear(struct wp_state_batch *batch)
 {
     batch->operations.size = 0;
+    batch->key_count = 0;
     batch->incomplete = false;
 }
 
@@ -110,6 +96,7 @@ static void operation_add(
         memcpy(p + sizeof head + key.size, value.data, value.size);
     }
     batch->operations.size += sizeof head + key.size + value.size;
+    batch->key_count += operation == DELETE_RUN ? wp_get_u64le(value.data) : 1;
 }
 
 void wp_state_put(struct wp_state_batch *batch, struct wp_slice key, struct wp_slice value)
@@ -137,21 +124,6 @@ void wp_state_delete_run(struct wp_state_batch *batch, struct wp_slice first, ui
     uint8_t packed[sizeof count];
     wp_put_u64le(packed, count);
     operation_add(batch, DELETE_RUN, first, wp_slice(packed, sizeof packed));
-}
-
-/* An operation read from a batch; false at its end. */
-static bool operation_next(const struct wp_state_batch *batch, size_t *at, struct operation_head *ret_head,
-    struct wp_slice *ret_key, struct wp_slice *ret_value)
-{
-    if (*at == batch->operations.size) {
-        return false;
-    }
-    const uint8_t *p = batch->operations.data + *at;
-    memcpy(ret_head, p, sizeof *ret_head);
-    *ret_key = wp_slice(p + sizeof *ret_head, ret_head->key_size);
-    *ret_value = wp_slice(ret_key->data + ret_key->size, ret_head->value_size);
-    *at += sizeof *ret_head + ret_key->size + ret_value->size;
-    return true;
 }
 
 static int operations_apply(const struct wp_state_batch *batch, struct wp_rows *rows)

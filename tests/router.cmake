@@ -101,6 +101,14 @@ add_custom_command(OUTPUT replay.stamp DEPENDS ${replay_archive}
   COMMAND ${CMAKE_COMMAND} -E touch replay.stamp)
 target_sources(test_machine_replay PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/replay.stamp)
 wp_with_bugs(test_machine_replay wp_machine)
+add_dependencies(test_machine_digest test_machine_replay)
+add_dependencies(test_machine_allocations test_machine_replay)
+wp_wrap(test_machine_allocations wp_arena_alloc wp_assert_failed abort)
+if(NOT WP_BUG_TESTS) # It replaces the allocator, and forks thousands of times.
+  set_tests_properties(test_machine_allocations PROPERTIES DISABLED TRUE)
+endif()
+wp_with_bugs(test_machine_allocations wp_machine)
+wp_bug_test(test_machine_allocations_bug_FAILED_ALLOCATION_IGNORED FAILED_ALLOCATION_IGNORED COMMAND test_machine_allocations_bugs)
 # The failures below prove nothing unless the same program passes without a bug.
 wp_bug_test(test_machine_replay_without_bug NONE PASSES COMMAND test_machine_replay_bugs)
 foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED DISPLAY_SETTLES_STAT RECALL_STAYS_AT_HOME ALERT_PAGE_NOT_STORED

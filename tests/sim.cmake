@@ -26,6 +26,7 @@ wp_wrap(wardpost-sim wp_store_lag wp_throttle_rates wp_submits_throttle wp_submi
 wp_wrap(wardpost-sim wp_reactor_pump_writable wp_dispatch_refused wp_link_send)
 wp_wrap(wardpost-sim wp_stat_hold wp_trace_store wp_notice_queue wp_roles_hand_over wp_stat_team_changed)
 wp_wrap(wardpost-sim wp_machine_apply)
+wp_wrap(wardpost-sim wp_divergence_compare wp_arena_alloc)
 wp_wrap(wardpost-sim wp_mailbox_queue wp_page_defer wp_stat_pass_on wp_stat_rejected wp_machine_ended_close)
 wp_wrap(wardpost-sim wp_state_put wp_state_insert wp_state_delete wp_state_delete_run wp_state_delete_range wp_state_install_add)
 if(WP_BUG_TESTS)
@@ -168,6 +169,15 @@ wp_bug_test(test_sim_bug_WAKE_UP_NOT_STORED WAKE_UP_NOT_STORED COMMAND wardpost-
 wp_bug_test(test_sim_bug_REVOCATION_NOT_STORED REVOCATION_NOT_STORED COMMAND wardpost-sim --seed 84 --count 200 TIMEOUT 600)
 wp_bug_test(test_sim_bug_ATTACH_EPOCH_RESTARTS ATTACH_EPOCH_RESTARTS COMMAND wardpost-sim --seed 41 --count 200 TIMEOUT 600)
 wp_bug_test(test_sim_bug_COPIES_REPEAT_AFTER_ATTACH COPIES_REPEAT_AFTER_ATTACH COMMAND wardpost-sim --seed 1 --count 200 TIMEOUT 600)
+# The product's own comparison must take place, and must be what finds a replica that diverges.
+wp_test(test_sim_digests COMMAND wardpost-sim --level 6 --seed 1 --count 5 --expect I7-digest)
+wp_bug_test(test_sim_bug_ACTIVITY_TIME_ROUNDED ACTIVITY_TIME_ROUNDED PASSES
+  COMMAND sh -c "$0 --level 6 --seed 1 --count 20 | grep 'I7.*warns that'" $<TARGET_FILE:wardpost-sim>)
+# A router whose malloc fails during an apply must stop.
+wp_test(test_sim_allocations COMMAND wardpost-sim --faults default,allocations --seed 1 --count 10 --expect I7-allocation
+  ENV ASAN_OPTIONS=allocator_may_return_null=1)
+wp_bug_test(test_sim_bug_FAILED_ALLOCATION_IGNORED FAILED_ALLOCATION_IGNORED
+  COMMAND wardpost-sim --faults default,allocations --seed 1 --count 40)
 # Senders take messages back, under the usual faults.
 math(EXPR recall_seeds "${sim_seeds} / 3")
 wp_sim_expect(expect I30-not-delivered I30-not-overdue I30-undelivered I31-inherits I31-last-open I31-told I41-named-earlier)

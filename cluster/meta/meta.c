@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/alloc.h"
 #include "base/error.h"
 #include "cluster/meta/meta_inner.h"
 #include "proto/frame.h"
+#include "storage/batch_digest.h"
 
 #define ARENA_MAX (1u << 20)
 
@@ -19,8 +21,9 @@ int wp_meta_create(struct wp_store *store, uint32_t shard_count, struct wp_meta 
     meta->store = store;
     meta->shard_count = shard_count;
     wp_arena_init(&meta->arena, ARENA_MAX);
+    uint64_t failures = wp_alloc_failures();
     meta->batch = wp_state_batch_create(store);
-    int error = meta->batch ? wp_meta_load(meta) : WP_E_NOMEM;
+    int error = wp_alloc_check(failures, meta->batch ? wp_meta_load(meta) : WP_E_NOMEM);
     if (error) {
         wp_meta_destroy(&meta);
         return error;
@@ -142,11 +145,16 @@ static int entry_apply(struct wp_meta *meta, uint64_t index, uint64_t term, stru
     if (!meta->next) {
         return WP_E_NOMEM;
     }
+    uint64_t failures = wp_alloc_failures();
     int error = entry_run(meta, entry, arena, applied);
     uint64_t version = meta->roster ? meta->roster->version : 0;
     applied->changed = !error && meta->next->version != version;
     if (applied->changed) {
         error = wp_meta_put(meta, meta->roster, meta->next);
+    }
+    error = wp_alloc_check(failures, error);
+    if (!error) {
+        error = wp_state_batch_digest(meta->batch, &applied->digest);
     }
     return error ? error : wp_state_commit(meta->store, meta->batch, WP_META_GROUP, index, term);
 }

@@ -71,7 +71,8 @@ struct wp_meta_result {
 struct wp_meta_applied {
     const struct wp_meta_result *results; /* in the arena */
     uint32_t result_count;
-    bool changed; /* there is a new roster */
+    bool changed;    /* there is a new roster */
+    uint64_t digest; /* Of the entry's net writes (storage/batch_digest.h); 0 if it has none. */
 };
 
 /* Applies the commands of one entry: one batch with the applied index. Skips indexes that are applied. An

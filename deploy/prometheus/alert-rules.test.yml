@@ -404,6 +404,15 @@ tests:
       - expr: count(ALERTS{alertname="WardpostDataDamaged", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{}', value: 2}]
+  - name: WardpostReplicasDiffer
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_digests_differed_total', values: 0x10 1x80}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostReplicasDiffer, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostReplicasDiffer", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDiskStalled
     interval: 1m
     input_series:

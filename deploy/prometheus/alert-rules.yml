@@ -472,6 +472,14 @@ groups:
           description: Add the missing aliases, and find those whose target is gone with wardpostctl alias list.
           manual: operator/aliases.md#the-fallback
           warning: page-fallback
+      - alert: WardpostReplicasDiffer
+        expr: increase(wardpost_router_digests_differed_total[24h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: Two replicas of a shard stored different data, so a change of leader may lose or repeat pages.
+          description: Search the routers' logs for replicas_differ, and rebuild the router that differs from the others.
+          manual: operator/maintenance.md#replicas-that-differ
+          warning: replicas-differ
       - alert: WardpostPreferredLeaderIdle
         expr: wardpost_router_shards_led{preferred_leader="true"} == 0
         for: 1h

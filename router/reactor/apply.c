@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
+#include "router/reactor/replicas/divergence.h"
 #include "router/state/records/epoch.h"
 #include "router/state/audit/journal.h"
 #include "router/state/paging/paging.h"
@@ -83,10 +84,13 @@ int wp_shard_apply(void *context, uint64_t index, uint64_t term, struct wp_slice
     error = wp_machine_apply(shard->machine, index, term, entry, &reactor->core->apply_arena, &applied);
     if (error == WP_E_VERSION) { /* Callers would take this error for a peer's fault. */
         wp_reactor_fail(reactor, error, "the log needs a newer version of Wardpost");
+    } else if (error == WP_E_NOMEM) { /* Some callers would try again. */
+        wp_reactor_fail(reactor, error, "applying an entry");
     }
     if (error) {
         return error;
     }
+    wp_divergence_record(shard, wp_machine_level(shard->machine), index, applied.digest);
     if ((journal->last != before.last || journal->began_ms != before.began_ms) &&
         reactor->config.journalled) {
         reactor->config.journalled(reactor->config.context);

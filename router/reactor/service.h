@@ -40,6 +40,7 @@ struct wp_reactor;
     X(forwarding) \
     X(snapshots) \
     X(reports) \
+    X(divergence) \
     X(throttle) \
     X(leadership) \
     X(reconcile) \

@@ -6,7 +6,9 @@
 
 #include <stdlib.h>
 
+#include "base/alloc.h"
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/state/intake/intake.h"
@@ -17,6 +19,7 @@
 #include "router/state/directory/roles.h"
 #include "router/state/directory/teams.h"
 #include "router/state/directory/users.h"
+#include "storage/batch_digest.h"
 
 #define COMMAND_ARENA_MAX                                                                                    \
     (64u * 1024 * 1024) /* an entry of 2 MiB of one-byte positions decodes to 16 MiB                         \
@@ -26,6 +29,7 @@
 static int machine_init(struct wp_machine *machine, struct wp_store *store, uint32_t shard,
     const struct wp_machine_limits *limits)
 {
+    uint64_t failures = wp_alloc_failures();
     machine->store = store;
     machine->shard = shard;
     machine->limits = *limits;
@@ -57,7 +61,7 @@ static int machine_init(struct wp_machine *machine, struct wp_store *store, uint
     error = error ? error : machine->batch ? wp_machine_load(machine) : WP_E_NOMEM;
     uint64_t term;
     wp_state_applied(store, shard, &machine->applied_index, &term);
-    return error;
+    return wp_alloc_check(failures, error);
 }
 
 int wp_machine_create(struct wp_store *store, uint32_t shard, const struct wp_machine_limits *limits,
@@ -329,6 +333,7 @@ static int entry_close(struct wp_machine *machine)
 int wp_machine_edit(struct wp_machine *machine, uint64_t time_ms,
     int (*edit)(struct wp_machine *machine, void *context), void *context)
 {
+    uint64_t failures = wp_alloc_failures();
     uint64_t index, term;
     wp_state_applied(machine->store, machine->shard, &index, &term);
     machine->applied_index = machine->entry_index = ++index;
@@ -337,6 +342,7 @@ int wp_machine_edit(struct wp_machine *machine, uint64_t time_ms,
     int error = machine->failed ? machine->failed : time_advance(machine, time_ms);
     error = error ? error : edit(machine, context);
     error = error ? error : entry_close(machine);
+    error = wp_alloc_check(failures, error);
     machine->failed =
         error ? error : wp_state_commit(machine->store, machine->batch, machine->shard, index, term);
     return machine->failed;
@@ -356,6 +362,7 @@ int wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t term, 
     machine->entry_index = index;
     machine->entry_term = term;
     lent_take_back(machine);
+    uint64_t failures = wp_alloc_failures();
     int error = WP_OK;
     uint8_t type;
     struct wp_slice payload;
@@ -366,6 +373,13 @@ int wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t term, 
         error = entry_run(machine, entry, arena, &applied);
         error = error ? error : entry_close(machine);
         lend(machine, &applied);
+    }
+    /* A command may have taken a failed allocation for malformed input, on this replica alone. */
+    if (!WP_BUG_IS(FAILED_ALLOCATION_IGNORED)) {
+        error = wp_alloc_check(failures, error);
+    }
+    if (!error) {
+        error = wp_state_batch_digest(machine->batch, &applied.digest);
     }
     error = error ? error : wp_state_commit(machine->store, machine->batch, machine->shard, index, term);
     if (!error && rewrites && applied.results[0].error == WP_OK) {

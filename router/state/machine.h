@@ -224,13 +224,15 @@ struct wp_applied {
     uint32_t idle_count;
     const struct wp_event *events;
     uint32_t event_count;
+    uint64_t digest; /* Of the entry's net writes (storage/batch_digest.h); 0 if it has none. */
 };
 
 /* Applies one entry and commits state with (index, term) in one batch. Results live in `arena`. An entry at
  * or below the applied index is skipped with no results; an empty one (a barrier of the log) only moves the
- * applied index. Errors are the store's (the process must stop) or WP_E_NOMEM; an entry that cannot be
- * decoded is WP_E_CORRUPT: it was checked before it was proposed. After an error memory and store differ:
- * every later call gives the same error. */
+ * applied index. Errors are the store's (the process must stop) or WP_E_NOMEM, which any failed
+ * allocation gives, whatever the command made of it. An entry that cannot be decoded is WP_E_CORRUPT: it was
+ * checked before it was proposed. After an error memory and store differ: every later call gives the same
+ * error. */
 int wp_machine_apply(struct wp_machine *machine, uint64_t index, uint64_t term, struct wp_slice entry,
     struct wp_arena *arena, struct wp_applied *ret_applied);
 

@@ -33,6 +33,7 @@ static const struct fault_name names[] = {
     {"teams", SIM_FAULT_TEAMS, "teams and devices change"},
     {"rollback", SIM_FAULT_ROLL_BACK, "with disk: a disk may be rolled back to an earlier state"},
     {"disaster", SIM_FAULT_DISASTER, "first a majority is lost, and the cluster is recovered (from level 2)"},
+    {"allocations", SIM_FAULT_ALLOCATIONS, "a malloc fails while a replica applies an entry"},
     {"narrow", SIM_FAULT_NARROW, "links to gateways take one delivery at a time"},
     {"recall", SIM_FAULT_RECALL, "senders recall messages, and cancel and replace pages"},
     {"repeats", SIM_FAULT_REPEATS, "a hospital system repeats its pages at two bridges"},

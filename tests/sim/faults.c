@@ -3,6 +3,7 @@
 
 #include "router/reactor/replicas/clock.h"
 #include "tests/sim/chronicle.h"
+#include "tests/sim/allocations.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/net.h"
@@ -369,6 +370,7 @@ void sim_faults_begin(uint32_t kinds, const bool *without)
     faults.active = true;
     faults.kinds = kinds;
     faults.without = without;
+    sim_allocations_begin(kinds & SIM_FAULT_ALLOCATIONS);
     sim_after(sim_random(STEP_US_MAX), NULL, fault_step, NULL, 0);
     if (first) {
         sim_after(0, NULL, supervise, NULL, 0);

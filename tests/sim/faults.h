@@ -21,6 +21,7 @@ enum sim_fault {
     SIM_FAULT_EVERY = 1023,
     SIM_FAULT_ROLL_BACK = 1024, /* a disk as it was: noticed only by those who know better (docs/developer/cluster.md) */
     SIM_FAULT_DISASTER = 2048,  /* First, a majority is lost and the cluster is recovered (disaster.h). */
+    SIM_FAULT_ALLOCATIONS = 134217728, /* A malloc fails while an entry is applied (allocations.h). */
     SIM_FAULT_NARROW = 16384,   /* Links to gateways are narrow and slow (fairness.h). */
     SIM_FAULT_RECALL = 131072,  /* Senders take messages back (recall.h). */
     SIM_FAULT_REPEATS = 262144, /* A hospital system repeats its pages at two bridges (sender.h). */

@@ -13,6 +13,7 @@
 #include "router/reactor/replicas/clock.h"
 #include "router/state/machine_inner.h"
 #include "router/state/tables/keys.h"
+#include "tests/sim/allocations.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/faults.h"
@@ -127,7 +128,9 @@ int __wrap_wp_shard_apply(void *context, uint64_t index, uint64_t term, struct w
         applied_note(shard->number, index, term, entry);
     }
     sim_clocks_applying(shard->number, entry);
+    sim_allocations_applying(shard);
     int error = __real_wp_shard_apply(context, index, term, entry, ours);
+    sim_allocations_applied(shard, error);
     uint64_t after_ms = sim_elapsed_ms(shard->machine, shard->machine->time_ms);
     if (after_ms < before_ms) {
         sim_breach("I5", "the time of shard %u goes back by %llu ms", shard->number,
@@ -165,7 +168,10 @@ int __wrap_wp_meta_group_apply(void *context, uint64_t index, uint64_t term, str
     if (sim_effective()) {
         applied_note(WP_META_GROUP, index, term, entry);
     }
-    return __real_wp_meta_group_apply(context, index, term, entry, ours);
+    sim_allocations_applying(context);
+    int error = __real_wp_meta_group_apply(context, index, term, entry, ours);
+    sim_allocations_applied(context, error);
+    return error;
 }
 
 /* --- leaders, and the leases that they grant --- */

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "proto/frame.h"
 #include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/divergence.h"
 #include "router/reactor/replicas/group_status.h"
 #include "router/reactor/replicas/lead.h"
 #include "router/reactor/replicas/watch.h"
@@ -45,8 +46,14 @@ int wp_meta_group_apply(void *context, uint64_t index, uint64_t term, struct wp_
     struct wp_meta_applied applied;
     wp_arena_reset(&reactor->core->apply_arena);
     int error = wp_meta_apply(shard->meta, index, term, entry, &reactor->core->apply_arena, &applied);
+    if (error == WP_E_NOMEM) { /* Some callers would try again. */
+        wp_reactor_fail(reactor, error, "applying an entry of the meta group");
+    }
     if (error) {
         return error;
+    }
+    if (applied.changed) {
+        wp_divergence_record(shard, wp_meta_roster(shard->meta)->feature_level, index, applied.digest);
     }
     for (uint32_t i = 0; i < applied.result_count; i++) {
         const struct wp_meta_result *result = &applied.results[i];

@@ -14,6 +14,7 @@
 #include "router/reactor/devices/vault_sync.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"
+#include "router/reactor/replicas/divergence.h"
 #include "router/reactor/replicas/health.h"
 #include "router/reactor/replicas/lead.h"
 #include "router/reactor/replicas/space.h"
@@ -85,6 +86,7 @@ static void group_fill(const struct shard *shard, Wp__GroupState *out, uint64_t 
     out->leading = wp_group_leading(shard->group);
     out->placed = wp_leads_placed_to(shard);
     out->shares_lacking = wp_vault_lacking(shard);
+    wp_divergence_fill(shard, out);
     if (!out->leading) {
         return;
     }
@@ -310,6 +312,7 @@ void wp_reports_tick(struct wp_reactor *reactor)
         if (reactor->config.index > 0 && reactor->config.reactors && reactor->config.self) {
             own_tell(reactor, &parts);
         }
+        wp_divergence_reported(reactor);
     }
     parts_free(&parts);
 }
@@ -391,6 +394,9 @@ void wp_report_take(struct wp_reactor *reactor, struct peer *peer, const Protobu
     report_take(reactor, peer->node, state);
     wp_reactor_bridges_take(reactor, state);
     wp_reactor_health_take(reactor, peer, state->health);
+    for (size_t i = 0; i < state->n_groups; i++) {
+        wp_divergence_compare(reactor, wp_link_node(peer->link), wp_link_version(peer->link), state->groups[i]);
+    }
     /* It heard nothing of us yet: with an answer it knows at once how our clocks differ. */
     for (uint32_t i = 0; i < reactor->core->router_count && state->time_echo_ms == 0; i++) {
         if (reactor->core->routers[i]->up && reactor->core->routers[i]->node == peer->node) {

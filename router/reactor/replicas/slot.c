@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/reactor_state.h"
+#include "router/reactor/replicas/divergence.h"
 #include "router/reactor/replicas/meta.h"
 #include "router/reactor/replicas/snapshot.h"
 
@@ -174,6 +175,7 @@ void wp_shard_shut(struct shard *shard)
     if (shard->number != WP_META_GROUP) {
         WP_SERVICES_CALL(close, shard);
     }
+    wp_divergence_reset(shard);
     shard->replica = 0;
     wp_group_destroy(&shard->group);
     wp_dispatch_destroy(&shard->dispatch);

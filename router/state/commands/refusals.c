@@ -36,9 +36,7 @@ void wp_machine_refusals_fini(struct wp_machine *machine)
 /* Replaces the user's record in memory with a copy of `record`, which may point into the old one. */
 static int record_keep(struct wp_machine *machine, const Wp__RecordRefusals *record)
 {
-    uint8_t *packed = wp_arena_alloc(&machine->arena, wp__record_refusals__get_packed_size(record));
-    Wp__RecordRefusals *copy =
-        packed ? wp__record_refusals__unpack(NULL, wp__record_refusals__pack(record, packed), packed) : NULL;
+    Wp__RecordRefusals *copy = wp_record_copy(&record->base);
     if (!copy) {
         return WP_E_NOMEM;
     }

@@ -113,7 +113,10 @@ int wp_history_key_set(
 {
     const Wp__RecordHistory *old = mailbox->history;
     const Wp__MailboxKey *claim = wp_mailbox_key_claim(key, &machine->arena);
-    WP_ASSERT(claim && machine->level >= 5 && (device > 0 || !old));
+    WP_ASSERT(machine->level >= 5 && (device > 0 || !old));
+    if (!claim) { /* The key has been decoded before. */
+        return WP_E_NOMEM;
+    }
     Wp__HistoryKey current = WP__HISTORY_KEY__INIT;
     Wp__HistoryKey retired;
     Wp__HistoryKey *keys[WP_MAILBOX_KEYS_MAX] = {&current};
@@ -125,7 +128,9 @@ int wp_history_key_set(
     record.n_keys = 1;
     if (old) {
         const Wp__MailboxKey *old_claim = wp_mailbox_key_claim(old->current, &machine->arena);
-        WP_ASSERT(old_claim);
+        if (!old_claim) {
+            return WP_E_NOMEM;
+        }
         if (claim->created_ms <= old_claim->created_ms) {
             return WP_OK;
         }

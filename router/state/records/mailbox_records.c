@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/state/directory/grants.h"
@@ -63,6 +64,9 @@ static int load_device(struct wp_machine *machine, struct wp_slice key, const vo
     }
     device->created_ms = record->created_ms;
     device->active_ms = record->active_ms;
+    if (WP_BUG_IS(ACTIVITY_TIME_ROUNDED)) {
+        device->active_ms -= device->active_ms % 1000;
+    }
     device->epoch = record->epoch;
     device->inbox_subscribed = record->inbox_subscribed;
     device->receipts_subscribed = record->receipts_subscribed;

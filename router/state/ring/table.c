@@ -77,12 +77,7 @@ static void ring_forget(struct wp_machine *machine, Wp__RecordRing *ring)
 
 static int ring_keep(struct wp_machine *machine, const Wp__RecordRing *ring)
 {
-    uint8_t *packed = malloc(wp__record_ring__get_packed_size(ring));
-    if (!packed) {
-        return WP_E_NOMEM;
-    }
-    Wp__RecordRing *copy = wp__record_ring__unpack(NULL, wp__record_ring__pack(ring, packed), packed);
-    free(packed);
+    Wp__RecordRing *copy = wp_record_copy(&ring->base);
     if (!copy) {
         return WP_E_NOMEM;
     }

@@ -7,6 +7,7 @@
 #include "router/state/machine_inner.h"
 
 #include "base/error.h"
+#include "base/try.h"
 
 int wp_machine_body_put(struct wp_machine *machine, uint64_t accepted_ms, uint64_t expires_ms,
     struct wp_slice envelope, uint64_t *ret_number)
@@ -14,11 +15,10 @@ int wp_machine_body_put(struct wp_machine *machine, uint64_t accepted_ms, uint64
     uint64_t number = machine->body_last + 1;
     struct wp_key key;
     wp_key_mailbox(&key, machine->shard, WP_KEY_BODY, number);
-    int error = wp_machine_body_hold(machine, number);
-    error = error ? error : wp_machine_put_record(machine, &key, accepted_ms, expires_ms, envelope);
+    WP_TRY(wp_machine_body_hold(machine, number));
     machine->body_last = number;
     *ret_number = number;
-    return error;
+    return wp_machine_put_record(machine, &key, accepted_ms, expires_ms, envelope);
 }
 
 int wp_machine_body_hold(struct wp_machine *machine, uint64_t number)

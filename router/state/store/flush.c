@@ -223,14 +223,28 @@ void wp_machine_delete_message(
         .mailbox = mailbox, .lane = lane, .records = records, .from = row->sequence, .to = row->sequence};
 }
 
+static void *heap_alloc(void *context, size_t size)
+{
+    (void)context;
+    return malloc(size);
+}
+
+static void heap_free(void *context, void *memory)
+{
+    (void)context;
+    free(memory);
+}
+
 void *wp_record_copy(const ProtobufCMessage *record)
 {
+    /* A failure of the library's own allocator would not be counted (base/alloc.h). */
+    ProtobufCAllocator heap = {.alloc = heap_alloc, .free = heap_free};
     uint8_t *packed = malloc(protobuf_c_message_get_packed_size(record) + 1);
     if (!packed) {
         return NULL;
     }
     size_t size = protobuf_c_message_pack(record, packed);
-    void *copy = protobuf_c_message_unpack(record->descriptor, NULL, size, packed);
+    void *copy = protobuf_c_message_unpack(record->descriptor, &heap, size, packed);
     free(packed);
     return copy;
 }

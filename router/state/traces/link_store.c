@@ -21,12 +21,7 @@ static int link_keep(
     struct wp_machine *machine, struct wp_trace *trace, uint32_t number, const Wp__RecordLink *message)
 {
     WP_ASSERT(number <= trace->link_count);
-    uint8_t *packed = malloc(wp__record_link__get_packed_size(message));
-    if (!packed) {
-        return WP_E_NOMEM;
-    }
-    Wp__RecordLink *copy = wp__record_link__unpack(NULL, wp__record_link__pack(message, packed), packed);
-    free(packed);
+    Wp__RecordLink *copy = wp_record_copy(&message->base);
     if (!copy) {
         return WP_E_NOMEM;
     }
