@@ -4,6 +4,7 @@
 
 #include "gateway/upstream/submits_internal.h"
 #include "storage/store.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/world.h"
 
@@ -36,6 +37,9 @@ uint32_t __wrap_wp_store_lag(struct wp_store *store);
 uint32_t __wrap_wp_store_lag(struct wp_store *store)
 {
     static const uint32_t lags[] = {0, 0, 0, 0, 0, 20, 70, WP_THROTTLE_LAG_MAX};
+    if (sim_cluster.has_real_phones) { /* The simulated store's cache is so small that it always lags. */
+        return 0;
+    }
     return throttle.on && sim_faults_active()
                ? lags[draw(sim_now_us() / SPELL_US, sizeof lags / sizeof *lags)]
                : __real_wp_store_lag(store);

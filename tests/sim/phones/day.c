@@ -30,7 +30,10 @@ static const char *const lanes[] = {"", " urgent", " urgent", " urgent", " stat"
 
 static struct {
     bool is_calm;
+    uint32_t results, forwards, mishaps, leavers; /* Per mille of the turns. Each day has its own mix, so that rare acts meet. */
+    uint32_t absent; /* These people have put their phones away for the rest of the day. */
     unsigned post_count;
+    const struct sim_post *focus; /* The page that somebody has acted on last. Races need several acts on one page. */
 } day;
 
 __attribute__((format(printf, 1, 2))) static void play(const char *format, ...)
@@ -87,7 +90,11 @@ static const struct sim_post *any_result(void)
     const struct sim_post *chosen = NULL;
     uint64_t count = 0;
     for (const struct sim_post *post = sim_post_next(NULL); post; post = sim_post_next(post)) {
-        if (post->is_from_system && !post->correction && !post->is_withdrawn && sim_random(++count) == 0) {
+        bool is_current = post->is_from_system && !post->correction && !post->is_withdrawn;
+        if (is_current && post == day.focus) {
+            return post;
+        }
+        if (is_current && sim_random(++count) == 0) {
             chosen = post;
         }
     }
@@ -106,13 +113,14 @@ static void laboratory_turn(void)
     const struct sim_post *result = any_result();
     if (result && sim_chance(100)) {
         play("lab cancels %s", result->label);
-    } else if (result && sim_chance(600)) {
+    } else if (result && sim_chance(result == day.focus ? 800 : 300)) {
         result_correct(result);
     } else {
         const char *address = any_address("lab");
         unsigned number = ++day.post_count;
         play("lab reports to %s %s \"Result %u\" with key k%u as p%u", address,
             sim_chance(400) ? "stat" : "urgent", number, number, number);
+        day.focus = sim_post_labelled(sim_text("p%u", number));
     }
 }
 
@@ -122,6 +130,12 @@ static json_t *listed_page(struct sim_phone *phone)
     const json_t *overview = sim_phone_ask(phone, "overview", "{}");
     size_t count = wp_json_count(overview, "pages");
     json_t *page = count > 0 ? json_array_get(json_object_get(overview, "pages"), sim_random(count)) : NULL;
+    for (size_t i = 0; i < count; i++) {
+        json_t *other = json_array_get(json_object_get(overview, "pages"), i);
+        if (sim_post_of(other) == day.focus && sim_chance(500)) {
+            page = other;
+        }
+    }
     const struct sim_post *post = sim_post_of(page);
     return post && post->page == post && post->id[0] ? json_incref(page) : NULL;
 }
@@ -151,17 +165,18 @@ static void page_act(const char *user, const json_t *page)
     const struct sim_post *post = sim_post_of(page);
     bool is_mine = wp_json_true(page, "mine");
     uint64_t choice = sim_random(100);
-    if (choice < 30 && sim_screen_offers(page, "forward")) {
+    day.focus = post;
+    if (sim_screen_offers(page, "forward") && sim_chance(day.forwards) && __builtin_popcount(post->forwarded) < 2) {
         page_pass(user, post, is_mine && sim_chance(750));
-    } else if (choice < 50 && sim_screen_offers(page, "take")) {
+    } else if (choice < 30 && sim_screen_offers(page, "take")) {
         play("%s takes %s", user, post->label);
-    } else if (choice < 55 && sim_screen_offers(page, "cant") && !day.is_calm) {
+    } else if (choice < 37 && sim_screen_offers(page, "cant") && !day.is_calm) {
         play("%s declines %s", user, post->label);
-    } else if (choice >= 55 && choice < 65 && sim_screen_offers(page, "finish")) {
+    } else if (choice >= 37 && choice < 50 && sim_screen_offers(page, "finish")) {
         play("%s finishes %s", user, post->label);
-    } else if (choice == 65 && is_mine) {
+    } else if (choice == 50 && is_mine) {
         play("%s withdraws %s", user, post->label);
-    } else if (!post->is_from_system && (is_mine || choice < 80)) {
+    } else if (!post->is_from_system && (is_mine || choice < 65)) {
         reply_write(user, post);
     } else {
         play("%s opens %s", user, post->label);
@@ -171,11 +186,13 @@ static void page_act(const char *user, const json_t *page)
 static void mishap(const char *user)
 {
     uint64_t choice = sim_random(100);
-    if (choice < 30) {
-        play("%s loses the signal after %u packets", user, 1 + (unsigned)sim_random(16));
-    } else if (choice < 35) {
+    if (choice < 50) {
+        play("%s loses the signal after %u messages", user, 1 + (unsigned)sim_random(4));
+    } else if (choice < 75) {
+        play("%s loses the signal after %u packets", user, 1 + (unsigned)sim_random(30));
+    } else if (choice < 83) {
         play("%s loses the signal", user);
-    } else if (choice < 42) {
+    } else {
         play("%s loses power after %u writes", user, 1 + (unsigned)sim_random(60));
     }
 }
@@ -190,7 +207,8 @@ static void person_turn(const char *user)
     size_t opening = sim_transcript_size();
     play("%s keeps the app open", user);
     json_t *page = sim_chance(850) ? listed_page(phone) : NULL;
-    if (!day.is_calm) {
+    bool was_paged = page && (sim_members(sim_post_of(page)->to) & sim_person_bit(user));
+    if (sim_chance(day.mishaps)) {
         mishap(user);
     }
     if (page) {
@@ -202,6 +220,9 @@ static void person_turn(const char *user)
     sim_transcript_join(opening);
     const struct sim_post *subject = sim_transcript_subject();
     play("%s puts the phone away", user);
+    if (was_paged && sim_chance(day.leavers) && __builtin_popcount(day.absent) < 2) {
+        day.absent |= sim_person_bit(user);
+    }
     sim_transcript_about(subject);
 }
 
@@ -238,16 +259,16 @@ static void everybody_answer(void)
     }
 }
 
-/* People who have something on their lists are the busiest, so a day's turns gather on a few pages. */
-static const char *busy_person(void)
+/* Half of the turns go to somebody who has to do with the page in focus. */
+static const char *next_person(void)
 {
+    uint32_t wanted = 0;
+    if (day.focus && sim_chance(500)) {
+        wanted = sim_person_bit(day.focus->writer) | sim_members(day.focus->to) | day.focus->forwarded;
+    }
     const char *user = anybody();
-    for (unsigned attempt = 0; attempt < 3; attempt++) {
-        for (const struct sim_post *post = sim_post_next(NULL); post; post = sim_post_next(post)) {
-            if (sim_person_bit(user) & (sim_person_bit(post->writer) | sim_members(post->to))) {
-                return user;
-            }
-        }
+    wanted = wanted & ~day.absent ? wanted & ~day.absent : ~day.absent;
+    while (!(wanted & sim_person_bit(user))) {
         user = anybody();
     }
     return user;
@@ -255,13 +276,12 @@ static const char *busy_person(void)
 
 static void turn(void)
 {
-    uint64_t choice = sim_random(100);
-    if (choice < 18) {
+    if (sim_chance(day.results)) {
         laboratory_turn();
-    } else if (choice < 22) {
+    } else if (sim_chance(50)) {
         play("operator gives %%medicine to %s", anybody());
     } else {
-        person_turn(busy_person());
+        person_turn(next_person());
     }
     if (day.is_calm) {
         everybody_answer();
@@ -316,6 +336,12 @@ void sim_day_run(const struct sim_options *options, struct sim_result *ret_resul
     day.is_calm = options->seed % 4 == 0;
     if (day.is_calm) {
         faults = 0;
+    }
+    day.results = sim_chance(500) ? 400 : 50;
+    day.forwards = sim_chance(600) ? 700 : 150;
+    if (!day.is_calm) {
+        day.mishaps = sim_chance(500) ? 800 : 100;
+        day.leavers = sim_chance(500) ? 700 : 0;
     }
     sim_use_init();
     sim_hospital_start(

@@ -87,8 +87,8 @@ static void named_extend(void)
         if (post != page) {
             continue;
         }
-        /* A page below STAT leaves its address only if it is a system's, or if its role is vacant. */
-        bool is_vacant = page->to[0] == '%' && sim_members(page->to) == 0;
+        /* A page below STAT leaves its address only if it is a system's, or if nobody else holds its role. */
+        bool is_vacant = page->to[0] == '%' && (sim_members(page->to) & ~sim_person_bit(page->writer)) == 0;
         if (strcmp(page->lane, "stat") == 0 || page->is_from_system || is_vacant) {
             page->named |= covering(page->to, 0) | covering("*", 0);
         }
@@ -133,6 +133,8 @@ struct sim_post *sim_post_add(const struct sim_post *post)
     if (!added->page) {
         added->page = added;
     }
+    added->is_to_named = added->page != added && (added->page->named & sim_person_bit(added->to));
+    added->is_to_taker = added->page != added && (added->page->takers & sim_person_bit(added->to));
     for (struct sim_post *earlier = posts; earlier < added && added->alert_key[0]; earlier++) {
         if (strcmp(earlier->alert_key, added->alert_key) == 0 && !earlier->correction &&
             !earlier->is_withdrawn) {

@@ -21,7 +21,11 @@ struct sim_post {
     struct sim_post *page; /* What it replies to or forwards. A first post names itself. */
     uint64_t written_us;
     uint32_t openers; /* Who has opened it. */
+    uint32_t receivers; /* On whose phones it has been. */
     bool is_withdrawn;
+    bool is_to_named;  /* It forwards the page to somebody who was named for it already. */
+    bool is_to_taker;  /* Likewise, to somebody who had taken it. */
+    bool is_overtaken; /* Its reader has answered the page before this forward reached their phone. */
 
     /* The rest is only for a first post. */
     bool is_from_system;

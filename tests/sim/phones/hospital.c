@@ -72,12 +72,16 @@ static void authority_create(void)
     WP_ASSERT(!error);
 }
 
-static void policy_set(const char *policy, const char *value)
+/* The cluster refuses this policy until it has formed and has reached its feature level. */
+static void stat_deadline_set(void)
 {
-    const json_t *answer = sim_admin("POST", json_pack("{s:s}", "value", value), "/v1/policies/%s", policy);
-    if (json_object_get(answer, "error")) {
-        sim_breach("I8", "the cluster does not come up: %s", wp_json_text(answer, "message"));
+    for (unsigned attempt = 0; attempt < 100 && sim_run_until(sim_now_us() + 100000); attempt++) {
+        const json_t *answer = sim_admin("POST", json_pack("{s:s}", "value", "120"), "/v1/policies/stat_deadline_s");
+        if (!json_object_get(answer, "error")) {
+            return;
+        }
     }
+    sim_breach("I8", "the cluster does not come up");
 }
 
 void sim_hospital_start(uint32_t routers, uint32_t gateways, uint32_t level)
@@ -98,7 +102,7 @@ void sim_hospital_start(uint32_t routers, uint32_t gateways, uint32_t level)
         sim_gateway_start(&sim_cluster.gateways[i]);
     }
     authority_create();
-    policy_set("stat_deadline_s", "120");
+    stat_deadline_set();
     sim_run_until(sim_now_us() + GATEWAY_READY_US);
 }
 

@@ -38,6 +38,13 @@ SIM_HAZARD(wrong_opener, "H-follow-up-opened-by-added",
 SIM_HAZARD(
     false_undelivered, "H-forward-not-delivered", "a forward that has arrived reads \"Not delivered\"");
 
+SIM_HAZARD(needless_resend, "H-forward-alarms-writer", "a forward makes a writer's phone ring with \"Message not delivered\"");
+SIM_HAZARD(needless_copy, "H-copy-rings-taker", "after the Take of a forward, copies of texts that the taker has ring the phone");
+SIM_HAZARD(closed_follow_up, "H-follow-up-on-closed-page", "a follow-up to a page that was closed untaken has no deadline");
+
+SIM_HAZARD(forward_to_taker, "H-forward-to-taker", "a forward to somebody who has taken the page returns unanswered");
+SIM_HAZARD(overtaken_forward, "H-answer-overtakes-forward", "an answer that overtakes its forward is forgotten");
+
 static bool is_calm;
 static const struct sim_post *subject;
 static uint32_t rung; /* Whose phones have rung since they were last woken. */
@@ -96,6 +103,32 @@ static const char *status_text(const json_t *message)
     return wp_json_text(json_object_get(message, "status"), "text");
 }
 
+/* The first forward of `page`, or with NULL of any page, for which `is_meant` holds. */
+static const struct sim_post *forward_find(const struct sim_post *page, bool (*is_meant)(const struct sim_post *))
+{
+    for (const struct sim_post *post = sim_post_next(page); post; post = sim_post_next(post)) {
+        if (post->kind == SIM_POST_FORWARD && (!page || post->page == page) && is_meant(post)) {
+            return post;
+        }
+    }
+    return NULL;
+}
+
+static bool is_to_taker(const struct sim_post *forward)
+{
+    return forward->is_to_taker;
+}
+
+static bool is_overtaken(const struct sim_post *forward)
+{
+    return forward->is_overtaken;
+}
+
+static bool is_latest(const struct sim_post *forward)
+{
+    return !sim_post_next(forward);
+}
+
 void sim_oracles_expect_calm(void)
 {
     is_calm = true;
@@ -104,10 +137,11 @@ void sim_oracles_expect_calm(void)
 
 void sim_oracles_message(const struct sim_phone *phone, const json_t *message)
 {
-    const struct sim_post *post = sim_post_of(message);
+    struct sim_post *post = sim_post_of(message);
     if (!post) {
         return;
     }
+    post->receivers |= sim_person_bit(phone->user);
     if (strcmp(post->writer, phone->user) != 0) {
         sim_count(&named);
         if (!(post->page->named & sim_person_bit(phone->user))) {
@@ -116,7 +150,9 @@ void sim_oracles_message(const struct sim_phone *phone, const json_t *message)
     }
     if (is_calm && json_object_get(message, "status")) {
         sim_count(&calm_status);
-        if (status_is(message, "unanswered") || status_is(message, "undelivered")) {
+        if (json_object_get(message, "returned") && forward_find(post->page, is_to_taker)) {
+            hazard(&forward_to_taker, post);
+        } else if (status_is(message, "unanswered") || status_is(message, "undelivered")) {
             breach(&calm_status, post, "%s reads \"%s\"", phone->name, status_text(message));
         }
     }
@@ -125,7 +161,14 @@ void sim_oracles_message(const struct sim_phone *phone, const json_t *message)
 void sim_oracles_push(const struct sim_phone *phone, const char *title)
 {
     rung |= sim_person_bit(phone->user);
-    if (is_calm && strstr(title, " not ")) {
+    if (!is_calm || !strstr(title, " not ")) {
+        return;
+    }
+    if (strcmp(title, "Message not delivered") == 0 && forward_find(NULL, is_latest)) {
+        hazard(&needless_resend, forward_find(NULL, is_latest));
+    } else if (strcmp(title, "Urgent message not answered") == 0 && forward_find(NULL, is_to_taker)) {
+        hazard(&forward_to_taker, forward_find(NULL, is_to_taker));
+    } else {
         sim_breach(calm_status.name, "the phone of %s rings with \"%s\"", phone->name, title);
     }
 }
@@ -148,15 +191,27 @@ void sim_oracles_woken(struct sim_phone *phone)
         waits |= wp_json_number(json_array_get(json_object_get(overview, "chats"), i), "unread") > 0;
     }
     sim_count(&calm_ring);
-    if (!waits) {
-        sim_breach(calm_ring.name, "the phone of %s has rung, and shows nothing new", phone->name);
+    if (waits) {
+        return;
     }
+    for (const struct sim_post *post = sim_post_next(NULL); post; post = sim_post_next(post)) {
+        if (post->forwarded & post->takers & sim_person_bit(phone->user)) {
+            hazard(&needless_copy, post);
+            return;
+        }
+    }
+    sim_breach(calm_ring.name, "the phone of %s has rung, and shows nothing new", phone->name);
 }
 
 void sim_oracles_button(const struct sim_phone *phone, const struct sim_post *page, const json_t *reply)
 {
     if (!sim_phone_has_power(phone)) {
         return;
+    }
+    for (struct sim_post *post = sim_post_next(page); post; post = sim_post_next(post)) {
+        if (post->page == page && (sim_person_bit(post->to) & sim_person_bit(phone->user) & ~post->receivers)) {
+            post->is_overtaken = true;
+        }
     }
     sim_count(&button);
     if (json_object_get(reply, "error")) {
@@ -258,7 +313,7 @@ static void arrival_judge(const struct views *views, const struct sim_post *post
     if (status_is(own, "undelivered")) {
         sim_count(&undelivered);
         uint32_t reader = sim_person_bit(post->to);
-        if (post->kind == SIM_POST_FORWARD && (holders & reader)) {
+        if (post->kind == SIM_POST_FORWARD && (holders_of(views, page) & reader)) {
             hazard(&false_undelivered, post);
         } else if (holders & reader) {
             breach(&undelivered, post, "%s reads \"%s\", but it has arrived", post->writer, status_text(own));
@@ -298,7 +353,10 @@ static void responsibility_judge(
         (person & steady_since(views, page))) {
         const json_t *theirs = shown_to(views, person, page);
         sim_count(&waiting);
-        if (!wp_json_true(json_object_get(theirs, "work"), "open") || status_is(theirs, "taken")) {
+        bool is_true = wp_json_true(json_object_get(theirs, "work"), "open") && !status_is(theirs, "taken");
+        if (!is_true && forward_find(page, is_overtaken)) {
+            hazard(&overtaken_forward, page);
+        } else if (!is_true) {
             breach(&waiting, page, "%s reads \"%s\", but %s reads \"%s\"%s", phone->name,
                 status_text(message), name, status_text(theirs),
                 wp_json_true(json_object_get(theirs, "work"), "open") ? "" : ", off the list");
@@ -313,6 +371,11 @@ static void deadline_judge(const struct sim_post *post, const json_t *own)
     bool is_senders = strcmp(post->writer, page->writer) == 0 && post->kind != SIM_POST_FORWARD;
     bool is_followed = json_object_get(own, "work") && !json_object_get(own, "group");
     uint32_t answerers = ~page->added | sim_members(page->to);
+    for (const struct sim_post *other = page; other; other = sim_post_next(other)) {
+        if (other->page == page && other->is_to_named) {
+            answerers |= sim_person_bit(other->to);
+        }
+    }
     if (!is_senders || !is_followed || strcmp(post->lane, "urgent") != 0 || is_void(post) ||
         page->ended_us > post->written_us || (post->openers & answerers)) {
         return;
@@ -324,6 +387,10 @@ static void deadline_judge(const struct sim_post *post, const json_t *own)
     }
     if (post != page && post->openers) {
         hazard(&wrong_opener, post);
+    } else if (post != page && page->ended_us && (status_is(own, "closed") || page->forwarded)) {
+        hazard(&closed_follow_up, post);
+    } else if (forward_find(page, is_overtaken)) {
+        hazard(&overtaken_forward, post);
     } else {
         breach(check, post, "no answerer has opened it, and %s reads \"%s\"", post->writer, status_text(own));
     }

@@ -21,6 +21,7 @@
 #include "tests/sim/world.h"
 
 #define PUSH_SERVICE "https://push.example/"
+#define MESSAGE_TOPIC "wp/v1/to/"
 #define HANDSHAKE_US 20000U
 #define INTERRUPTION_US 1000000U
 #define QUIET_US 700000U
@@ -80,10 +81,11 @@ static void stream_end(struct sim_phone *phone, bool is_heard)
     }
 }
 
-static void packet_count(struct sim_phone *phone)
+static void packet_count(struct sim_phone *phone, bool is_message)
 {
+    bool counts = is_message || !phone->counts_messages;
     busy_until_us = MAX(busy_until_us, sim_now_us());
-    if (phone->packets_left > 0 && --phone->packets_left == 0) {
+    if (counts && phone->packets_left > 0 && --phone->packets_left == 0) {
         sim_phone_signal_set(phone, false);
     }
     if (sim_phone_hooks.packet) {
@@ -107,7 +109,7 @@ static void on_data(void *context, struct wp_slice bytes)
     struct sim_phone *phone = context;
     while (bytes.size > 0 && phone->wire && is_running(phone)) {
         wp_service_stream_data(phone->service, packet_take(&bytes));
-        packet_count(phone);
+        packet_count(phone, false);
     }
     turn(phone);
 }
@@ -160,7 +162,7 @@ static void stream_write(void *context, struct wp_buffer *buffer)
         int error = wp_buffer_append(&copy, packet.data, packet.size);
         WP_ASSERT(!error);
         sim_wire_write(phone->wire, &copy);
-        packet_count(phone);
+        packet_count(phone, memmem(packet.data, packet.size, MESSAGE_TOPIC, strlen(MESSAGE_TOPIC)) != NULL);
     }
     wp_buffer_free(&copy);
     buffer->size = 0;
@@ -407,8 +409,9 @@ void sim_phone_signal_set(struct sim_phone *phone, bool has_signal)
     }
 }
 
-void sim_phone_signal_lose_after(struct sim_phone *phone, uint32_t packets)
+void sim_phone_signal_lose_after(struct sim_phone *phone, uint32_t packets, bool counts_messages)
 {
+    phone->counts_messages = counts_messages;
     phone->packets_left = packets;
 }
 

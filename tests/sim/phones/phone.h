@@ -25,6 +25,7 @@ struct sim_phone {
     bool is_retired; /* Nobody uses it any more. */
     uint64_t created_us;
     uint32_t packets_left; /* Until the signal is lost; 0: no loss is planned. */
+    bool counts_messages;  /* Only the messages that the phone sends count towards that. */
 
     /* The rest belongs to phone.c. */
     struct sim_flash *flash;
@@ -63,8 +64,8 @@ void sim_phone_wake(struct sim_phone *phone);
 void sim_phone_sleep(struct sim_phone *phone);
 /* Without a signal, packets vanish, and neither side is told. */
 void sim_phone_signal_set(struct sim_phone *phone, bool has_signal);
-/* The signal is lost after this many further packets in either direction; 0 cancels that. */
-void sim_phone_signal_lose_after(struct sim_phone *phone, uint32_t packets);
+/* The signal is lost after this many further packets in either direction, or messages that the phone sends. */
+void sim_phone_signal_lose_after(struct sim_phone *phone, uint32_t packets, bool counts_messages);
 /* The signal is lost now, and returns after a second. It may be called from a hook. */
 void sim_phone_interrupt(struct sim_phone *phone);
 /* The power fails after this many further writes and syncs, or with 0 now. */

@@ -30,7 +30,7 @@ static void app_close(const struct sim_step *step)
 static void signal_lose(const struct sim_step *step)
 {
     if (number_of(step) > 0) {
-        sim_phone_signal_lose_after(step->phone, number_of(step));
+        sim_phone_signal_lose_after(step->phone, number_of(step), sim_step_has(step, "messages"));
     } else {
         sim_phone_signal_set(step->phone, false);
     }
@@ -100,7 +100,7 @@ static void sign_out(const struct sim_step *step)
 const struct sim_verb sim_phone_verbs[] = {
     {"PHONE keeps the app open", app_open},
     {"PHONE puts the phone away", app_close},
-    {"PHONE loses the signal [after NUMBER packets]", signal_lose},
+    {"PHONE loses the signal [after NUMBER packets|messages]", signal_lose},
     {"PHONE has a signal again", signal_regain},
     {"PHONE loses power [after NUMBER writes]", power_lose},
     {"PHONE replaces the phone", phone_replace},
