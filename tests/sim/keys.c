@@ -45,6 +45,7 @@ struct message {
     struct list part_owners; /* For whom its sender has made key parts. */
     const struct message *page;           /* Of a linked message, a recall or a resend. */
     uint64_t lowest_order, highest_order; /* Each attempt has its own; 0: it has no alert key. */
+    uint64_t stated_s;                    /* The time that its sender gives it; 0: none. */
     uint8_t alert[WP_ALERT_SIZE], link_key[WP_ALERT_SIZE];
     bool has_link_key;
     struct message *next_keyed;
@@ -126,6 +127,7 @@ static struct message *submitted_add(const Wp__Header *header)
     if (header->alert.len == WP_ALERT_SIZE) {
         memcpy(message->alert, header->alert.data, WP_ALERT_SIZE);
         message->lowest_order = header->alert_order;
+        message->stated_s = MAX(header->alert_time_s, header->alert_seen_s);
     }
     if (header->link_key.len == WP_ALERT_SIZE) {
         memcpy(message->link_key, header->link_key.data, WP_ALERT_SIZE);
@@ -238,6 +240,9 @@ static bool passes_readers_on(const struct message *other, const struct message 
 {
     /* An order begins with a time, so orders cannot be compared once the operator has set the time. */
     bool may_precede = other->lowest_order < message->highest_order || sim_clocks_corrected();
+    if (other->stated_s && other->stated_s < message->stated_s) {
+        may_precede = true; /* A page that is published again after an outage can get the later order. */
+    }
     bool is_earlier = other->lowest_order && message->lowest_order && may_precede &&
                       memcmp(other->alert, message->alert, WP_ALERT_SIZE) == 0;
     bool is_same_order = other->has_link_key && message->has_link_key &&
