@@ -22,6 +22,7 @@
 #include "tests/sim/fairness.h"
 #include "tests/sim/net.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/phones/vault.h"
 #include "tests/sim/push.h"
 #include "tests/sim/replay.h"
 #include "tests/sim/rings.h"
@@ -215,6 +216,7 @@ static int reactors_create(struct sim_router *router)
             .directory_id = wp_store_directory_id(router->store),
             .start_id = start_id,
             .store = router->store,
+            .vault = sim_cluster.has_real_phones ? sim_vault(router->process.index) : NULL,
             .zmq_context = router->zap,
             .zap = router->zap,
             .keys = &router->keys,
@@ -307,7 +309,8 @@ static void router_run(void *context, uint64_t argument)
         sim_process_kill(&router->process, false);
         return;
     }
-    sim_chronicle_all("%s starts, boot=%llu", router->process.name, (unsigned long long)wp_store_boot(router->store));
+    sim_chronicle_all(
+        "%s starts, boot=%llu", router->process.name, (unsigned long long)wp_store_boot(router->store));
     for (uint32_t i = 0; i < SIM_REACTORS; i++) {
         wp_reactor_begin(router->reactors[i]);
     }
