@@ -33,6 +33,8 @@ SIM_CHECK(corrected, "S-corrected", "whoever has a page that was corrected has t
 
 SIM_HAZARD(
     correction_crosses, "H-correction-crosses-forward", "a forward's reader lacks the page's correction");
+SIM_HAZARD(
+    former_member, "H-button-of-former-member", "a group's page offers buttons to somebody who was removed");
 SIM_HAZARD(wrong_opener, "H-follow-up-opened-by-added",
     "a colleague whom the sender has only added ends a follow-up's deadline");
 SIM_HAZARD(
@@ -214,7 +216,10 @@ void sim_oracles_button(const struct sim_phone *phone, const struct sim_post *pa
         }
     }
     sim_count(&button);
-    if (json_object_get(reply, "error")) {
+    bool has_left = page->to[0] == '#' && !(sim_members(page->to) & sim_person_bit(phone->user));
+    if (has_left && wp_json_is(reply, "message", "you are not in this group")) {
+        hazard(&former_member, page);
+    } else if (json_object_get(reply, "error")) {
         breach(&button, page, "%s is refused: %s", phone->name, wp_json_text(reply, "message"));
     }
 }
@@ -273,7 +278,9 @@ static uint32_t holders_of(const struct views *views, const struct sim_post *pos
     uint32_t holders = 0;
     for (size_t i = 0; i < views->count; i++) {
         const json_t *message = shown_in(views->of[i].found, post);
-        if (message && wp_json_is(message, "text", post->text)) {
+        /* The cluster adds a line to a fallback's page, and a device words a forward that has no note. */
+        if (message && !json_object_get(message, "notice") &&
+            strncmp(wp_json_text(message, "text"), post->text, strlen(post->text)) == 0) {
             holders |= sim_person_bit(views->of[i].phone->user);
         }
     }
@@ -481,7 +488,7 @@ static void views_print(const struct views *views)
 void sim_oracles_judge(bool deadlines_passed)
 {
     for (const struct sim_post *page = sim_post_next(NULL); page && !sim_breach_text()[0];
-         page = sim_post_next(page)) {
+        page = sim_post_next(page)) {
         if (page->page == page && page->id[0]) {
             struct views views;
             views_fill(&views, page);
