@@ -26,14 +26,33 @@ __attribute__((format(printf, 2, 3))) static void line_append(struct line *line,
     }
 }
 
-json_t *sim_screen_find(struct sim_phone *phone, const struct sim_post *post)
+static json_t *id_find(struct sim_phone *phone, const char *id)
 {
-    const json_t *reply = sim_phone_ask(phone, "page", "{s:s}", "id", post->id);
+    const json_t *reply = sim_phone_ask(phone, "page", "{s:s}", "id", id);
     if (json_object_get(reply, "page")) {
         return json_deep_copy(reply);
     }
-    json_t *message = json_object_get(sim_phone_ask(phone, "message", "{s:s}", "id", post->id), "message");
+    json_t *message = json_object_get(sim_phone_ask(phone, "message", "{s:s}", "id", id), "message");
     return json_is_object(message) ? json_pack("{s:O}", "page", message) : NULL;
+}
+
+json_t *sim_screen_find(struct sim_phone *phone, const struct sim_post *post)
+{
+    json_t *found = id_find(phone, post->id);
+    if (found || post->is_from_system || !post->text[0]) {
+        return found;
+    }
+    /* A message that has waited for long on its writer's phone leaves under a new ID. */
+    const json_t *reply = sim_phone_ask(phone, "search", "{s:s}", "text", post->text);
+    for (size_t i = 0; i < wp_json_count(reply, "messages"); i++) {
+        const json_t *message = json_array_get(json_object_get(reply, "messages"), i);
+        if (sim_post_of(message) == post) {
+            char id[WP_UUID_TEXT_SIZE];
+            (void)snprintf(id, sizeof id, "%s", wp_json_text(message, "id"));
+            return id_find(phone, id);
+        }
+    }
+    return NULL;
 }
 
 bool sim_screen_offers(const json_t *page, const char *action)
@@ -99,6 +118,7 @@ static void text_append(struct line *line, const json_t *message)
 static void standing_append(struct line *line, const json_t *message)
 {
     const json_t *status = json_object_get(message, "status");
+    const json_t *caution = json_object_get(message, "caution");
     const json_t *reactions = json_object_get(message, "reactions");
     const char *alert = wp_json_string(json_object_get(message, "work"), "alert");
     if (status) {
@@ -107,8 +127,8 @@ static void standing_append(struct line *line, const json_t *message)
     if (json_object_get(status, "note")) {
         line_append(line, " (%s)", wp_json_text(status, "note"));
     }
-    if (json_object_get(message, "caution")) {
-        line_append(line, " | caution: %s", wp_json_text(json_object_get(message, "caution"), "text"));
+    if (caution && !wp_json_is(caution, "code", "written")) { /* "Written at" is only a time. */
+        line_append(line, " | caution: %s", wp_json_text(caution, "text"));
     }
     if (wp_json_true(message, "has_later_report")) {
         line_append(line, " | Later report exists");
@@ -145,6 +165,13 @@ void sim_screen_message(const struct sim_phone *phone, const json_t *message)
     message_print(phone->name, "", message);
 }
 
+void sim_screen_dated(const struct sim_phone *phone, const char *time, const json_t *message)
+{
+    char prefix[16];
+    (void)snprintf(prefix, sizeof prefix, "%s ", time);
+    message_print(phone->name, prefix, message);
+}
+
 void sim_screen_messages(const struct sim_phone *phone, const json_t *messages)
 {
     for (size_t i = 0; i < json_array_size(messages); i++) {
@@ -170,6 +197,48 @@ void sim_screen_page(const struct sim_phone *phone, const json_t *found)
     }
     if (buttons.size > 0) {
         sim_transcript_print("%s:   buttons:%s", phone->name, buttons.text);
+    }
+}
+
+static void draft_print(struct sim_phone *phone, const json_t *page)
+{
+    const json_t *reply = sim_phone_ask(phone, "draft", "{s:I}", "page", wp_json_number(page, "key"));
+    const char *text = wp_json_string(json_object_get(reply, "draft"), "text");
+    if (text) {
+        sim_transcript_print("%s:   draft: \"%s\"", phone->name, text);
+    }
+}
+
+void sim_screen_composer(struct sim_phone *phone, const json_t *found)
+{
+    for (size_t i = 0; i < wp_json_count(found, "to"); i++) {
+        const json_t *reader = json_array_get(json_object_get(found, "to"), i);
+        if (wp_json_true(reader, "off_duty")) {
+            sim_transcript_print(
+                "%s:   a reply goes to %s (off duty)", phone->name, wp_json_text(reader, "chat") + 1);
+        }
+    }
+    draft_print(phone, json_object_get(found, "page"));
+}
+
+void sim_screen_open_work(struct sim_phone *phone)
+{
+    const json_t *reply = sim_phone_ask(phone, "roles", "{}");
+    for (size_t i = 0; i < wp_json_count(reply, "roles"); i++) {
+        const json_t *role = json_array_get(json_object_get(reply, "roles"), i);
+        if (wp_json_true(role, "mine")) {
+            sim_transcript_print("%s: is warned: still holds %s", phone->name, wp_json_text(role, "chat"));
+        }
+    }
+    reply = sim_phone_ask(phone, "overview", "{}");
+    for (size_t i = 0; i < wp_json_count(reply, "pages"); i++) {
+        const json_t *page = json_array_get(json_object_get(reply, "pages"), i);
+        const json_t *work = json_object_get(page, "work");
+        bool is_unanswered =
+            wp_json_true(page, "mine") && wp_json_true(work, "open") && wp_json_true(work, "untaken");
+        if (is_unanswered || json_object_get(work, "hand_over")) {
+            message_print(phone->name, "is warned: ", page);
+        }
     }
 }
 

@@ -171,6 +171,14 @@ uint64_t sim_step_wall_ms(const char *time)
     return sim_wall_ms() + until_us(time_s) / 1000;
 }
 
+const char *sim_step_minute(uint64_t wall_ms)
+{
+    static char text[16];
+    unsigned time_s = (unsigned)((clock_us() / 1000 + wall_ms - sim_wall_ms()) / 1000 % DAY_S);
+    (void)snprintf(text, sizeof text, "%02u:%02u", time_s / 3600, time_s / 60 % 60);
+    return text;
+}
+
 static void sentence_run(const struct word *words)
 {
     for (size_t i = 0; i < sizeof verb_tables / sizeof verb_tables[0]; i++) {

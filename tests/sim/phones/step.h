@@ -52,6 +52,8 @@ void sim_step_run(const char *line);
 const char *sim_step_clock(void);
 /* The wall clock, in milliseconds, at which the story's clock next shows `time`. */
 uint64_t sim_step_wall_ms(const char *time);
+/* What the story's clock showed at this time of the wall clock, as HH:MM. Valid until the next call. */
+const char *sim_step_minute(uint64_t wall_ms);
 void sim_step_patterns_print(FILE *out);
 
 #endif

@@ -8,6 +8,9 @@
 #include "tests/sim/phones/transcript.h"
 #include "tests/sim/world.h"
 
+#define RING_US 500000U /* Equal pushes within this time are heard as one. */
+
+static json_t *ringing;     /* For each phone and title, when its last ring ends. */
 static json_t *group_chats; /* By their names in the story. */
 static json_t *announced;   /* A member for each phone and message that has asked for a sound. */
 
@@ -43,7 +46,12 @@ static void on_event(struct sim_phone *phone, const json_t *event)
 
 static void on_push(struct sim_phone *phone, const char *title)
 {
-    sim_transcript_ring("%s's phone rings: \"%s\"", phone->name, title);
+    char key[96];
+    (void)snprintf(key, sizeof key, "%s %s", phone->name, title);
+    if (sim_now_us() >= (uint64_t)wp_json_number(ringing, key)) {
+        sim_transcript_ring("%s's phone rings: \"%s\"", phone->name, title);
+        json_object_set_new(ringing, key, json_integer((json_int_t)sim_now_us() + RING_US));
+    }
     sim_oracles_push(phone, title);
 }
 
@@ -51,6 +59,7 @@ void sim_use_init(void)
 {
     group_chats = json_object();
     announced = json_object();
+    ringing = json_object();
     sim_phone_hooks.event = on_event;
     sim_phone_hooks.push = on_push;
 }

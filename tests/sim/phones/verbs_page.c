@@ -10,6 +10,9 @@
 #include "tests/sim/phones/use.h"
 #include "tests/sim/world.h"
 
+/* The headers of a JPEG of 8 by 8 pixels, in base64. A device checks no more. */
+#define PHOTO "/9j/wAALCAAIAAgBAREA/9oACAEBAAA/AAD/2Q=="
+
 static void field_copy(char *field, size_t size, const char *value)
 {
     (void)snprintf(field, size, "%s", value ? value : "");
@@ -26,6 +29,12 @@ static void post_write(
     struct sim_post *post = sim_post_add(&draft);
     sim_transcript_about(sim_post_origin(post));
     json_object_set_new(members, "text", json_string(post->text));
+    if (strcmp(request, "send") == 0) {
+        json_object_set_new(members, "ends_draft", json_true());
+    }
+    if (sim_step_has(step, "photo")) {
+        json_object_set_new(members, "photo", json_string(PHOTO));
+    }
     const json_t *reply = sim_phone_ask(step->phone, request, "o", members);
     if (sim_use_succeeded(step->phone, reply)) {
         const json_t *message = json_object_get(reply, "message");
@@ -107,6 +116,20 @@ static void page_show(const struct sim_step *step)
     json_t *found = page_open(step);
     if (found) {
         sim_screen_page(step->phone, found);
+        sim_screen_composer(step->phone, found);
+    }
+    page_close(step, found);
+}
+
+static void details_show(const struct sim_step *step)
+{
+    json_t *found = page_open(step);
+    const json_t *reply = found ? sim_phone_ask(step->phone, "details", "{s:I}", "key", key_of(found)) : NULL;
+    const json_t *people = json_object_get(json_object_get(reply, "message"), "people");
+    for (size_t i = 0; i < json_array_size(people); i++) {
+        const json_t *person = json_array_get(people, i);
+        sim_transcript_print("%s: %s | %s", step->phone->name, wp_json_text(person, "name"),
+            wp_json_text(json_object_get(person, "status"), "text"));
     }
     page_close(step, found);
 }
@@ -156,6 +179,16 @@ static void page_reply(const struct sim_step *step)
         }
         post_write(
             step, (struct sim_post){.kind = SIM_POST_REPLY, .page = step->post->page}, "send", members);
+    }
+    page_close(step, found);
+}
+
+static void page_draft(const struct sim_step *step)
+{
+    json_t *found = page_open(step);
+    if (found) {
+        sim_use_succeeded(step->phone, sim_phone_ask(step->phone, "draft", "{s:I, s:{s:s}}", "page",
+                                           key_of(found), "draft", "text", step->text));
     }
     page_close(step, found);
 }
@@ -230,6 +263,16 @@ static void chat_read(const struct sim_step *step)
     sim_use_end(phone);
 }
 
+static void chat_mute(const struct sim_step *step)
+{
+    sim_use_begin(step->phone);
+    sim_use_succeeded(step->phone, sim_phone_ask(step->phone, "preference", "{s:s, s:I}", "chat",
+                                       sim_use_address(sim_step_word(step, "ADDRESS")), "muted_until",
+                                       (json_int_t)sim_step_wall_ms(sim_step_word(step, "TIME"))));
+    sim_phone_subscribe(step->phone); /* The subscription tells the cluster what is muted. */
+    sim_use_end(step->phone);
+}
+
 static void text_search(const struct sim_step *step)
 {
     sim_use_begin(step->phone);
@@ -237,7 +280,10 @@ static void text_search(const struct sim_step *step)
     if (sim_use_succeeded(step->phone, reply) && wp_json_count(reply, "messages") == 0) {
         sim_transcript_print("%s: nothing is found", step->phone->name);
     }
-    sim_screen_messages(step->phone, json_object_get(reply, "messages"));
+    for (size_t i = 0; i < wp_json_count(reply, "messages"); i++) {
+        const json_t *message = json_array_get(json_object_get(reply, "messages"), i);
+        sim_screen_dated(step->phone, sim_step_minute((uint64_t)wp_json_number(message, "written")), message);
+    }
     sim_use_end(step->phone);
 }
 
@@ -257,15 +303,18 @@ static void list_show(const struct sim_step *step)
 
 const struct sim_verb sim_page_verbs[] = {
     {"LIST looks|look", list_show},
-    {"PHONE pages|texts ADDRESS [urgent|stat] TEXT [quoting POST] [as NAME]", message_send},
+    {"PHONE pages|texts ADDRESS [urgent|stat] TEXT [with a photo] [quoting POST] [as NAME]", message_send},
     {"PHONE opens POST", page_show},
+    {"PHONE opens the details of POST", details_show},
     {"PHONE takes|declines|finishes|hides POST", page_answer},
     {"PHONE writes on POST [urgent] [quietly] TEXT [as NAME]", page_reply},
+    {"PHONE begins to write on POST TEXT", page_draft},
     {"PHONE forwards POST to USER [TEXT] [as NAME]", page_forward},
     {"PHONE adds USER to POST [TEXT] [as NAME]", page_forward},
     {"PHONE withdraws|closes|likes POST", post_act},
     {"PHONE dismisses POST", warning_dismiss},
     {"PHONE reads ADDRESS", chat_read},
+    {"PHONE mutes ADDRESS until TIME", chat_mute},
     {"PHONE searches for TEXT", text_search},
     {0},
 };

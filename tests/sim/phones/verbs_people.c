@@ -48,6 +48,37 @@ static void duty_change(const struct sim_step *step)
     online_act(step, "duty", members);
 }
 
+/* What the app shows above the text field of a new message: a role's holder, and whether they are off duty.
+ */
+static void address_look_up(const struct sim_step *step)
+{
+    struct sim_phone *phone = step->phone;
+    const char *address = sim_step_word(step, "ADDRESS");
+    char user[32];
+    (void)snprintf(user, sizeof user, "%s", address);
+    sim_use_begin(phone);
+    if (address[0] == '%') {
+        const json_t *role = sim_use_ask_online(phone, "role", json_pack("{s:s}", "role", address));
+        (void)snprintf(user, sizeof user, "%s", wp_json_text(json_object_get(role, "holder"), "person"));
+        if (sim_use_succeeded(phone, role)) {
+            sim_transcript_print("%s: %s is held by %s", phone->name, address, user[0] ? user : "nobody");
+        }
+    }
+    if (user[0]) {
+        sim_phone_ask(phone, "profile", "{s:s}", "user", user);
+        sim_phones_settle();
+        const json_t *profile = sim_phone_ask(phone, "profile", "{s:s}", "user", user);
+        const char *cover = wp_json_string(profile, "cover");
+        if (wp_json_true(profile, "off_duty")) {
+            sim_transcript_print("%s: %s is off duty, covered by %s", phone->name, user,
+                cover ? cover + (cover[0] == '@') : "nobody");
+        } else {
+            sim_transcript_print("%s: no warning that %s is off duty", phone->name, user);
+        }
+    }
+    sim_use_end(phone);
+}
+
 static void group_change(const struct sim_step *step)
 {
     const char *name = sim_step_word(step, "GROUP");
@@ -85,6 +116,7 @@ const struct sim_verb sim_people_verbs[] = {
     {"PHONE takes the role ROLE", role_hand_over},
     {"PHONE hands the role ROLE to USER", role_hand_over},
     {"PHONE goes off|on duty [until TIME] [covered by COVER]", duty_change},
+    {"PHONE looks up ADDRESS", address_look_up},
     {"PHONE starts the group GROUP with LIST", group_change},
     {"PHONE adds|removes LIST to|from the group GROUP", group_change},
     {0},

@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "tests/sim/phones/hospital.h"
+#include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/step.h"
 #include "tests/sim/phones/transcript.h"
 #include "tests/sim/phones/use.h"
@@ -30,7 +31,7 @@ static void app_close(const struct sim_step *step)
 static void signal_lose(const struct sim_step *step)
 {
     if (number_of(step) > 0) {
-        sim_phone_signal_lose_after(step->phone, number_of(step), sim_step_has(step, "messages"));
+        sim_phone_signal_lose_after(step->phone, number_of(step), !sim_step_has(step, "packets"));
     } else {
         sim_phone_signal_set(step->phone, false);
     }
@@ -55,6 +56,9 @@ static void phone_enrol(const char *name, struct sim_enrolment enrolment)
     if (failure) {
         sim_transcript_print("%s: cannot enrol: %s", name, failure);
         phone->is_retired = true;
+    } else { /* The app shows its list, which makes the device fetch the names on it. */
+        sim_phones_settle();
+        sim_phone_ask(phone, "overview", "{}");
     }
     sim_use_end(phone);
 }
@@ -85,6 +89,10 @@ static void sign_out(const struct sim_step *step)
 {
     struct sim_phone *phone = step->phone;
     sim_use_begin(phone);
+    if (!sim_step_has(step, "somebody") && !sim_step_has(step, "anyway")) {
+        sim_screen_open_work(phone);
+        sim_phones_settle();
+    }
     const json_t *reply = sim_phone_ask(phone, "sign-out", "{s:b}", "discard", sim_step_has(step, "anyway"));
     bool has_ended = json_object_get(reply, "connect") != NULL;
     if (sim_use_succeeded(phone, reply) && !has_ended) {
@@ -92,7 +100,7 @@ static void sign_out(const struct sim_step *step)
             (long long)wp_json_number(reply, "unsent"), (long long)wp_json_number(reply, "unreported"));
     }
     sim_use_end(phone);
-    if (has_ended) {
+    if (has_ended && !phone->stays_open) { /* An open app goes on trying to tell the cluster. */
         phone_retire(phone);
     }
 }
@@ -100,12 +108,13 @@ static void sign_out(const struct sim_step *step)
 const struct sim_verb sim_phone_verbs[] = {
     {"PHONE keeps the app open", app_open},
     {"PHONE puts the phone away", app_close},
-    {"PHONE loses the signal [after NUMBER packets|messages]", signal_lose},
+    {"PHONE loses the signal [after NUMBER packets|message|messages]", signal_lose},
     {"PHONE has a signal again", signal_regain},
     {"PHONE loses power [after NUMBER writes]", power_lose},
     {"PHONE replaces the phone", phone_replace},
     {"NAME enrols", phone_add},
     {"NAME signs in on a shared phone", phone_add},
     {"PHONE signs out [anyway]", sign_out},
+    {"somebody signs PHONE out", sign_out},
     {0},
 };
