@@ -11,29 +11,33 @@
 #include "proto/frame.h"
 #include "tests/sim/phones/hospital.h"
 #include "tests/sim/phones/oracles.h"
+#include "tests/sim/phones/review.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/step.h"
 #include "tests/sim/phones/transcript.h"
 #include "tests/sim/phones/use.h"
+#include "tests/sim/phones/verdict.h"
 #include "tests/sim/world.h"
 
 #define PEOPLE 5U
 #define TURNS_PER_SECOND 2U
 #define DEADLINE_S 60U
-#define DEADLINE_MARGIN_S 15U
+#define REST_S 135U /* Every deadline has passed, and a declined STAT has stopped waiting for its cover. */
 #define CLUSTER_FAULTS                                                                                       \
-    (SIM_FAULT_KILL | SIM_FAULT_KILL_ALL | SIM_FAULT_PAUSE | SIM_FAULT_CUT | SIM_FAULT_SLOW |                \
-        SIM_FAULT_TRANSFER)
+    (SIM_FAULT_ALLOCATIONS | SIM_FAULT_KILL | SIM_FAULT_KILL_ALL | SIM_FAULT_PAUSE | SIM_FAULT_CUT |         \
+        SIM_FAULT_SLOW | SIM_FAULT_TRANSFER)
 
 static const char *const people[PEOPLE] = {"ana", "nina", "omar", "priya", "tom"};
 static const char *const lanes[] = {"", " urgent", " urgent", " urgent", " stat", " stat"};
 
 static struct {
-    bool is_calm;
-    uint32_t results, forwards, mishaps, leavers; /* Per mille of the turns. Each day has its own mix, so that rare acts meet. */
+    bool is_calm, has_shifts;
+    uint32_t results, forwards, additions, mishaps,
+        leavers;     /* Per mille of the turns. Each day has its own mix, so that rare acts meet. */
     uint32_t absent; /* These people have put their phones away for the rest of the day. */
     unsigned post_count;
-    const struct sim_post *focus; /* The page that somebody has acted on last. Races need several acts on one page. */
+    const struct sim_post
+        *focus; /* The page that somebody has acted on last. Races need several acts on one page. */
 } day;
 
 __attribute__((format(printf, 1, 2))) static void play(const char *format, ...)
@@ -56,7 +60,7 @@ static const char *anybody(void)
 static const char *somebody_else(const char *user)
 {
     const char *other = anybody();
-    while (strcmp(other, user) == 0) {
+    while (sim_person_bit(other) == sim_person_bit(user)) {
         other = anybody();
     }
     return other;
@@ -74,6 +78,9 @@ static const char *any_address(const char *sender)
     if (choice < 3 && !(sim_members("%medicine") & sim_person_bit(sender))) {
         return "%medicine";
     }
+    if (choice == 4 && (sim_members(sim_use_address("ward")) & sim_person_bit(sender))) {
+        return "ward";
+    }
     return choice == 3 ? "#pharmacy" : somebody_else(sender);
 }
 
@@ -82,6 +89,7 @@ static void page_send(const char *user)
     const char *address = any_address(user);
     unsigned number = ++day.post_count;
     play("%s pages %s%s \"Page %u\" as p%u", user, address, any_lane(), number, number);
+    day.focus = sim_post_labelled(sim_text("p%u", number));
 }
 
 /* A post of the laboratory that has not been corrected or cancelled, or NULL. */
@@ -101,11 +109,23 @@ static const struct sim_post *any_result(void)
     return chosen;
 }
 
-static void result_correct(const struct sim_post *result)
+/* `earlier` is the result that it corrects or follows, or NULL. Only some orders have later reports. */
+static void result_send(const struct sim_post *earlier, bool corrects)
 {
     unsigned number = ++day.post_count;
-    play("lab reports to %s urgent \"Correction %u\" with key %s as p%u", result->to, number,
-        result->alert_key, number);
+    char key[32];
+    char order[48] = "";
+    (void)snprintf(key, sizeof key, "%s", corrects ? earlier->alert_key : sim_text("k%u", number));
+    if (earlier && earlier->link_key[0]) {
+        (void)snprintf(order, sizeof order, " of order %s", earlier->link_key);
+    } else if (!earlier && sim_chance(200)) {
+        (void)snprintf(order, sizeof order, " of order o%u", number);
+    }
+    const char *address = earlier ? earlier->to : any_address("lab");
+    const char *lane = !earlier && sim_chance(400) ? "stat" : "urgent";
+    play(
+        "lab reports to %s %s \"Result %u\" with key %s%s as p%u", address, lane, number, key, order, number);
+    day.focus = sim_post_labelled(sim_text("p%u", number));
 }
 
 static void laboratory_turn(void)
@@ -113,14 +133,10 @@ static void laboratory_turn(void)
     const struct sim_post *result = any_result();
     if (result && sim_chance(100)) {
         play("lab cancels %s", result->label);
-    } else if (result && sim_chance(result == day.focus ? 800 : 300)) {
-        result_correct(result);
+    } else if (result && sim_chance(result == day.focus ? 700 : 300)) {
+        result_send(result, !result->link_key[0] || sim_chance(400));
     } else {
-        const char *address = any_address("lab");
-        unsigned number = ++day.post_count;
-        play("lab reports to %s %s \"Result %u\" with key k%u as p%u", address,
-            sim_chance(400) ? "stat" : "urgent", number, number, number);
-        day.focus = sim_post_labelled(sim_text("p%u", number));
+        result_send(NULL, false);
     }
 }
 
@@ -144,6 +160,9 @@ static void reply_write(const char *user, const struct sim_post *post)
 {
     unsigned number = ++day.post_count;
     play("%s writes on %s \"Reply %u\" as r%u", user, post->label, number, number);
+    if (sim_chance(50) && sim_post_labelled(sim_text("r%u", number))) {
+        play("%s withdraws r%u", user, number);
+    }
 }
 
 /* The reader is somebody who has nothing to do with the page yet. */
@@ -158,6 +177,9 @@ static void page_pass(const char *user, const struct sim_post *post, bool adds)
     } else {
         play("%s forwards %s to %s \"Note %u\" as f%u", user, post->label, reader, number, number);
     }
+    if (sim_chance(day.is_calm ? 400 : 50) && sim_post_labelled(sim_text("f%u", number))) {
+        play("%s withdraws f%u", user, number);
+    }
 }
 
 static void page_act(const char *user, const json_t *page)
@@ -165,8 +187,10 @@ static void page_act(const char *user, const json_t *page)
     const struct sim_post *post = sim_post_of(page);
     bool is_mine = wp_json_true(page, "mine");
     uint64_t choice = sim_random(100);
+    bool may_pass = sim_chance(is_mine ? day.additions : day.forwards) &&
+                    __builtin_popcount(post->forwarded) < 2 - is_mine;
     day.focus = post;
-    if (sim_screen_offers(page, "forward") && sim_chance(day.forwards) && __builtin_popcount(post->forwarded) < 2) {
+    if (sim_screen_offers(page, "forward") && may_pass) {
         page_pass(user, post, is_mine && sim_chance(750));
     } else if (choice < 30 && sim_screen_offers(page, "take")) {
         play("%s takes %s", user, post->label);
@@ -200,6 +224,9 @@ static void mishap(const char *user)
 static void person_turn(const char *user)
 {
     struct sim_phone *phone = sim_phone_find(user);
+    if (!phone) {
+        return;
+    }
     if ((!phone->has_signal || phone->packets_left > 0) && sim_chance(600)) {
         play("%s has a signal again", user);
     }
@@ -274,14 +301,37 @@ static const char *next_person(void)
     return user;
 }
 
+/* She takes another shared phone, and gets her history on it. */
+static void shift_change(void)
+{
+    if (sim_phone_find("nina")) {
+        play("nina signs out anyway");
+    }
+    if (!sim_phone_find("nina")) {
+        play("nina signs in on a shared phone");
+    }
+}
+
+static void group_change(void)
+{
+    bool is_member = sim_members(sim_use_address("ward")) & sim_person_bit("tom");
+    play("ana %s the group ward", is_member ? "removes tom from" : "adds tom to");
+}
+
 static void turn(void)
 {
     if (sim_chance(day.results)) {
         laboratory_turn();
-    } else if (sim_chance(50)) {
+    } else if (day.has_shifts && sim_chance(80)) {
+        shift_change();
+    } else if (sim_chance(20)) {
+        group_change();
+    } else if (sim_chance(day.focus && day.focus->to[0] == '%' ? 120 : 20)) {
         play("operator gives %%medicine to %s", anybody());
     } else {
-        person_turn(next_person());
+        const char *user = next_person();
+        bool is_at_desk = strcmp(user, "omar") == 0 && sim_phone_find("omar/desk") && sim_chance(400);
+        person_turn(is_at_desk ? "omar/desk" : user);
     }
     if (day.is_calm) {
         everybody_answer();
@@ -292,10 +342,23 @@ static void ward_set_up(void)
 {
     play("policy urgent_deadline_s is %u", DEADLINE_S);
     play("policy stat_deadline_s is %u", DEADLINE_S / 2);
-    if (sim_chance(300)) {
+    bool has_history = sim_chance(400);
+    day.has_shifts = has_history && !day.is_calm && sim_chance(600);
+    if (has_history) {
         play("policy history_hours is 72");
     }
-    play("staff ana nina omar priya tom");
+    play("staff ana omar priya tom");
+    if (day.has_shifts) {
+        play("policy shift_hours is 12");
+        play("staff nina without phones");
+        play("nina signs in on a shared phone");
+    } else {
+        play("staff nina");
+    }
+    if (sim_chance(300)) {
+        play("omar/desk enrols");
+    }
+    play("ana starts the group ward with nina omar");
     play("system lab");
     play("role %%medicine held by omar then priya");
     play("team #pharmacy of priya tom");
@@ -309,20 +372,20 @@ static void ward_set_up(void)
 static void judge_at_rest(void)
 {
     sim_transcript_line("# Everything is repaired, every phone catches up, and every deadline passes.");
-    sim_oracles_rest();
+    sim_review_rest();
     for (struct sim_phone *phone = sim_phone_next(NULL); phone; phone = sim_phone_next(phone)) {
         sim_phone_sleep(phone);
     }
-    sim_hospital_wait((DEADLINE_S + DEADLINE_MARGIN_S) * UINT64_C(1000000));
-    sim_oracles_rest();
-    sim_oracles_judge(true);
+    sim_hospital_wait(REST_S * UINT64_C(1000000));
+    sim_review_rest();
+    sim_review_judge(true);
 }
 
 /* The day's lines about the breached page, and then what the cluster did with it. */
 static void story_write(struct sim_result *result)
 {
     static char steps[SIM_STORY_SIZE];
-    char *lines = sim_transcript_text(0, sim_oracles_subject());
+    char *lines = sim_transcript_text(0, sim_verdict_subject());
     size_t excess = strlen(lines) > SIM_STORY_SIZE / 2 ? strlen(lines) - SIM_STORY_SIZE / 2 : 0;
     sim_chronicle_story(result->breach, steps);
     (void)snprintf(
@@ -338,7 +401,8 @@ void sim_day_run(const struct sim_options *options, struct sim_result *ret_resul
         faults = 0;
     }
     day.results = sim_chance(500) ? 400 : 50;
-    day.forwards = sim_chance(600) ? 700 : 150;
+    day.forwards = sim_chance(day.results > 100 ? 800 : 300) ? 700 : 50;
+    day.additions = sim_chance(600) ? 700 : 100;
     if (!day.is_calm) {
         day.mishaps = sim_chance(500) ? 800 : 100;
         day.leavers = sim_chance(500) ? 700 : 0;

@@ -39,8 +39,10 @@ void sim_person_add(const char *user)
 
 uint32_t sim_person_bit(const char *name)
 {
+    name += name[0] == '@';
+    size_t size = strcspn(name, "/");
     for (uint32_t i = 0; i < person_count; i++) {
-        if (strcasecmp(people[i], name + (name[0] == '@')) == 0) {
+        if (strlen(people[i]) == size && strncasecmp(people[i], name, size) == 0) {
             return 1U << i;
         }
     }
@@ -84,12 +86,16 @@ static void named_extend(void)
     for (struct sim_post *post = posts; post < posts + post_count; post++) {
         struct sim_post *page = post->page;
         page->named |= sim_person_bit(post->writer) | sim_members(post->to);
+        if (!post->is_withdrawn) {
+            page->dropped &= ~sim_members(post->to);
+        }
         if (post != page) {
             continue;
         }
         /* A page below STAT leaves its address only if it is a system's, or if nobody else holds its role. */
-        bool is_vacant = page->to[0] == '%' && (sim_members(page->to) & ~sim_person_bit(page->writer)) == 0;
-        if (strcmp(page->lane, "stat") == 0 || page->is_from_system || is_vacant) {
+        page->was_vacant |=
+            page->to[0] == '%' && (sim_members(page->to) & ~sim_person_bit(page->writer)) == 0;
+        if (strcmp(page->lane, "stat") == 0 || page->is_from_system || page->was_vacant) {
             page->named |= covering(page->to, 0) | covering("*", 0);
         }
     }
@@ -133,6 +139,13 @@ struct sim_post *sim_post_add(const struct sim_post *post)
     if (!added->page) {
         added->page = added;
     }
+    unsigned age = 0;
+    for (const struct sim_post *earlier = added->page; earlier < added && age < 64; earlier++) {
+        if (earlier->page == added->page) {
+            added->follows |= (uint64_t)((earlier->openers & sim_person_bit(added->writer)) != 0) << age++;
+        }
+    }
+    added->former_readers = added->page->dropped;
     added->is_to_named = added->page != added && (added->page->named & sim_person_bit(added->to));
     added->is_to_taker = added->page != added && (added->page->takers & sim_person_bit(added->to));
     for (struct sim_post *earlier = posts; earlier < added && added->alert_key[0]; earlier++) {
@@ -143,6 +156,14 @@ struct sim_post *sim_post_add(const struct sim_post *post)
     }
     named_extend();
     return added;
+}
+
+void sim_post_withdraw(struct sim_post *post)
+{
+    post->is_withdrawn = true;
+    if (post->kind == SIM_POST_FORWARD && !post->is_to_named) {
+        post->page->dropped |= sim_person_bit(post->to);
+    }
 }
 
 struct sim_post *sim_post_next(const struct sim_post *post)
@@ -187,4 +208,15 @@ const struct sim_post *sim_post_origin(const struct sim_post *post)
         }
     }
     return origin;
+}
+
+const struct sim_post *sim_forward_find(
+    const struct sim_post *page, bool (*is_meant)(const struct sim_post *))
+{
+    for (const struct sim_post *post = sim_post_next(page); post; post = sim_post_next(post)) {
+        if (post->kind == SIM_POST_FORWARD && (!page || post->page == page) && is_meant(post)) {
+            return post;
+        }
+    }
+    return NULL;
 }

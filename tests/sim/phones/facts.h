@@ -20,8 +20,11 @@ struct sim_post {
     enum { SIM_POST_FIRST, SIM_POST_REPLY, SIM_POST_FORWARD } kind;
     struct sim_post *page; /* What it replies to or forwards. A first post names itself. */
     uint64_t written_us;
-    uint32_t openers; /* Who has opened it. */
+    uint32_t openers;   /* Who has opened it. */
     uint32_t receivers; /* On whose phones it has been. */
+    uint64_t follows;   /* A bit for each earlier post of its page, by age, that its writer had opened. */
+    uint32_t former_readers; /* Who had lost its page, through a withdrawn forward, when it was written. */
+    bool is_linked;          /* Its writer's phone has reported that the cluster has it. */
     bool is_withdrawn;
     bool is_to_named;  /* It forwards the page to somebody who was named for it already. */
     bool is_to_taker;  /* Likewise, to somebody who had taken it. */
@@ -29,21 +32,25 @@ struct sim_post {
 
     /* The rest is only for a first post. */
     bool is_from_system;
+    bool was_vacant; /* At some time, nobody but its sender has held its role. */
     char alert_key[32], link_key[32];
     struct sim_post *correction; /* The next page with its alert key. */
     uint32_t named;              /* Who may get its texts. */
     uint32_t takers;             /* Who has tapped Take or Done. */
+    uint32_t dropped;            /* Who had it only through a forward that was withdrawn. */
+    uint32_t answerers;          /* Who has tapped any button. */
     uint32_t added;              /* Whom its sender has only added. */
     uint32_t forwarded;          /* To whom anybody has forwarded it. */
     uint64_t ended_us;           /* When its sender last ended it; 0: never. */
 };
 
 void sim_person_add(const char *user);
-/* Takes a username or a display name, with or without "@". Returns 0 for anybody else. */
+/* Takes a username, an address, a display name or the name of a phone. Returns 0 for anybody else. */
 uint32_t sim_person_bit(const char *name);
 
 /* Copies a post, which then lives until the run ends. A NULL `page` makes it a first post. */
 struct sim_post *sim_post_add(const struct sim_post *post);
+void sim_post_withdraw(struct sim_post *post);
 /* Iterates in the order of writing; begin with NULL. */
 struct sim_post *sim_post_next(const struct sim_post *post);
 /* These return NULL if there is none. */
@@ -52,6 +59,10 @@ struct sim_post *sim_post_labelled(const char *label);
 struct sim_post *sim_post_of(const json_t *message);
 /* The first page of the series of corrections that `post` belongs to. */
 const struct sim_post *sim_post_origin(const struct sim_post *post);
+
+/* The first forward of `page`, or with NULL of any page, for which `is_meant` holds. */
+const struct sim_post *sim_forward_find(
+    const struct sim_post *page, bool (*is_meant)(const struct sim_post *));
 
 /* Who holds a role, or belongs to a team or group. */
 uint32_t sim_members(const char *address);

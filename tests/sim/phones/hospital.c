@@ -76,7 +76,8 @@ static void authority_create(void)
 static void stat_deadline_set(void)
 {
     for (unsigned attempt = 0; attempt < 100 && sim_run_until(sim_now_us() + 100000); attempt++) {
-        const json_t *answer = sim_admin("POST", json_pack("{s:s}", "value", "120"), "/v1/policies/stat_deadline_s");
+        const json_t *answer =
+            sim_admin("POST", json_pack("{s:s}", "value", "120"), "/v1/policies/stat_deadline_s");
         if (!json_object_get(answer, "error")) {
             return;
         }

@@ -64,7 +64,8 @@ void sim_phone_wake(struct sim_phone *phone);
 void sim_phone_sleep(struct sim_phone *phone);
 /* Without a signal, packets vanish, and neither side is told. */
 void sim_phone_signal_set(struct sim_phone *phone, bool has_signal);
-/* The signal is lost after this many further packets in either direction, or messages that the phone sends. */
+/* The signal is lost after this many further packets in either direction, or messages that the phone sends.
+ */
 void sim_phone_signal_lose_after(struct sim_phone *phone, uint32_t packets, bool counts_messages);
 /* The signal is lost now, and returns after a second. It may be called from a hook. */
 void sim_phone_interrupt(struct sim_phone *phone);

@@ -16,11 +16,12 @@
 #include "tests/sim/counters.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/phones/hospital.h"
-#include "tests/sim/phones/oracles.h"
+#include "tests/sim/phones/review.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/step.h"
 #include "tests/sim/phones/transcript.h"
 #include "tests/sim/phones/use.h"
+#include "tests/sim/phones/verdict.h"
 #include "tests/sim/world.h"
 
 #define KNOWN_FAULT "known fault: "
@@ -144,8 +145,8 @@ static void lines_play(bool forks)
 /* Everybody's list and every page, once all phones have caught up. Returns NULL after a breach. */
 static char *screens_text(void)
 {
-    sim_oracles_rest();
-    sim_oracles_judge(false);
+    sim_review_rest();
+    sim_review_judge(false);
     if (sim_breach_text()[0]) {
         return NULL;
     }
@@ -203,7 +204,7 @@ static void play(bool forks)
         printf("%s:%u: %s%s%s\n", story.path, story.line_number, story.cut, story.cut[0] ? ": " : "",
             sim_breach_text());
         if (!story.cut[0]) {
-            (void)fputs(sim_transcript_text(0, sim_oracles_subject()), stdout);
+            (void)fputs(sim_transcript_text(0, sim_verdict_subject()), stdout);
         }
         process_end(false);
     }

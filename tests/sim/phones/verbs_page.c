@@ -225,7 +225,7 @@ static void post_act(const struct sim_step *step)
         }
     }
     if (found && sim_step_has(step, "withdraws")) {
-        step->post->is_withdrawn = true;
+        sim_post_withdraw(step->post);
     } else if (found && sim_step_has(step, "closes")) {
         step->post->ended_us = sim_now_us();
     }
