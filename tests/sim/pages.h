@@ -25,6 +25,7 @@ struct sim_page {
     Wp__Purpose purpose;
     bool to_team, to_role, skips_fallback, has_choice, has_key, from_person, is_plain, is_update, expires;
     bool has_deadline, reroutes_unopened; /* The policies of its home when it was sent. */
+    bool has_stayed;                      /* It was counted for not following its address. */
     uint32_t level, home, sealed_for;
     uint32_t first_holder; /* Who held its role when it was sent. */
     uint32_t planned;      /* For whom its sender makes held key parts. */
@@ -41,7 +42,6 @@ struct sim_page {
     bool is_accepted, is_unreachable; /* What a submit was answered. */
     bool is_misdated;                 /* It is refused for its id, and is still its key's page. */
     bool is_replaced, is_recalled, is_delayed, is_lost, is_warned;
-    bool has_stayed;   /* It was counted for not following its address. */
     uint64_t ended_us; /* When its sender heard that it is answered, closed, recalled or replaced. */
 
     /* Each person's first report of opening it, and last Take and Can't. */
