@@ -79,7 +79,7 @@ wp_bug_test(test_sim_bug_LOWEST_SHARD_SERVED_FIRST LOWEST_SHARD_SERVED_FIRST
   COMMAND wardpost-sim --faults default,narrow --seed 1 --count 60)
 # The same with on-call roles.
 math(EXPR role_seeds "${sim_seeds} / 4")
-wp_sim_expect(expect I40-not-early I40-order I41-deleted I41-device I41-held-removed I41-named-key I41-named-link I41-step
+wp_sim_expect(expect I40-not-early I40-order I41-deleted I41-device I41-held-removed I41-named-key I41-step
   I42-no-step I43-holder I43-routed I43-told I44-order I44-true I45-text)
 wp_test(test_sim_roles COMMAND wardpost-sim --faults default,roles --seed 1 --count ${role_seeds} ${expect} TIMEOUT 600)
 foreach(bug ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED STEPS_OUTLAST_ANSWER
@@ -94,10 +94,9 @@ if(WP_BUG_TESTS)
   set_tests_properties(test_sim_breach_story PROPERTIES PASS_REGULAR_EXPRESSION
     "I41 at [^\n]* page [-0-9a-f]+.*story of page [-0-9a-f]+.*[*] lab submits it.*[*] shard .: COVER .*[*] the mailbox of [^ ]+ gets a notice")
 endif()
-# The rules of feature level 5: openings, forwards and linked messages.
-foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST)
-  wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --level 5 --faults teams,roles --seconds 20 --seed 1 --count 40)
-endforeach()
+# The rules of feature level 5.
+wp_bug_test(test_sim_bug_STORING_ENDS_PAGE STORING_ENDS_PAGE
+  COMMAND wardpost-sim --level 5 --faults teams,roles --seconds 20 --seed 1 --count 40)
 wp_bug_test(test_sim_bug_DEFERRED_TEXT_NOT_READ DEFERRED_TEXT_NOT_READ
   COMMAND wardpost-sim --level 5 --faults teams,roles --seconds 20 --seed 1 --count 40)
 # The rules of feature level 4, in a ward that has time to work.
@@ -213,6 +212,37 @@ foreach(bug REPLAY_TAKES_UNREADABLE HISTORY_NOT_KEPT MAILBOX_PART_NOT_STORED)
   wp_bug_test(test_sim_bug_${bug} ${bug} COMMAND wardpost-sim --faults default,history --seed 1 --count 40)
 endforeach()
 
-# Stories (stories/README.md). Their variants with a cut after each packet take minutes, and run only in the release build.
+# Real phones (sim/phones/README.md). The days must reach every check, and find three known faults without being led to them.
+set(days --faults phones --seconds 15 --seed 1)
+wp_test(test_sim_phones COMMAND wardpost-sim --faults default,allocations,phones --seed 1 --count ${together_seeds})
+wp_test(test_sim_phones_repeat COMMAND wardpost-sim --faults default,phones --seconds 5 --seed 3 --count 2 --digest --twice)
+if(sim_seeds EQUAL 100)
+  wp_test(test_sim_phones_days COMMAND wardpost-sim ${days} --count 150
+    --expect S-,I41-named-link,H-correction-crosses-forward,H-follow-up-opened-by-added,H-forward-not-delivered,H-forward-alarms-writer)
+  set_property(TEST test_sim_phones_days APPEND PROPERTY LABELS slow)
+endif()
+foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST UNNAMED_COVER_CALLED)
+  wp_bug_test(test_sim_phones_bug_${bug} ${bug} COMMAND wardpost-sim ${days} --count 150)
+endforeach()
+if(WP_BUG_TESTS)
+  # A breach prints what people did, what their screens show, and what the cluster did.
+  wp_test(test_sim_phones_breach_story COMMAND wardpost-sim ${days} --count 150 ENV WP_BUG=FORWARD_NEVER_RETURNS)
+  set_tests_properties(test_sim_phones_breach_story PROPERTIES PASS_REGULAR_EXPRESSION
+    "S-returned at.*\n[a-z/]+ (forwards|adds) .*The screens at rest.*Waiting for.*story of page.*FORWARDED")
+endif()
+
+# Stories (stories/README.md). Their variants with a cut after each packet take minutes, so only CI runs them, in the release build.
 file(GLOB stories CONFIGURE_DEPENDS stories/*.story)
 wp_test(test_stories COMMAND wardpost-sim story ${stories})
+if(sim_seeds EQUAL 100)
+  foreach(series IN ITEMS case move paging shared ward)
+    set(members ${stories})
+    list(FILTER members INCLUDE REGEX "/${series}-[^/]*$")
+    list(REMOVE_ITEM stories ${members})
+    wp_test(test_stories_cut_${series} COMMAND wardpost-sim story --cuts ${members})
+    set_property(TEST test_stories_cut_${series} APPEND PROPERTY LABELS slow)
+  endforeach()
+  if(stories)
+    message(FATAL_ERROR "The name of a story must begin with one of the series in tests/sim.cmake: ${stories}")
+  endif()
+endif()

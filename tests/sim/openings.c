@@ -4,7 +4,6 @@
 
 #include "proto/intake.h"
 #include "tests/sim/counters.h"
-#include "tests/sim/links.h"
 #include "tests/sim/rota.h"
 #include "tests/sim/screens.h"
 #include "tests/sim/staff.h"
@@ -84,13 +83,6 @@ struct sim_order *sim_openings_report(int place)
     while (queue->next < queue->count) {
         const uint8_t *id = queue->ids[queue->next++];
         struct sim_page *page = sim_page_find(id);
-        const struct sim_page *named;
-        struct sim_act *act = sim_links_opening(id, place, &named);
-        if (act && !act->order) {
-            struct sim_order *order = read_order(place, named, id);
-            *act = sim_act_make(order);
-            return order;
-        }
         bool is_reported = page && (page->lane != WP__LANE__ROUTINE || page->to_role || page->has_key);
         if (is_reported && !page->opened[place].order) {
             struct sim_order *order = read_order(place, page, page->id);

@@ -10,8 +10,6 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
-#include "tests/sim/forwards.h"
-#include "tests/sim/links.h"
 #include "tests/sim/narrator.h"
 #include "tests/sim/openings.h"
 #include "tests/sim/staff.h"
@@ -293,12 +291,6 @@ static void receipt_take(const struct wp_machine *machine, const struct wp_ended
     bool is_senders = page && wp_slice_equal(receipt->sender, wp_text_slice(page->sender));
     if (receipt->state == WP__RECEIPT_STATE__UNOPENED && is_senders) {
         sim_openings_warned(page, now_ms);
-    } else if (receipt->state == WP__RECEIPT_STATE__UNOPENED && page) {
-        sim_forwards_warned(page, receipt);
-    } else if (receipt->state == WP__RECEIPT_STATE__UNOPENED) {
-        sim_links_warned(receipt->id, now_ms);
-    } else if (receipt->state == WP__RECEIPT_STATE__RETURNED && page) {
-        sim_forwards_returned(page, receipt, now_ms);
     }
     if (is_senders) {
         receipt_note(page, receipt);

@@ -11,12 +11,10 @@
 #include "tests/sim/disaster.h"
 #include "tests/sim/edge.h"
 #include "tests/sim/fairness.h"
-#include "tests/sim/forwards.h"
 #include "tests/sim/groups.h"
 #include "tests/sim/history.h"
 #include "tests/sim/holder.h"
 #include "tests/sim/keys.h"
-#include "tests/sim/links.h"
 #include "tests/sim/net.h"
 #include "tests/sim/openings.h"
 #include "tests/sim/operator.h"
@@ -127,10 +125,6 @@ static void unfinished(void)
         sim_breach("I21", "%s", sim_salvage_unfinished());
     } else if (sim_ward_unfinished() && sim_openings_unfinished()) {
         sim_breach("I46", "%s", sim_openings_unfinished());
-    } else if (sim_ward_unfinished() && sim_forwards_unfinished()) {
-        sim_breach("I47", "%s", sim_forwards_unfinished());
-    } else if (sim_ward_unfinished() && sim_links_unfinished()) {
-        sim_breach("I48", "%s", sim_links_unfinished());
     } else if (sim_ward_unfinished()) {
         sim_breach("I19", "%s", sim_ward_unfinished());
     } else if (sim_unreached_unfinished()) {
@@ -295,8 +289,6 @@ void sim_run(const struct sim_options *options, struct sim_result *result)
     sim_unreached_begin();
     sim_staff_begin();
     sim_openings_begin();
-    sim_forwards_begin();
-    sim_links_begin();
     sim_role_notices_begin();
     sim_rota_begin(kinds & SIM_FAULT_ROLES);
     bool groups = kinds & SIM_FAULT_GROUPS;

@@ -16,7 +16,6 @@
 #include "tests/sim/clocks.h"
 #include "tests/sim/counters.h"
 #include "tests/sim/keys.h"
-#include "tests/sim/links.h"
 #include "tests/sim/staff.h"
 #include "tests/sim/stat.h"
 #include "tests/sim/world.h"
@@ -26,7 +25,6 @@
 #define KEYS_MAX 8U
 #define RECENT_ITEMS 32U
 #define REPLACEMENT_HELD_MS 60000U
-#define FORWARDS_MAX 256U
 #define OVERLOOKED_PER_MILLE 250U
 
 SIM_CHECK(late_text_owed, "I45-late-text",
@@ -42,8 +40,8 @@ SIM_HAZARD(member_without_text, "member-without-text",
 
 /* An envelope in a mailbox. */
 struct content {
-    struct sim_sight *sight; /* Of the page or linked message that it is, or that it is a notice of. */
-    bool is_notice, is_plain, is_link, is_forward;
+    struct sim_sight *sight; /* Of the page that it is, or that it is a notice of. */
+    bool is_notice, is_plain;
     bool is_call;                      /* It is for a cover, or for a reader of an earlier page. */
     uint32_t missed;                   /* Whom it names for not having opened a correction. */
     bool is_for_reader, is_for_holder; /* Of a replaced page, and of a role or its step. */
@@ -64,8 +62,7 @@ struct item {
 struct owner {
     struct content mailbox[WP_LANE_COUNT][POSITIONS_MAX];
     struct item items[ITEMS_MAX];
-    struct content forwards[FORWARDS_MAX];
-    uint32_t item_count, forward_count;
+    uint32_t item_count;
 };
 
 static struct owner *owners[SIM_WARD_USERS];
@@ -136,10 +133,6 @@ static void content_read(
     uint8_t id[WP_UUID_SIZE];
     const char *reason = property_of(header, "wp-notice-reason");
     const char *about = property_of(header, "wp-notice-id");
-    content->is_link = strcmp(notice, "link") == 0;
-    if (content->is_link) {
-        about = property_of(header, "wp-notice-link");
-    }
     if (wp_uuid_parse(wp_text_slice(about), id)) {
         memcpy(id, header->message_id.data, WP_UUID_SIZE);
     }
@@ -205,10 +198,6 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
         if (!content->sight->queued_us[place]) {
             content->sight->queued_us[place] = sim_now_us();
         }
-        if (content->is_link) {
-            sim_staff_look(machine, machine->entry_index);
-            sim_links_queued(content->sight->id, place);
-        }
     }
     return WP_OK;
 }
@@ -250,8 +239,7 @@ void sim_screens_return(const uint8_t *id)
 static bool has_stored_text(const struct owner *owner, const struct item *item)
 {
     for (const struct item *other = owner->items; other < owner->items + owner->item_count; other++) {
-        if (other->content->sight == item->content->sight && other->phone == item->phone && other->has_text &&
-            !other->content->is_forward) {
+        if (other->content->sight == item->content->sight && other->phone == item->phone && other->has_text) {
             return true;
         }
     }
@@ -275,17 +263,6 @@ static void item_narrate(int place, const struct item *item, const char *verb)
 static bool is_overlooked(int place)
 {
     return place < SIM_WARD_NURSES && sim_stat_level() >= 5 && sim_chance(OVERLOOKED_PER_MILLE);
-}
-
-void sim_screens_forward(int place, uint32_t phone, const uint8_t *id)
-{
-    struct owner *owner = owner_get(place);
-    WP_ASSERT(owner->forward_count < FORWARDS_MAX && owner->item_count < ITEMS_MAX);
-    struct content *content = &owner->forwards[owner->forward_count++];
-    *content = (struct content){.sight = sight_get(id), .is_forward = true};
-    content->sight->forwarded |= 1U << place;
-    owner->items[owner->item_count++] = (struct item){
-        .content = content, .phone = phone, .has_text = true, .is_overlooked = is_overlooked(place)};
 }
 
 static void textless_count(const struct content *content, int place)
@@ -352,11 +329,10 @@ void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane
 
 static struct sim_screen screen_of(const struct owner *owner, const struct item *item)
 {
-    struct sim_screen screen = {.id = item->content->sight->id, .phone = item->phone, .is_forward = true};
+    struct sim_screen screen = {.id = item->content->sight->id, .phone = item->phone};
     for (const struct item *other = owner->items; other < owner->items + owner->item_count; other++) {
         bool same = other->content->sight == item->content->sight && other->phone == item->phone;
         screen.opened = screen.opened || (same && other->shown && other->has_text);
-        screen.is_forward = screen.is_forward && (!same || other->content->is_forward);
     }
     return screen;
 }
@@ -372,10 +348,8 @@ struct sim_screen sim_screens_show(int place, uint64_t phones)
         }
         item->shown = true;
         item_narrate(place, item, "shows");
-        if (!item->content->is_forward) {
-            item->content->sight->viewers |= 1U << place;
-            item->content->sight->readers |= (uint32_t)item->has_text << place;
-        }
+        item->content->sight->viewers |= 1U << place;
+        item->content->sight->readers |= (uint32_t)item->has_text << place;
         return screen_of(owner, item);
     }
     return (struct sim_screen){0};

@@ -18,7 +18,6 @@ struct sim_sight {
     uint32_t viewers;       /* They were shown its text or a notice of it. */
     uint32_t readers;       /* They were shown its text. */
     uint32_t keyed;         /* A phone of theirs for which it had a held part has stored something. */
-    uint32_t forwarded;     /* A phone of theirs has stored a forward, which counts in no other set. */
     uint32_t called;        /* A notice was queued for them as covers, or as readers of an earlier page. */
     uint64_t queued_us[SIM_WARD_USERS]; /* When the first copy or notice entered their mailbox. */
     uint32_t count;                     /* If it is the notice of a flood, it stands for so many pages */
@@ -39,7 +38,6 @@ struct sim_sight {
 struct sim_screen {
     const uint8_t *id; /* NULL: there is none. */
     uint32_t phone;
-    bool is_forward; /* This phone has only a forward of it. */
     bool opened;     /* This phone has shown the text, and not only a notice. */
 };
 
@@ -57,8 +55,6 @@ void sim_screens_return(const uint8_t *id);
  * had a held part for the phone, unless it takes the place of a copy that was fanned out, or the text has yet
  * to reach the home (I45). From level 6, that text must follow (unreached.c). */
 void sim_screens_store(int place, uint32_t phone, uint64_t key_id, Wp__Lane lane, uint64_t sequence);
-/* The phone stores a copy of the page that a colleague's phone has sent. */
-void sim_screens_forward(int place, uint32_t phone, const uint8_t *id);
 /* The person looks at one message that is new on these phones. From feature level 5, nurses overlook some
  * messages for good. */
 struct sim_screen sim_screens_show(int place, uint64_t phones);

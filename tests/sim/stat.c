@@ -485,9 +485,6 @@ static void answer_check(const struct page *page, const char *person, bool by_de
     const struct sim_sight *sight = sim_screens_sight(page->id);
     const char *id = sim_id_text(page->id);
     int place = sim_ward_place(wp_text_slice(person));
-    if (place >= 0 && !by_delivery && (sight->forwarded & page->takers) >> place & 1) {
-        return; /* They have read and taken a forward. */
-    }
     ending_count(page, by_delivery);
     if (place < 0 || !sight->phones[place]) {
         sim_breach("I18", "STAT %s counts as answered by somebody who never got it", id);

@@ -10,7 +10,6 @@
 #include "tests/sim/clocks.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/counters.h"
-#include "tests/sim/forwards.h"
 #include "tests/sim/openings.h"
 #include "tests/sim/pages.h"
 #include "tests/sim/rota.h"
@@ -123,17 +122,16 @@ static bool has_right_receipts(const struct sim_page *page)
 }
 
 /* Who acknowledged a STAT that this page corrects. An urgent correction is also owed to whoever has opened an
- * earlier text. Neither is owed to somebody who has handed the page over. */
+ * earlier text. */
 static uint32_t owners_of(const struct sim_page *page)
 {
-    uint32_t owners = 0, relieved = 0;
+    uint32_t owners = 0;
     bool counts_openers = page->level >= 5 && page->lane == WP__LANE__URGENT && !page->is_update;
     for (const struct sim_page *earlier = page->earlier; earlier; earlier = earlier->earlier) {
-        relieved |= sim_forwards_relieved(earlier);
-        owners |= earlier->owners & ~relieved;
+        owners |= earlier->owners;
         counts_openers = counts_openers && earlier->level >= 5;
         if (counts_openers) {
-            owners |= sim_openings_reported(earlier) & ~relieved;
+            owners |= sim_openings_reported(earlier);
         }
     }
     return owners;

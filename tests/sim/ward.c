@@ -16,8 +16,6 @@
 #include "tests/sim/chronicle.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/counters.h"
-#include "tests/sim/forwards.h"
-#include "tests/sim/links.h"
 #include "tests/sim/openings.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/pages.h"
@@ -71,7 +69,6 @@ struct user {
     uint32_t grants, wipes;
     bool granted, has_left;
     bool is_asleep;          /* While the person is busy, their phones fetch and report nothing. */
-    bool answers_forward;    /* `order` answers a forward, which the cluster may not know of. */
     uint64_t changed_us;     /* When its usable phones last changed, or its mailbox was last full. */
     uint64_t silent_us;      /* When it last had usable phones, and none that reports. */
     uint64_t busy_us;        /* Until then, the person does not look at a phone. */
@@ -338,7 +335,6 @@ static void nurse_answer(struct user *user, struct sim_screen screen)
     } else {
         user_order(user, WP_COMMAND_DECLINE, &decline.base);
     }
-    user->answers_forward = screen.is_forward;
     if (is_stat) {
         sim_stat_answer(screen.id, place_of(user), acknowledges && screen.opened, user->order);
     }
@@ -347,24 +343,6 @@ static void nurse_answer(struct user *user, struct sim_screen screen)
     } else if (page && screen.opened) {
         page->taken[place_of(user)] = sim_act_make(user->order);
     }
-}
-
-/* A nurse who has opened a page may forward it, or reply to it. Returns false if she does neither. */
-static bool nurse_share(struct user *user, struct sim_screen screen)
-{
-    if (!screen.opened || ward.calm || place_of(user) >= SIM_WARD_NURSES || !reports_pages(user)) {
-        return false;
-    }
-    struct sim_page *page = sim_page_find(screen.id);
-    if (!page || !sim_page_has_list(page)) {
-        return false;
-    }
-    if (sim_chance(350)) {
-        user->order = sim_forwards_send(page, place_of(user), screen.is_forward);
-    } else if (sim_chance(150)) {
-        sim_links_write(page, place_of(user));
-    }
-    return user->order != NULL;
 }
 
 static struct sim_screen screen_show(struct user *user)
@@ -408,21 +386,13 @@ static void person_look(struct user *user)
         user->is_asleep = place_of(user) < SIM_WARD_NURSES && sim_stat_level() >= 5 && sim_chance(200);
     } else if (sim_chance(600)) {
         struct sim_screen screen = screen_show(user);
-        if (nurse_share(user, screen)) {
-            return;
-        }
-        if (sim_chance(screen.opened && !screen.is_forward ? 150 : 500)) {
+        if (sim_chance(screen.opened ? 150 : 500)) {
             nurse_answer(user, screen);
         } else if (screen.id && !ward.calm && sim_cluster_supports(WP_COMMAND_UNOPENED) && sim_chance(100)) {
             unopened_report(user, screen);
         }
     } else if (sim_chance(80)) {
-        struct sim_screen screen = sim_screens_revisit(place_of(user), phones);
-        if (!nurse_share(user, screen)) {
-            nurse_answer(user, screen);
-        }
-    } else if (ward.is_steady && sim_chance(400)) {
-        nurse_share(user, sim_screens_revisit(place_of(user), phones));
+        nurse_answer(user, sim_screens_revisit(place_of(user), phones));
     }
 }
 
@@ -1059,19 +1029,6 @@ static void sender_pursue(void)
     }
 }
 
-/* These checks need the nurses' phones, so they hold before the nurses leave. */
-static const char *owed_unfinished(void)
-{
-    const char *lacks = sim_openings_unfinished();
-    if (!lacks) {
-        lacks = sim_forwards_unfinished();
-    }
-    if (!lacks) {
-        lacks = sim_links_unfinished();
-    }
-    return lacks;
-}
-
 static void step(void *context, uint64_t argument)
 {
     sim_after(STEP_US, NULL, step, context, argument);
@@ -1082,8 +1039,7 @@ static void step(void *context, uint64_t argument)
         }
         bool answer =
             order && (order->command == WP_COMMAND_ACKNOWLEDGE || order->command == WP_COMMAND_DECLINE);
-        if (answer && order->error && sim_cluster_supports(order->command) && !user->has_left &&
-            !(user->answers_forward && order->error == WP_E_NOT_FOUND)) {
+        if (answer && order->error && sim_cluster_supports(order->command) && !user->has_left) {
             sim_breach(
                 "I18", "%s cannot answer a page on their phone: %s", user->name, wp_error_slug(order->error));
         }
@@ -1094,10 +1050,8 @@ static void step(void *context, uint64_t argument)
     }
     sender_pursue();
     sim_rota_step(ward.calm);
-    sim_forwards_step(ward.calm);
-    sim_links_step(ward.calm);
     if (!ward.leaving && ward.calm && !ward.sender && !sim_stat_stranded() && !sim_stat_unanswered() &&
-        !sim_rota_unfinished() && !sim_role_notices_untrue() && !owed_unfinished()) {
+        !sim_rota_unfinished() && !sim_role_notices_untrue() && !sim_openings_unfinished()) {
         sim_counters_tally(sim_stat_stranded);
         sim_counters_tally(sim_rota_unfinished);
         sim_counters_tally(sim_role_notices_untrue);
@@ -1337,7 +1291,6 @@ void sim_ward_look(const struct wp_machine *machine)
     if (ward.present) {
         sim_pages_look(machine);
         sim_staff_look(machine, machine->applied_index);
-        sim_links_look(machine);
     }
     sim_unreached_look(machine);
     sim_rota_look(machine);
@@ -1356,7 +1309,7 @@ const char *sim_ward_unfinished(void)
         lacks = sim_role_notices_untrue();
     }
     if (!lacks && !ward.leaving) {
-        lacks = owed_unfinished();
+        lacks = sim_openings_unfinished();
     }
     if (!lacks && is_fallback_named() && sim_cluster.last_level >= 4 && !ward.fallback_us) {
         lacks = "a shard does not hear of the fallback";

@@ -6,7 +6,7 @@
  * mailboxes are small, one nurse's is full. stat.c and unreached.c check the outcome.
  *
  * From feature level 5, phones sleep and nurses overlook messages. People report what they open (openings.h),
- * take and forward pages (forwards.h), and write messages that name a page (links.h). */
+ * and take pages. Forwards and replies need a real device, so only real phones make them (phones/). */
 #ifndef WP_SIM_WARD_H
 #define WP_SIM_WARD_H
 

@@ -156,8 +156,13 @@ static json_t *listed_page(struct sim_phone *phone)
     return post && post->page == post && post->id[0] ? json_incref(page) : NULL;
 }
 
+/* A system cannot read a reply, so its page is only opened. */
 static void reply_write(const char *user, const struct sim_post *post)
 {
+    if (post->is_from_system) {
+        play("%s opens %s", user, post->label);
+        return;
+    }
     unsigned number = ++day.post_count;
     play("%s writes on %s \"Reply %u\" as r%u", user, post->label, number, number);
     if (sim_chance(50) && sim_post_labelled(sim_text("r%u", number))) {
@@ -200,7 +205,7 @@ static void page_act(const char *user, const json_t *page)
         play("%s finishes %s", user, post->label);
     } else if (choice == 50 && is_mine) {
         play("%s withdraws %s", user, post->label);
-    } else if (!post->is_from_system && (is_mine || choice < 65)) {
+    } else if (is_mine || choice < 65) {
         reply_write(user, post);
     } else {
         play("%s opens %s", user, post->label);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/phones/verdict.h"
 #include "tests/sim/phones/views.h"
 #include "tests/sim/world.h"
@@ -46,6 +47,8 @@ static bool is_overtaken(const struct sim_post *forward)
 {
     return forward->is_overtaken;
 }
+SIM_HAZARD(text_lost, "H-result-without-text",
+    "a system's page that is sent while a router fails arrives as a notice");
 
 void sim_review_rest(void)
 {
@@ -65,6 +68,19 @@ void sim_review_rest(void)
             }
         }
     }
+}
+
+/* Whether the page came from a system while the cluster had faults, and all these people have a notice of it.
+ */
+static bool is_only_noticed(const struct sim_views *views, uint32_t people)
+{
+    uint32_t noticed = 0;
+    for (size_t i = 0; i < views->count; i++) {
+        if (views->of[i].found) {
+            noticed |= sim_person_bit(views->of[i].phone->user);
+        }
+    }
+    return views->page->is_from_system && sim_faults_count() > 0 && noticed && !(people & ~noticed);
 }
 
 static bool is_void(const struct sim_post *post)
@@ -109,7 +125,10 @@ static void arrival_judge(const struct sim_views *views, const struct sim_post *
     if (owed ||
         (is_reachable && post == page && (page->named & ~writer) && !sim_status_is(own, "unanswered"))) {
         sim_count(&arrived);
-        if ((owed & ~holders) || !holders) {
+        bool is_missing = (owed & ~holders) || !holders;
+        if (is_missing && is_only_noticed(views, owed)) {
+            sim_verdict_hazard(&text_lost, post);
+        } else if (is_missing) {
             sim_verdict_breach(
                 &arrived, post, "somebody lacks it, and %s reads \"%s\"", post->writer, sim_status_text(own));
         }
@@ -212,7 +231,8 @@ static void link_judge(const struct sim_views *views, const struct sim_post *rep
         const json_t *shown = json_object_get(views->of[i].found, "page");
         bool is_open =
             wp_json_true(json_object_get(shown, "work"), "open") && !json_object_get(shown, "group");
-        if (is_open && (at_work & sim_person_bit(views->of[i].phone->user))) {
+        if (is_open && !sim_status_is(shown, "withdrawn") &&
+            (at_work & sim_person_bit(views->of[i].phone->user))) {
             sim_count(&linked);
             bool is_new_holder =
                 page->to[0] == '%' && !(page->openers & sim_person_bit(views->of[i].phone->user));
@@ -230,7 +250,9 @@ static void role_judge(const struct sim_views *views)
 {
     const struct sim_post *page = views->page;
     uint32_t holder = sim_members(page->to) & sim_views_steady(views, page) & ~sim_person_bit(page->writer);
-    bool is_untouched = !page->openers && !page->answerers && !is_void(page) && !page->ended_us;
+    /* Somebody who signs out may choose to discard what she has not sent. */
+    bool was_sent = page->is_from_system || (sim_person_bit(page->writer) & sim_views_steady(views, page));
+    bool is_untouched = was_sent && !page->openers && !page->answerers && !is_void(page) && !page->ended_us;
     if (page->to[0] == '%' && __builtin_popcount(sim_members(page->to)) == 1 && holder && is_untouched &&
         !page->was_vacant) {
         sim_count(&followed);
@@ -302,13 +324,16 @@ static void correction_judge(const struct sim_views *views)
     struct sim_views later;
     sim_views_fill(&later, latest);
     uint32_t lacking = readers & ~sim_views_readers(&later, latest);
+    bool have_notices = is_only_noticed(&later, lacking);
     sim_views_free(&later);
     uint32_t forwarded = 0;
     for (const struct sim_post *earlier = sim_post_origin(page); earlier; earlier = earlier->correction) {
         forwarded |= earlier->forwarded;
     }
     sim_count(&corrected);
-    if (lacking & ~forwarded) {
+    if ((lacking & ~forwarded) && have_notices) {
+        sim_verdict_hazard(&text_lost, page);
+    } else if (lacking & ~forwarded) {
         sim_verdict_breach(&corrected, page, "one of its readers lacks [%s]", latest->label);
     } else if (lacking) {
         sim_verdict_hazard(&correction_crosses, page);

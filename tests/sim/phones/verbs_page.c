@@ -171,7 +171,9 @@ static void page_answer(const struct sim_step *step)
 static void page_reply(const struct sim_step *step)
 {
     json_t *found = page_open(step);
-    if (found) {
+    if (json_object_get(found, "to") && wp_json_count(found, "to") == 0) {
+        sim_transcript_print("%s: nobody would get a reply to [%s]", step->phone->name, step->post->label);
+    } else if (found) {
         json_t *members =
             json_pack("{s:I, s:s*}", "page", key_of(found), "lane", sim_step_word(step, "urgent"));
         if (sim_step_has(step, "quietly")) {

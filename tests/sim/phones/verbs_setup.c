@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/phones/admin.h"
 #include "tests/sim/phones/hospital.h"
 #include "tests/sim/phones/step.h"
@@ -102,10 +103,18 @@ static void role_give(const struct sim_step *step)
 {
     const char *role = sim_step_word(step, "ROLE");
     const char *user = sim_step_word(step, "USER");
-    sim_members_set(role, sim_person_bit(user));
-    require(sim_admin("POST",
+    /* A request that fails during the cluster's faults may still take effect, so both people then count as
+     * holders. */
+    sim_members_set(role, sim_members(role) | sim_person_bit(user));
+    const json_t *answer = sim_admin("POST",
         json_pack("{s:s, s:I}", "user", user, "until_ms", (json_int_t)(sim_wall_ms() + SHIFT_MS)),
-        "/v1/roles/%s/overrides", role + 1));
+        "/v1/roles/%s/overrides", role + 1);
+    if (json_object_get(answer, "error") && sim_faults_active()) {
+        sim_transcript_print("operator: %s", wp_json_text(answer, "message"));
+        return;
+    }
+    require(answer);
+    sim_members_set(role, sim_person_bit(user));
     sim_phones_settle();
 }
 

@@ -5,6 +5,10 @@
 #include "base/json.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/transcript.h"
+#include "tests/sim/phones/verdict.h"
+
+SIM_HAZARD(phantom_page, "H-phantom-own-page",
+    "the newer phone of an added colleague shows a warning as a page that she has sent");
 
 bool sim_status_is(const json_t *message, const char *code)
 {
@@ -81,10 +85,18 @@ void sim_views_fill(struct sim_views *views, const struct sim_post *page)
 {
     *views = (struct sim_views){.page = page};
     for (struct sim_phone *phone = sim_phone_next(NULL); phone; phone = sim_phone_next(phone)) {
-        if (!wp_json_true(sim_phone_ask(phone, "state", "{}"), "locked")) {
-            views->of[views->count].phone = phone;
-            views->of[views->count++].found = sim_screen_find(phone, page);
+        if (wp_json_true(sim_phone_ask(phone, "state", "{}"), "locked")) {
+            continue;
         }
+        json_t *found = sim_screen_find(phone, page);
+        bool is_added = (page->added & sim_person_bit(phone->user)) && phone->created_us > page->written_us;
+        if (is_added && wp_json_true(json_object_get(found, "page"), "mine")) {
+            sim_verdict_hazard(&phantom_page, page); /* It hides the real page from the request. */
+            json_decref(found);
+            continue;
+        }
+        views->of[views->count].phone = phone;
+        views->of[views->count++].found = found;
     }
 }
 
