@@ -343,7 +343,7 @@ static void correction_judge(const struct sim_views *views)
 static void page_judge(const struct sim_views *views, bool deadlines_passed)
 {
     const struct sim_post *page = views->page;
-    for (const struct sim_post *post = page; post; post = sim_post_next(post)) {
+    for (const struct sim_post *post = sim_post_next(NULL); post; post = sim_post_next(post)) {
         if (post->page != page) {
             continue;
         }

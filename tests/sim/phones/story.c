@@ -66,7 +66,7 @@ static bool child_succeeded(pid_t child)
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-static void process_end(bool succeeded)
+static _Noreturn void process_end(bool succeeded)
 {
     (void)fflush(stdout);
     _exit(succeeded ? 0 : 1);
@@ -190,7 +190,7 @@ static void variant_check(const char *screens)
 }
 
 /* Plays the story in this process, and ends it. */
-static void play(bool forks)
+static _Noreturn void play(bool forks)
 {
     sim_world_init(options.seed);
     sim_wires_steady = true;

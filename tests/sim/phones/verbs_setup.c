@@ -13,7 +13,7 @@
 #include "tests/sim/ports.h"
 #include "tests/sim/world.h"
 
-#define SHIFT_MS (UINT64_C(72) * 3600 * 1000) /* Longer than any story. */
+#define SHIFT_MS (72LL * 3600 * 1000) /* Longer than any story. */
 
 static void require(const json_t *answer)
 {
@@ -107,7 +107,7 @@ static void role_give(const struct sim_step *step)
      * holders. */
     sim_members_set(role, sim_members(role) | sim_person_bit(user));
     const json_t *answer = sim_admin("POST",
-        json_pack("{s:s, s:I}", "user", user, "until_ms", (json_int_t)(sim_wall_ms() + SHIFT_MS)),
+        json_pack("{s:s, s:I}", "user", user, "until_ms", (json_int_t)sim_wall_ms() + SHIFT_MS),
         "/v1/roles/%s/overrides", role + 1);
     if (json_object_get(answer, "error") && sim_faults_active()) {
         sim_transcript_print("operator: %s", wp_json_text(answer, "message"));
