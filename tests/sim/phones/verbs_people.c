@@ -6,15 +6,6 @@
 #include "tests/sim/phones/transcript.h"
 #include "tests/sim/phones/use.h"
 
-/* Takes `members`. */
-static bool online_act(const struct sim_step *step, const char *request, json_t *members)
-{
-    sim_use_begin(step->phone);
-    bool succeeded = sim_use_succeeded(step->phone, sim_use_ask_online(step->phone, request, members));
-    sim_use_end(step->phone);
-    return succeeded;
-}
-
 /* A request without an answer may still take effect, so after a failure both people count as holders. */
 static void role_hand_over(const struct sim_step *step)
 {
@@ -27,9 +18,19 @@ static void role_hand_over(const struct sim_step *step)
     } else {
         json_object_set_new(members, "holder", json_string(holder));
     }
-    if (online_act(step, "role", members)) {
+    sim_use_begin(step->phone);
+    const json_t *reply = sim_phone_ask(step->phone, "role", "o", json_deep_copy(members));
+    if (wp_json_is(reply, "error", "unavailable")) {
+        /* If it has taken effect after all, a notice says so. The person reads that, and tries again. */
+        sim_phones_settle();
+        sim_phone_ask(step->phone, "read", "{s:s}", "chat", "@wardpost");
+        reply = sim_phone_ask(step->phone, "role", "o", json_deep_copy(members));
+    }
+    json_decref(members);
+    if (sim_use_succeeded(step->phone, reply)) {
         sim_members_set(role, sim_person_bit(holder));
     }
+    sim_use_end(step->phone);
 }
 
 static void duty_change(const struct sim_step *step)
@@ -45,7 +46,9 @@ static void duty_change(const struct sim_step *step)
         (void)snprintf(address, sizeof address, "@%s", step->phone->user);
         sim_cover_add(address, sim_use_address(cover));
     }
-    online_act(step, "duty", members);
+    sim_use_begin(step->phone);
+    sim_use_succeeded(step->phone, sim_use_ask_online(step->phone, "duty", members));
+    sim_use_end(step->phone);
 }
 
 /* What the app shows above the text field of a new message: a role's holder, and whether they are off duty.

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "tests/sim/edge.h"
 #include "tests/sim/phones/hospital.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/step.h"
@@ -31,10 +32,32 @@ static void app_close(const struct sim_step *step)
 static void signal_lose(const struct sim_step *step)
 {
     if (number_of(step) > 0) {
-        sim_phone_signal_lose_after(step->phone, number_of(step), !sim_step_has(step, "packets"));
+        sim_phone_signal_lose_after(step->phone, number_of(step), sim_step_has(step, "messages"));
     } else {
         sim_phone_signal_set(step->phone, false);
     }
+}
+
+/* A loss of signal in mid-send. Unlike a count of packets or messages, it outlasts the cuts of --cuts. */
+static struct {
+    struct sim_phone *phone;
+    char topic[64];
+} planned_loss;
+
+static void on_write(const struct sim_wire *wire, struct wp_slice packet)
+{
+    if (wire == planned_loss.phone->wire &&
+        memmem(packet.data, packet.size, planned_loss.topic, strlen(planned_loss.topic))) {
+        sim_phone_signal_lose_after(planned_loss.phone, 1, false);
+        sim_wire_tap = NULL;
+    }
+}
+
+static void signal_lose_in_mid_send(const struct sim_step *step)
+{
+    planned_loss.phone = step->phone;
+    (void)snprintf(planned_loss.topic, sizeof planned_loss.topic, "wp/v1/to/%s", sim_step_word(step, "USER"));
+    sim_wire_tap = on_write;
 }
 
 static void signal_regain(const struct sim_step *step)
@@ -108,7 +131,8 @@ static void sign_out(const struct sim_step *step)
 const struct sim_verb sim_phone_verbs[] = {
     {"PHONE keeps the app open", app_open},
     {"PHONE puts the phone away", app_close},
-    {"PHONE loses the signal [after NUMBER packets|message|messages]", signal_lose},
+    {"PHONE loses the signal [after NUMBER packets|messages]", signal_lose},
+    {"PHONE will lose the signal after the next message to USER", signal_lose_in_mid_send},
     {"PHONE has a signal again", signal_regain},
     {"PHONE loses power [after NUMBER writes]", power_lose},
     {"PHONE replaces the phone", phone_replace},

@@ -8,6 +8,7 @@
 #include "tests/sim/phones/hospital.h"
 #include "tests/sim/phones/step.h"
 #include "tests/sim/phones/system.h"
+#include "tests/sim/phones/telephone.h"
 #include "tests/sim/phones/transcript.h"
 #include "tests/sim/phones/use.h"
 #include "tests/sim/ports.h"
@@ -63,6 +64,24 @@ static void system_add(const struct sim_step *step)
     const char *failure = sim_system_add(sim_step_word(step, "NAME"));
     if (failure) {
         sim_step_fail("the system cannot be added: %s", failure);
+    }
+}
+
+static void telephones_add(const struct sim_step *step)
+{
+    require(sim_admin("POST", json_pack("{s:s}", "user", "ringer"), "/v1/users"));
+    require(sim_admin("POST", json_pack("{s:s}", "value", "ringer"), "/v1/policies/ringer"));
+    for (size_t i = 0; i < step->list_count; i++) {
+        require(sim_admin("POST",
+            json_pack(
+                "{s:[{s:s, s:o}]}", "rings", "address", step->list[i], "call", json_sprintf("%zu", 4001 + i)),
+            "/v1/rings"));
+    }
+    const json_t *answer =
+        sim_admin("POST", json_pack("{s:s}", "device", "bridge"), "/v1/users/ringer/devices");
+    require(answer);
+    if (!sim_breach_text()[0]) {
+        sim_telephone_start("ringer/bridge", wp_json_text(answer, "secret"));
     }
 }
 
@@ -250,6 +269,7 @@ static void time_pass(const struct sim_step *step)
 const struct sim_verb sim_setup_verbs[] = {
     {"staff LIST [without phones]", staff_add},
     {"system NAME", system_add},
+    {"telephones for LIST", telephones_add},
     {"role ROLE [held by USER] [then LIST]", role_add},
     {"team TEAM of LIST", team_add},
     {"cover of ADDRESS is COVER", cover_set},
