@@ -1,0 +1,23 @@
+# A nurse is removed from a group while its urgent page is open.
+known fault: The page should leave Joy's list, and offer her no button that is then refused.
+staff ana joy kim
+
+13:00 ana starts the group Ward7 with joy, kim
+  | joy's phone rings: "New message"
+  | kim's phone rings: "New message"
+ana pages Ward7 urgent "Bed 2 is on the floor" as lift
+  | joy's phone rings: "Urgent message"
+  | kim's phone rings: "Urgent message"
+joy looks
+  | joy: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Waiting for the group | 1 unread
+  | joy: chat Ward7, last from wardpost: "Ana started the group with you and Kim." | 1 unread
+ana removes joy from the group Ward7
+joy opens lift
+  | joy: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Waiting for the group
+  | joy:   buttons: take cant finish hide
+joy takes lift
+  | joy: error unknown-recipient: you are not in this group
+ana, joy look
+  | ana: [lift] urgent to Ward7: "Bed 2 is on the floor" | Waiting for the group
+  | joy: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Waiting for the group
+  | joy: chat Ward7, last from wardpost: "You are no longer in this group." | 2 unread

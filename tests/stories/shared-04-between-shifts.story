@@ -1,0 +1,23 @@
+# A doctor writes to a nurse who has signed out. Joy is her cover.
+known fault: Marta should be told before she writes that Ana has gone, and the urgent page should go on to Joy.
+policy history_hours is 72
+policy shift_hours is 13
+staff marta joy
+staff ana without phones
+ana signs in on a shared phone
+cover of ana is joy
+ana signs out
+
+20:00 marta looks up ana
+  | marta: no warning that ana is off duty
+marta texts ana "Thanks for today"
+marta pages ana urgent "Bed 5: was the warfarin given?" as warfarin
+marta looks
+  | marta: [warfarin] urgent to ana: "Bed 5: was the warfarin given?" | Not delivered: call
+  | marta's phone rings: "Urgent message not answered"
+20:11 joy looks
+  | joy: nothing is waiting
+ana signs in on a shared phone
+ana looks
+  | ana: [warfarin] urgent from marta: "Bed 5: was the warfarin given?" | Waiting for you | 1 unread
+  | ana: chat @marta, last from marta: "Thanks for today" | 1 unread

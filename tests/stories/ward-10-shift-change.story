@@ -1,0 +1,31 @@
+# The day doctor hands the role over with two pages open. She has read one, and not the other.
+known fault: The page that Marta has only read should go with the role, and its follow-up should not ring her.
+staff ana marta tom
+role %medicine held by marta
+
+19:50 ana pages %medicine "Bed 1: please review the fluids" as fluids
+  | marta's phone rings: "New message"
+marta opens fluids
+  | marta: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Waiting for you
+  | marta:   buttons: take cant forward finish
+ana pages %medicine "Bed 2: sleeping tablet?" as tablet
+  | marta's phone rings: "New message"
+20:00 marta hands the role %medicine to tom
+  | tom's phone rings: "Urgent message"
+tom looks
+  | tom: [tablet] from ana for %medicine: "Bed 2: sleeping tablet?" | Waiting for you | 1 unread
+  | tom: chat @wardpost, last from wardpost: notice "role" about %medicine | 1 unread
+20:05 ana writes on fluids "The bag is empty now"
+  | marta's phone rings: "Urgent message"
+  | tom's phone rings: "Urgent message"
+ana, marta, tom look
+  | ana: [tablet] to %medicine: "Bed 2: sleeping tablet?" | Waiting for Tom
+  | ana: [fluids] to %medicine: "Bed 1: please review the fluids" | Waiting for Tom
+  | ana:   urgent from you: "The bag is empty now" | Sent
+  | marta: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Waiting for you | 1 unread
+  | marta:   urgent from ana: "The bag is empty now"
+  | marta: [tablet] from ana for %medicine: "Bed 2: sleeping tablet?" | Waiting for %medicine | 1 unread
+  | tom: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Waiting for you | 2 unread
+  | tom:   urgent from ana: "The bag is empty now"
+  | tom: [tablet] from ana for %medicine: "Bed 2: sleeping tablet?" | Waiting for you | 1 unread
+  | tom: chat @wardpost, last from wardpost: notice "role" about %medicine | 1 unread
