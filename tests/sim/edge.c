@@ -32,7 +32,6 @@ struct packet {
 
 static struct sim_wire *wires;
 bool sim_wires_steady;
-void (*sim_wire_tap)(const struct sim_wire *wire, struct wp_slice bytes);
 
 uint32_t sim_gateway_count(void)
 {
@@ -223,9 +222,6 @@ void sim_wire_write(struct sim_wire *wire, struct wp_buffer *buffer)
 {
     if (buffer->size == 0) {
         return;
-    }
-    if (sim_wire_tap) {
-        sim_wire_tap(wire, wp_slice(buffer->data, buffer->size));
     }
     sim_digest_frame(SIM_DIGEST_DEVICE, wire->gateway->process.index, wp_slice(buffer->data, buffer->size));
     /* Now and then in two parts: nobody may rely on where packets end. */

@@ -31,8 +31,6 @@ void sim_wire_cut(struct sim_wire **wire);
 void sim_wire_end(struct sim_wire **wire, bool is_heard);
 /* While this is set, no packet is delayed by more than a few milliseconds. */
 extern bool sim_wires_steady;
-/* If set, it sees what a device writes, before that leaves. */
-extern void (*sim_wire_tap)(const struct sim_wire *wire, struct wp_slice bytes);
 void sim_wires_free(void);
 
 #endif

@@ -42,7 +42,8 @@ static const struct fault_name names[] = {
     {"clock-steps", SIM_FAULT_TIME, "all clocks are stepped, and the operator sets the time (from level 4)"},
     {"rings", SIM_FAULT_RINGS, "two bridges ring people about their STAT messages (from level 4)"},
     {"history", SIM_FAULT_HISTORY, "a person has history and shift devices (from level 5)"},
-    {"phones", SIM_FAULT_PHONES, "real phones play a ward's day, in place of every other scenario (from level 5)"},
+    {"phones", SIM_FAULT_PHONES,
+        "real phones play a ward's day, in place of every other scenario (from level 5)"},
 };
 
 #define NAME_COUNT (sizeof names / sizeof names[0])

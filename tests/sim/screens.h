@@ -38,7 +38,7 @@ struct sim_sight {
 struct sim_screen {
     const uint8_t *id; /* NULL: there is none. */
     uint32_t phone;
-    bool opened;     /* This phone has shown the text, and not only a notice. */
+    bool opened; /* This phone has shown the text, and not only a notice. */
 };
 
 /* A sender packs the page, or a batch of its copies, with held parts for these keys. */

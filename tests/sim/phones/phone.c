@@ -21,7 +21,6 @@
 #include "tests/sim/world.h"
 
 #define PUSH_SERVICE "https://push.example/"
-#define MESSAGE_TOPIC "wp/v1/to/"
 #define HANDSHAKE_US 20000U
 #define INTERRUPTION_US 1000000U
 #define QUIET_US 700000U
@@ -81,9 +80,12 @@ static void stream_end(struct sim_phone *phone, bool is_heard)
     }
 }
 
-static void packet_count(struct sim_phone *phone, bool is_message)
+/* `sent` is empty for a packet that has arrived. */
+static void packet_count(struct sim_phone *phone, struct wp_slice sent)
 {
-    bool counts = is_message || !phone->counts_messages;
+    size_t topic_size = strlen(phone->counted_topic);
+    bool counts =
+        topic_size == 0 || (sent.size > 0 && memmem(sent.data, sent.size, phone->counted_topic, topic_size));
     busy_until_us = MAX(busy_until_us, sim_now_us());
     if (counts && phone->packets_left > 0 && --phone->packets_left == 0) {
         sim_phone_signal_set(phone, false);
@@ -109,7 +111,7 @@ static void on_data(void *context, struct wp_slice bytes)
     struct sim_phone *phone = context;
     while (bytes.size > 0 && phone->wire && is_running(phone)) {
         wp_service_stream_data(phone->service, packet_take(&bytes));
-        packet_count(phone, false);
+        packet_count(phone, wp_slice(NULL, 0));
     }
     turn(phone);
 }
@@ -162,7 +164,7 @@ static void stream_write(void *context, struct wp_buffer *buffer)
         int error = wp_buffer_append(&copy, packet.data, packet.size);
         WP_ASSERT(!error);
         sim_wire_write(phone->wire, &copy);
-        packet_count(phone, memmem(packet.data, packet.size, MESSAGE_TOPIC, strlen(MESSAGE_TOPIC)) != NULL);
+        packet_count(phone, packet);
     }
     wp_buffer_free(&copy);
     buffer->size = 0;
@@ -400,7 +402,6 @@ void sim_phone_signal_set(struct sim_phone *phone, bool has_signal)
 {
     sim_trace("%s %s its signal", phone->name, has_signal ? "has" : "loses");
     phone->has_signal = has_signal;
-    phone->packets_left = 0;
     if (has_signal) {
         pushes_display(phone);
         reconnect(phone);
@@ -409,9 +410,9 @@ void sim_phone_signal_set(struct sim_phone *phone, bool has_signal)
     }
 }
 
-void sim_phone_signal_lose_after(struct sim_phone *phone, uint32_t packets, bool counts_messages)
+void sim_phone_signal_lose_after(struct sim_phone *phone, uint32_t packets, const char *topic)
 {
-    phone->counts_messages = counts_messages;
+    (void)snprintf(phone->counted_topic, sizeof phone->counted_topic, "%s", topic);
     phone->packets_left = packets;
 }
 

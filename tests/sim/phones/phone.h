@@ -24,8 +24,8 @@ struct sim_phone {
     bool stays_open; /* Its owner does not put it away after an action. */
     bool is_retired; /* Nobody uses it any more. */
     uint64_t created_us;
-    uint32_t packets_left; /* Until the signal is lost; 0: no loss is planned. */
-    bool counts_messages;  /* Only the messages that the phone sends count towards that. */
+    uint32_t packets_left;  /* Until the signal is lost; 0: no loss is planned. */
+    char counted_topic[64]; /* Unless it is empty, only packets that the phone publishes there count. */
 
     /* The rest belongs to phone.c. */
     struct sim_flash *flash;
@@ -64,9 +64,9 @@ void sim_phone_wake(struct sim_phone *phone);
 void sim_phone_sleep(struct sim_phone *phone);
 /* Without a signal, packets vanish, and neither side is told. */
 void sim_phone_signal_set(struct sim_phone *phone, bool has_signal);
-/* The signal is lost after this many further packets in either direction, or messages that the phone sends.
- */
-void sim_phone_signal_lose_after(struct sim_phone *phone, uint32_t packets, bool counts_messages);
+/* The signal is lost after this many further packets in either direction or, unless `topic` is empty, after
+ * this many that the phone publishes to a topic that begins so. */
+void sim_phone_signal_lose_after(struct sim_phone *phone, uint32_t packets, const char *topic);
 /* The signal is lost now, and returns after a second. It may be called from a hook. */
 void sim_phone_interrupt(struct sim_phone *phone);
 /* The power fails after this many further writes and syncs, or with 0 now. */

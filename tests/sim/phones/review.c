@@ -301,7 +301,7 @@ static void thread_judge(const struct sim_views *views)
     unsigned age = 0;
     for (const struct sim_post *earlier = page; earlier && age < 64; earlier = sim_post_next(earlier)) {
         for (const struct sim_post *later = earlier;
-             earlier->page == page && (later = sim_post_next(later));) {
+            earlier->page == page && (later = sim_post_next(later));) {
             if (later->page == page) {
                 order_judge(views, earlier, later, (later->follows >> age & 1U) != 0);
             }
@@ -376,7 +376,7 @@ static void page_judge(const struct sim_views *views, bool deadlines_passed)
 void sim_review_judge(bool deadlines_passed)
 {
     for (const struct sim_post *page = sim_post_next(NULL); page && !sim_breach_text()[0];
-         page = sim_post_next(page)) {
+        page = sim_post_next(page)) {
         if (page->page == page && page->id[0]) {
             struct sim_views views;
             sim_views_fill(&views, page);

@@ -39,7 +39,7 @@ static struct {
 static struct {
     char screens[STORY_SIZE_MAX]; /* At the end of the play without a cut. */
     uint64_t cuts, differing_cuts, breached_cuts;
-} * shared;
+} *shared;
 
 static struct {
     const char *path;
@@ -162,13 +162,7 @@ static char *screens_text(void)
             json_decref(found);
         }
     }
-    /* This caution depends on times, which a cut may change. */
-    static const char late[] = " | caution: Written at";
-    char *text = sim_transcript_text(first, NULL);
-    for (char *found; (found = strstr(text, late));) {
-        memmove(found, found + strlen(late), strlen(found + strlen(late)) + 1);
-    }
-    return text;
+    return sim_transcript_text(first, NULL);
 }
 
 static bool file_write(const char *text)

@@ -3,13 +3,14 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "tests/sim/edge.h"
 #include "tests/sim/phones/hospital.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/step.h"
 #include "tests/sim/phones/transcript.h"
 #include "tests/sim/phones/use.h"
 #include "tests/sim/world.h"
+
+#define MESSAGE_TOPIC "wp/v1/to/"
 
 static uint32_t number_of(const struct sim_step *step)
 {
@@ -32,36 +33,21 @@ static void app_close(const struct sim_step *step)
 static void signal_lose(const struct sim_step *step)
 {
     if (number_of(step) > 0) {
-        sim_phone_signal_lose_after(step->phone, number_of(step), sim_step_has(step, "messages"));
+        sim_phone_signal_lose_after(
+            step->phone, number_of(step), sim_step_has(step, "messages") ? MESSAGE_TOPIC : "");
     } else {
         sim_phone_signal_set(step->phone, false);
     }
 }
 
-/* A loss of signal in mid-send. Unlike a count of packets or messages, it outlasts the cuts of --cuts. */
-static struct {
-    struct sim_phone *phone;
-    char topic[64];
-} planned_loss;
-
-static void on_write(const struct sim_wire *wire, struct wp_slice packet)
-{
-    if (wire == planned_loss.phone->wire &&
-        memmem(packet.data, packet.size, planned_loss.topic, strlen(planned_loss.topic))) {
-        sim_phone_signal_lose_after(planned_loss.phone, 1, false);
-        sim_wire_tap = NULL;
-    }
-}
-
 static void signal_lose_in_mid_send(const struct sim_step *step)
 {
-    planned_loss.phone = step->phone;
-    (void)snprintf(planned_loss.topic, sizeof planned_loss.topic, "wp/v1/to/%s", sim_step_word(step, "USER"));
-    sim_wire_tap = on_write;
+    sim_phone_signal_lose_after(step->phone, 1, sim_text(MESSAGE_TOPIC "%s", sim_step_word(step, "USER")));
 }
 
 static void signal_regain(const struct sim_step *step)
 {
+    sim_phone_signal_lose_after(step->phone, 0, "");
     sim_phone_signal_set(step->phone, true);
     sim_phones_settle();
 }
