@@ -1,0 +1,24 @@
+# A nurse is added to a page, and then takes another shared phone. The doctor does not open the page.
+known fault: Nina should see one page, from Ana. She also sees one that she seems to have sent, without its text.
+staff ana omar
+policy history_hours is 72
+policy shift_hours is 12
+staff nina without phones
+nina signs in on a shared phone
+
+10:00 ana pages omar urgent "Bed 4 is dizzy" as dizzy
+  | omar's phone rings: "Urgent message"
+ana adds nina to dizzy "Yours tonight"
+  | nina's phone rings: "Urgent message"
+  | omar's phone rings: "Urgent message"
+omar looks
+  | omar: [dizzy] urgent from ana: "Bed 4 is dizzy" | Waiting for you | 2 unread
+  | omar:   from ana, forwarding to nina: "Yours tonight"
+nina signs out anyway
+nina signs in on a shared phone
+  | ana's phone rings: "Urgent message not answered", 2 times
+  | nina's phone rings: "Urgent message not answered"
+10:11 nina looks
+  | nina: [dizzy] urgent to omar: "(Text not on this device.)" | No answer: call (Omar has not opened it) | banner: call
+  | nina: [dizzy] urgent from ana for @omar: "Bed 4 is dizzy" | No answer: call (Omar has not taken it) | 2 unread | banner: call
+  | nina:   urgent from ana, forwarding to nina: "Yours tonight"
