@@ -8,7 +8,7 @@ nina signs in on a shared phone
 
 10:00 ana pages omar urgent "Bed 4 is dizzy" as dizzy
   | omar's phone rings: "Urgent message"
-ana adds nina to dizzy "Yours tonight"
+10:01 ana adds nina to dizzy "Yours tonight"
   | nina's phone rings: "Urgent message"
   | omar's phone rings: "Urgent message"
 omar looks
@@ -18,7 +18,7 @@ nina signs out anyway
 nina signs in on a shared phone
   | ana's phone rings: "Urgent message not answered", 2 times
   | nina's phone rings: "Urgent message not answered"
-10:11 nina looks
+10:12 nina looks
   | nina: [dizzy] urgent to omar: "(Text not on this device.)" | No answer: call (Omar has not opened it) | banner: call
   | nina: [dizzy] urgent from ana for @omar: "Bed 4 is dizzy" | No answer: call (Omar has not taken it) | 2 unread | banner: call
   | nina:   urgent from ana, forwarding to nina: "Yours tonight"
