@@ -97,6 +97,7 @@ static void named_extend(void)
             page->to[0] == '%' && (sim_members(page->to) & ~sim_person_bit(page->writer)) == 0;
         if (strcmp(page->lane, "stat") == 0 || page->is_from_system || page->was_vacant) {
             page->named |= covering(page->to, 0) | covering("*", 0);
+            page->dropped &= ~(covering(page->to, 0) | covering("*", 0));
         }
     }
     for (struct sim_post *later = posts; later < posts + post_count; later++) {
@@ -133,6 +134,9 @@ void sim_cover_add(const char *address, const char *cover)
 struct sim_post *sim_post_add(const struct sim_post *post)
 {
     WP_ASSERT(post_count < POSTS_MAX);
+    if (post->label[0] && sim_post_labelled(post->label)) {
+        sim_breach("story", "the name \"%s\" is already in use", post->label);
+    }
     struct sim_post *added = &posts[post_count++];
     *added = *post;
     added->written_us = sim_now_us();
@@ -219,4 +223,9 @@ const struct sim_post *sim_forward_find(
         }
     }
     return NULL;
+}
+
+bool sim_forward_is_interrupted(const struct sim_post *forward)
+{
+    return (forward->page->interrupted & sim_person_bit(forward->writer)) != 0;
 }

@@ -38,10 +38,13 @@ struct sim_post {
     uint32_t named;              /* Who may get its texts. */
     uint32_t takers;             /* Who has tapped Take or Done. */
     uint32_t dropped;            /* Who had it only through a forward that was withdrawn. */
-    uint32_t answerers;          /* Who has tapped any button. */
-    uint32_t added;              /* Whom its sender has only added. */
-    uint32_t forwarded;          /* To whom anybody has forwarded it. */
-    uint64_t ended_us;           /* When its sender last ended it; 0: never. */
+    uint32_t
+        interrupted; /* Whose phone had no signal or power, or a failing cluster, when they acted on it. */
+    char second_id[WP_UUID_TEXT_SIZE]; /* If it was sent under another ID after a long time offline. */
+    uint32_t answerers;                /* Who has tapped any button. */
+    uint32_t added;                    /* Whom its sender has only added. */
+    uint32_t forwarded;                /* To whom anybody has forwarded it. */
+    uint64_t ended_us;                 /* When its sender last ended it; 0: never. */
 };
 
 void sim_person_add(const char *user);
@@ -63,6 +66,9 @@ const struct sim_post *sim_post_origin(const struct sim_post *post);
 /* The first forward of `page`, or with NULL of any page, for which `is_meant` holds. */
 const struct sim_post *sim_forward_find(
     const struct sim_post *page, bool (*is_meant)(const struct sim_post *));
+
+/* For sim_forward_find: the forwarder was interrupted in an act on the page. */
+bool sim_forward_is_interrupted(const struct sim_post *forward);
 
 /* Who holds a role, or belongs to a team or group. */
 uint32_t sim_members(const char *address);

@@ -1,6 +1,7 @@
 /* The oracles that judge each event as it happens: leaks, false alarms, and buttons. */
 #include "tests/sim/phones/oracles.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/json.h"
@@ -13,6 +14,7 @@
 SIM_CHECK(named, "S-named", "a text, or a notice of it, is only on the phones of people who were named");
 SIM_CHECK(calm_status, "S-calm-status", "on a calm day, no status says \"call\"");
 SIM_CHECK(calm_ring, "S-calm-ring", "on a calm day, a phone rings only for something that waits on it");
+SIM_CHECK(rings, "S-rings", "on a calm day, a page rings the sleeping phone of its addressee");
 SIM_CHECK(button, "S-button", "a button that a page offers works");
 SIM_CHECK(former, "S-former", "on a calm day, the reader of a withdrawn forward gets no later reply");
 SIM_CHECK(latecomer, "S-latecomer",
@@ -51,6 +53,9 @@ void sim_oracles_message(const struct sim_phone *phone, const json_t *message)
     struct sim_post *post = sim_post_of(message);
     if (!post) {
         return;
+    }
+    if (post == post->page && post->id[0] && !wp_json_is(message, "id", post->id)) {
+        (void)snprintf(post->second_id, sizeof post->second_id, "%s", wp_json_text(message, "id"));
     }
     post->receivers |= sim_person_bit(phone->user);
     if (strcmp(post->writer, phone->user) != 0) {
@@ -118,7 +123,7 @@ static void latecomer_judge(struct sim_phone *phone)
         json_t *found = sim_screen_find(phone, page);
         if (wp_json_true(json_object_get(json_object_get(found, "page"), "work"), "open")) {
             sim_count(&latecomer);
-            if (!sim_screen_post(found, post)) {
+            if (!sim_screen_post(found, post) && !sim_verdict_missing_is_known(post, person)) {
                 sim_verdict_breach(&latecomer, post, "%s has the page without it", phone->name);
             }
         }
@@ -126,8 +131,23 @@ static void latecomer_judge(struct sim_phone *phone)
     }
 }
 
+static void ring_judge(const struct sim_phone *phone)
+{
+    for (const struct sim_post *post = sim_post_next(NULL); is_calm && post; post = sim_post_next(post)) {
+        bool is_theirs = post == post->page && sim_person_bit(post->to) == sim_person_bit(phone->user);
+        if (is_theirs && post->written_us > phone->asleep_since_us && !post->openers &&
+            strcmp(post->lane, "routine") != 0) {
+            sim_count(&rings);
+            if (phone->rung_us < post->written_us) {
+                sim_verdict_breach(&rings, post, "the phone of %s has not rung", phone->name);
+            }
+        }
+    }
+}
+
 void sim_oracles_woken(struct sim_phone *phone)
 {
+    ring_judge(phone);
     latecomer_judge(phone);
     bool has_rung = rung & sim_person_bit(phone->user);
     rung &= ~sim_person_bit(phone->user);

@@ -261,6 +261,7 @@ static void pushes_display(struct sim_phone *phone)
         return;
     }
     for (uint32_t i = 0; i < kept_pushes[index].count && sim_phone_hooks.push; i++) {
+        phone->rung_us = sim_now_us();
         sim_phone_hooks.push(phone, kept_pushes[index].titles[i]);
     }
     kept_pushes[index].count = 0;

@@ -23,7 +23,8 @@ struct sim_phone {
     bool has_signal;
     bool stays_open; /* Its owner does not put it away after an action. */
     bool is_retired; /* Nobody uses it any more. */
-    uint64_t created_us;
+    uint64_t created_us, asleep_since_us;
+    uint64_t rung_us;       /* When it last displayed a push. */
     uint32_t packets_left;  /* Until the signal is lost; 0: no loss is planned. */
     char counted_topic[64]; /* Unless it is empty, only packets that the phone publishes there count. */
 
@@ -33,7 +34,7 @@ struct sim_phone {
     struct sim_wire *wire;
     enum { SIM_STREAM_NONE, SIM_STREAM_OPENING, SIM_STREAM_OPEN, SIM_STREAM_ENDING } stream;
     uint64_t stream_number, turn_number; /* An event with an earlier number does nothing. */
-    uint64_t boot_us, slept_us, asleep_since_us;
+    uint64_t boot_us, slept_us;
     uint64_t program; /* Of the newest request. */
     json_t *reply;
     uint8_t hash[WP_PIN_HASH_SIZE];

@@ -26,6 +26,7 @@ SIM_CHECK(ordered, "S-order", "all phones show a page's replies in one order");
 SIM_CHECK(linked, "S-linked", "whoever has a page has each of its replies, or a notice of it");
 SIM_CHECK(followed, "S-follows", "an unopened page is with the present holder of its role");
 SIM_CHECK(returned, "S-returned", "a forward that nobody answers returns to its forwarder");
+SIM_CHECK(withdrawn, "S-withdrawn", "the reader of a withdrawn forward is no longer asked");
 SIM_CHECK(corrected, "S-corrected", "whoever has a page that was corrected has the correction");
 
 SIM_HAZARD(
@@ -40,8 +41,6 @@ SIM_HAZARD(
     overtaken_forward, "H-answer-overtakes-forward", "an answer that overtakes its forward is forgotten");
 SIM_HAZARD(added_finishes, "H-added-finishes-page",
     "the Done of a colleague whom the sender has only added ends the page on the sender's phone");
-SIM_HAZARD(ended_follows, "H-ended-page-reaches-new-holder",
-    "a follow-up that leaves late brings an ended page to a role's new holder, without the answers");
 
 static bool is_overtaken(const struct sim_post *forward)
 {
@@ -49,6 +48,10 @@ static bool is_overtaken(const struct sim_post *forward)
 }
 SIM_HAZARD(text_lost, "H-result-without-text",
     "a system's page that is sent while a router fails arrives as a notice");
+SIM_HAZARD(
+    one_device_told, "H-return-on-one-device", "a forward returns only on the device that has sent it");
+SIM_HAZARD(withdrawal_lost, "H-withdrawn-forward-stays",
+    "a forward that is cut off and withdrawn stays open at its reader");
 
 void sim_review_rest(void)
 {
@@ -128,7 +131,8 @@ static void arrival_judge(const struct sim_views *views, const struct sim_post *
         bool is_missing = (owed & ~holders) || !holders;
         if (is_missing && is_only_noticed(views, owed)) {
             sim_verdict_hazard(&text_lost, post);
-        } else if (is_missing) {
+        } else if (is_missing &&
+                   !(post->page->second_id[0] && sim_verdict_missing_is_known(post, owed & ~holders))) {
             sim_verdict_breach(
                 &arrived, post, "somebody lacks it, and %s reads \"%s\"", post->writer, sim_status_text(own));
         }
@@ -204,8 +208,9 @@ static void deadline_judge(const struct sim_post *post, const json_t *own)
     }
 }
 
-static void return_judge(const struct sim_post *forward, const json_t *own, const json_t *page_shown)
+static void return_judge(const struct sim_views *views, const struct sim_post *forward, const json_t *own)
 {
+    const json_t *page_shown = sim_views_post(views, sim_person_bit(forward->writer), views->page);
     const struct sim_post *page = forward->page;
     bool is_sole = page->forwarded == sim_person_bit(forward->to);
     if (strcmp(page->lane, "urgent") != 0 || !is_sole || page->answerers || is_void(forward) ||
@@ -213,7 +218,19 @@ static void return_judge(const struct sim_post *forward, const json_t *own, cons
         return;
     }
     sim_count(&returned);
-    if (!sim_status_is(page_shown, "unanswered")) {
+    unsigned told = 0;
+    unsigned untold = 0;
+    for (size_t i = 0; i < views->count; i++) {
+        if (strcmp(views->of[i].phone->user, forward->writer) == 0 &&
+            views->of[i].phone->created_us < page->written_us) {
+            bool is_told = sim_status_is(json_object_get(views->of[i].found, "page"), "unanswered");
+            told += is_told;
+            untold += !is_told;
+        }
+    }
+    if (told > 0 && untold > 0) {
+        sim_verdict_hazard(&one_device_told, forward);
+    } else if (untold > 0) {
         sim_verdict_breach(&returned, forward, "%s is not told, and reads \"%s\"", forward->writer,
             sim_status_text(page_shown));
     }
@@ -234,14 +251,30 @@ static void link_judge(const struct sim_views *views, const struct sim_post *rep
         if (is_open && !sim_status_is(shown, "withdrawn") &&
             (at_work & sim_person_bit(views->of[i].phone->user))) {
             sim_count(&linked);
-            bool is_new_holder =
-                page->to[0] == '%' && !(page->openers & sim_person_bit(views->of[i].phone->user));
-            if (!sim_screen_post(views->of[i].found, reply) && page->ended_us && is_new_holder) {
-                sim_verdict_hazard(&ended_follows, reply);
-            } else if (!sim_screen_post(views->of[i].found, reply)) {
+            if (!sim_screen_post(views->of[i].found, reply) &&
+                !sim_verdict_missing_is_known(reply, sim_person_bit(views->of[i].phone->user))) {
                 sim_verdict_breach(
                     &linked, reply, "%s has the page open without it", views->of[i].phone->name);
             }
+        }
+    }
+}
+
+static void withdrawal_judge(const struct sim_views *views)
+{
+    const struct sim_post *page = views->page;
+    for (size_t i = 0; i < views->count; i++) {
+        const json_t *shown = json_object_get(views->of[i].found, "page");
+        uint32_t person = sim_person_bit(views->of[i].phone->user);
+        if (!shown || !(page->dropped & person & ~page->answerers)) {
+            continue;
+        }
+        sim_count(&withdrawn);
+        if (sim_status_is(shown, "waiting") && sim_forward_find(page, sim_forward_is_interrupted)) {
+            sim_verdict_hazard(&withdrawal_lost, page);
+        } else if (sim_status_is(shown, "waiting")) {
+            sim_verdict_breach(
+                &withdrawn, page, "%s still reads \"%s\"", views->of[i].phone->name, sim_status_text(shown));
         }
     }
 }
@@ -328,7 +361,9 @@ static void correction_judge(const struct sim_views *views)
     sim_views_free(&later);
     uint32_t forwarded = 0;
     for (const struct sim_post *earlier = sim_post_origin(page); earlier; earlier = earlier->correction) {
-        forwarded |= earlier->forwarded;
+        if (sim_forward_find(earlier, sim_forward_is_interrupted)) {
+            forwarded |= earlier->forwarded;
+        }
     }
     sim_count(&corrected);
     if ((lacking & ~forwarded) && have_notices) {
@@ -358,7 +393,7 @@ static void page_judge(const struct sim_views *views, bool deadlines_passed)
             link_judge(views, post, own);
         }
         if (own && deadlines_passed && post->kind == SIM_POST_FORWARD) {
-            return_judge(post, own, sim_views_post(views, sim_person_bit(post->writer), page));
+            return_judge(views, post, own);
         } else if (own && deadlines_passed) {
             deadline_judge(post, sim_views_post(views, sim_person_bit(post->writer), page));
         }
@@ -368,6 +403,7 @@ static void page_judge(const struct sim_views *views, bool deadlines_passed)
     }
     thread_judge(views);
     role_judge(views);
+    withdrawal_judge(views);
     if (page->correction) {
         correction_judge(views);
     }

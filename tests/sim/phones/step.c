@@ -45,6 +45,8 @@ static bool words_split(char *line, struct word ret_words[SIM_STEP_WORDS_MAX])
     return true;
 }
 
+static const struct word *furthest; /* No pattern has matched the line beyond this word. */
+
 static bool is_among(const char *text, const char *choices, size_t size)
 {
     for (size_t at = 0; at < size;) {
@@ -84,6 +86,9 @@ static bool match(
     const char *pattern, const struct word *words, struct sim_step step, struct sim_step *ret_step)
 {
     pattern += strspn(pattern, " ]");
+    if (words > furthest && step.list_count == 0) {
+        furthest = words;
+    }
     if (*pattern == '[') {
         return match(pattern + 1, words, step, ret_step) ||
                match(strchr(pattern, ']'), words, step, ret_step);
@@ -181,6 +186,7 @@ const char *sim_step_minute(uint64_t wall_ms)
 
 static void sentence_run(const struct word *words)
 {
+    furthest = words;
     for (size_t i = 0; i < sizeof verb_tables / sizeof verb_tables[0]; i++) {
         for (const struct sim_verb *verb = verb_tables[i]; verb->pattern; verb++) {
             struct sim_step step;
@@ -191,7 +197,9 @@ static void sentence_run(const struct word *words)
             }
         }
     }
-    sim_step_fail("the line has an unknown name, or matches no pattern of `wardpost-sim story --help`");
+    sim_step_fail(
+        "the line does not go on as expected at \"%s\": check its names, and `wardpost-sim story --help`",
+        furthest->text ? furthest->text : "(its end)");
 }
 
 void sim_step_run(const char *line)

@@ -238,6 +238,10 @@ static bool cuts_check(void)
     }
     printf("%s: %llu cuts, %llu with other screens\n", story.path, (unsigned long long)shared->cuts,
         (unsigned long long)shared->differing_cuts);
+    if (shared->cuts == 0) {
+        printf("%s: cuts begin at the first line that has a time, and no line has one\n", story.path);
+        return false;
+    }
     if (story.may_differ && shared->differing_cuts == 0) {
         printf("%s: no cut shows its known fault any more, so remove that line\n", story.path);
     }
@@ -252,7 +256,13 @@ static bool story_check(const char *path, unsigned *known_faults)
         printf("%s: cannot be read, is empty, or has %u bytes or more\n", path, STORY_SIZE_MAX);
         return false;
     }
-    story.text[size] = '\0';
+    size_t kept = 0;
+    for (size_t i = 0; i < size; i++) { /* An editor may have saved it with CR LF. */
+        if (story.text[i] != '\r') {
+            story.text[kept++] = story.text[i];
+        }
+    }
+    story.text[kept] = '\0';
     story.path = path;
     story.may_differ = strstr(story.text, "\n" KNOWN_WHEN_CUT) != NULL;
     *known_faults += story.may_differ || strstr(story.text, "\n" KNOWN_FAULT) != NULL;

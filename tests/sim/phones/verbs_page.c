@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/phones/oracles.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/step.h"
@@ -107,8 +108,12 @@ static json_int_t key_of(const json_t *found)
 
 static void page_close(const struct sim_step *step, json_t *found)
 {
+    struct sim_phone *phone = step->phone;
     json_decref(found);
-    sim_use_end(step->phone);
+    sim_use_end(phone);
+    if (!phone->has_signal || !sim_phone_has_power(phone) || sim_faults_active()) {
+        step->post->page->interrupted |= sim_person_bit(phone->user);
+    }
 }
 
 static void page_show(const struct sim_step *step)

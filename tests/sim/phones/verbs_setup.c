@@ -43,6 +43,10 @@ static void staff_add(const struct sim_step *step)
     for (size_t i = 0; i < step->list_count && !sim_breach_text()[0]; i++) {
         const char *user = step->list[i];
         char name[16];
+        if (strlen(user) >= sizeof name) {
+            sim_step_fail("\"%s\" has more than %zu characters", user, sizeof name - 1);
+            return;
+        }
         (void)snprintf(name, sizeof name, "%c%s", toupper((unsigned char)user[0]), user + 1);
         sim_person_add(user);
         require(sim_admin(

@@ -1,0 +1,27 @@
+# A doctor answers while the nurse has no signal. The role changes hands, and she follows up before she has caught up.
+known fault: Tom should get Marta's reply, or a notice of it. He has only the page and the follow-up.
+staff ana marta tom
+role %medicine held by marta
+
+06:57 ana pages %medicine urgent "Bed 6: sats 88" as sats
+  | marta's phone rings: "Urgent message"
+marta takes sats
+ana looks
+  | ana: [sats] urgent to %medicine: "Bed 6: sats 88" | Taken by Marta
+ana loses the signal
+06:58 marta writes on sats "Gave 40 mg furosemide"
+07:00 operator gives %medicine to tom
+  | marta's phone rings: "Urgent message"
+  | tom's phone rings: "Urgent message"
+07:01 ana writes on sats "Now 84"
+ana has a signal again
+  | ana's phone rings: "New message"
+ana looks
+  | marta's phone rings: "Urgent message"
+  | tom's phone rings: "Urgent message"
+  | ana: [sats] urgent to %medicine: "Bed 6: sats 88" | Taken by Marta | 1 unread
+  | ana:   urgent from you: "Now 84" | Sent
+tom opens sats
+  | tom: [sats] urgent from ana for %medicine: "Bed 6: sats 88" | Waiting for you
+  | tom:   urgent from ana: "Now 84"
+  | tom:   buttons: take cant forward finish
