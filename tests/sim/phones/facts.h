@@ -41,10 +41,11 @@ struct sim_post {
     uint32_t
         interrupted; /* Whose phone had no signal or power, or a failing cluster, when they acted on it. */
     char second_id[WP_UUID_TEXT_SIZE]; /* If it was sent under another ID after a long time offline. */
-    uint32_t answerers;                /* Who has tapped any button. */
-    uint32_t added;                    /* Whom its sender has only added. */
-    uint32_t forwarded;                /* To whom anybody has forwarded it. */
-    uint64_t ended_us;                 /* When its sender last ended it; 0: never. */
+    uint32_t noticed; /* Who has since got a notice of a system's page that does not say which page it is. */
+    uint32_t answerers; /* Who has tapped any button. */
+    uint32_t added;     /* Whom its sender has only added. */
+    uint32_t forwarded; /* To whom anybody has forwarded it. */
+    uint64_t ended_us;  /* When its sender last ended it; 0: never. */
 };
 
 void sim_person_add(const char *user);

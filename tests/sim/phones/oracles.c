@@ -48,10 +48,21 @@ void sim_oracles_expect_calm(void)
     rung = 0;
 }
 
+static void notice_record(const struct sim_phone *phone, const json_t *message)
+{
+    const char *sender = wp_json_text(json_object_get(json_object_get(message, "service"), "sender"), "chat");
+    for (struct sim_post *post = sim_post_next(NULL); post && sender[0]; post = sim_post_next(post)) {
+        if (post->is_from_system && strcmp(post->writer, sender + 1) == 0) {
+            post->noticed |= sim_person_bit(phone->user);
+        }
+    }
+}
+
 void sim_oracles_message(const struct sim_phone *phone, const json_t *message)
 {
     struct sim_post *post = sim_post_of(message);
     if (!post) {
+        notice_record(phone, message);
         return;
     }
     if (post == post->page && post->id[0] && !wp_json_is(message, "id", post->id)) {

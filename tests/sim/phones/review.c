@@ -52,6 +52,8 @@ SIM_HAZARD(
     one_device_told, "H-return-on-one-device", "a forward returns only on the device that has sent it");
 SIM_HAZARD(withdrawal_lost, "H-withdrawn-forward-stays",
     "a forward that is cut off and withdrawn stays open at its reader");
+SIM_HAZARD(stat_stays_open, "H-stat-outlasts-correction",
+    "an urgent correction that is sent while a router fails leaves its STAT open, and misses the covers");
 
 void sim_review_rest(void)
 {
@@ -77,7 +79,7 @@ void sim_review_rest(void)
  */
 static bool is_only_noticed(const struct sim_views *views, uint32_t people)
 {
-    uint32_t noticed = 0;
+    uint32_t noticed = views->page->noticed;
     for (size_t i = 0; i < views->count; i++) {
         if (views->of[i].found) {
             noticed |= sim_person_bit(views->of[i].phone->user);
@@ -158,7 +160,7 @@ static void responsibility_judge(
         }
     }
     if (sim_status_is(message, "waiting") && wp_json_true(message, "mine") &&
-        (person & sim_views_steady(views, page))) {
+        phone->created_us < page->written_us && (person & sim_views_steady(views, page))) {
         const json_t *theirs = sim_views_post(views, person, page);
         sim_count(&waiting);
         bool is_true =
@@ -289,7 +291,9 @@ static void role_judge(const struct sim_views *views)
     if (page->to[0] == '%' && __builtin_popcount(sim_members(page->to)) == 1 && holder && is_untouched &&
         !page->was_vacant) {
         sim_count(&followed);
-        if (!sim_views_post(views, holder, page)) {
+        if (!sim_views_post(views, holder, page) && is_only_noticed(views, holder)) {
+            sim_verdict_hazard(&text_lost, page);
+        } else if (!sim_views_post(views, holder, page)) {
             sim_verdict_breach(&followed, page, "the holder of %s does not have it", page->to);
         }
     }
@@ -365,9 +369,14 @@ static void correction_judge(const struct sim_views *views)
             forwarded |= earlier->forwarded;
         }
     }
+    const json_t *shown = sim_views_post(views, lacking, page);
+    bool stays_open =
+        sim_faults_count() > 0 && wp_json_is(shown, "lane", "stat") && !json_object_get(shown, "withdrawn");
     sim_count(&corrected);
     if ((lacking & ~forwarded) && have_notices) {
         sim_verdict_hazard(&text_lost, page);
+    } else if ((lacking & ~forwarded) && stays_open) {
+        sim_verdict_hazard(&stat_stays_open, page);
     } else if (lacking & ~forwarded) {
         sim_verdict_breach(&corrected, page, "one of its readers lacks [%s]", latest->label);
     } else if (lacking) {
