@@ -243,13 +243,13 @@ static void link_judge(const struct sim_views *views, const struct sim_post *rep
     const struct sim_post *page = views->page;
     uint32_t at_work =
         (page->takers | page->forwarded | sim_members(page->to)) & sim_views_steady(views, page);
-    if (is_void(reply) || sim_status_is(own, "undelivered")) {
+    bool has_links = strncmp(page->to, "#group-", strlen("#group-")) != 0;
+    if (!has_links || is_void(reply) || sim_status_is(own, "undelivered")) {
         return;
     }
     for (size_t i = 0; i < views->count; i++) {
         const json_t *shown = json_object_get(views->of[i].found, "page");
-        bool is_open =
-            wp_json_true(json_object_get(shown, "work"), "open") && !json_object_get(shown, "group");
+        bool is_open = wp_json_true(json_object_get(shown, "work"), "open");
         if (is_open && !sim_status_is(shown, "withdrawn") &&
             (at_work & sim_person_bit(views->of[i].phone->user))) {
             sim_count(&linked);
