@@ -214,7 +214,8 @@ endforeach()
 
 # Real phones (sim/phones/README.md). The days must reach every check, and find three known faults without being led to them.
 set(days --faults phones --seconds 15 --seed 1)
-wp_test(test_sim_phones COMMAND wardpost-sim --faults default,allocations,phones --seed 1 --count ${together_seeds})
+wp_test(test_sim_phones COMMAND wardpost-sim --faults default,allocations,phones --seed 1 --count ${together_seeds}
+  ENV ASAN_OPTIONS=allocator_may_return_null=1)
 wp_test(test_sim_phones_repeat COMMAND wardpost-sim --faults default,phones --seconds 5 --seed 3 --count 2 --digest --twice)
 if(sim_seeds EQUAL 100)
   wp_test(test_sim_phones_days COMMAND wardpost-sim ${days} --count 150
