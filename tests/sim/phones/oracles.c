@@ -11,10 +11,12 @@
 #include "tests/sim/phones/views.h"
 #include "tests/sim/world.h"
 
+#define ROUTINE_PAUSE_US 60000000U
+
 SIM_CHECK(named, "S-named", "a text, or a notice of it, is only on the phones of people who were named");
 SIM_CHECK(calm_status, "S-calm-status", "on a calm day, no status says \"call\"");
 SIM_CHECK(calm_ring, "S-calm-ring", "on a calm day, a phone rings only for something that waits on it");
-SIM_CHECK(rings, "S-rings", "on a calm day, a page rings the sleeping phone of its addressee");
+SIM_CHECK(rings, "S-rings", "on a calm day, a message rings the sleeping phone of its addressee");
 SIM_CHECK(button, "S-button", "a button that a page offers works");
 SIM_CHECK(former, "S-former", "on a calm day, the reader of a withdrawn forward gets no later reply");
 SIM_CHECK(latecomer, "S-latecomer",
@@ -99,8 +101,8 @@ void sim_oracles_message(const struct sim_phone *phone, const json_t *message)
 
 void sim_oracles_push(const struct sim_phone *phone, const char *title)
 {
-    if (strcmp(phone->name, phone->user) ==
-        0) { /* A further device also rings for what was read on the first. */
+    /* A further device also rings for what was read on the first. */
+    if (strcmp(phone->name, phone->user) == 0) {
         rung |= sim_person_bit(phone->user);
     }
     if (!is_calm || !strstr(title, " not ")) {
@@ -146,10 +148,11 @@ static void ring_judge(const struct sim_phone *phone)
 {
     for (const struct sim_post *post = sim_post_next(NULL); is_calm && post; post = sim_post_next(post)) {
         bool is_theirs = post == post->page && sim_person_bit(post->to) == sim_person_bit(phone->user);
-        if (is_theirs && post->written_us > phone->asleep_since_us && !post->openers &&
-            strcmp(post->lane, "routine") != 0) {
+        if (is_theirs && post->written_us > phone->asleep_since_us && !post->openers) {
             sim_count(&rings);
-            if (phone->rung_us < post->written_us) {
+            /* Routine messages ring at most once a minute. */
+            uint64_t pause_us = strcmp(post->lane, "routine") == 0 ? ROUTINE_PAUSE_US : 0;
+            if (phone->rung_us == 0 || phone->rung_us + pause_us < post->written_us) {
                 sim_verdict_breach(&rings, post, "the phone of %s has not rung", phone->name);
             }
         }

@@ -39,8 +39,8 @@ SIM_HAZARD(closed_follow_up, "H-follow-up-on-closed-page",
     "a follow-up to a page that was closed untaken has no deadline");
 SIM_HAZARD(
     overtaken_forward, "H-answer-overtakes-forward", "an answer that overtakes its forward is forgotten");
-SIM_HAZARD(added_finishes, "H-added-finishes-page",
-    "the Done of a colleague whom the sender has only added ends the page on the sender's phone");
+SIM_HAZARD(added_answers, "H-added-answers-page",
+    "the Take or Done of an added colleague who may hold the role counts as the role's answer");
 
 static bool is_overtaken(const struct sim_post *forward)
 {
@@ -196,8 +196,9 @@ static void deadline_judge(const struct sim_post *post, const json_t *own)
     if (sim_status_is(own, "unanswered") || sim_status_is(own, "undelivered")) {
         return;
     }
-    if (sim_status_is(own, "done") && (page->takers & ~answerers)) {
-        sim_verdict_hazard(&added_finishes, post);
+    bool reads_answered = sim_status_is(own, "done") || sim_status_is(own, "taken");
+    if (reads_answered && page->to[0] == '%' && page->takers && !(page->takers & answerers)) {
+        sim_verdict_hazard(&added_answers, post);
     } else if (post != page && post->openers) {
         sim_verdict_hazard(&wrong_opener, post);
     } else if (post != page && page->ended_us && (sim_status_is(own, "closed") || page->forwarded)) {
