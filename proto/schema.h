@@ -19,6 +19,7 @@
 #include "proto/envelope.pb-c.h"
 #include "proto/fabric.pb-c.h"
 #include "proto/meta.pb-c.h"
+#include "proto/page.pb-c.h"
 #include "proto/push.pb-c.h"
 #include "proto/record.pb-c.h"
 #include "proto/trace.pb-c.h"

@@ -1,0 +1,331 @@
+/* The definitions that the five rules use: seen, owed, settled and gone. rules.c states the rules. */
+#include "proto/page/query.h"
+
+#include <string.h>
+
+#include "proto/address.h"
+
+struct wp_page_part *wp_part_find(const struct wp_page_status *status, const char *name)
+{
+    for (uint32_t i = 0; name && i < status->part_count; i++) {
+        if (strcmp(status->parts[i].name, name) == 0) {
+            return &status->parts[i];
+        }
+    }
+    return NULL;
+}
+
+struct wp_page_part *wp_part_of_team(const struct wp_page_status *status)
+{
+    if (wp_address_parse(status->address).kind != WP_ADDRESS_TEAM) {
+        return NULL;
+    }
+    return wp_part_find(status, status->address);
+}
+
+const struct wp_page_part *wp_part_of(const struct wp_page_status *status, const char *person)
+{
+    const struct wp_page_part *own = wp_part_find(status, person);
+    if (own) {
+        return own;
+    }
+    return wp_part_of_team(status);
+}
+
+const struct wp_page_part *wp_part_first(
+    const struct wp_page_status *status, enum wp_side side, enum wp_part_state state)
+{
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        if (status->parts[i].side == side && status->parts[i].state == state) {
+            return &status->parts[i];
+        }
+    }
+    return NULL;
+}
+
+bool wp_side_is_open(const struct wp_page_status *status, enum wp_side side)
+{
+    return wp_part_first(status, side, WP_PART_ASKED) || wp_part_first(status, side, WP_PART_TAKEN);
+}
+
+uint32_t wp_text_index(const struct wp_page_status *status, uint32_t tag)
+{
+    uint32_t index = 0;
+    while (index < status->text_count && status->texts[index].tag != tag) {
+        index++;
+    }
+    return index;
+}
+
+bool wp_take_is_optional(const struct wp_page_status *status)
+{
+    return status->lane == WP__LANE__ROUTINE && wp_address_parse(status->address).kind != WP_ADDRESS_TEAM;
+}
+
+bool wp_opening_finishes(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    return status->from_system && status->lane != WP__LANE__STAT && part->side == WP_SIDE_ANSWERER &&
+           part->turn == 0;
+}
+
+const struct wp_page_text *wp_text_unseen(const struct wp_page_status *status, enum wp_side side)
+{
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        if (status->texts[i].side == side && !status->texts[i].is_seen) {
+            return &status->texts[i];
+        }
+    }
+    return NULL;
+}
+
+const struct wp_page_text *wp_text_last(const struct wp_page_status *status)
+{
+    for (uint32_t i = status->text_count; i-- > 0;) {
+        if (wp_manner_asks(status->texts[i].manner) && !status->texts[i].is_recalled) {
+            return &status->texts[i];
+        }
+    }
+    return NULL;
+}
+
+/* Whether the part is one of those for whom the other side's texts are meant. If nobody else is left, a
+ * question to somebody who has said Can't must still ring. */
+static bool is_addressed(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    if (part->side == WP_SIDE_ASKER) {
+        return wp_part_is_open(part);
+    }
+    if (wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_TAKEN)) {
+        return part->state == WP_PART_TAKEN;
+    }
+    if (wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_ASKED)) {
+        return part->state == WP_PART_ASKED;
+    }
+    return part->state == WP_PART_DECLINED;
+}
+
+/* The first part for which the text is meant, and which has opened it or has not. */
+static const struct wp_page_part *addressed_find(
+    const struct wp_page_status *status, uint32_t index, bool has_opened)
+{
+    enum wp_side side = wp_side_other(status->texts[index].side);
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        if (part->side == side && is_addressed(status, part) && (part->seen >> index & 1) == has_opened) {
+            return part;
+        }
+    }
+    return NULL;
+}
+
+bool wp_text_is_opened(const struct wp_page_status *status, uint32_t index)
+{
+    const struct wp_page_part *reader = addressed_find(status, index, true);
+    if (!reader) {
+        return false;
+    }
+    bool needs_all = reader->side == WP_SIDE_ANSWERER && reader->state == WP_PART_TAKEN;
+    return !needs_all || !addressed_find(status, index, false);
+}
+
+const struct wp_page_part *wp_text_awaited(const struct wp_page_status *status, uint32_t index)
+{
+    if (status->texts[index].is_seen) {
+        return NULL;
+    }
+    return addressed_find(status, index, false);
+}
+
+bool wp_text_rings(const struct wp_page_status *status, const char *person)
+{
+    const struct wp_page_part *part = wp_part_of(status, person);
+    if (status->text_count == 0 || !part) {
+        return false;
+    }
+    const struct wp_page_text *text = &status->texts[status->text_count - 1];
+    if (wp_part_is_pending(part) && part->turn == text->number) {
+        return true; /* The text forwards the page to this person. */
+    }
+    if (text->manner == WP_MANNER_QUIET || strcmp(text->writer, person) == 0) {
+        return false;
+    }
+    bool was_stopped = part->state == WP_PART_DONE && part->ended_at == text->number;
+    return wp_part_is_open(part) || was_stopped || (part->side != text->side && is_addressed(status, part));
+}
+
+Wp__Lane wp_text_lane(Wp__Lane page_lane, enum wp_manner manner)
+{
+    if (manner == WP_MANNER_URGENT || (manner == WP_MANNER_NORMAL && page_lane != WP__LANE__ROUTINE)) {
+        return WP__LANE__URGENT;
+    }
+    return WP__LANE__ROUTINE;
+}
+
+static bool has_pending(const struct wp_page_status *status, enum wp_side side)
+{
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        if (status->parts[i].side == side && wp_part_is_pending(&status->parts[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool wp_side_owes(const struct wp_page_status *status, enum wp_side side)
+{
+    if (status->is_ended) {
+        return false;
+    }
+    if (wp_text_unseen(status, wp_side_other(side))) {
+        return true;
+    }
+    if (side == WP_SIDE_ASKER) {
+        return false;
+    }
+    if (!status->has_answer || has_pending(status, side) || wp_part_first(status, side, WP_PART_TAKEN)) {
+        return true;
+    }
+    if (!wp_side_is_open(status, side)) {
+        return false;
+    }
+    const struct wp_page_text *last = wp_text_last(status);
+    bool is_pressed = last && last->side == WP_SIDE_ASKER && last->manner == WP_MANNER_URGENT;
+    return is_pressed || !(wp_take_is_optional(status) || status->was_taken);
+}
+
+const struct wp_page_part *wp_side_left_by(const struct wp_page_status *status, enum wp_side side)
+{
+    const struct wp_page_part *leaver = NULL;
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        if (part->side != side || !wp_part_is_open(part)) {
+            continue;
+        }
+        if (!part->has_gone && !(wp_part_is_pending(part) && part->is_late)) {
+            return NULL;
+        }
+        if (part->has_gone && !leaver) {
+            leaver = part;
+        }
+    }
+    if (!wp_side_owes(status, side) || (side == WP_SIDE_ANSWERER && wp_page_status_is_escalating(status))) {
+        return NULL;
+    }
+    return leaver;
+}
+
+bool wp_page_status_is_settled(const struct wp_page_status *status)
+{
+    return !wp_side_owes(status, WP_SIDE_ANSWERER) && !wp_side_owes(status, WP_SIDE_ASKER);
+}
+
+bool wp_page_status_lacks_taker(const struct wp_page_status *status)
+{
+    if (status->was_taken || status->is_ended) {
+        return false;
+    }
+    if (status->climbs || status->lane == WP__LANE__STAT) {
+        return true;
+    }
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        if (part->side == WP_SIDE_ANSWERER && part->state == WP_PART_ASKED && part->has_opened) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool wp_page_status_follows_role(const struct wp_page_status *status)
+{
+    if (wp_address_parse(status->address).kind != WP_ADDRESS_ROLE || status->is_homeless) {
+        return false;
+    }
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        bool is_named = wp_part_is_pending(part) || (part->turn > 0 && !part->is_holder);
+        if (part->side == WP_SIDE_ANSWERER && wp_part_is_open(part) &&
+            (is_named || part->state == WP_PART_TAKEN)) {
+            return false;
+        }
+    }
+    return wp_side_owes(status, WP_SIDE_ANSWERER);
+}
+
+const struct wp_page_part *wp_forward_late_for(
+    const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *reader = &status->parts[i];
+        if (!wp_part_is_pending(reader) || !reader->is_late || reader == part) {
+            continue;
+        }
+        bool waits_for_it = reader->side != part->side && wp_side_owes(status, reader->side);
+        if (waits_for_it || strcmp(reader->forwarder, part->name) == 0) {
+            return reader;
+        }
+    }
+    return NULL;
+}
+
+const struct wp_page_text *wp_text_late_for(
+    const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    if (part->side == WP_SIDE_ASKER && wp_page_status_is_escalating(status)) {
+        return NULL; /* The escalation finds somebody. */
+    }
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        const struct wp_page_text *text = &status->texts[i];
+        bool is_concerned = strcmp(text->writer, part->name) == 0 || wp_part_is_open(part);
+        if (text->is_late && !text->is_seen && text->side == part->side && is_concerned) {
+            return text;
+        }
+    }
+    return NULL;
+}
+
+static bool has_unseen_text(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        if (!status->texts[i].is_seen && strcmp(status->texts[i].writer, part->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint32_t asker_alerts(const struct wp_page_status *status)
+{
+    if (!wp_page_status_is_escalating(status) && !status->has_answer &&
+        !wp_side_is_open(status, WP_SIDE_ANSWERER) &&
+        wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_DECLINED)) {
+        return WP_PAGE_ALERT_DECLINED;
+    }
+    if (status->is_overdue && wp_page_status_lacks_taker(status)) {
+        return WP_PAGE_ALERT_OVERDUE;
+    }
+    return 0;
+}
+
+uint32_t wp_part_alerts(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    bool is_involved =
+        wp_part_is_open(part) || (part->state != WP_PART_RELIEVED && has_unseen_text(status, part));
+    if (!is_involved || part->is_hidden || part == wp_part_of_team(status)) {
+        return 0;
+    }
+    uint32_t alerts = 0;
+    if (part->side == WP_SIDE_ASKER) {
+        alerts = asker_alerts(status);
+    }
+    if (wp_text_late_for(status, part)) {
+        alerts |= WP_PAGE_ALERT_UNSEEN;
+    }
+    if (wp_side_left_by(status, wp_side_other(part->side))) {
+        alerts |= WP_PAGE_ALERT_GONE;
+    }
+    if (wp_forward_late_for(status, part)) {
+        alerts |= WP_PAGE_ALERT_NOT_TAKEN_OVER;
+    }
+    return alerts;
+}

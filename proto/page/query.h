@@ -1,0 +1,87 @@
+/* Questions about a page's status that the rules, the home and the screens share. Nothing here changes the
+ * status. Results point into it. */
+#ifndef WP_PROTO_PAGE_QUERY_H
+#define WP_PROTO_PAGE_QUERY_H
+
+#include "proto/page/status.h"
+
+static inline bool wp_part_is_open(const struct wp_page_part *part)
+{
+    return part->state == WP_PART_ASKED || part->state == WP_PART_TAKEN;
+}
+
+/* Whether the person was forwarded the page, and does not have it yet. */
+static inline bool wp_part_is_pending(const struct wp_page_part *part)
+{
+    return part->forwarder != NULL;
+}
+
+static inline enum wp_side wp_side_other(enum wp_side side)
+{
+    if (side == WP_SIDE_ASKER) {
+        return WP_SIDE_ANSWERER;
+    }
+    return WP_SIDE_ASKER;
+}
+
+/* Whether the other side has to see a text of this manner. */
+static inline bool wp_manner_asks(enum wp_manner manner)
+{
+    return manner == WP_MANNER_NORMAL || manner == WP_MANNER_URGENT;
+}
+
+/* Whether the page is a STAT for which the cluster still looks for a taker. */
+static inline bool wp_page_status_is_escalating(const struct wp_page_status *status)
+{
+    return status->lane == WP__LANE__STAT && !status->was_taken && !status->is_ended;
+}
+
+/* The person's own part, or NULL. */
+struct wp_page_part *wp_part_find(const struct wp_page_status *status, const char *name);
+/* The part of the addressed team, or NULL. */
+struct wp_page_part *wp_part_of_team(const struct wp_page_status *status);
+/* The person's own part or else the team's, or NULL. The caller knows that the person has the page. */
+const struct wp_page_part *wp_part_of(const struct wp_page_status *status, const char *person);
+/* The first part of the side in this state, or NULL. */
+const struct wp_page_part *wp_part_first(
+    const struct wp_page_status *status, enum wp_side side, enum wp_part_state state);
+bool wp_side_is_open(const struct wp_page_status *status, enum wp_side side);
+/* The index of the text, or the count of texts if there is none. */
+uint32_t wp_text_index(const struct wp_page_status *status, uint32_t tag);
+
+bool wp_take_is_optional(const struct wp_page_status *status);
+/* Whether the page is a system's that an opening finishes. */
+bool wp_opening_finishes(const struct wp_page_status *status, const struct wp_page_part *part);
+/* The oldest text of the side that the other side has yet to see, or NULL. */
+const struct wp_page_text *wp_text_unseen(const struct wp_page_status *status, enum wp_side side);
+/* The newest text that the other side had to see, or NULL. */
+const struct wp_page_text *wp_text_last(const struct wp_page_status *status);
+/* Somebody who has yet to open the text for it to be seen; NULL if somebody has, or nobody is left. */
+const struct wp_page_part *wp_text_awaited(const struct wp_page_status *status, uint32_t index);
+/* Whether the text counts as seen by what the parts have opened. */
+bool wp_text_is_opened(const struct wp_page_status *status, uint32_t index);
+/* Whether the page's newest text rings for the person. */
+bool wp_text_rings(const struct wp_page_status *status, const char *person);
+/* The lane in which a text of this manner travels. */
+Wp__Lane wp_text_lane(Wp__Lane page_lane, enum wp_manner manner);
+
+/* Whether the page waits for the side to answer, finish or see something. */
+bool wp_side_owes(const struct wp_page_status *status, enum wp_side side);
+/* Somebody who has gone and has left that side's work to nobody, or NULL. */
+const struct wp_page_part *wp_side_left_by(const struct wp_page_status *status, enum wp_side side);
+/* Whether the page has had an answer, and waits for neither side. */
+bool wp_page_status_is_settled(const struct wp_page_status *status);
+/* Whether a person's urgent page would be overdue once its deadline has passed. */
+bool wp_page_status_lacks_taker(const struct wp_page_status *status);
+/* Whether the page goes to its role's next holder. */
+bool wp_page_status_follows_role(const struct wp_page_status *status);
+/* A forward that nobody has in time and that concerns the part, or NULL. */
+const struct wp_page_part *wp_forward_late_for(
+    const struct wp_page_status *status, const struct wp_page_part *part);
+/* The oldest Urgent text that is not seen in time and that concerns the part, or NULL. */
+const struct wp_page_text *wp_text_late_for(
+    const struct wp_page_status *status, const struct wp_page_part *part);
+/* The bits of enum wp_page_alert that hold for the part now. */
+uint32_t wp_part_alerts(const struct wp_page_status *status, const struct wp_page_part *part);
+
+#endif

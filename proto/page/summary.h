@@ -1,0 +1,41 @@
+/* What a page's status means for one person: the headline, whether the page is on their list, and what they
+ * can do. A device adds only what it alone knows, such as unread texts and its own unsent acts. */
+#ifndef WP_PROTO_PAGE_SUMMARY_H
+#define WP_PROTO_PAGE_SUMMARY_H
+
+#include "proto/page/query.h"
+
+enum wp_headline {
+    WP_HEADLINE_WAITING,        /* For `about`, or with NULL for the page's address. */
+    WP_HEADLINE_TAKEN,          /* By `about`. */
+    WP_HEADLINE_ANSWERED,       /* By `about`. */
+    WP_HEADLINE_DONE,           /* By `about`, if that is not NULL. */
+    WP_HEADLINE_CLOSED,         /* The page has ended without an answer. */
+    WP_HEADLINE_OVERDUE,        /* Nobody has the page in time. */
+    WP_HEADLINE_DECLINED,       /* By `about`, and nobody else is asked. */
+    WP_HEADLINE_GONE,           /* `about` has gone, and has left work. */
+    WP_HEADLINE_NOT_TAKEN_OVER, /* By `about`. */
+};
+
+/* Its pointers are borrowed from the status. */
+struct wp_page_summary {
+    const struct wp_page_part *part; /* The person's own, their team's, or a reader's. Never NULL. */
+    enum wp_headline headline;
+    const char *about;
+    const char *keeper; /* Who stays responsible until `about` has taken a forward, or NULL. */
+    /* The person's oldest text that is not seen yet, or an Urgent one of their side that is late; or NULL. */
+    const struct wp_page_text *unseen;
+    const char *unseen_by; /* With `unseen`: who has yet to open it, or NULL. */
+    enum wp_manner manner; /* How the person's next text starts. */
+    bool is_open;          /* The page is on the person's list. */
+    bool needs_person;     /* The next step is theirs. */
+    bool is_finished;      /* The work is over, and so is the person's part. */
+    bool is_settled;
+    bool is_forwarding; /* The person waits for somebody to take their part. */
+    bool can_take, can_decline, can_finish, can_thank, can_hide;
+};
+
+/* The caller knows that the person has the page. */
+struct wp_page_summary wp_page_summary_get(const struct wp_page_status *status, const char *person);
+
+#endif
