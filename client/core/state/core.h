@@ -44,6 +44,7 @@ struct wp_device_policy {
     bool can_decline; /* Its feature level is at least 3. */
     bool is_level_4;  /* So no device goes back to a release that does not sign. */
     bool is_level_5;  /* The cluster keeps a page's people and messages. */
+    bool is_level_6;  /* A page's home decides its status. */
 };
 
 /* Who this device is. The members are borrowed while the core lives. */
