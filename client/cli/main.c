@@ -95,7 +95,7 @@ static bool option_keep(struct arguments *arguments, int id, const char *value)
         {WP_OPTION_TLS, NULL, &arguments->tls}, {WP_OPTION_TEAM, &command->team, NULL},
         {WP_OPTION_WAIT, NULL, &command->wait}, {WP_OPTION_PLAIN, NULL, &command->plain},
         {WP_OPTION_REPLY, NULL, &command->reply}, {WP_OPTION_REPLY_TO, &command->reply_to, NULL},
-        {WP_OPTION_IDS, NULL, &command->ids},
+        {WP_OPTION_IDS, NULL, &command->ids}, {WP_OPTION_PAGE, NULL, &command->as_page},
         {WP_OPTION_DEVICE, &command->device, NULL}, {WP_OPTION_PIN, NULL, &command->pin},
         {WP_OPTION_YES, NULL, &command->yes}, {WP_OPTION_NO, NULL, &command->no},
         {WP_OPTION_ALL, NULL, &command->all}, {WP_OPTION_HELP, NULL, &arguments->help}};
@@ -257,6 +257,10 @@ static int verb_check(const struct wp_verb *verb, const struct arguments *argume
     if ((command->reply_to && command->team) || (arguments->as && (command->reply_to || command->ids))) {
         fprintf(stderr, "wardpost: %s cannot be combined with %s\n", command->ids ? "--ids" : "--reply-to",
             arguments->as ? "--as" : "--team");
+        return WP_EXIT_USAGE;
+    }
+    if (command->as_page && (arguments->as || command->reply || command->reply_to)) {
+        fputs("wardpost: --page cannot be combined with --as, --reply or --reply-to\n", stderr);
         return WP_EXIT_USAGE;
     }
     bool nobody = (verb->options & WP_FOR_TEAM) && !command->team && !command->reply_to && count == 0;

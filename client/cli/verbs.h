@@ -69,6 +69,7 @@ enum wp_option_id {
     WP_OPTION_PLAIN,
     WP_OPTION_REPLY,
     WP_OPTION_REPLY_TO,
+    WP_OPTION_PAGE,
     WP_OPTION_IDS,
 };
 

@@ -158,8 +158,10 @@ static inline bool wp_page_has_chain(const struct wp_page *page)
 /* Whether a page below STAT stays open until a device stores a copy, and not only until a copy is queued. */
 static inline bool wp_page_awaits_delivery(const struct wp_page *page)
 {
+    /* From feature level 6, a person can mark a routine message to a user or team as a page. */
+    bool is_marked = page->head.awaits_opening && !page->addressing->has_holder;
     return page->head.rules->reroutes && !wp_page_is_stat(page) &&
-           (page->head.from_system || page->head.lane == WP__LANE__URGENT);
+           (page->head.from_system || page->head.lane == WP__LANE__URGENT || is_marked);
 }
 
 static inline bool wp_page_is_to_group(const struct wp_page *page)

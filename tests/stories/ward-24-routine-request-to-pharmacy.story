@@ -1,13 +1,19 @@
-# A nurse asks the pharmacy for a dose that is not urgent.
-known fault: Ana should be able to send this as a page that one pharmacist takes. It can only be chat.
+# A nurse asks the pharmacy for a dose that is not urgent. It is a page without a deadline, which a muted chat does not silence.
 staff ana pia raj
 team #pharmacy of pia, raj
 
-09:00 ana pages #pharmacy "Bed 6: tonight's statin is missing" as dose
+09:00 raj mutes #pharmacy until 18:00
+ana pages #pharmacy routinely "Bed 6: tonight's statin is missing" as dose
   | pia's phone rings: "New message"
   | raj's phone rings: "New message"
-09:01 pia takes dose
-  | pia: [dose] has no button "take"
+09:20 ana, raj look
+  | ana: [dose] to #pharmacy: "Bed 6: tonight's statin is missing" | Waiting for #pharmacy
+  | raj: [dose] from ana for #pharmacy: "Bed 6: tonight's statin is missing" | Waiting for #pharmacy | 1 unread
+pia takes dose
+  | ana's phone rings: "New message"
+  | raj's phone rings: "New message"
 ana, raj look
-  | ana: nothing is waiting
-  | raj: chat #pharmacy, last from ana: "Bed 6: tonight's statin is missing" | 1 unread
+  | ana: [dose] to #pharmacy: "Bed 6: tonight's statin is missing" | Taken by Pia | 1 unread
+  | ana:   from pia: "I am taking this page."
+  | raj: [dose] from ana for #pharmacy: "Bed 6: tonight's statin is missing" | Taken by Pia | 2 unread
+  | raj:   from pia: "I am taking this page."

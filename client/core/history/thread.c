@@ -316,14 +316,16 @@ static bool has_other_page(struct wp_core *core, int64_t page, const Wp__HomeMes
  * the page's screen, such a reply would seem to have reached the new reader. */
 static bool is_team_chat(const Wp__HomeMessage *page, const Wp__HomeMessage *reply)
 {
-    return page->is_page && page->lane == WP__LANE__ROUTINE && reply->lane == WP__LANE__ROUTINE &&
-           wp_message_address(reply).kind == WP_ADDRESS_TEAM && strcmp(reply->from, page->from) != 0;
+    return page->is_page && !page->as_page && page->lane == WP__LANE__ROUTINE &&
+           reply->lane == WP__LANE__ROUTINE && wp_message_address(reply).kind == WP_ADDRESS_TEAM &&
+           strcmp(reply->from, page->from) != 0;
 }
 
 /* A team's new member, or a new phone, has the team's earlier page in its sender's conversation. */
 static bool is_to_pages_team(const Wp__HomeMessage *page, const Wp__HomeMessage *reply)
 {
-    return !reply->mine && page->lane != WP__LANE__ROUTINE && strcmp(reply->chat, page->addressed) == 0;
+    return !reply->mine && (page->lane != WP__LANE__ROUTINE || page->as_page) &&
+           strcmp(reply->chat, page->addressed) == 0;
 }
 
 /* Returns the key of the first message of the thread that `message` joins, or 0. If that is a page, the

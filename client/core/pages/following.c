@@ -189,7 +189,8 @@ void wp_following_stored(struct wp_core *core, int64_t key, const Wp__HomeMessag
         wp_list_set(core, notices_group(core, service->sender, service->page_id), key, true);
     } else if (service && service->kind <= WP__HOME_SERVICE__KIND__ROLE_ENDED) {
         role_pages_move(core, service->role, service->kind == WP__HOME_SERVICE__KIND__ROLE_ENDED);
-    } else if (message->lane != WP__LANE__ROUTINE || message->addressed[0] || message->passed_by[0]) {
+    } else if (message->lane != WP__LANE__ROUTINE || message->as_page || message->addressed[0] ||
+               message->passed_by[0]) {
         notices_replace(core, key);
     }
 }

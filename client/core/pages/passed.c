@@ -164,6 +164,7 @@ static Wp__HomeMessage message_make(struct wp_core *core, const Wp__Passed *pass
     message.passed_by = carrier->from;
     message.lane = letter->lane;
     message.recovered = letter->recovered;
+    message.as_page = letter->as_page;
     message.time_ms = message.written_ms = carrier->time_ms;
     message.received_ms = carrier->received_ms;
     if (letter->written_ms > 0 && letter->written_ms < carrier->time_ms) {

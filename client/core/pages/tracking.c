@@ -28,7 +28,8 @@ Wp__Purpose wp_track_purpose(struct wp_core *core, const Wp__HomeOutgoing *outgo
     if (is_first && wp_message_is_chat(message)) {
         return WP__PURPOSE__PURPOSE_CHAT;
     }
-    if (outgoing->lane == WP__LANE__ROUTINE && wp_address_parse(outgoing->to).kind != WP_ADDRESS_ROLE) {
+    if (outgoing->lane == WP__LANE__ROUTINE && !letter->as_page &&
+        wp_address_parse(outgoing->to).kind != WP_ADDRESS_ROLE) {
         return WP__PURPOSE__PURPOSE_UNSTATED;
     }
     if (is_first && wp_message_is_page(message) && !wp_group_id_of_chat(message->chat)) {

@@ -18,7 +18,7 @@ bool wp_message_is_page(const Wp__HomeMessage *message)
     if (message->page_key != 0 || message->change) {
         return false;
     }
-    if (message->is_page || message->lane == WP__LANE__STAT) {
+    if (message->is_page || message->as_page || message->lane == WP__LANE__STAT) {
         return true;
     }
     if (message->service) { /* A notice with a sender stands for a page that cannot be shown. */

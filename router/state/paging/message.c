@@ -52,12 +52,20 @@ static bool is_traced_anyway(const struct wp_machine *machine, const Wp__Header 
            (header->link_key.len && machine->level >= 5) || wp_trace_lane_shown(machine, header->lane);
 }
 
+/* Whether the sender's device says that the message is a page, which from feature level 6 holds in any lane.
+ */
+static bool is_marked_page(const struct wp_machine *machine, const Wp__Header *header)
+{
+    return header->purpose == WP__PURPOSE__PURPOSE_PAGE && machine->level >= 6 &&
+           header->sealing == WP__SEALING__DEVICE;
+}
+
 /* Whether the cluster follows a message below STAT until a device has it. All shards of a team must agree on
  * that, or have no trace of it. */
 static bool is_followed(const struct wp_machine *machine, const Wp__Header *header)
 {
     if (machine->level < 4 || header->quiet ||
-        (!is_from_system(header) && header->lane != WP__LANE__URGENT)) {
+        (!is_from_system(header) && header->lane != WP__LANE__URGENT && !is_marked_page(machine, header))) {
         return false;
     }
     if (header->sealing != WP__SEALING__PLAIN) {
@@ -152,9 +160,10 @@ static uint64_t first_sent_ms(const struct wp_machine *machine, const Wp__Header
 }
 
 /* A device of release 0.4.0 does not say whether its message is a page, and cannot show a warning. */
-static void opening_expect(const Wp__Header *header, struct wp_page_head *head)
+static void opening_expect(
+    const struct wp_machine *machine, const Wp__Header *header, struct wp_page_head *head)
 {
-    bool is_page = header->lane == WP__LANE__URGENT || header->to_role;
+    bool is_page = header->lane == WP__LANE__URGENT || header->to_role || is_marked_page(machine, header);
     if (head->from_system) {
         head->awaits_opening = is_page && header->lane != WP__LANE__STAT;
     } else if (is_page && header->lane != WP__LANE__STAT && header->sealing == WP__SEALING__DEVICE) {
@@ -193,7 +202,7 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
         }
     }
     if (rules->lists_people) {
-        opening_expect(header, ret_head);
+        opening_expect(machine, header, ret_head);
         /* An alarm's next reading corrects nothing. A report, which has a link key, says whether it does. */
         ret_head->is_update =
             header->is_update || (header->alert_condition != 0 && header->link_key.len == 0);

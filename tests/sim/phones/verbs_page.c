@@ -56,6 +56,9 @@ static void message_send(const struct sim_step *step)
     }
     json_t *members = json_pack("{s:s, s:s}", draft.to[0] == '#' ? "team" : "to",
         draft.to + (draft.to[0] != '%'), "lane", draft.lane);
+    if (sim_step_has(step, "routinely")) {
+        json_object_set_new(members, "as_page", json_true());
+    }
     if (step->post) {
         json_object_set_new(members, "reply_to", json_string(step->post->id));
     }
@@ -311,6 +314,7 @@ static void list_show(const struct sim_step *step)
 const struct sim_verb sim_page_verbs[] = {
     {"LIST looks|look", list_show},
     {"PHONE pages|texts ADDRESS [urgent|stat] TEXT [with a photo] [quoting POST] [as NAME]", message_send},
+    {"PHONE pages ADDRESS routinely TEXT [with a photo] [as NAME]", message_send},
     {"PHONE opens POST", page_show},
     {"PHONE opens the details of POST", details_show},
     {"PHONE takes|declines|finishes|hides POST", page_answer},
