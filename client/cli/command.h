@@ -39,19 +39,19 @@ struct wp_command {
     uint32_t count; /* listen: end after so many messages; history, search: so many; 0 = not given */
     uint8_t id[WP_UUID_SIZE]; /* send --id */
     bool has_id;
-    const char *team;     /* send: to it, instead of a user */
-    bool plain;           /* send: also unencrypted, to machines that read nothing else */
-    bool reply;           /* send: also to those outside the team who paged it */
+    const char *team;   /* send: to it, instead of a user */
+    bool plain;         /* send: also unencrypted, to machines that read nothing else */
+    bool reply;         /* send: also to those outside the team who paged it */
     const char *reply_to; /* send: the ID of the message to answer, instead of a user */
-    bool as_page;         /* send: a routine message is a page too */
-    bool ids;             /* Messages are printed with their IDs. */
-    bool wait;            /* send: until it is known how it ended */
-    const char *device;   /* enrol: its name */
-    bool pin;             /* enrol: ask for one */
-    bool yes;             /* verify: the numbers are the same; delete: do not ask */
-    bool all;             /* role: every role */
-    bool no;              /* verify: they are not, or not any more */
-    int argument_count;   /* what follows the verb */
+    bool as_page;       /* send: a routine message is a page too */
+    bool ids; /* Messages are printed with their IDs. */
+    bool wait;          /* send: until it is known how it ended */
+    const char *device; /* enrol: its name */
+    bool pin;           /* enrol: ask for one */
+    bool yes;           /* verify: the numbers are the same; delete: do not ask */
+    bool all;           /* role: every role */
+    bool no;            /* verify: they are not, or not any more */
+    int argument_count; /* what follows the verb */
     char **arguments;
 };
 

@@ -10,8 +10,8 @@
 #include "client/cli/people.h"
 #include "client/cli/reach.h"
 #include "client/cli/show.h"
-#include "client/cli/show_page.h"
 #include "client/cli/show_role.h"
+#include "client/cli/show_page.h"
 #include "proto/address.h"
 
 #define LEAVE_MS 3000u /* a device that is online needs less to send */
@@ -265,9 +265,7 @@ static int outcome_print(
     if (late) {
         fprintf(stderr, "wardpost: not yet delivered to everyone; to check, run: wardpost status %s\n", id);
     }
-    return failed(message) || forward_failed(message) ? WP_EXIT_REFUSED
-           : late                                     ? WP_EXIT_UNAVAILABLE
-                                                      : WP_EXIT_OK;
+    return failed(message) || forward_failed(message) ? WP_EXIT_REFUSED : late ? WP_EXIT_UNAVAILABLE : WP_EXIT_OK;
 }
 
 /* Asks the person who sits in front of it whether a message that was kept back may leave unencrypted. */
@@ -339,14 +337,14 @@ static json_t *pagers_read(struct wp_talk *talk, const char *chat)
 /* The recent, unfinished pages in `chat` from `sender`, or from anybody else if that is NULL. A new array. */
 static json_t *pages_read(struct wp_talk *talk, const char *chat, const char *sender)
 {
-    json_t *answer = wp_home_try(talk, json_pack("{s:s, s:s, s:i, s:b}", "do", "messages", "chat", chat,
-                                           "count", RECENT_COUNT, "replies", false));
+    json_t *answer = wp_home_try(talk,
+        json_pack("{s:s, s:s, s:i, s:b}", "do", "messages", "chat", chat, "count", RECENT_COUNT, "replies", false));
     json_t *pages = json_array(), *page;
     size_t i;
     json_array_foreach(json_object_get(answer, "messages"), i, page)
     {
-        if (wp_show_work(page) && !wp_json_true(wp_show_work(page), "finished") &&
-            !wp_json_true(page, "mine") && (!sender || wp_json_is(page, "from", sender))) {
+        if (wp_show_work(page) && !wp_json_true(wp_show_work(page), "finished") && !wp_json_true(page, "mine") &&
+            (!sender || wp_json_is(page, "from", sender))) {
             json_array_append(pages, page);
         }
     }
@@ -367,8 +365,7 @@ static void page_choose(const struct wp_command *command, json_t *request, const
 }
 
 /* --reply names no message, so it works only where just one can be meant. Returns an exit code. */
-static int outsider_choose(
-    const struct wp_command *command, struct wp_talk *talk, const char *chat, json_t *request)
+static int outsider_choose(const struct wp_command *command, struct wp_talk *talk, const char *chat, json_t *request)
 {
     const json_t *also = json_object_get(request, "also");
     if (json_array_size(also) == 0) {
@@ -377,10 +374,8 @@ static int outsider_choose(
     json_t *pages = pages_read(talk, chat, json_string_value(json_array_get(also, 0)));
     bool is_ambiguous = json_array_size(also) > 1 || json_array_size(pages) > 1;
     if (is_ambiguous) {
-        fprintf(stderr,
-            "wardpost: not sent: several messages await a reply; name one with --reply-to ID\n"
-            "to see their IDs, run: wardpost history '%s' --ids\n",
-            chat);
+        fprintf(stderr, "wardpost: not sent: several messages await a reply; name one with --reply-to ID\n"
+                        "to see their IDs, run: wardpost history '%s' --ids\n", chat);
     } else if (json_array_size(pages) == 1 && command->lane != WP__LANE__STAT) {
         page_choose(command, request, json_array_get(pages, 0));
     }
@@ -523,8 +518,7 @@ int wp_person_send(const struct wp_command *command)
     exit_code = exit_code ? exit_code : wp_body_text_read(command, first, &text);
     exit_code = exit_code ? exit_code : wp_home_open(command, true, &talk);
     if (!exit_code && command->reply_to) {
-        exit_code =
-            wp_home_ask(talk, json_pack("{s:s, s:s}", "do", "thread", "id", command->reply_to), &answer);
+        exit_code = wp_home_ask(talk, json_pack("{s:s, s:s}", "do", "thread", "id", command->reply_to), &answer);
     }
     const json_t *thread = json_object_get(answer, "thread");
     json_t *pagers = json_incref(json_object_get(thread, "pagers"));
