@@ -139,6 +139,11 @@
     X(FORWARD_NEVER_RETURNS, 257, "nobody is told of a forward that is not taken")                           \
     X(LINK_MISSES_LATECOMER, 258, "somebody who gets a page later does not get its messages")                \
     X(LINK_LEAVES_LIST, 259, "a page's messages go to somebody who is no longer on its list")                \
+    /* The rules of a page. */                                                                               \
+    X(OPENING_FINISHES_WORK, 496, "opening a person's page finishes it")                                     \
+    X(QUIET_TEXT_RINGS, 497, "a quiet text rings")                                                           \
+    X(FORWARDER_RELIEVED_EARLY, 498, "a forwarder is relieved before the new person has the page")           \
+    X(WORK_RESTS_WITH_LEAVER, 499, "the other side is not told that somebody has gone")                      \
     /* Replicas that diverge. */                                                                             \
     X(FAILED_ALLOCATION_IGNORED, 440, "an entry is committed although an allocation failed")                 \
     X(ACTIVITY_TIME_ROUNDED, 441, "a restart rounds the time at which a device was last active")             \

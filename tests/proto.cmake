@@ -1,4 +1,4 @@
-wp_unit_tests(wp_support_secure wp_mqtt wp_backup)
+wp_unit_tests(wp_support_secure wp_support_page wp_mqtt wp_backup)
 target_compile_definitions(test_phone PRIVATE WP_PHONE_VECTORS="${CMAKE_CURRENT_SOURCE_DIR}/vectors/phones.tsv")
 
 wp_wrap(test_secure_schedules crypto_aead_xchacha20poly1305_ietf_encrypt crypto_box_keypair crypto_scalarmult
@@ -7,6 +7,11 @@ wp_with_bugs(test_secure_schedules wp_secure)
 foreach(bug MESSAGE_KEY_REUSED LATE_MESSAGE_OPENS_TWICE KEY_NOT_BOUND_TO_MESSAGE SKIPPED_KEYS_NOT_STORED FAILURE_CHANGES_SESSION
     SESSION_START_REPLAYED)
   wp_bug_test(test_secure_bug_${bug} ${bug} COMMAND test_secure_schedules_bugs --count 200)
+endforeach()
+
+wp_with_bugs(test_page_rules wp_proto)
+foreach(bug OPENING_FINISHES_WORK QUIET_TEXT_RINGS FORWARDER_RELIEVED_EARLY WORK_RESTS_WITH_LEAVER)
+  wp_bug_test(test_page_rules_bug_${bug} ${bug} COMMAND test_page_rules_bugs)
 endforeach()
 
 wp_test(test_crypto_reference COMMAND ${Python3_EXECUTABLE} -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/vectors)

@@ -28,11 +28,13 @@ struct wp_page_status *wp_page_status_buffer_init(struct wp_page_status_buffer *
 /* The members that have the same name and type in a struct and in its message. */
 #define STATUS_MEMBERS(X)                                                                                    \
     X(number)                                                                                                \
-    X(lane) X(from_system) X(climbs) X(was_taken) X(has_answer) X(is_overdue) X(is_ended) X(is_homeless)     \
-        X(due_ms) X(changed_ms)
+    X(lane)                                                                                                  \
+    X(from_system) X(climbs) X(was_taken) X(has_answer) X(is_overdue) X(is_ended) X(is_homeless) X(due_ms)   \
+        X(changed_ms) X(was_ended) X(finished_at)
 #define PART_MEMBERS(X)                                                                                      \
     X(time_ms)                                                                                               \
-    X(turn) X(ended_at) X(relieved_by) X(due_ms) X(seen) X(alerts) X(alerted_at) X(is_hand_over) X(is_late)  \
+    X(turn)                                                                                                  \
+    X(ended_at) X(relieved_by) X(due_ms) X(seen) X(alerts) X(alerted_at) X(is_hand_over) X(is_late)          \
         X(is_holder) X(is_hidden) X(has_opened) X(has_taken) X(has_gone) X(owes_thanks)
 #define TEXT_MEMBERS(X)                                                                                      \
     X(tag) X(number) X(time_ms) X(due_ms) X(is_answer) X(is_seen) X(is_late) X(is_recalled)
@@ -45,6 +47,7 @@ static void part_encode(const struct wp_page_part *from, Wp__PagePart *to)
     to->name = wp_lend_text(from->name);
     to->side = (Wp__PagePart__Side)from->side;
     to->state = (Wp__PagePart__State)from->state;
+    to->prior_state = (Wp__PagePart__State)from->prior_state;
     to->passing = (Wp__Act__Passing)from->passing;
     if (from->forwarder) {
         to->forwarder = wp_lend_text(from->forwarder);
@@ -92,12 +95,14 @@ static bool side_is_valid(Wp__PagePart__Side side)
 static bool part_decode(const Wp__PagePart *from, struct wp_page_part *to)
 {
     if (!wp_address_well_formed(from->name) || !side_is_valid(from->side) ||
-        (uint32_t)from->state >= WP_PART_STATES || (uint32_t)from->passing >= WP_PASSINGS) {
+        (uint32_t)from->state >= WP_PART_STATES || (uint32_t)from->prior_state >= WP_PART_STATES ||
+        (uint32_t)from->passing >= WP_PASSINGS) {
         return false;
     }
     *to = (struct wp_page_part){.name = from->name,
         .side = (enum wp_side)from->side,
         .state = (enum wp_part_state)from->state,
+        .prior_state = (enum wp_part_state)from->prior_state,
         .passing = (enum wp_passing)from->passing};
     PART_MEMBERS(COPY)
     if (from->forwarder[0]) {

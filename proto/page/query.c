@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/bug.h"
 #include "proto/address.h"
 
 struct wp_page_part *wp_part_find(const struct wp_page_status *status, const char *name)
@@ -41,6 +42,13 @@ const struct wp_page_part *wp_part_first(
         }
     }
     return NULL;
+}
+
+bool wp_part_is_shared(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    const struct wp_page_part *team = wp_part_of_team(status);
+    return team && team->state == WP_PART_ASKED && part->side == WP_SIDE_ANSWERER &&
+           part->state == WP_PART_ASKED && part->turn == team->turn;
 }
 
 bool wp_side_is_open(const struct wp_page_status *status, enum wp_side side)
@@ -136,6 +144,31 @@ const struct wp_page_part *wp_text_awaited(const struct wp_page_status *status, 
     return addressed_find(status, index, false);
 }
 
+/* Whether the part waits for the text to be seen: as its writer, or in place of a writer who was relieved. */
+static bool waits_for_text(
+    const struct wp_page_status *status, const struct wp_page_part *part, const struct wp_page_text *text)
+{
+    if (text->is_seen) {
+        return false;
+    }
+    const struct wp_page_part *writer = wp_part_find(status, text->writer);
+    if (writer && writer->state == WP_PART_RELIEVED && writer->ended_at > text->number) {
+        return part->side == text->side && part->state != WP_PART_RELIEVED;
+    }
+    return part == writer;
+}
+
+const struct wp_page_text *wp_text_unseen_for(
+    const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        if (waits_for_text(status, part, &status->texts[i])) {
+            return &status->texts[i];
+        }
+    }
+    return NULL;
+}
+
 bool wp_text_rings(const struct wp_page_status *status, const char *person)
 {
     const struct wp_page_part *part = wp_part_of(status, person);
@@ -146,7 +179,8 @@ bool wp_text_rings(const struct wp_page_status *status, const char *person)
     if (wp_part_is_pending(part) && part->turn == text->number) {
         return true; /* The text forwards the page to this person. */
     }
-    if (text->manner == WP_MANNER_QUIET || strcmp(text->writer, person) == 0) {
+    if ((text->manner == WP_MANNER_QUIET && !WP_BUG_IS(QUIET_TEXT_RINGS)) ||
+        strcmp(text->writer, person) == 0) {
         return false;
     }
     bool was_stopped = part->state == WP_PART_DONE && part->ended_at == text->number;
@@ -161,11 +195,28 @@ Wp__Lane wp_text_lane(Wp__Lane page_lane, enum wp_manner manner)
     return WP__LANE__ROUTINE;
 }
 
-static bool has_pending(const struct wp_page_status *status, enum wp_side side)
+/* Whether an answerer has yet to take a forward that is not just a change of shift. */
+static bool has_pending_answerer(const struct wp_page_status *status)
 {
     for (uint32_t i = 0; i < status->part_count; i++) {
-        if (status->parts[i].side == side && wp_part_is_pending(&status->parts[i])) {
+        const struct wp_page_part *part = &status->parts[i];
+        if (part->side == WP_SIDE_ANSWERER && wp_part_is_pending(part) && !part->is_hand_over) {
             return true;
+        }
+    }
+    return false;
+}
+
+/* Whether an asker has sent an Urgent text since an answerer last wrote or finished. */
+static bool is_pressed(const struct wp_page_status *status)
+{
+    for (uint32_t i = status->text_count; i-- > 0 && status->texts[i].number > status->finished_at;) {
+        const struct wp_page_text *text = &status->texts[i];
+        if (text->is_recalled) {
+            continue;
+        }
+        if (text->is_answer || (text->side == WP_SIDE_ASKER && text->manner == WP_MANNER_URGENT)) {
+            return !text->is_answer;
         }
     }
     return false;
@@ -182,15 +233,13 @@ bool wp_side_owes(const struct wp_page_status *status, enum wp_side side)
     if (side == WP_SIDE_ASKER) {
         return false;
     }
-    if (!status->has_answer || has_pending(status, side) || wp_part_first(status, side, WP_PART_TAKEN)) {
+    if (!status->has_answer || has_pending_answerer(status) || wp_part_first(status, side, WP_PART_TAKEN)) {
         return true;
     }
     if (!wp_side_is_open(status, side)) {
         return false;
     }
-    const struct wp_page_text *last = wp_text_last(status);
-    bool is_pressed = last && last->side == WP_SIDE_ASKER && last->manner == WP_MANNER_URGENT;
-    return is_pressed || !(wp_take_is_optional(status) || status->was_taken);
+    return is_pressed(status) || !(wp_take_is_optional(status) || status->was_taken || status->was_ended);
 }
 
 const struct wp_page_part *wp_side_left_by(const struct wp_page_status *status, enum wp_side side)
@@ -221,7 +270,7 @@ bool wp_page_status_is_settled(const struct wp_page_status *status)
 
 bool wp_page_status_lacks_taker(const struct wp_page_status *status)
 {
-    if (status->was_taken || status->is_ended) {
+    if (status->was_taken || status->was_ended) {
         return false;
     }
     if (status->climbs || status->lane == WP__LANE__STAT) {
@@ -252,6 +301,50 @@ bool wp_page_status_follows_role(const struct wp_page_status *status)
     return wp_side_owes(status, WP_SIDE_ANSWERER);
 }
 
+bool wp_page_status_passes_to(const struct wp_page_status *status, const char *holder)
+{
+    const struct wp_page_part *own = wp_part_find(status, holder);
+    if (!holder || strcmp(holder, status->sender) == 0 ||
+        (own && own->side == WP_SIDE_ANSWERER && own->state != WP_PART_RELIEVED)) {
+        return false;
+    }
+    bool is_open = wp_side_is_open(status, WP_SIDE_ANSWERER), is_roles = false;
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        if (part->side != WP_SIDE_ANSWERER) {
+            continue;
+        }
+        if (part->state == WP_PART_TAKEN || wp_part_is_pending(part)) {
+            return false;
+        }
+        is_roles = is_roles || (part->is_holder && part->state != WP_PART_RELIEVED &&
+                                   (part->state == WP_PART_ASKED || !is_open));
+    }
+    return is_roles || (!is_open && !wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_DONE));
+}
+
+enum wp_side wp_forward_side(const struct wp_page_status *status, const struct wp_page_act *act)
+{
+    const struct wp_page_part *actor = wp_part_of(status, act->person);
+    const struct wp_page_part *target = wp_part_find(status, act->target);
+    switch (act->passing) {
+    case WP_PASS_INSTEAD:
+        return WP_SIDE_ANSWERER;
+    case WP_PASS_ADD: /* Somebody who has to answer is asked again, and stays an answerer. */
+        if (target && target->side == WP_SIDE_ANSWERER && target->state <= WP_PART_DONE) {
+            return WP_SIDE_ANSWERER;
+        }
+        return WP_SIDE_ASKER;
+    case WP_PASS_FOR_ASKER:
+        return WP_SIDE_ASKER;
+    default:
+        if (actor && actor->side == WP_SIDE_ASKER) {
+            return WP_SIDE_ASKER;
+        }
+        return WP_SIDE_ANSWERER;
+    }
+}
+
 const struct wp_page_part *wp_forward_late_for(
     const struct wp_page_status *status, const struct wp_page_part *part)
 {
@@ -260,7 +353,11 @@ const struct wp_page_part *wp_forward_late_for(
         if (!wp_part_is_pending(reader) || !reader->is_late || reader == part) {
             continue;
         }
-        bool waits_for_it = reader->side != part->side && wp_side_owes(status, reader->side);
+        if (reader->is_hand_over && wp_page_status_is_settled(status)) {
+            continue;
+        }
+        bool waits_for_it = reader->side != part->side && reader->passing != WP_PASS_ADD &&
+                            wp_side_owes(status, reader->side);
         if (waits_for_it || strcmp(reader->forwarder, part->name) == 0) {
             return reader;
         }
@@ -276,22 +373,12 @@ const struct wp_page_text *wp_text_late_for(
     }
     for (uint32_t i = 0; i < status->text_count; i++) {
         const struct wp_page_text *text = &status->texts[i];
-        bool is_concerned = strcmp(text->writer, part->name) == 0 || wp_part_is_open(part);
-        if (text->is_late && !text->is_seen && text->side == part->side && is_concerned) {
+        bool shares_side = text->side == part->side && wp_part_is_open(part);
+        if (text->is_late && !text->is_seen && (shares_side || waits_for_text(status, part, text))) {
             return text;
         }
     }
     return NULL;
-}
-
-static bool has_unseen_text(const struct wp_page_status *status, const struct wp_page_part *part)
-{
-    for (uint32_t i = 0; i < status->text_count; i++) {
-        if (!status->texts[i].is_seen && strcmp(status->texts[i].writer, part->name) == 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static uint32_t asker_alerts(const struct wp_page_status *status)
@@ -309,8 +396,7 @@ static uint32_t asker_alerts(const struct wp_page_status *status)
 
 uint32_t wp_part_alerts(const struct wp_page_status *status, const struct wp_page_part *part)
 {
-    bool is_involved =
-        wp_part_is_open(part) || (part->state != WP_PART_RELIEVED && has_unseen_text(status, part));
+    bool is_involved = wp_part_is_open(part) || wp_text_unseen_for(status, part);
     if (!is_involved || part->is_hidden || part == wp_part_of_team(status)) {
         return 0;
     }
@@ -321,7 +407,7 @@ uint32_t wp_part_alerts(const struct wp_page_status *status, const struct wp_pag
     if (wp_text_late_for(status, part)) {
         alerts |= WP_PAGE_ALERT_UNSEEN;
     }
-    if (wp_side_left_by(status, wp_side_other(part->side))) {
+    if (wp_side_left_by(status, wp_side_other(part->side)) && !WP_BUG_IS(WORK_RESTS_WITH_LEAVER)) {
         alerts |= WP_PAGE_ALERT_GONE;
     }
     if (wp_forward_late_for(status, part)) {

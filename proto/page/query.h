@@ -16,6 +16,19 @@ static inline bool wp_part_is_pending(const struct wp_page_part *part)
     return part->forwarder != NULL;
 }
 
+/* Whether Can't would end the part. An added asker has the page by opening it, and can still refuse it. */
+static inline bool wp_part_may_decline(const struct wp_page_part *part)
+{
+    return part->state == WP_PART_ASKED ||
+           (part->state == WP_PART_TAKEN && !part->has_taken && part->turn > 0);
+}
+
+/* Whether the act gives its person a part of their own, if they have none. */
+static inline bool wp_act_needs_part(enum wp_act_kind kind)
+{
+    return kind > WP_ACT_OPEN && kind < WP_ACT_LEAVE;
+}
+
 static inline enum wp_side wp_side_other(enum wp_side side)
 {
     if (side == WP_SIDE_ASKER) {
@@ -33,7 +46,7 @@ static inline bool wp_manner_asks(enum wp_manner manner)
 /* Whether the page is a STAT for which the cluster still looks for a taker. */
 static inline bool wp_page_status_is_escalating(const struct wp_page_status *status)
 {
-    return status->lane == WP__LANE__STAT && !status->was_taken && !status->is_ended;
+    return status->lane == WP__LANE__STAT && !status->was_taken && !status->was_ended;
 }
 
 /* The person's own part, or NULL. */
@@ -45,6 +58,8 @@ const struct wp_page_part *wp_part_of(const struct wp_page_status *status, const
 /* The first part of the side in this state, or NULL. */
 const struct wp_page_part *wp_part_first(
     const struct wp_page_status *status, enum wp_side side, enum wp_part_state state);
+/* Whether the person is asked only as one of a team that is still asked. */
+bool wp_part_is_shared(const struct wp_page_status *status, const struct wp_page_part *part);
 bool wp_side_is_open(const struct wp_page_status *status, enum wp_side side);
 /* The index of the text, or the count of texts if there is none. */
 uint32_t wp_text_index(const struct wp_page_status *status, uint32_t tag);
@@ -60,6 +75,9 @@ const struct wp_page_text *wp_text_last(const struct wp_page_status *status);
 const struct wp_page_part *wp_text_awaited(const struct wp_page_status *status, uint32_t index);
 /* Whether the text counts as seen by what the parts have opened. */
 bool wp_text_is_opened(const struct wp_page_status *status, uint32_t index);
+/* The oldest unseen text that keeps the page on this part's list, or NULL. */
+const struct wp_page_text *wp_text_unseen_for(
+    const struct wp_page_status *status, const struct wp_page_part *part);
 /* Whether the page's newest text rings for the person. */
 bool wp_text_rings(const struct wp_page_status *status, const char *person);
 /* The lane in which a text of this manner travels. */
@@ -75,6 +93,10 @@ bool wp_page_status_is_settled(const struct wp_page_status *status);
 bool wp_page_status_lacks_taker(const struct wp_page_status *status);
 /* Whether the page goes to its role's next holder. */
 bool wp_page_status_follows_role(const struct wp_page_status *status);
+/* Whether an asker's text would ask `holder`, the role's present holder or NULL, in place of another. */
+bool wp_page_status_passes_to(const struct wp_page_status *status, const char *holder);
+/* The side on which a forward puts its target. */
+enum wp_side wp_forward_side(const struct wp_page_status *status, const struct wp_page_act *act);
 /* A forward that nobody has in time and that concerns the part, or NULL. */
 const struct wp_page_part *wp_forward_late_for(
     const struct wp_page_status *status, const struct wp_page_part *part);

@@ -1,42 +1,51 @@
-/* The five rules of a page: ordered acts in, parts and status out.
+/* The five rules of a page: ordered acts in, parts and status out. judge.c decides beforehand whether an act
+ * that has crossed another one still applies.
  *
  * A page has two sides. The askers are its sender and the colleagues whom they add. The answerers are those
  * who are asked, or have taken it. Each has a part, which is open while it is asked or taken.
  *
  * 1. A glance finishes no work, and words decide nothing. An answerer's part ends with Done, and an asker's
  *    with Thanks. An answerer's text opens the askers' parts again. Done finishes their parts too, unless
- *    there is an answer to thank for. A page that has had an answer and waits for nobody is settled: Thanks
- *    ends it for both sides, and so do 12 hours. Only a system's page below STAT is finished by opening it.
+ *    there is an answer that they have neither thanked for nor replied to. A page that has had an answer and
+ *    waits for nobody is settled: Thanks ends it for both sides, and so do 12 hours in that state. Only a
+ *    system's page below STAT is finished by opening it.
  * 2. A text sounds like its page, whoever writes it, and rings everybody else with an open part. After Done,
  *    an asker's text asks again. A text is seen once any asker has opened it or, if an asker wrote it, each
- *    taker or else anybody who is asked. Only an Urgent text has a deadline. A quiet text changes nothing.
+ *    taker or else anybody who is asked. Until then it is on its writer's list, or on that of whoever has
+ *    relieved the writer. Only an Urgent text has a deadline. A quiet text changes nothing.
  * 3. Either side can be handed over, and nobody is relieved until the new person has the page: by taking or
  *    finishing it or, where Take is optional, by writing on it. A forward that nobody has in time comes back.
  * 4. Work does not rest with somebody who has gone: the other side gets it back. A role's page follows the
- * role until it is taken or answered, and asking again asks the present holder.
+ *    role until it is taken or answered, and asking again asks the present holder.
  * 5. A person's urgent page is overdue unless it is taken in time. Without the policy that makes it climb,
- *    opening it is enough. The cluster chooses the covers (router/page/successor.c).
+ *    opening it is enough. The cluster chooses the covers. A page that has once been taken or ended is never
+ *    overdue again.
  *
  * For example, Ana sends a routine page to %medicine, which Marta holds:
  *
- *     Act                                  Ana      Marta    Ben      What follows
- *     HOLDER Marta                         taken    asked             The page follows the role.
- *     WRITE  Marta "Hold warfarin"         taken    asked             It rings Ana, and is not seen yet.
- *     OPEN   Ana                           taken    asked             The page is answered.
- *     THANK  Ana                           done     done              Nobody is rung.
- *     WRITE  Ana "Restart it today?"       taken    relieved asked    Ben holds the role now, and is rung.
- *     DONE   Ben "Yes, 5 mg"               taken    relieved done     It stays on Ben's list until Ana opens
- * it.
+ *     Act                              Ana     Marta     Ben     What follows
+ *     HOLDER Marta                     taken   asked             The page follows the role.
+ *     WRITE  Marta "Hold warfarin"     taken   asked             It rings Ana, and is not seen yet.
+ *     OPEN   Ana                       taken   asked             The page is settled.
+ *     THANK  Ana                       done    done              Nobody is rung.
+ *     WRITE  Ana "Restart it today?"   taken   relieved  asked   Ben holds the role now, and is rung.
+ *     DONE   Ben "Yes, 5 mg"           taken   relieved  done    It is on Ben's list until Ana opens it.
  *
- * A typed "Thanks" cannot be told from "Still in pain?". Both ask again and ring, and the page stays on the
- * answerer's list. But once such a text is seen, the page is settled again unless the text was Urgent.
- * Otherwise every polite nurse's page would go to the next shift, or return to her as abandoned.
+ * Many people never tap Take, Done or Thanks, and their pages must end too. That has two consequences:
  *
- * Invariants: a part with a forwarder is ASKED. A text that is seen stays seen. */
+ * - A typed "Thanks" cannot be told from "Still in pain?". Both ask again and ring, and the page stays on the
+ *   answerer's list. But once such a text is seen, the page is settled again unless the text was Urgent.
+ *   Otherwise every polite nurse's page would go to the next shift, or return to her as abandoned.
+ * - A change of shift makes no new work. An answered page that is handed over stays answered, whether the
+ *   successor takes it or not. Any other forward to an answerer asks for a new answer.
+ *
+ * Invariants: a part with a forwarder is ASKED. A text that is seen stays seen. A repeated Take or Can't
+ * changes no part. */
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
 #include "proto/page/query.h"
@@ -74,7 +83,10 @@ static void state_set(const struct change *change, struct wp_page_part *part, en
     part->time_ms = change->act->time_ms;
     part->forwarder = NULL;
     part->is_hidden = false;
-    part->ended_at = 0;
+    part->ended_at = part->relieved_by = 0;
+    if (state == WP_PART_ASKED) {
+        part->has_taken = false;
+    }
 }
 
 /* Somebody other than its owner ends the part. */
@@ -82,7 +94,6 @@ static void part_end(const struct change *change, struct wp_page_part *part, enu
 {
     state_set(change, part, state);
     part->ended_at = change->status->number;
-    part->relieved_by = 0;
 }
 
 static void side_end(const struct change *change, enum wp_side side)
@@ -104,7 +115,15 @@ static void page_end(const struct change *change)
     for (uint32_t i = 0; i < status->text_count; i++) {
         status->texts[i].is_seen = true;
     }
-    status->is_ended = true;
+    status->is_ended = status->was_ended = true;
+    status->finished_at = status->number;
+}
+
+/* The page goes on, but nobody has asked for anything new. What was cancelled is not owed again. */
+static void page_resume(struct wp_page_status *status)
+{
+    status->has_answer = status->has_answer || status->is_ended;
+    status->is_ended = false;
 }
 
 /* Opens the parts of the askers who had finished. If none is left, the sender has the page again. */
@@ -117,10 +136,9 @@ static void askers_reopen(const struct change *change)
         }
     }
     struct wp_page_part *sender = wp_part_find(status, status->sender);
-    if (sender && !wp_side_is_open(status, WP_SIDE_ASKER)) {
+    if (sender && !status->from_system && !wp_side_is_open(status, WP_SIDE_ASKER)) {
         state_set(change, sender, WP_PART_TAKEN);
     }
-    status->is_ended = false;
 }
 
 /* Asks the person to answer, unless they have taken the page or are being forwarded it. */
@@ -137,7 +155,6 @@ static struct wp_page_part *answerer_ask(const struct change *change, const char
     bool was_asker = part->side == WP_SIDE_ASKER;
     part->side = WP_SIDE_ANSWERER;
     part->turn = turn;
-    part->has_taken = false;
     state_set(change, part, WP_PART_ASKED);
     if (was_asker) {
         askers_reopen(change);
@@ -206,26 +223,44 @@ static void part_accept(const struct change *change, struct wp_page_part *taker,
     state_set(change, taker, state);
 }
 
-static enum wp_side target_side(const struct wp_page_status *status, const struct wp_page_act *act)
+/* Whether the person's forward has come from `origin`, directly or through others. */
+static bool comes_from(
+    const struct wp_page_status *status, const struct wp_page_part *part, const struct wp_page_part *origin)
 {
-    const struct wp_page_part *actor = wp_part_of(status, act->person);
-    const struct wp_page_part *target = wp_part_find(status, act->target);
-    switch (act->passing) {
-    case WP_PASS_INSTEAD:
-        return WP_SIDE_ANSWERER;
-    case WP_PASS_ADD: /* Somebody who has to answer is asked again, and stays an answerer. */
-        if (target && target->side == WP_SIDE_ANSWERER && target->state <= WP_PART_DONE) {
-            return WP_SIDE_ANSWERER;
+    for (uint32_t steps = 0; steps < status->part_count && wp_part_is_pending(part); steps++) {
+        bool is_own = part->passing == WP_PASS_OWN_PART;
+        part = wp_part_find(status, part->forwarder);
+        if (part == origin || !is_own) {
+            return part == origin;
         }
-        return WP_SIDE_ASKER;
-    case WP_PASS_FOR_ASKER:
-        return WP_SIDE_ASKER;
-    default:
-        if (actor && actor->side == WP_SIDE_ASKER) {
-            return WP_SIDE_ASKER;
-        }
-        return WP_SIDE_ANSWERER;
     }
+    return false;
+}
+
+/* A forward that goes back where it came from is a Can't of everybody on the way, and rings like one. */
+static void forward_return(const struct change *change, const struct wp_page_part *origin)
+{
+    struct wp_page_status *status = change->status;
+    for (struct wp_page_part *part = change->actor; part != origin;) {
+        struct wp_page_part *forwarder = wp_part_find(status, part->forwarder);
+        state_set(change, part, WP_PART_DECLINED);
+        part = forwarder;
+    }
+    if (change->act->manner == WP_MANNER_QUIET) {
+        status->texts[status->text_count - 1].manner = WP_MANNER_NOTE;
+    }
+}
+
+/* What the target's part on this side goes back to if the forward is recalled. */
+static enum wp_part_state prior_state(const struct wp_page_part *target, enum wp_side side)
+{
+    if (target->side != side) {
+        return WP_PART_RELIEVED;
+    }
+    if (wp_part_is_pending(target) && side == WP_SIDE_ASKER) {
+        return target->prior_state;
+    }
+    return target->state;
 }
 
 static void forward_apply(const struct change *change)
@@ -234,15 +269,15 @@ static void forward_apply(const struct change *change)
     const struct wp_page_act *act = change->act;
     struct wp_page_part *actor = change->actor, *target = part_get(status, act->target);
     WP_ASSERT(target);
-    enum wp_side side = target_side(status, act);
-    bool is_own = act->passing == WP_PASS_OWN_PART;
-    if (is_own && wp_part_is_pending(actor) && target->side == side && wp_part_is_open(target) &&
-        strcmp(actor->forwarder, target->name) == 0) {
-        state_set(change, actor, WP_PART_DECLINED); /* The page goes back where it came from. */
+    enum wp_side side = wp_forward_side(status, act);
+    bool is_own = act->passing == WP_PASS_OWN_PART, is_hand_over = is_own && act->is_hand_over;
+    if (is_own && target->side == side && wp_part_is_open(target) && comes_from(status, actor, target)) {
+        forward_return(change, target);
         return;
     }
-    if (side == WP_SIDE_ANSWERER) {
-        status->has_answer = status->has_answer && is_own && wp_part_is_open(actor) && act->is_hand_over;
+    page_resume(status);
+    if (side == WP_SIDE_ANSWERER && !is_hand_over) {
+        status->has_answer = false;
         askers_reopen(change);
     }
     if (actor->side == WP_SIDE_ASKER && !wp_part_is_open(actor)) {
@@ -253,7 +288,7 @@ static void forward_apply(const struct change *change)
     if (is_own && status->from_system && actor->turn == 0) {
         actor->turn = status->number; /* Opening the page no longer finishes it. */
     }
-    bool has_it = target->side == side && target->state == WP_PART_TAKEN;
+    target->prior_state = prior_state(target, side);
     state_set(change, target, WP_PART_ASKED);
     target->side = side;
     target->turn = status->number;
@@ -261,13 +296,14 @@ static void forward_apply(const struct change *change)
     target->passing = act->passing;
     target->due_ms = act->time_ms + act->deadline_s * UINT64_C(1000);
     target->is_late = false;
-    target->is_hand_over = act->is_hand_over;
-    target->is_holder = is_own && act->is_hand_over && actor->is_holder;
+    target->is_hand_over = is_hand_over;
+    target->is_holder = is_hand_over && actor->is_holder;
     target->owes_thanks = actor->owes_thanks || act->passing == WP_PASS_FOR_ASKER;
-    target->has_taken = has_it;
-    status->is_ended = false;
-    if (has_it) {
+    if (target->prior_state == WP_PART_TAKEN) {
         part_accept(change, target, WP_PART_TAKEN);
+        target->has_taken = true;
+    } else if (WP_BUG_IS(FORWARDER_RELIEVED_EARLY)) {
+        part_accept(change, target, WP_PART_ASKED);
     }
 }
 
@@ -290,28 +326,6 @@ static void forwards_lapse(const struct change *change)
 
 /* Rule 4. */
 
-/* Whether the answerers' work is the role's, and `holder` is not among them. */
-static bool passes_to(const struct wp_page_status *status, const char *holder)
-{
-    const struct wp_page_part *own = wp_part_find(status, holder);
-    if (!holder || strcmp(holder, status->sender) == 0 ||
-        (own && own->side == WP_SIDE_ANSWERER && own->state != WP_PART_RELIEVED)) {
-        return false;
-    }
-    bool is_open = wp_side_is_open(status, WP_SIDE_ANSWERER), is_roles = false;
-    for (const struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
-        if (part->side != WP_SIDE_ANSWERER) {
-            continue;
-        }
-        if (part->state == WP_PART_TAKEN || wp_part_is_pending(part)) {
-            return false;
-        }
-        is_roles = is_roles || (part->is_holder && part->state != WP_PART_RELIEVED &&
-                                   (part->state == WP_PART_ASKED || !is_open));
-    }
-    return is_roles;
-}
-
 static void holder_ask(const struct change *change, const char *holder, uint32_t turn)
 {
     struct wp_page_status *status = change->status;
@@ -320,6 +334,9 @@ static void holder_ask(const struct change *change, const char *holder, uint32_t
         return;
     }
     next->is_holder = true;
+    if (wp_part_is_pending(next)) {
+        state_set(change, next, WP_PART_ASKED); /* The part must not lapse with the former holder's. */
+    }
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
         bool has_part = part->state == WP_PART_ASKED || part->state == WP_PART_DONE;
         if (part != next && part->side == WP_SIDE_ANSWERER && part->is_holder && has_part) {
@@ -335,9 +352,8 @@ static void ask_again(const struct change *change)
 {
     struct wp_page_status *status = change->status;
     bool was_open = wp_side_is_open(status, WP_SIDE_ANSWERER);
-    if (change->act->kind != WP_ACT_FORWARD && passes_to(status, change->act->target)) {
+    if (wp_page_status_passes_to(status, change->act->target)) {
         holder_ask(change, change->act->target, status->number);
-        status->has_answer = false;
     }
     for (struct wp_page_part *part = status->parts; !was_open && part < parts_end(status); part++) {
         if (part->side == WP_SIDE_ANSWERER && part->state == WP_PART_DONE) {
@@ -357,6 +373,7 @@ static void text_add(const struct change *change)
     const struct wp_page_act *act = change->act;
     struct wp_page_part *writer = change->actor;
     WP_ASSERT(status->text_count < status->text_capacity);
+    writer->seen |= UINT64_C(1) << status->text_count;
     struct wp_page_text *text = &status->texts[status->text_count++];
     *text = (struct wp_page_text){.writer = writer->name,
         .time_ms = act->time_ms,
@@ -374,9 +391,9 @@ static void text_add(const struct change *change)
     if (writer->side == WP_SIDE_ASKER) {
         ask_again(change);
     } else {
-        text->is_answer =
-            writer->state <= WP_PART_DONE || act->kind == WP_ACT_TAKE || act->kind == WP_ACT_DONE;
+        text->is_answer = writer->state <= WP_PART_DONE;
         status->has_answer = status->has_answer || text->is_answer;
+        page_resume(status);
         askers_reopen(change);
     }
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
@@ -389,7 +406,7 @@ static void text_add(const struct change *change)
     }
 }
 
-static void take_apply(const struct change *change)
+static void part_take(const struct change *change)
 {
     struct wp_page_status *status = change->status;
     struct wp_page_part *taker = change->actor;
@@ -397,14 +414,32 @@ static void take_apply(const struct change *change)
     taker->has_taken = true;
     if (taker->side == WP_SIDE_ANSWERER) {
         status->was_taken = true;
-        status->is_ended = false;
+        page_resume(status);
     }
+}
+
+static void take_apply(const struct change *change)
+{
+    struct wp_page_status *status = change->status;
+    struct wp_page_part *taker = change->actor;
+    if (taker->has_taken || (status->lane == WP__LANE__STAT && status->is_ended)) {
+        return;
+    }
+    taker->has_gone = false; /* Somebody who is off duty can still take work on. */
+    if (wp_part_is_pending(taker) && taker->is_hand_over && !wp_side_owes(status, WP_SIDE_ANSWERER)) {
+        part_accept(change, taker, WP_PART_ASKED);
+        return;
+    }
+    part_take(change);
 }
 
 static void decline_apply(const struct change *change)
 {
     struct wp_page_status *status = change->status;
     struct wp_page_part *team = wp_part_of_team(status);
+    if (!wp_part_may_decline(change->actor)) {
+        return;
+    }
     state_set(change, change->actor, WP_PART_DECLINED);
     if (change->actor->side == WP_SIDE_ASKER) {
         if (!wp_side_is_open(status, WP_SIDE_ASKER) && !wp_page_status_is_settled(status)) {
@@ -431,11 +466,11 @@ static void texts_review(struct wp_page_status *status)
 static void answerer_finish(const struct change *change)
 {
     struct wp_page_status *status = change->status;
-    take_apply(change);
     texts_review(status);
     state_set(change, change->actor, WP_PART_DONE);
     forwards_lapse(change);
     status->has_answer = true;
+    status->finished_at = status->number;
     if (wp_side_is_open(status, WP_SIDE_ANSWERER) || wp_text_unseen(status, WP_SIDE_ANSWERER)) {
         return;
     }
@@ -471,7 +506,7 @@ static void thank_apply(const struct change *change)
     change->actor->owes_thanks = false;
     const struct wp_page_text *last = wp_text_last(status);
     bool awaits_reply = last && last->side == WP_SIDE_ASKER && wp_side_is_open(status, WP_SIDE_ANSWERER);
-    if (wp_side_owes(status, WP_SIDE_ANSWERER) || awaits_reply) {
+    if (!wp_part_is_open(change->actor) || wp_side_owes(status, WP_SIDE_ANSWERER) || awaits_reply) {
         return;
     }
     part_accept(change, change->actor, WP_PART_DONE);
@@ -506,7 +541,7 @@ static void opening_note(const struct change *change)
     }
     texts_review(status);
     if (change->act->kind == WP_ACT_OPEN && part->state == WP_PART_ASKED &&
-        wp_opening_finishes(status, part)) {
+        (wp_opening_finishes(status, part) || WP_BUG_IS(OPENING_FINISHES_WORK))) {
         state_set(change, part, WP_PART_DONE);
         status->has_answer = true;
     }
@@ -519,7 +554,7 @@ static void ask_apply(const struct change *change)
     struct wp_page_status *status = change->status;
     const struct wp_page_part *part = wp_part_find(status, change->act->person);
     bool has_answered = part && part->side == WP_SIDE_ANSWERER && part->state != WP_PART_RELIEVED;
-    if (!status->was_taken && !status->is_ended && !has_answered && status->part_count < ASKED_PARTS_MAX) {
+    if (!status->was_taken && !status->was_ended && !has_answered && status->part_count < ASKED_PARTS_MAX) {
         answerer_ask(change, change->act->person, 0);
     }
 }
@@ -544,47 +579,64 @@ static void overdue_apply(const struct change *change)
     change->status->is_overdue = true;
 }
 
-/* Whoever the forward's reader had relieved has the page again. */
+/* Whoever the forward's reader had relieved has the page again, and the reader has what they had before. */
 static void forward_undo(const struct change *change, struct wp_page_part *reader)
 {
     struct wp_page_status *status = change->status;
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
-        if (part == reader || part->relieved_by != reader->turn ||
-            (part->state != WP_PART_RELIEVED && part->side == reader->side)) {
+        if (part == reader || part->relieved_by != reader->turn) {
             continue;
         }
         part->side = reader->side;
-        state_set(change, part, WP_PART_ASKED);
         if (part->has_taken || part->side == WP_SIDE_ASKER) {
-            part->state = WP_PART_TAKEN;
+            state_set(change, part, WP_PART_TAKEN);
+        } else {
+            state_set(change, part, WP_PART_ASKED);
         }
     }
-    state_set(change, reader, WP_PART_RELIEVED);
+    state_set(change, reader, reader->prior_state);
+    if (!wp_part_is_open(reader)) {
+        reader->ended_at = status->number;
+    }
+    if (!wp_side_is_open(status, WP_SIDE_ANSWERER) && wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_DONE)) {
+        status->has_answer = true;
+    }
+}
+
+/* Without any other answer, the page is unanswered again. */
+static void answer_undo(struct wp_page_status *status)
+{
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        if (status->texts[i].is_answer && !status->texts[i].is_recalled) {
+            return;
+        }
+    }
+    for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        part->owes_thanks = part->owes_thanks && wp_text_unseen(status, WP_SIDE_ANSWERER);
+    }
+    if (wp_side_is_open(status, WP_SIDE_ANSWERER) && !wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_DONE)) {
+        status->has_answer = false;
+    }
 }
 
 static void recall_apply(const struct change *change)
 {
     struct wp_page_status *status = change->status;
     uint32_t index = wp_text_index(status, change->act->tag);
-    if (index == status->text_count) {
+    if (index == status->text_count || status->texts[index].is_recalled) {
         return;
     }
     struct wp_page_text *text = &status->texts[index];
     text->is_recalled = text->is_seen = true;
+    if (text->is_answer) {
+        answer_undo(status);
+    }
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
-        if (part->turn == text->number && part->due_ms != 0 && wp_part_is_open(part) &&
-            !wp_manner_asks(text->manner)) {
+        /* A forwarder of a system's page has the forward's turn too. */
+        bool is_reader = part->turn == text->number && strcmp(part->name, text->writer) != 0;
+        if (is_reader && part->due_ms != 0 && wp_part_is_open(part) && !wp_manner_asks(text->manner)) {
             forward_undo(change, part);
         }
-    }
-    bool has_answer = wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_DONE) != NULL;
-    for (uint32_t i = 0; i < status->text_count; i++) {
-        has_answer = has_answer || (status->texts[i].is_answer && !status->texts[i].is_recalled);
-    }
-    if (text->is_answer) {
-        status->has_answer = status->has_answer && has_answer;
-    } else if (!wp_side_is_open(status, WP_SIDE_ANSWERER)) {
-        status->has_answer = status->has_answer || wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_DONE);
     }
 }
 
@@ -654,11 +706,6 @@ uint64_t wp_page_status_due_ms(const struct wp_page_status *status)
 
 /* Entry. */
 
-static bool needs_part(enum wp_act_kind kind)
-{
-    return kind > WP_ACT_OPEN && kind < WP_ACT_LEAVE;
-}
-
 /* Somebody without a part acts as one of the team, or else as an answerer whom nobody waits for. */
 static struct wp_page_part *actor_get(struct wp_page_status *status, const char *person)
 {
@@ -671,6 +718,7 @@ static struct wp_page_part *actor_get(struct wp_page_status *status, const char 
             *part = (struct wp_page_part){.name = part->name,
                 .time_ms = team->time_ms,
                 .turn = team->turn,
+                .ended_at = team->ended_at,
                 .side = WP_SIDE_ANSWERER,
                 .state = team->state};
         }
@@ -694,7 +742,6 @@ static void alerts_review(struct wp_page_status *status)
 void wp_page_status_apply(struct wp_page_status *status, const struct wp_page_act *act)
 {
     static void (*const rules[WP_ACT_KINDS])(const struct change *) = {
-        [WP_ACT_TAKE] = take_apply,
         [WP_ACT_DECLINE] = decline_apply,
         [WP_ACT_DONE] = done_apply,
         [WP_ACT_THANK] = thank_apply,
@@ -715,18 +762,24 @@ void wp_page_status_apply(struct wp_page_status *status, const struct wp_page_ac
         return;
     }
     struct change change = {.status = status, .act = act};
-    if (needs_part(act->kind)) {
+    if (wp_act_needs_part(act->kind)) {
         change.actor = actor_get(status, act->person);
         if (!change.actor) {
             return; /* An open STAT's answer, which nobody judges, has found no room. */
         }
-        change.actor->has_gone = false;
         status->is_touched = true;
         status->changed_ms = act->time_ms;
     }
+    bool was_settled = wp_page_status_is_settled(status);
     status->number++;
     if (act->kind < WP_ACT_LEAVE) {
         opening_note(&change);
+    }
+    /* The person has the page before their text is added, because that decides who has to see the text. */
+    if (act->kind == WP_ACT_TAKE) {
+        take_apply(&change);
+    } else if (act->kind == WP_ACT_DONE && change.actor->side == WP_SIDE_ANSWERER) {
+        part_take(&change);
     }
     if (act->manner != WP_MANNER_NO_TEXT) {
         WP_ASSERT(change.actor);
@@ -738,6 +791,9 @@ void wp_page_status_apply(struct wp_page_status *status, const struct wp_page_ac
     forwards_lapse(&change);
     texts_review(status);
     alerts_review(status);
+    if (!was_settled && wp_page_status_is_settled(status)) {
+        status->changed_ms = act->time_ms;
+    }
 }
 
 void wp_page_status_begin(struct wp_page_status *status, uint64_t time_ms, uint32_t deadline_s)
@@ -761,117 +817,4 @@ void wp_page_status_begin(struct wp_page_status *status, uint64_t time_ms, uint3
     }
     status->changed_ms = time_ms;
     status->number = 1;
-}
-
-/* Whether the other side has written something that the person had not opened, and that is still owed. */
-static bool has_crossed_text(
-    const struct wp_page_status *status, const struct wp_page_part *part, const struct wp_page_act *act)
-{
-    uint64_t seen = act->seen;
-    if (part != wp_part_of_team(status)) {
-        seen |= part->seen;
-    }
-    for (uint32_t i = 0; i < status->text_count; i++) {
-        if (status->texts[i].side != part->side && !status->texts[i].is_seen && !(seen >> i & 1)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool forward_is_possible(
-    const struct wp_page_status *status, const struct wp_page_part *actor, const struct wp_page_act *act)
-{
-    const struct wp_page_part *target = wp_part_find(status, act->target);
-    bool is_asker = actor->side == WP_SIDE_ASKER;
-    bool needs_asker = act->passing == WP_PASS_ADD || act->passing == WP_PASS_INSTEAD;
-    if (strcmp(act->target, act->person) == 0 || (needs_asker && !is_asker) ||
-        (act->passing == WP_PASS_FOR_ASKER && is_asker)) {
-        return false;
-    }
-    enum wp_side side = target_side(status, act);
-    if (strcmp(act->target, status->sender) == 0) {
-        return side == WP_SIDE_ASKER && !status->from_system;
-    }
-    return !target || target->side == side || !wp_part_is_open(target) || act->passing == WP_PASS_INSTEAD;
-}
-
-static bool is_overtaken(const struct wp_page_status *status, const struct wp_page_act *act, uint32_t basis)
-{
-    static const struct wp_page_part reader = {.side = WP_SIDE_ANSWERER, .state = WP_PART_RELIEVED};
-    const struct wp_page_part *part = wp_part_of(status, act->person);
-    if (!part) {
-        part = &reader;
-    }
-    bool was_ended = part->ended_at > basis;
-    switch (act->kind) {
-    case WP_ACT_TAKE:
-        return was_ended && !(status->lane == WP__LANE__STAT && part->turn == 0 && !status->is_ended);
-    case WP_ACT_DECLINE:
-        return part->state != WP_PART_ASKED &&
-               !(part->state == WP_PART_TAKEN && !part->has_taken && part->turn > 0);
-    case WP_ACT_DONE:
-        return (was_ended && part->state == WP_PART_RELIEVED) || has_crossed_text(status, part, act);
-    case WP_ACT_THANK:
-        return part->side != WP_SIDE_ASKER || has_crossed_text(status, part, act);
-    case WP_ACT_FORWARD:
-        return was_ended || !forward_is_possible(status, part, act);
-    case WP_ACT_HIDE:
-        return has_crossed_text(status, part, act) && wp_part_is_open(part);
-    default:
-        return false;
-    }
-}
-
-enum wp_act_verdict wp_page_status_judge(
-    const struct wp_page_status *status, const struct wp_page_act *act, uint32_t basis)
-{
-    WP_ASSERT(act->kind <= WP_ACT_LEAVE);
-    if ((needs_part(act->kind) && status->part_count + WP_ACT_NEW_PARTS_MAX > WP_PAGE_PARTS_MAX) ||
-        (act->manner != WP_MANNER_NO_TEXT && status->text_count == WP_PAGE_TEXTS_MAX)) {
-        return WP_ACT_NO_ROOM;
-    }
-    if (is_overtaken(status, act, basis)) {
-        return WP_ACT_OVERTAKEN;
-    }
-    return WP_ACT_APPLIES;
-}
-
-struct wp_page_act wp_act_void(struct wp_page_act act)
-{
-    if (act.kind == WP_ACT_FORWARD || act.manner == WP_MANNER_NO_TEXT) {
-        return (struct wp_page_act){
-            WP_ACT_OPEN, .person = act.person, .seen = act.seen, .time_ms = act.time_ms};
-    }
-    act.kind = WP_ACT_WRITE;
-    return act;
-}
-
-const char *wp_page_status_newcomer(const struct wp_page_status *status, const struct wp_page_act *act)
-{
-    const struct wp_page_part *actor = wp_part_find(status, act->person);
-    bool asks = actor && actor->side == WP_SIDE_ASKER && wp_manner_asks(act->manner);
-    if (act->kind == WP_ACT_FORWARD || (asks && passes_to(status, act->target))) {
-        return act->target;
-    }
-    return NULL;
-}
-
-uint32_t wp_act_deadline_s(
-    const struct wp_page_status *status, const struct wp_page_act *act, uint32_t stat_s, uint32_t urgent_s)
-{
-    if (act->kind != WP_ACT_FORWARD) {
-        return urgent_s;
-    }
-    uint32_t lane_s = 0;
-    if (status->lane == WP__LANE__STAT) {
-        lane_s = stat_s;
-    } else if (status->lane == WP__LANE__URGENT) {
-        lane_s = urgent_s;
-    }
-    /* A change of shift restarts no alarm that was answered. */
-    if (lane_s == 0 || (act->is_hand_over && status->was_taken)) {
-        return WP_HAND_OVER_S;
-    }
-    return MIN(lane_s, WP_HAND_OVER_S);
 }

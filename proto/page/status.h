@@ -112,7 +112,9 @@ struct wp_page_part {
     uint32_t alerts;      /* Bits of enum wp_page_alert. */
     enum wp_side side;
     enum wp_part_state state;
-    enum wp_passing passing; /* This and the next two describe the last forward to the person. */
+    /* This and the next three describe the last forward to the person. */
+    enum wp_part_state prior_state; /* What a recall of that forward restores. */
+    enum wp_passing passing;
     bool is_hand_over, is_late;
     bool is_holder; /* The person has the part for the page's role, and not by name. */
     bool is_hidden, has_opened, has_taken, has_gone;
@@ -136,10 +138,11 @@ struct wp_page_status {
     struct wp_page_part *parts; /* The caller owns both arrays. */
     struct wp_page_text *texts;
     uint64_t due_ms;     /* When a person's urgent page is overdue; 0: never. */
-    uint64_t changed_ms; /* When a person last did more than open the page. */
+    uint64_t changed_ms; /* When a person last did more than open the page, or the page became settled. */
     uint32_t part_count, part_capacity;
     uint32_t text_count, text_capacity;
-    uint32_t number; /* Grows with each act that is applied. */
+    uint32_t number;      /* Grows with each act that is applied. */
+    uint32_t finished_at; /* The number at which an answerer last finished, or the page last ended; or 0. */
     Wp__Lane lane;
     bool from_system;
     bool climbs;     /* Rule 5 applies to the page. */
@@ -147,7 +150,8 @@ struct wp_page_status {
     bool was_taken;  /* An answerer has taken or finished the page at some time. */
     bool has_answer; /* An answerer has written or finished, and nobody new was asked since. */
     bool is_overdue;
-    bool is_ended; /* An asker, an operator or the time has ended every part. */
+    bool is_ended;  /* An asker, an operator or the time has ended every part. */
+    bool was_ended; /* The same at some time, even if the page has gone on since. */
     bool is_homeless;
 };
 
@@ -165,7 +169,8 @@ enum wp_act_verdict wp_page_status_judge(
     const struct wp_page_status *status, const struct wp_page_act *act, uint32_t basis);
 /* What is to be applied in place of an overtaken act: its text, or for a forward only the opening. */
 struct wp_page_act wp_act_void(struct wp_page_act act);
-/* The arrays must have room for what one act adds, or be at their maximum. */
+/* The arrays must have room for what one act adds, or be at their maximum. A person's act must have been
+ * judged, unless it is an OPEN, or a TAKE or DECLINE without a text. */
 void wp_page_status_apply(struct wp_page_status *status, const struct wp_page_act *act);
 
 /* Whom the act would ask for the first time or anew, so that they need the page's texts; or NULL. */

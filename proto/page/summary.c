@@ -15,14 +15,15 @@ static bool is_forwarding(const struct wp_page_status *status, const char *perso
     return false;
 }
 
-/* Of the answerers in this state: the viewer, or else whoever came to it last. */
+/* Of the answerers in this state: the viewer, or else whoever came to it last. Somebody whose part another
+ * person ended must not be named as having finished. */
 static const struct wp_page_part *answerer_find(
     const struct wp_page_status *status, enum wp_part_state state, const struct wp_page_part *viewer)
 {
     const struct wp_page_part *found = NULL;
     for (uint32_t i = 0; i < status->part_count; i++) {
         const struct wp_page_part *part = &status->parts[i];
-        if (part->side != WP_SIDE_ANSWERER || part->state != state) {
+        if (part->side != WP_SIDE_ANSWERER || part->state != state || part->ended_at != 0) {
             continue;
         }
         if (part == viewer) {
@@ -100,12 +101,12 @@ static void headline_choose(const struct wp_page_status *status, struct wp_page_
     if (alert_choose(status, summary)) {
         return;
     }
-    if (pending) {
+    if (asked && last && last->is_answer && !wp_side_owes(status, WP_SIDE_ANSWERER)) {
+        headline_set(summary, WP_HEADLINE_ANSWERED, wp_part_find(status, last->writer));
+    } else if (pending) {
         forward_describe(status, pending, summary);
     } else if (taker) {
         headline_set(summary, WP_HEADLINE_TAKEN, taker);
-    } else if (asked && last && last->is_answer && wp_page_status_is_settled(status)) {
-        headline_set(summary, WP_HEADLINE_ANSWERED, wp_part_find(status, last->writer));
     } else if (asked) {
         const struct wp_page_part *team = wp_part_of_team(status);
         if (team && team->state == WP_PART_ASKED) {
@@ -121,16 +122,11 @@ static void headline_choose(const struct wp_page_status *status, struct wp_page_
     }
 }
 
-static void unseen_choose(
-    const struct wp_page_status *status, const char *person, struct wp_page_summary *summary)
+static void unseen_choose(const struct wp_page_status *status, struct wp_page_summary *summary)
 {
+    summary->unseen = wp_text_unseen_for(status, summary->part);
     if (summary->part->alerts & WP_PAGE_ALERT_UNSEEN) {
         summary->unseen = wp_text_late_for(status, summary->part);
-    }
-    for (uint32_t i = 0; !summary->unseen && i < status->text_count; i++) {
-        if (!status->texts[i].is_seen && strcmp(status->texts[i].writer, person) == 0) {
-            summary->unseen = &status->texts[i];
-        }
     }
     if (!summary->unseen) {
         return;
@@ -144,13 +140,13 @@ static void unseen_choose(
 static void answerer_actions(const struct wp_page_status *status, struct wp_page_summary *summary)
 {
     const struct wp_page_part *own = summary->part;
-    bool is_teams = own->turn == 0 && wp_part_of_team(status) != NULL;
     bool is_over = summary->headline == WP_HEADLINE_DONE || summary->headline == WP_HEADLINE_CLOSED;
-    summary->can_take = own->state != WP_PART_TAKEN && (!is_over || wp_opening_finishes(status, own));
+    summary->can_take = !own->has_taken && (!is_over || wp_opening_finishes(status, own));
     summary->can_decline =
         own->state == WP_PART_ASKED && summary->is_open && !wp_opening_finishes(status, own);
     summary->can_finish = wp_part_is_open(own) && summary->is_open;
-    summary->can_hide = summary->is_open && (!wp_part_is_open(own) || (summary->can_decline && is_teams));
+    summary->can_hide = summary->is_open &&
+                        (!wp_part_is_open(own) || (summary->can_decline && wp_part_is_shared(status, own)));
     summary->needs_person = summary->can_finish;
 }
 
@@ -176,9 +172,8 @@ struct wp_page_summary wp_page_summary_get(const struct wp_page_status *status, 
     }
     const struct wp_page_part *own = summary.part;
     headline_choose(status, &summary);
-    unseen_choose(status, person, &summary);
-    summary.is_open =
-        !own->is_hidden && (wp_part_is_open(own) || (summary.unseen && own->state != WP_PART_RELIEVED));
+    unseen_choose(status, &summary);
+    summary.is_open = !own->is_hidden && (wp_part_is_open(own) || summary.unseen);
     summary.is_settled = wp_page_status_is_settled(status);
     summary.is_forwarding = is_forwarding(status, person);
     summary.is_finished =

@@ -1,0 +1,69 @@
+#include "tests/support/page_home.h"
+
+#include <sys/param.h>
+
+#include "proto/address.h"
+#include "proto/page/query.h"
+
+#define START_MS UINT64_C(1000000)
+
+void page_home_begin(struct page_home *home, const struct wp_page_status *page, const char *first)
+{
+    struct wp_page_status *status = wp_page_status_buffer_init(&home->buffer);
+    status->sender = page->sender;
+    status->address = page->address;
+    status->lane = page->lane;
+    status->from_system = page->from_system;
+    status->climbs = page->climbs;
+    home->holder = NULL;
+    home->now_ms = START_MS;
+    wp_page_status_begin(status, home->now_ms, PAGE_HOME_URGENT_S);
+    if (wp_address_parse(page->address).kind == WP_ADDRESS_ROLE) {
+        page_home_role_pass(home, first);
+    } else if (first) {
+        page_home_apply(home, (struct wp_page_act){WP_ACT_ASK, .person = first});
+    }
+}
+
+void page_home_apply(struct page_home *home, struct wp_page_act act)
+{
+    act.time_ms = home->now_ms;
+    wp_page_status_apply(&home->buffer.status, &act);
+}
+
+enum wp_act_verdict page_home_act(struct page_home *home, struct wp_page_act act, uint32_t basis)
+{
+    const struct wp_page_status *status = &home->buffer.status;
+    if (act.kind != WP_ACT_FORWARD && act.manner != WP_MANNER_NO_TEXT) {
+        act.target = home->holder;
+    }
+    act.tag = status->text_count + 1;
+    act.deadline_s = wp_act_deadline_s(status, &act, PAGE_HOME_STAT_S, PAGE_HOME_URGENT_S);
+    enum wp_act_verdict verdict = wp_page_status_judge(status, &act, basis);
+    if (verdict == WP_ACT_APPLIES) {
+        page_home_apply(home, act);
+    } else if (verdict == WP_ACT_OVERTAKEN) {
+        page_home_apply(home, wp_act_void(act));
+    }
+    return verdict;
+}
+
+void page_home_role_pass(struct page_home *home, const char *holder)
+{
+    const struct wp_page_status *status = &home->buffer.status;
+    home->holder = holder;
+    if (holder && (wp_page_status_follows_role(status) || wp_page_status_is_escalating(status))) {
+        page_home_apply(home, (struct wp_page_act){WP_ACT_HOLDER, .person = holder});
+    }
+}
+
+bool page_home_deadline_pass(struct page_home *home, uint64_t until_ms)
+{
+    uint64_t due_ms = wp_page_status_due_ms(&home->buffer.status);
+    if (due_ms == UINT64_MAX || due_ms > until_ms) {
+        return false;
+    }
+    home->now_ms = MAX(home->now_ms, due_ms);
+    page_home_apply(home, (struct wp_page_act){.kind = WP_ACT_TIME});
+    return true;
+}

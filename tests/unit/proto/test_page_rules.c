@@ -1,0 +1,591 @@
+/* Stories of one page, played through proto/page.
+ *
+ * A story begins with "SENDER LANE ADDRESS"; "lab" is a system, and Marta holds every role at first. "urgent"
+ * climbs, and "urgent-unclimbing" does not. Each further line is "STEPS > EXPECTATIONS", with semicolons
+ * between several of either.
+ *
+ * A step is a row of `person_acts` or a name in cluster_step_play. A person acts with the page open, so has
+ * seen every text, unless the step "NAME offline" has frozen their phone; "NAME online" ends that.
+ *
+ * An expectation is one of these:
+ *
+ *     NAME LIST HEADLINE [ABOUT] [unseen] [!ALERT...]   all that the person's row shows
+ *     rings NAME... | rings nobody                      for the newest text
+ *     overtaken | settled | unsettled                   any other act must apply
+ *
+ * LIST is "needs" (Needs me), "waits" (Waiting for others) or "off". */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "proto/page/summary.h"
+#include "tests/support/page_home.h"
+#include "tests/support/test.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define WORDS_MAX 8U
+#define LINE_SIZE 256U
+
+static const char *const people[] = {"ana", "cal", "marta", "ben", "ines"};
+
+static const struct {
+    const char *verb;
+    struct wp_page_act act;
+} person_acts[] = {
+    {"opens", {.kind = WP_ACT_OPEN}},
+    {"writes", {WP_ACT_WRITE, .manner = WP_MANNER_NORMAL}},
+    {"urges", {WP_ACT_WRITE, .manner = WP_MANNER_URGENT}},
+    {"writes-quietly", {WP_ACT_WRITE, .manner = WP_MANNER_QUIET}},
+    {"takes", {.kind = WP_ACT_TAKE}},
+    {"takes-with-text", {WP_ACT_TAKE, .manner = WP_MANNER_NORMAL}},
+    {"declines", {WP_ACT_DECLINE, .manner = WP_MANNER_NOTE}},
+    {"declines-last", {WP_ACT_DECLINE, .manner = WP_MANNER_NOTE, .is_last = true}},
+    {"finishes", {.kind = WP_ACT_DONE}},
+    {"finishes-with-text", {WP_ACT_DONE, .manner = WP_MANNER_NORMAL}},
+    {"cancels", {WP_ACT_DONE, .manner = WP_MANNER_NOTE}},
+    {"thanks", {WP_ACT_THANK, .manner = WP_MANNER_QUIET}},
+    {"hides", {.kind = WP_ACT_HIDE}},
+    {"forwards", {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET}},
+    {"hands-over", {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET, .is_hand_over = true}},
+    {"adds", {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET, .passing = WP_PASS_ADD}},
+    {"asks-instead", {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET, .passing = WP_PASS_INSTEAD}},
+    {"tells-instead", {WP_ACT_FORWARD, .manner = WP_MANNER_QUIET, .passing = WP_PASS_FOR_ASKER}},
+};
+
+/* These are applied without being judged. */
+static const struct {
+    const char *verb;
+    enum wp_act_kind kind;
+} cluster_acts[] = {
+    {"covers", WP_ACT_ASK},
+    {"leaves", WP_ACT_GONE},
+    {"returns", WP_ACT_BACK},
+    {"acknowledges", WP_ACT_TAKE},
+    {"refuses", WP_ACT_DECLINE},
+    {"escalates", WP_ACT_OVERDUE},
+    {"closes", WP_ACT_CLOSE},
+};
+
+struct play {
+    struct page_home home;
+    struct {
+        bool is_offline;
+        uint32_t basis, text_count;
+    } phones[COUNT(people)];
+    const char *line;
+    bool is_overtaken;
+};
+
+static size_t person_find(const char *name)
+{
+    size_t i = 0;
+    while (i < COUNT(people) - 1 && strcmp(people[i], name) != 0) {
+        i++;
+    }
+    assert_string_equal(people[i], name);
+    return i;
+}
+
+/* Missing words are empty. */
+static void words_split(char *text, const char *ret_words[WORDS_MAX])
+{
+    char *rest = NULL;
+    for (size_t i = 0; i < WORDS_MAX; i++, text = NULL) {
+        ret_words[i] = strtok_r(text, " ", &rest);
+        if (!ret_words[i]) {
+            ret_words[i] = "";
+        }
+    }
+}
+
+static void person_act_play(struct play *play, size_t person, struct wp_page_act act, const char *target)
+{
+    const struct wp_page_status *status = &play->home.buffer.status;
+    if (!play->phones[person].is_offline) {
+        play->phones[person].basis = status->number;
+        play->phones[person].text_count = status->text_count;
+    }
+    act.person = people[person];
+    act.seen = (UINT64_C(1) << play->phones[person].text_count) - 1;
+    if (target[0]) {
+        act.target = people[person_find(target)];
+    }
+    if (page_home_act(&play->home, act, play->phones[person].basis) != WP_ACT_APPLIES) {
+        play->is_overtaken = true;
+    }
+}
+
+/* "NAME recalls" takes back the person's newest text. */
+static void recall_play(struct play *play, const char *person)
+{
+    const struct wp_page_status *status = &play->home.buffer.status;
+    uint32_t tag = 0;
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        if (strcmp(status->texts[i].writer, person) == 0 && !status->texts[i].is_recalled) {
+            tag = status->texts[i].tag;
+        }
+    }
+    page_home_apply(&play->home, (struct wp_page_act){WP_ACT_RECALL, .tag = tag});
+}
+
+static void cluster_step_play(struct play *play, size_t person, const char *verb)
+{
+    const struct wp_page_status *status = &play->home.buffer.status;
+    for (size_t i = 0; i < COUNT(cluster_acts); i++) {
+        if (strcmp(cluster_acts[i].verb, verb) == 0) {
+            page_home_apply(
+                &play->home, (struct wp_page_act){cluster_acts[i].kind, .person = people[person]});
+            return;
+        }
+    }
+    if (strcmp(verb, "holds") == 0) {
+        page_home_role_pass(&play->home, people[person]);
+    } else if (strcmp(verb, "recalls") == 0) {
+        recall_play(play, people[person]);
+    } else if (strcmp(verb, "offline") == 0) {
+        play->phones[person].is_offline = true;
+        play->phones[person].basis = status->number;
+        play->phones[person].text_count = status->text_count;
+    } else {
+        assert_string_equal(verb, "online");
+        play->phones[person].is_offline = false;
+    }
+}
+
+/* "N minutes" and "N hours" let time pass. Any other step takes a second. */
+static void step_play(struct play *play, char *step)
+{
+    const char *words[WORDS_MAX];
+    words_split(step, words);
+    uint64_t until_ms = play->home.now_ms + 1000;
+    if (strcmp(words[1], "minutes") == 0) {
+        until_ms += strtoull(words[0], NULL, 10) * 60000;
+    } else if (strcmp(words[1], "hours") == 0) {
+        until_ms += strtoull(words[0], NULL, 10) * 3600000;
+    } else if (words[0][0]) {
+        size_t row = 0;
+        while (row < COUNT(person_acts) && strcmp(person_acts[row].verb, words[1]) != 0) {
+            row++;
+        }
+        if (row < COUNT(person_acts)) {
+            person_act_play(play, person_find(words[0]), person_acts[row].act, words[2]);
+        } else {
+            cluster_step_play(play, person_find(words[0]), words[1]);
+        }
+    }
+    while (page_home_deadline_pass(&play->home, until_ms)) {
+    }
+    play->home.now_ms = until_ms;
+}
+
+static void word_append(char line[LINE_SIZE], const char *word)
+{
+    size_t length = strlen(line);
+    (void)snprintf(line + length, LINE_SIZE - length, " %s", word);
+}
+
+static void row_describe(const struct wp_page_status *status, const char *person, char line[LINE_SIZE])
+{
+    static const char *const headlines[] = {
+        "waiting", "taken", "answered", "done", "closed", "overdue", "declined", "gone", "not-taken-over"};
+    static const char *const alerts[] = {"!overdue", "!declined", "!unseen", "!gone", "!not-taken-over"};
+    const struct wp_page_summary summary = wp_page_summary_get(status, person);
+    word_append(line, person);
+    if (summary.needs_person) {
+        assert_true(summary.is_open);
+        word_append(line, "needs");
+    } else if (summary.is_open) {
+        word_append(line, "waits");
+    } else {
+        word_append(line, "off");
+    }
+    word_append(line, headlines[summary.headline]);
+    if (summary.about) {
+        word_append(line, summary.about);
+    }
+    if (summary.unseen) {
+        word_append(line, "unseen");
+    }
+    for (size_t i = 0; i < COUNT(alerts); i++) {
+        if (summary.part->alerts >> i & 1) {
+            word_append(line, alerts[i]);
+        }
+    }
+}
+
+static void rings_describe(const struct wp_page_status *status, char line[LINE_SIZE])
+{
+    word_append(line, "rings");
+    for (size_t i = 0; i < COUNT(people); i++) {
+        if (wp_text_rings(status, people[i])) {
+            word_append(line, people[i]);
+        }
+    }
+    if (strcmp(line, " rings") == 0) {
+        word_append(line, "nobody");
+    }
+}
+
+static void expectation_check(struct play *play, const char *expected)
+{
+    const struct wp_page_status *status = &play->home.buffer.status;
+    char actual[LINE_SIZE] = "", subject[32] = "";
+    assert_int_equal(sscanf(expected, "%31s", subject), 1);
+    if (strcmp(subject, "rings") == 0) {
+        rings_describe(status, actual);
+    } else if (strcmp(subject, "overtaken") == 0) {
+        word_append(actual, play->is_overtaken ? "overtaken" : "applied");
+        play->is_overtaken = false;
+    } else if (strstr(subject, "settled")) {
+        word_append(actual, wp_page_status_is_settled(status) ? "settled" : "unsettled");
+    } else {
+        row_describe(status, people[person_find(subject)], actual);
+    }
+    if (strcmp(actual, expected) != 0) {
+        fail_msg("\"%s\": expected%s, but got%s", play->line, expected, actual);
+    }
+}
+
+static void line_play(struct play *play, const char *line)
+{
+    char copy[LINE_SIZE], *rest = copy;
+    assert_true(snprintf(copy, sizeof copy, "%s", line) < (int)sizeof copy);
+    play->line = line;
+    for (char *steps = strsep(&rest, ">"); steps;) {
+        step_play(play, strsep(&steps, ";"));
+    }
+    while (rest) {
+        expectation_check(play, strsep(&rest, ";"));
+    }
+    if (play->is_overtaken) {
+        fail_msg("\"%s\": an act did not apply", line);
+    }
+}
+
+static void story_play(const char *const *lines, size_t count)
+{
+    struct play play = {0};
+    char heading[LINE_SIZE];
+    const char *words[WORDS_MAX], *first = "marta";
+    (void)snprintf(heading, sizeof heading, "%s", lines[0]);
+    words_split(heading, words);
+    struct wp_page_status page = {.sender = words[0],
+        .address = words[2],
+        .lane = WP__LANE__ROUTINE,
+        .from_system = strcmp(words[0], "lab") == 0};
+    if (strcmp(words[1], "stat") == 0) {
+        page.lane = WP__LANE__STAT;
+    } else if (strcmp(words[1], "routine") != 0) {
+        page.lane = WP__LANE__URGENT;
+        page.climbs = !page.from_system && strcmp(words[1], "urgent") == 0;
+    }
+    if (page.address[0] == '#') {
+        first = NULL;
+    }
+    page_home_begin(&play.home, &page, first);
+    for (size_t i = 1; i < count; i++) {
+        line_play(&play, lines[i]);
+    }
+}
+
+#define STORY(name, ...)                                                                                     \
+    TEST(name)                                                                                               \
+    {                                                                                                        \
+        static const char *const lines[] = {__VA_ARGS__};                                                    \
+        story_play(lines, COUNT(lines));                                                                     \
+    }
+
+/* clang-format off */
+
+/* Rule 1: a glance finishes no work, and words decide nothing. */
+
+STORY(a_glance_finishes_nothing, "ana routine %medicine",
+    "> ana waits waiting marta; marta needs waiting marta",
+    "marta opens; 48 hours > ana waits waiting marta; marta needs waiting marta")
+
+STORY(an_answer_and_thanks, "ana routine %medicine",
+    "marta finishes-with-text > rings ana; ana needs done marta; marta waits done marta unseen",
+    "ana opens > ana needs done marta; marta off done marta",
+    "ana thanks > rings nobody; ana off done marta; marta off done marta")
+
+STORY(done_without_a_text_finishes_both_sides, "ana routine marta",
+    "marta takes > ana waits taken marta; marta needs taken marta",
+    "marta finishes > ana off done marta; marta off done marta")
+
+STORY(a_doctor_who_only_types, "ana routine %medicine",
+    "marta writes > rings ana; ana needs answered marta; marta needs answered marta unseen; unsettled",
+    "ana opens > marta needs answered marta; settled",
+    "ana thanks > rings nobody; ana off done; marta off done")
+
+STORY(nobody_taps_anything_and_both_go_home, "ana routine %medicine",
+    "marta writes; ana opens; ben holds; marta leaves; ana leaves > ana needs answered marta",
+    "11 hours > marta needs answered marta; ben off answered marta",
+    "1 hours > ana off done; marta off done")
+
+STORY(an_order_that_is_read_next_day_stays_on_the_list, "ana routine marta",
+    "marta finishes-with-text; 14 hours; ana opens > ana needs done marta",
+    "11 hours > ana needs done marta",
+    "1 hours > ana off done marta")
+
+STORY(a_typed_thanks_rings_once_and_ends_by_itself, "ana routine %medicine",
+    "marta finishes-with-text; ana writes > rings marta; marta needs waiting marta",
+    "marta opens; ben holds; marta leaves > ana waits waiting marta; ben off waiting marta; settled",
+    "12 hours > ana off done; marta off done")
+
+STORY(a_typed_thanks_after_the_change_of_shift_ends_too, "ana routine %medicine",
+    "marta writes; ben holds; marta leaves; ana writes > rings ben; marta off waiting ben",
+    "ben opens; ines holds > ines off waiting ben; settled",
+    "12 hours > ana off done; ben off done")
+
+STORY(an_order_after_thanks, "ana routine marta",
+    "marta finishes-with-text; ana thanks",
+    "marta writes > rings ana; ana needs done marta; marta waits done marta unseen",
+    "48 hours > ana needs done marta; marta waits done marta unseen")
+
+STORY(thanks_before_the_answer_ends_nothing, "ana urgent marta",
+    "marta takes-with-text; ana thanks > rings nobody; ana waits taken marta; marta needs taken marta",
+    "48 hours > ana waits taken marta",
+    "marta finishes > ana off done marta")
+
+STORY(never_mind, "ana routine marta",
+    "ana finishes > ana off closed; marta off closed")
+
+STORY(a_cancelled_page_names_nobody_as_having_finished_it, "ana routine marta",
+    "marta takes; ana cancels > rings marta; ana off done; marta off done")
+
+STORY(a_reply_to_a_cancelled_urgent_page_raises_no_alarm, "ana urgent %medicine",
+    "ana finishes; marta writes; 10 minutes > ana needs done",
+    "ana thanks > ana off done; marta off done")
+
+STORY(a_reply_to_a_closed_stat_raises_no_alarm, "ana stat marta",
+    "ana escalates; marta declines; ana closes > ana off closed",
+    "marta writes > ana needs done",
+    "ana opens; 12 hours > ana off done")
+
+STORY(a_page_that_was_cancelled_by_mistake_is_asked_again, "ana routine marta",
+    "ana finishes; ana writes > rings marta",
+    "marta opens; 48 hours > ana waits waiting marta; marta needs waiting marta")
+
+/* Rule 2: a text sounds like its page, whoever writes it. */
+
+STORY(a_question_back, "ana routine %medicine",
+    "marta writes > rings ana",
+    "ana writes > rings marta; ana waits waiting marta unseen; marta needs waiting marta",
+    "marta finishes-with-text > rings ana; ana needs done marta")
+
+STORY(a_question_after_done, "ana routine marta",
+    "marta finishes; ana writes > rings marta; ana waits waiting marta unseen; marta needs waiting marta",
+    "48 hours > marta needs waiting marta",
+    "marta opens > marta needs waiting marta",
+    "marta finishes > ana off done marta")
+
+STORY(a_quiet_text_reopens_nothing, "ana routine marta",
+    "ana writes-quietly > rings nobody; ana waits waiting marta",
+    "marta finishes; ana writes-quietly > rings nobody; ana off done marta; marta off done marta")
+
+STORY(a_nudge, "ana routine marta",
+    "20 minutes; ana urges > rings marta; ana waits waiting marta unseen",
+    "5 minutes > ana needs waiting marta unseen !unseen",
+    "marta opens > ana waits waiting marta")
+
+STORY(an_urgent_text_is_owed_an_answer_whatever_follows_it, "ana routine %medicine",
+    "marta writes; ana urges; ana writes; marta opens; 48 hours > marta needs waiting marta; unsettled",
+    "marta finishes; ana writes; marta opens > settled")
+
+STORY(only_the_next_nurse_opens_the_worse_pressure, "ana stat marta",
+    "marta takes; ana adds cal > rings cal; cal needs taken marta",
+    "cal opens; ana urges > rings cal marta",
+    "cal opens; 5 minutes > ana needs taken marta unseen !unseen; cal needs taken marta unseen !unseen",
+    "marta opens > ana waits taken marta")
+
+STORY(an_urgent_order_after_done, "ana routine marta",
+    "marta finishes; marta urges; 5 minutes > marta needs done marta unseen !unseen",
+    "ana opens > marta off done marta")
+
+STORY(three_people_on_a_page, "ana routine marta",
+    "ana adds cal; cal opens; marta finishes-with-text > rings ana cal",
+    "cal thanks > cal off done marta; marta off done marta; ana needs done marta",
+    "ana writes > rings marta; cal off waiting marta")
+
+STORY(each_taker_has_to_see_a_text, "ana stat marta",
+    "ben covers; ben offline; marta takes; ben takes; ben online",
+    "ana urges; marta opens > ana waits taken ben unseen",
+    "ben opens > ana waits taken ben")
+
+/* Rule 3: nobody is relieved until the new person has the page. */
+
+STORY(not_my_patient, "ana routine marta",
+    "marta forwards ben > rings ben; ana waits waiting ben; marta waits waiting ben; ben needs waiting ben",
+    "ben opens > marta waits waiting ben",
+    "ben writes > rings ana; marta off answered ben; ana needs answered ben")
+
+STORY(cannot_and_somebody_else, "ana routine marta",
+    "marta declines > rings ana; ana needs declined marta !declined; marta off declined marta",
+    "ana writes > rings marta",
+    "ana asks-instead ben > rings ben; ana waits waiting ben unseen",
+    "ben finishes > ana off done ben")
+
+STORY(a_forward_that_is_sent_back_rings, "ana routine marta",
+    "marta forwards ben; ben forwards marta > rings ana marta; marta needs waiting marta; ben off waiting marta")
+
+STORY(a_forward_that_comes_full_circle, "ana routine marta",
+    "marta forwards ben; ben forwards ines; ines forwards marta > rings ana marta; marta needs waiting marta")
+
+STORY(a_hand_over_that_nobody_takes_comes_back, "ana urgent %medicine",
+    "marta takes; marta hands-over ben; ben holds; marta leaves; 29 minutes > ana waits waiting ben",
+    "1 minutes > ana needs not-taken-over ben !gone !not-taken-over",
+    "ben takes > ana waits taken ben; marta off taken ben; ben needs taken ben")
+
+STORY(an_answered_page_that_is_handed_over_stays_answered, "ana routine %medicine",
+    "marta writes; ana opens; marta hands-over ben; ben holds; marta leaves",
+    "ben takes > ana needs answered marta; marta off answered marta; settled",
+    "12 hours > ana off done; ben off done")
+
+STORY(an_answered_page_that_nobody_takes_over_alarms_nobody, "ana routine %medicine",
+    "marta writes; ana opens; marta hands-over ben; ana hands-over cal; marta leaves; ana leaves",
+    "1 hours > ana needs answered marta; marta needs answered marta; cal needs answered marta",
+    "12 hours > ana off done; marta off done; ben off done; cal off done")
+
+STORY(the_successor_waits_for_an_unseen_order, "ana routine %medicine",
+    "marta finishes-with-text; marta hands-over ben; ben takes > marta off answered marta",
+    "ben finishes; ana leaves > ben needs gone ana unseen !gone",
+    "ana opens > ben off done ben")
+
+STORY(the_next_nurse_gets_the_answer, "ana routine marta",
+    "ana hands-over cal; ana leaves; cal takes > ana off waiting marta; cal waits waiting marta",
+    "marta finishes-with-text > rings cal; marta waits done marta unseen",
+    "cal thanks > cal off done marta; marta off done marta; ana off done marta")
+
+STORY(an_added_colleague_takes_nothing_over, "ana routine marta",
+    "ana adds cal; marta writes; 30 minutes > marta needs answered marta unseen")
+
+STORY(a_result_is_finished_by_opening_it, "lab urgent %medicine",
+    "ben holds > marta off waiting ben; ben needs waiting ben",
+    "ben opens > ben off done ben",
+    "ben writes > rings nobody; ben off done ben")
+
+STORY(a_forwarded_result_is_answered_to_its_forwarder, "lab urgent %medicine",
+    "marta opens; marta forwards ben; ben opens > marta waits waiting ben; ben needs waiting ben",
+    "ben finishes-with-text > rings marta; marta needs done ben; ben waits done ben unseen",
+    "marta thanks > marta off done ben; ben off done ben")
+
+STORY(a_result_that_is_handed_over_leaves_no_asker, "lab stat %medicine",
+    "marta takes; marta hands-over ben; ben takes-with-text > marta off taken ben; ben needs taken ben")
+
+/* Rule 4: work does not rest with somebody who has gone. */
+
+STORY(the_nurse_goes_home_before_the_answer, "ana routine marta",
+    "ana leaves > marta needs waiting marta",
+    "marta finishes-with-text > marta needs gone ana unseen !gone",
+    "marta tells-instead cal > rings cal; marta waits done marta unseen",
+    "cal takes > ana off done marta; marta off done marta; cal needs done marta")
+
+STORY(the_doctor_goes_home_before_the_answer, "ana routine marta",
+    "marta opens; marta leaves > ana needs gone marta !gone",
+    "marta returns > ana waits waiting marta")
+
+STORY(thanks_from_home_does_not_bring_the_nurse_back, "ana routine marta",
+    "marta writes; ana opens; ana leaves; ana thanks",
+    "marta writes > marta needs gone ana unseen !gone")
+
+STORY(a_doctor_who_is_off_duty_can_take_a_page, "ana urgent marta",
+    "marta leaves; marta takes > ana waits taken marta")
+
+STORY(a_former_holder_learns_that_her_late_order_reaches_nobody, "ana routine %medicine",
+    "ben holds; ben finishes; ana leaves",
+    "marta writes > marta needs gone ana unseen !gone")
+
+STORY(a_role_changes_hands_at_each_step, "ana routine %medicine",
+    "marta opens; ben holds > marta off waiting ben; ben needs waiting ben",
+    "ben writes; ines holds > ines off answered ben",
+    "ana writes > rings ines; ben off waiting ines",
+    "marta holds > ines off waiting marta; marta needs waiting marta",
+    "marta takes; ben holds; ana writes > rings marta; ben off taken marta",
+    "marta finishes; ana writes > rings ben; marta off waiting ben")
+
+STORY(an_open_stat_is_handed_over_with_its_role, "ana stat %medicine",
+    "marta hands-over ben; ben holds > ben needs waiting ben; marta off waiting ben")
+
+/* Rule 5: an urgent page climbs until it is taken. */
+
+STORY(the_doctor_sleeps, "ana urgent %medicine",
+    "4 minutes > ana waits waiting marta",
+    "1 minutes; ben covers > ana needs overdue ben !overdue",
+    "ben takes > ana waits taken ben; marta off taken ben")
+
+STORY(busy_stops_nothing, "ana urgent marta",
+    "marta writes; ana opens; 5 minutes > ana needs overdue marta !overdue",
+    "marta declines > ana needs declined marta !declined")
+
+STORY(without_the_policy_opening_is_enough, "ana urgent-unclimbing marta",
+    "5 minutes > ana needs overdue marta !overdue",
+    "marta opens > ana waits waiting marta; marta needs waiting marta")
+
+STORY(a_stat_is_taken_thanked_for_and_finished, "ana stat %medicine",
+    "ana escalates > ana needs overdue marta !overdue",
+    "marta acknowledges; marta takes; ana thanks; 1 hours > rings nobody; ana waits taken marta",
+    "marta finishes > ana off done marta; marta off done marta")
+
+/* Teams. */
+
+STORY(one_pharmacist_takes_the_page, "ana routine #pharmacy",
+    "ben writes; ana opens > marta needs waiting #pharmacy; unsettled",
+    "marta takes > ana needs taken marta; ben off taken marta; ines off taken marta",
+    "marta finishes; ana writes > rings marta")
+
+STORY(two_pharmacists_do_not_both_send_the_dose, "ana routine #pharmacy",
+    "ben offline; marta takes; ben writes",
+    "ben takes > overtaken; ana needs taken marta")
+
+STORY(a_team_declines_only_with_its_last_member, "ana routine #pharmacy",
+    "marta declines; ines hides > ana waits waiting #pharmacy; ines off waiting #pharmacy",
+    "ines declines; ben declines-last > ana needs declined ben !declined")
+
+/* Acts that cross. */
+
+STORY(done_crosses_a_worse_pressure, "ana routine marta",
+    "marta takes; marta offline; ana urges",
+    "marta finishes-with-text > overtaken; rings ana; marta needs taken marta unseen")
+
+STORY(thanks_crosses_an_order, "ana routine marta",
+    "marta writes; ana opens; ana offline; marta writes",
+    "ana thanks > overtaken; ana needs answered marta; marta needs answered marta unseen")
+
+STORY(take_crosses_never_mind, "ana routine marta",
+    "marta offline; ana finishes",
+    "marta takes > overtaken; marta off closed")
+
+STORY(hiding_crosses_a_forward, "ana routine marta",
+    "marta finishes-with-text; marta offline; ana asks-instead marta",
+    "marta hides > overtaken; marta needs waiting marta")
+
+STORY(the_second_arrival_of_a_take_changes_nothing, "ana stat marta",
+    "marta offline; marta acknowledges; ana cancels; marta takes > marta off done",
+    "marta acknowledges > marta off done")
+
+STORY(a_late_acknowledgement_does_not_undo_done, "ana stat marta",
+    "marta takes; marta finishes; marta acknowledges > marta off done marta")
+
+STORY(the_second_arrival_of_a_refusal_changes_nothing, "ana stat marta",
+    "marta refuses; marta declines > rings ana; marta off declined marta",
+    "marta takes; marta refuses > ana waits taken marta")
+
+STORY(a_late_refusal_does_not_undo_the_answer, "ana stat marta",
+    "ben covers; ben finishes-with-text; marta refuses > ana needs done ben")
+
+/* Recalls. */
+
+STORY(a_recalled_answer_is_no_answer, "ana routine %medicine",
+    "marta writes; marta recalls > ana waits waiting marta; unsettled",
+    "ben holds > ben needs waiting ben")
+
+STORY(a_recalled_urgent_text_has_no_deadline, "ana routine marta",
+    "marta writes; ana urges; ana recalls; 10 minutes > ana waits answered marta; settled")
+
+STORY(a_recalled_forward_gives_the_page_back, "ana urgent marta",
+    "marta takes; marta forwards ben; ben takes; marta recalls > marta needs taken marta; ben off taken marta")
+
+STORY(a_recalled_forward_leaves_its_reader_what_she_had, "ana routine marta",
+    "ana asks-instead marta; ana recalls > marta needs waiting marta")
+
+/* clang-format on */
