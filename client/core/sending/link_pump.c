@@ -16,8 +16,6 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "client/core/history/messages.h"
-#include "client/core/history/photos.h"
-#include "client/core/keys/contacts.h"
 #include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/copies.h"
@@ -25,8 +23,7 @@
 #include "client/core/pages/unlinked_copies.h"
 #include "client/core/pages/wanted.h"
 #include "client/core/pages/warnings.h"
-#include "client/core/sending/held_parts.h"
-#include "client/core/sending/seal.h"
+#include "client/core/sending/link_seal.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/assignment.h"
 #include "client/core/status/link_status.h"
@@ -34,40 +31,9 @@
 
 #define AWAITED_MS 3000U /* How long a message that has left the outbox reads "Sending" for its link. */
 #define AWAITED_PHOTO_MS 10000U
-#define LIST_FRESH_MS 15000U  /* The cluster refuses a link for a list that has grown since. */
 #define HOLDER_WAIT_MS 1500U  /* For the copies that give a new holder the page first. */
 #define FORWARD_LAG_MS 30000U /* A forwarded page arrives before its home lists the new reader. */
-#define LATER_MIN_MS 250U
-#define LATER_MAX_MS 30000U
-#define STALE_MAX 10U
-#define PAGES_MAX 16U /* Whose links are looked at in one turn. */
-#define SENT_TO_MAX 80U
-
-/* A queued link with its message and page. */
-struct link {
-    struct wp_queued_link *entry;
-    struct wp_row row, page_row;
-    Wp__HomeMessage *message, *page;
-};
-
-struct names {
-    size_t count;
-    char *list[WP_PLAN_PEOPLE_MAX];
-};
-
-static void name_add(struct wp_core *core, struct names *names, const char *name)
-{
-    if (names->count < WP_PLAN_PEOPLE_MAX && !wp_names_have(names->list, names->count, name)) {
-        names->list[names->count++] = wp_text_copy(core, name);
-    }
-}
-
-static void wake_at(struct wp_core *core, uint64_t due_ms)
-{
-    if (core->plan_due_ms == 0 || due_ms < core->plan_due_ms) {
-        core->plan_due_ms = due_ms;
-    }
-}
+#define PAGES_MAX 16U         /* Whose links are looked at in one turn. */
 
 /* A page's status depends on the link too, if the message is a forward or an answer such as Can't. */
 static void statuses_update(struct wp_core *core, int64_t key)
@@ -107,7 +73,7 @@ static void waits_expire(struct wp_core *core)
         }
         uint32_t wait_ms = entry->has_photo ? AWAITED_PHOTO_MS : AWAITED_MS;
         if (core->now_ms - entry->sent_ms < wait_ms) {
-            wake_at(core, entry->sent_ms + wait_ms);
+            wp_link_wake_at(core, entry->sent_ms + wait_ms);
             continue;
         }
         entry->is_awaited = false;
@@ -117,7 +83,7 @@ static void waits_expire(struct wp_core *core)
 }
 
 /* Returns false if the message or its page has been deleted, and then removes the entry. */
-static bool link_load(struct wp_core *core, struct wp_queued_link *entry, struct link *ret_link)
+static bool link_load(struct wp_core *core, struct wp_queued_link *entry, struct wp_link_text *ret_link)
 {
     ret_link->entry = entry;
     if (wp_message_get(core, entry->key, &ret_link->row, &ret_link->message) != WP_OK ||
@@ -136,7 +102,7 @@ static bool link_load(struct wp_core *core, struct wp_queued_link *entry, struct
     return true;
 }
 
-static void link_end(struct wp_core *core, struct link *link, Wp__HomeLink__State state)
+static void link_end(struct wp_core *core, struct wp_link_text *link, Wp__HomeLink__State state)
 {
     Wp__HomeMessage *message = link->message;
     message->link->state = state;
@@ -152,7 +118,7 @@ static void link_end(struct wp_core *core, struct link *link, Wp__HomeLink__Stat
     }
 }
 
-static void list_expire(struct wp_core *core, struct link *link)
+static void list_expire(struct wp_core *core, struct wp_link_text *link)
 {
     if (link->page->list) {
         link->page->list->is_outdated = true;
@@ -160,26 +126,15 @@ static void list_expire(struct wp_core *core, struct link *link)
     }
 }
 
-/* The first retry of a link does not wait. */
-static void link_postpone(struct wp_core *core, struct wp_queued_link *entry)
-{
-    if (entry->tries > 0) {
-        entry->later_ms =
-            core->now_ms + MIN((uint64_t)LATER_MIN_MS << MIN(entry->tries - 1, 8), LATER_MAX_MS);
-    }
-    entry->tries += entry->tries < UINT8_MAX;
-    entry->since_ms = 0;
-}
-
 /* The cluster has no list of the page for this user. */
-static void unlisted_handle(struct wp_core *core, struct link *link)
+static void unlisted_handle(struct wp_core *core, struct wp_link_text *link)
 {
     const Wp__HomeMessage *page = link->page;
     Wp__HomeLink *stored = link->message->link;
     if (page->passed_by[0] && wp_time_distance_ms(core->now_ms, page->received_ms) < FORWARD_LAG_MS) {
         list_expire(core, link);
-        link_postpone(core, link->entry);
-        wake_at(core, link->entry->later_ms ? link->entry->later_ms : core->now_ms);
+        wp_link_postpone(core, link->entry);
+        wp_link_wake_at(core, link->entry->later_ms ? link->entry->later_ms : core->now_ms);
     } else if (link->entry->is_recall) { /* The cluster may have released the text before it lost the page. */
         stored->was_released = stored->was_released || stored->n_readers > 0;
         link_end(core, link, WP_LINK(RECALLED));
@@ -188,46 +143,8 @@ static void unlisted_handle(struct wp_core *core, struct link *link)
     }
 }
 
-/* Whether the cluster has yet to answer for the page, or for its replay after a restore. */
-static bool is_page_queued(const struct wp_core *core, const struct link *link)
-{
-    bool found = link->page->unrecorded;
-    for (size_t i = 0; i < core->outgoing_count && !found; i++) {
-        const struct wp_outgoing *entry = &core->outgoing[i];
-        found = entry->message == link->page_row.key && (!entry->alone || entry->replay);
-    }
-    return found;
-}
-
-/* The addresses to which the outbox sends the message. */
-static void sent_to_find(struct wp_core *core, const Wp__HomeMessage *message, struct names *ret_addresses)
-{
-    bool is_listed = wp_message_is_listed(message);
-    ret_addresses->count = 0;
-    if (!is_listed) {
-        name_add(core, ret_addresses, wp_address_of_chat(message->chat));
-    }
-    for (size_t i = 0; i < message->n_people && ret_addresses->count < SENT_TO_MAX; i++) {
-        if (is_listed || message->people[i]->outsider) {
-            name_add(core, ret_addresses, message->people[i]->person);
-        }
-    }
-}
-
-static void reader_add(
-    struct wp_core *core, const struct names *sent_to, struct names *readers, const char *name)
-{
-    bool has_it = strcmp(name, core->identity.user) == 0;
-    for (size_t i = 0; i < sent_to->count && !has_it; i++) {
-        has_it = wp_address_includes(core, sent_to->list[i], name);
-    }
-    if (!has_it) {
-        name_add(core, readers, name);
-    }
-}
-
 /* The new holder of the role whom a follow-up brings into a page that has ended, or NULL. */
-static const char *new_holder(const struct link *link)
+static const char *new_holder(const struct wp_link_text *link)
 {
     const char *holder = wp_page_people(link->page)->holder;
     bool applies = holder[0] && link->page->mine && wp_message_is_follow_up(link->message) &&
@@ -244,78 +161,8 @@ static char *awaited_holder(const struct wp_core *core, const Wp__HomeMessage *p
     return wp_lend_text(holder ? holder : "");
 }
 
-/* A person's urgent page to a user or a team goes to no cover. */
-static bool follows_plan(const Wp__HomeMessage *page)
-{
-    return wp_page_people(page)->is_open &&
-           (page->lane == WP__LANE__STAT || page->sealing != WP__SEALING__DEVICE ||
-               wp_address_parse(page->home_address).kind == WP_ADDRESS_ROLE);
-}
-
-/* Adds the people of one walk. Returns false while the link should wait for an answer. */
-static bool walk_add(struct wp_core *core, struct link *link, struct wp_plan_walk *walk,
-    const struct names *sent_to, struct names *readers)
-{
-    walk->lane = WP__LANE__STAT; /* It waits as briefly as a STAT does. */
-    walk->since_ms = link->entry->since_ms;
-    walk->began_ms = link->entry->began_ms;
-    bool is_ready = wp_held_parts_walk(core, walk);
-    link->entry->began_ms = walk->began_ms;
-    if (!is_ready) {
-        wake_at(core, walk->due_ms);
-    }
-    for (uint32_t i = 0; i < walk->count; i++) {
-        reader_add(core, sent_to, readers, walk->people[i]);
-    }
-    return is_ready;
-}
-
-/* Lists who may need the text from the cluster, and fetches their keys. Returns false while it waits. */
-static bool readers_find(
-    struct wp_core *core, struct link *link, const struct names *sent_to, struct names *ret_readers)
-{
-    const Wp__HomeMessage *page = link->page;
-    const Wp__PageState *state = wp_page_people(page);
-    ret_readers->count = 0;
-    if (page->sealing == WP__SEALING__DEVICE || page->unverified) {
-        reader_add(core, sent_to, ret_readers, page->from);
-    }
-    if (new_holder(link)) {
-        reader_add(core, sent_to, ret_readers, new_holder(link));
-    }
-    for (size_t i = 0; i < state->n_people; i++) {
-        reader_add(core, sent_to, ret_readers, state->people[i]->name);
-    }
-    /* The walk of a plan leaves out its addressee, who may be a reader here. */
-    struct wp_plan_walk walk = {
-        .address = "", .readers = ret_readers->list, .reader_count = ret_readers->count};
-    bool is_ready = walk_add(core, link, &walk, sent_to, ret_readers);
-    if (follows_plan(page)) {
-        walk = (struct wp_plan_walk){.address = page->home_address,
-            .skips_fallback = page->lane != WP__LANE__STAT && page->sealing == WP__SEALING__DEVICE};
-        is_ready = walk_add(core, link, &walk, sent_to, ret_readers) && is_ready;
-    }
-    return is_ready;
-}
-
-/* Removes those whose name has passed to somebody else since the page was written. */
-static void reused_remove(struct wp_core *core, const Wp__HomeMessage *page, struct names *readers)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < readers->count; i++) {
-        Wp__HomeContact *contact;
-        const struct wp_arena outer = wp_scope_begin(core);
-        if (wp_contact_load(core, readers->list[i], &contact) == WP_OK &&
-            contact->reused_ms <= wp_message_written_ms(page)) {
-            readers->list[kept++] = readers->list[i];
-        }
-        wp_scope_end(core, outer);
-    }
-    readers->count = kept;
-}
-
 /* Passes the page and its earlier messages on to a new holder. Returns false while the link should wait. */
-static bool holder_supply(struct wp_core *core, struct link *link)
+static bool holder_supply(struct wp_core *core, struct wp_link_text *link)
 {
     const char *holder = new_holder(link);
     Wp__HomeLink *stored = link->message->link;
@@ -328,7 +175,7 @@ static bool holder_supply(struct wp_core *core, struct link *link)
         wp_copies_for_reply(core, link->row.key, link->message, holder, link->message->lane, true);
         wp_warning_successor_note(core, link->row.key, link->message, holder);
         wp_message_get(core, link->page_row.key, &link->page_row, &link->page);
-        wake_at(core, core->now_ms); /* The outbox has had its turn. */
+        wp_link_wake_at(core, core->now_ms); /* The outbox has had its turn. */
     }
     bool is_queued = false;
     for (size_t i = 0; i < core->outgoing_count && !is_queued; i++) {
@@ -337,57 +184,11 @@ static bool holder_supply(struct wp_core *core, struct link *link)
     if (!is_queued || core->now_ms - link->entry->since_ms >= HOLDER_WAIT_MS) {
         return true;
     }
-    wake_at(core, link->entry->since_ms + HOLDER_WAIT_MS);
+    wp_link_wake_at(core, link->entry->since_ms + HOLDER_WAIT_MS);
     return false;
 }
 
-/* On a weak connection, a photo would delay whatever is sent after it. */
-static bool photo_yields(const struct wp_core *core)
-{
-    for (size_t i = 0; i < core->outgoing_count; i++) {
-        const struct wp_outgoing *entry = &core->outgoing[i];
-        bool is_due = entry->later_ms <= core->now_ms;
-        if (entry->lane == WP__LANE__STAT || (is_due && (entry->photo || entry->lane == WP__LANE__URGENT))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Encrypts the message for `readers`, and records those who have a key part. NULL: nobody has one. */
-static Wp__Sealed *link_seal(
-    struct wp_core *core, struct link *link, ProtobufCBinaryData id, const struct names *readers)
-{
-    Wp__HomeOutgoing source;
-    Wp__Letter letter;
-    if (readers->count == 0 ||
-        wp_core_fail(core, wp_store_get(core->store, WP_TABLE_MESSAGES, link->row.key, &link->row)) !=
-            WP_OK ||
-        link->row.is_damaged ||
-        wp_message_letter(core, &link->row, link->message, &source, &letter) != WP_OK ||
-        wp_photo_fill(core, &source, &letter) != WP_OK) {
-        return NULL;
-    }
-    /* A page that was queued for long has got another ID since the message named it. */
-    Wp__Reference page = wp_message_reference(link->page);
-    Wp__Thread thread = *link->message->thread;
-    thread.page = &page;
-    letter.thread = &thread;
-    letter.lane = link->message->lane;
-    const char *people[WP_PLAN_PEOPLE_MAX];
-    size_t count = readers->count;
-    for (size_t i = 0; i < count; i++) {
-        people[i] = readers->list[i];
-    }
-    Wp__Sealed *sealed = wp_letter_seal_held(core, link->page->home_address, id, &letter, people, &count);
-    Wp__HomeLink *stored = link->message->link;
-    for (size_t i = 0; sealed && i < count; i++) {
-        wp_names_add(core, &stored->readers, &stored->n_readers, people[i]);
-    }
-    return sealed;
-}
-
-static void rpc_open(struct wp_core *core, struct link *link, Wp__LinkAsk *ask)
+static void rpc_open(struct wp_core *core, struct wp_link_text *link, Wp__LinkAsk *ask)
 {
     Wp__PageAsk page = WP__PAGE_ASK__INIT;
     page.id = link->page->list->id;
@@ -412,17 +213,17 @@ static bool can_open(struct wp_core *core)
     return !wp_question_get(core, core->links.open.question) && wp_questions_count(core) < WP_QUESTIONS_MAX;
 }
 
-static void deposit(struct wp_core *core, struct link *link)
+static void deposit(struct wp_core *core, struct wp_link_text *link)
 {
-    struct names sent_to, readers;
+    struct wp_link_names sent_to, readers;
     Wp__HomeMessage *message = link->message;
-    sent_to_find(core, message, &sent_to);
-    bool is_ready = readers_find(core, link, &sent_to, &readers);
+    wp_link_sent_to_find(core, message, &sent_to);
+    bool is_ready = wp_link_readers_find(core, link, new_holder(link), &sent_to, &readers);
     if (wp_outbox_unsent(core, link->row.key) || !holder_supply(core, link) || !is_ready || !can_open(core)) {
         return;
     }
-    reused_remove(core, link->page, &readers);
-    if (message->photo && readers.count > 0 && photo_yields(core)) {
+    wp_link_reused_remove(core, link->page, &readers);
+    if (message->photo && readers.count > 0 && wp_link_photo_yields(core)) {
         return;
     }
     Wp__LinkAsk ask = WP__LINK_ASK__INIT;
@@ -438,7 +239,7 @@ static void deposit(struct wp_core *core, struct link *link)
     if (ask.is_follow_up) {
         ask.awaited = awaited_holder(core, link->page);
     }
-    ask.sealed = link_seal(core, link, ask.id, &readers);
+    ask.sealed = wp_link_seal(core, link, ask.id, &readers);
     if (!core->failed) {
         rpc_open(core, link, &ask);
     }
@@ -452,9 +253,9 @@ static bool has_expired(const struct wp_core *core, const Wp__HomeMessage *messa
 /* Sends the link, asks for what it needs, or ends it. */
 static void entry_try(struct wp_core *core, struct wp_queued_link *entry)
 {
-    struct link link;
+    struct wp_link_text link;
     wp_arena_reset(&core->arena);
-    if (!link_load(core, entry, &link) || is_page_queued(core, &link)) {
+    if (!link_load(core, entry, &link) || wp_link_page_is_queued(core, &link)) {
         return;
     }
     if (!entry->is_recall && has_expired(core, link.message)) {
@@ -464,7 +265,7 @@ static void entry_try(struct wp_core *core, struct wp_queued_link *entry)
     if (entry->tried_ms == 0) {
         entry->tried_ms = core->now_ms;
     }
-    if (!wp_page_people_are_fresh(link.page, entry->tried_ms, LIST_FRESH_MS)) {
+    if (!wp_page_people_are_fresh(link.page, entry->tried_ms, WP_LINK_LIST_FRESH_MS)) {
         wp_page_people_fetch(core, entry->page, link.page);
         if (!wp_page_can_travel(link.page)) {
             link_end(core, &link, entry->is_recall ? WP_LINK(RECALLED) : WP_LINK(UNLISTED));
@@ -507,7 +308,7 @@ void wp_links_pump(struct wp_core *core)
         bool is_behind = has_page(pages, page_count, entry->page);
         bool is_open = entry->key == links->open.key && wp_question_get(core, links->open.question);
         if (entry->later_ms > core->now_ms) {
-            wake_at(core, entry->later_ms);
+            wp_link_wake_at(core, entry->later_ms);
         } else if (!is_open && (entry->is_recall || !is_behind)) {
             entry_try(core, entry);
         }
@@ -521,24 +322,13 @@ void wp_links_pump(struct wp_core *core)
     }
 }
 
-/* A refusal of this device says nothing about the page, and an unlock or a restore may end it. `full` is
- * the page's bound only if the home says so. A gateway, which refuses with a reason code, is merely busy. */
-static bool is_temporary(const struct wp_connection_event *event)
-{
-    if (event->error == WP_E_FULL) {
-        return event->code != 0;
-    }
-    return event->error == WP_E_AUTH || event->error == WP_E_LOCKED ||
-           (event->error && wp_error_class(event->error) == WP_CLASS_RETRY);
-}
-
-static void refusal_handle(struct wp_core *core, struct link *link, int error)
+static void refusal_handle(struct wp_core *core, struct wp_link_text *link, int error)
 {
     struct wp_queued_link *entry = link->entry;
-    if (error == WP_E_STALE_DEVICES && entry->stale < STALE_MAX) {
+    if (error == WP_E_STALE_DEVICES && entry->stale < WP_LINK_STALE_MAX) {
         entry->stale++;
         list_expire(core, link);
-        link_postpone(core, entry);
+        wp_link_postpone(core, entry);
         return;
     }
     if (error == WP_E_NOT_FOUND || error == WP_E_FEATURE_LEVEL) {
@@ -556,15 +346,15 @@ static void refusal_handle(struct wp_core *core, struct link *link, int error)
 
 static void link_answer(struct wp_core *core, const struct wp_connection_event *event)
 {
-    struct link link;
+    struct wp_link_text link;
     struct wp_queued_link *entry = wp_link_find(core, core->links.open.key);
     /* A message that was recalled meanwhile stays in the queue for that. */
     if (!entry || entry->is_recall != core->links.open.is_recall || !link_load(core, entry, &link)) {
         return;
     }
-    if (is_temporary(event)) {
+    if (wp_link_refusal_is_temporary(event)) {
         entry->tries = MAX(entry->tries, 1);
-        link_postpone(core, entry);
+        wp_link_postpone(core, entry);
     } else if (event->error) {
         refusal_handle(core, &link, event->error);
     } else if (entry->is_recall) {
@@ -588,7 +378,7 @@ bool wp_links_answer(
     if (strcmp(question->method, "page") != 0) {
         return false;
     }
-    if (is_temporary(event) || event->error == WP_E_FULL) {
+    if (wp_link_refusal_is_temporary(event) || event->error == WP_E_FULL) {
         question->asked_ms = core->now_ms;
         return true;
     }
