@@ -7,6 +7,7 @@
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/thread.h"
+#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
 

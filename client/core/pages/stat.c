@@ -19,7 +19,7 @@
 #include "client/core/pages/warnings.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
-#include "client/core/status/assignment.h"
+#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/ring_status.h"
 #include "client/core/status/stat_status.h"

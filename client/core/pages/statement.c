@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
-#include "client/core/status/assignment.h"
+#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"

@@ -9,7 +9,7 @@
 #include "client/core/history/preferences.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
-#include "client/core/status/assignment.h"
+#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"

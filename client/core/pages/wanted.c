@@ -22,6 +22,7 @@
 #include "client/core/pages/page_people.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"

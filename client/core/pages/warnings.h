@@ -1,5 +1,5 @@
 /* Stores the cluster's notices `unopened` and `returned` in their page, together with the evidence against
- * them. warning_status.h decides which of them hold.
+ * them. status/homeless/warnings.h decides which of them hold.
  *
  * A warning about a follow-up or forward belongs to that message's event in the page's log, so a recall
  * removes it. A dismissed warning stays stored, because a notice may be repeated. */

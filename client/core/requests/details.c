@@ -10,6 +10,7 @@
 #include "client/core/pages/page_people.h"
 #include "client/core/people/names.h"
 #include "client/core/requests/reply.h"
+#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/status.h"

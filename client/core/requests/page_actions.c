@@ -11,6 +11,7 @@
 #include "client/core/pages/tracking.h"
 #include "client/core/recall/recall.h"
 #include "client/core/requests/reply.h"
+#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
 

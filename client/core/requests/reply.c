@@ -15,6 +15,7 @@
 #include "client/core/pages/stat.h"
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
+#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"

@@ -3,24 +3,7 @@
 #ifndef WP_CORE_STATUS_H
 #define WP_CORE_STATUS_H
 
-#include "client/core/status/assignment.h"
-#include "client/core/status/warning_status.h"
-
-/* How a page stands for this user. */
-struct wp_work {
-    struct wp_assignment assignment;
-    bool is_withdrawn;
-    bool is_escalating; /* It is a STAT for which the cluster still looks for a taker. */
-    bool ends_by_opening;
-    bool is_finished;
-    bool is_open; /* It belongs on this user's list. */
-    bool is_forwarding;
-    bool is_forwarded_stat; /* It was forwarded to this user, and rings until they answer. */
-    bool follows_role;      /* Nobody has opened it, so it goes to its role's next holder by itself. */
-    struct wp_warning warning;
-    bool can_take, can_decline, can_forward, can_finish, can_hide;
-    uint64_t version;
-};
+#include "client/core/status/work.h"
 
 void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
     struct wp_work *ret_work);

@@ -1,9 +1,10 @@
-#include "client/core/status/warning_status.h"
+#include "client/core/status/homeless/warnings.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "client/core/people/names.h"
+#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"

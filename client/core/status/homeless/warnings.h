@@ -1,6 +1,6 @@
 /* Reads whether a page needs a call because the cluster has said that somebody has not opened it, has not
  * opened a follow-up, or has not taken a forward. Nothing here changes a message or uses the store;
- * warnings.h does that.
+ * pages/warnings.h does that.
  *
  * The cluster never takes a warning back, and its notice can overtake or follow the evidence against it. So
  * both are stored, and a warning is compared with the evidence whenever the page is shown. */
