@@ -144,6 +144,7 @@
     X(QUIET_TEXT_RINGS, 497, "a quiet text rings")                                                           \
     X(FORWARDER_RELIEVED_EARLY, 498, "a forwarder is relieved before the new person has the page")           \
     X(WORK_RESTS_WITH_LEAVER, 499, "the other side is not told that somebody has gone")                      \
+    X(OPENING_STOPS_CLIMB, 265, "an urgent page that is only opened goes to no cover")                       \
     /* Replicas that diverge. */                                                                             \
     X(FAILED_ALLOCATION_IGNORED, 440, "an entry is committed although an allocation failed")                 \
     X(ACTIVITY_TIME_ROUNDED, 441, "a restart rounds the time at which a device was last active")             \

@@ -64,6 +64,9 @@
         "days without a message or change after which a group is removed")                                   \
     X(URGENT_DEADLINE_S, urgent_deadline_s, 4, NUMBER(600, 0, 86400), SHARDS(urgent_deadline_s),             \
         "seconds after which an urgent page that nobody has opened is reported; 0: never")              \
+    X(URGENT_CLIMBS, urgent_climbs, 6, CHOICE("off on"), SHARDS(urgent_climbs) DEVICES(urgent_climbs),       \
+        "whether a person's urgent page rings again, and goes to the next cover at each deadline, until "    \
+        "somebody takes it")                                                                                 \
     X(REROUTE_UNOPENED, reroute_unopened, 5, CHOICE("corrections all"), SHARDS(reroute_unopened),            \
         "which of a system's urgent pages go to the fallback when a device has them but nobody has opened "  \
         "them in time")                                                                                      \

@@ -157,11 +157,12 @@ wp_explore_bug_tests(2 lab-stat REPLACEMENT_SKIPS_READERS)
 wp_explore_bug_tests(2 lab-urgent FALLBACK_SKIPPED)
 wp_explore_bug_tests(1 lab-correction OWNER_NOT_AWAITED)
 wp_explore_bug_tests(2 urgent STORING_ENDS_PAGE)
+wp_explore_bug_tests(2 urgent-climbs OPENING_STOPS_CLIMB)
 wp_explore_bug_tests(2 urgent-forwards FORWARD_NEVER_RETURNS)
 wp_explore_bug_tests(3 urgent-links LINK_MISSES_LATECOMER LINK_LEAVES_LIST)
 
 wp_with_bugs(test_machine_people wp_machine)
-foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST)
+foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST OPENING_STOPS_CLIMB)
   wp_bug_test(test_machine_people_bug_${bug} ${bug} COMMAND test_machine_people_bugs)
 endforeach()
 

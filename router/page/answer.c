@@ -71,6 +71,13 @@ static int notice_acknowledgement_handle(struct wp_page_run *run, const struct w
     return wp_page_text_request(run, answer->person, answer->device);
 }
 
+static int excuse(struct wp_page_run *run, const char *person)
+{
+    const struct wp_step step = {WP_STEP_LISTED, .name = person, .listed.reason = WP_LISTED_EXCUSED};
+    return wp_page_send(
+        run, run->page->head.address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
+}
+
 /* The person's other devices are notified too, so that they stop ringing. */
 static int decline_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
@@ -84,8 +91,7 @@ static int decline_handle(struct wp_page_run *run, const struct wp_page_answer *
     if (!wp_page_has_list(page)) {
         return WP_OK;
     }
-    const struct wp_step step = {WP_STEP_LISTED, .name = answer->person, .listed.reason = WP_LISTED_EXCUSED};
-    return wp_page_send(run, page->head.address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
+    return excuse(run, answer->person);
 }
 
 static int answer_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
@@ -172,7 +178,11 @@ static int reader_answer_handle(struct wp_page_run *run, struct wp_page_answer a
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
     if (answer.kind == WP_ANSWER_DECLINE) {
-        return wp_page_forwards_decline(run, answer.person);
+        WP_TRY(wp_page_forwards_decline(run, answer.person));
+        if (!wp_page_is_climbing(page) || wp_party_find(&page->parties, answer.person)->declined) {
+            return WP_OK;
+        }
+        return excuse(run, answer.person);
     }
     if (answer.kind != WP_ANSWER_ACKNOWLEDGE || !answer.opened) {
         return WP_OK;

@@ -3,7 +3,7 @@
  * follows the role to Dee at 07:00, and Ann is warned at 07:05 unless Dee has opened it.
  *
  * 1. A page that awaits opening ends when somebody opens it in their turn, or after WP_PAGE_FOLLOW_MS. Any
- *    other page ends when a person's device has it.
+ *    other page ends when a person's device has it. A page that climbs needs a Take instead (climb.c).
  * 2. Every result of a STAT order is urgent, so unopened results would drown the last resort. A stored page
  *    goes to the next round only while an owner has yet to see it, or if the policy says so.
  * 3. An opening or delivery in a later round stands in for the owners'. */
@@ -27,8 +27,8 @@ static bool must_warn(const struct wp_page *page)
 int wp_page_routing_end(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
-    if (page->list.is_opened || !(wp_page_follows_unopened(page) || must_warn(page)) ||
-        WP_BUG_IS(STORING_ENDS_PAGE)) {
+    bool stays = wp_page_follows_unopened(page) || must_warn(page) || wp_page_is_climbing(page);
+    if (wp_page_is_attended(page) || !stays || WP_BUG_IS(STORING_ENDS_PAGE)) {
         return routed_announce(run);
     }
     if (page->state != WP_PAGE_ROUTING) {
@@ -47,7 +47,7 @@ int wp_page_arrival_review(struct wp_page_run *run)
     if (wp_party_owner_awaited(&page->parties) && !wp_page_has_stand_in(page)) {
         return WP_OK;
     }
-    if (page->list.is_opened || (page->first_reached && !wp_page_has(page, WP_STEP_FOR_PEOPLE))) {
+    if (wp_page_is_attended(page) || (page->first_reached && !wp_page_has(page, WP_STEP_FOR_PEOPLE))) {
         return routed_announce(run);
     }
     bool goes_onward =
@@ -56,6 +56,15 @@ int wp_page_arrival_review(struct wp_page_run *run)
         return WP_OK;
     }
     return wp_page_routing_end(run);
+}
+
+int wp_page_climb_review(struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    if (!page->head.climbs || !wp_page_is_attended(page) || wp_page_not_yet_queued(page)) {
+        return WP_OK;
+    }
+    return routed_announce(run);
 }
 
 int wp_page_unopened_review(struct wp_page_run *run)

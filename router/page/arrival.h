@@ -10,5 +10,7 @@ int wp_page_arrival_review(struct wp_page_run *run);
 int wp_page_routing_end(struct wp_page_run *run);
 /* Warns the sender of an UNOPENED page, or ends the page, if either is due. */
 int wp_page_unopened_review(struct wp_page_run *run);
+/* Ends a page that climbs, once it needs no further taker. */
+int wp_page_climb_review(struct wp_page_run *run);
 
 #endif

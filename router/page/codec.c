@@ -154,6 +154,7 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.level_4_rules = head->rules == &wp_page_rules_level_4 || stored.level_5_rules;
     stored.awaits_opening = head->awaits_opening;
     stored.warns_sender = head->warns_sender;
+    stored.climbs = head->climbs;
     stored.is_update = head->is_update;
     stored.team_epoch = head->team_epoch;
     if (head->has_link_key) {
@@ -214,6 +215,7 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
         ret_head->has_link_key = stored->link_key.len == WP_ALERT_SIZE;
         if (stored->level_6_rules) {
             ret_head->rules = &wp_page_rules_level_6;
+            ret_head->climbs = stored->climbs && ret_head->warns_sender;
         }
     }
     if (ret_head->has_link_key) {

@@ -182,8 +182,8 @@ static int notice_delivery_handle(struct wp_page_run *run, const struct wp_page_
     }
     struct wp_step reached = delivery_step(WP_STEP_REACHED_PERSON, event);
     const struct wp_party_contact *turn = wp_party_contact_find(&page->parties, person, WP_CONTACT_ADDED);
-    if (!turn && !wp_page_has_text(run, person)) {
-        return WP_OK; /* A recipient needs the text, also if they have a reader's notice. */
+    if ((!turn || page->head.climbs) && !wp_page_has_text(run, person)) {
+        return WP_OK; /* A recipient needs the text, also if they have a reader's notice. So does a taker. */
     }
     if (wp_party_contact_find(&page->parties, person, WP_CONTACT_NOTICE) && !wp_page_has_text(run, person) &&
         run->world->view->is_queued(run->world->context, person)) {

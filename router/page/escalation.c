@@ -284,6 +284,21 @@ static int escalate(struct wp_page_run *run, enum wp_page_trigger trigger)
     return stat_pass_on(run, trigger);
 }
 
+/* Passes on a person's urgent page that nobody has taken (climb.c). */
+static int climb(struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    if (!page->chain.is_vacant && page->timer.escalate_ms > run->world->now_ms) { /* The cover is skipped. */
+        WP_TRY(
+            wp_page_record(run, (struct wp_step){WP_STEP_VACANT, .name = wp_page_chain_cover(&page->chain)}));
+    }
+    const struct wp_page_successor next = wp_page_successor_choose(run, WP_WHEN_DEADLINE);
+    if (!next.target.address) {
+        return chain_end(run);
+    }
+    return round_begin(run, next);
+}
+
 int wp_page_on_time(struct wp_page_run *run, const struct wp_page_event *event)
 {
     uint64_t now_ms = run->world->now_ms, resend_ms = run->page->timer.resend_ms;
@@ -292,7 +307,11 @@ int wp_page_on_time(struct wp_page_run *run, const struct wp_page_event *event)
         return wp_page_raise(run, *event);
     }
     if (run->page->state == WP_PAGE_UNOPENED) {
-        return wp_page_unopened_review(run);
+        WP_TRY(wp_page_unopened_review(run));
+        if (wp_page_climb_due_ms(run->page) > now_ms) {
+            return WP_OK;
+        }
+        return climb(run);
     }
     if (wp_page_delay_due_ms(run->page) <= now_ms) {
         WP_TRY(delay_report(run));

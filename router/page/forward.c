@@ -13,6 +13,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/arrival.h"
 #include "router/page/home.h"
 #include "router/page/inform.h"
 #include "router/page/link.h"
@@ -182,7 +183,8 @@ int wp_page_on_forward_owed(struct wp_page_run *run, const struct wp_page_event 
 static bool is_sender_warned(const struct wp_page *page)
 {
     bool was_warned = wp_page_has(page, WP_STEP_UNOPENED) || wp_page_has(page, WP_STEP_DELAYED);
-    return wp_page_overdue(page->state) || (wp_page_open(page->state) && was_warned && !page->list.is_opened);
+    return wp_page_overdue(page->state) ||
+           (wp_page_open(page->state) && was_warned && !wp_page_is_attended(page));
 }
 
 /* A reader's Can't reaches the forwarder and the sender as a reply, so only the deadline needs notices. */
@@ -221,6 +223,8 @@ static int forward_end(struct wp_page_run *run, struct wp_step end)
     case WP_FORWARD_DECLINED:
     case WP_FORWARD_LATE:
         return forward_return(run, end);
+    case WP_FORWARD_UNTRACKED:
+        return wp_page_climb_review(run);
     case WP_FORWARD_OVERTAKEN:
         if (run->page->state == WP_PAGE_RECALLED) {
             return WP_OK; /* The reader's shard has said so. */

@@ -120,8 +120,9 @@ static int acknowledgement_handle(struct wp_page_run *run, struct wp_step step)
         const struct wp_forward *forward = wp_page_list_forward(&page->list, step.name);
         is_new = is_new || (forward && !forward->is_taken);
     }
-    return record_if(
-        run, is_new, (struct wp_step){WP_STEP_OWNER, .name = step.name, .owner.kind = WP_OWNER_LATE});
+    WP_TRY(record_if(
+        run, is_new, (struct wp_step){WP_STEP_OWNER, .name = step.name, .owner.kind = WP_OWNER_LATE}));
+    return wp_page_climb_review(run);
 }
 
 int wp_page_report(struct wp_page_run *run, struct wp_step step)

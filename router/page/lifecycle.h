@@ -12,7 +12,7 @@ enum wp_page_state {
     WP_PAGE_WAITING,
     WP_PAGE_ESCALATING,
     WP_PAGE_ROUTING,  /* A page below STAT begins here, and ends as routed or returned. */
-    WP_PAGE_UNOPENED, /* It goes to no further round, but nobody has opened it. */
+    WP_PAGE_UNOPENED, /* Nobody has opened it. Only a page that climbs goes to further rounds. */
     WP_PAGE_UNANSWERED,
     WP_PAGE_ROUTED,
     WP_PAGE_RETURNED,

@@ -18,6 +18,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/climb.h"
 #include "router/page/inform.h"
 #include "router/page/people.h"
 
@@ -318,7 +319,10 @@ int wp_page_on_listed(struct wp_page_run *run, const struct wp_page_event *event
     bool has_links =
         event->step.listed.reason == WP_LISTED_COVER && wp_page_is_listed(run->page, run->world, listed);
     WP_TRY(wp_page_record(run, event->step));
-    if (has_links || event->step.listed.reason == WP_LISTED_EXCUSED) {
+    if (event->step.listed.reason == WP_LISTED_EXCUSED) {
+        return wp_page_climb_decline(run, event->step.name, wp_page_all_declined(run));
+    }
+    if (has_links) {
         return WP_OK;
     }
     return wp_page_links_send(run, event->step.name, 0);

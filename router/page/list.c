@@ -102,6 +102,7 @@ static int forward_replay(struct wp_page_list *list, const struct wp_step *step,
 
 static void forward_end_replay(struct wp_page_list *list, const struct wp_step *step)
 {
+    list->has_older_reader = list->has_older_reader || step->forward_end.reason == WP_FORWARD_UNTRACKED;
     for (uint32_t i = 0; i < list->forward_count; i++) {
         struct wp_forward *forward = &list->forwards[i];
         if (forward->reader == step->name && forward->forwarder == step->forwarder) {
@@ -146,6 +147,7 @@ static void opening_replay(struct wp_page_list *list, const struct wp_step *step
     }
     if (step->opening.in_turn) {
         list->is_opened = true;
+        list->has_older_reader = list->has_older_reader || step->opening.by_delivery;
         list->is_opened_later = list->is_opened_later || step->round > 0;
     }
 }

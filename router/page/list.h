@@ -19,7 +19,7 @@ struct wp_listed {
     bool has_earlier;      /* The person is on the list for having an earlier report. */
     bool is_relieved;      /* Somebody has taken this person's forward. */
     bool is_responsible; /* The person has taken the page or holds its role, and nobody has relieved them. */
-    bool is_excused;     /* The person has declined the STAT. */
+    bool is_excused;     /* The person has declined the STAT, or the page that climbs. */
     bool cannot_report;  /* The person has only clients that do not report what was opened. */
 };
 
@@ -46,8 +46,9 @@ struct wp_page_list {
     uint32_t count, capacity;
     uint32_t forward_count, forward_capacity;
     uint32_t link_count, link_capacity;
-    bool is_opened;       /* Somebody has opened the page in their turn. */
-    bool is_opened_later; /* That turn was in a later round than the addressee's. */
+    bool is_opened;        /* Somebody has opened the page in their turn. */
+    bool is_opened_later;  /* That turn was in a later round than the addressee's. */
+    bool has_older_reader; /* Somebody is asked whose clients report no Take. */
 };
 
 /* Applies a recorded step. `is_escalating`: the page is an open STAT. Returns WP_OK or WP_E_NOMEM. */

@@ -21,7 +21,7 @@ static bool follows_unopened(const struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
     return wp_page_follows_unopened(page) && page->is_home && wp_page_open(page->state) &&
-           !page->list.is_opened && !wp_page_not_yet_queued(page) &&
+           !wp_page_is_attended(page) && !wp_page_not_yet_queued(page) &&
            run->world->now_ms < page->timer.started_ms + WP_PAGE_FOLLOW_MS;
 }
 

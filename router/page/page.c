@@ -15,6 +15,7 @@
 #include "base/try.h"
 #include "router/page/answer.h"
 #include "router/page/call.h"
+#include "router/page/climb.h"
 #include "router/page/delivery.h"
 #include "router/page/escalation.h"
 #include "router/page/forward.h"
@@ -65,6 +66,7 @@ static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
         [WP_STEP_FORWARD_OWED] = {wp_page_on_forward_owed, true, false},
         [WP_STEP_FORWARD_ENDED] = {wp_page_on_forward_ended, true, false},
         [WP_STEP_FORWARD_RETURNED] = {wp_page_on_forward_returned, true, false},
+        [WP_STEP_DECLINED] = {wp_page_on_declined, true, false},
         [WP_STEP_LISTED] = {wp_page_on_listed, true, true},
         [WP_STEP_LINK_OPENED] = {wp_page_on_link_opened, true, true},
         [WP_STEP_LINK_WANTED] = {wp_page_on_link_wanted, true, true},

@@ -74,10 +74,10 @@ bool wp_page_awaits(
     }
     bool has_turn = !page->addressing->has_holder || page->chain.cover_count > 0 ||
                     wp_page_is_at_address(page, world, listed->name);
-    if (wp_page_is_stat(page)) {
+    if (wp_page_is_stat(page) || wp_page_is_climbing(page)) {
         return wp_page_open(page->state) && has_turn && !listed->is_excused;
     }
-    if (!page->head.awaits_opening || page->list.is_opened || page->state == WP_PAGE_RECALLED) {
+    if (!page->head.awaits_opening || wp_page_is_attended(page) || page->state == WP_PAGE_RECALLED) {
         return false;
     }
     return has_turn;

@@ -318,6 +318,14 @@ bool wp_page_is_active(const struct wp_page *page)
     return has_party && wp_page_needs_taker(page);
 }
 
+bool wp_page_is_attended(const struct wp_page *page)
+{
+    if (!page->head.climbs || WP_BUG_IS(OPENING_STOPS_CLIMB)) {
+        return page->list.is_opened;
+    }
+    return wp_page_has(page, WP_STEP_OWNER) || (page->list.has_older_reader && page->list.is_opened);
+}
+
 uint64_t wp_page_forward_due_ms(const struct wp_page *page, const struct wp_forward *forward)
 {
     if (!forward->is_owed || !page->is_home) {
@@ -592,9 +600,23 @@ uint64_t wp_page_warning_due_ms(const struct wp_page *page)
     return timer->started_ms + timer->deadline_ms;
 }
 
+uint64_t wp_page_climb_due_ms(const struct wp_page *page)
+{
+    const struct wp_page_chain *chain = &page->chain;
+    if (page->state != WP_PAGE_UNOPENED || !wp_page_is_climbing(page) || !page->timer.escalate_ms) {
+        return UINT64_MAX;
+    }
+    bool is_unreachable =
+        chain->cover_count > 0 && chain->best != WP_CAN_ANSWER && wp_page_chain_lacks(chain, WP_CAN_ANSWER);
+    if (chain->is_vacant || is_unreachable) {
+        return page->timer.started_ms;
+    }
+    return page->timer.escalate_ms;
+}
+
 uint64_t wp_page_unopened_end_ms(const struct wp_page *page)
 {
-    if (page->state != WP_PAGE_UNOPENED) {
+    if (page->state != WP_PAGE_UNOPENED || wp_page_climb_due_ms(page) != UINT64_MAX) {
         return UINT64_MAX;
     }
     uint64_t end_ms = page->timer.started_ms + WP_PAGE_FOLLOW_MS, warning_ms = wp_page_warning_due_ms(page);
@@ -612,6 +634,7 @@ uint64_t wp_page_due_ms(const struct wp_page *page)
     uint64_t due_ms;
     if (page->state == WP_PAGE_UNOPENED) {
         due_ms = MIN(wp_page_warning_due_ms(page), wp_page_unopened_end_ms(page));
+        due_ms = MIN(due_ms, wp_page_climb_due_ms(page));
     } else {
         trigger_next(page, &due_ms);
     }

@@ -45,6 +45,7 @@ struct wp_page_head {
     bool awaits_opening; /* Storing does not end the page, which is below STAT. */
     bool warns_sender;   /* The sender is told if nobody opens the page in time. */
     bool is_update;      /* The page corrects nothing in the page that it replaces. */
+    bool climbs;         /* A person's urgent page began under the policy urgent_climbs (climb.c). */
     bool has_link_key;
     uint8_t link_key[WP_ALERT_SIZE]; /* All reports of one order have the same. */
     uint64_t team_epoch; /* If not 0, only the members of this epoch of the team were sent a copy. */
@@ -149,10 +150,11 @@ static inline bool wp_page_can_reroute(const struct wp_page *page)
     return page->head.rules->reroutes && (wp_page_is_stat(page) || page->head.from_system);
 }
 
-/* Whether any round can follow the first. A person's urgent message is only reported to the sender. */
+/* Whether any round can follow the first. */
 static inline bool wp_page_has_chain(const struct wp_page *page)
 {
-    return wp_page_is_stat(page) || page->addressing->has_holder || page->head.from_system;
+    return wp_page_is_stat(page) || page->addressing->has_holder || page->head.from_system ||
+           page->head.climbs;
 }
 
 /* Whether a page below STAT stays open until a device stores a copy, and not only until a copy is queued. */
@@ -186,6 +188,13 @@ static inline bool wp_page_follows_unopened(const struct wp_page *page)
 {
     return page->head.awaits_opening && !page->head.is_unrouted && wp_page_has_list(page) &&
            (page->addressing->has_holder || page->addressing->has_members);
+}
+
+/* Whether the page still looks for a taker among the covers. Its only owners are those who have taken it. */
+static inline bool wp_page_is_climbing(const struct wp_page *page)
+{
+    return page->head.climbs && wp_page_open(page->state) && !wp_page_has(page, WP_STEP_OWNER) &&
+           !page->list.has_older_reader;
 }
 
 /* Whether the text may arrive after a notice, and is then released. Only a system cannot resend a text. */
@@ -269,6 +278,8 @@ static inline bool wp_page_is_pinned(const struct wp_page *page)
 bool wp_page_needs_taker(const struct wp_page *page);
 /* Whether the page is open, and this shard has started the page or has a party. */
 bool wp_page_is_active(const struct wp_page *page);
+/* At the home: whether a page that awaits opening has been opened or, if it climbs, taken. */
+bool wp_page_is_attended(const struct wp_page *page);
 /* Whether the page is active, or something is owed after its end. Only such a page needs events of time. */
 bool wp_page_is_live(const struct wp_page *page);
 /* Returns how long a round lasts if nobody answers, or 0 without a deadline. Only the home knows. */
@@ -310,6 +321,8 @@ uint64_t wp_page_delay_due_ms(const struct wp_page *page);
 /* When the sender of an UNOPENED page is to be warned, and when that page ends. */
 uint64_t wp_page_warning_due_ms(const struct wp_page *page);
 uint64_t wp_page_unopened_end_ms(const struct wp_page *page);
+/* When the home of a climbing page is to begin the next round. */
+uint64_t wp_page_climb_due_ms(const struct wp_page *page);
 /* When the home is to end the forward. */
 uint64_t wp_page_forward_due_ms(const struct wp_page *page, const struct wp_forward *forward);
 /* When the home of an ended STAT is to report the owners who have not opened it. */

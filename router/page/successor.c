@@ -7,7 +7,8 @@
  * 2. A STAT tries the choices and the fallback only if nobody has been reached, and nobody in the last round
  *    could answer. Otherwise they would only delay the last resort.
  * 3. The fallback stands in for a last resort that is missing, or where nobody can answer.
- * 4. A load test (proto/load_test.h) wakes no real person. */
+ * 4. A person's urgent page that climbs stops after the covers or the role's steps.
+ * 5. A load test (proto/load_test.h) wakes no real person. */
 #include "router/page/successor.h"
 
 #include <string.h>
@@ -49,7 +50,8 @@ static struct wp_page_successor planned_choose(const struct wp_page_chain *chain
     return (struct wp_page_successor){planned->cover, WP_COVER_NAMED};
 }
 
-/* The next cover whom somebody has named. Only a STAT goes to the covers of a user or team. */
+/* The next cover whom somebody has named. Only a STAT or a page that climbs goes to the covers of a user or
+ * team. */
 static struct wp_page_successor named_choose(const struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
@@ -60,8 +62,8 @@ static struct wp_page_successor named_choose(const struct wp_page_run *run)
     if (page->addressing->has_holder) {
         return planned_choose(chain);
     }
-    if (!wp_page_is_stat(page) || chain->cover_count >= WP_COVER_STEPS_MAX + chain->skipped ||
-        chain->cover_count >= NAMED_ROUNDS_MAX) {
+    if (!(wp_page_is_stat(page) || page->head.climbs) ||
+        chain->cover_count >= WP_COVER_STEPS_MAX + chain->skipped || chain->cover_count >= NAMED_ROUNDS_MAX) {
         return nobody;
     }
     const struct wp_page_covers own = run->world->view->covers(run->world->context, page->head.address);
@@ -119,6 +121,9 @@ struct wp_page_successor wp_page_successor_choose(const struct wp_page_run *run,
     struct wp_page_successor next = nobody;
     if ((trigger != WP_WHEN_EVICTION || run->page->head.rules->reroutes) && wp_page_is_load_test(run)) {
         return nobody;
+    }
+    if (run->page->state == WP_PAGE_UNOPENED) {
+        return named_choose(run);
     }
     if (trigger != WP_WHEN_EVICTION && run->page->state != WP_PAGE_UNANSWERED) {
         next = named_choose(run);

@@ -114,7 +114,7 @@ void phone_store(struct world *world, uint32_t person)
     }
 }
 
-/* Below STAT, only a forward can be declined, and the older client sends no answer. */
+/* Below STAT, only a forward or a page that climbs can be declined, and the older client sends no answer. */
 static uint32_t acknowledge_where(const struct world *world, uint32_t person)
 {
     unsigned has = world->queued[person] | world->stored[person];
@@ -122,12 +122,15 @@ static uint32_t acknowledge_where(const struct world *world, uint32_t person)
     if (is_stat()) {
         return shard_if(has || is_forwarded, person_shard(person));
     }
-    bool can_take = scenario->events & (WITH_FORWARDS | WITH_LINKS) && !(scenario->older & BIT(person));
+    bool can_take = has_takers() && !(scenario->older & BIT(person));
     return shard_if(can_take && (has & HAS_ANY_TEXT || is_forwarded), person_shard(person));
 }
 
 static uint32_t decline_where(const struct world *world, uint32_t person)
 {
+    if (scenario->head.climbs) {
+        return acknowledge_where(world, person);
+    }
     bool has_stat = is_stat() && (world->queued[person] || world->stored[person]);
     return shard_if(has_stat || world->forwarded & ~scenario->older & BIT(person), person_shard(person));
 }
@@ -146,7 +149,7 @@ static void answer(struct world *world, uint32_t person, enum wp_page_answer_kin
     bool takes = kind == WP_ANSWER_ACKNOWLEDGE && has_read;
     if (is_stat() && takes) {
         history->readers |= BIT(person);
-    } else if (is_stat() && history->rung & BIT(person)) {
+    } else if ((is_stat() && history->rung & BIT(person)) || (scenario->head.climbs && !takes)) {
         history->passed |= BIT(person);
     }
     answer_note(world, person, takes);

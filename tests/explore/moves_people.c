@@ -75,7 +75,7 @@ void answer_note(struct world *world, uint32_t person, bool takes)
     if (takes && scenario->events & (WITH_OPENING | WITH_CORRECTION)) {
         history->opened |= BIT(person);
     }
-    if (takes && scenario->events & (WITH_FORWARDS | WITH_LINKS)) {
+    if (takes && has_takers()) {
         history->takers |= BIT(person);
     }
     if (!forward->exists) {

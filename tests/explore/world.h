@@ -186,6 +186,12 @@ static inline bool is_stat(void)
     return scenario->head.lane == WP__LANE__STAT;
 }
 
+/* Whether the scenario follows who takes the page, in any lane. */
+static inline bool has_takers(void)
+{
+    return scenario->events & (WITH_FORWARDS | WITH_LINKS) || scenario->head.climbs;
+}
+
 /* How long the round lasts. The last has the policy's deadline. */
 uint32_t round_wait_s(uint32_t round);
 /* The deadline of an urgent page, its forwards, and any follow-up. */

@@ -121,6 +121,9 @@ static struct wp_roster *roster_form(struct sim_router *router, uint32_t *ret_se
         wp_policy_put(roster, WP_POLICY_STAT_DEADLINE_S, SIM_STAT_DEADLINE_S);
         wp_policy_put(roster, WP_POLICY_URGENT_DEADLINE_S, SIM_URGENT_DEADLINE_S);
     }
+    if (!sim_cluster.urgent_climbs) {
+        wp_policy_put(roster, WP_POLICY_URGENT_CLIMBS, "off");
+    }
     if (sim_cluster.reroutes_unopened) {
         wp_policy_put(roster, WP_POLICY_REROUTE_UNOPENED, "all");
     }
@@ -463,6 +466,7 @@ void sim_cluster_create(uint32_t routers, uint32_t gateways)
     sim_cluster.plain_to_teams = sim_chance(500);
     sim_cluster.delivery_timeout_ms = sim_chance(200) ? 1500 : 30000;
     sim_random_bytes(sim_cluster.hash_key, sizeof sim_cluster.hash_key);
+    sim_cluster.urgent_climbs = sim_cluster.hash_key[0] % 4 != 0;
     sim_random_bytes(sim_cluster.secret_key, sizeof sim_cluster.secret_key);
     sim_died = on_died;
     for (uint32_t i = 0; i < routers; i++) {

@@ -58,6 +58,7 @@ struct sim_cluster {
     uint64_t mailbox_messages_max;
     bool has_last_resort; /* policy default_cover */
     bool reroutes_unopened; /* policy reroute_unopened */
+    bool urgent_climbs;     /* policy urgent_climbs */
     bool plain_to_teams; /* policy integrations_to_teams */
     uint32_t level;      /* The feature level that no shard may exceed; the upgrade raises it. */
     uint64_t jump_remembered_us; /* Until then, a router may remember a clock that had jumped. */

@@ -15,6 +15,7 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/counters.h"
 #include "tests/sim/namings.h"
+#include "tests/sim/pages.h"
 #include "tests/sim/stat.h"
 
 #define CLUSTER_SENDER "wardpost"
@@ -39,7 +40,7 @@ struct message {
     uint8_t id[WP_UUID_SIZE];
     char sender[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE];
     uint64_t sent_us;
-    bool is_stat, is_link, to_group, skips_fallback, has_held;
+    bool has_covers, is_link, to_group, skips_fallback, has_held;
     bool predates_held; /* Below feature level 3 a gateway removes held parts, but the ward has no gateway. */
     struct list further;     /* The sender's choices, the readers of forwards, and the members with copies. */
     struct list part_owners; /* For whom its sender has made key parts. */
@@ -150,7 +151,7 @@ static struct message *submit_follow(const Wp__Envelope *envelope)
     }
     message->lowest_order = MIN(message->lowest_order, header->alert_order);
     message->highest_order = MAX(message->highest_order, header->alert_order);
-    message->is_stat = message->is_stat || header->lane == WP__LANE__STAT;
+    message->has_covers = message->has_covers || header->lane == WP__LANE__STAT || sim_page_may_climb(header);
     if (!header->to_team && !header->to_role) {
         list_add(&message->further, header->recipient, strlen(header->recipient));
     }
@@ -233,7 +234,7 @@ static bool is_named_directly(const struct message *message, const char *user)
     if (wp_address_parse(message->address).kind == WP_ADDRESS_ROLE) {
         return sim_named_as_step(message->address, user, since_us);
     }
-    return message->is_stat && sim_named_as_cover(message->address, user, since_us);
+    return message->has_covers && sim_named_as_cover(message->address, user, since_us);
 }
 
 static bool passes_readers_on(const struct message *other, const struct message *message)

@@ -3,6 +3,8 @@
 #include "tests/sim/openings.h"
 
 #include "proto/intake.h"
+#include "router/state/directory/cover.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/counters.h"
 #include "tests/sim/rota.h"
 #include "tests/sim/screens.h"
@@ -12,6 +14,7 @@
 
 #define UNREPORTED_MAX 1024U
 
+SIM_CHECK(i46_climbs, "I46-climbs", "an urgent page that nobody has taken goes to a cover at its deadline");
 SIM_HAZARD(returned_page_stays, "returned-page-stays",
     "below level 6, a queued page ends for want of a successor, and does not follow its role or team");
 
@@ -24,8 +27,15 @@ static struct unreported {
 /* For each page, who has opened it after it had certainly followed its address away from them. */
 static uint32_t late_openers[SIM_PAGES_MAX];
 
+/* For each page that climbs, in its home's elapsed time. */
+static struct climb {
+    uint64_t owed_ms; /* When its sender was warned, although its address had a cover; 0: never. */
+    uint32_t rounds;
+} climbs[SIM_PAGES_MAX];
+
 void sim_openings_begin(void)
 {
+    memset(climbs, 0, sizeof climbs);
     memset(unreported, 0, sizeof unreported);
     memset(late_openers, 0, sizeof late_openers);
 }
@@ -162,10 +172,63 @@ void sim_openings_warned(const struct sim_page *page, uint64_t now_ms)
         sim_staff_throughout(page->address, settled_us) & sim_staff_present(page->address, page->sent_us);
     for (int place = 0; place < SIM_WARD_USERS; place++) {
         /* A copy that expires on its way to the phone ends its recipient's turn. */
-        if ((staff & ~page->expired) >> place & 1 && has_reported_by(page, place, settled_us)) {
+        bool counts = !page->may_climb || sim_act_done_by(&page->taken[place], settled_us);
+        if (counts && (staff & ~page->expired) >> place & 1 && has_reported_by(page, place, settled_us)) {
             sim_breach(
                 "I46", "page %td is called unopened, and %s has opened it", number, sim_ward_user(place));
         }
+    }
+}
+
+/* Whether somebody may have taken the page, or may have it on phones that cannot say so. */
+static bool may_be_taken(const struct sim_page *page)
+{
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        if (page->taken[place].order ||
+            (place != SIM_WARD_DISPLAY && sim_ward_was_silent(place, page->sent_us))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void round_check(const struct sim_page *page, const struct wp_step *cover, uint64_t now_ms)
+{
+    ptrdiff_t number = page - sim_pages;
+    struct climb *climb = &climbs[number];
+    if (page->to_role && (!page->finals || page->is_lost)) {
+        return; /* A vacant role's page passes on in any case. */
+    }
+    if (cover->cover.kind != WP_COVER_NAMED) {
+        sim_breach("I46", "page %td climbs to %s, who is no cover", number, cover->name);
+    } else if (climb->rounds++ == 0 && climb->owed_ms && now_ms > climb->owed_ms) {
+        sim_breach("I46", "page %td climbs late", number);
+    }
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        if (sim_act_done_by(&page->taken[place], sim_pages_settled_us())) {
+            sim_breach("I46", "page %td climbs, and %s has taken it", number, sim_ward_user(place));
+        }
+    }
+}
+
+void sim_openings_step(const struct wp_machine *machine, const uint8_t *id, const struct wp_step *step)
+{
+    const struct sim_page *page = sim_page_find(id);
+    if (!page || !page->climbs || machine->shard != page->home) {
+        return;
+    }
+    uint64_t now_ms = sim_elapsed_ms(machine, machine->time_ms);
+    struct climb *climb = &climbs[page - sim_pages];
+    if (step->kind == WP_STEP_COVER) {
+        round_check(page, step, now_ms);
+    }
+    bool has_cover = !page->to_role && wp_machine_covers(machine, page->address)->standing.address[0];
+    bool has_declined = false;
+    for (int place = 0; place < SIM_WARD_USERS; place++) {
+        has_declined = has_declined || page->declined[place].order; /* The chain may have ended early. */
+    }
+    if (step->kind == WP_STEP_UNOPENED && has_cover && !has_declined && !page->is_delayed) {
+        climb->owed_ms = now_ms;
     }
 }
 
@@ -215,7 +278,18 @@ static bool lacks_warning(const struct sim_page *page)
 const char *sim_openings_unfinished(void)
 {
     for (struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
-        if (!page->is_accepted || !sim_page_awaits_opening(page) || page->ended_us || may_be_opened(page)) {
+        if (!page->is_accepted || !sim_page_awaits_opening(page) || page->ended_us) {
+            continue;
+        }
+        const struct climb *climb = &climbs[page - sim_pages];
+        bool is_untaken = page->climbs && !may_be_taken(page);
+        if (is_untaken && climb->owed_ms) {
+            sim_count(&i46_climbs);
+        }
+        if (is_untaken && climb->owed_ms && climb->rounds == 0) {
+            return sim_text("page %td is not taken in time, and goes to no cover", page - sim_pages);
+        }
+        if (may_be_opened(page) && !is_untaken) {
             continue;
         }
         if (warns_sender(page) && page->has_deadline && lacks_warning(page)) {

@@ -18,6 +18,9 @@ uint32_t sim_openings_possible(const struct sim_page *page);
 
 /* The home warns the page's sender, at this elapsed time. */
 void sim_openings_warned(const struct sim_page *page, uint64_t now_ms);
+struct wp_step;
+/* A new entry records this step of the page. */
+void sim_openings_step(const struct wp_machine *machine, const uint8_t *id, const struct wp_step *step);
 /* Returns NULL, or what is still awaited. */
 const char *sim_openings_unfinished(void);
 /* A plain message is for people only if a nurse has a copy, which her receipt shows. */

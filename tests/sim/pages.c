@@ -25,7 +25,7 @@ static struct {
     struct sim_page *last; /* NULL: the last page is not followed. */
     struct {
         uint64_t index, receipts_index, elapsed_ms;
-        bool has_deadline, reroutes_unopened;
+        bool has_deadline, reroutes_unopened, urgent_climbs;
     } shards[SIM_SHARDS + 1];
     uint32_t sending, unswept;      /* A bit for each shard whose outbox is not empty, and has not been. */
     uint64_t sweeps_us[SWEEPS + 1]; /* When the last sweeps began, oldest first. */
@@ -61,6 +61,7 @@ void sim_pages_look(const struct wp_machine *machine)
     all.shards[machine->shard].elapsed_ms = sim_elapsed_ms(machine, machine->time_ms);
     all.shards[machine->shard].has_deadline = machine->limits.urgent_deadline_s > 0;
     all.shards[machine->shard].reroutes_unopened = machine->limits.reroute_unopened != 0;
+    all.shards[machine->shard].urgent_climbs = machine->limits.urgent_climbs != 0;
     outbox_look(machine);
 }
 
@@ -77,6 +78,12 @@ struct sim_act sim_act_make(const struct sim_order *order)
 bool sim_act_done_by(const struct sim_act *act, uint64_t time_us)
 {
     return act->order && act->order->answered && !act->order->error && act->order->answered_us < time_us;
+}
+
+bool sim_page_may_climb(const Wp__Header *header)
+{
+    return sim_cluster.urgent_climbs && sim_cluster.last_level >= 6 && header->lane == WP__LANE__URGENT &&
+           header->sealing == WP__SEALING__DEVICE && header->purpose == WP__PURPOSE__PURPOSE_PAGE;
 }
 
 void sim_pages_send(const Wp__Header *header, uint32_t planned)
@@ -104,6 +111,8 @@ void sim_pages_send(const Wp__Header *header, uint32_t planned)
     page->sent_ms = sim_page_home_ms(page);
     page->has_deadline = all.shards[page->home].has_deadline;
     page->reroutes_unopened = all.shards[page->home].reroutes_unopened;
+    page->may_climb = sim_page_may_climb(header);
+    page->climbs = page->may_climb && page->level >= 6 && all.shards[page->home].urgent_climbs;
     memcpy(page->id, header->message_id.data, WP_UUID_SIZE);
     if (page->has_key) {
         memcpy(page->alert, header->alert.data, WP_ALERT_SIZE);

@@ -25,6 +25,7 @@ struct sim_page {
     Wp__Purpose purpose;
     bool to_team, to_role, skips_fallback, has_choice, has_key, from_person, is_plain, is_update, expires;
     bool has_deadline, reroutes_unopened; /* The policies of its home when it was sent. */
+    bool may_climb, climbs;               /* These differ if it was sent around an upgrade. */
     bool has_stayed;                      /* It was counted for not following its address. */
     uint32_t level, home, sealed_for;
     uint32_t first_holder; /* Who held its role when it was sent. */
@@ -65,6 +66,8 @@ void sim_pages_sealed(const Wp__Header *header, uint32_t users);
 /* A submit of the last page has its answer. It carried the copies of `members`. */
 void sim_pages_submitted(uint32_t members, int error);
 
+/* Whether this is a person's urgent page, in a run that has the policy urgent_climbs at its end. */
+bool sim_page_may_climb(const Wp__Header *header);
 /* Returns NULL for any other message. */
 struct sim_page *sim_page_find(const uint8_t *id);
 /* An alert key whose last page somebody has acknowledged or, at feature level 5, opened; or NULL. */

@@ -19,6 +19,7 @@
 #include "tests/sim/entries.h"
 #include "tests/sim/namings.h"
 #include "tests/sim/narrator.h"
+#include "tests/sim/openings.h"
 #include "tests/sim/orders.h"
 #include "tests/sim/pages.h"
 #include "tests/sim/ports.h"
@@ -531,6 +532,7 @@ int __wrap_wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, co
     struct sent *sent = sent_find(trace->page.head.id);
     if (sim_entry_is_new(machine)) {
         sim_namings_look(machine);
+        sim_openings_step(machine, trace->page.head.id, step);
     }
     sim_narrate_step(machine, trace->page.head.id, step);
     if (rota.present && trace->held && wp_step_is_outcome(step) && step->kind != WP_STEP_OVERDUE) {

@@ -10,6 +10,7 @@ role %medicine held by omar
   | priya's phone rings: "Urgent message"
 priya takes dizzy
   | ana's phone rings: "Urgent message not answered"
+  | omar's phone rings: "Urgent message", 3 times
   | priya's phone rings: "Urgent message not answered"
 10:12 ana, priya look
   | ana: [dizzy] urgent to %medicine: "Bed 4 is dizzy" | Taken by Priya

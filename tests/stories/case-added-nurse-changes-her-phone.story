@@ -18,6 +18,7 @@ nina signs out anyway
 nina signs in on a shared phone
   | ana's phone rings: "Urgent message not answered", 2 times
   | nina's phone rings: "Urgent message not answered"
+  | omar's phone rings: "Urgent message", 3 times
 10:12 nina looks
   | nina: [dizzy] urgent to omar: "(Text not on this device.)" | No answer: call (Omar has not opened it) | banner: call
   | nina: [dizzy] urgent from ana for @omar: "Bed 4 is dizzy" | No answer: call (Omar has not taken it) | 2 unread | banner: call

@@ -11,6 +11,7 @@ ann adds nina to dizzy "You have bed 4 tonight"
   | nina's phone rings: "Urgent message"
   | omar's phone rings: "New message"
 nina takes dizzy
+  | omar's phone rings: "Urgent message"
 19:05 ann writes on dizzy "BP now 70"
   | nina's phone rings: "Urgent message"
   | omar's phone rings: "Urgent message"
@@ -23,6 +24,9 @@ nina opens dizzy
   | nina:   urgent from ann, forwarding to nina: "You have bed 4 tonight"
   | nina:   urgent from ann: "BP now 70"
   | nina:   buttons: forward finish
+  | ann's phone rings: "Urgent message not answered"
+  | nina's phone rings: "Urgent message not answered"
+  | omar's phone rings: "Urgent message", 3 times
 19:16 ann looks
   | ann: [dizzy] urgent to omar: "Bed 4 is dizzy" | Waiting for Omar
   | ann:   urgent from you: "BP now 70" | Delivered

@@ -8,6 +8,7 @@ role %medicine held by noor
   | noor's phone rings: "Urgent message"
 maya writes on breath "I meant bed 14"
   | noor's phone rings: "Urgent message"
+  | noor's phone rings: "Urgent message"
 07:00 operator gives %medicine to ben
   | ben's phone rings: "Urgent message"
   | noor's phone rings: "Urgent message"

@@ -10,12 +10,10 @@ omar forwards fever to ben "Yours"
 ben finishes fever
 10:02 omar has a signal again
 omar, ben, ana look
-  | ana's phone rings: "Message not delivered"
   | ana's phone rings: "New message"
   | ben's phone rings: "Urgent message"
   | omar: [fever] urgent from ana: "Bed 5: fever" | Waiting for Ben (still yours)
   | ben: [fever] urgent from ana for @omar: "Bed 5: fever" | Waiting for you (still with Omar) | 1 unread
   | ben:   urgent from omar, forwarding to ben: "Yours"
-  | ben's phone rings: "New message"
   | ana: [fever] urgent to omar: "Bed 5: fever" | Waiting for Ben (still with Omar) | 1 unread
   | ana:   from omar, forwarding to ben: "Yours"

@@ -1,5 +1,6 @@
 # A doctor loses the signal while he forwards a page. Its reader takes it before the cluster has heard of the forward.
 known fault: Ana should read "Taken by Ben" as soon as he has taken it, even while Omar has no signal.
+policy urgent_climbs is off
 staff ana omar ben
 
 10:00 ana pages omar urgent "Bed 5: fever" as fever

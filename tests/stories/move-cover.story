@@ -1,6 +1,5 @@
 # Five pages and a follow-up wait for Omar, and their senders are asleep. Nobody answers, and Ben is the cover.
 # The laboratory then corrects one result. Each text should reach the next person, or else the desk.
-known fault: Ann's urgent page should go on to Ben too.
 staff ann omar ben desk
 system lab
 last resort is desk
@@ -12,7 +11,7 @@ cover of omar is ben
   | omar's phone rings: "STAT message"
 ann writes on pain "I meant bed 11"
   | omar's phone rings: "STAT message"
-ann pages omar urgent "Bed 2: fever" as fever
+10:00:06 ann pages omar urgent "Bed 2: fever" as fever
   | omar's phone rings: "STAT message"
 lab reports to omar stat "Bed 3: potassium 6.8" as potassium
   | omar's phone rings: "STAT message"
@@ -34,4 +33,5 @@ ben, desk look
   | ben: [potassium] STAT from lab as cover for @omar: "Bed 3: potassium 6.8" | Waiting for you | 1 unread | banner: answer
   | ben: [pain] STAT from ann as cover for @omar: "Bed 1: chest pain" | Waiting for you | 2 unread | banner: answer
   | ben:   urgent from ann: "I meant bed 11"
+  | ben: [fever] urgent from ann for @omar: "Bed 2: fever" | Waiting for you | 1 unread
   | desk: [anaemia] urgent from lab for @omar: "Bed 4: haemoglobin 71" | Waiting for you | 1 unread

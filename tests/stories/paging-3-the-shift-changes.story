@@ -9,16 +9,14 @@ maya writes on breath "I meant bed 14"
 noor looks
   | noor: [breath] urgent from maya for %medicine: "Bed 4: short of breath" | Waiting for you | 2 unread
   | noor:   urgent from maya: "I meant bed 14"
+  | noor's phone rings: "Urgent message"
 07:00 operator gives %medicine to ben
   | ben's phone rings: "Urgent message"
   | noor's phone rings: "Urgent message"
 maya looks
   | maya: [breath] urgent to %medicine: "Bed 4: short of breath" | Waiting for Ben
   | maya:   urgent from you: "I meant bed 14" | Delivered
-07:01 ben opens breath
-  | ben: [breath] urgent from maya for %medicine: "Bed 4: short of breath" | Waiting for you
-  | ben:   urgent from maya: "I meant bed 14"
-  | ben:   buttons: take cant forward finish
+07:01 ben takes breath
 07:07 maya looks
-  | maya: [breath] urgent to %medicine: "Bed 4: short of breath" | Waiting for Ben
+  | maya: [breath] urgent to %medicine: "Bed 4: short of breath" | Taken by Ben
   | maya:   urgent from you: "I meant bed 14" | Read (read by Ben)

@@ -14,10 +14,12 @@ marta texts ana "Thanks for today"
 marta pages ana urgent "Bed 5: was the warfarin given?" as warfarin
 marta looks
   | marta: [warfarin] urgent to ana: "Bed 5: was the warfarin given?" | Not delivered: call
+  | joy's phone rings: "Urgent message"
   | marta's phone rings: "Urgent message not answered"
 20:11 joy looks
-  | joy: nothing is waiting
+  | joy: [warfarin] urgent from marta for @ana: "Bed 5: was the warfarin given?" | Waiting for you | 1 unread
 ana signs in on a shared phone
+  | ana's phone rings: "Urgent message"
 ana looks
   | ana: [warfarin] urgent from marta: "Bed 5: was the warfarin given?" | Waiting for you | 1 unread
   | ana: chat @marta, last from marta: "Thanks for today" | 1 unread

@@ -12,5 +12,6 @@ ana signs in on a shared phone
 19:41 marta looks
   | marta: [warfarin] urgent to ana: "Bed 5: was the warfarin given?" | No answer: call (Ana has not opened it) | banner: call
 ana signs in on a shared phone
+  | ana's phone rings: "Urgent message"
 ana looks
   | ana: [warfarin] urgent from marta: "Bed 5: was the warfarin given?" | Waiting for you | 1 unread

@@ -1,5 +1,4 @@
 # A nurse signs out although nobody has answered her urgent page. Tom is the role's next step.
-known fault: After ten minutes the page should go on to Tom. Nobody is told that it has no answer.
 policy history_hours is 72
 policy shift_hours is 13
 staff marta tom
@@ -11,6 +10,8 @@ role %medicine held by marta then tom
   | marta's phone rings: "Urgent message"
 19:27 ana signs out
   | ana: is warned: [sats] urgent to %medicine: "Bed 6: sats 88" | Waiting for Marta
+  | marta's phone rings: "Urgent message", 3 times
+  | tom's phone rings: "Urgent message"
 19:37 tom, marta look
-  | tom: nothing is waiting
+  | tom: [sats] urgent from ana for %medicine: "Bed 6: sats 88" | Waiting for you | 1 unread
   | marta: [sats] urgent from ana for %medicine: "Bed 6: sats 88" | Waiting for you | 1 unread

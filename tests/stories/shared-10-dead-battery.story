@@ -13,6 +13,7 @@ ana loses power
 ana/second looks
   | ana/second: [sats] urgent to marta: "Bed 6: sats 88" | Waiting for Marta
   | ana/second: chat @wardpost, last from wardpost: "Automatic notice: you have signed in on a shared device (shared-2). It can read your messages of the last 72 hours. If that was not you, call the help desk now." | 1 unread
+  | marta's phone rings: "Urgent message"
 11:05 ana looks
   | ana's phone rings: "New message"
   | ana: [sats] urgent to marta: "Bed 6: sats 88" | Waiting for Marta

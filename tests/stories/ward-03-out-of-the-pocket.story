@@ -5,6 +5,7 @@ staff ana marta
   | marta's phone rings: "New message"
 10:05 ana pages marta urgent "Bed 6: temperature 39.4" as fever
   | marta's phone rings: "Urgent message"
+  | marta's phone rings: "Urgent message"
 10:09 ana pages marta stat "Bed 2 is fitting" as fit
   | marta's phone rings: "STAT message"
 marta looks

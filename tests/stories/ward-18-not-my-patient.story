@@ -1,12 +1,10 @@
 # A doctor forwards a page to the right colleague, with a reason. The nurse sees where it went, and types nothing again.
-known fault: The forward should not ring Ana with "Message not delivered".
 staff ana marta sam
 role %medicine held by marta
 
 10:00 ana pages %medicine urgent "Bed 11: the drain is full of blood" as drain
   | marta's phone rings: "Urgent message"
 10:01 marta forwards drain to sam "A surgical patient"
-  | ana's phone rings: "Message not delivered"
   | ana's phone rings: "New message"
   | sam's phone rings: "Urgent message"
 ana looks

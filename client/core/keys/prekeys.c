@@ -131,7 +131,7 @@ static const char keep_value[] = "keep_days";
 static const char history_value[] = "history_hours";
 static const char shift_value[] = "shift_hours";
 static const char flags_value[] = "device_policy";
-enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, CAN_DECLINE = 4, LEVEL_4 = 8, LEVEL_5 = 16, LEVEL_6 = 32 };
+enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, CAN_DECLINE = 4, LEVEL_4 = 8, LEVEL_5 = 16, LEVEL_6 = 32, CLIMBS = 64 };
 
 /* A missing value is 0. */
 static int number_load(struct wp_core *core, const char *name, uint32_t *ret_number)
@@ -160,6 +160,7 @@ int wp_device_policy_load(struct wp_core *core)
     error = error ? error : number_load(core, flags_value, &flags);
     core->policy.pin_required = flags & PIN_REQUIRED;
     core->policy.offline_unlock = flags & OFFLINE_UNLOCK;
+    core->policy.urgent_climbs = flags & CLIMBS;
     core->policy.can_decline = flags & CAN_DECLINE;
     core->policy.is_level_4 = flags & LEVEL_4;
     core->policy.is_level_5 = flags & LEVEL_5;
@@ -177,6 +178,7 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
         .shift_hours = state->shift_hours,
         .pin_required = state->pin_required,
         .offline_unlock = !state->online_unlock_only,
+        .urgent_climbs = state->urgent_climbs && state->feature_level >= 6,
         .can_decline = state->feature_level >= 3,
         .is_level_4 = old.is_level_4 || state->feature_level >= 4,
         .is_level_5 = old.is_level_5 || state->feature_level >= 5,
@@ -185,7 +187,7 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
         now.offline_unlock == old.offline_unlock && now.can_decline == old.can_decline &&
         now.idle_lock_s == old.idle_lock_s && now.is_level_4 == old.is_level_4 &&
         now.is_level_5 == old.is_level_5 && now.is_level_6 == old.is_level_6 &&
-        now.keep_days == old.keep_days &&
+        now.keep_days == old.keep_days && now.urgent_climbs == old.urgent_climbs &&
         now.history_hours == old.history_hours && now.shift_hours == old.shift_hours) {
         return WP_OK;
     }
@@ -204,7 +206,8 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
     }
     uint32_t flags = (now.pin_required ? PIN_REQUIRED : 0u) | (now.offline_unlock ? OFFLINE_UNLOCK : 0u) |
                      (now.can_decline ? CAN_DECLINE : 0u) | (now.is_level_4 ? LEVEL_4 : 0u) |
-                     (now.is_level_5 ? LEVEL_5 : 0u) | (now.is_level_6 ? LEVEL_6 : 0u);
+                     (now.is_level_5 ? LEVEL_5 : 0u) | (now.is_level_6 ? LEVEL_6 : 0u) |
+                     (now.urgent_climbs ? CLIMBS : 0u);
     int error = number_save(core, length_value, now.pin_length_min);
     error = error ? error : number_save(core, idle_value, now.idle_lock_s);
     return error ? error : number_save(core, flags_value, flags);

@@ -15,8 +15,7 @@
 
 static bool is_page_notice(const struct wp_core *core, const struct wp_connection_message *delivery)
 {
-    return core->policy.is_level_5 && delivery->cover.present && delivery->cover.followed &&
-           delivery->lane != WP__LANE__STAT &&
+    return core->policy.is_level_5 && delivery->cover.present && delivery->lane != WP__LANE__STAT &&
            wp_slice_equal(delivery->service.kind, wp_text_slice("message"));
 }
 
@@ -46,7 +45,8 @@ void wp_following_prepare(struct wp_core *core, const struct wp_connection_messa
         return;
     }
     if (strcmp(message->from, WP_SERVICE_NAME) != 0) { /* The cluster does not follow a reply or resend. */
-        message->follows_role = wp_address_parse(message->addressed).kind == WP_ADDRESS_ROLE &&
+        message->follows_role = page->followed &&
+                                wp_address_parse(message->addressed).kind == WP_ADDRESS_ROLE &&
                                 letter->id.len == 0 && !(letter->thread && letter->thread->page);
         return;
     }

@@ -68,9 +68,11 @@ static void answer_report(struct wp_core *core, int64_t key, const Wp__Thread *t
     bool passes_on = thread->n_newcomers > 0 && (own->forwarder || own->state == WP_ASSIGNEE_DECLINED) &&
                      !wp_stat_can_acknowledge(page);
     bool gives_back = thread->effect == WP__THREAD__EFFECT__DECLINES || passes_on;
+    bool may_climb = core->policy.urgent_climbs && page->lane == WP__LANE__URGENT &&
+                     thread->effect == WP__THREAD__EFFECT__DECLINES;
     if (thread->effect == WP__THREAD__EFFECT__TAKES) {
         wp_track_taken(core, page);
-    } else if (gives_back && wp_page_was_forwarded_to(page, core->identity.user)) {
+    } else if (may_climb || (gives_back && wp_page_was_forwarded_to(page, core->identity.user))) {
         wp_track_declined(core, page);
     }
 }

@@ -12,6 +12,7 @@
 #include "client/core/keys/contacts.h"
 #include "client/core/keys/prekeys.h"
 #include "client/core/keys/shift_devices.h"
+#include "client/core/pages/tracking.h"
 #include "client/core/state/questions.h"
 #include "proto/group_id.h"
 #include "proto/mailbox_key.h"
@@ -45,10 +46,12 @@ bool wp_held_parts_allowed(const struct wp_core *core, const char *address)
            (core->policy.can_decline && !(to.kind == WP_ADDRESS_TEAM && wp_group_id_valid(to.name)));
 }
 
-bool wp_held_parts_wanted(
-    const struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
+bool wp_held_parts_wanted(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
 {
     bool escalates = outgoing->lane == WP__LANE__STAT && (!outgoing->alone || outgoing->replay);
+    if (outgoing->lane == WP__LANE__URGENT && core->policy.urgent_climbs) {
+        escalates = wp_track_purpose(core, outgoing, letter) == WP__PURPOSE__PURPOSE_PAGE;
+    }
     if (letter->kind != WP__LETTER__KIND__TEXT || !outgoing->message ||
         (!escalates && wp_address_parse(outgoing->to).kind != WP_ADDRESS_ROLE)) {
         return false;
@@ -108,6 +111,9 @@ bool wp_held_parts_ready(struct wp_core *core, struct wp_outgoing *entry)
         .skips_fallback = entry->lane != WP__LANE__STAT,
         .since_ms = entry->plan_since_ms,
         .began_ms = entry->plan_began_ms};
+    if (wp_address_parse(address).kind != WP_ADDRESS_ROLE) {
+        walk.lane = WP__LANE__STAT; /* Only covers need the parts, so the page waits as briefly as a STAT. */
+    }
     bool ready = wp_held_parts_walk(core, &walk);
     entry->plan_began_ms = walk.began_ms;
     if (!ready && (core->plan_due_ms == 0 || walk.due_ms < core->plan_due_ms)) {

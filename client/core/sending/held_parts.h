@@ -12,9 +12,9 @@
 
 /* Whether a message to this address can have any. What is written in a group stays among its members. */
 bool wp_held_parts_allowed(const struct wp_core *core, const char *address);
-/* Whether the letter gets held key parts: it is a STAT that may escalate, or is for a role. */
-bool wp_held_parts_wanted(
-    const struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
+/* Whether the letter gets held key parts: it is a STAT or urgent page that may go to a cover, or is for a
+ * role. */
+bool wp_held_parts_wanted(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 /* Asks for what such a letter needs. Returns false while it should wait, and then sets core->plan_due_ms. */
 bool wp_held_parts_ready(struct wp_core *core, struct wp_outgoing *entry);
 /* The same for any address. The caller sets `address`, `lane`, `since_ms` and `began_ms`. */

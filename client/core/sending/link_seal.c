@@ -88,11 +88,12 @@ static void reader_add(struct wp_core *core, const struct wp_link_names *sent_to
     }
 }
 
-/* A person's urgent page to a user or a team goes to no cover. */
-static bool follows_plan(const Wp__HomeMessage *page)
+/* A person's urgent page to a user or a team goes to covers only if it climbs. */
+static bool follows_plan(const struct wp_core *core, const Wp__HomeMessage *page)
 {
+    bool climbs = page->lane == WP__LANE__URGENT && core->policy.urgent_climbs;
     return wp_page_people(page)->is_open &&
-           (page->lane == WP__LANE__STAT || page->sealing != WP__SEALING__DEVICE ||
+           (page->lane == WP__LANE__STAT || climbs || page->sealing != WP__SEALING__DEVICE ||
                wp_address_parse(page->home_address).kind == WP_ADDRESS_ROLE);
 }
 
@@ -133,7 +134,7 @@ bool wp_link_readers_find(struct wp_core *core, struct wp_link_text *link, const
     struct wp_plan_walk walk = {
         .address = "", .readers = ret_readers->list, .reader_count = ret_readers->count};
     bool is_ready = walk_add(core, link, &walk, sent_to, ret_readers);
-    if (follows_plan(page)) {
+    if (follows_plan(core, page)) {
         walk = (struct wp_plan_walk){.address = page->home_address,
             .skips_fallback = page->lane != WP__LANE__STAT && page->sealing == WP__SEALING__DEVICE};
         is_ready = walk_add(core, link, &walk, sent_to, ret_readers) && is_ready;

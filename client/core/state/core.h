@@ -41,6 +41,7 @@ struct wp_device_policy {
     uint32_t shift_hours;
     bool pin_required;
     bool offline_unlock;
+    bool urgent_climbs; /* A person's urgent page goes to the covers until it is taken. */
     bool can_decline; /* Its feature level is at least 3. */
     bool is_level_4;  /* So no device goes back to a release that does not sign. */
     bool is_level_5;  /* The cluster keeps a page's people and messages. */

@@ -25,7 +25,8 @@
 #define SENDS_PER_TICK 32U /* Of each kind, so that the link keeps room for replies to devices. */
 #define REPEATS_LOOK_MS 1000U
 #define REPEATS_FOR_MS 300000U
-#define REATTACH_MS 2000U /* A new leader does not know yet who is connected. */
+#define REMINDERS_FOR_MS 1740000U /* Nine reminders, of which none is due at the very end. */
+#define REATTACH_MS 2000U         /* A new leader does not know yet who is connected. */
 
 struct gateways {
     struct {
@@ -244,6 +245,22 @@ static void unacknowledged_each(void *context, uint64_t mailbox, uint64_t queued
     }
 }
 
+static void untaken_each(void *context, uint64_t mailbox, uint64_t asked_ms)
+{
+    struct shard *shard = context;
+    if (shard->reactor->leader_ms < asked_ms + WP_WAKEUP_REMIND_MS) {
+        return;
+    }
+    uint32_t devices[WP_DEVICES_MAX];
+    uint32_t count = wp_machine_wakeable(shard->machine, mailbox, devices);
+    for (uint32_t i = 0; i < count; i++) {
+        struct watch *watch = watch_start(shard, mailbox, devices[i]);
+        if (watch) { /* It outlasts the next look, or the watch would be dropped with its timer. */
+            watch->wakeup.remind_until_ms = shard->reactor->mono_ms + 2 * REPEATS_LOOK_MS;
+        }
+    }
+}
+
 static void push_tick(struct shard *shard)
 {
     struct watches *watches = shard->services[WP_SERVICE_push];
@@ -264,6 +281,7 @@ static void push_tick(struct shard *shard)
         watches->repeats_at_ms = now_ms + REPEATS_LOOK_MS;
         wp_machine_unacknowledged_each(
             shard->machine, leader_ms - REPEATS_FOR_MS, unacknowledged_each, shard);
+        wp_machine_untaken_each(shard->machine, leader_ms - REMINDERS_FOR_MS, untaken_each, shard);
     }
     uint32_t sends[WP__PUSH_KIND__PUSH_STAT + 1] = {0};
     const struct watch *last = TAILQ_LAST(&watches->queue, watch_queue);

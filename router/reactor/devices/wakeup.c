@@ -91,6 +91,10 @@ bool wp_wakeup_due(struct wp_wakeup *wakeup, const struct wp_push_backlog *backl
             kind = MAX(kind, lane_kinds[lane]);
         }
     }
+    if (now_ms < wakeup->remind_until_ms && now_ms >= wakeup->remind_at_ms) {
+        due = true;
+        kind = MAX(kind, WP__PUSH_KIND__PUSH_URGENT);
+    }
     if (now_ms < wakeup->repeat_until_ms && now_ms >= wakeup->repeat_at_ms) {
         due = true;
         kind = WP__PUSH_KIND__PUSH_STAT;
@@ -173,6 +177,9 @@ bool wp_wakeup_answered(struct wp_wakeup *wakeup, const Wp__PushReply *reply, ui
     if (wakeup->kind == WP__PUSH_KIND__PUSH_STAT) {
         wakeup->repeat_at_ms = now_ms + WP_WAKEUP_REPEAT_MS;
     }
+    if (wakeup->kind == WP__PUSH_KIND__PUSH_STAT || wakeup->kind == WP__PUSH_KIND__PUSH_URGENT) {
+        wakeup->remind_at_ms = now_ms + WP_WAKEUP_REMIND_MS;
+    }
     return true;
 }
 
@@ -181,5 +188,6 @@ bool wp_wakeup_idle(const struct wp_wakeup *wakeup, uint64_t now_ms)
     const uint64_t *first = wakeup->first;
     return !wakeup->test && !(first[0] | first[1] | first[2] | first[3]) && now_ms >= wakeup->open_until_ms &&
            now_ms >= wakeup->routine_at_ms && now_ms >= wakeup->answered_ms + wakeup->asked_ms &&
-           now_ms >= wakeup->test_at_ms && now_ms >= wakeup->repeat_until_ms;
+           now_ms >= wakeup->test_at_ms && now_ms >= wakeup->repeat_until_ms &&
+           now_ms >= wakeup->remind_until_ms;
 }

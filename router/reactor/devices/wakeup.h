@@ -6,18 +6,20 @@
 #include "router/state/push/push.h"
 
 #define WP_WAKEUP_REPEAT_MS 30000U
+#define WP_WAKEUP_REMIND_MS 180000U
 
 struct wp_wakeup {
     /* Set by the caller. */
     bool test;                /* Until the test has an outcome. */
     uint64_t repeat_until_ms; /* Until then a STAT counts as unacknowledged. */
+    uint64_t remind_until_ms; /* Until then an urgent page counts as untaken. */
     /* The last attempt. */
     Wp__PushKind kind;
     uint64_t covers[WP_SEQUENCE_COUNT]; /* Its answer clears the lanes that are to be retried. */
     uint64_t open_until_ms;             /* 0: it was answered. */
     /* Private. */
     uint64_t first[WP_SEQUENCE_COUNT], first_ms[WP_SEQUENCE_COUNT];
-    uint64_t routine_at_ms, repeat_at_ms, test_at_ms, sent_ms, answered_ms;
+    uint64_t routine_at_ms, repeat_at_ms, remind_at_ms, test_at_ms, sent_ms, answered_ms;
     uint32_t backoff_ms, asked_ms; /* Pauses after the last reply: our own, and Retry-After. */
     uint32_t failures, refusals;
     uint64_t refused[WP_SEQUENCE_COUNT]; /* Rows up to here wait for `refused_until_ms`. */

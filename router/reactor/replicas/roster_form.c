@@ -74,7 +74,9 @@ static void policies_fill(const struct wp_router_config *config, struct wp_roste
 #undef X
     wp_policy_put(
         roster, WP_POLICY_PLAIN_INTEGRATIONS, config->cluster.plain_integrations ? "allow" : "refuse");
-    wp_policy_put(roster, WP_POLICY_STAT_DEADLINE_S, "120"); /* An upgraded cluster keeps the default, 0. */
+    /* An upgraded cluster keeps the defaults of these two, 0 and off. */
+    wp_policy_put(roster, WP_POLICY_STAT_DEADLINE_S, "120");
+    wp_policy_put(roster, WP_POLICY_URGENT_CLIMBS, "on");
     if (config->cluster.direct_path) {
         wp_policy_put(roster, WP_POLICY_DIRECT_PATH, "on");
     }
@@ -141,7 +143,8 @@ void wp_roster_form_compare(const struct wp_roster *formed, const struct wp_rost
         wp_policy_text(formed, policy, here);
         wp_policy_text(roster, policy, there);
         bool told = wp_roster_policy(formed, wp_policy_name(policy)) != NULL; /* the file has it */
-        if (told && policy != WP_POLICY_STAT_DEADLINE_S && strcmp(here, there) != 0 && size < sizeof(list)) {
+        bool is_preset = policy == WP_POLICY_STAT_DEADLINE_S || policy == WP_POLICY_URGENT_CLIMBS;
+        if (told && !is_preset && strcmp(here, there) != 0 && size < sizeof(list)) {
             size += (size_t)snprintf(list + size, sizeof(list) - size, "%s%s=%s,cluster=%s", size ? ";" : "",
                 wp_policy_name(policy), here, there);
         }

@@ -172,3 +172,24 @@ void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t s
         }
     }
 }
+
+void wp_machine_untaken_each(const struct wp_machine *machine, uint64_t since_ms,
+    void (*each)(void *context, uint64_t mailbox, uint64_t asked_ms), void *context)
+{
+    for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.active); trace;
+        trace = TAILQ_NEXT(trace, active)) {
+        const struct wp_parties *parties = &trace->page.parties;
+        for (uint32_t i = 0; wp_page_is_climbing(&trace->page) && i < parties->contact_count; i++) {
+            const struct wp_party_contact *turn = &parties->contacts[i];
+            if (turn->time_ms < since_ms || !wp_party_contact_is_turn(turn) ||
+                turn->standing != WP_STANDING_IN) {
+                continue;
+            }
+            const struct wp_mailbox *mailbox =
+                wp_machine_user(machine, wp_text_slice(wp_party_of(parties, turn)->name));
+            if (mailbox) {
+                each(context, mailbox->number, turn->time_ms);
+            }
+        }
+    }
+}

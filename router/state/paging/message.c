@@ -173,6 +173,14 @@ static void opening_expect(
     }
 }
 
+static bool is_climber(const struct wp_machine *machine, const struct wp_page_head *head)
+{
+    const struct wp_address to = wp_address_parse(head->address);
+    return machine->level >= 6 && machine->limits.urgent_climbs && machine->limits.urgent_deadline_s > 0 &&
+           head->warns_sender && head->lane == WP__LANE__URGENT &&
+           !(to.kind == WP_ADDRESS_TEAM && wp_group_id_valid(to.name));
+}
+
 /* The head borrows from `header` and `address`. `refusal` is the submit's, or WP_OK. Returns false if the
  * header is malformed. */
 static bool head_of(const struct wp_machine *machine, const Wp__Header *header, int refusal,
@@ -203,6 +211,7 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
     }
     if (rules->lists_people) {
         opening_expect(machine, header, ret_head);
+        ret_head->climbs = is_climber(machine, ret_head);
         /* An alarm's next reading corrects nothing. A report, which has a link key, says whether it does. */
         ret_head->is_update =
             header->is_update || (header->alert_condition != 0 && header->link_key.len == 0);

@@ -162,6 +162,12 @@ static void notice_describe(
             " %s from %s, up to %s, could not be delivered or passed on. A retry may have "
             "arrived since. Ask those who run %s what is still missing.",
             head->merged, noun, head->sender, clock, head->sender);
+    } else if (reason == WP_NOTICE_OVERDUE && head->climbs) {
+        property_add(message, "wp-notice", "message");
+        snprintf(message->text, sizeof message->text,
+            "Automatic notice: an urgent page from %s to %s, sent at %s, has not been taken. You are the "
+            "cover. If its text does not follow, call %s.",
+            head->sender, head->address, clock, head->sender);
     } else if (reason == WP_NOTICE_OVERDUE) {
         property_add(message, "wp-notice", "unreached");
         snprintf(message->text, sizeof message->text,
@@ -515,9 +521,10 @@ int wp_notice_inform(struct wp_machine *machine, const struct wp_page_head *page
             call->missed, page->sender, clock, call->missed);
     } else if (call->reason == WP_CALL_SENDER_GONE) {
         snprintf(message.text, sizeof message.text,
-            "Automatic notice: an urgent page from %s to %s, sent at %s, has not been opened. Its sender has "
+            "Automatic notice: an urgent page from %s to %s, sent at %s, has not been %s. Its sender has "
             "signed out or has no usable device, and so cannot be warned. Call %s.",
-            page->sender, addressee_describe(page), clock, addressee_describe(page));
+            page->sender, addressee_describe(page), clock, page->climbs ? "taken" : "opened",
+            addressee_describe(page));
     } else if (call->reason == WP_CALL_STRANDED) {
         snprintf(message.text, sizeof message.text,
             "Automatic notice: %s has no usable device now, and never opened one or more urgent pages from "

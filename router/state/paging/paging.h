@@ -71,6 +71,9 @@ struct wp_unstaffed wp_machine_unstaffed(const struct wp_machine *machine);
  * forwarded STAT that is owed, `queued_ms` is 0, because no row has woken its reader as for a STAT. */
 void wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t since_ms,
     void (*each)(void *context, uint64_t mailbox, uint64_t queued_ms), void *context);
+/* Calls `each` for the people who were asked since `since_ms` to take an urgent page that still climbs. */
+void wp_machine_untaken_each(const struct wp_machine *machine, uint64_t since_ms,
+    void (*each)(void *context, uint64_t mailbox, uint64_t asked_ms), void *context);
 
 /* Whether the appended row belongs to a message to a role. If its sender is to be warned of a person who
  * cannot be woken, `ret_message` names both, for the command UNREACHABLE; otherwise it is empty. */

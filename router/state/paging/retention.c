@@ -36,6 +36,9 @@ enum loss {
 
 static enum loss loss_of(const struct wp_machine *machine, const struct wp_page *page)
 {
+    if (wp_page_climb_due_ms(page) != UINT64_MAX) {
+        return LOSS_DELIVERY;
+    }
     if (page->state == WP_PAGE_UNOPENED || (wp_page_is_live(page) && !wp_page_is_active(page))) {
         return LOSS_ROUTINE_DELIVERY;
     }

@@ -9,6 +9,7 @@
 
 #include "base/json.h"
 #include "proto/frame.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/phones/hospital.h"
 #include "tests/sim/phones/oracles.h"
 #include "tests/sim/phones/review.h"
@@ -347,6 +348,9 @@ static void ward_set_up(void)
 {
     play("policy urgent_deadline_s is %u", DEADLINE_S);
     play("policy stat_deadline_s is %u", DEADLINE_S / 2);
+    if (sim_cluster.level >= 6 && sim_cluster.hash_key[0] % 4 == 0) {
+        play("policy urgent_climbs is off");
+    }
     bool has_history = sim_chance(400);
     day.has_shifts = has_history && !day.is_calm && sim_chance(600);
     if (has_history) {

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/json.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/world.h"
 
 #define PEOPLE_MAX 32U
@@ -74,6 +75,22 @@ static uint32_t covering(const char *address, uint64_t visited)
     return found;
 }
 
+bool sim_post_climbs(const struct sim_post *page)
+{
+    return sim_cluster.urgent_climbs && sim_cluster.level >= 6 && strcmp(page->lane, "urgent") == 0 &&
+           !page->is_from_system;
+}
+
+uint32_t sim_first_cover(const char *address)
+{
+    for (uint32_t i = 0; i < cover_count; i++) {
+        if (strcmp(covers[i].address, address) == 0) {
+            return sim_members(covers[i].cover);
+        }
+    }
+    return 0;
+}
+
 /* Whether one is a correction or a later report of the other. */
 static bool are_related(const struct sim_post *earlier, const struct sim_post *later)
 {
@@ -92,9 +109,13 @@ static void named_extend(void)
         if (post != page) {
             continue;
         }
-        /* A page below STAT leaves its address only if it is a system's, or if nobody else holds its role. */
+        /* A page below STAT reaches the last resort only if it is a system's, or if its role is vacant. */
         page->was_vacant |=
             page->to[0] == '%' && (sim_members(page->to) & ~sim_person_bit(page->writer)) == 0;
+        if (sim_post_climbs(page)) {
+            page->named |= covering(page->to, 0);
+            page->dropped &= ~covering(page->to, 0);
+        }
         if (strcmp(page->lane, "stat") == 0 || page->is_from_system || page->was_vacant) {
             page->named |= covering(page->to, 0) | covering("*", 0);
             page->dropped &= ~(covering(page->to, 0) | covering("*", 0));

@@ -77,5 +77,9 @@ void sim_members_set(const char *address, uint32_t people);
 /* Names a cover of a person or team, or a step of a role. With the address "*", it names a fallback or last
  * resort. */
 void sim_cover_add(const char *address, const char *cover);
+/* The people at the first cover or step that was named for the address. */
+uint32_t sim_first_cover(const char *address);
+/* Whether it is a person's urgent page under the policy urgent_climbs. */
+bool sim_post_climbs(const struct sim_post *page);
 
 #endif

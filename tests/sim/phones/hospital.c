@@ -20,7 +20,7 @@
 
 #define RECENT_US 45000000U /* Longer than the pause between two rings of a STAT. */
 #define RECENT_PERIOD_MS 400U
-#define IDLE_PERIOD_MS 3000U
+#define IDLE_PERIOD_MS 2800U /* Shorter than the life of a gateway's offer to send pushes. */
 #define GATEWAY_READY_US 500000U
 
 static struct ctl_authority authority;
@@ -93,6 +93,7 @@ void sim_hospital_start(uint32_t routers, uint32_t gateways, uint32_t level)
     sim_cluster.delivery_timeout_ms = 30000;
     sim_cluster.has_last_resort = false;
     sim_cluster.plain_to_teams = false;
+    sim_cluster.urgent_climbs = true;
     sim_cluster.has_real_phones = true;
     sim_cluster.push = sim_phone_push_port;
     sim_stat_begin();

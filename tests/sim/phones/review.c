@@ -25,6 +25,8 @@ SIM_CHECK(placed, "S-place", "a reply stands under its own page, and below what 
 SIM_CHECK(ordered, "S-order", "all phones show a page's replies in one order");
 SIM_CHECK(linked, "S-linked", "whoever has a page has each of its replies, or a notice of it");
 SIM_CHECK(followed, "S-follows", "an unopened page is with the present holder of its role");
+SIM_CHECK(
+    climbed, "S-climbs", "an urgent page that nobody has taken by its deadline is with the first cover");
 SIM_CHECK(returned, "S-returned", "a forward that nobody answers returns to its forwarder");
 SIM_CHECK(withdrawn, "S-withdrawn", "the reader of a withdrawn forward is no longer asked");
 SIM_CHECK(corrected, "S-corrected", "whoever has a page that was corrected has the correction");
@@ -300,6 +302,23 @@ static void role_judge(const struct sim_views *views)
     }
 }
 
+static void climb_judge(const struct sim_views *views)
+{
+    const struct sim_post *page = views->page;
+    uint32_t steady = sim_views_steady(views, page), writer = sim_person_bit(page->writer);
+    uint32_t covers = sim_first_cover(page->to) & steady & ~writer & ~page->answerers;
+    bool has_arrived =
+        (steady & writer) && (sim_views_readers(views, page) & sim_members(page->to) & ~writer);
+    if (!sim_post_climbs(page) || !covers || !has_arrived || page->takers || page->ended_us ||
+        is_void(page)) {
+        return;
+    }
+    sim_count(&climbed);
+    if (covers & ~sim_views_readers(views, page)) {
+        sim_verdict_breach(&climbed, page, "nobody has taken it, and the cover of %s lacks it", page->to);
+    }
+}
+
 /* Compares the places of two replies on all phones that show both. */
 static void order_judge(const struct sim_views *views, const struct sim_post *earlier,
     const struct sim_post *later, bool was_read)
@@ -413,6 +432,9 @@ static void page_judge(const struct sim_views *views, bool deadlines_passed)
     }
     thread_judge(views);
     role_judge(views);
+    if (deadlines_passed) {
+        climb_judge(views);
+    }
     withdrawal_judge(views);
     if (page->correction) {
         correction_judge(views);

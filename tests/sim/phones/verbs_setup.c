@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "tests/sim/cluster.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/phones/admin.h"
 #include "tests/sim/phones/hospital.h"
@@ -91,6 +92,9 @@ static void telephones_add(const struct sim_step *step)
 
 static void policy_set(const struct sim_step *step)
 {
+    if (strcmp(sim_step_word(step, "NAME"), "urgent_climbs") == 0) {
+        sim_cluster.urgent_climbs = strcmp(sim_step_word(step, "VALUE"), "on") == 0;
+    }
     require(sim_admin("POST", json_pack("{s:s}", "value", sim_step_word(step, "VALUE")), "/v1/policies/%s",
         sim_step_word(step, "NAME")));
 }

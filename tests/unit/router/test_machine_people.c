@@ -1235,3 +1235,130 @@ TEST(a_role_plans_for_its_eligible_people)
     assert_int_equal(part.plan.n_eligible, 1);
     assert_string_equal(part.plan.eligible[0], "cem");
 }
+
+/* The policy urgent_climbs. */
+
+static void climbing_start(void)
+{
+    f.limits.urgent_climbs = 1;
+    fixture_restart(&f);
+    cover_set("bob", "cem");
+    cover_set("cem", "dev");
+}
+
+static void untaken_note(void *context, uint64_t number, uint64_t asked_ms)
+{
+    (void)asked_ms;
+    strcat(strcat(context, " "), wp_machine_mailbox(f.machine, number)->user);
+}
+
+/* Whose phones ring again, each after a blank. */
+static const char *reminded(void)
+{
+    static char names[64];
+    names[0] = '\0';
+    wp_machine_untaken_each(f.machine, 0, untaken_note, names);
+    return names;
+}
+
+TEST(an_opened_page_climbs_with_its_links_and_stops_before_the_last_resort)
+{
+    climbing_start();
+    const struct sent page = page_send(&ann, "bob", URGENT, NAMES("cem", "dev", "desk"));
+    const struct sent link = LINK("ann", &page, .planned = EVERYBODY);
+    open_on("bob", &page, NULL);
+    pass(URGENT_MS - 1);
+    assert_string_equal(got("cem", &page), "nothing");
+    pass(1);
+    assert_string_equal(got("cem", &page), "text");
+    assert_string_equal(got("cem", &link), "text");
+    assert_string_equal(reminded(), " bob cem");
+    open_on("cem", &page, NULL);
+    pass(URGENT_MS);
+    assert_string_equal(got("dev", &page), "text");
+    store("dev");
+    pass(URGENT_MS);
+    pass(UINT64_C(12) * HOUR_MS);
+    assert_string_equal(news("ann"), "DELIVERED bob, UNOPENED bob, COVERED cem, COVERED dev");
+    assert_string_equal(got("desk", &page), "nothing");
+    assert_int_equal(overdue_count(), 0);
+    assert_int_equal(state_of(&page), WP_PAGE_ROUTED);
+}
+
+TEST(a_take_ends_the_climb_and_the_ringing)
+{
+    climbing_start();
+    const struct sent page = page_send(&ann, "bob", URGENT, NAMES("cem", "dev"));
+    pass(URGENT_MS); /* Bob's phone is off. */
+    assert_string_equal(news("ann"), "DELAYED bob, COVERED cem");
+    assert_int_equal(take("cem", &page), WP_OK);
+    assert_string_equal(reminded(), "");
+    pass(URGENT_MS);
+    assert_string_equal(got("dev", &page), "nothing");
+}
+
+TEST(a_page_climbs_at_once_when_the_last_who_is_asked_declines)
+{
+    climbing_start();
+    cardio_apply(ACTION(STEPS), "cem");
+    holder_set("bob");
+    const struct sent page = page_send(&ann, "%cardio", URGENT, EVERYBODY);
+    store("bob");
+    forward("ann", "dev", &page);
+    decline("bob", &page);
+    pass(0);
+    assert_string_equal(got("cem", &page), "nothing");
+    assert_string_equal(reminded(), "");
+    decline("dev", &page);
+    pass(0);
+    assert_string_equal(got("cem", &page), "text");
+    assert_string_equal(reminded(), " cem");
+}
+
+TEST(a_cover_without_a_phone_is_skipped_and_a_mere_notice_stops_nothing)
+{
+    climbing_start();
+    assert_int_equal(APPLY(user_add, "eve"), WP_OK);
+    cover_set("bob", "eve");
+    cover_set("eve", "cem");
+    const struct sent page = page_send(&ann, "bob", URGENT, NAMES("dev"));
+    pass(URGENT_MS);
+    assert_string_equal(got("cem", &page), "notice");
+    assert_true(is_told("cem", "has not been taken. You are the cover."));
+    store("cem");
+    pass(URGENT_MS);
+    assert_string_equal(got("dev", &page), "text");
+}
+
+TEST(a_page_stops_climbing_at_a_client_that_reports_no_take)
+{
+    climbing_start();
+    cover_set("old", "dev");
+    const struct sent delivered = page_send(&ann, "old", URGENT, NAMES("dev"));
+    const struct sent forwarded = page_send(&ann, "bob", URGENT, NAMES("cem"));
+    store("old");
+    open_on("bob", &forwarded, NULL);
+    forward("bob", "old", &forwarded);
+    assert_int_equal(state_of(&delivered), WP_PAGE_ROUTED);
+    assert_int_equal(state_of(&forwarded), WP_PAGE_ROUTED);
+    pass(URGENT_MS);
+    assert_string_equal(news("ann"), "DELIVERED old, DELIVERED bob");
+}
+
+TEST(only_a_persons_urgent_page_that_began_under_the_policy_climbs)
+{
+    const struct sent earlier = page_send(&ann, "bob", URGENT, NAMES("cem"));
+    climbing_start();
+    const struct sent result = page_send(&lab, "bob", URGENT, NAMES("cem"));
+    next.purpose = WP__PURPOSE__PURPOSE_OTHER;
+    const struct sent follow_up = page_send(&ann, "bob", URGENT, NAMES("cem"));
+    const struct sent later = page_send(&ann, "bob", URGENT, NAMES("cem"));
+    store("bob");
+    f.limits.urgent_climbs = 0;
+    fixture_restart(&f);
+    pass(URGENT_MS);
+    assert_string_equal(got("cem", &earlier), "nothing");
+    assert_string_equal(got("cem", &result), "nothing");
+    assert_string_equal(got("cem", &follow_up), "nothing");
+    assert_string_equal(got("cem", &later), "text");
+}

@@ -206,3 +206,15 @@ TEST(a_delayed_test_waits_but_a_stat_does_not)
     assert_int_equal(next_ms(&phone), 10000);
     assert_int_equal(phone.wakeup.kind, WP__PUSH_KIND__PUSH_TEST);
 }
+
+TEST(test_an_untaken_urgent_page_rings_again_every_three_minutes)
+{
+    static const uint64_t waits_ms[] = {0, 180000, 180000, NEVER_MS};
+    struct phone phone = {.now_ms = 1, .wakeup.remind_until_ms = 400000};
+    queue(&phone, WP__LANE__URGENT);
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(next_ms(&phone), waits_ms[i]);
+        assert_int_equal(phone.wakeup.kind, WP__PUSH_KIND__PUSH_URGENT);
+        answer(&phone, WP__PUSH_STATE__PUSH_ON, 0);
+    }
+}

@@ -1,0 +1,60 @@
+/* Opening an urgent page does not mean that anybody acts on it. For example, Ana pages Marta about a
+ * saturation of 88, and Marta glances at the page and falls asleep again. With the policy urgent_climbs,
+ * Marta's phone rings again. At the deadline Ana is warned, and Tom is asked as Marta's cover.
+ *
+ * 1. The page stays UNOPENED until an answerer takes it or the sender ends it (arrival.c). Each round lasts
+ *    one deadline, and escalation.c begins the next one.
+ * 2. The page goes only to named covers and a role's steps, raises no alarm and rings no telephone.
+ * 3. A round ends early if nobody at the cover can answer, or if everybody who was asked has said Can't.
+ * 4. An older client reports no Take. Once such a client has the page, an opening ends it. */
+#include "router/page/climb.h"
+
+#include "base/error.h"
+#include "base/try.h"
+#include "router/page/people.h"
+
+/* Whether the page is on its way to somebody of whom the home has yet to hear. */
+static bool is_in_transit(const struct wp_page *page)
+{
+    if (page->chain.cover_count > 0) {
+        return page->chain.best != WP_CAN_ANSWER;
+    }
+    return page->addressing->has_holder && page->chain.shards_missing > 0;
+}
+
+int wp_page_climb_decline(struct wp_page_run *run, const char *person, bool is_last)
+{
+    const struct wp_page *page = run->page;
+    if (!wp_page_is_climbing(page)) {
+        return WP_OK;
+    }
+    if (is_last && !page->chain.is_vacant && !is_in_transit(page)) {
+        WP_TRY(
+            wp_page_record(run, (struct wp_step){WP_STEP_VACANT, .name = wp_page_chain_cover(&page->chain)}));
+    }
+    const struct wp_step declined = {WP_STEP_DECLINED, .name = person};
+    return wp_page_send(run, person, (struct wp_page_event){WP_ON_STEP, .step = declined}, false);
+}
+
+bool wp_page_all_declined(const struct wp_page_run *run)
+{
+    const struct wp_page *page = run->page;
+    bool has_members = false;
+    for (uint32_t i = 0; i < page->list.count; i++) {
+        const struct wp_listed *listed = &page->list.people[i];
+        if (wp_page_is_listed(page, run->world, listed) && wp_page_awaits(page, run->world, listed)) {
+            return false;
+        }
+        has_members = has_members || listed->is_member;
+    }
+    return has_members || !page->addressing->has_members; /* A large team's members are not listed. */
+}
+
+/* The person is no longer rung, and is skipped in later rounds. */
+int wp_page_on_declined(struct wp_page_run *run, const struct wp_page_event *event)
+{
+    if (!wp_page_is_climbing(run->page) || !wp_party_turn_find(&run->page->parties, event->step.name)) {
+        return WP_OK;
+    }
+    return wp_page_record(run, event->step);
+}
