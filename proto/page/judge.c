@@ -42,7 +42,13 @@ static bool forward_is_possible(
     if (strcmp(act->target, status->sender) == 0) {
         return side == WP_SIDE_ASKER && !status->from_system;
     }
-    return !target || target->side == side || !wp_part_is_open(target) || act->passing == WP_PASS_INSTEAD;
+    if (!target || target->side == side || target->state == WP_PART_RELIEVED ||
+        act->passing == WP_PASS_INSTEAD) {
+        return true;
+    }
+    /* The target changes sides, which must leave somebody to answer. */
+    return !wp_part_is_open(target) &&
+           (side == WP_SIDE_ANSWERER || wp_side_is_open(status, WP_SIDE_ANSWERER));
 }
 
 static bool is_overtaken(const struct wp_page_status *status, const struct wp_page_act *act, uint32_t basis)

@@ -144,6 +144,18 @@ const struct wp_page_part *wp_text_awaited(const struct wp_page_status *status, 
     return addressed_find(status, index, false);
 }
 
+/* Whether a person on this side has not been relieved. */
+static bool has_successor(const struct wp_page_status *status, enum wp_side side)
+{
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        if (part->side == side && part->state != WP_PART_RELIEVED && part != wp_part_of_team(status)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether the part waits for the text to be seen: as its writer, or in place of a writer who was relieved. */
 static bool waits_for_text(
     const struct wp_page_status *status, const struct wp_page_part *part, const struct wp_page_text *text)
@@ -152,7 +164,8 @@ static bool waits_for_text(
         return false;
     }
     const struct wp_page_part *writer = wp_part_find(status, text->writer);
-    if (writer && writer->state == WP_PART_RELIEVED && writer->ended_at > text->number) {
+    if (writer && writer->state == WP_PART_RELIEVED && writer->ended_at > text->number &&
+        has_successor(status, text->side)) {
         return part->side == text->side && part->state != WP_PART_RELIEVED;
     }
     return part == writer;

@@ -20,7 +20,7 @@ static inline bool wp_part_is_pending(const struct wp_page_part *part)
 static inline bool wp_part_may_decline(const struct wp_page_part *part)
 {
     return part->state == WP_PART_ASKED ||
-           (part->state == WP_PART_TAKEN && !part->has_taken && part->turn > 0);
+           (part->state == WP_PART_TAKEN && !part->has_taken && part->passing == WP_PASS_ADD);
 }
 
 /* Whether the act gives its person a part of their own, if they have none. */

@@ -40,7 +40,7 @@
  *   successor takes it or not. Any other forward to an answerer asks for a new answer.
  *
  * Invariants: a part with a forwarder is ASKED. A text that is seen stays seen. A repeated Take or Can't
- * changes no part. */
+ * changes no part. Once anybody was asked, work that is owed has an open answerer, or has been declined. */
 #include <string.h>
 #include <sys/param.h>
 
@@ -52,6 +52,9 @@
 
 /* A cover that is a large team leaves room for the people who act. */
 #define ASKED_PARTS_MAX (WP_PAGE_PARTS_MAX - 16U)
+
+/* The number of a new status. As a turn, it is before every forward, but is not the cluster's. */
+#define FIRST_NUMBER 1U
 
 /* One act as it is being applied. */
 struct change {
@@ -99,7 +102,7 @@ static void part_end(const struct change *change, struct wp_page_part *part, enu
 static void side_end(const struct change *change, enum wp_side side)
 {
     for (struct wp_page_part *part = change->status->parts; part < parts_end(change->status); part++) {
-        if (part->side == side && wp_part_is_pending(part)) {
+        if (part->side == side && wp_part_is_pending(part) && part->prior_state > WP_PART_DONE) {
             part_end(change, part, WP_PART_RELIEVED);
         } else if (part->side == side && wp_part_is_open(part)) {
             part_end(change, part, WP_PART_DONE);
@@ -152,13 +155,9 @@ static struct wp_page_part *answerer_ask(const struct change *change, const char
     if (!part || (part->side == WP_SIDE_ANSWERER && wp_part_is_open(part))) {
         return part;
     }
-    bool was_asker = part->side == WP_SIDE_ASKER;
     part->side = WP_SIDE_ANSWERER;
     part->turn = turn;
     state_set(change, part, WP_PART_ASKED);
-    if (was_asker) {
-        askers_reopen(change);
-    }
     return part;
 }
 
@@ -276,17 +275,14 @@ static void forward_apply(const struct change *change)
         return;
     }
     page_resume(status);
-    if (side == WP_SIDE_ANSWERER && !is_hand_over) {
-        status->has_answer = false;
-        askers_reopen(change);
-    }
+    status->has_answer = status->has_answer && (side == WP_SIDE_ASKER || is_hand_over);
     if (actor->side == WP_SIDE_ASKER && !wp_part_is_open(actor)) {
         state_set(change, actor, WP_PART_TAKEN);
     } else if (is_own && !wp_part_is_open(actor)) {
         state_set(change, actor, WP_PART_ASKED);
-    }
-    if (is_own && status->from_system && actor->turn == 0) {
-        actor->turn = status->number; /* Opening the page no longer finishes it. */
+        actor->turn = FIRST_NUMBER;
+    } else if (is_own && status->from_system && actor->turn == 0) {
+        actor->turn = FIRST_NUMBER; /* Opening the page no longer finishes it. */
     }
     target->prior_state = prior_state(target, side);
     state_set(change, target, WP_PART_ASKED);
@@ -299,6 +295,9 @@ static void forward_apply(const struct change *change)
     target->is_hand_over = is_hand_over;
     target->is_holder = is_hand_over && actor->is_holder;
     target->owes_thanks = actor->owes_thanks || act->passing == WP_PASS_FOR_ASKER;
+    if (side == WP_SIDE_ANSWERER && !is_hand_over) {
+        askers_reopen(change);
+    }
     if (target->prior_state == WP_PART_TAKEN) {
         part_accept(change, target, WP_PART_TAKEN);
         target->has_taken = true;
@@ -348,18 +347,63 @@ static void holder_ask(const struct change *change, const char *holder, uint32_t
 
 /* Rules 1 and 2. */
 
-static void ask_again(const struct change *change)
+/* If no answerer has an open part, asks those who had finished. */
+static void finishers_ask(const struct change *change)
 {
     struct wp_page_status *status = change->status;
-    bool was_open = wp_side_is_open(status, WP_SIDE_ANSWERER);
-    if (wp_page_status_passes_to(status, change->act->target)) {
-        holder_ask(change, change->act->target, status->number);
+    if (wp_side_is_open(status, WP_SIDE_ANSWERER)) {
+        return;
     }
-    for (struct wp_page_part *part = status->parts; !was_open && part < parts_end(status); part++) {
+    for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
         if (part->side == WP_SIDE_ANSWERER && part->state == WP_PART_DONE) {
             answerer_ask(change, part->name, status->number);
         }
     }
+}
+
+/* A forward that is recalled or lapses can leave work with nobody. The work then goes to whoever had it last,
+ * or back to the askers as declined. */
+static void answerers_review(const struct change *change)
+{
+    struct wp_page_status *status = change->status;
+    bool has_decliner = wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_DECLINED) != NULL;
+    if (wp_side_is_open(status, WP_SIDE_ANSWERER) || !wp_side_owes(status, WP_SIDE_ANSWERER)) {
+        return;
+    }
+    if (has_decliner) {
+        status->has_answer = false;
+        return;
+    }
+    finishers_ask(change);
+    const struct wp_page_part *last = NULL;
+    for (const struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        if (part->side == WP_SIDE_ANSWERER && (!last || part->ended_at > last->ended_at)) {
+            last = part;
+        }
+    }
+    if (last && !wp_side_is_open(status, WP_SIDE_ANSWERER)) {
+        answerer_ask(change, last->name, status->number);
+    }
+}
+
+/* A person's page has an asker while it is unanswered or an answer is unseen, even if the last asker has
+ * declined it or has been asked to answer. */
+static void askers_review(const struct change *change)
+{
+    const struct wp_page_status *status = change->status;
+    bool needs_asker = !status->has_answer || wp_text_unseen(status, WP_SIDE_ANSWERER);
+    if (needs_asker && !status->from_system && !status->is_ended && !wp_side_is_open(status, WP_SIDE_ASKER)) {
+        askers_reopen(change);
+    }
+}
+
+static void ask_again(const struct change *change)
+{
+    struct wp_page_status *status = change->status;
+    if (wp_page_status_passes_to(status, change->act->target)) {
+        holder_ask(change, change->act->target, status->number);
+    }
+    finishers_ask(change);
     if (!wp_part_is_open(change->actor)) {
         state_set(change, change->actor, WP_PART_TAKEN);
     }
@@ -381,7 +425,7 @@ static void text_add(const struct change *change)
         .number = status->number,
         .side = writer->side,
         .manner = act->manner,
-        .is_seen = true};
+        .is_seen = !wp_manner_asks(act->manner)};
     if (!wp_manner_asks(act->manner)) {
         return;
     }
@@ -400,7 +444,6 @@ static void text_add(const struct change *change)
         part->is_hidden = part->is_hidden && !wp_part_is_open(part) && part != writer;
         part->owes_thanks = part->owes_thanks || (part->side == WP_SIDE_ASKER && writer->side != part->side);
     }
-    text->is_seen = writer->side == WP_SIDE_ANSWERER && !wp_side_is_open(status, WP_SIDE_ASKER);
     if (act->manner == WP_MANNER_URGENT && act->deadline_s > 0) {
         text->due_ms = act->time_ms + act->deadline_s * UINT64_C(1000);
     }
@@ -422,7 +465,8 @@ static void take_apply(const struct change *change)
 {
     struct wp_page_status *status = change->status;
     struct wp_page_part *taker = change->actor;
-    if (taker->has_taken || (status->lane == WP__LANE__STAT && status->is_ended)) {
+    bool has_page = taker->has_taken || (taker->side == WP_SIDE_ASKER && !wp_part_is_pending(taker));
+    if (has_page || (status->lane == WP__LANE__STAT && status->is_ended)) {
         return;
     }
     taker->has_gone = false; /* Somebody who is off duty can still take work on. */
@@ -442,9 +486,6 @@ static void decline_apply(const struct change *change)
     }
     state_set(change, change->actor, WP_PART_DECLINED);
     if (change->actor->side == WP_SIDE_ASKER) {
-        if (!wp_side_is_open(status, WP_SIDE_ASKER) && !wp_page_status_is_settled(status)) {
-            askers_reopen(change);
-        }
         return;
     }
     if (team && team->state == WP_PART_ASKED) {
@@ -458,8 +499,11 @@ static void decline_apply(const struct change *change)
 
 static void texts_review(struct wp_page_status *status)
 {
+    bool lacks_asker = status->from_system && !wp_side_is_open(status, WP_SIDE_ASKER);
     for (uint32_t i = 0; i < status->text_count; i++) {
-        status->texts[i].is_seen = status->texts[i].is_seen || wp_text_is_opened(status, i);
+        struct wp_page_text *text = &status->texts[i];
+        bool has_no_reader = lacks_asker && text->side == WP_SIDE_ANSWERER;
+        text->is_seen = text->is_seen || has_no_reader || wp_text_is_opened(status, i);
     }
 }
 
@@ -632,9 +676,8 @@ static void recall_apply(const struct change *change)
         answer_undo(status);
     }
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
-        /* A forwarder of a system's page has the forward's turn too. */
-        bool is_reader = part->turn == text->number && strcmp(part->name, text->writer) != 0;
-        if (is_reader && part->due_ms != 0 && wp_part_is_open(part) && !wp_manner_asks(text->manner)) {
+        if (part->turn == text->number && wp_part_is_open(part) && !wp_manner_asks(text->manner) &&
+            part->due_ms != 0) {
             forward_undo(change, part);
         }
     }
@@ -729,6 +772,8 @@ static struct wp_page_part *actor_get(struct wp_page_status *status, const char 
 static void alerts_review(struct wp_page_status *status)
 {
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        /* Work may be hidden only while a team shares it. */
+        part->is_hidden = part->is_hidden && (!wp_part_is_open(part) || wp_part_is_shared(status, part));
         uint32_t alerts = wp_part_alerts(status, part);
         if (alerts & ~part->alerts) {
             part->alerted_at = status->number;
@@ -790,6 +835,9 @@ void wp_page_status_apply(struct wp_page_status *status, const struct wp_page_ac
     }
     forwards_lapse(&change);
     texts_review(status);
+    answerers_review(&change);
+    askers_review(&change);
+    texts_review(status);
     alerts_review(status);
     if (!was_settled && wp_page_status_is_settled(status)) {
         status->changed_ms = act->time_ms;
@@ -816,5 +864,5 @@ void wp_page_status_begin(struct wp_page_status *status, uint64_t time_ms, uint3
         status->due_ms = time_ms + deadline_s * UINT64_C(1000);
     }
     status->changed_ms = time_ms;
-    status->number = 1;
+    status->number = FIRST_NUMBER;
 }

@@ -259,6 +259,34 @@ SUBMITS = {
     "batch-not-to-team": STREAM + data(7, ENVELOPE) + data(10, data(2, "ben")),
 }
 
+PAGE = data(1, "anna") + data(2, ID)
+
+
+def page_part(name, side, state, more=b""):
+    return data(15, data(1, name) + vint(2, side) + vint(3, state) + more)
+
+
+def page_act(person, kind, manner=0, target=""):
+    act = data(2, PAGE) + data(3, ID) + data(4, person) + vint(5, kind) + vint(7, manner) + data(8, target) + vint(12, 9)
+    return data(17, data(1, data(1, act)))
+
+
+ASKED = data(1, PAGE) + data(2, "%medicine") + vint(4, 2) + page_part("anna", 1, 2) + page_part("ben", 2, 1)
+PAGE_TEXT = data(16, data(2, "anna") + vint(3, 1) + vint(4, 3) + vint(5, 2) + vint(7, 9000))
+PAGE_STATUSES = {
+    "answered": ASKED + page_act("ben", 2) + page_act("ben", 4, 1) + page_act("anna", 5, 2) + page_act("anna", 1, 3),
+    "forwarded": ASKED + PAGE_TEXT + page_act("ben", 6, 2, "cem") + page_act("cem", 3, 4) + page_act("anna", 8),
+    "team": data(1, PAGE) + data(2, "#ward") + vint(5, 2) + page_part("#ward", 2, 1) + page_act("cem", 7) + page_act("ben", 2),
+    "forwards-in-a-circle": ASKED + page_part("cem", 2, 1, data(8, "dee")) + page_part("dee", 2, 1, data(8, "cem"))
+    + page_act("cem", 6, 2, "ben") + page_act("dee", 2),
+    "unknown-forwarder": ASKED + page_part("cem", 2, 1, data(8, "dee")),
+    "alerts-without-cause": ASKED + page_part("cem", 1, 2, vint(12, 31)) + page_part("dee", 1, 2, vint(12, 28)),
+    "most-texts": ASKED + PAGE_TEXT * 63 + page_act("ben", 1, 1) * 2,
+    "most-parts": ASKED + b"".join(page_part(f"u{i}", 2, 1) for i in range(61)) + page_act("cem", 6, 2, "dee")
+    + page_act("cem", 2) + page_act("dee", 2),
+    "too-many-texts": ASKED + PAGE_TEXT * 65,
+}
+
 if __name__ == "__main__":
     write("mqtt", MQTT)
     write("schema_envelope", ENVELOPES)
@@ -268,3 +296,4 @@ if __name__ == "__main__":
     write("schema_record", RECORDS)
     write("frame", FRAMES)
     write("submit", SUBMITS)
+    write("page_status", PAGE_STATUSES)

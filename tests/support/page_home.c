@@ -1,5 +1,6 @@
 #include "tests/support/page_home.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "proto/address.h"
@@ -23,6 +24,16 @@ void page_home_begin(struct page_home *home, const struct wp_page_status *page, 
     } else if (first) {
         page_home_apply(home, (struct wp_page_act){WP_ACT_ASK, .person = first});
     }
+}
+
+void page_home_copy(struct page_home *to, const struct page_home *from)
+{
+    struct wp_page_status *status = &to->buffer.status;
+    *status = from->buffer.status;
+    status->parts = memcpy(to->buffer.parts, status->parts, status->part_count * sizeof *status->parts);
+    status->texts = memcpy(to->buffer.texts, status->texts, status->text_count * sizeof *status->texts);
+    to->holder = from->holder;
+    to->now_ms = from->now_ms;
 }
 
 void page_home_apply(struct page_home *home, struct wp_page_act act)

@@ -16,6 +16,7 @@ struct page_home {
 /* `page` has the members that wp_page_status_begin needs, except the arrays. `first` is the addressed person,
  * the role's holder, or NULL. */
 void page_home_begin(struct page_home *home, const struct wp_page_status *page, const char *first);
+void page_home_copy(struct page_home *to, const struct page_home *from);
 /* Applies an act of the cluster, or one that nobody judges. */
 void page_home_apply(struct page_home *home, struct wp_page_act act);
 /* Judges a person's act, and applies what is left of it. A text's tag is its index plus one. */
