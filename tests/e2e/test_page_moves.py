@@ -31,12 +31,12 @@ def cells(moves, *kinds):
 
 
 ASLEEP = (cells("rota shift forward", *SENDERS) | cells("join phone", "correction")
-          | cells("cover", "person-stat", "system-stat", "correction", "follow-up"))
+          | cells("cover", "person-stat", "person-urgent", "system-stat", "correction", "follow-up"))
 AWAKE = ASLEEP | cells("join phone", "person-stat", "follow-up", "person-urgent")
-# A cover is for STATs, and a system's stored urgent page moves only with reroute_unopened=all.
+# A system's stored urgent page moves only with reroute_unopened=all.
 LEFT_ALONE = cells("cover phone", "system-urgent")
 # For these, a warning to the sender will do. For the rest, the next person must be told whom to call.
-WARNED = cells("cover phone", "person-urgent")
+WARNED = cells("phone", "person-urgent")
 NOTICED = cells(" ".join(ADDRESSES), *SENDERS) - ASLEEP - LEFT_ALONE - WARNED
 
 

@@ -111,9 +111,6 @@ bool wp_held_parts_ready(struct wp_core *core, struct wp_outgoing *entry)
         .skips_fallback = entry->lane != WP__LANE__STAT,
         .since_ms = entry->plan_since_ms,
         .began_ms = entry->plan_began_ms};
-    if (wp_address_parse(address).kind != WP_ADDRESS_ROLE) {
-        walk.lane = WP__LANE__STAT; /* Only covers need the parts, so the page waits as briefly as a STAT. */
-    }
     bool ready = wp_held_parts_walk(core, &walk);
     entry->plan_began_ms = walk.began_ms;
     if (!ready && (core->plan_due_ms == 0 || walk.due_ms < core->plan_due_ms)) {
