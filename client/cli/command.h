@@ -70,6 +70,7 @@ int wp_person_ack(const struct wp_command *command);
 int wp_person_decline(const struct wp_command *command);
 int wp_person_close(const struct wp_command *command);
 int wp_person_role(const struct wp_command *command);
+int wp_person_correct(const struct wp_command *command);
 int wp_person_recall(const struct wp_command *command);
 int wp_person_duty(const struct wp_command *command);
 int wp_person_delete(const struct wp_command *command);

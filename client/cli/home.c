@@ -276,7 +276,8 @@ void wp_message_print(const struct wp_command *command, struct wp_talk *talk, co
         printf("%s  %s * ", when, line);
     } else {
         wp_show_route(message, line);
-        printf("%s  %s: %s%s", when, line, wp_show_lane(message), wp_show_outdated(message) ? "(outdated) " : "");
+        printf("%s  %s: %s%s", when, line, wp_show_lane(message),
+            wp_json_is(json_object_get(message, "status"), "code", "corrected") ? "(outdated) " : "");
     }
     char *text = wp_show_text(message, true);
     wp_lines_print(&text);

@@ -132,7 +132,9 @@ const char *wp_show_sealing(const json_t *message)
 
 bool wp_show_outdated(const json_t *message)
 {
-    return wp_json_is(json_object_get(message, "status"), "code", "corrected");
+    /* A person's corrected page keeps its text, because that is the heading of its replies. */
+    return wp_json_is(json_object_get(message, "status"), "code", "corrected") &&
+           !wp_json_is(message, "sealing", "device");
 }
 
 uint64_t wp_show_written_ms(const json_t *message)

@@ -442,7 +442,7 @@ static void open_pages_print(struct wp_talk *talk, const json_t *message)
     if (caller) {
         fprintf(stderr, "! a STAT from %s is still not taken; to see it, run: wardpost ack\n", caller);
     }
-    if (is_open && !json_object_get(message, "page_key")) {
+    if (is_open && !json_object_get(message, "page_key") && !json_object_get(message, "corrects")) {
         fprintf(stderr, "this is not a reply to a page; to answer one, use --reply-to ID\n");
     }
     json_decref(pages);

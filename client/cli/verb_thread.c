@@ -1,4 +1,4 @@
-/* `wardpost forward`, and the pages to forward in a hand-over. */
+/* `wardpost forward`, `wardpost correct`, and the pages to forward in a hand-over. */
 #include <string.h>
 
 #include "client/cli/home.h"
@@ -50,6 +50,24 @@ int wp_person_forward(const struct wp_command *command)
     }
     if (!exit_code && to.kind == WP_ADDRESS_ROLE) {
         exit_code = holder_resolve(talk, chat, request);
+    }
+    if (!exit_code) {
+        exit_code = wp_send_run(command, talk, "", request);
+    }
+    json_decref(request);
+    wp_talk_close(&talk);
+    return exit_code;
+}
+
+int wp_person_correct(const struct wp_command *command)
+{
+    json_t *text = NULL;
+    struct wp_talk *talk = NULL;
+    int exit_code = wp_body_text_read(command, 1, &text);
+    json_t *request =
+        json_pack("{s:s, s:s, s:o*}", "do", "correct", "id", command->arguments[0], "text", text);
+    if (!exit_code) {
+        exit_code = wp_home_open(command, true, &talk);
     }
     if (!exit_code) {
         exit_code = wp_send_run(command, talk, "", request);

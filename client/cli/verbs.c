@@ -45,6 +45,10 @@ const struct wp_verb wp_verbs[] = {
         "finish your part of a page\nIf nobody has taken the page, this also takes it.\n"
         "Without ID, lists the pages that you can finish.", "wardpost done", 0,
         wp_person_done, NULL},
+    {WP_GROUP_MESSAGES, "correct", "ID [TEXT...]", 1, -1,
+        "replace a page that you sent\nTEXT is the whole new page. It goes to the same address, in the same lane.\n"
+        "If TEXT is omitted or is -, it is read from standard input.\nTo find ID, run wardpost close.",
+        "wardpost correct ID \"bed 14 needs insulin\"", 0, wp_person_correct, NULL},
     {WP_GROUP_MESSAGES, "recall", "[ID]", 0, 1,
         "take back a message that you sent\nWithout ID, lists your recent messages.", "wardpost recall", 0,
         wp_person_recall, NULL},

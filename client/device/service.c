@@ -403,7 +403,8 @@ static int request_run(struct wp_service *service, uint64_t program, struct wp_r
     const char *lane = wp_request_text(request, "lane");
     bool stat = name && lane && strcmp(name, "send") == 0 && strcmp(lane, "stat") == 0;
     bool answer = name && (strcmp(name, "acknowledge") == 0 || strcmp(name, "decline") == 0 ||
-                              strcmp(name, "recall") == 0 || strcmp(name, "close") == 0);
+                              strcmp(name, "recall") == 0 || strcmp(name, "close") == 0 ||
+                              strcmp(name, "correct") == 0);
     if (!error && service->dialer && (stat || answer)) {
         wp_dialer_urge(service->dialer);
     }

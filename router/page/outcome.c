@@ -98,6 +98,13 @@ static int forward_readers_notify(struct wp_page_run *run)
     return WP_OK;
 }
 
+/* A page that a person has corrected is still delivered, because its replies must stand under it. */
+static bool keeps_text(const struct wp_page *page, enum wp_recall_reason reason)
+{
+    return reason == WP_RECALL_REPLACED && page->head.rules->lists_people && page->head.resendable &&
+           !page->head.alert_order;
+}
+
 /* Takes what is queued out of the parties' mailboxes. */
 static int parties_withdraw(struct wp_page_run *run, enum wp_recall_reason reason)
 {
@@ -161,7 +168,7 @@ int wp_page_announce(struct wp_page_run *run, struct wp_step outcome)
     if (was_escalating && !wp_page_open(page->state) && page->state != WP_PAGE_RECALLED) {
         WP_TRY(forward_readers_notify(run));
     }
-    if (outcome.kind == WP_STEP_RECALLED) {
+    if (outcome.kind == WP_STEP_RECALLED && !keeps_text(page, outcome.recall.reason)) {
         WP_TRY(parties_withdraw(run, outcome.recall.reason));
     }
     if (page->is_home) {

@@ -14,6 +14,7 @@
 #include "client/core/state/effects.h"
 #include "client/core/state/fold.h"
 #include "client/core/people/groups.h"
+#include "client/core/history/corrections.h"
 #include "client/core/history/lists.h"
 #include "client/core/people/names.h"
 #include "client/core/history/order.h"
@@ -705,6 +706,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     wp_reactions_json_add(core, row, message, out);
     json_object_set_new(out, "order", json_integer((json_int_t)wp_message_order(message)));
     wp_status_json_add(core, row, message, out);
+    wp_corrections_json_add(core, message, out);
     return out;
 }
 
@@ -884,5 +886,6 @@ int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__
     ret_letter->floor_us = message->floor_us;
     ret_letter->thread = message->thread;
     ret_letter->as_page = message->as_page;
+    ret_letter->corrects = message->corrects;
     return message->photo ? wp_photo_attach(core, ret_outgoing, ret_letter) : WP_OK;
 }

@@ -15,7 +15,7 @@
 struct wp_slice wp_letter_text(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message)
 {
     struct wp_slice text = wp_photo_receive(core, letter, message);
-    if (message->thread && !message->photo && letter->quotation_size < text.size) {
+    if ((message->thread || letter->corrects) && !message->photo && letter->quotation_size < text.size) {
         return wp_slice(text.data + letter->quotation_size, text.size - letter->quotation_size);
     }
     return text;

@@ -224,6 +224,7 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
     message->overtaken_lane = old->overtaken_lane;
     message->is_filed = true;
     message->is_page = message->is_page || old->is_page;
+    message->corrected_by = old->corrected_by;
     row.state = state;
     WP_TRY(wp_core_fail(core, wp_store_delete_group(core->store, WP_TABLE_PHOTOS, row.key)));
     WP_TRY(wp_message_replace(core, &row, old->chat, message, content.text));

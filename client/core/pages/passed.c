@@ -14,6 +14,7 @@
 #include "client/core/history/thread.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/keys/shift_devices.h"
+#include "client/core/pages/correction.h"
 #include "client/core/pages/following.h"
 #include "client/core/pages/forwards.h"
 #include "client/core/pages/merge.h"
@@ -191,6 +192,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     int64_t page = wp_thread_file(core, letter->thread, false, &message);
     wp_sequence_receive(core, letter, carrier->time_ms, &message);
     wp_report_read(core, letter, &message);
+    wp_correction_read(core, letter, &message);
     if (wp_message_is_listed(&message) || strcmp(message.addressed, core->identity.user) == 0) {
         message.addressed = wp_lend_text("");
     }
@@ -223,6 +225,7 @@ bool wp_passed_take(struct wp_core *core, const Wp__Passed *passed, const Wp__Ho
     wp_report_file(core, key, &message);
     wp_notices_replace(core, key);
     wp_following_stored(core, key, &message);
+    wp_correction_apply(core, key, &message);
     wp_stat_catch_up(core, key, wp_binary_slice(message.id));
     return true;
 }
@@ -310,8 +313,13 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
         return;
     }
     bool is_automated = wp_copy_is_unproven(message) && !message->unverified;
-    if (!letter->answer || letter->answer->kind == WP__ANSWER__KIND__TAKEN || !is_automated ||
-        !message->stat) {
+    bool is_corrected = letter->answer && letter->answer->kind == WP__ANSWER__KIND__REPLACED &&
+                        message->sealing == WP__SEALING__DEVICE && core->policy.is_level_6;
+    if (!letter->thread) {
+        wp_stat_opened_note(core, row, message);
+    }
+    if (!letter->answer || letter->answer->kind == WP__ANSWER__KIND__TAKEN ||
+        !(is_automated || is_corrected) || !message->stat) {
         if (letter->answer) {
             stat_recall(core, row->key, message);
         }
@@ -329,9 +337,12 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
     withdrawn.provisional = true;
     if (letter->answer->kind == WP__ANSWER__KIND__REPLACED) {
         withdrawn.kind = WP__HOME_NOTICE__KIND__REPLACED;
+    }
+    if (withdrawn.kind == WP__HOME_NOTICE__KIND__REPLACED && is_automated) {
         row->state = WP__HOME_STATE__HOME_NEW; /* The user may be acting on it, and may get no correction. */
     }
     message->stat->withdrawn = &withdrawn;
+    wp_stat_corrected_note(row, message);
     wp_stat_save(core, row, message);
     message->stat->withdrawn = NULL;
 }

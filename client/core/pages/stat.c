@@ -216,6 +216,24 @@ static bool withdrawn_set(Wp__HomeStat *stat, Wp__HomeNotice *notice)
     return stat->withdrawn == notice;
 }
 
+void wp_stat_opened_note(struct wp_core *core, const struct wp_row *row, Wp__HomeMessage *message)
+{
+    bool has_ended = message->recall || (message->stat && message->stat->withdrawn);
+    if (core->policy.is_level_6 && !has_ended && !message->mine && row->state == WP__HOME_STATE__HOME_SEEN &&
+        message->sealing == WP__SEALING__DEVICE && wp_message_is_page(message) &&
+        wp_stat_ensure(core, message)) {
+        message->stat->was_opened = true;
+    }
+}
+
+void wp_stat_corrected_note(struct wp_row *row, const Wp__HomeMessage *message)
+{
+    if (message->stat->withdrawn->kind == WP__HOME_NOTICE__KIND__REPLACED &&
+        message->sealing == WP__SEALING__DEVICE && row->state == WP__HOME_STATE__HOME_NEW) {
+        row->state = WP__HOME_STATE__HOME_SEEN;
+    }
+}
+
 /* Takes a notice that the sender has taken the message back. That can happen in any lane. */
 static void withdrawal_apply(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, Wp__HomeNotice *notice)
@@ -223,6 +241,7 @@ static void withdrawal_apply(
     if (strcmp(wp_stat_reference(message).sender, notice->name) != 0 || !wp_stat_ensure(core, message)) {
         return;
     }
+    wp_stat_opened_note(core, row, message);
     const Wp__HomeNotice *claimed = message->stat->withdrawn;
     if (claimed && wp_copy_is_withdrawn_by_carrier(message)) {
         if (claimed->kind != notice->kind) {
@@ -234,9 +253,12 @@ static void withdrawal_apply(
         return;
     }
     /* Below STAT, opening is all that an integration asks for, so its reader may be acting on it. */
-    message->stat->was_opened = core->policy.is_level_5 && notice->kind == WP__HOME_NOTICE__KIND__CANCELLED &&
-                                message->lane != WP__LANE__STAT && row->state == WP__HOME_STATE__HOME_SEEN &&
-                                message->n_events == 0 && !message->has_moved_on;
+    if (notice->kind == WP__HOME_NOTICE__KIND__CANCELLED) {
+        message->stat->was_opened = core->policy.is_level_5 && message->lane != WP__LANE__STAT &&
+                                    row->state == WP__HOME_STATE__HOME_SEEN && message->n_events == 0 &&
+                                    !message->has_moved_on;
+    }
+    wp_stat_corrected_note(row, message);
     /* A member of a covering team, or a link's reader, gets no recall from the sender. */
     bool is_second_hand = message->stat->covering || message->passed_by[0] || message->linked;
     if (notice->kind == WP__HOME_NOTICE__KIND__RECALLED && is_second_hand && !message->recall) {

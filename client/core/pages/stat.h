@@ -57,6 +57,13 @@ void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *messag
 /* Records that the user closes their own STAT. The caller queues the RPCs. */
 int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 
+/* A message is about to be withdrawn or corrected. If it is a person's page that this user has opened, they
+ * will have to confirm that. The caller saves `message`. */
+void wp_stat_opened_note(struct wp_core *core, const struct wp_row *row, Wp__HomeMessage *message);
+/* A message has been withdrawn. If it is a page that a person has corrected, it no longer counts as unread.
+ */
+void wp_stat_corrected_note(struct wp_row *row, const Wp__HomeMessage *message);
+
 enum wp_stat_end { WP_STAT_RECALL, WP_STAT_CLOSE };
 
 /* Queues the RPC `recall` or `close` for message `key`. With 0, the answer is not recorded. */

@@ -133,6 +133,21 @@ static Wp__Letter outline_make(const Wp__HomeMessage *message, ProtobufCBinaryDa
     return outline;
 }
 
+/* Whether it is a page that somebody has opened, and now has to confirm as withdrawn. */
+static bool needs_confirming(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
+{
+    struct wp_row row;
+    if (!core->policy.is_level_6 || !wp_message_is_page(message) ||
+        wp_store_get(core->store, WP_TABLE_MESSAGES, key, &row) != WP_OK) {
+        return false;
+    }
+    bool is_read = row.state == WP__HOME_STATE__HOME_READ;
+    for (size_t i = 0; i < message->n_people && !is_read; i++) {
+        is_read = message->people[i]->state == WP__HOME_STATE__HOME_READ;
+    }
+    return is_read;
+}
+
 /* Queues a recall for one person or, with NULL, for the message's team. Returns false if the queue is full.
  */
 static bool letter_queue(
@@ -177,7 +192,8 @@ static bool letter_queue(
     wp_assignment_get(core, message, &assignment);
     bool may_be_order = message->page_key != 0 && !letter.thread;
     bool is_taken = assignment.was_taken || wp_assignment_find(&assignment, WP_ASSIGNEE_TAKEN);
-    if (is_taken || may_be_order) { /* Somebody may be on the way, so it wakes the phone. */
+    /* Somebody may be on the way, so it wakes the phone. */
+    if (is_taken || may_be_order || needs_confirming(core, key, message)) {
         letter.answer = &taken;
     }
     if (person &&
@@ -189,6 +205,11 @@ static bool letter_queue(
         letter.to_team = true;
     }
     return wp_outbox_add(core, &outgoing, &letter) == WP_OK;
+}
+
+static bool is_corrected(const Wp__HomeMessage *message)
+{
+    return message->mine && message->corrected_by != 0 && !message->recall;
 }
 
 /* Ends the message's traces, so that a STAT stops even if no letter can be encrypted. */
@@ -204,6 +225,7 @@ static void traces_end(
     Wp__RecallAsk ask = WP__RECALL_ASK__INIT;
     ask.address = address;
     ask.lane = message->lane;
+    ask.is_corrected = is_corrected(message);
     ask.id = message->wire_id.len > 0 ? message->wire_id : message->id;
     wp_stat_end_queue(core, end, key, &ask);
     if (message->lane != WP__LANE__STAT) {
@@ -344,7 +366,9 @@ void wp_recall_turn(struct wp_core *core)
 
 void wp_recall_close_repeat(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
-    if (message->stat && message->stat->close_ms && !message->stat->close_error && !message->recall) {
+    if (is_corrected(message)) {
+        traces_end(core, WP_STAT_RECALL, key, message);
+    } else if (message->stat && message->stat->close_ms && !message->stat->close_error && !message->recall) {
         traces_end(core, WP_STAT_CLOSE, key, message);
     }
 }
@@ -630,6 +654,7 @@ static Wp__RecallOutcome stored_recall_apply(
         own_recall_handle(core, letter, row, message);
     } else if (!message->recall || message->passed_by[0]) {
         message->passed_by = wp_lend_text(""); /* No later copy replaces the marker. */
+        wp_stat_opened_note(core, row, message);
         wp_stat_recalled(core, row->key, message, core->now_ms);
         bool may_be_acted_on =
             message->page_key != 0 && row->state == WP__HOME_STATE__HOME_SEEN && !message->recall;

@@ -23,6 +23,7 @@
 #include "client/core/outbox/link_queue.h"
 #include "client/core/pages/wanted.h"
 #include "client/core/state/effects.h"
+#include "client/core/pages/correction.h"
 #include "client/core/pages/following.h"
 #include "client/core/pages/forwards.h"
 #include "client/core/pages/tracking.h"
@@ -343,6 +344,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         return;
     }
     message.as_page = letter->as_page;
+    if (is_strong) {
+        wp_correction_read(core, letter, &message);
+    }
     int64_t page = wp_thread_file(core, is_strong ? letter->thread : NULL, in->team[0] != '\0', &message);
     wp_sequence_receive(core, letter, message.time_ms, &message);
     if (wp_message_is_listed(&message)) { /* It names the role only for older devices. */
@@ -385,6 +389,7 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         wp_stat_stored(core, key, page, &message);
         wp_report_file(core, key, &message);
         wp_following_stored(core, key, &message);
+        wp_correction_apply(core, key, &message);
     }
     if (is_new && page != 0) {
         wp_unlinked_copies_for_covers(core, page);
@@ -463,6 +468,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     }
     message.reply = letter->reply;
     message.as_page = letter->as_page;
+    wp_correction_read(core, letter, &message);
     bool has_list = letter->thread && letter->thread->n_people > 0;
     int64_t page = wp_thread_file(core, letter->thread, !has_list, &message);
     message.people_known = message.people_known || has_list;
@@ -483,6 +489,7 @@ static void copy_take(struct wp_core *core, const struct incoming *in, const Wp_
     int error = wp_message_store(core, &message, state, text, letter->photo, &key);
     if ((!error || error == WP_E_EXISTS) && state == WP__HOME_STATE__HOME_SENT) {
         members_take(core, letter, key);
+        wp_correction_apply(core, key, &message);
     }
     if (!error) {
         wp_thread_add(core, page, key, &message);

@@ -1,8 +1,13 @@
 #include "client/core/requests/new_page.h"
 
+#include <sys/param.h>
+
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
+#include "client/core/history/corrections.h"
+#include "client/core/history/messages.h"
+#include "client/core/requests/reply.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
@@ -32,6 +37,14 @@ int wp_new_page_prepare(
 {
     bool as_page = false;
     WP_TRY(as_page_read(request, &as_page));
+    if (wp_json_is(request->in, "do", "correct")) {
+        struct wp_row row;
+        Wp__HomeMessage *old;
+        WP_TRY(wp_named_message_get(core, request, NULL, &row, &old));
+        const Wp__Reference reference = wp_message_reference(old);
+        message->corrects = letter->corrects = wp_arena_copy(core, &reference, sizeof reference, 0);
+        WP_TRY(core->failed);
+    }
     if (!as_page) {
         return WP_OK;
     }
@@ -48,4 +61,49 @@ int wp_new_page_prepare(
     WP_TRY(level_check(core, request, "send a routine page to a person or team"));
     message->as_page = letter->as_page = true;
     return WP_OK;
+}
+
+static bool has_queued_correction(struct wp_core *core, int64_t key)
+{
+    bool found = false;
+    for (size_t i = 0; i < core->outgoing_count && !found; i++) {
+        const struct wp_outgoing *entry = &core->outgoing[i];
+        struct wp_row row;
+        Wp__HomeMessage *queued, *old;
+        const struct wp_arena outer = wp_scope_begin(core);
+        found = entry->message != 0 && !entry->cancelled &&
+                wp_message_get(core, entry->message, &row, &queued) == WP_OK && queued->corrects &&
+                wp_reference_find(core, queued->corrects, &row, &old) == WP_OK && row.key == key;
+        wp_scope_end(core, outer);
+    }
+    return found;
+}
+
+int wp_correct_request_read(struct wp_core *core, struct wp_request *request, json_t **ret_send)
+{
+    static const char *const lanes[] = {"routine", "urgent", "stat"};
+    struct wp_row row;
+    Wp__HomeMessage *old;
+    WP_TRY(level_check(core, request, "correct a page"));
+    WP_TRY(wp_named_message_get(core, request, NULL, &row, &old));
+    const char *obstacle = wp_correction_obstacle(old);
+    if (obstacle) {
+        return WP_REFUSE(request, WP_E_INVALID, "%s", obstacle);
+    }
+    if (has_queued_correction(core, row.key)) {
+        return WP_REFUSE(
+            request, WP_E_EXISTS, "a correction of this page is being sent; correct that instead");
+    }
+    json_t *send = json_pack("{s:s, s:I, s:s, s:b, s:I, s:O*, s:O*}", "do", "correct", "key",
+        (json_int_t)row.key, "lane", lanes[MIN((unsigned)old->lane, WP__LANE__STAT)], "as_page", true, "ttl",
+        (json_int_t)old->ttl_s, "text", json_object_get(request->in, "text"), "photo",
+        json_object_get(request->in, "photo"));
+    const struct wp_address to = wp_message_address(old);
+    if (to.kind == WP_ADDRESS_TEAM) {
+        json_object_set_new(send, "team", json_string(to.name));
+    } else {
+        json_object_set_new(send, "to", json_string(wp_address_of_chat(old->chat)));
+    }
+    *ret_send = send;
+    return send ? WP_OK : WP_E_NOMEM;
 }

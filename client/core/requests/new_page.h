@@ -5,8 +5,11 @@
 
 #include "client/core/state/request.h"
 
-/* Applies the member `as_page` of `send` to a new message, which has its chat and lane, and to its letter. */
+/* Applies `as_page`, or the request `correct`, to a new message, which has its chat and lane, and to its
+ * letter. */
 int wp_new_page_prepare(
     struct wp_core *core, struct wp_request *request, Wp__HomeMessage *message, Wp__Letter *letter);
+/* Makes the members of the `send` that the request `correct` stands for. */
+int wp_correct_request_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
 
 #endif

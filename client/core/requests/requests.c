@@ -299,6 +299,11 @@ static int do_forward(struct wp_core *core, struct wp_request *request)
     return send_as(core, request, wp_forward_request_read, message_send);
 }
 
+static int do_correct(struct wp_core *core, struct wp_request *request)
+{
+    return send_as(core, request, wp_correct_request_read, message_send);
+}
+
 static int do_page_action(struct wp_core *core, struct wp_request *request)
 {
     WP_TRY(send_as(core, request, wp_page_action_begin, do_send));
@@ -896,7 +901,7 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"recall", wp_recall_request}, {"previewed", wp_recall_previewed_request},
         {"react", wp_react_request}, {"preference", wp_preference_request},
         {"close", wp_recall_close_request}, {"directory", wp_directory_request},
-        {"sign-ins", wp_sign_ins_request}};
+        {"correct", do_correct}, {"sign-ins", wp_sign_ins_request}};
     const char *name = json_string_value(json_object_get(request->in, "do"));
     for (unsigned i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verbs[i].name, name) == 0) {

@@ -37,6 +37,7 @@
 #include "client/core/history/photos.h"
 #include "client/core/sending/plain.h"
 #include "client/core/state/questions.h"
+#include "client/core/recall/corrected_page.h"
 #include "client/core/recall/recall.h"
 #include "client/core/status/recall_status.h"
 #include "client/core/status/thread_status.h"
@@ -1022,6 +1023,7 @@ void wp_outbox_published(struct wp_core *core, const struct wp_connection_event 
     error = error ? error : wp_order_sent(core, outgoing, letter);
     if (!error) {
         wp_forward_accepted(core, outgoing, letter);
+        wp_correction_accepted(core, outgoing, letter);
         copy_send(core, outgoing, letter, WP_OK);
     }
 }

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/pages/copies.h"
+#include "client/core/pages/correction.h"
 #include "client/core/pages/tracking.h"
 #include "client/core/sending/held_parts.h"
 #include "client/core/history/messages.h"
@@ -330,6 +331,7 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     if (letter->thread && has_older(core, recipients)) {
         wp_quotation_fill(core, outgoing, &sent);
     }
+    wp_correction_fill(core, &sent);
     struct wp_held_sealer sealer = {0};
     bool for_history = has_mailbox_key(recipients);
     if (recipients->held || for_history) {

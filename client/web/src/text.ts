@@ -94,16 +94,18 @@ export function textOf({ cover, service, text, written, mine, recalled, withdraw
     : `${peerName(cover.to)} has not taken ${stat}. You are the cover: contact the sender now.`;
 }
 
-/** The text of a corrected page is shown only on request. */
 export const isOutdated = ({ withdrawn, cover }: Message): boolean => withdrawn?.reason === "replaced" && !cover;
+
+/** The text of a system's corrected page is shown only on request. A person's stays, as the heading of its replies. */
+export const isConcealed = (message: Message): boolean => isOutdated(message) && message.sealing !== "device";
 
 /** No word is cut, because that could turn "100 mg" into "10…". */
 export const shortened = (text: string, most: number): string => `${text.slice(0, most + 1).replace(/\s+\S*$/, "")} …`;
 
 export function preview(message: Message): string {
   if (message.state === "unreadable") return "This message could not be decrypted";
-  if (isOutdated(message)) return "Outdated text";
-  const whole = textOf(message);
+  if (isConcealed(message)) return "Outdated text";
+  const whole = `${isOutdated(message) ? "Outdated: " : ""}${textOf(message)}`;
   const text = visible(whole.length > PREVIEW_MAX ? shortened(whole, PREVIEW_MAX) : whole);
   return message.photo ? `Photo${text && ": "}${text}` : text;
 }

@@ -43,7 +43,7 @@ static int row_end(struct wp_machine *machine, const struct wp_mailbox *mailbox,
 static int row_overwrite(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane,
     struct wp_row *row, const struct wp_row *recall)
 {
-    WP_ASSERT(recall->body && recall->quiet && row->sender == recall->sender);
+    WP_ASSERT(recall->body && row->sender == recall->sender);
     const struct wp_removal cached = {mailbox->number, (Wp__Lane)lane, row->sequence};
     if (wp_buffer_append(&machine->removals, &cached, sizeof cached) ||
         wp_machine_body_hold(machine, recall->body)) {
@@ -123,7 +123,8 @@ int wp_recall_queue(struct wp_machine *machine, struct wp_mailbox *mailbox, cons
 {
     WP_ASSERT(wp_header_recalls(machine->level, header));
     bool shared = row->body != 0;
-    row->quiet = true;
+    /* From feature level 6, a device can ask for a wake-up, because the reader may be acting on the text. */
+    row->quiet = header->quiet || header->sealing != WP__SEALING__DEVICE || machine->level < 6;
     int error =
         shared ? WP_OK : wp_machine_body_put(machine, accepted_ms, row->expires_ms, envelope, &row->body);
     error =

@@ -221,8 +221,11 @@ static int apply_recall(struct wp_machine *machine, const void *message, struct 
     /* Its lane may not be traced. Or a STAT is still on its way, and must not begin to escalate then. */
     struct wp_trace *trace;
     WP_TRY(wp_trace_get(machine, &head, &trace));
-    return wp_paging_apply(
-        machine, trace, &(struct wp_page_event){WP_ON_RECALL, .recall.reason = WP_RECALL_PERSON});
+    struct wp_page_event event = {WP_ON_RECALL, .recall.reason = WP_RECALL_PERSON};
+    if (machine->level >= 6 && command->message->is_corrected) {
+        event.recall.reason = WP_RECALL_REPLACED;
+    }
+    return wp_paging_apply(machine, trace, &event);
 }
 
 const struct wp_command_kind wp_command_recall = {

@@ -381,6 +381,14 @@ static void correction_judge(const struct sim_views *views)
     struct sim_views later;
     sim_views_fill(&later, latest);
     uint32_t lacking = readers & ~sim_views_readers(&later, latest);
+    /* A colleague whom a person has added to their page is told whom to call instead. */
+    for (uint32_t added = lacking & page->added; added; added &= added - 1) {
+        const json_t *status = json_object_get(sim_views_post(views, added & -added, page), "status");
+        if (!page->is_from_system && wp_json_is(status, "code", "corrected") &&
+            json_object_get(status, "note")) {
+            lacking &= ~(added & -added);
+        }
+    }
     bool have_notices = is_only_noticed(&later, lacking);
     sim_views_free(&later);
     uint32_t forwarded = 0;

@@ -21,7 +21,7 @@ static void field_copy(char *field, size_t size, const char *value)
 
 /* Makes a request that writes something, and records the post. The post is recorded first, because a phone
  * that loses power may send it without having replied. Takes `members`. */
-static void post_write(
+static struct sim_post *post_write(
     const struct sim_step *step, struct sim_post draft, const char *request, json_t *members)
 {
     field_copy(draft.label, sizeof draft.label, sim_step_word(step, "NAME"));
@@ -42,6 +42,7 @@ static void post_write(
         field_copy(post->id, sizeof post->id, wp_json_text(message, "id"));
         field_copy(post->lane, sizeof post->lane, wp_json_text(message, "lane"));
     }
+    return post;
 }
 
 static void message_send(const struct sim_step *step)
@@ -223,6 +224,19 @@ static void page_forward(const struct sim_step *step)
     page_close(step, found);
 }
 
+static void page_correct(const struct sim_step *step)
+{
+    struct sim_post draft = {0};
+    field_copy(draft.to, sizeof draft.to, step->post->to);
+    field_copy(draft.lane, sizeof draft.lane, step->post->lane);
+    draft.named = step->post->named;
+    json_t *found = page_open(step);
+    if (found) {
+        step->post->correction = post_write(step, draft, "correct", json_pack("{s:I}", "key", key_of(found)));
+    }
+    page_close(step, found);
+}
+
 static void post_act(const struct sim_step *step)
 {
     static const char *const requests[][2] = {
@@ -322,6 +336,7 @@ const struct sim_verb sim_page_verbs[] = {
     {"PHONE begins to write on POST TEXT", page_draft},
     {"PHONE forwards POST to USER [TEXT] [as NAME]", page_forward},
     {"PHONE adds USER to POST [TEXT] [as NAME]", page_forward},
+    {"PHONE corrects POST to TEXT [as NAME]", page_correct},
     {"PHONE withdraws|closes|likes POST", post_act},
     {"PHONE dismisses POST", warning_dismiss},
     {"PHONE reads ADDRESS", chat_read},

@@ -65,7 +65,8 @@ static bool is_open(const Wp__HomeMessage *page, const struct wp_work *work)
     if (work->is_finished) { /* Whoever has acted on a text must learn that it no longer stands. */
         bool has_acted = (assignment->people[0].state == WP_ASSIGNEE_DONE || wp_stat_of(page)->was_opened) &&
                          !assignment->is_hidden;
-        return work->is_withdrawn && (has_acted || wp_assignment_is_own(assignment));
+        bool is_asked_anew = page->corrected_by != 0 && assignment->people[0].state == WP_ASSIGNEE_ASKED;
+        return work->is_withdrawn && (has_acted || (wp_assignment_is_own(assignment) && !is_asked_anew));
     }
     if (page->mine) {
         return work->is_escalating || !assignment->is_hidden;

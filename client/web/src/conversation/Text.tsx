@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 
 import { Linked } from "../call/Call";
 import { isUnread, type Message } from "../device/api";
-import { isOutdated, preview, textOf, visible } from "../text";
+import { isConcealed, isOutdated, preview, textOf, visible } from "../text";
 import { splitAtAddresses } from "./links";
 
 // Even in the widest bubble, such a text is longer than the eight lines that stay visible.
@@ -30,7 +30,7 @@ export function Text({ message, found = false }: { message: Message; found?: boo
   const [whole, setWhole] = useState(found || pressing);
   const [revealed, setRevealed] = useState(found && !pressing);
   const foldable = !pressing && isLong(text);
-  if (isOutdated(message) && !revealed) {
+  if (isConcealed(message) && !revealed) {
     return (
       <button type="button" class="fold" aria-expanded={false} onClick={() => setRevealed(true)}>
         Show the outdated text

@@ -80,8 +80,9 @@ test("a message is marked if it is automated or not encrypted", () => {
   assert.deepEqual(labels({ sealing: "gateway", passed_by: {} }), []);
 });
 
-test("a preview repeats no outdated text and cuts no word", () => {
-  assert.equal(app.preview(stat({ withdrawn: { reason: "replaced" } })), "Outdated text");
+test("a preview hides a system's outdated text, marks a person's, and cuts no word", () => {
+  assert.equal(app.preview(stat({ withdrawn: { reason: "replaced" }, sealing: "gateway" })), "Outdated text");
+  assert.equal(app.preview(stat({ withdrawn: { reason: "replaced" }, text: "Bed 4" })), "Outdated: Bed 4");
   assert.equal(app.preview(stat({ text: `${"a".repeat(197)} 1000 mg` })), `${"a".repeat(197)} …`);
 });
 
