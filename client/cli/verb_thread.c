@@ -1,5 +1,6 @@
 /* `wardpost forward`, `wardpost correct`, and the pages to forward in a hand-over. */
 #include <string.h>
+#include <time.h>
 
 #include "client/cli/home.h"
 #include "client/cli/people.h"
@@ -45,6 +46,11 @@ int wp_person_forward(const struct wp_command *command)
     }
     json_t *request = json_pack(
         "{s:s, s:s, s:s, s:o*}", "do", "forward", "id", command->arguments[0], "to", to.name, "text", text);
+    const time_t now = time(NULL);
+    struct tm local = {0};
+    localtime_r(&now, &local);
+    json_object_set_new(request, "as_page", json_true());
+    json_object_set_new(request, "utc_offset", json_integer(local.tm_gmtoff));
     if (!exit_code) {
         exit_code = wp_home_open(command, true, &talk);
     }

@@ -39,6 +39,7 @@ const struct wp_verb wp_verbs[] = {
     {WP_GROUP_MESSAGES, "forward", "ID USER ...", 2, -1,
         "pass a page on, with its thread\nWrite %ROLE for USER to reach whoever holds that role now.\n"
         "Further words are a note. The thread's people are told.\n"
+        "A colleague's or your own chat message is quoted in a new urgent page of yours instead.\n"
         "To find ID, run wardpost done, or wardpost history with --ids.",
         "wardpost forward ID %cardio \"please take over\"", 0, wp_person_forward, NULL},
     {WP_GROUP_MESSAGES, "done", "[ID]", 0, 1,

@@ -20,6 +20,7 @@
 #include "client/core/history/order.h"
 #include "client/core/history/photos.h"
 #include "client/core/history/preferences.h"
+#include "client/core/history/quotation.h"
 #include "client/core/history/retention.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
@@ -702,6 +703,9 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     }
     if (wp_message_is_reactable(core, row, message)) {
         json_object_set_new(out, "reactable", json_true());
+    }
+    if (wp_chat_forwards_as_page(core, row, message)) {
+        json_object_set_new(out, "forwards_as_page", json_true());
     }
     wp_reactions_json_add(core, row, message, out);
     json_object_set_new(out, "order", json_integer((json_int_t)wp_message_order(message)));

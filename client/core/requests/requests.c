@@ -296,7 +296,7 @@ static int do_send_all(struct wp_core *core, struct wp_request *request)
 
 static int do_forward(struct wp_core *core, struct wp_request *request)
 {
-    return send_as(core, request, wp_forward_request_read, message_send);
+    return send_as(core, request, wp_chat_forward_read, message_send);
 }
 
 static int do_correct(struct wp_core *core, struct wp_request *request)

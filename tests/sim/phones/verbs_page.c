@@ -211,7 +211,13 @@ static void page_forward(const struct sim_step *step)
     field_copy(draft.to, sizeof draft.to, sim_use_address(reader));
     json_t *found = page_open(step);
     bool is_page = json_object_get(json_object_get(found, "page"), "work") != NULL;
-    if (found && (!is_page || is_offered(step, found, "forward"))) {
+    if (wp_json_true(json_object_get(found, "page"), "forwards_as_page")) {
+        draft = (struct sim_post){.lane = "urgent"};
+        field_copy(draft.to, sizeof draft.to, sim_use_address(reader));
+        post_write(step, draft, "forward",
+            json_pack("{s:I, s:s, s:b, s:i}", "key", key_of(found), "to", reader, "as_page", true,
+                "utc_offset", 0));
+    } else if (found && (!is_page || is_offered(step, found, "forward"))) {
         bool is_own = strcmp(draft.page->writer, step->phone->user) == 0;
         bool adds = sim_step_has(step, "adds");
         draft.page->forwarded |= sim_person_bit(reader);

@@ -1,4 +1,6 @@
 /* At feature level 6: the requests that begin a page in another way than by its lane or address. */
+#include <time.h>
+
 #include "base/error.h"
 #include "tests/support/test.h"
 #include "tests/unit/client/page_steps.h"
@@ -165,4 +167,87 @@ TEST_WITH(a_correction_needs_level_6, setup_5, page_teardown)
     rig_write(ann, "bob", "urgent", "bed four");
     assert_null(at(found(ann, "four"), "correctable"));
     assert_int_equal(refusal(ann, correction(ann, "four", "bed nine")), WP_E_FEATURE_LEVEL);
+}
+
+static json_t *chat_forward(struct rig_device *device, const char *about, const char *to)
+{
+    return json_pack(
+        "{s:s, s:I, s:s, s:b}", "do", "forward", "key", key_of(device, about), "to", to, "as_page", true);
+}
+
+static json_t *with(json_t *request, const char *member, json_t *value)
+{
+    json_object_set_new(request, member, value);
+    return request;
+}
+
+/* What Dan reads about Ann's message, `offset_s` ahead of UTC. */
+static const char *quotation(time_t offset_s, const char *before, const char *after)
+{
+    static char text[200];
+    char time[32];
+    struct tm parts;
+    time_t seconds = (time_t)(json_integer_value(at(found(ann, "fever"), "written")) / 1000) + offset_s;
+    assert_true(strftime(time, sizeof time, "%Y-%m-%d %H:%M", gmtime_r(&seconds, &parts)) > 0);
+    (void)snprintf(text, sizeof text, "%s%s%s", before, time, after);
+    return text;
+}
+
+TEST(a_forwarded_chat_message_is_quoted_in_an_urgent_page)
+{
+    rig_write(ann, "bob", "routine", "fever");
+    rig->accept = purpose_note;
+    ask(bob, with(with(chat_forward(bob, "fever", "dan"), "text", json_string("Yours?")), "utc_offset",
+                 json_integer(-7200)));
+    assert_int_equal(purpose, WP__PURPOSE__PURPOSE_PAGE);
+    assert_string_equal(
+        text_at(found(dan, "fever"), "text"), quotation(-7200, "Yours?\nForwarded from ann, ", ": fever"));
+    assert_string_equal(text_at(found(dan, "fever"), "from"), "bob");
+    assert_string_equal(text_at(found(dan, "fever"), "lane"), "urgent");
+    assert_null(at(found(ann, "fever"), "work"));
+    act(ann, "recall", "fever");
+    const json_t *chat = rig_ask(ann, json_pack("{s:s, s:s}", "do", "messages", "chat", "@bob"), NULL);
+    assert_non_null(at(json_array_get(at(chat, "messages"), 0), "recalled.copies"));
+}
+
+TEST(a_forwarded_chat_message_keeps_its_photo)
+{
+    static const char photo[] = "/9j/wAALCAAIAAgBAREA/9oACAEBAAA/AAD/2Q==";
+    ask(ann, json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "to", "bob", "text", "fever", "photo", photo));
+    ask(bob, chat_forward(bob, "fever", "dan"));
+    assert_string_equal(
+        text_at(found(dan, "fever"), "text"), quotation(0, "Forwarded from ann, ", " UTC: [photo] fever"));
+    const json_t *reply = ask(dan, json_pack("{s:s, s:I}", "do", "photo", "key", key_of(dan, "fever")));
+    assert_string_equal(text_at(reply, "data"), photo);
+}
+
+TEST(a_chat_forward_refuses_bad_members)
+{
+    rig_write(ann, "bob", "routine", "fever");
+    assert_int_equal(refusal(bob, chat_forward(bob, "fever", "bob")), WP_E_INVALID);
+    assert_int_equal(refusal(bob, chat_forward(bob, "fever", "%cardio")), WP_E_INVALID);
+    assert_int_equal(
+        refusal(bob, with(chat_forward(bob, "fever", "dan"), "as_page", json_integer(1))), WP_E_INVALID);
+    assert_int_equal(refusal(bob, with(chat_forward(bob, "fever", "dan"), "utc_offset", json_string("CET"))),
+        WP_E_INVALID);
+    assert_int_equal(refusal(bob, with(chat_forward(bob, "fever", "dan"), "utc_offset", json_integer(86400))),
+        WP_E_INVALID);
+    assert_null(found(dan, "fever"));
+}
+
+TEST(a_page_or_a_forward_without_as_page_is_forwarded_as_it_is)
+{
+    rig_write(ann, "bob", "routine", "fever");
+    forward(bob, "fever", "dan");
+    assert_string_equal(text_at(found(dan, "fever"), "from"), "ann");
+    rig_write(ann, "bob", "urgent", "bleeding");
+    ask(bob, chat_forward(bob, "bleeding", "dan"));
+    assert_string_equal(text_at(found(dan, "bleeding"), "from"), "ann");
+}
+
+TEST_WITH(below_level_6_chat_is_forwarded_as_it_is, setup_5, page_teardown)
+{
+    rig_write(ann, "bob", "routine", "fever");
+    ask(bob, chat_forward(bob, "fever", "dan"));
+    assert_string_equal(text_at(found(dan, "fever"), "from"), "ann");
 }

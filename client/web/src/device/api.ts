@@ -177,6 +177,8 @@ export interface Message {
   /** Who has given it a thumbs-up, and whether the user may. */
   reactions?: (Person & { mine?: boolean; sending?: boolean })[];
   reactable?: boolean;
+  /** A forward of this chat message is a new page that quotes it. */
+  forwards_as_page?: boolean;
   forwarded_to?: Person[];
   passed_by?: Person;
   /** It is an unproven copy in the place of the service's notice. */
@@ -327,7 +329,7 @@ export interface Requests {
     { message: Message },
   ];
   thread: [{ key: number }, { thread?: { pagers?: Pager[] } }];
-  forward: [{ key: number; to: string; text?: string; instead?: boolean }, { message: Message }];
+  forward: [{ key: number; to: string; text?: string; instead?: boolean; as_page?: boolean; utc_offset?: number }, { message: Message }];
   plain: [{ id: string }, unknown];
   photo: [{ key: number }, { data: string }];
   read: [{ chat: string; keys: number[] } | { chat: string; skipped: true; until?: number }, unknown];

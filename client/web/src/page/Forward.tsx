@@ -41,7 +41,8 @@ function Confirmation({ message, target, onDone }: { message: Message; target: T
   const asks = message.mine && message.work !== undefined && !message.work.finished;
   const forward = (instead: boolean): void =>
     action.run(async () => {
-      await ask("forward", { key: message.key, to: target.person, text: note.trim(), instead });
+      const zone = { utc_offset: -60 * new Date(message.written).getTimezoneOffset() };
+      await ask("forward", { key: message.key, to: target.person, text: note.trim(), instead, as_page: true, ...zone });
       setNote("");
       onDone();
     });
@@ -53,10 +54,14 @@ function Confirmation({ message, target, onDone }: { message: Message; target: T
   const isTeamChat = isTeam(message.chat) && message.lane === "routine" && !message.page_key;
   return (
     <>
-      <p>
-        {name} gets it {isTeamChat ? <b>without what others reply in the team&apos;s chat</b> : "with its replies"}.{" "}
-        {!message.mine && "It stays yours until they take it. "}Everybody who takes part is told, and can read your note.
-      </p>
+      {message.forwards_as_page ? (
+        <p>{name} gets an urgent page from you that quotes it. Nobody else is told.</p>
+      ) : (
+        <p>
+          {name} gets it {isTeamChat ? <b>without what others reply in the team&apos;s chat</b> : "with its replies"}.{" "}
+          {!message.mine && "It stays yours until they take it. "}Everybody who takes part is told, and can read your note.
+        </p>
+      )}
       {target.obstacle && (
         <p class="banner warning" role="alert">
           <span>
