@@ -26,20 +26,16 @@ struct wp_page_status *wp_page_status_buffer_init(struct wp_page_status_buffer *
 }
 
 /* The members that have the same name and type in a struct and in its message. */
-#define STATUS_MEMBERS(X)                                                                                    \
-    X(number)                                                                                                \
-    X(lane)                                                                                                  \
-    X(from_system)                                                                                           \
-    X(climbs) X(was_taken) X(has_answer) X(is_overdue) X(is_ended) X(is_homeless) X(due_ms) X(changed_ms)    \
-        X(was_ended) X(finished_at)
-#define PART_MEMBERS(X)                                                                                      \
-    X(time_ms)                                                                                               \
-    X(turn)                                                                                                  \
-    X(ended_at)                                                                                              \
-    X(relieved_by) X(due_ms) X(seen) X(alerts) X(alerted_at) X(is_hand_over) X(is_late) X(is_holder)         \
-        X(is_hidden) X(has_opened) X(has_taken) X(has_gone) X(owes_thanks)
-#define TEXT_MEMBERS(X)                                                                                      \
+/* clang-format off */
+#define STATUS_MEMBERS(X) \
+    X(number) X(lane) X(from_system) X(climbs) X(was_taken) X(has_answer) X(is_overdue) X(is_ended) \
+    X(is_homeless) X(due_ms) X(changed_ms) X(was_ended) X(finished_at)
+#define PART_MEMBERS(X) \
+    X(time_ms) X(turn) X(ended_at) X(relieved_by) X(due_ms) X(seen) X(alerts) X(alerted_at) X(is_hand_over) \
+    X(is_late) X(is_holder) X(is_hidden) X(has_opened) X(has_taken) X(has_gone) X(owes_thanks)
+#define TEXT_MEMBERS(X) \
     X(tag) X(number) X(time_ms) X(due_ms) X(is_answer) X(is_seen) X(is_late) X(is_recalled)
+/* clang-format on */
 #define COPY(member) to->member = from->member;
 
 static void part_encode(const struct wp_page_part *from, Wp__PagePart *to)

@@ -270,7 +270,8 @@ static void forward_apply(const struct change *change)
     WP_ASSERT(target);
     enum wp_side side = wp_forward_side(status, act);
     bool is_own = act->passing == WP_PASS_OWN_PART, is_hand_over = is_own && act->is_hand_over;
-    if (is_own && target->side == side && wp_part_is_open(target) && comes_from(status, actor, target)) {
+    bool goes_back = comes_from(status, actor, target) && !comes_from(status, target, actor);
+    if (is_own && goes_back && target->side == side && wp_part_is_open(target)) {
         forward_return(change, target);
         return;
     }

@@ -74,7 +74,7 @@ static const char *text_check(
         return NULL;
     }
     if (text->manner == WP_MANNER_URGENT && !text->is_late &&
-        wp_page_status_due_ms(&home->buffer.status) > text->time_ms + PAGE_HOME_URGENT_S * 1000) {
+        wp_page_status_due_ms(&home->buffer.status) > text->time_ms + PAGE_HOME_URGENT_S * UINT64_C(1000)) {
         return "an Urgent text has no deadline";
     }
     if (is_escalating && text->side == WP_SIDE_ASKER) {

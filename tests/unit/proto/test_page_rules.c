@@ -13,7 +13,9 @@
  *     rings NAME... | rings nobody                      for the newest text
  *     overtaken | settled | unsettled                   any other act must apply
  *
- * LIST is "needs" (Needs me), "waits" (Waiting for others) or "off". */
+ * LIST is "needs" (Needs me), "waits" (Waiting for others) or "off".
+ *
+ * "Week: N" names one of the 25 situations of an ordinary week on a ward. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -299,11 +301,11 @@ static void story_play(const char *const *lines, size_t count)
 
 /* Rule 1: a glance finishes no work, and words decide nothing. */
 
-STORY(a_glance_finishes_nothing, "ana routine %medicine",
+STORY(a_glance_finishes_nothing, "ana routine %medicine", /* Week: 1. */
     "> ana waits waiting marta; marta needs waiting marta",
     "marta opens; 48 hours > ana waits waiting marta; marta needs waiting marta")
 
-STORY(an_answer_and_thanks, "ana routine %medicine",
+STORY(an_answer_and_thanks, "ana routine %medicine", /* Week: 2. */
     "marta finishes-with-text > rings ana; ana needs done marta; marta waits done marta unseen",
     "ana opens > ana needs done marta; marta off done marta",
     "ana thanks > rings nobody; ana off done marta; marta off done marta")
@@ -312,12 +314,12 @@ STORY(done_without_a_text_finishes_both_sides, "ana routine marta",
     "marta takes > ana waits taken marta; marta needs taken marta",
     "marta finishes > ana off done marta; marta off done marta")
 
-STORY(a_doctor_who_only_types, "ana routine %medicine",
+STORY(a_doctor_who_only_types, "ana routine %medicine", /* Week: 2. */
     "marta writes > rings ana; ana needs answered marta; marta needs answered marta unseen; unsettled",
     "ana opens > marta needs answered marta; settled",
     "ana thanks > rings nobody; ana off done; marta off done")
 
-STORY(nobody_taps_anything_and_both_go_home, "ana routine %medicine",
+STORY(nobody_taps_anything_and_both_go_home, "ana routine %medicine", /* Week: 5. */
     "marta writes; ana opens; ben holds; marta leaves; ana leaves > ana needs answered marta",
     "11 hours > marta needs answered marta; ben off answered marta",
     "1 hours > ana off done; marta off done")
@@ -347,7 +349,7 @@ STORY(thanks_before_the_answer_ends_nothing, "ana urgent marta",
     "48 hours > ana waits taken marta",
     "marta finishes > ana off done marta")
 
-STORY(never_mind, "ana routine marta",
+STORY(never_mind, "ana routine marta", /* Week: 17. */
     "ana finishes > ana off closed; marta off closed")
 
 STORY(a_cancelled_page_names_nobody_as_having_finished_it, "ana routine marta",
@@ -368,7 +370,7 @@ STORY(a_page_that_was_cancelled_by_mistake_is_asked_again, "ana routine marta",
 
 /* Rule 2: a text sounds like its page, whoever writes it. */
 
-STORY(a_question_back, "ana routine %medicine",
+STORY(a_question_back, "ana routine %medicine", /* Week: 6. */
     "marta writes > rings ana",
     "ana writes > rings marta; ana waits waiting marta unseen; marta needs waiting marta",
     "marta finishes-with-text > rings ana; ana needs done marta")
@@ -383,7 +385,7 @@ STORY(a_quiet_text_reopens_nothing, "ana routine marta",
     "ana writes-quietly > rings nobody; ana waits waiting marta",
     "marta finishes; ana writes-quietly > rings nobody; ana off done marta; marta off done marta")
 
-STORY(a_nudge, "ana routine marta",
+STORY(a_nudge, "ana routine marta", /* Week: 9. */
     "20 minutes; ana urges > rings marta; ana waits waiting marta unseen",
     "5 minutes > ana needs waiting marta unseen !unseen",
     "marta opens > ana waits waiting marta")
@@ -402,7 +404,7 @@ STORY(an_urgent_order_after_done, "ana routine marta",
     "marta finishes; marta urges; 5 minutes > marta needs done marta unseen !unseen",
     "ana opens > marta off done marta")
 
-STORY(three_people_on_a_page, "ana routine marta",
+STORY(three_people_on_a_page, "ana routine marta", /* Week: 24. */
     "ana adds cal; cal opens; marta finishes-with-text > rings ana cal",
     "cal thanks > cal off done marta; marta off done marta; ana needs done marta",
     "ana writes > rings marta; cal off waiting marta")
@@ -414,12 +416,12 @@ STORY(each_taker_has_to_see_a_text, "ana stat marta",
 
 /* Rule 3: nobody is relieved until the new person has the page. */
 
-STORY(not_my_patient, "ana routine marta",
+STORY(not_my_patient, "ana routine marta", /* Week: 18. */
     "marta forwards ben > rings ben; ana waits waiting ben; marta waits waiting ben; ben needs waiting ben",
     "ben opens > marta waits waiting ben",
     "ben writes > rings ana; marta off answered ben; ana needs answered ben")
 
-STORY(cannot_and_somebody_else, "ana routine marta",
+STORY(cannot_and_somebody_else, "ana routine marta", /* Week: 18. */
     "marta declines > rings ana; ana needs declined marta !declined; marta off declined marta",
     "ana writes > rings marta",
     "ana asks-instead ben > rings ben; ana waits waiting ben unseen",
@@ -436,7 +438,7 @@ STORY(a_hand_over_that_nobody_takes_comes_back, "ana urgent %medicine",
     "1 minutes > ana needs not-taken-over ben !gone !not-taken-over",
     "ben takes > ana waits taken ben; marta off taken ben; ben needs taken ben")
 
-STORY(an_answered_page_that_is_handed_over_stays_answered, "ana routine %medicine",
+STORY(an_answered_page_that_is_handed_over_stays_answered, "ana routine %medicine", /* Week: 10. */
     "marta writes; ana opens; marta hands-over ben; ben holds; marta leaves",
     "ben takes > ana needs answered marta; marta off answered marta; settled",
     "12 hours > ana off done; ben off done")
@@ -451,7 +453,7 @@ STORY(the_successor_waits_for_an_unseen_order, "ana routine %medicine",
     "ben finishes; ana leaves > ben needs gone ana unseen !gone",
     "ana opens > ben off done ben")
 
-STORY(the_next_nurse_gets_the_answer, "ana routine marta",
+STORY(the_next_nurse_gets_the_answer, "ana routine marta", /* Week: 11. */
     "ana hands-over cal; ana leaves; cal takes > ana off waiting marta; cal waits waiting marta",
     "marta finishes-with-text > rings cal; marta waits done marta unseen",
     "cal thanks > cal off done marta; marta off done marta; ana off done marta")
@@ -474,13 +476,13 @@ STORY(a_result_that_is_handed_over_leaves_no_asker, "lab stat %medicine",
 
 /* Rule 4: work does not rest with somebody who has gone. */
 
-STORY(the_nurse_goes_home_before_the_answer, "ana routine marta",
+STORY(the_nurse_goes_home_before_the_answer, "ana routine marta", /* Week: 11. */
     "ana leaves > marta needs waiting marta",
     "marta finishes-with-text > marta needs gone ana unseen !gone",
     "marta tells-instead cal > rings cal; marta waits done marta unseen",
     "cal takes > ana off done marta; marta off done marta; cal needs done marta")
 
-STORY(the_doctor_goes_home_before_the_answer, "ana routine marta",
+STORY(the_doctor_goes_home_before_the_answer, "ana routine marta", /* Week: 23. */
     "marta opens; marta leaves > ana needs gone marta !gone",
     "marta returns > ana waits waiting marta")
 
@@ -495,7 +497,7 @@ STORY(a_former_holder_learns_that_her_late_order_reaches_nobody, "ana routine %m
     "ben holds; ben finishes; ana leaves",
     "marta writes > marta needs gone ana unseen !gone")
 
-STORY(a_role_changes_hands_at_each_step, "ana routine %medicine",
+STORY(a_role_changes_hands_at_each_step, "ana routine %medicine", /* Week: 10. */
     "marta opens; ben holds > marta off waiting ben; ben needs waiting ben",
     "ben writes; ines holds > ines off answered ben",
     "ana writes > rings ines; ben off waiting ines",
@@ -508,12 +510,12 @@ STORY(an_open_stat_is_handed_over_with_its_role, "ana stat %medicine",
 
 /* Rule 5: an urgent page climbs until it is taken. */
 
-STORY(the_doctor_sleeps, "ana urgent %medicine",
+STORY(the_doctor_sleeps, "ana urgent %medicine", /* Week: 14. */
     "4 minutes > ana waits waiting marta",
     "1 minutes; ben covers > ana needs overdue ben !overdue",
     "ben takes > ana waits taken ben; marta off taken ben")
 
-STORY(busy_stops_nothing, "ana urgent marta",
+STORY(busy_stops_nothing, "ana urgent marta", /* Week: 12. */
     "marta writes; ana opens; 5 minutes > ana needs overdue marta !overdue",
     "marta declines > ana needs declined marta !declined")
 
@@ -521,14 +523,14 @@ STORY(without_the_policy_opening_is_enough, "ana urgent-unclimbing marta",
     "5 minutes > ana needs overdue marta !overdue",
     "marta opens > ana waits waiting marta; marta needs waiting marta")
 
-STORY(a_stat_is_taken_thanked_for_and_finished, "ana stat %medicine",
+STORY(a_stat_is_taken_thanked_for_and_finished, "ana stat %medicine", /* Week: 13. */
     "ana escalates > ana needs overdue marta !overdue",
     "marta acknowledges; marta takes; ana thanks; 1 hours > rings nobody; ana waits taken marta",
     "marta finishes > ana off done marta; marta off done marta")
 
 /* Teams. */
 
-STORY(one_pharmacist_takes_the_page, "ana routine #pharmacy",
+STORY(one_pharmacist_takes_the_page, "ana routine #pharmacy", /* Week: 24. */
     "ben writes; ana opens > marta needs waiting #pharmacy; unsettled",
     "marta takes > ana needs taken marta; ben off taken marta; ines off taken marta",
     "marta finishes; ana writes > rings marta")
@@ -543,7 +545,7 @@ STORY(a_team_declines_only_with_its_last_member, "ana routine #pharmacy",
 
 /* Acts that cross. */
 
-STORY(done_crosses_a_worse_pressure, "ana routine marta",
+STORY(done_crosses_a_worse_pressure, "ana routine marta", /* Week: 20. */
     "marta takes; marta offline; ana urges",
     "marta finishes-with-text > overtaken; rings ana; marta needs taken marta unseen")
 
@@ -573,9 +575,9 @@ STORY(the_second_arrival_of_a_refusal_changes_nothing, "ana stat marta",
 STORY(a_late_refusal_does_not_undo_the_answer, "ana stat marta",
     "ben covers; ben finishes-with-text; marta refuses > ana needs done ben")
 
-/* Recalls. */
+/* Recalls, and unusual forwards. */
 
-STORY(a_recalled_answer_is_no_answer, "ana routine %medicine",
+STORY(a_recalled_answer_is_no_answer, "ana routine %medicine", /* Week: 16. */
     "marta writes; marta recalls > ana waits waiting marta; unsettled",
     "ben holds > ben needs waiting ben")
 
@@ -587,5 +589,18 @@ STORY(a_recalled_forward_gives_the_page_back, "ana urgent marta",
 
 STORY(a_recalled_forward_leaves_its_reader_what_she_had, "ana routine marta",
     "ana asks-instead marta; ana recalls > marta needs waiting marta")
+
+STORY(a_recalled_forward_leaves_the_page_answered, "ana routine marta",
+    "marta finishes; ana asks-instead ben; ana recalls > ana waits done marta",
+    "ana writes > rings marta")
+
+STORY(a_colleague_who_is_asked_to_answer_leaves_the_sender_as_asker, "ana routine marta",
+    "ana hands-over cal; cal takes; cal finishes; marta forwards cal > ana waits waiting cal")
+
+STORY(the_only_answerer_cannot_become_an_asker, "ana routine marta",
+    "marta declines; ana hands-over marta > overtaken; ana needs declined marta !declined")
+
+STORY(a_remark_on_a_forwarded_result_does_not_take_it_back, "lab routine marta",
+    "marta opens; marta forwards ben; marta writes > rings ben; ben needs waiting ben")
 
 /* clang-format on */
