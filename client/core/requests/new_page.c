@@ -19,7 +19,7 @@
 #include "proto/address.h"
 #include "proto/group_id.h"
 
-#define UTC_OFFSET_MAX_S (18 * 3600)
+#define UTC_OFFSET_MAX_S (INT64_C(18) * 3600)
 #define TIME_SIZE 32U
 
 static int level_check(struct wp_core *core, struct wp_request *request, const char *action)
