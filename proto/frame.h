@@ -153,7 +153,8 @@ enum wp_frame_type {
     X(MAILBOX_KEY, 72, command_mailbox_key) \
     X(HISTORY_TRIM, 73, command_history_trim) \
     X(SHIFT_END, 74, command_shift_end) \
-    X(USER_UNBAR, 75, command_user_unbar)
+    X(USER_UNBAR, 75, command_user_unbar) \
+    X(ACT, 76, command_act)
 
 enum wp_command_type {
 #define X(name, number, message) WP_COMMAND_##name = number,

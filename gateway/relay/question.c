@@ -75,6 +75,15 @@ static const char *link_subject(const ProtobufCMessage *question)
     return home_subject(page->address);
 }
 
+static const char *act_subject(const ProtobufCMessage *question)
+{
+    const Wp__PageAsk *page = ((const Wp__ActAsk *)question)->page;
+    if (!page) {
+        return NULL;
+    }
+    return home_subject(page->address);
+}
+
 static const char *role_subject(const ProtobufCMessage *question)
 {
     return ((const Wp__RoleAsk *)question)->role;
@@ -131,6 +140,7 @@ static const struct method {
     {"forward", &wp__forward_ask__descriptor, forward_subject},
     {"page", &wp__page_ask__descriptor, page_subject},
     {"link", &wp__link_ask__descriptor, link_subject},
+    {"act", &wp__act_ask__descriptor, act_subject},
     {"recall", &wp__recall_ask__descriptor, recall_subject},
     {"close", &wp__recall_ask__descriptor, recall_subject},
     {"duty", &wp__duty_ask__descriptor, NULL},
@@ -213,8 +223,8 @@ static int question_take(
     if (refusal) {
         return refusal;
     }
-    bool is_for_people = method->subject == forward_subject || method->subject == page_subject ||
-                         method->subject == link_subject;
+    bool has_message = method->subject == link_subject || method->subject == act_subject;
+    bool is_for_people = method->subject == forward_subject || method->subject == page_subject || has_message;
     if (is_for_people && !client->session.person) {
         return WP_E_DENIED;
     }
@@ -234,7 +244,7 @@ static int question_take(
         .device = client->session.device,
         .method = method->name,
         .question = effect->ask.question,
-        .is_large = method->subject == link_subject,
+        .is_large = has_message,
         .correlation = effect->ask.correlation};
     int error = wp_asks_add(gateway->asks, &asked, turn->now_ms);
     client->ask_count += error == WP_OK;

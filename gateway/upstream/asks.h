@@ -12,7 +12,7 @@
 
 #define WP_ASKS_MAX 8192u
 #define WP_ASK_QUESTION_MAX (16u * 1024)
-#define WP_ASK_LINK_MAX (512u * 1024) /* The RPC "link" carries a message, which may have a photo. */
+#define WP_ASK_LINK_MAX (512u * 1024) /* The RPCs "link" and "act" carry messages, which may have photos. */
 #define WP_ASK_CORRELATION_MAX 64u
 #define WP_ASK_WAIT_MS 5000u /* then the device asks again by itself */
 #define WP_ASK_RETRY_MS 100u /* pause after a shard that could not answer */

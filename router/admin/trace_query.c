@@ -84,6 +84,16 @@ static const struct {
     [WP_STEP_OWNER] = {"also-acknowledged", "it, or a page that it replaces, was also acknowledged by", true},
 };
 
+/* Likewise for acts. An opening and a forward have steps of their own, and a text is shown as a link. */
+static const struct {
+    const char *name, *text;
+} acts_shown[WP_ACT_KINDS] = {
+    [WP_ACT_TAKE] = {"taken", "taken by"},
+    [WP_ACT_DECLINE] = {"cannot-take", "cannot be taken by"},
+    [WP_ACT_DONE] = {"done", "marked as done by"},
+    [WP_ACT_THANK] = {"thanked", "thanks given by"},
+};
+
 #define STATE_COUNT (sizeof states / sizeof states[0])
 
 static bool name_read(const char *text, char ret_name[WP_ADDRESS_SIZE])
@@ -298,6 +308,9 @@ static bool is_step_shown(const struct wp_page *page, const struct wp_step *step
     if (step->kind == WP_STEP_RING) {
         return true;
     }
+    if (step->kind == WP_STEP_ACT) {
+        return acts_shown[step->act.kind].name != NULL;
+    }
     if (!steps_shown[step->kind].name || (steps_shown[step->kind].at_home && !page->is_home)) {
         return false;
     }
@@ -369,6 +382,10 @@ static json_t *step_pack(const struct wp_page *page, const struct wp_step *step)
         [WP_BY_DELIVERY] = "delivery", [WP_BY_COVER] = "cover", [WP_BY_RECIPIENT] = "recipient"};
     if (step->kind == WP_STEP_RING) {
         return ring_pack(step);
+    }
+    if (step->kind == WP_STEP_ACT) {
+        return json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
+            acts_shown[step->act.kind].name, "text", acts_shown[step->act.kind].text, "name", step->name);
     }
     const char *name = step->name;
     if (!name[0]) {

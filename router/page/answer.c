@@ -177,6 +177,9 @@ static int reader_answer_handle(struct wp_page_run *run, struct wp_page_answer a
         return WP_OK; /* They answer under the ID of the resend. */
     }
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_CONFIRM}));
+    if (!wp_page_is_stat(page) && answer.kind != WP_ANSWER_UNOPENED) {
+        WP_TRY(wp_page_leave(run, answer.person));
+    }
     if (answer.kind == WP_ANSWER_DECLINE) {
         WP_TRY(wp_page_forwards_decline(run, answer.person));
         if (!wp_page_is_climbing(page) || wp_party_find(&page->parties, answer.person)->declined) {
@@ -223,6 +226,9 @@ int wp_page_on_resend_answered(struct wp_page_run *run, const struct wp_page_eve
 int wp_page_on_close(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
+    if (event->close.sender && page->is_home && !wp_page_is_stat(page)) {
+        WP_TRY(wp_page_leave(run, event->close.sender));
+    }
     if (event->close.sender && page->is_home && page->head.awaits_opening && !wp_page_not_yet_queued(page)) {
         return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
     }

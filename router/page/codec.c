@@ -3,7 +3,7 @@
  * forwards a result to Dee, the rules see `forwarder`, but the stored Step has "omar" in `device`.
  *
  * 1. The meaning of `value` depends on the kind of step, as the table `kinds` says.
- * 2. `device` also carries a forwarder, a ring's cause, and a call's `missed`.
+ * 2. `device` also carries a forwarder, a ring's cause, an act's target, and a call's `missed`.
  * 3. `round` also carries `inherits_alarm`. For a STAT, `as_notice` carries `unreached`.
  * 4. A signal is a stored Step too. In a signal, COVER and the kinds of `people_signals` stand for calls, and
  *    HELD only brings the text. */
@@ -40,7 +40,8 @@ enum value {
     FORWARD_END,
     LINK,
     ROLE,
-    READER
+    READER,
+    ACT
 };
 
 static const struct {
@@ -116,6 +117,8 @@ static const struct {
     [WP_STEP_ROLE_BOUND] = {STORED(ROLE_BOUND), ROLE},
     [WP_STEP_EXHAUSTED] = {STORED(EXHAUSTED), NONE},
     [WP_STEP_TEXT_MISSING] = {STORED(TEXT_MISSING), JOIN},
+    [WP_STEP_ACT] = {STORED(ACT), ACT},
+    [WP_STEP_FOLLOW_ENDED] = {STORED(FOLLOW_ENDED), NONE},
     [WP_STEP_OVERDUE] = {STORED(OVERDUE), NONE},
     [WP_STEP_ACKNOWLEDGED] = {STORED(ACKNOWLEDGED), ACK},
     [WP_STEP_CLOSED] = {STORED(CLOSED), NONE},
@@ -232,6 +235,35 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
     return true;
 }
 
+/* Where each member of an act begins in `value`. The kind is in the lowest bits. */
+enum { MANNER_BIT = 5, PASSING_BIT = 8, HAND_OVER_BIT = 10, LAST_BIT = 11, DEADLINE_BIT = 12 };
+
+static uint32_t act_encode(const struct wp_step *step)
+{
+    return (uint32_t)step->act.kind | (uint32_t)step->act.manner << MANNER_BIT |
+           (uint32_t)step->act.passing << PASSING_BIT | (uint32_t)step->act.is_hand_over << HAND_OVER_BIT |
+           (uint32_t)step->act.is_last << LAST_BIT | (uint32_t)step->act.deadline_s << DEADLINE_BIT;
+}
+
+static bool act_decode(const Wp__Step *stored, struct wp_step *step)
+{
+    uint32_t value = (uint32_t)stored->value, kind = value & 31, manner = value >> MANNER_BIT & 7;
+    bool may_have_text = kind > WP_ACT_OPEN && kind < WP_ACT_HIDE;
+    if (kind >= WP_ACT_KINDS || manner >= WP_MANNERS || (manner != WP_MANNER_NO_TEXT && !may_have_text) ||
+        (kind != WP_ACT_TIME && !wp_address_valid(stored->name)) ||
+        (kind == WP_ACT_FORWARD && (!stored->device[0] || manner == WP_MANNER_NO_TEXT))) {
+        return false;
+    }
+    step->act.kind = (enum wp_act_kind)kind;
+    step->act.manner = (enum wp_manner)manner;
+    step->act.passing = value >> PASSING_BIT & 3;
+    step->act.is_hand_over = value >> HAND_OVER_BIT & 1;
+    step->act.is_last = value >> LAST_BIT & 1;
+    step->act.deadline_s = value >> DEADLINE_BIT & ((1U << WP_STEP_DEADLINE_BITS) - 1);
+    step->seen = stored->seen;
+    return true;
+}
+
 static int32_t value_encode(const struct wp_step *step)
 {
     switch (kinds[step->kind].value) {
@@ -277,6 +309,8 @@ static int32_t value_encode(const struct wp_step *step)
         return (int32_t)step->role.generation;
     case READER:
         return step->reader.of_earlier_report;
+    case ACT:
+        return (int32_t)act_encode(step);
     default:
         return 0;
     }
@@ -353,6 +387,8 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
     case READER:
         step->reader.of_earlier_report = value != 0;
         return true;
+    case ACT:
+        return act_decode(stored, step);
     default:
         return true;
     }
@@ -378,6 +414,8 @@ Wp__Step wp_step_encode(const struct wp_step *step)
         stored.device = wp_lend_text(step->ring_cause);
     } else if (step->kind == WP_STEP_INHERITED) {
         stored.round = step->inherits_alarm;
+    } else if (step->kind == WP_STEP_ACT) {
+        stored.seen = step->seen;
     }
     return stored;
 }
@@ -425,7 +463,8 @@ static bool device_valid(const Wp__Step *stored)
 static bool fields_valid(const Wp__Step *stored)
 {
     return stored && stored->round <= UINT8_MAX && stored->shard <= UINT16_MAX &&
-           stored->reason < WP_CALL_REASONS && (!stored->name[0] || wp_address_well_formed(stored->name)) &&
+           stored->reason < WP_CALL_REASONS && (uint32_t)stored->copy_lane < WP__LANE__STAT &&
+           (!stored->name[0] || wp_address_well_formed(stored->name)) &&
            (!stored->device[0] || device_valid(stored));
 }
 
@@ -481,6 +520,9 @@ static Wp__Step call_encode(Wp__Step__Kind kind, const struct wp_page_call *call
     stored.reason = call->reason;
     stored.wakes = call->wakes;
     stored.keeps_text = call->keeps_text;
+    stored.copy_lane = (Wp__Lane)call->copy.lane;
+    stored.has_receipts = call->copy.has_receipts;
+    stored.is_enclosure = call->copy.is_enclosure;
     return stored;
 }
 
@@ -534,7 +576,8 @@ static bool event_decode(const Wp__TraceSignal *signal, Wp__Lane lane, struct wp
         .missed = stored->device,
         .reason = (uint8_t)stored->reason,
         .wakes = stored->wakes,
-        .keeps_text = stored->keeps_text};
+        .keeps_text = stored->keeps_text,
+        .copy = {(uint8_t)stored->copy_lane, stored->has_receipts, stored->is_enclosure}};
     if (stored->kind == STORED(HELD)) {
         event->kind = WP_ON_TEXT;
         return true;

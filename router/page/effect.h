@@ -31,12 +31,14 @@ enum wp_page_effect_kind {
     WP_DO_PASS_READERS, /* readers: give that page WP_ON_READERS for the people of wp_page_reader_since, and
                            WP_ON_OWNERS for those of wp_page_owner_since. */
 
-    WP_DO_LINK_KEEP,  /* link: keep the event's message under this number. */
-    WP_DO_LINK_SEND,  /* link: give the event, with the message of this number, to its person's shard. For a
-                         later report, give the event to that report's home. */
-    WP_DO_LINK_QUEUE, /* link: queue the event's message for its person or, if recalled, withdraw it. */
-    WP_DO_LINK_WARN,  /* link: tell the sender that the event's `party` has not opened this message. */
-    WP_DO_INFORM,     /* inform */
+    WP_DO_LINK_KEEP,   /* link: keep the event's message under this number. */
+    WP_DO_LINK_SEND,   /* link: give the event, with the message of this number, to its person's shard. For a
+                          later report, give the event to that report's home. */
+    WP_DO_LINK_QUEUE,  /* link: queue the event's message for its person or, if recalled, withdraw it. */
+    WP_DO_LINK_WARN,   /* link: tell the sender that the event's `party` has not opened this message. */
+    WP_DO_LINK_REFUSE, /* link: tell the writer of the event's message that its person cannot get it. */
+    WP_DO_RECIPIENT,   /* recipient: the writer of the act's text gets receipts for this person. */
+    WP_DO_INFORM,      /* inform */
 
     WP_DO_NOTICE_OPEN,  /* notice */
     WP_DO_NOTICE_OFFER, /* event: raise with `has_text`, and with the mailbox's `refusal` if none is set. */
@@ -98,7 +100,9 @@ struct wp_page_effect {
         struct {
             struct wp_page_event event;
             uint32_t number; /* The link's place in the list. */
+            int refusal;
         } link;
+        const char *recipient; /* Interned. */
         struct {
             const char *person;
             struct wp_page_call call;

@@ -23,6 +23,7 @@ enum wp_page_event_kind {
     WP_ON_LINK,            /* link: at the home, with `message`. */
     WP_ON_LINK_RECALLED,   /* link: at the home. */
     WP_ON_FORWARD,         /* forward */
+    WP_ON_ACT,             /* deed: at the home of a decided page, with its text in `message`. */
     WP_ON_CLOSE,           /* close */
     WP_ON_RECALL,          /* recall: at the home. */
     WP_ON_INHERIT,         /* inherit: at the home; the page replaces an unanswered page. */
@@ -98,6 +99,16 @@ struct wp_page_answer {
     enum wp_answer_rank rank;
 };
 
+/* A person's act, and what comes with it. */
+struct wp_page_deed {
+    struct wp_page_act act;
+    const char *device;
+    struct wp_page_people sent_to;    /* Addresses that the writer has served. */
+    const Wp__RecordLink *enclosures; /* For the act's newcomer. */
+    size_t enclosure_count;
+    uint64_t enclosed; /* A bit for each link that is among them. */
+};
+
 struct wp_page_event {
     enum wp_page_event_kind kind;
     bool from_peer;             /* The event is a signal from another shard. */
@@ -122,6 +133,7 @@ struct wp_page_event {
             int error; /* WP_OK: the copy expired. */
         } lost;
         struct wp_page_answer answer;
+        const struct wp_page_deed *deed;
         struct {
             const char *by, *to;
             bool undone;

@@ -7,20 +7,22 @@
  *    a list, that is all, and the page needs an alert key.
  * 3. The reader has no turn, so a forward never postpones an escalation.
  * 4. A forward is owed until the reader takes or declines it, or the STAT that was open ends. At the deadline
- *    it returns to the forwarder. If the forwarder has no device, the page's address is told. */
+ *    it returns to the forwarder. If the forwarder has no device, the page's address is told.
+ * 5. On a decided page, a forward is owed for as long as the status waits for it, and the status tells the
+ *    forwarder. A forward that is no act makes the page homeless. */
 #include "router/page/forward.h"
 
+#include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/arrival.h"
+#include "router/page/decision.h"
 #include "router/page/home.h"
 #include "router/page/inform.h"
 #include "router/page/link.h"
 #include "router/page/outcome.h"
 #include "router/page/people.h"
-
-#define FORWARDS_MAX 32U /* On each shard. Any further reader hears only from the forwarder's device. */
 
 static int step_send(struct wp_page_run *run, const char *address, struct wp_step step)
 {
@@ -59,24 +61,36 @@ static uint32_t deadline_s(const struct wp_page_run *run)
     return seconds;
 }
 
+int wp_page_forward_begin(
+    struct wp_page_run *run, const char *reader, const char *forwarder, uint32_t seconds)
+{
+    const struct wp_page_list *list = &run->page->list;
+    if (wp_page_list_forward_owed(list, reader, forwarder)) {
+        return WP_OK;
+    }
+    const struct wp_step owed = {
+        WP_STEP_FORWARD_OWED, .name = reader, .forwarder = forwarder, .start.deadline_s = seconds};
+    WP_TRY(wp_page_record(run, owed));
+    WP_TRY(reader_register(run, reader, forwarder, false));
+    if (list->forwards[list->forward_count - 1].is_silent) {
+        return WP_OK;
+    }
+    if (is_here(run, reader)) {
+        return wp_page_raise(run, (struct wp_page_event){WP_ON_FORWARD_TURN, .step = owed});
+    }
+    return step_send(run, reader, owed);
+}
+
 /* `brought` has a bit for each link that the forwarder has passed on. */
-static int forward_begin(struct wp_page_run *run, const char *reader, const char *forwarder, uint64_t brought)
+static int forward_add(struct wp_page_run *run, const char *reader, const char *forwarder, uint64_t brought)
 {
     const struct wp_page *page = run->page;
-    if (wp_page_list_forward_owed(&page->list, reader, forwarder) ||
-        page->list.forward_count >= FORWARDS_MAX) {
+    WP_TRY(wp_page_leave(run, forwarder));
+    if (page->list.forward_count >= WP_PAGE_FORWARDS_MAX) {
         return WP_OK;
     }
     bool was_listed = wp_page_is_listed(page, run->world, wp_page_list_find(&page->list, reader));
-    const struct wp_step owed = {
-        WP_STEP_FORWARD_OWED, .name = reader, .forwarder = forwarder, .start.deadline_s = deadline_s(run)};
-    WP_TRY(wp_page_record(run, owed));
-    WP_TRY(reader_register(run, reader, forwarder, false));
-    if (is_here(run, reader)) {
-        WP_TRY(wp_page_raise(run, (struct wp_page_event){WP_ON_FORWARD_TURN, .step = owed}));
-    } else {
-        WP_TRY(step_send(run, reader, owed));
-    }
+    WP_TRY(wp_page_forward_begin(run, reader, forwarder, deadline_s(run)));
     if (was_listed) {
         return WP_OK;
     }
@@ -110,7 +124,7 @@ int wp_page_on_forward(struct wp_page_run *run, const struct wp_page_event *even
         return step_send(run, page->head.address, end_step(reader, forwarder, WP_FORWARD_UNDONE));
     }
     if (page->is_home) {
-        return forward_begin(run, reader, forwarder, event->forward.brought);
+        return forward_add(run, reader, forwarder, event->forward.brought);
     }
     return step_send(run, page->head.address,
         (struct wp_step){WP_STEP_FORWARD_OWED, .name = reader, .forwarder = forwarder});
@@ -145,7 +159,7 @@ int wp_page_on_forwarded(struct wp_page_run *run, const struct wp_page_event *ev
     }
     const struct wp_page_user user = wp_page_user_find(run, step->name);
     if (stands || step->forward.undone || wp_page_user_check(&user, run->world->now_ms) ||
-        forwards_count(&page->parties) >= FORWARDS_MAX) {
+        forwards_count(&page->parties) >= WP_PAGE_FORWARDS_MAX) {
         return WP_OK;
     }
     if (!page->is_home && !WP_BUG_IS(FORWARD_NOT_JOINED)) {
@@ -174,7 +188,7 @@ int wp_page_on_forward_turn(struct wp_page_run *run, const struct wp_page_event 
 int wp_page_on_forward_owed(struct wp_page_run *run, const struct wp_page_event *event)
 {
     if (run->page->is_home) {
-        return forward_begin(run, event->step.name, event->step.forwarder, 0);
+        return forward_add(run, event->step.name, event->step.forwarder, 0);
     }
     WP_TRY(wp_page_record(run, event->step));
     return wp_page_on_forward_turn(run, event);
@@ -191,17 +205,18 @@ static bool is_sender_warned(const struct wp_page *page)
 static int forward_return(struct wp_page_run *run, struct wp_step end)
 {
     const struct wp_page *page = run->page;
-    bool is_late = end.forward_end.reason == WP_FORWARD_LATE;
-    if (is_late) {
+    bool is_late = end.forward_end.reason == WP_FORWARD_LATE, has_status = wp_page_is_decided(page);
+    if (is_late && !has_status) {
         WP_TRY(wp_page_receipt(run, end.forwarder, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK));
     }
     if (wp_page_is_sender(page, end.forwarder)) {
-        if (!is_late && is_sender_warned(page)) { /* The Take of somebody who was added after the deadline. */
+        /* This may be the Take of somebody who was added after the deadline. */
+        if (!is_late && !has_status && is_sender_warned(page)) {
             return wp_page_reader_warn(run, end.name);
         }
         return WP_OK;
     }
-    if (is_late && !page->head.from_system) {
+    if (is_late && !has_status && !page->head.from_system) {
         WP_TRY(wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__RETURNED, end.name, WP_OK));
     }
     if (wp_page_is_open_stat(page)) {
@@ -228,6 +243,9 @@ static int forward_end(struct wp_page_run *run, struct wp_step end)
     case WP_FORWARD_OVERTAKEN:
         if (run->page->state == WP_PAGE_RECALLED) {
             return WP_OK; /* The reader's shard has said so. */
+        }
+        if (wp_page_open(run->page->state)) {
+            return WP_OK; /* The status has ended the forward, and tells the reader. */
         }
         return wp_page_outcome_notify(run, end.name);
     default:
@@ -280,6 +298,23 @@ int wp_page_forwards_decline(struct wp_page_run *run, const char *reader)
     return WP_OK;
 }
 
+/* Why the status no longer waits for the forward. */
+static enum wp_forward_end decided_reason(const struct wp_page *page, const struct wp_forward *forward)
+{
+    const struct wp_page_part *reader = wp_part_find(&page->status, forward->reader);
+    WP_ASSERT(reader);
+    if (wp_part_is_pending(reader) && reader->is_late) {
+        return WP_FORWARD_LATE;
+    }
+    if (reader->state == WP_PART_DECLINED) {
+        return WP_FORWARD_DECLINED;
+    }
+    if (reader->state == WP_PART_RELIEVED) {
+        return WP_FORWARD_OVERTAKEN;
+    }
+    return WP_FORWARD_TAKEN;
+}
+
 int wp_page_forwards_review(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
@@ -289,7 +324,9 @@ int wp_page_forwards_review(struct wp_page_run *run)
             continue;
         }
         enum wp_forward_end reason = WP_FORWARD_LATE;
-        if (forward->is_taken || WP_BUG_IS(FORWARD_NEVER_RETURNS)) {
+        if (wp_page_is_decided(page)) {
+            reason = decided_reason(page, forward);
+        } else if (forward->is_taken || WP_BUG_IS(FORWARD_NEVER_RETURNS)) {
             reason = WP_FORWARD_TAKEN;
         } else if (wp_page_has_overtaken(page, forward)) {
             reason = WP_FORWARD_OVERTAKEN;

@@ -10,6 +10,9 @@ wp_page_handler wp_page_on_forward, wp_page_on_forward_turn;
 wp_page_handler wp_page_on_forwarded, wp_page_on_forward_owed, wp_page_on_forward_ended,
     wp_page_on_forward_returned;
 
+/* At the home, lists the reader, who has so many seconds to take the page. The list must have room. */
+int wp_page_forward_begin(
+    struct wp_page_run *run, const char *reader, const char *forwarder, uint32_t seconds);
 /* The reader, who is on this shard, cannot take the forwards that are owed. */
 int wp_page_forwards_decline(struct wp_page_run *run, const char *reader);
 /* At the home, ends one forward that is due. */

@@ -60,6 +60,21 @@ static int refusal_record(struct wp_page_run *run, const struct wp_page_event *e
                                    .round = event->turn.call.round, .refusal.error = refusal});
 }
 
+/* A page that somebody has opened has ended and gets no reviews, but its status may still ask a new holder.
+ */
+static int opened_page_give(struct wp_page_run *run, const char *person)
+{
+    const struct wp_page_head *head = &run->page->head;
+    bool has_device = wp_page_user_find(run, person).device != NULL;
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_ADDED, .name = person}));
+    WP_TRY(wp_page_notice_offer(run, WP_NOTICE_ROLE, WP_ON_NOTICE_OFFERED, (struct wp_page_call){0}, person));
+    if (!has_device || run->world->view->has_key_part(run->world->context, person)) {
+        return WP_OK;
+    }
+    const struct wp_step request = {WP_STEP_LINK_WANTED, .name = person, .forwarder = head->sender};
+    return wp_page_send(run, head->address, (struct wp_page_event){WP_ON_STEP, .step = request}, false);
+}
+
 int wp_page_on_message_turn(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -71,6 +86,10 @@ int wp_page_on_message_turn(struct wp_page_run *run, const struct wp_page_event 
     int refusal = wp_page_user_check(&user, event->turn.call.named_ms);
     if (refusal) {
         return refusal_record(run, event, refusal);
+    }
+    if (event->turn.call.as_notice && page->head.rules->decides && !page->head.from_system &&
+        page->state == WP_PAGE_ROUTED) {
+        return opened_page_give(run, person);
     }
     if (event->turn.call.as_notice) {
         return wp_page_party_add(run, person);

@@ -15,6 +15,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/arrival.h"
+#include "router/page/decision.h"
 #include "router/page/outcome.h"
 #include "router/page/people.h"
 
@@ -111,6 +112,10 @@ static int acknowledgement_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
     bool has_list = wp_page_has_list(page);
+    const struct wp_page_part *part = wp_part_find(&page->status, step.name);
+    if (wp_page_is_decided(page) && part && part->side == WP_SIDE_ASKER) {
+        return WP_OK; /* An asker's Take answers nothing. */
+    }
     if (!(page->head.alert_order || has_list) ||
         wp_page_transition_find(page->state, wp_page_trigger_of(&step))) {
         return wp_page_announce(run, step);
@@ -164,6 +169,16 @@ int wp_page_report(struct wp_page_run *run, struct wp_step step)
     default:
         return WP_OK;
     }
+}
+
+int wp_page_leave(struct wp_page_run *run, const char *person)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_step step = {WP_STEP_ACT, .name = person, .act.kind = WP_ACT_LEAVE};
+    if (!page->is_home && wp_page_can_be_decided(page)) {
+        return wp_page_report(run, step);
+    }
+    return record_if(run, wp_page_is_decided(page), step);
 }
 
 int wp_page_share(struct wp_page_run *run, struct wp_step step)

@@ -10,6 +10,8 @@ int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms);
 bool wp_page_is_first_report(const struct wp_step *report);
 /* Gives a step to the home, which may be this shard. */
 int wp_page_report(struct wp_page_run *run, struct wp_step step);
+/* Makes a decided page homeless, because of what the person has done or cannot do. It raises no event. */
+int wp_page_leave(struct wp_page_run *run, const char *person);
 /* Gives a step to the home, and also records the step on this shard. */
 int wp_page_share(struct wp_page_run *run, struct wp_step step);
 /* Shares a step, unless this shard has a step of that kind. */

@@ -10,7 +10,9 @@
  * 3. Somebody without a key part gets a notice, and the devices that may have the message are asked for it.
  * 4. A follow-up is owed like an urgent page, to whoever is responsible. Only its sender knows that they have
  *    finished, and then names the role's new holder.
- * 5. One later report earns nobody the next. That comes from the earlier page, while they are on its list. */
+ * 5. One later report earns nobody the next. That comes from the earlier page, while they are on its list.
+ * 6. On a decided page, acts bring the links (act.c), and the status has their deadlines. A person's link
+ * that is no act makes the page homeless. */
 #include "router/page/link.h"
 
 #include <sys/param.h>
@@ -19,6 +21,8 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/climb.h"
+#include "router/page/decision.h"
+#include "router/page/home.h"
 #include "router/page/inform.h"
 #include "router/page/people.h"
 
@@ -37,22 +41,26 @@ static bool has_responsible(const struct wp_page_list *list)
     return false;
 }
 
-static bool is_woken(const struct wp_page *page, const char *person)
+static bool is_woken(const struct wp_page *page, uint32_t number, const char *person)
 {
     const struct wp_page_list *list = &page->list;
+    const struct wp_page_text *text = wp_page_link_text(page, number);
+    if (text && wp_page_is_decided(page)) {
+        const struct wp_page_part *part = wp_part_of(&page->status, person);
+        return !text->is_seen && part && part->side != text->side && wp_part_is_open(part);
+    }
     const struct wp_forward *forward = wp_page_list_forward(list, person);
     return wp_page_is_sender(page, person) || !has_responsible(list) || (forward && !forward->is_taken) ||
            wp_page_list_find(list, person)->is_responsible;
 }
 
-static int link_send(struct wp_page_run *run, uint32_t number, const char *person, uint64_t since_ms)
+static int copy_send(struct wp_page_run *run, uint32_t number, const char *person, struct wp_page_call call)
 {
     const struct wp_page *page = run->page;
     if (strcmp(page->list.links[number].writer, person) == 0) {
         return WP_OK;
     }
-    const struct wp_page_call call = {
-        .address = page->head.address, .named_ms = since_ms, .wakes = is_woken(page, person)};
+    call.address = page->head.address;
     struct wp_page_event event = {WP_ON_LINK_COPY, .people = {call, wp_page_people_one(person)}};
     if (is_report(page, page->list.links[number].writer)) {
         if (!wp_page_is_listed_directly(page, run->world, wp_page_list_find(&page->list, person))) {
@@ -65,7 +73,16 @@ static int link_send(struct wp_page_run *run, uint32_t number, const char *perso
     return wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_SEND, .link = {event, number}});
 }
 
-static bool was_sent_to(const struct wp_page_run *run, struct wp_page_people sent_to, const char *person)
+static int link_send(struct wp_page_run *run, uint32_t number, const char *person, uint64_t since_ms)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_page_call call = {.named_ms = since_ms,
+        .wakes = is_woken(page, number, person),
+        .copy.has_receipts = page->list.links[number].is_recalled && wp_page_link_text(page, number)};
+    return copy_send(run, number, person, call);
+}
+
+bool wp_page_was_sent_to(const struct wp_page_run *run, struct wp_page_people sent_to, const char *person)
 {
     for (size_t i = 0; i < sent_to.count; i++) {
         const char *address = wp_page_people_names(&sent_to)[i];
@@ -83,13 +100,13 @@ static bool was_sent_to(const struct wp_page_run *run, struct wp_page_people sen
 static int link_spread(struct wp_page_run *run, uint32_t number, struct wp_page_people sent_to)
 {
     const struct wp_page *page = run->page;
-    if (!page->head.from_system && !was_sent_to(run, sent_to, page->head.sender)) {
+    if (!page->head.from_system && !wp_page_was_sent_to(run, sent_to, page->head.sender)) {
         WP_TRY(link_send(run, number, page->head.sender, page->head.time_ms));
     }
     for (uint32_t i = 0; i < page->list.count; i++) {
         const struct wp_listed *listed = &page->list.people[i];
         bool is_listed = wp_page_is_listed(page, run->world, listed) || WP_BUG_IS(LINK_LEAVES_LIST);
-        if (is_listed && !was_sent_to(run, sent_to, listed->name)) {
+        if (is_listed && !wp_page_was_sent_to(run, sent_to, listed->name)) {
             WP_TRY(link_send(run, number, listed->name, listed->since_ms));
         }
     }
@@ -111,11 +128,24 @@ int wp_page_links_send(struct wp_page_run *run, const char *person, uint64_t exc
     return WP_OK;
 }
 
+int wp_page_links_send_quietly(struct wp_page_run *run, const char *person, uint64_t except, Wp__Lane lane)
+{
+    const struct wp_page_list *list = &run->page->list;
+    const struct wp_page_call call = {
+        .named_ms = wp_page_list_find(list, person)->since_ms, .copy.lane = lane};
+    for (uint32_t i = 0; i < list->link_count; i++) {
+        if (!list->links[i].is_recalled && !(except >> i & 1)) {
+            WP_TRY(copy_send(run, i, person, call));
+        }
+    }
+    return WP_OK;
+}
+
 int wp_page_link_refusal(
     const struct wp_page *page, const struct wp_page_world *world, const struct wp_page_event *event)
 {
     bool is_recalled = page->state == WP_PAGE_RECALLED && page->outcome.recall.reason == WP_RECALL_PERSON;
-    if (is_recalled || !wp_page_admits(page, world, event->link.writer)) {
+    if (is_recalled || !wp_page_has_list(page) || !wp_page_admits(page, world, event->link.writer)) {
         return WP_E_NOT_FOUND;
     }
     if (page->list.link_count == WP_PAGE_LINKS_MAX) {
@@ -163,6 +193,9 @@ int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
     if (wp_page_link_refusal(page, run->world, event)) {
         return WP_OK;
     }
+    if (!is_report(page, event->link.writer)) {
+        WP_TRY(wp_page_leave(run, event->link.writer));
+    }
     uint32_t number = page->list.link_count;
     WP_TRY(wp_page_record(
         run, (struct wp_step){WP_STEP_LINKED, .name = event->link.writer, .link.tag = event->link.tag}));
@@ -181,6 +214,36 @@ int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
     return link_spread(run, number, event->link.sent_to);
 }
 
+/* Whom the link has forwarded a decided page to, or NULL. */
+static const char *note_reader(const struct wp_page *page, uint32_t number)
+{
+    const struct wp_page_text *text = wp_page_link_text(page, number);
+    if (!text || wp_manner_asks(text->manner) || !wp_page_is_decided(page)) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < page->status.part_count; i++) {
+        const struct wp_page_part *part = &page->status.parts[i];
+        if (part->turn == text->number && part->due_ms && strcmp(part->name, text->writer) != 0 &&
+            wp_part_is_open(part)) {
+            return part->name;
+        }
+    }
+    return NULL;
+}
+
+static int recall_record(struct wp_page_run *run, uint32_t number)
+{
+    const struct wp_link *link = &run->page->list.links[number];
+    const struct wp_step undone = {WP_STEP_FORWARD_ENDED, .name = note_reader(run->page, number),
+        .forwarder = link->writer, .forward_end.reason = WP_FORWARD_UNDONE};
+    WP_TRY(wp_page_record(
+        run, (struct wp_step){WP_STEP_LINK_RECALLED, .name = link->writer, .link.tag = link->tag}));
+    if (!undone.name) {
+        return WP_OK;
+    }
+    return wp_page_raise(run, (struct wp_page_event){WP_ON_STEP, .step = undone});
+}
+
 int wp_page_on_link_recalled(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page_list *list = &run->page->list;
@@ -190,8 +253,7 @@ int wp_page_on_link_recalled(struct wp_page_run *run, const struct wp_page_event
             strcmp(link->writer, event->link.writer) != 0) {
             continue;
         }
-        WP_TRY(wp_page_record(
-            run, (struct wp_step){WP_STEP_LINK_RECALLED, .name = link->writer, .link.tag = link->tag}));
+        WP_TRY(recall_record(run, i));
         /* Somebody who has left the list since may have the message too. */
         for (uint32_t k = 0; k < list->count; k++) {
             WP_TRY(link_send(run, i, list->people[k].name, list->people[k].since_ms));
@@ -212,13 +274,22 @@ int wp_page_on_link_copy(struct wp_page_run *run, const struct wp_page_event *ev
     }
     const char *person = wp_page_people_names(&event->people.list)[0];
     const struct wp_page_user user = wp_page_user_find(run, person);
-    if (user.kind != WP_PAGE_USER_PERSON || wp_page_user_check(&user, event->people.call.named_ms)) {
+    int refusal = wp_page_user_check(&user, event->people.call.named_ms);
+    if (!refusal && user.kind != WP_PAGE_USER_PERSON) {
+        refusal = WP_E_NO_DEVICE;
+    }
+    if (refusal && event->people.call.copy.has_receipts && !message->recalled) {
+        return wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_REFUSE, .link = {*event, 0, refusal}});
+    }
+    if (refusal) {
         return WP_OK;
     }
-    WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_QUEUE, .link.event = *event}));
+    struct wp_page_effect queue = {WP_DO_LINK_QUEUE, .link.event = *event};
     if (message->recalled || !user.device || run->world->view->opens(run->world->context, message, person)) {
-        return WP_OK;
+        return wp_page_emit(run, queue);
     }
+    queue.link.event.people.call.copy.has_receipts = false; /* The text follows as another message. */
+    WP_TRY(wp_page_emit(run, queue));
     const struct wp_step request = {WP_STEP_LINK_WANTED, .name = person, .forwarder = message->writer};
     return wp_page_send(
         run, run->page->head.address, (struct wp_page_event){WP_ON_STEP, .step = request}, false);
@@ -287,13 +358,42 @@ static const char *follow_up_missed_by(const struct wp_page *page, uint32_t numb
     return name;
 }
 
+/* The same for a decided page, whose follow-up is seen or late. */
+static const char *text_missed_by(const struct wp_page *page, uint32_t number)
+{
+    const struct wp_page_status *status = &page->status;
+    uint32_t index = wp_text_index(status, page->list.links[number].tag);
+    if (index == status->text_count || status->texts[index].is_seen || wp_page_status_is_escalating(status)) {
+        return NULL;
+    }
+    const struct wp_page_part *awaited = wp_text_awaited(status, index);
+    if (!awaited) {
+        return page->head.address;
+    }
+    return awaited->name;
+}
+
+static int decided_follow_up_end(struct wp_page_run *run, uint32_t number)
+{
+    const char *name = text_missed_by(run->page, number);
+    WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_FOLLOW_UP_DUE, .name = name,
+                                   .link.tag = run->page->list.links[number].tag}));
+    if (name) {
+        WP_TRY(wp_page_sender_check(run, name));
+    }
+    return wp_page_raise(run, (struct wp_page_event){.kind = WP_ON_TIME}); /* More may be due. */
+}
+
 int wp_page_follow_ups_review(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
     for (uint32_t i = 0; i < page->list.link_count; i++) {
         const struct wp_link *link = &page->list.links[i];
-        if (!link->due_ms || link->due_ms > run->world->now_ms) {
+        if (wp_page_follow_up_due_ms(page, i) > run->world->now_ms) {
             continue;
+        }
+        if (wp_page_is_decided(page)) {
+            return decided_follow_up_end(run, i);
         }
         const char *name = follow_up_missed_by(page, i);
         WP_TRY(wp_page_record(

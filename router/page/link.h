@@ -16,6 +16,10 @@ wp_page_handler wp_page_on_listed, wp_page_on_link_opened, wp_page_on_link_wante
 int wp_page_contacts_list(struct wp_page_run *run, const struct wp_page_event *event, uint32_t first);
 /* Sends a listed person the links so far, apart from those whose bit is set in `except`. */
 int wp_page_links_send(struct wp_page_run *run, const char *person, uint64_t except);
+/* The same without waking the person, and in this lane. */
+int wp_page_links_send_quietly(struct wp_page_run *run, const char *person, uint64_t except, Wp__Lane lane);
+/* Whether the person is at one of the addresses that a link's writer has served. */
+bool wp_page_was_sent_to(const struct wp_page_run *run, struct wp_page_people sent_to, const char *person);
 /* Warns the sender of each follow-up that is due and unopened. */
 int wp_page_follow_ups_review(struct wp_page_run *run);
 

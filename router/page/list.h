@@ -9,6 +9,8 @@
 #include "router/page/step.h"
 
 #define WP_PAGE_LINKS_MAX 64U
+#define WP_PAGE_FORWARDS_MAX                                                                                 \
+    32U /* On each shard. Any further reader hears only from the forwarder's device. */
 
 struct wp_listed {
     const char *name;      /* Interned. */
@@ -28,6 +30,7 @@ struct wp_forward {
     uint64_t time_ms, due_ms;
     bool is_owed, is_undone;
     bool is_taken;       /* By the reader, or by another reader of the same forwarder. */
+    bool is_silent;      /* It rings as no STAT: its reader is an asker, or a taken STAT is handed over. */
     bool was_escalating; /* The page was an open STAT when it was forwarded. */
 };
 
@@ -49,6 +52,7 @@ struct wp_page_list {
     bool is_opened;        /* Somebody has opened the page in their turn. */
     bool is_opened_later;  /* That turn was in a later round than the addressee's. */
     bool has_older_reader; /* Somebody is asked whose clients report no Take. */
+    bool has_members;      /* The members of the addressed team were listed when the page started. */
 };
 
 /* Applies a recorded step. `is_escalating`: the page is an open STAT. Returns WP_OK or WP_E_NOMEM. */
@@ -64,6 +68,11 @@ const struct wp_forward *wp_page_list_forward(const struct wp_page_list *list, c
 /* An owed forward to the person, by `forwarder` or with NULL by anybody; or NULL. */
 const struct wp_forward *wp_page_list_forward_owed(
     const struct wp_page_list *list, const char *reader, const char *forwarder);
+
+static inline bool wp_forward_rings(const struct wp_forward *forward)
+{
+    return forward->is_owed && !forward->is_taken && !forward->is_silent;
+}
 
 /* A number that grows whenever somebody comes onto the list. */
 static inline uint32_t wp_page_list_version(const struct wp_page_list *list)

@@ -6,7 +6,8 @@
  * 2. A new team or role does not get the pages of a removed team or role with the same name.
  * 3. An overdue STAT that is older than wp_page_world.ring_ms rings for nobody new.
  * 4. A page below STAT follows its own address while nobody has opened it, for WP_PAGE_FOLLOW_MS. The new
- *    people get it as a notice with the text, because the sender must get no second final receipt. */
+ *    people get it as a notice with the text, because the sender must get no second final receipt.
+ * 5. A person's decided page follows its role for as long as the status says so, even if it was opened. */
 #include "router/page/membership.h"
 
 #include <string.h>
@@ -14,12 +15,17 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/decision.h"
 #include "router/page/holder.h"
 #include "router/page/review.h"
 
 static bool follows_unopened(const struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
+    if (wp_page_follows_by_status(page)) {
+        return !wp_page_not_yet_queued(page) && wp_page_status_follows_role(&page->status) &&
+               run->world->now_ms < wp_page_follow_end_ms(page);
+    }
     return wp_page_follows_unopened(page) && page->is_home && wp_page_open(page->state) &&
            !wp_page_is_attended(page) && !wp_page_not_yet_queued(page) &&
            run->world->now_ms < page->timer.started_ms + WP_PAGE_FOLLOW_MS;
@@ -94,17 +100,27 @@ static int former_remove(struct wp_page_run *run, const struct wp_page_event *ev
     return wp_page_send_people(run, WP_ON_REMOVE_PEOPLE, call, wp_page_people_one(event->hand_over.former));
 }
 
+/* An act can ask a holder too, so only the status knows who has a decided page for its role. */
+static bool has_reached_holder(const struct wp_page *page, const char *holder)
+{
+    if (!wp_page_follows_by_status(page)) {
+        return page->chain.holder && strcmp(page->chain.holder, holder) == 0;
+    }
+    const struct wp_page_part *part = wp_part_find(&page->status, holder);
+    return part && part->side == WP_SIDE_ANSWERER &&
+           (part->state == WP_PART_DECLINED || (part->is_holder && part->state != WP_PART_RELIEVED));
+}
+
 /* While the role is vacant, the page stays with whoever has it. */
 static int unopened_hand_over(struct wp_page_run *run, const Wp__RoleEntry *holder)
 {
     const struct wp_page *page = run->page;
     const char *former = page->chain.holder;
-    if (!holder || wp_page_is_sender(page, holder->address) ||
-        (former && strcmp(former, holder->address) == 0)) {
+    if (!holder || wp_page_is_sender(page, holder->address) || has_reached_holder(page, holder->address)) {
         return WP_OK;
     }
     WP_TRY(wp_page_holder_send(run, holder, true));
-    if (!former) {
+    if (!former || strcmp(former, holder->address) == 0) {
         return WP_OK;
     }
     const struct wp_page_call call = {.address = page->head.address, .named_ms = run->world->now_ms};

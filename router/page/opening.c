@@ -5,7 +5,9 @@
  * 1. An opening is reported once, and again if the person's turn comes afterwards.
  * 2. For a person with only older clients, a delivery of the text counts.
  * 3. A vacant role's step gets the plain message, which does not say whom a correction has missed. That
- *    opening is reported for round 0, so that it does not stand in for an owner's (arrival.c). */
+ *    opening is reported for round 0, so that it does not stand in for an owner's (arrival.c).
+ * 4. The home would not hear an older client's answer, and would go on waiting for it. Its opening therefore
+ *    makes a person's page homeless. */
 #include "router/page/opening.h"
 
 #include "base/error.h"
@@ -20,6 +22,9 @@ static int opening_share(struct wp_page_run *run, const char *person, bool by_de
     bool is_known = party->has_opened || (by_delivery && party->is_assumed_open);
     if (is_known && (!turn || party->has_opened_in_turn)) {
         return WP_OK;
+    }
+    if (!page->head.from_system && wp_page_user_find(run, person).has_older_device) {
+        WP_TRY(wp_page_leave(run, person));
     }
     struct wp_step step = {WP_STEP_OPENED, .name = person, .opening = {by_delivery, turn != NULL}};
     if (turn && turn->kind != WP_CONTACT_RECIPIENT) {

@@ -13,6 +13,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/act.h"
 #include "router/page/answer.h"
 #include "router/page/call.h"
 #include "router/page/climb.h"
@@ -62,6 +63,7 @@ static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
     } steps[WP_STEP_KINDS] = {
         [WP_STEP_WANTED] = {on_wanted, false, false},
         [WP_STEP_TEXT_MISSING] = {wp_page_on_text_missing, false, true},
+        [WP_STEP_ACT] = {wp_page_on_act_step, false, true},
         [WP_STEP_FORWARDED] = {wp_page_on_forwarded, false, false},
         [WP_STEP_FORWARD_OWED] = {wp_page_on_forward_owed, true, false},
         [WP_STEP_FORWARD_ENDED] = {wp_page_on_forward_ended, true, false},
@@ -87,6 +89,8 @@ static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
 /* A review that has acted raises this event again. */
 static int on_time(struct wp_page_run *run, const struct wp_page_event *event)
 {
+    const struct wp_page *page = run->page;
+    WP_TRY(wp_page_decision_review(run));
     WP_TRY(wp_page_follow_ups_review(run));
     if (!run->has_raised) {
         WP_TRY(wp_page_forwards_review(run));
@@ -94,7 +98,8 @@ static int on_time(struct wp_page_run *run, const struct wp_page_event *event)
     if (!run->has_raised) {
         WP_TRY(wp_page_owners_review(run));
     }
-    if (run->has_raised || (wp_page_has_list(run->page) && !wp_page_open(run->page->state))) {
+    bool outlasts_end = wp_page_has_list(page) || page->status.number > 0;
+    if (run->has_raised || (outlasts_end && !wp_page_open(page->state))) {
         return WP_OK;
     }
     return wp_page_on_time(run, event);
@@ -113,6 +118,7 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
 
     [WP_ON_ANSWER] = wp_page_on_answer,
     [WP_ON_RESEND_ANSWERED] = wp_page_on_resend_answered,
+    [WP_ON_ACT] = wp_page_on_act,
     [WP_ON_FORWARD] = wp_page_on_forward,
     [WP_ON_FORWARD_TURN] = wp_page_on_forward_turn,
     [WP_ON_OPENED] = wp_page_on_opened,

@@ -16,7 +16,7 @@
 _Static_assert(
     WP_PAGE_LINKS_MAX <= UINT32_MAX >> VERSION_PEOPLE_BITS, "A version must hold any number of links.");
 
-static const Wp__RoleEntry *holder_find(const struct wp_page *page, const struct wp_page_world *world)
+const Wp__RoleEntry *wp_page_holder_find(const struct wp_page *page, const struct wp_page_world *world)
 {
     if (!page->addressing->has_holder || page->head.is_unrouted) {
         return NULL;
@@ -33,7 +33,7 @@ bool wp_page_is_at_address(const struct wp_page *page, const struct wp_page_worl
     if (page->addressing->has_members && !page->head.is_unrouted) {
         return world->view->is_member(world->context, wp_address_parse(page->head.address).name, person);
     }
-    const Wp__RoleEntry *holder = holder_find(page, world);
+    const Wp__RoleEntry *holder = wp_page_holder_find(page, world);
     return holder && strcmp(holder->address, person) == 0;
 }
 
@@ -55,14 +55,22 @@ bool wp_page_is_listed_directly(
 
 bool wp_page_admits(const struct wp_page *page, const struct wp_page_world *world, const char *person)
 {
-    if (!page->is_home || !wp_page_has_list(page) || !page->timer.started_ms) {
+    if (!page->is_home || !page->timer.started_ms) {
         return false;
+    }
+    if (!wp_page_has_list(page)) {
+        return wp_page_is_group_page(page) && wp_page_is_at_address(page, world, person);
     }
     /* The report of a new holder's shard may still be on its way. */
     bool is_holder = page->chain.holder && strcmp(page->chain.holder, person) == 0;
     return strcmp(page->head.sender, person) == 0 || is_holder ||
            wp_page_is_listed(page, world, wp_page_list_find(&page->list, person)) ||
            (page->addressing->has_members && wp_page_is_at_address(page, world, person));
+}
+
+bool wp_page_is_broadcast(const struct wp_page *page)
+{
+    return page->addressing->has_members && !page->head.is_unrouted && !page->list.has_members;
 }
 
 bool wp_page_awaits(
@@ -85,7 +93,7 @@ bool wp_page_awaits(
 
 const Wp__RoleEntry *wp_page_new_holder(const struct wp_page *page, const struct wp_page_world *world)
 {
-    const Wp__RoleEntry *holder = holder_find(page, world);
+    const Wp__RoleEntry *holder = wp_page_holder_find(page, world);
     if (!holder || wp_page_open(page->state) || strcmp(holder->address, page->head.sender) == 0 ||
         wp_page_is_listed(page, world, wp_page_list_find(&page->list, holder->address))) {
         return NULL;

@@ -8,6 +8,16 @@
 /* The members of a larger team are not listed, and get only the messages that are sent to the team. */
 #define WP_PAGE_MEMBERS_LISTED_MAX 64U
 
+/* Whether the page is a group's that its home can decide. Its people are the group's members. */
+static inline bool wp_page_is_group_page(const struct wp_page *page)
+{
+    return page->head.rules->decides && wp_page_is_to_group(page);
+}
+
+/* The present holder of the addressed role, or NULL. */
+const Wp__RoleEntry *wp_page_holder_find(const struct wp_page *page, const struct wp_page_world *world);
+/* Whether the page's texts go to its address, because the members there are not listed. */
+bool wp_page_is_broadcast(const struct wp_page *page);
 /* Whether the person is in the addressed team or holds the addressed role. */
 bool wp_page_is_at_address(const struct wp_page *page, const struct wp_page_world *world, const char *person);
 /* Whether the entry of the list still counts. */
@@ -16,7 +26,7 @@ bool wp_page_is_listed(
 /* Likewise, but having an earlier report is not enough. */
 bool wp_page_is_listed_directly(
     const struct wp_page *page, const struct wp_page_world *world, const struct wp_listed *listed);
-/* Whether the person may see the list, link a message and forward the page. */
+/* Whether the person may see the list, link a message, forward the page and act on it. */
 bool wp_page_admits(const struct wp_page *page, const struct wp_page_world *world, const char *person);
 /* Whether the listed person still has to open or take the page. */
 bool wp_page_awaits(

@@ -86,6 +86,7 @@ const struct wp_page_rules wp_page_rules_level_6 = {
     .binds_roles = true,
     .serves_late_text = true,
     .versions_holder = true,
+    .decides = true,
     .alarm_ms = UINT64_MAX,
 };
 

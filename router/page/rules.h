@@ -53,6 +53,8 @@ struct wp_page_rules {
     /* The version of the list also covers the role's new holder, who gets the links that are newer than it.
      */
     bool versions_holder;
+    /* The home applies the acts of the page's people, and publishes a status (decision.h). */
+    bool decides;
     /* An overdue page counts for the alarm until this long after the start. */
     uint64_t alarm_ms;
 };

@@ -28,6 +28,7 @@ static bool may_raise(const struct wp_page_effect *effect)
     case WP_DO_PASS_READERS:
     case WP_DO_LINK_KEEP:
     case WP_DO_LINK_WARN:
+    case WP_DO_RECIPIENT:
         return false;
     case WP_DO_RECEIPT:
         return effect->receipt.state == WP__RECEIPT_STATE__REFUSED;

@@ -16,6 +16,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/decision.h"
 
 /* A team's copies and parts are submitted one by one, so a device that can acknowledge may be yet to come. */
 #define SETTLE_MS 5000U
@@ -43,6 +44,8 @@ void wp_page_fini(struct wp_page *page)
     wp_parties_fini(&page->parties);
     wp_page_chain_fini(&page->chain);
     wp_page_list_fini(&page->list);
+    free(page->status.parts);
+    free(page->status.texts);
     free(page->peers);
     free(page->calls);
     free(page->roles);
@@ -271,7 +274,18 @@ static int list_replay(struct wp_page *page, const struct wp_step *step)
         const struct wp_step listed = {WP_STEP_LISTED, .time_ms = step->time_ms, .name = step->name};
         return wp_page_list_replay(&page->list, &listed, false);
     }
-    return wp_page_list_replay(&page->list, step, wp_page_is_stat(page) && wp_page_open(page->state));
+    WP_TRY(wp_page_list_replay(&page->list, step, wp_page_is_stat(page) && wp_page_open(page->state)));
+    if (step->kind == WP_STEP_LISTED && step->listed.reason == WP_LISTED_MEMBER) {
+        /* The shard of a member who is listed later has joined first. */
+        bool has_party = wp_page_has(page, WP_STEP_JOINED) || page->parties.contact_count > 0;
+        page->list.has_members = page->list.has_members || !has_party;
+    }
+    if (step->kind == WP_STEP_FORWARD_OWED && wp_page_is_decided(page)) {
+        const struct wp_page_part *reader = wp_part_find(&page->status, step->name);
+        page->list.forwards[page->list.forward_count - 1].is_silent =
+            reader && (reader->side == WP_SIDE_ASKER || (reader->is_hand_over && page->status.was_taken));
+    }
+    return WP_OK;
 }
 
 int wp_page_replay(struct wp_page *page, uint32_t shard, struct wp_intern *names, struct wp_step *step)
@@ -286,6 +300,9 @@ int wp_page_replay(struct wp_page *page, uint32_t shard, struct wp_intern *names
     }
     page->step_count++;
     page->kinds[step->kind / 32] |= 1U << step->kind % 32;
+    if (page->head.rules->decides && page->is_home) {
+        WP_TRY(wp_page_decision_replay(page, step));
+    }
     if (page->head.rules->lists_people) {
         WP_TRY(list_replay(page, step));
     }
@@ -331,10 +348,29 @@ uint64_t wp_page_forward_due_ms(const struct wp_page *page, const struct wp_forw
     if (!forward->is_owed || !page->is_home) {
         return UINT64_MAX;
     }
-    if (forward->is_taken || wp_page_has_overtaken(page, forward)) {
+    bool is_decided = wp_page_is_decided(page);
+    if (is_decided && wp_page_forward_is_pending(page, forward)) {
+        return UINT64_MAX;
+    }
+    if (is_decided || forward->is_taken || wp_page_has_overtaken(page, forward)) {
         return forward->time_ms;
     }
     return forward->due_ms;
+}
+
+uint64_t wp_page_follow_up_due_ms(const struct wp_page *page, uint32_t number)
+{
+    if (!page->list.links[number].due_ms) {
+        return UINT64_MAX;
+    }
+    const struct wp_page_text *text = wp_page_link_text(page, number);
+    if (!text || !wp_page_is_decided(page)) {
+        return page->list.links[number].due_ms;
+    }
+    if (text->is_seen || text->is_late) {
+        return text->time_ms;
+    }
+    return UINT64_MAX;
 }
 
 uint64_t wp_page_owners_due_ms(const struct wp_page *page)
@@ -346,20 +382,19 @@ uint64_t wp_page_owners_due_ms(const struct wp_page *page)
     return page->timer.started_ms + page->timer.deadline_ms;
 }
 
-/* When the next forward, follow-up or correction is due. These do not end with the page. */
+/* When the status, or the next forward, follow-up or correction is due. These do not end with the page. */
 static uint64_t owed_due_ms(const struct wp_page *page)
 {
     if (!page->head.rules->lists_people) {
         return UINT64_MAX;
     }
-    uint64_t due_ms = wp_page_owners_due_ms(page);
+    uint64_t due_ms = wp_page_decision_due_ms(page);
+    due_ms = MIN(due_ms, wp_page_owners_due_ms(page));
     for (uint32_t i = 0; i < page->list.forward_count; i++) {
         due_ms = MIN(due_ms, wp_page_forward_due_ms(page, &page->list.forwards[i]));
     }
     for (uint32_t i = 0; i < page->list.link_count; i++) {
-        if (page->list.links[i].due_ms) {
-            due_ms = MIN(due_ms, page->list.links[i].due_ms);
-        }
+        due_ms = MIN(due_ms, wp_page_follow_up_due_ms(page, i));
     }
     return due_ms;
 }
@@ -491,7 +526,7 @@ uint64_t wp_page_text_needed_ms(const struct wp_page *page)
     if ((page->head.alert_order || page->head.has_link_key) && page->state != WP_PAGE_RECALLED) {
         return page->head.time_ms + READERS_WAIT_MS;
     }
-    return 0;
+    return wp_page_follow_end_ms(page);
 }
 
 static bool can_be_vacant(const struct wp_page *page)

@@ -74,6 +74,7 @@ struct wp_page_timer {
     uint64_t planned_ms;  /* The sum of the waits of all rounds so far. */
     uint64_t since_ms;    /* The start of a wait that is inherited from unanswered pages; 0: none. */
     uint64_t reached_ms;  /* When a person's device first had the page; 0: none has. */
+    uint64_t asked_ms;    /* When an asker of a decided page last asked; 0: over WP_PAGE_FOLLOW_MS ago. */
     uint32_t deadline_ms;
 };
 
@@ -93,6 +94,8 @@ struct wp_page {
     /* The home decides by these members. */
     struct wp_page_chain chain;
     struct wp_page_list list;
+    struct wp_page_status status; /* Its number is 0 unless the page has been decided (decision.h). */
+    uint32_t status_revision;     /* Grows whenever the status changes, or somebody new needs it. */
     struct wp_page_peer *peers;
     uint32_t peer_count, peer_capacity;
     const char *first_reached, *first_person_reached; /* Who had the page first; NULL: nobody. */
@@ -325,6 +328,8 @@ uint64_t wp_page_unopened_end_ms(const struct wp_page *page);
 uint64_t wp_page_climb_due_ms(const struct wp_page *page);
 /* When the home is to end the forward. */
 uint64_t wp_page_forward_due_ms(const struct wp_page *page, const struct wp_forward *forward);
+/* When the home is to end the follow-up of the link with this number. */
+uint64_t wp_page_follow_up_due_ms(const struct wp_page *page, uint32_t number);
 /* When the home of an ended STAT is to report the owners who have not opened it. */
 uint64_t wp_page_owners_due_ms(const struct wp_page *page);
 

@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "proto/page/status.h"
+
 enum wp_page_step_kind {
     /* The copy for the recipient `name`. */
     WP_STEP_REJECTED,    /* The submit was refused with `refusal`. The step has no name. */
@@ -62,6 +64,11 @@ enum wp_page_step_kind {
     WP_STEP_LINK_RECALLED, /* The writer `name` has taken `link` back. */
     WP_STEP_LINK_WANTED,   /* Only a signal: `name` has no key part for a message that `forwarder` wrote. */
 
+    /* The status (decision.h), at the home. */
+    WP_STEP_ACT, /* The `act` of `name`, who has opened the texts in `seen`, with its `target`. Its text is
+                    the last link. Other shards signal only WP_ACT_LEAVE. */
+    WP_STEP_FOLLOW_ENDED, /* The page no longer follows its role, unless an asker asks again. */
+
     /* What the home learns. */
     WP_STEP_JOINED,         /* The shard `join` has recipients. */
     WP_STEP_COVER_JOINED,   /* The shard `join` has covers. */
@@ -108,6 +115,7 @@ enum wp_page_step_kind {
     WP_STEP_KINDS
 };
 
+#define WP_STEP_DEADLINE_BITS 20
 #define WP_STEP_KIND_BITS 8
 _Static_assert(WP_STEP_KINDS < 1 << WP_STEP_KIND_BITS, "wp_step.kind must hold every kind.");
 
@@ -230,15 +238,28 @@ struct wp_step {
         struct {
             bool of_earlier_report; /* Otherwise, this page replaces the reader's page. */
         } reader;
+        struct { /* As in wp_page_act. */
+            enum wp_act_kind kind : 5;
+            enum wp_manner manner : 3;
+            uint32_t passing : 2; /* An enum wp_passing. */
+            bool is_hand_over : 1, is_last : 1;
+            uint32_t deadline_s : WP_STEP_DEADLINE_BITS;
+        } act;
     };
     uint64_t time_ms; /* When the fact came about, in leader time. Recording replaces 0 with the present. */
     /* Recording interns the strings that the kind uses. Until then, NULL stands for an empty string. */
-    const char *name, *device;
+    const char *name;
+    union {
+        const char *device;
+        const char *target;
+    };
     union {
         const char *forwarder;
         const char *ring_cause;
+        uint64_t seen;
     };
 };
+_Static_assert(WP_ACT_KINDS <= 32 && WP_MANNERS <= 8 && WP_PASSINGS <= 4, "wp_step.act must hold every act.");
 _Static_assert(sizeof(struct wp_step) <= 40, "A shard keeps every step of every trace in memory.");
 
 static inline bool wp_step_is_outcome(const struct wp_step *step)
@@ -251,7 +272,7 @@ static inline bool wp_step_sets_timer(const struct wp_step *step)
 {
     return step->kind == WP_STEP_STARTED || step->kind == WP_STEP_COVER || step->kind == WP_STEP_INHERITED ||
            step->kind == WP_STEP_DEADLINE || step->kind == WP_STEP_RESEND_ASKED ||
-           step->kind == WP_STEP_FORWARD_OWED || step->kind == WP_STEP_FOLLOW_UP;
+           step->kind == WP_STEP_FORWARD_OWED || step->kind == WP_STEP_FOLLOW_UP || step->kind == WP_STEP_ACT;
 }
 
 static inline bool wp_step_has_forwarder(const struct wp_step *step)

@@ -69,6 +69,12 @@ struct wp_page_call {
     /* Lists the owners whom the page has not reached, separated by commas; or is NULL or "". If the page has
      * reached nobody, the first name is empty, and stands for the addressee. */
     const char *missed;
+    /* For a link that an act has brought or sends. */
+    struct {
+        uint8_t lane;      /* A Wp__Lane. The copy is queued in this lane at least, even if it is quiet. */
+        bool has_receipts; /* The copy counts as the message, so its writer hears how it ends. */
+        bool is_enclosure; /* The message is a forwarder's copy, and no link of the page. */
+    } copy;
 };
 
 enum wp_page_user_kind {
@@ -83,6 +89,7 @@ struct wp_page_user {
     bool deactivated;
     bool can_acknowledge;   /* On some usable device. */
     bool reports_pages;     /* Some usable device reports which pages are opened and taken. */
+    bool has_older_device;  /* Some usable device has a prekey, and sends no acts. */
     bool is_on_shift;       /* The newest usable device is a shift device. */
     bool has_prekey;        /* A sender can start a session with some usable device. */
     bool device_has_prekey; /* With `device` itself. */

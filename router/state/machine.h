@@ -157,6 +157,9 @@ struct wp_result {
         struct {
             bool was_released;
         } link;
+        struct {
+            struct wp_slice reply; /* A packed ActReply, borrowed until the next apply. */
+        } act;
     };
 };
 

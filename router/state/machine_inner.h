@@ -62,6 +62,7 @@ struct wp_enrolled {
     uint32_t one_time_count;
     struct wp_one_time *one_time; /* ascending by id */
     bool reports_pages;           /* As its prekey says. */
+    bool sends_acts;              /* Likewise. */
     struct wp_share share;
     struct wp_device_push *push; /* NULL: it has never reported a subscription (push.h) */
     uint64_t until_ms;           /* When a shift device ends; 0: it is a personal device. */
@@ -589,5 +590,7 @@ int wp_machine_audit(
     struct wp_machine *machine, const char *actor, const char *action, const char *object, int outcome_error);
 int wp_machine_audit_text(struct wp_machine *machine, const char *actor, const char *action,
     const char *object, const char *outcome);
+/* Whether the row is the status of a page (paging/status.c). */
+bool wp_row_is_status(const struct wp_machine *machine, const struct wp_row *row);
 
 #endif

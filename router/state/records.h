@@ -15,7 +15,7 @@
     X(level) X(limits) X(user) X(device) X(enrolled) X(push) X(one_time) X(grant) X(mailbox) X(index) X(pack_index) \
     X(shared_index) X(cursor) X(alias) X(ledger) X(watch) X(alert) X(linked_page) X(fallback) X(flood) \
     X(stream) X(seen) X(rate) X(team) X(team_group) X(member) X(outbox) X(item) X(taken) X(audit_head) \
-    X(profile) X(refusal) X(trace) X(held) X(link) X(cover) X(role) X(holding) X(epoch) X(journal) X(issuers) \
+    X(profile) X(refusal) X(trace) X(held) X(link) X(act) X(cover) X(role) X(holding) X(epoch) X(journal) X(issuers) \
     X(removed_role) X(ring) X(history) X(sign_in) X(correction) X(machine)
 // clang-format on
 

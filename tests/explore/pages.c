@@ -11,10 +11,11 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
+#include "router/page/decision.h"
 
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 _Static_assert(
-    sizeof(void *) != 8 || (sizeof(struct wp_page) == 576 && sizeof(struct wp_party) == 56 &&
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 680 && sizeof(struct wp_party) == 56 &&
                                sizeof(struct wp_party_contact) == 32 &&
                                sizeof(struct wp_party_device) == 48 && sizeof(struct wp_listed) == 32 &&
                                sizeof(struct wp_forward) == 40 && sizeof(struct wp_link) == 32),
@@ -55,6 +56,8 @@ struct wp_page *page_copy(const struct wp_page *page)
     ARRAY_COPY(copy->list.people, copy->list.count, copy->list.capacity);
     ARRAY_COPY(copy->list.forwards, copy->list.forward_count, copy->list.forward_capacity);
     ARRAY_COPY(copy->list.links, copy->list.link_count, copy->list.link_capacity);
+    ARRAY_COPY(copy->status.parts, copy->status.part_count, copy->status.part_capacity);
+    ARRAY_COPY(copy->status.texts, copy->status.text_count, copy->status.text_capacity);
     ARRAY_COPY(copy->peers, copy->peer_count, copy->peer_capacity);
     ARRAY_COPY(copy->calls, copy->call_count, copy->call_capacity);
     ARRAY_COPY(copy->roles, copy->role_count, copy->role_capacity);
@@ -127,7 +130,7 @@ static uint64_t list_hash(const struct wp_page_list *list, bool has_links)
     for (uint32_t i = 0; i < list->forward_count; i++) {
         const struct wp_forward *forward = &list->forwards[i];
         hash = HASH(hash, NAME(forward->reader), NAME(forward->forwarder), forward->due_ms, forward->is_owed,
-            forward->is_undone, forward->is_taken, forward->was_escalating);
+            forward->is_undone, forward->is_taken, forward->was_escalating, forward->is_silent);
     }
     for (uint32_t i = 0; i < list->link_count; i++) {
         const struct wp_link *link = &list->links[i];
@@ -136,8 +139,30 @@ static uint64_t list_hash(const struct wp_page_list *list, bool has_links)
     return hash;
 }
 
+/* A status's numbers and times count only with acts. Without them, only its deadline affects the page. */
+static uint64_t status_hash(const struct wp_page *page, bool has_acts)
+{
+    const struct wp_page_status *status = &page->status;
+    uint64_t hash = HASH(8, wp_page_is_decided(page), wp_page_decision_due_ms(page));
+    if (!has_acts) {
+        return hash;
+    }
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        hash += HASH(9, NAME(part->name), NAME(part->forwarder), part->due_ms, part->seen, part->turn,
+            part->ended_at != 0, part->alerts, part->side, part->state, part->passing, part->is_late,
+            part->is_holder, part->has_opened, part->has_taken, part->owes_thanks);
+    }
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        const struct wp_page_text *text = &status->texts[i];
+        hash = HASH(hash, NAME(text->writer), text->due_ms, text->manner, text->is_seen, text->is_late);
+    }
+    return HASH(hash, status->is_touched, status->was_taken, status->has_answer, status->is_overdue,
+        status->is_ended, status->was_ended);
+}
+
 /* The number of steps is left out. It limits only the refused submits that are recorded. */
-uint64_t page_hash(const struct wp_page *page, bool has_links)
+uint64_t page_hash(const struct wp_page *page, bool has_links, bool has_acts)
 {
     const struct wp_page_timer *timer = &page->timer;
     uint64_t hash = HASH(5, page->state, page->rank, XXH3_64bits(page->kinds, sizeof page->kinds),
@@ -152,5 +177,5 @@ uint64_t page_hash(const struct wp_page *page, bool has_links)
     for (uint32_t i = 0; i < page->call_count; i++) {
         hash = HASH(hash, NAME(page->calls[i].address), page->calls[i].round);
     }
-    return hash;
+    return HASH(hash, status_hash(page, has_acts));
 }

@@ -10,6 +10,6 @@ struct wp_page *page_copy(const struct wp_page *page);
 void page_free(struct wp_page *page);
 /* Equal for two pages of the same message that will take every event alike. Without `has_links`, no
  * message may be linked to them. */
-uint64_t page_hash(const struct wp_page *page, bool has_links);
+uint64_t page_hash(const struct wp_page *page, bool has_links, bool has_acts);
 
 #endif

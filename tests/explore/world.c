@@ -139,8 +139,8 @@ static struct wp_page_user view_user(void *context, const char *name)
         return (struct wp_page_user){WP_PAGE_USER_PERSON, .deactivated = true};
     }
     return (struct wp_page_user){WP_PAGE_USER_PERSON, .can_acknowledge = true, .has_prekey = true,
-        .reports_pages = !(scenario->older & BIT(person)), .device_has_prekey = true, .device = "phone",
-        .device_created_ms = world->phone_ms[person]};
+        .reports_pages = !(scenario->older & BIT(person)), .has_older_device = true,
+        .device_has_prekey = true, .device = "phone", .device_created_ms = world->phone_ms[person]};
 }
 
 static int view_team(void *context, const char *name, struct wp_page_team *ret_team)
@@ -716,7 +716,7 @@ void entry_end(void)
     const struct wp_page *page = entry.world->pages[entry.shard];
     if (page) {
         entry.world->has_text[entry.shard] &= wp_page_text_needed_ms(page) > entry.world->now_ms;
-        entry.world->page_hashes[entry.shard] = page_hash(page, scenario->events & WITH_LINKS);
+        entry.world->page_hashes[entry.shard] = page_hash(page, scenario->events & WITH_LINKS, false);
     }
     if (page && page->is_home && !wp_page_open(page->state) && !entry.is_earlier) {
         memset(entry.world->link_parts, 0, sizeof entry.world->link_parts);

@@ -25,6 +25,7 @@ static const ProtobufCMessageDescriptor *const schemas[UINT8_MAX + 1] = {
     [WP_COMMAND_RECALL] = &wp__command_recall__descriptor,
     [WP_COMMAND_FORWARD] = &wp__command_forward__descriptor,
     [WP_COMMAND_LINK] = &wp__command_link__descriptor,
+    [WP_COMMAND_ACT] = &wp__command_act__descriptor,
     [WP_COMMAND_TEAM_MEMBER_ADD] = &wp__command_team_member_add__descriptor,
     [WP_COMMAND_TEAM_MEMBER_REMOVE] = &wp__command_team_member_remove__descriptor,
     [WP_COMMAND_COVER] = &wp__command_cover__descriptor,

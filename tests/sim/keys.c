@@ -184,18 +184,37 @@ static void forward_follow(const Wp__ForwardAsk *ask)
     }
 }
 
-static void link_follow(const Wp__CommandLink *command)
+static void link_follow(
+    const Wp__PageAsk *page, const ProtobufCBinaryData *id, const char *writer, const Wp__Sealed *sealed)
 {
-    const Wp__LinkAsk *ask = command->message;
-    struct message *link = message_find(ask->id.data, ask->id.len);
+    struct message *link = message_find(id->data, id->len);
     if (!link) {
-        link = message_add(ask->id.data, command->user);
+        link = message_add(id->data, writer);
     }
     link->is_link = true;
-    link->page = message_find(ask->page->id.data, ask->page->id.len);
-    if (ask->sealed) {
-        owners_add(&link->part_owners, ask->sealed->held, ask->sealed->n_held);
+    link->page = message_find(page->id.data, page->id.len);
+    if (sealed) {
+        owners_add(&link->part_owners, sealed->held, sealed->n_held);
     }
+}
+
+/* A role's new holder is named by the page's address, so only a forward names somebody. */
+static void act_follow(const Wp__CommandAct *command)
+{
+    const Wp__ActAsk *ask = command->message;
+    Wp__Act *act = wp__act__unpack(NULL, ask->act->act->body.len, ask->act->act->body.data);
+    WP_ASSERT(act);
+    struct message *page = message_find(ask->page->id.data, ask->page->id.len);
+    if (page && act->kind == WP__ACT__KIND__FORWARD) {
+        list_add(&page->further, act->target, strlen(act->target));
+    }
+    if (ask->text) {
+        link_follow(ask->page, &act->id, command->user, ask->text->sealed);
+    }
+    for (size_t i = 0; i < ask->n_enclosures; i++) {
+        link_follow(ask->page, &ask->enclosures[i]->id, command->user, ask->enclosures[i]->sealed);
+    }
+    wp__act__free_unpacked(act, NULL);
 }
 
 void sim_keys_follow(const struct sim_command *command)
@@ -208,7 +227,10 @@ void sim_keys_follow(const struct sim_command *command)
     } else if (command->type == WP_COMMAND_FORWARD && !command->error) {
         forward_follow(((const Wp__CommandForward *)command->message)->message);
     } else if (command->type == WP_COMMAND_LINK && !command->error) {
-        link_follow(command->message);
+        const Wp__CommandLink *link = command->message;
+        link_follow(link->message->page, &link->message->id, link->user, link->message->sealed);
+    } else if (command->type == WP_COMMAND_ACT && !command->error) {
+        act_follow(command->message);
     }
 }
 

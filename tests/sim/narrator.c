@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/assert.h"
 #include "base/error.h"
 #include "proto/frame.h"
 #include "router/state/machine_inner.h"
@@ -79,6 +80,21 @@ static struct deed forward_deed(const Wp__CommandForward *forward)
     return deed;
 }
 
+static struct deed act_deed(const Wp__CommandAct *command)
+{
+    static const char *const verbs[] = {"opens it", "writes on it", "takes it", "declines it", "finishes it",
+        "thanks for it", "forwards it to ", "hides it", "makes it homeless"};
+    const Wp__ActAsk *ask = command->message;
+    Wp__Act *act = wp__act__unpack(NULL, ask->act->act->body.len, ask->act->act->body.data);
+    WP_ASSERT(act && (size_t)act->kind < sizeof verbs / sizeof verbs[0]);
+    struct deed deed = {ask->page->id, command->user, verbs[act->kind], ""};
+    if (act->kind == WP__ACT__KIND__FORWARD) {
+        deed.object = ask->newcomer;
+    }
+    wp__act__free_unpacked(act, NULL);
+    return deed;
+}
+
 static struct deed deed_of(const struct sim_command *command)
 {
     const struct deed none = {0};
@@ -107,6 +123,9 @@ static struct deed deed_of(const struct sim_command *command)
         const Wp__CommandLink *link = command->message;
         return (struct deed){
             link->message->id, link->user, "links it to page ", sim_id_text(link->message->page->id.data)};
+    }
+    if (command->type == WP_COMMAND_ACT) {
+        return act_deed(command->message);
     }
     return none;
 }

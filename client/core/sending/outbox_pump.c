@@ -87,7 +87,7 @@ static struct wp_outgoing *entry_find(
         if (!entry->open || memcmp(entry->id, event->id, WP_UUID_SIZE) != 0) {
             continue;
         }
-        *ret_part = wp_part_find(entry, event->user);
+        *ret_part = wp_outgoing_part_find(entry, event->user);
         if (entry->to_team ? *ret_part != NULL : entry->key == (intptr_t)event->user) {
             return entry;
         }

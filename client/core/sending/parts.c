@@ -26,7 +26,7 @@ static void *user_of(const struct wp_outgoing *entry, struct wp_range range)
     return (void *)(uintptr_t)hash; /* NOLINT(performance-no-int-to-ptr): it is only compared. */
 }
 
-struct wp_part *wp_part_find(const struct wp_outgoing *entry, const void *user)
+struct wp_part *wp_outgoing_part_find(const struct wp_outgoing *entry, const void *user)
 {
     for (size_t i = 0; entry->parts && i < WP_CONNECTION_PARTS_MAX; i++) {
         if (entry->parts->slots[i].open && entry->parts->slots[i].user == user) {
@@ -42,7 +42,7 @@ bool wp_part_next(
     struct wp_range range = {outgoing->after, ""};
     for (size_t i = 0; i < outgoing->n_parts; i++) {
         range.until = outgoing->parts[i]->until;
-        if (!outgoing->parts[i]->accepted && !wp_part_find(entry, user_of(entry, range))) {
+        if (!outgoing->parts[i]->accepted && !wp_outgoing_part_find(entry, user_of(entry, range))) {
             break;
         }
         if (!range.until[0]) {

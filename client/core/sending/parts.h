@@ -23,7 +23,7 @@ struct wp_part *wp_part_open(struct wp_core *core, struct wp_outgoing *entry, Wp
 bool wp_parts_more(const struct wp_outgoing *entry, const Wp__HomeOutgoing *outgoing);
 
 /* The open part that was published with `user`, or NULL. */
-struct wp_part *wp_part_find(const struct wp_outgoing *entry, const void *user);
+struct wp_part *wp_outgoing_part_find(const struct wp_outgoing *entry, const void *user);
 /* Notes that the open `part` was accepted. Returns true if all are; otherwise the caller saves `outgoing`. */
 bool wp_part_accept(struct wp_part *part, Wp__HomeOutgoing *outgoing);
 void wp_part_refuse(struct wp_outgoing *entry, struct wp_part *part, int error, struct wp_slice reason);

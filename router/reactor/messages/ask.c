@@ -403,6 +403,7 @@ static const struct ask_method methods[] = {
     {"forward", &wp__forward_ask__descriptor, ask_forward},
     {"page", &wp__page_ask__descriptor, wp_page_asked},
     {"link", &wp__link_ask__descriptor, wp_link_asked},
+    {"act", &wp__act_ask__descriptor, wp_act_asked},
     {"recall", &wp__recall_ask__descriptor, ask_recall},
     {"close", &wp__recall_ask__descriptor, ask_close},
     {"alert", &wp__alert_ask__descriptor, ask_alert},

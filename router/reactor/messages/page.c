@@ -39,3 +39,27 @@ int wp_link_asked(struct shard *shard, const struct asker *asker, const Protobuf
     *waits = true;
     return wp_ask_propose(shard, WP_COMMAND_LINK, &command.base, wait);
 }
+
+static int act_answer(
+    struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
+{
+    (void)shard, (void)wait;
+    if (result->act.reply.size > 0 && wp_buffer_append(out, result->act.reply.data, result->act.reply.size)) {
+        return WP_E_UNAVAILABLE;
+    }
+    return WP_OK;
+}
+
+int wp_act_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
+    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+{
+    (void)out;
+    Wp__ActAsk ask = *(const Wp__ActAsk *)question;
+    Wp__CommandAct command = WP__COMMAND_ACT__INIT;
+    command.user = wp_lend_text(asker->user);
+    command.device = wp_lend_text(asker->device);
+    command.message = &ask;
+    wait->answer = act_answer;
+    *waits = true;
+    return wp_ask_propose(shard, WP_COMMAND_ACT, &command.base, wait);
+}

@@ -12,6 +12,7 @@
 #include "base/try.h"
 #include "proto/wire.h"
 #include "router/state/directory/history.h"
+#include "router/state/mailbox/history_replay.h"
 #include "router/state/paging/paging.h"
 #include "router/state/mailbox/reroute.h"
 #include "router/state/directory/users.h"
@@ -44,12 +45,14 @@ static void share_put(struct wp_share *share, Wp__RecordEnrolled *record)
     record->deposited_ms = share->deposited_ms;
 }
 
-static bool reports_pages(const ProtobufCBinaryData *signed_prekey)
+static void abilities_read(struct wp_enrolled *enrolled, const ProtobufCBinaryData *signed_prekey)
 {
-    enum { REPORTS_PAGES = 6 }; /* The field's number. */
-    struct wp_wire_field body, fields[REPORTS_PAGES];
-    return wp_wire_fields(wp_slice(signed_prekey->data, signed_prekey->len), &body, 1) == WP_OK &&
-           wp_wire_fields(body.bytes, fields, REPORTS_PAGES) == WP_OK && fields[REPORTS_PAGES - 1].value != 0;
+    enum { REPORTS_PAGES = 6, SENDS_ACTS = 7 }; /* The fields' numbers. */
+    struct wp_wire_field body, fields[SENDS_ACTS];
+    bool is_read = wp_wire_fields(wp_slice(signed_prekey->data, signed_prekey->len), &body, 1) == WP_OK &&
+                   wp_wire_fields(body.bytes, fields, SENDS_ACTS) == WP_OK;
+    enrolled->reports_pages = is_read && fields[REPORTS_PAGES - 1].value != 0;
+    enrolled->sends_acts = is_read && fields[SENDS_ACTS - 1].value != 0;
 }
 
 static int share_load(struct wp_share *share, const Wp__RecordEnrolled *record)
@@ -90,7 +93,7 @@ int wp_enrolled_load(struct wp_device *device, const Wp__RecordEnrolled *record)
     memcpy(enrolled->sign_key, record->sign_key.data, sizeof enrolled->sign_key);
     enrolled->key_id = record->key_id;
     enrolled->one_time_last = record->one_time_last;
-    enrolled->reports_pages = reports_pages(&record->prekey);
+    abilities_read(enrolled, &record->prekey);
     enrolled->until_ms = record->until_ms;
     enrolled->has_history = record->n_replay_tails == WP_SEQUENCE_COUNT;
     if (enrolled->has_history) {
@@ -217,7 +220,7 @@ static int prekey_replace(struct wp_enrolled *enrolled, const ProtobufCBinaryDat
     if (prekey->len == 0) {
         return WP_OK;
     }
-    enrolled->reports_pages = reports_pages(prekey);
+    abilities_read(enrolled, prekey);
     wp_bytes_release(&enrolled->prekey);
     enrolled->prekey = wp_bytes_copy(prekey->data, prekey->len);
     return enrolled->prekey ? WP_OK : WP_E_NOMEM;
@@ -227,7 +230,7 @@ static int apply_prekeys_put(struct wp_machine *machine, const void *message, st
 {
     const Wp__CommandPrekeysPut *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
-    const struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
+    struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, command->device) : NULL;
     size_t count;
     if (!device || !device->enrolled || device->number != command->number) {
         result->error = WP_E_NOT_FOUND;
@@ -240,7 +243,11 @@ static int apply_prekeys_put(struct wp_machine *machine, const void *message, st
         return WP_OK;
     }
     bool first = !device->enrolled->prekey && command->prekey.len > 0;
+    bool sent_acts = device->enrolled->sends_acts;
     int error = prekey_replace(device->enrolled, &command->prekey);
+    if (!error && !sent_acts && device->enrolled->sends_acts) {
+        WP_TRY(wp_statuses_owe(machine, mailbox, device));
+    }
     if (!error && first) {
         wp_bytes_release(&device->enrolled->secrets); /* The device has stored them. */
         WP_TRY(wp_lost_device_review(machine, mailbox));

@@ -6,6 +6,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/users.h"
 
 int wp_history_row_prolong(
     struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row)
@@ -39,10 +40,14 @@ static int lane_prolong(struct wp_machine *machine, struct wp_mailbox *mailbox, 
     return WP_OK;
 }
 
-/* A waiting message that the device cannot read is left to reroute.c, which has it sent again. */
+/* A waiting message that the device cannot read is left to reroute.c, which has it sent again. A status
+ * is left to wp_statuses_owe. */
 static bool is_replayed(const struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane,
     const struct wp_row *row)
 {
+    if (wp_row_is_status(machine, row)) {
+        return false;
+    }
     if (row->acknowledged) {
         return wp_history_keeps(machine, mailbox, lane, row);
     }
@@ -82,6 +87,28 @@ int wp_history_replay_begin(struct wp_machine *machine, struct wp_mailbox *mailb
         WP_TRY(lane_replay_begin(machine, mailbox, device, lane));
     }
     return WP_OK;
+}
+
+int wp_statuses_owe(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+{
+    bool has_any = false;
+    for (uint32_t lane = 0; lane < WP__LANE__STAT; lane++) {
+        for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            bool is_missed = !row->acknowledged || (wp_device_replays(device, lane, row) &&
+                                                       wp_history_keeps(machine, mailbox, lane, row));
+            if (wp_row_is_status(machine, row) && is_missed &&
+                wp_cursor_owing(&device->cursors[lane], row->sequence) == WP_SETTLED) {
+                WP_TRY(wp_cursor_owe(&device->cursors[lane], row));
+                wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_CURSOR(lane));
+                has_any = true;
+            }
+        }
+    }
+    if (!has_any || !device->inbox_subscribed) {
+        return WP_OK;
+    }
+    return wp_machine_emit(machine, WP_EVENT_MAILBOX_CHANGED, mailbox->number, 0);
 }
 
 static bool lane_is_replaying(const struct wp_lane *rows, const struct wp_cursor *cursor, uint64_t tail)

@@ -13,6 +13,10 @@ int wp_history_row_prolong(
 /* Starts a new device's cursors at the history, and at the waiting messages that it can read. */
 int wp_history_replay_begin(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
 
+/* Gives a device the statuses of pages that were queued before it was enrolled. An older client would show
+ * them as text, so this waits until the device's prekey says that it sends acts. */
+int wp_statuses_owe(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
+
 /* Whether the device is still owed a row that it is being replayed. */
 bool wp_device_is_replaying(const struct wp_mailbox *mailbox, const struct wp_device *device);
 

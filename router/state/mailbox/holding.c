@@ -47,6 +47,26 @@ static void history_discount(const struct wp_mailbox *mailbox, uint64_t *message
     *bytes = MIN(*bytes, waiting_bytes);
 }
 
+bool wp_row_is_status(const struct wp_machine *machine, const struct wp_row *row)
+{
+    return row->for_role && row->receipt_state == WP_ROW_NOTICE &&
+           wp_slice_equal(wp_intern_name(&machine->intern, row->sender), wp_text_slice(WP_NOTICE_SENDER));
+}
+
+/* Lowers a backlog by the statuses of pages that wait, which must not keep a message out. */
+static void statuses_discount(
+    const struct wp_machine *machine, const struct wp_mailbox *mailbox, uint64_t *messages, uint64_t *bytes)
+{
+    const struct wp_lane *rows = &mailbox->lanes[WP__LANE__ROUTINE];
+    for (uint32_t index = 0; index < rows->count; index++) {
+        const struct wp_row *row = wp_lane_row(rows, index);
+        if (!row->acknowledged && wp_row_is_status(machine, row)) {
+            *messages -= MIN(*messages, 1);
+            *bytes -= MIN(*bytes, row->size);
+        }
+    }
+}
+
 static bool has_room(const struct wp_machine_limits *limits, uint64_t messages, uint64_t bytes, uint64_t size)
 {
     return messages < limits->mailbox_messages_max && bytes + size <= limits->mailbox_bytes_max;
@@ -60,6 +80,9 @@ int wp_mailbox_room(struct wp_machine *machine, struct wp_mailbox *mailbox, uint
     wp_mailbox_backlog(mailbox, &messages, &bytes);
     if (mailbox->history && !has_room(&machine->limits, messages, bytes, size)) {
         history_discount(mailbox, &messages, &bytes);
+    }
+    if (machine->level >= 6 && !has_room(&machine->limits, messages, bytes, size)) {
+        statuses_discount(machine, mailbox, &messages, &bytes);
     }
     bool room = has_room(&machine->limits, messages, bytes, size);
     if (lane == WP__LANE__STAT && machine->level >= 2 && WP_BUG != 74) { /* 74: STAT has no reserve */

@@ -176,6 +176,25 @@ int wp_recall_rows_remove(struct wp_machine *machine, struct wp_mailbox *mailbox
     return WP_OK;
 }
 
+int wp_recall_texts_remove(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const char *writer, const uint8_t *id)
+{
+    uint32_t interned = wp_intern_get(&machine->intern, wp_text_slice(writer));
+    if (!interned) {
+        return WP_E_NOMEM;
+    }
+    for (uint32_t lane = 0; lane < WP__LANE__STAT; lane++) {
+        for (uint32_t index = mailbox->lanes[lane].count; index-- > 0;) {
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            if (row_is(row, interned, id) && row->for_role && !row->body) {
+                WP_TRY(row_end(machine, mailbox, row));
+                WP_TRY(wp_mailbox_remove(machine, mailbox, lane, index));
+            }
+        }
+    }
+    return WP_OK;
+}
+
 void wp_machine_expose(struct wp_machine *machine, uint64_t mailbox, Wp__Lane lane, uint64_t sequence)
 {
     struct wp_mailbox *box = lane < WP_LANE_COUNT ? wp_machine_mailbox(machine, mailbox) : NULL;

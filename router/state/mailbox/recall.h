@@ -37,5 +37,8 @@ void wp_machine_expose(struct wp_machine *machine, uint64_t mailbox, Wp__Lane la
  * `cursor` begins at 0. Returns false at the end; the result is borrowed until the next apply. */
 bool wp_machine_undelivered_next(
     const struct wp_machine *machine, uint64_t term, size_t *cursor, Wp__Undelivered *ret_message);
+/* Removes the text of an act that was queued with receipts (wp_notice_link). */
+int wp_recall_texts_remove(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const char *writer, const uint8_t *id);
 
 #endif

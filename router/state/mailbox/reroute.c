@@ -112,6 +112,9 @@ static int row_pass_on(struct pass *pass, uint32_t lane, const struct wp_row *ro
     for (uint32_t i = 0; i < pass->mailbox->device_count && !error; i++) {
         struct wp_device *device = pass->mailbox->devices[i];
         struct wp_cursor *cursor = &device->cursors[lane];
+        if (wp_row_is_status(pass->machine, row)) {
+            continue; /* It waits until the device says that it can show one (wp_statuses_owe). */
+        }
         if (reader_of(device) == READER_USABLE && wp_cursor_owing(cursor, row->sequence) == WP_SETTLED) {
             error = wp_cursor_owe(cursor, row);
             wp_machine_device_dirty(pass->machine, pass->mailbox, device, WP_DEVICE_DIRTY_CURSOR(lane));

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/decision.h"
 #include "router/state/directory/cover.h"
 #include "router/state/directory/users.h"
 #include "router/state/paging/apply.h"
@@ -92,7 +93,7 @@ static int change_apply(struct wp_machine *machine, const struct wp_page_event *
     size_t records = 0;
     for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.active, wp_trace_list);
         trace && records < ENTRY_RECORDS_MAX; trace = TAILQ_PREV(trace, wp_trace_list, active)) {
-        if (!wp_page_is_active(&trace->page)) {
+        if (!wp_page_is_active(&trace->page) && !wp_page_follow_end_ms(&trace->page)) {
             continue;
         }
         bool concerned;
@@ -143,7 +144,7 @@ static void forwards_each(const struct wp_machine *machine, const struct wp_page
     for (uint32_t i = 0; i < list->forward_count; i++) {
         const struct wp_forward *forward = &list->forwards[i];
         const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(forward->reader));
-        if (mailbox && forward->is_owed && !forward->is_taken && forward->time_ms >= since_ms) {
+        if (mailbox && wp_forward_rings(forward) && forward->time_ms >= since_ms) {
             each(context, mailbox->number, 0);
         }
     }

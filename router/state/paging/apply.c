@@ -27,8 +27,7 @@ struct apply {
 
 static int event_apply(struct apply *apply, struct wp_trace *trace, const struct wp_page_event *event);
 
-/* A text must not fill the room that the outbox keeps for signals. */
-static bool text_has_room(const struct wp_machine *machine)
+bool wp_paging_text_has_room(const struct wp_machine *machine)
 {
     uint64_t bound = wp_machine_outbox_bytes_max(machine);
     return machine->outbox.bytes < WP_OUTBOX_KEPT_FACTOR * bound + bound / 2;
@@ -41,7 +40,7 @@ int wp_paging_send(struct wp_machine *machine, const struct wp_trace *trace, uin
     struct wp_page_signal signal;
     wp_page_signal_encode(&trace->page.head, event, &signal);
     Wp__RecordHeld text = WP__RECORD_HELD__INIT;
-    if (with_text && trace->held && text_has_room(machine)) {
+    if (with_text && trace->held && wp_paging_text_has_room(machine)) {
         text.expires_ms = trace->held->expires_ms;
         text.envelope = wp_lend_bytes(trace->held->envelope, trace->held->size);
         signal.message.held = &text;
@@ -131,7 +130,7 @@ static int link_send(struct apply *apply, struct wp_trace *trace, const struct w
     if (shard == machine->shard) {
         return event_apply(apply, trace, &event);
     }
-    if (!text_has_room(machine)) {
+    if (!event.people.call.copy.has_receipts && !wp_paging_text_has_room(machine)) {
         message.envelope = wp_lend_bytes(NULL, 0);
     }
     return wp_paging_send(machine, trace, shard, &event, false);
@@ -157,13 +156,27 @@ static struct wp_mailbox *mailbox_of(const struct wp_machine *machine, const cha
     return mailbox;
 }
 
+static int link_refuse(struct wp_machine *machine, const struct wp_page_event *event, int refusal)
+{
+    return receipt_give(machine, event->message->id.data, event->message->writer,
+        wp_page_people_names(&event->people.list)[0], WP__RECEIPT_STATE__REFUSED, refusal);
+}
+
 static int link_queue(
     struct wp_machine *machine, const struct wp_trace *trace, const struct wp_page_event *event)
 {
     const Wp__RecordLink *message = event->message;
     struct wp_mailbox *mailbox = mailbox_of(machine, wp_page_people_names(&event->people.list)[0]);
     if (!message->recalled) {
-        return wp_notice_link(machine, &trace->page.head, message, event->people.call.wakes, mailbox);
+        int refusal;
+        WP_TRY(wp_notice_link(machine, &trace->page.head, message, &event->people.call, mailbox, &refusal));
+        if (!refusal) {
+            return WP_OK;
+        }
+        return link_refuse(machine, event, refusal);
+    }
+    if (event->people.call.copy.has_receipts) {
+        WP_TRY(wp_recall_texts_remove(machine, mailbox, message->writer, message->id.data));
     }
     WP_TRY(
         wp_recall_rows_remove(machine, mailbox, message->writer, message->id.data, WP__LANE__ROUTINE, true));
@@ -258,6 +271,11 @@ static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_t
     case WP_DO_LINK_WARN:
         return receipt_give(machine, trace->links[effect->link.number]->id.data, trace->page.head.sender,
             effect->link.event.party.person, WP__RECEIPT_STATE__UNOPENED, WP_OK);
+    case WP_DO_LINK_REFUSE:
+        return link_refuse(machine, &effect->link.event, effect->link.refusal);
+    case WP_DO_RECIPIENT:
+        return wp_buffer_append(
+            &machine->traces.recipients, (const void *)&effect->recipient, sizeof effect->recipient);
     case WP_DO_INFORM:
         return wp_notice_inform(
             machine, &trace->page.head, &effect->inform.call, mailbox_of(machine, effect->inform.person));

@@ -15,6 +15,8 @@ int wp_paging_ask(struct wp_machine *machine, struct wp_trace *trace, const stru
  * there is one and the outbox has room. */
 int wp_paging_send(struct wp_machine *machine, const struct wp_trace *trace, uint32_t shard,
     const struct wp_page_event *event, bool with_text);
+/* Whether texts may go into the outbox. They must not fill the room that it keeps for signals. */
+bool wp_paging_text_has_room(const struct wp_machine *machine);
 
 /* A WP_DO_HAND_OVER or WP_DO_PASS_READERS. It concerns another page, so it waits for the end of the entry. */
 struct wp_hand_over {

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "proto/page/codec.h"
 #include "router/page/codec.h"
 #include "router/page/link.h"
 #include "router/page/people.h"
@@ -15,15 +16,7 @@
 #include "router/state/store/outbox.h"
 #include "router/state/traces/link_store.h"
 
-#define PAGE_BYTES_MAX (UINT64_C(1) << 20)
-#define SENT_TO_MAX 80U
-
-static uint32_t tag_of(const uint8_t id[WP_UUID_SIZE])
-{
-    return wp_get_u32le(id + WP_UUID_SIZE - sizeof(uint32_t));
-}
-
-static bool page_ask_valid(const Wp__PageAsk *ask)
+bool wp_page_ask_is_valid(const Wp__PageAsk *ask)
 {
     return ask && ask->id.len == WP_UUID_SIZE && wp_address_valid(ask->sender) &&
            (!ask->address[0] || wp_address_well_formed(ask->address));
@@ -38,7 +31,8 @@ static struct wp_trace *page_find(struct wp_machine *machine, const Wp__PageAsk 
     struct wp_trace *found = NULL;
     for (struct wp_trace *trace = wp_trace_newest(machine, ask->id.data); trace; trace = trace->same_id) {
         const struct wp_page *page = &trace->page;
-        if (!wp_page_has_list(page) || strcmp(page->head.sender, ask->sender) != 0 ||
+        if (!(wp_page_has_list(page) || wp_page_is_group_page(page)) ||
+            strcmp(page->head.sender, ask->sender) != 0 ||
             (ask->address[0] && strcmp(page->head.address, ask->address) != 0)) {
             continue;
         }
@@ -51,13 +45,41 @@ static struct wp_trace *page_find(struct wp_machine *machine, const Wp__PageAsk 
     return found;
 }
 
+struct wp_trace *wp_page_find_at_home(struct wp_machine *machine, const Wp__PageAsk *ask, const char *person)
+{
+    struct wp_trace *trace = page_find(machine, ask, person);
+    if (!trace || !trace->page.is_home ||
+        (trace->page.head.from_system && strcmp(person, ask->sender) == 0)) {
+        return NULL;
+    }
+    return trace;
+}
+
+/* Adds what a device needs for an act. */
+static void state_extend(
+    const struct wp_page *page, const struct wp_page_world *world, struct wp_page_state_reply *reply)
+{
+    Wp__PageState *state = &reply->state;
+    const Wp__RoleEntry *holder = wp_page_holder_find(page, world);
+    state->is_broadcast = wp_page_is_broadcast(page);
+    if (holder) {
+        state->role_holder = holder->address;
+    }
+    state->links = reply->links;
+    for (uint32_t i = 0; i < page->list.link_count; i++) {
+        if (!page->list.links[i].is_recalled) {
+            state->links[state->n_links++] = page->list.links[i].tag;
+        }
+    }
+}
+
 int wp_machine_page(struct wp_machine *machine, const char *user, const Wp__PageAsk *ask,
     struct wp_page_state_reply *ret_state)
 {
     if (machine->level < 5) {
         return WP_E_FEATURE_LEVEL;
     }
-    if (!page_ask_valid(ask)) {
+    if (!wp_page_ask_is_valid(ask)) {
         return WP_E_INVALID;
     }
     struct wp_trace *trace = page_find(machine, ask, user);
@@ -81,7 +103,11 @@ int wp_machine_page(struct wp_machine *machine, const char *user, const Wp__Page
     if (holder) {
         state->holder = holder->address;
     }
-    for (uint32_t i = 0; i < page->list.count && state->n_people < WP_PAGE_PEOPLE_SHOWN_MAX; i++) {
+    if (machine->level >= 6) {
+        state_extend(page, &world, ret_state);
+    }
+    for (uint32_t i = 0;
+        wp_page_has_list(page) && i < page->list.count && state->n_people < WP_PAGE_PEOPLE_SHOWN_MAX; i++) {
         const struct wp_listed *listed = &page->list.people[i];
         if (wp_page_is_listed(page, &world, listed)) {
             Wp__PagePerson *person = &ret_state->people[state->n_people];
@@ -94,19 +120,18 @@ int wp_machine_page(struct wp_machine *machine, const char *user, const Wp__Page
     return WP_OK;
 }
 
-/* Packs the envelope into the command's arena. Returns WP_OK, WP_E_INVALID or WP_E_NOMEM. */
-static int envelope_make(struct wp_machine *machine, const Wp__CommandLink *command, Wp__RecordLink *message)
+int wp_link_envelope_make(struct wp_machine *machine, const char *device, const char *address,
+    const Wp__Sealed *sealed, Wp__RecordLink *message)
 {
-    const Wp__Sealed *sealed = command->message->sealed;
-    const struct wp_address to = wp_address_parse(command->message->page->address);
+    const struct wp_address to = wp_address_parse(address);
     if (!sealed || sealed->n_held == 0) {
         return WP_OK;
     }
     Wp__Header header = WP__HEADER__INIT;
     header.version = 1;
     header.message_id = message->id;
-    header.sender = command->user;
-    header.sender_device = command->device;
+    header.sender = message->writer;
+    header.sender_device = wp_lend_text(device);
     header.recipient = wp_lend_text(to.name);
     header.to_team = to.kind == WP_ADDRESS_TEAM;
     header.to_role = to.kind == WP_ADDRESS_ROLE;
@@ -158,7 +183,7 @@ static int link_add(struct wp_machine *machine, struct wp_trace *trace, const Wp
     const struct wp_page_event event = {WP_ON_LINK, .message = &message,
         .link = {.writer = command->user,
             .sent_to = {.count = ask->n_sent_to, .many = ask->sent_to},
-            .tag = tag_of(ask->id.data),
+            .tag = wp_text_tag(ask->id.data),
             .version = ask->version,
             .is_follow_up = ask->is_follow_up,
             .awaited = ask->awaited}};
@@ -166,12 +191,13 @@ static int link_add(struct wp_machine *machine, struct wp_trace *trace, const Wp
     const struct wp_page_world world = wp_paging_world(&view);
     result->error = wp_page_link_refusal(&trace->page, &world, &event);
     if (!result->error) {
-        result->error = envelope_make(machine, command, &message);
+        result->error =
+            wp_link_envelope_make(machine, command->device, ask->page->address, ask->sealed, &message);
     }
     if (result->error == WP_E_NOMEM) {
         return WP_E_NOMEM;
     }
-    if (!result->error && wp_link_bytes(trace) + message.envelope.len > PAGE_BYTES_MAX) {
+    if (!result->error && wp_link_bytes(trace) + message.envelope.len > WP_LINK_PAGE_BYTES_MAX) {
         result->error = WP_E_FULL;
     }
     if (result->error) {
@@ -184,15 +210,14 @@ static int apply_link(struct wp_machine *machine, const void *message, struct wp
 {
     const Wp__CommandLink *command = message;
     const Wp__LinkAsk *ask = command->message;
-    if (!ask || !page_ask_valid(ask->page) || !ask->page->address[0] || ask->id.len != WP_UUID_SIZE ||
-        (uint32_t)ask->lane >= WP__LANE__STAT || ask->n_sent_to > SENT_TO_MAX ||
+    if (!ask || !wp_page_ask_is_valid(ask->page) || !ask->page->address[0] || ask->id.len != WP_UUID_SIZE ||
+        (uint32_t)ask->lane >= WP__LANE__STAT || ask->n_sent_to > WP_LINK_SENT_TO_MAX ||
         !wp_address_valid(command->user) || !wp_address_valid(command->device)) {
         result->error = WP_E_INVALID;
         return WP_OK;
     }
-    struct wp_trace *trace = page_find(machine, ask->page, command->user);
-    if (!trace || !trace->page.is_home ||
-        (trace->page.head.from_system && strcmp(command->user, ask->page->sender) == 0)) {
+    struct wp_trace *trace = wp_page_find_at_home(machine, ask->page, command->user);
+    if (!trace) {
         result->error = WP_E_NOT_FOUND;
         return WP_OK;
     }
@@ -238,7 +263,7 @@ int wp_link_report(
     message.time_ms = machine->time_ms;
     message.report = &report;
     const struct wp_page_event event = {
-        WP_ON_LINK, .message = &message, .link = {.writer = later->sender, .tag = tag_of(later->id)}};
+        WP_ON_LINK, .message = &message, .link = {.writer = later->sender, .tag = wp_text_tag(later->id)}};
     return wp_paging_apply(machine, trace, &event);
 }
 
@@ -259,7 +284,7 @@ int wp_stat_opened(struct wp_machine *machine, const char *person, const char *s
 {
     struct wp_page_event event = {WP_ON_OPENED, .opened = {person, .is_link = link != NULL}};
     if (link) {
-        event.opened.tag = tag_of(link);
+        event.opened.tag = wp_text_tag(link);
     }
     for (struct wp_trace *trace = wp_trace_newest(machine, page); trace; trace = trace->same_id) {
         if (trace->page.head.rules->lists_people && strcmp(trace->page.head.sender, sender) == 0) {

@@ -4,6 +4,16 @@
 
 #include "router/state/paging/paging.h"
 
+#define WP_LINK_PAGE_BYTES_MAX (UINT64_C(1) << 20) /* Of the texts that one page keeps. */
+#define WP_LINK_SENT_TO_MAX 80U
+
+bool wp_page_ask_is_valid(const Wp__PageAsk *ask);
+/* Returns NULL unless this shard is the page's home, and the person is one of the page's people. */
+struct wp_trace *wp_page_find_at_home(struct wp_machine *machine, const Wp__PageAsk *ask, const char *person);
+/* Gives the message its envelope, in the command's arena, unless `sealed` is NULL or has no key part.
+ * `address` is the page's. It can also return WP_E_INVALID. */
+int wp_link_envelope_make(struct wp_machine *machine, const char *device, const char *address,
+    const Wp__Sealed *sealed, Wp__RecordLink *message);
 /* Makes everybody who has the earlier page, or gets it later, a reader of the later one. It can be called on
  * any shard, and again. Of the heads, only ID, sender, address and lane count. */
 int wp_link_report(

@@ -22,6 +22,7 @@
 #include "router/state/paging/fallback.h"
 #include "router/state/paging/link.h"
 #include "router/state/paging/reports.h"
+#include "router/state/paging/status.h"
 #include "router/state/store/outbox.h"
 #include "router/state/store/time_step.h"
 #include "router/state/traces/held.h"
@@ -527,6 +528,9 @@ int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed)
     }
     if (signal->linked_page) {
         return wp_reports_signal_handle(machine, signal->linked_page);
+    }
+    if (signal->status && machine->level >= 6) {
+        return wp_status_signal_handle(machine, signal);
     }
     if (signal->fallback && machine->level >= 4) {
         return wp_fallback_store(machine, signal->fallback);

@@ -19,12 +19,12 @@
 #include "router/state/mailbox/reroute.h"
 #include "router/state/traces/held.h"
 
-#define SENDER "wardpost"
 #define PROPERTIES_MAX 8U
 #define CLOCK_SIZE 32U
 #define ENVELOPE_RELEASED 14U /* The field's number. */
-/* The id of a notice about a role ends with this many bytes of the role's hash. */
-#define ROLE_TAG_SIZE 6U
+/* The id of a notice about a role, or of a status, ends with this many bytes of its subject's hash. */
+#define TAG_SIZE 6U
+#define QUIET_STATUSES_MAX 1024U /* In one mailbox. The oldest gives way. */
 #define HOLDING_LIFE_MAX_MS (UINT64_C(400) * 24 * 3600 * 1000)
 /* Half of the entry's arena. Further notices have no text. */
 #define ENTRY_RELEASED_MAX (UINT64_C(32) << 20)
@@ -45,6 +45,7 @@ struct own_message {
     const char *to;
     Wp__Lane lane;
     char text[640];
+    struct wp_slice status;                    /* Unless empty, a packed PageStatus in place of `text`. */
     const char *properties[PROPERTIES_MAX][2]; /* The name and value of each. */
     size_t property_count;
 };
@@ -62,6 +63,13 @@ void wp_notice_id_make(
     XXH128_canonical_t random;
     XXH128_canonicalFromHash(&random, XXH3_128bits_withSeed(basis.data, basis.size, seed));
     wp_uuid7_make(machine->time_ms, random.digest, ret_id);
+}
+
+static void id_tag(const char *subject, uint8_t id[WP_UUID_SIZE])
+{
+    XXH64_canonical_t hash;
+    XXH64_canonicalFromHash(&hash, XXH3_64bits(subject, strlen(subject)));
+    memcpy(id + WP_UUID_SIZE - TAG_SIZE, hash.digest, TAG_SIZE);
 }
 
 static struct tm utc_of(uint64_t time_ms)
@@ -87,15 +95,18 @@ static uint8_t *message_pack(
     }
     header.version = 1;
     header.message_id = wp_lend_bytes(message->id, WP_UUID_SIZE);
-    header.sender = wp_lend_text(SENDER);
+    header.sender = wp_lend_text(WP_NOTICE_SENDER);
     header.sender_device = wp_lend_text("cluster");
     header.recipient = wp_lend_text(message->to);
     header.lane = message->lane;
-    header.utf8_payload = true;
+    header.utf8_payload = message->status.size == 0;
     header.properties = list;
     Wp__Envelope envelope = WP__ENVELOPE__INIT;
     envelope.header = &header;
     envelope.body = wp_lend_bytes(message->text, strlen(message->text));
+    if (message->status.size > 0) {
+        envelope.body = wp_lend_bytes(message->status.data, message->status.size);
+    }
     uint8_t *packed = wp_arena_alloc(&machine->entry_arena, wp__envelope__get_packed_size(&envelope) + room);
     if (packed) {
         *ret_size = wp__envelope__pack(&envelope, packed);
@@ -405,9 +416,11 @@ static int message_queue(struct wp_machine *machine, struct wp_mailbox *mailbox,
     size_t size = 0;
     const uint8_t *packed = message_pack(machine, message, 0, &size);
     struct wp_row row = {.expires_ms = expires_ms,
-        .sender = wp_intern_get(&machine->intern, wp_text_slice(SENDER)),
+        .sender = wp_intern_get(&machine->intern, wp_text_slice(WP_NOTICE_SENDER)),
         .size = (uint32_t)size,
-        .receipt_state = WP_ROW_NOTICE};
+        .receipt_state = WP_ROW_NOTICE,
+        .quiet = message->status.size > 0 && message->lane == WP__LANE__ROUTINE,
+        .for_role = message->status.size > 0};
     memcpy(row.id, message->id, WP_UUID_SIZE);
     if (!packed || !row.sender) {
         return WP_E_NOMEM;
@@ -456,14 +469,17 @@ void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice)
 }
 
 int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, const Wp__RecordLink *link,
-    bool wakes, struct wp_mailbox *mailbox)
+    const struct wp_page_call *call, struct wp_mailbox *mailbox, int *ret_refusal)
 {
     char page_id[WP_UUID_TEXT_SIZE], id[WP_UUID_TEXT_SIZE], time_ms[24], clock[CLOCK_SIZE];
     wp_uuid_format(page->id, page_id);
     wp_uuid_format(link->id.data, id);
     snprintf(time_ms, sizeof time_ms, "%" PRIu64, link->time_ms);
     clock_format(link->time_ms, clock);
-    struct own_message message = {.to = mailbox->user, .lane = wakes ? link->lane : WP__LANE__ROUTINE};
+    struct own_message message = {.to = mailbox->user, .lane = (Wp__Lane)call->copy.lane};
+    if (call->wakes) {
+        message.lane = MAX(message.lane, link->lane);
+    }
     snprintf(message.text, sizeof message.text,
         "Automatic notice: at %s, %s added a message to a page from %s. It cannot be shown on this device. "
         "If "
@@ -476,6 +492,9 @@ int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, 
     property_add(&message, "wp-notice-time", time_ms);
     property_add(&message, "wp-notice-link", id);
     property_add(&message, "wp-notice-writer", link->writer);
+    if (call->copy.is_enclosure) {
+        property_add(&message, "wp-notice-enclosed", "1");
+    }
     wp_notice_id_make(machine, wp_text_slice(id), mailbox->lanes[message.lane].tail, message.id);
 
     struct release release;
@@ -488,22 +507,78 @@ int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, 
     struct wp_row row = {.expires_ms = machine->time_ms + machine->limits.ttl_default_ms,
         .sender = wp_intern_get(&machine->intern, wp_text_slice(link->writer)),
         .receipt_state = WP_ROW_NOTICE,
-        .quiet = !wakes};
+        .quiet = !call->wakes};
     if (!packed || !row.sender) {
         return WP_E_NOMEM;
     }
-    if (release.count > 0 && !wp_mailbox_room(machine, mailbox, message.lane, size + release.size)) {
+    int refusal = WP_E_NO_DEVICE;
+    if (release.count > 0) {
+        refusal = wp_mailbox_room(machine, mailbox, message.lane, size + release.size);
+    }
+    if (!refusal) {
         size = (size_t)(release_append(&release, packed + size) - packed);
         machine->traces.released_bytes += release.size;
     }
-    if (wp_mailbox_room(machine, mailbox, message.lane, size)) {
+    *ret_refusal = WP_OK;
+    if (call->copy.has_receipts || (call->copy.is_enclosure && release.count > 0)) {
+        *ret_refusal = refusal;
+    }
+    if ((refusal && call->copy.is_enclosure) || wp_mailbox_room(machine, mailbox, message.lane, size)) {
         return WP_OK;
+    }
+    Wp__Sealing sealing = WP__SEALING__PLAIN;
+    if (!refusal && call->copy.has_receipts) { /* As in wp_notice_promote. It also wakes somebody off duty. */
+        row.receipt_state = 0;
+        row.for_role = true;
+        sealing = WP__SEALING__DEVICE;
     }
     row.size = (uint32_t)size;
     memcpy(row.id, link->id.data, WP_UUID_SIZE);
     WP_TRY(wp_mailbox_queue(
-        machine, mailbox, message.lane, &row, machine->time_ms, wp_slice(packed, size), WP__SEALING__PLAIN));
+        machine, mailbox, message.lane, &row, machine->time_ms, wp_slice(packed, size), sealing));
     return wp_mailbox_trim(machine, mailbox);
+}
+
+/* Removes the quiet status that this one replaces, or else the oldest of too many. */
+static int status_room_make(struct wp_machine *machine, struct wp_mailbox *mailbox, const uint8_t *id)
+{
+    const struct wp_lane *rows = &mailbox->lanes[WP__LANE__ROUTINE];
+    uint32_t count = 0;
+    wp_mailbox_touch(machine, mailbox);
+    for (uint32_t index = rows->count; index-- > 0;) {
+        const struct wp_row *row = wp_lane_row(rows, index);
+        if (!wp_row_is_status(machine, row)) {
+            continue;
+        }
+        count++;
+        if (count == QUIET_STATUSES_MAX ||
+            memcmp(row->id + WP_UUID_SIZE - TAG_SIZE, id + WP_UUID_SIZE - TAG_SIZE, TAG_SIZE) == 0) {
+            return wp_mailbox_remove(machine, mailbox, WP__LANE__ROUTINE, index);
+        }
+    }
+    return WP_OK;
+}
+
+int wp_notice_status(struct wp_machine *machine, const struct wp_page_head *page, struct wp_slice status,
+    bool wakes, struct wp_mailbox *mailbox)
+{
+    if (wp_mailbox_lacks_devices(machine, mailbox) && !wp_history_is_on(machine, mailbox)) {
+        return WP_OK; /* No later device could read the page. */
+    }
+    char page_id[WP_UUID_TEXT_SIZE], subject[WP_UUID_TEXT_SIZE + 2 * WP_ADDRESS_SIZE];
+    wp_uuid_format(page->id, page_id);
+    snprintf(subject, sizeof subject, "%s %s %s", page_id, page->sender, page->address);
+    struct own_message message = {.to = mailbox->user, .status = status};
+    if (wakes) {
+        message.lane = WP__LANE__URGENT;
+    }
+    property_add(&message, "wp-notice", "status");
+    property_add(&message, "wp-notice-id", page_id);
+    property_add(&message, "wp-notice-sender", page->sender);
+    wp_notice_id_make(machine, status, mailbox->lanes[message.lane].tail, message.id);
+    id_tag(subject, message.id);
+    WP_TRY(status_room_make(machine, mailbox, message.id));
+    return message_queue(machine, mailbox, &message, machine->time_ms + machine->limits.ttl_max_ms, false);
 }
 
 int wp_notice_inform(struct wp_machine *machine, const struct wp_page_head *page,
@@ -612,13 +687,6 @@ static void holding_describe(const struct wp_machine *machine, const Wp__RecordH
         role, until);
 }
 
-static void role_tag(const char *role, uint8_t id[WP_UUID_SIZE])
-{
-    XXH64_canonical_t hash;
-    XXH64_canonicalFromHash(&hash, XXH3_64bits(role, strlen(role)));
-    memcpy(id + WP_UUID_SIZE - ROLE_TAG_SIZE, hash.digest, ROLE_TAG_SIZE);
-}
-
 /* The index in the urgent lane of the notice about this role, or WP_ROW_NONE. */
 static uint32_t holding_row_find(
     const struct wp_machine *machine, const struct wp_mailbox *mailbox, const char *role)
@@ -627,12 +695,12 @@ static uint32_t holding_row_find(
     for (uint32_t index = 0; index < rows->count; index++) {
         const struct wp_row *row = wp_lane_row(rows, index);
         if (row->receipt_state != WP_ROW_NOTICE ||
-            !wp_slice_equal(wp_intern_name(&machine->intern, row->sender), wp_text_slice(SENDER))) {
+            !wp_slice_equal(wp_intern_name(&machine->intern, row->sender), wp_text_slice(WP_NOTICE_SENDER))) {
             continue;
         }
         uint8_t id[WP_UUID_SIZE];
         memcpy(id, row->id, sizeof id);
-        role_tag(role, id);
+        id_tag(role, id);
         if (memcmp(id, row->id, sizeof id) == 0) {
             return index;
         }
@@ -674,7 +742,7 @@ int wp_notice_holding(struct wp_machine *machine, const Wp__RecordHolding *holdi
     wp_notice_id_make(machine, wp_text_slice(message.text), mailbox->lanes[message.lane].tail, message.id);
     bool replaces = machine->level >= 4;
     if (replaces) {
-        role_tag(holding->role, message.id);
+        id_tag(holding->role, message.id);
         WP_TRY(holding_row_remove(machine, mailbox, holding->role));
     }
     uint64_t life_ms = replaces ? HOLDING_LIFE_MAX_MS : machine->limits.ttl_max_ms;

@@ -29,8 +29,12 @@ int wp_notice_queue(struct wp_machine *machine, const struct wp_notice *notice, 
 void wp_notice_close(struct wp_machine *machine, const struct wp_notice *notice);
 
 /* Queues a message that is linked to the page, with its text if the person has a key part. A full mailbox
- * gets nothing. */
+ * gets nothing. *ret_refusal is what the writer of a copy with receipts or of an enclosure must be told, or
+ * WP_OK. */
 int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, const Wp__RecordLink *link,
+    const struct wp_page_call *call, struct wp_mailbox *mailbox, int *ret_refusal);
+/* Queues a packed PageStatus, even in a full mailbox. It replaces the page's earlier quiet one. */
+int wp_notice_status(struct wp_machine *machine, const struct wp_page_head *page, struct wp_slice status,
     bool wakes, struct wp_mailbox *mailbox);
 /* Carries out WP_DO_INFORM. */
 int wp_notice_inform(struct wp_machine *machine, const struct wp_page_head *page,

@@ -118,6 +118,7 @@ int wp_machine_previous(struct wp_machine *machine, const char *sender, const Wp
 struct wp_page_state_reply {
     Wp__PageState state;
     Wp__PagePerson people[WP_PAGE_PEOPLE_SHOWN_MAX], *list[WP_PAGE_PEOPLE_SHOWN_MAX];
+    uint32_t links[WP_PAGE_LINKS_MAX];
 };
 /* Answers the RPC "page" of `user`, and changes nothing. WP_OK, WP_E_FEATURE_LEVEL, WP_E_INVALID or
  * WP_E_NOT_FOUND. */

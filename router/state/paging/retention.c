@@ -2,18 +2,21 @@
  *
  * 1. A pinned page never ages out: an overdue STAT, or an integration's page that no device has taken.
  * 2. A full shard drops what costs least.
- * 3. Before an open page is dropped, for room or for age, it gets the chance to raise the alarm. */
+ * 3. Before an open page is dropped, for room or for age, it gets the chance to raise the alarm.
+ * 4. A decided page with an open part does not age out for OPEN_PART_KEEP_MS, whatever the policies say. */
 #include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/decision.h"
 #include "router/state/directory/cover.h"
 #include "router/state/machine_inner.h"
 #include "router/state/paging/alert.h"
 #include "router/state/paging/apply.h"
 #include "router/state/paging/deferred.h"
 #include "router/state/paging/flood.h"
+#include "router/state/paging/status.h"
 #include "router/state/traces/held.h"
 
 #define CLUSTER_RECORDS_MAX 1000000U
@@ -21,6 +24,7 @@
 #define AGED_PER_ENTRY_MAX 256U
 #define DAY_MS UINT64_C(86400000)
 #define KEEP_DAYS_DEFAULT 7U
+#define OPEN_PART_KEEP_MS (7 * DAY_MS)
 #define IDLE_TRIM_MS 60000U /* Any entry removes old traces; an idle shard gets one this much later. */
 
 /* What removing a trace would cost, lowest first. */
@@ -39,7 +43,8 @@ static enum loss loss_of(const struct wp_machine *machine, const struct wp_page 
     if (wp_page_climb_due_ms(page) != UINT64_MAX) {
         return LOSS_DELIVERY;
     }
-    if (page->state == WP_PAGE_UNOPENED || (wp_page_is_live(page) && !wp_page_is_active(page))) {
+    bool is_owed = wp_page_is_live(page) || (page->status.is_touched && wp_page_has_open_part(page));
+    if (page->state == WP_PAGE_UNOPENED || (is_owed && !wp_page_is_active(page))) {
         return LOSS_ROUTINE_DELIVERY;
     }
     if (wp_page_awaits_delivery(page) && wp_page_needs_taker(page)) {
@@ -84,20 +89,36 @@ static bool awaits_home(const struct wp_machine *machine, const struct wp_page *
            page->head.rules->kept_until_answered && wp_page_is_stat(page) && wp_page_is_active(page);
 }
 
+/* Until when the page cannot age out, whatever the policies say. */
+static uint64_t spared_until_ms(const struct wp_page *page)
+{
+    if (wp_page_is_pinned(page)) {
+        return UINT64_MAX;
+    }
+    if (wp_page_has_open_part(page)) {
+        return page->head.time_ms + OPEN_PART_KEEP_MS;
+    }
+    return 0;
+}
+
 /* The oldest trace that can age out, if it has done so by `time_ms`; or NULL. */
 static struct wp_trace *aged_by(struct wp_machine *machine, uint64_t time_ms)
 {
     struct wp_traces *traces = &machine->traces;
     struct wp_trace *trace = TAILQ_FIRST(&traces->all);
-    if (traces->pinned) {
+    if (traces->pinned && time_ms < traces->pinned_until_ms) {
         trace = TAILQ_NEXT(traces->pinned, all);
+    } else {
+        traces->pinned = NULL;
+        traces->pinned_until_ms = UINT64_MAX;
     }
-    for (; trace && wp_page_is_pinned(&trace->page); trace = TAILQ_NEXT(trace, all)) {
+    for (; trace && spared_until_ms(&trace->page) > time_ms; trace = TAILQ_NEXT(trace, all)) {
         traces->pinned = trace;
+        traces->pinned_until_ms = MIN(traces->pinned_until_ms, spared_until_ms(&trace->page));
     }
     for (; trace; trace = TAILQ_NEXT(trace, all)) {
         const struct wp_page *page = &trace->page;
-        if (wp_page_is_pinned(page)) {
+        if (spared_until_ms(page) > time_ms) {
             continue;
         }
         if (page->head.time_ms + wp_traces_keep_ms(machine) > time_ms ||
@@ -138,6 +159,7 @@ bool wp_machine_stat_due(struct wp_machine *machine, uint64_t now_ms)
 static int trace_evict(struct wp_machine *machine, struct wp_trace *trace, bool is_loss)
 {
     WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_EVICT}));
+    WP_TRY(wp_statuses_publish(machine));
     machine->drops[WP_DROP_STAT_FORGOTTEN] += is_loss;
     if (machine->level >= 4 && wp_page_is_stat(&trace->page) &&
         loss_of(machine, &trace->page) != LOSS_REFUSAL) {
@@ -242,6 +264,7 @@ int wp_paging_entry_close(struct wp_machine *machine)
     WP_TRY(wp_deferred_start_queued(machine));
     WP_TRY(wp_deferred_start_members(machine));
     WP_TRY(reviews_apply(machine));
+    WP_TRY(wp_statuses_publish(machine));
     WP_TRY(aged_remove(machine));
     WP_TRY(room_make(machine));
     wp_held_trim(machine);

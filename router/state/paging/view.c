@@ -53,6 +53,17 @@ static bool reports_pages(const struct wp_mailbox *mailbox)
     return false;
 }
 
+bool wp_paging_has_older_device(const struct wp_mailbox *mailbox)
+{
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        const struct wp_enrolled *enrolled = mailbox->devices[i]->enrolled;
+        if (enrolled && enrolled->prekey && !enrolled->sends_acts && wp_device_usable(mailbox->devices[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum wp_page_user_kind kind_of(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     if (mailbox->kind == WP_USER_PERSON) {
@@ -75,6 +86,7 @@ static struct wp_page_user user_find(void *context, const char *name)
         .deactivated = mailbox->deactivated_ms != 0,
         .can_acknowledge = can_acknowledge(mailbox),
         .reports_pages = reports_pages(mailbox),
+        .has_older_device = wp_paging_has_older_device(mailbox),
         .has_prekey = wp_mailbox_has_prekey(mailbox),
         .reused_ms = mailbox->reused_ms};
     const struct wp_device *device = newest_device(mailbox);
@@ -110,7 +122,7 @@ static int team_find(void *context, const char *name, struct wp_page_team *ret_t
 static bool is_member(void *context, const char *name, const char *person)
 {
     const struct wp_paging_view *view = context;
-    const struct wp_team *team = wp_machine_team(view->machine, wp_text_slice(name));
+    const struct wp_team *team = wp_machine_team_or_group(view->machine, wp_text_slice(name));
     return team && wp_team_has(view->machine, team, wp_text_slice(person));
 }
 

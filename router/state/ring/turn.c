@@ -126,7 +126,7 @@ static int readers_give(const struct search *search, const struct wp_trace *trac
     const struct wp_page_list *list = &trace->page.list;
     for (uint32_t i = 0; i < list->forward_count; i++) {
         const struct wp_forward *forward = &list->forwards[i];
-        if (forward->is_owed && !forward->is_taken && is_sought(search, forward->reader)) {
+        if (wp_forward_rings(forward) && is_sought(search, forward->reader)) {
             const struct wp_ring_turn turn = {trace, forward->reader, .time_ms = forward->time_ms};
             WP_TRY(person_give(search, turn, forward->reader));
         }

@@ -65,7 +65,8 @@ enum wp_key_tag {
     WP_KEY_SIGN_INS = 51,   /* mailbox:u64                  RecordSignIns */
     WP_KEY_PACK_INDEX = 52, /* number:u64                   RecordPackIndex */
     WP_KEY_PACK = 53,       /* number:u64                   RecordPack */
-    WP_KEY_END = 54,        /* above every tag in use */
+    WP_KEY_ACT = 54,        /* number of a trace:u64 index:u64  RecordAct (page.proto) */
+    WP_KEY_END = 55,        /* above every tag in use */
 };
 
 #define WP_KEY_SIZE_MAX (5u + 2u * WP_NAME_SIZE_MAX + 1u)

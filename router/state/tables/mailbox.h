@@ -29,7 +29,7 @@ struct wp_row {
     uint8_t sealing : 3;   /* of a message to a person: 1 + Wp__Sealing; 0: not known */
     bool acknowledged : 1; /* by at least one device */
     bool quiet : 1;        /* it wakes no phone, and no device shows it */
-    bool for_role : 1;     /* It was written to a role that the user holds. */
+    bool for_role : 1;     /* It was written to a role that the user holds, or is a text or status of a page. */
     bool has_deferred_record : 1;
     bool has_mailbox_part : 1; /* A later device of the person can decrypt it (history.h). */
 };

@@ -58,6 +58,9 @@ static uint64_t held_until_ms(const struct wp_held_text *held)
     if ((head->alert_order || head->has_link_key) && !WP_BUG_IS(PARTS_OUTLIVE_PAGE)) {
         return wp_page_text_needed_ms(&held->trace->page);
     }
+    if (head->rules->decides && wp_page_text_needed_ms(&held->trace->page) > 0) {
+        return wp_page_text_needed_ms(&held->trace->page);
+    }
     if (head->rules->holds_text_until_end) {
         return UINT64_MAX;
     }

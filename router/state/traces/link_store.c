@@ -1,7 +1,8 @@
 /* Linked messages and their records. They stay in memory too, so that no escalation waits for the disk.
  *
- * 1. Between entries, a message has its text only while its page is open. The rest of the record stays with
- *    the trace, so that somebody who gets the page later can be shown that a message is missing.
+ * 1. Between entries, a message has its text only while its page is open or may follow its role. The rest of
+ *    the record stays with the trace, so that somebody who gets the page later can be shown that a message is
+ *    missing.
  * 2. Losing a text costs only a notice and a request to the devices that have the message. */
 #include "router/state/traces/link_store.h"
 
@@ -11,6 +12,7 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/decision.h"
 #include "router/state/machine_inner.h"
 #include "router/state/records.h"
 
@@ -75,8 +77,8 @@ int wp_link_texts_review(struct wp_machine *machine, struct wp_trace *trace)
     uint64_t bound = MAX(SHARD_BYTES_MIN, CLUSTER_BYTES_MAX / MAX(machine->limits.shard_count, 1U));
     for (uint32_t i = trace->link_count; i-- > 0;) {
         Wp__RecordLink bare = *trace->links[i];
-        if (bare.envelope.len > 0 &&
-            (!wp_page_open(trace->page.state) || machine->traces.link_bytes > bound)) {
+        bool is_needed = wp_page_open(trace->page.state) || wp_page_follow_end_ms(&trace->page);
+        if (bare.envelope.len > 0 && (!is_needed || machine->traces.link_bytes > bound)) {
             bare.envelope = wp_lend_bytes(NULL, 0);
             WP_TRY(wp_link_store(machine, trace, i, &bare));
         }

@@ -11,8 +11,10 @@
 #include "base/try.h"
 #include "proto/load_test.h"
 #include "router/page/codec.h"
+#include "router/page/decision.h"
 #include "router/state/machine_inner.h"
 #include "router/state/store/outbox.h"
+#include "router/state/traces/act_store.h"
 #include "router/state/traces/held.h"
 #include "router/state/traces/link_store.h"
 
@@ -32,6 +34,7 @@ static void trace_free(struct wp_trace *trace)
 {
     wp_page_fini(&trace->page);
     wp_links_free(trace);
+    wp_acts_free(trace);
     free(trace->held);
     free(trace->steps);
     free(trace);
@@ -44,6 +47,8 @@ void wp_traces_fini(struct wp_traces *traces)
         trace_free(trace);
     }
     wp_names_fini(&traces->by_id);
+    wp_buffer_free(&traces->publications);
+    wp_buffer_free(&traces->recipients);
     wp_buffer_free(&traces->reviews);
     wp_buffer_free(&traces->hand_overs);
     wp_buffer_free(&traces->deferred_starts);
@@ -236,6 +241,7 @@ void wp_trace_remove(struct wp_machine *machine, struct wp_trace *trace)
     struct wp_traces *traces = &machine->traces;
     wp_held_drop(machine, trace);
     wp_link_records_delete(machine, trace);
+    wp_act_records_delete(machine, trace);
     id_unlink(machine, trace);
     if (wp_page_is_live(&trace->page)) {
         TAILQ_REMOVE(&traces->active, trace, active);
@@ -266,12 +272,13 @@ static void active_insert(struct wp_traces *traces, struct wp_trace *trace)
 
 /* What the indexes knew of a page before it changed. */
 struct indexed {
-    bool active, pinned;
+    bool active, pinned, has_open_part;
 };
 
 static struct indexed indexed_of(const struct wp_trace *trace)
 {
-    return (struct indexed){wp_page_is_live(&trace->page), wp_page_is_pinned(&trace->page)};
+    const struct wp_page *page = &trace->page;
+    return (struct indexed){wp_page_is_live(page), wp_page_is_pinned(page), wp_page_has_open_part(page)};
 }
 
 static void indexes_update(struct wp_traces *traces, struct wp_trace *trace, struct indexed before)
@@ -282,7 +289,7 @@ static void indexes_update(struct wp_traces *traces, struct wp_trace *trace, str
     } else if (before.active && !now.active) {
         TAILQ_REMOVE(&traces->active, trace, active);
     }
-    if (before.pinned && !now.pinned) {
+    if ((before.pinned && !now.pinned) || (before.has_open_part && !now.has_open_part)) {
         pin_release(traces, trace);
     }
     wp_held_review(traces, trace);
@@ -316,7 +323,13 @@ int wp_trace_handle(struct wp_machine *machine, struct wp_trace *trace, const st
     const char *last_resort = machine->limits.default_cover;
     trace->noted |= (uint8_t)wp_incident_kinds(&trace->page, last_resort); /* It may have been loaded so. */
     bool was_acknowledged = trace->page.rank > WP_BY_DELIVERY;
+    const struct wp_publication publication = {trace, trace->page.status.number};
+    uint32_t revision = trace->page.status_revision;
     WP_TRY(wp_page_handle(&trace->page, world, event, &machine->traces.effects));
+    if (trace->page.status_revision != revision && trace->page.status.is_touched && !trace->is_unpublished) {
+        trace->is_unpublished = true;
+        WP_TRY(wp_buffer_append(&machine->traces.publications, &publication, sizeof publication));
+    }
     indexes_update(&machine->traces, trace, before);
     unsigned incidents = wp_incident_kinds(&trace->page, last_resort) & ~(unsigned)trace->noted;
     wp_incidents_add(machine->traces.incidents, &trace->page, incidents);

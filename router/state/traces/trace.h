@@ -16,6 +16,12 @@ struct wp_review {
     const char *person; /* Interned: a party who may lack the STAT. NULL: none. */
 };
 
+/* A status to publish when the entry ends. */
+struct wp_publication {
+    struct wp_trace *trace;
+    uint32_t previous; /* The status's number before it changed. */
+};
+
 /* A deferred page that is to start (deferred.h). */
 struct wp_deferred_start {
     const struct wp_mailbox *mailbox;

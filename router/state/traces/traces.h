@@ -16,6 +16,8 @@
 
 /* The receipt_state of a mailbox row that is a notice about a page. The row has the page's id and sender. */
 #define WP_ROW_NOTICE WP__RECEIPT_STATE__OVERDUE
+/* The sender of the cluster's own messages. */
+#define WP_NOTICE_SENDER "wardpost"
 
 /* The words of the policy trace_lanes. */
 enum wp_trace_lanes { WP_TRACE_URGENT, WP_TRACE_STAT, WP_TRACE_ROUTINE, WP_TRACE_OFF };
@@ -27,11 +29,12 @@ struct wp_trace {
     struct wp_step *steps;
     struct wp_held_text *held; /* The message and its held key parts (held.h); NULL: none. */
     Wp__RecordLink **links;    /* The messages of the page's links (link_store.h). */
+    Wp__RecordAct **acts;      /* The records of its acts (act_store.h). */
     uint64_t number;
     uint32_t step_count, step_capacity;
-    uint32_t link_count;
-    bool in_review; /* Only during an entry. */
-    uint8_t noted;  /* A bit for each kind of incident that it has had. Not replicated. */
+    uint32_t link_count, act_count;
+    bool in_review, is_unpublished; /* Only during an entry. */
+    uint8_t noted;                  /* A bit for each kind of incident that it has had. Not replicated. */
     struct wp_page page;
     char address[]; /* The page borrows it. */
 };
@@ -43,10 +46,13 @@ struct wp_traces {
     struct wp_trace_list all;    /* Oldest first, but a deferred page joins it only when it starts. */
     struct wp_trace_list active; /* The pages of wp_page_is_live, in the same order. */
     struct wp_trace *pinned;     /* Neither it nor an older one can age out; NULL: unknown. Not replicated. */
-    struct wp_buffer reviews;    /* struct wp_review, of the entry being applied. */
-    struct wp_buffer hand_overs; /* struct wp_hand_over, likewise. */
-    struct wp_buffer deferred_starts;  /* struct wp_deferred_start, likewise. */
-    struct wp_buffer untraced_losses;  /* struct wp_untraced_loss, likewise. */
+    uint64_t pinned_until_ms;    /* That holds only until this time. */
+    struct wp_buffer publications;    /* struct wp_publication, of the entry being applied. */
+    struct wp_buffer recipients;      /* The interned names from WP_DO_RECIPIENT, of the act being applied. */
+    struct wp_buffer reviews;         /* struct wp_review, of the entry being applied. */
+    struct wp_buffer hand_overs;      /* struct wp_hand_over, likewise. */
+    struct wp_buffer deferred_starts; /* struct wp_deferred_start, likewise. */
+    struct wp_buffer untraced_losses; /* struct wp_untraced_loss, likewise. */
     struct wp_buffer deferred_records; /* Those that the entry has written (deferred.c). */
     struct wp_page_effects effects;    /* Of the events under way, the innermost last. */
     struct wp_buffer
@@ -56,7 +62,7 @@ struct wp_traces {
     LIST_HEAD(, wp_held_text) held;
     LIST_HEAD(, wp_held_text) held_ended; /* Those of them whose pages have ended during this entry. */
     uint64_t held_bytes, link_bytes;
-    struct wp_trace *loading; /* Only while links are loaded: the trace of the last one. */
+    struct wp_trace *loading; /* Only while links or acts are loaded: the trace of the last one. */
     uint64_t held_due_ms;     /* A lower bound of their expiry; not replicated. */
     uint64_t released_bytes;  /* By the entry being applied. */
     uint64_t due_ms;          /* A lower bound of every wp_page_due_ms; not replicated. */

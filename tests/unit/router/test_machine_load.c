@@ -110,6 +110,33 @@ static void fill_removed_role(struct fixture *f)
     fixture_apply(f);
 }
 
+static void fill_act(struct fixture *f, char *sender, uint8_t *id)
+{
+    uint8_t packed[128];
+    char role[WP_ADDRESS_SIZE];
+    Wp__Reference page = WP__REFERENCE__INIT;
+    Wp__PageAsk named = WP__PAGE_ASK__INIT;
+    Wp__Act act = WP__ACT__INIT;
+    Wp__Signed body = WP__SIGNED__INIT;
+    Wp__SignedAct signed_act = WP__SIGNED_ACT__INIT;
+    Wp__ActAsk ask = WP__ACT_ASK__INIT;
+    Wp__CommandAct command = WP__COMMAND_ACT__INIT;
+    wp_address_format(WP_ADDRESS_ROLE, sender, role);
+    page.id = named.id = act.id = wp_lend_bytes(id, WP_UUID_SIZE);
+    page.sender = named.sender = act.person = command.user = sender;
+    named.address = role;
+    act.page = &page;
+    body.body = wp_lend_bytes(packed, wp__act__pack(&act, packed));
+    signed_act.act = &body;
+    ask.page = &named;
+    ask.act = &signed_act;
+    command.device = wp_lend_text("d1");
+    command.message = &ask;
+    fixture_begin(f);
+    assert_int_equal(wp_schema_append(&f->entry, WP_COMMAND_ACT, &command.base), WP_OK);
+    assert_int_equal(fixture_apply(f)->error, WP_OK);
+}
+
 /* A role, and an open page to it with both keys and a held key part. One name of this shard serves for the
  * role, its holder and the alert's sender, whose records then all lie here. */
 static void fill_role(struct fixture *f)
@@ -156,6 +183,14 @@ static void fill_role(struct fixture *f)
     fixture_begin(f);
     fixture_submit_raw(f, &sender, wp_slice(packed, wp__envelope__pack(&envelope, packed)));
     assert_int_equal(fixture_apply(f)->error, WP_OK);
+
+    fixture_id(f, f->time_ms, id); /* A person's page, on which its sender acts. */
+    header.link_key.len = 0;
+    header.sealing = WP__SEALING__DEVICE;
+    fixture_begin(f);
+    fixture_submit_raw(f, &sender, wp_slice(packed, wp__envelope__pack(&envelope, packed)));
+    assert_int_equal(fixture_apply(f)->error, WP_OK);
+    fill_act(f, name, id);
 }
 
 /* Four receipts of one message, which share their index. */
