@@ -35,7 +35,8 @@ static struct wp_pending store_count(struct wp_store *store)
 {
     int64_t messages = wp_store_count(store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_WAITING, NULL);
     int64_t letters = rows_count(store, (struct wp_scan){.table = WP_TABLE_OUTBOX});
-    int64_t links = rows_count(store, wp_list_scan(WP_LIST_QUEUED_LINKS));
+    int64_t links = rows_count(store, wp_list_scan(WP_LIST_QUEUED_LINKS)) +
+                    rows_count(store, wp_list_scan(WP_LIST_QUEUED_ACTS));
     return (struct wp_pending){messages, MAX(letters + links - messages, 0) + wp_stat_unsent_count(store)};
 }
 

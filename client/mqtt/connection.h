@@ -77,6 +77,7 @@ struct wp_connection_link {
     uint8_t page[WP_UUID_SIZE];
     uint8_t id[WP_UUID_SIZE];
     struct wp_slice writer;
+    bool is_enclosed; /* It passes an earlier message on, for an act that brings this user in. */
     uint64_t time_ms;
 };
 

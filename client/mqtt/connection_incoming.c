@@ -111,6 +111,7 @@ static void link_read(const struct wp_mqtt_properties *properties, struct wp_con
 {
     link->present = wp_uuid_parse(user_property_find(properties, "wp-notice-id"), link->page) == WP_OK &&
                     wp_uuid_parse(user_property_find(properties, "wp-notice-link"), link->id) == WP_OK;
+    link->is_enclosed = user_property_find(properties, "wp-notice-enclosed").size > 0;
     link->writer = user_property_find(properties, "wp-notice-writer");
     link->time_ms = number_parse(user_property_find(properties, "wp-notice-time"));
 }

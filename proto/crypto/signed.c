@@ -15,6 +15,7 @@ static const char *const contexts[] = {
     [WP_SIGNED_HELD] = "wardpost/held/v1",
     [WP_SIGNED_MESSAGE] = "wardpost/message/v1",
     [WP_SIGNED_MAILBOX] = "wardpost/mailbox/v1",
+    [WP_SIGNED_ACT] = "wardpost/act/v1",
 };
 #define CONTEXT_SIZE_MAX 20u /* with the zero byte, which no context word holds: none begins another */
 

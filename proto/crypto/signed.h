@@ -18,7 +18,8 @@ enum wp_signed_kind {
     WP_SIGNED_GATEWAYS,
     WP_SIGNED_HELD,
     WP_SIGNED_MESSAGE,
-    WP_SIGNED_MAILBOX
+    WP_SIGNED_MAILBOX,
+    WP_SIGNED_ACT
 };
 
 /* `body` has at most WP_SIGNED_BODY_SIZE_MAX bytes. */

@@ -31,6 +31,14 @@ void wp_page_status_encode(const struct wp_page_status *status, const uint8_t id
 /* Returns false if the message is malformed. The result borrows from it. */
 bool wp_page_status_decode(const Wp__PageStatus *message, struct wp_page_status_buffer *ret_buffer);
 
+/* Whether the part is an answerer's who is said to have taken or finished the page by an act of their own. */
+static inline bool wp_page_part_needs_proof(const Wp__PagePart *part)
+{
+    return part->side == WP__PAGE_PART__SIDE__ANSWERER && part->has_taken &&
+           (part->state == WP__PAGE_PART__STATE__TAKEN ||
+               (part->state == WP__PAGE_PART__STATE__DONE && part->ended_at == 0));
+}
+
 /* Whether the act is one that a person can do, with the text and the target that its kind needs. */
 bool wp_act_is_valid(const Wp__Act *act);
 /* Reads a valid act against the status. The result borrows from it, and lacks what the home adds: the time,

@@ -12,16 +12,18 @@
 #include "base/assert.h"
 #include "proto/page/query.h"
 
-/* Whether the other side has written something that the person had not opened, and that is still owed. */
-static bool has_crossed_text(
-    const struct wp_page_status *status, const struct wp_page_part *part, const struct wp_page_act *act)
+/* Whether the other side has written something after the status `since` that the person had not opened, and
+ * that is still owed. */
+static bool has_crossed_text(const struct wp_page_status *status, const struct wp_page_part *part,
+    const struct wp_page_act *act, uint32_t since)
 {
     uint64_t seen = act->seen;
     if (part != wp_part_of_team(status)) {
         seen |= part->seen;
     }
     for (uint32_t i = 0; i < status->text_count; i++) {
-        if (status->texts[i].side != part->side && !status->texts[i].is_seen && !(seen >> i & 1)) {
+        const struct wp_page_text *text = &status->texts[i];
+        if (text->side != part->side && !text->is_seen && !(seen >> i & 1) && text->number > since) {
             return true;
         }
     }
@@ -59,20 +61,23 @@ static bool is_overtaken(const struct wp_page_status *status, const struct wp_pa
         part = &reader;
     }
     bool was_ended = part->ended_at > basis;
+    /* A program that ends its own page need not read the replies that it has. */
+    bool is_sender = strcmp(act->person, status->sender) == 0;
     switch (act->kind) {
     case WP_ACT_TAKE:
         return was_ended && !(status->lane == WP__LANE__STAT && (part->has_taken || !status->is_ended));
     case WP_ACT_DECLINE:
         return !wp_part_may_decline(part) && part->state != WP_PART_DECLINED;
     case WP_ACT_DONE:
-        return (was_ended && part->state == WP_PART_RELIEVED) || has_crossed_text(status, part, act);
+        return (was_ended && part->state == WP_PART_RELIEVED) ||
+               has_crossed_text(status, part, act, is_sender ? basis : 0);
     case WP_ACT_THANK:
-        return part->side != WP_SIDE_ASKER || has_crossed_text(status, part, act);
+        return part->side != WP_SIDE_ASKER || has_crossed_text(status, part, act, 0);
     case WP_ACT_FORWARD:
         return was_ended || !forward_is_possible(status, part, act);
     case WP_ACT_HIDE:
         return wp_part_is_open(part) &&
-               (!wp_part_is_shared(status, part) || has_crossed_text(status, part, act));
+               (!wp_part_is_shared(status, part) || has_crossed_text(status, part, act, 0));
     default:
         return false;
     }

@@ -14,6 +14,7 @@ enum {
     WP_LIST_UNSENT_READS = 200, /* Its rows are RPCs (tracking.c). */
     WP_LIST_WARNED = 201,       /* Pages that may have a warning (warnings.h). */
     WP_LIST_QUEUED_LINKS = 210,
+    WP_LIST_QUEUED_ACTS = 211, /* Pages (act_queue.h). */
 };
 
 /* The mark of the row that puts message `key` into a list. */

@@ -22,6 +22,7 @@
 #include "client/core/history/preferences.h"
 #include "client/core/history/quotation.h"
 #include "client/core/history/retention.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/reaction_status.h"
@@ -55,7 +56,7 @@ static int message_tell(struct wp_core *core, const struct wp_row *row, const Wp
         return WP_OK;
     }
     json_t *event = json_pack("{s:s, s:o}", "event", "message", "message", wp_message_json(core, row, message));
-    if (wp_row_is_unread(row) && wp_message_is_muted(core, message)) {
+    if (wp_message_is_quiet(message, core->identity.user) || (wp_row_is_unread(row) && wp_message_is_muted(core, message))) {
         json_object_set_new(event, "muted", json_true());
     }
     return wp_effect_tell(core, 0, event);
@@ -775,7 +776,7 @@ int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t
     int64_t place = row.key;
     while (!error && deleted < TIDY_COUNT) {
         error = wp_store_next(core->store, &scan, &row);
-        if (!error && row.state != WP__HOME_STATE__HOME_WAITING && (kept == 0 || row.key < kept)) {
+        if (!error && row.state != WP__HOME_STATE__HOME_WAITING && !wp_acts_wait_for(core, row.key) && (kept == 0 || row.key < kept)) {
             int64_t key = row.key;
             error = wp_store_delete(core->store, WP_TABLE_MESSAGES, key);
             error = error ? error : sent_delete(core, key);

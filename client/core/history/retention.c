@@ -48,7 +48,8 @@ static bool page_stays(
 {
     struct wp_work work;
     wp_work_get(core, row, page, &work);
-    bool stays = work.is_open || wp_row_is_unread(row);
+    bool stays = work.is_open || wp_row_is_unread(row) || page->n_acts > 0 ||
+                 (page->status && page->status->changed_ms >= before_ms);
     for (size_t i = 0; i < page->n_events; i++) {
         stays = stays || page->events[i]->time_ms >= before_ms;
     }

@@ -15,6 +15,7 @@
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
+#include "proto/page/codec.h"
 
 /* A device that lacks a page takes a later message for it, and names that in its replies. */
 #define DEPTH_MAX 4U
@@ -240,6 +241,8 @@ static Wp__Thread *thread_copy(struct wp_core *core, const Wp__Thread *said)
     thread.effect = said->effect;
     thread.clock = said->clock;
     thread.is_escalating = said->is_escalating;
+    thread.is_quiet = said->is_quiet;
+    thread.is_automatic = said->is_automatic;
     thread.quote = reference_copy(core, said->quote);
     if (thread.page && names_valid(said->people, said->n_people) &&
         names_valid(said->newcomers, said->n_newcomers)) {
@@ -403,6 +406,7 @@ static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMess
     event.clock = clock_of(core, reply);
     event.time_ms = wp_message_written_ms(reply);
     event.reply = key;
+    event.tag = wp_text_tag(reply->id.data);
     event.effect = thread->effect;
     event.is_owed = thread->n_newcomers > 0 && core->policy.is_level_5 && !core->is_upgrading;
     event.is_escalating = event.is_owed && thread->is_escalating;

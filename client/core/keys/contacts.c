@@ -224,6 +224,7 @@ static void prekey_note(struct wp_core *core, const Wp__DeviceCertificate *certi
                   wp_schema_decode(&wp__prekey__descriptor, wp_binary_slice(keys->prekey->body), &core->arena,
                       (ProtobufCMessage **)&said) == WP_OK &&
                   said->opens_held;
+    device->lacks_held = !keys->locked && keys->prekey && !usable;
     if (usable && known && known->id == said->id &&
         wp_slice_equal(wp_binary_slice(known->key), wp_binary_slice(said->key))) {
         return;

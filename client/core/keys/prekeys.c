@@ -25,8 +25,8 @@ static int secret_save(struct wp_core *core, int kind, const uint8_t secret[WP_K
     return wp_core_fail(core, wp_store_save(core->store, WP_TABLE_PREKEYS, ret_row));
 }
 
-/* One that an earlier release made does not say that this device opens held key parts, signs, or
- * reports pages. */
+/* One that an earlier release made does not say that this device opens held key parts, signs,
+ * reports pages or sends acts. */
 static bool is_current(struct wp_core *core, const struct wp_row *row)
 {
     Wp__Signed *item;
@@ -36,11 +36,15 @@ static bool is_current(struct wp_core *core, const struct wp_row *row)
            !wp_schema_decode(&wp__prekey__descriptor, wp_binary_slice(item->body), &core->arena,
                (ProtobufCMessage **)&prekey) &&
            prekey->opens_held && (prekey->signs || !core->policy.is_level_4) &&
-           (prekey->reports_pages || !core->policy.is_level_5);
+           (prekey->reports_pages || !core->policy.is_level_5) &&
+           (prekey->sends_acts || !core->policy.is_level_6);
 }
 
 static uint32_t level_of(const struct wp_device_policy *policy)
 {
+    if (policy->is_level_6) {
+        return 6;
+    }
     if (policy->is_level_5) {
         return 5;
     }

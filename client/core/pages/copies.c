@@ -44,7 +44,7 @@ static bool can_pass(const struct wp_row *row, const Wp__HomeMessage *message)
            !(message->stat && message->stat->withdrawn) && !wp_group_id_of_chat(message->chat);
 }
 
-static void copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeCopy *copy)
+void wp_copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeCopy *copy)
 {
     if (message->n_copies == WP_COPIES_MAX) {
         message->copies++;
@@ -103,7 +103,7 @@ static void copy_queue(
     if (copy.reported) {
         forward_report(core, message, &copy);
     }
-    copy_record(core, message, &copy);
+    wp_copy_record(core, message, &copy);
     wp_message_change(core, row, message, wp_slice(NULL, 0));
 }
 
@@ -119,6 +119,14 @@ static bool may_leave_team(struct wp_core *core, const Wp__HomeMessage *page, co
         return true; /* This user has only what was written for outsiders. */
     }
     return strcmp(message->from, page->from) == 0 || (message->mine && wp_message_had(message, page->from));
+}
+
+bool wp_copy_is_enclosable(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_row *row,
+    const Wp__HomeMessage *message)
+{
+    bool is_teams = message->page_key != 0 && wp_message_address(message).kind == WP_ADDRESS_TEAM;
+    return can_pass(row, message) && (message->page_key == 0 || row->state != WP__HOME_STATE__HOME_REFUSED) &&
+           (!is_teams || may_leave_team(core, page, message));
 }
 
 /* A message keeps listing those whom it failed to reach, such as a member who had just left the team. */
@@ -415,7 +423,8 @@ static void copy_recall(
     }
     /* This user's other devices hear of it as this one did. */
     bool is_own = strcmp(copy->person, core->identity.user) == 0;
-    copy->recalled = is_own || wp_outbox_add(core, &outgoing, &letter) == WP_OK;
+    bool is_told = withdrawn && copy->is_enclosed;
+    copy->recalled = is_own || is_told || wp_outbox_add(core, &outgoing, &letter) == WP_OK;
     /* If only the forward is withdrawn, and not the page, the person is to get no correction. */
     if (copy->reported && !withdrawn && copies_count(message, copy->person) == 0) {
         forward_report(core, message, copy);

@@ -43,6 +43,11 @@ bool wp_copies_was_given(const Wp__HomeMessage *message, const char *person);
  * presumed if that device makes links and the page is not known to lack a list. */
 bool wp_copies_is_linked(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeMessage *message);
 
+/* Whether an act may enclose the page, or this message of it. */
+bool wp_copy_is_enclosable(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_row *row,
+    const Wp__HomeMessage *message);
+/* Adds a copy that has been sent to its message, which the caller saves. */
+void wp_copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeCopy *copy);
 /* Whether the message that a queued letter passes on is still there, and still meant for its recipient. */
 bool wp_copy_stands(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 /* Adds that message to the letter, just before it is encrypted. With `for_older`, also a text for devices

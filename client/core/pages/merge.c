@@ -217,6 +217,11 @@ static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__H
         message->reactions = old->reactions;
         message->n_reactions = old->n_reactions;
     }
+    message->status = old->status;
+    message->proven = old->proven;
+    message->is_homeless = old->is_homeless;
+    message->acts = old->acts;
+    message->n_acts = old->n_acts;
     message->copies = old->copies;
     message->n_copies = old->n_copies;
     message->exposed = old->exposed;

@@ -32,7 +32,7 @@ static bool can_have_list(const struct wp_core *core, const Wp__HomeMessage *pag
     return core->policy.is_level_5 && wp_page_can_travel(page) && !wp_link_is_missing(page);
 }
 
-static ProtobufCBinaryData newest_id(const Wp__HomeMessage *page)
+ProtobufCBinaryData wp_page_newest_id(const Wp__HomeMessage *page)
 {
     if (page->wire_id.len > 0) {
         return page->wire_id;
@@ -76,7 +76,7 @@ void wp_page_people_fetch(struct wp_core *core, int64_t key, const Wp__HomeMessa
 {
     /* The other places are for the RPCs that a STAT needs. */
     if (core->up && can_have_list(core, page) && wp_questions_count(core) < WP_QUESTIONS_MAX / 2) {
-        ask(core, key, page, newest_id(page), known_address(page));
+        ask(core, key, page, wp_page_newest_id(page), known_address(page));
     }
 }
 
@@ -84,7 +84,7 @@ void wp_page_people_verify(struct wp_core *core, int64_t key, const Wp__HomeMess
 {
     struct wp_assignment assignment;
     wp_assignment_get(core, page, &assignment);
-    for (size_t i = 0; !page->mine && i < page->n_events; i++) {
+    for (size_t i = 0; !page->mine && !page->status && i < page->n_events; i++) {
         const Wp__HomeEvent *event = page->events[i];
         if (event->kind <= WP_EVENT(DONE) &&
             wp_assignment_state(&assignment, event->person) == WP_ASSIGNEE_NONE) {

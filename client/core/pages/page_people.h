@@ -7,6 +7,8 @@
 
 #include "client/core/state/core.h"
 
+/* The ID under which the cluster most probably follows the page. */
+ProtobufCBinaryData wp_page_newest_id(const Wp__HomeMessage *page);
 /* Whether the cached answer was fetched at most `age_ms` before `since_ms`, or later. */
 bool wp_page_people_are_fresh(const Wp__HomeMessage *page, uint64_t since_ms, uint32_t age_ms);
 /* Fetches the list of the page `key`, unless it can have none or too many RPCs are open. */

@@ -13,12 +13,15 @@
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/thread.h"
+#include "client/core/outbox/act_queue.h"
 #include "client/core/outbox/channel.h"
+#include "client/core/pages/home.h"
 #include "client/core/pages/page_people.h"
 #include "client/core/pages/statement.h"
 #include "client/core/pages/warnings.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/ring_status.h"
@@ -440,6 +443,11 @@ static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notic
         !wp_stat_ensure(core, message)) {
         return;
     }
+    bool leaves = notice->event && wp_home_is_ended_by(core, message, notice);
+    if (leaves) {
+        wp_home_leave(core, key, message, true);
+        wp_message_change_quietly(core, &row, message);
+    }
     if (notice->signed_for[0] ? statement_merge(core, message, notice)
                               : notice_merge(core, message, notice)) {
         wp_stat_save(core, &row, message);
@@ -450,8 +458,12 @@ static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notic
 static void notice_apply(struct wp_core *core, int64_t key, Wp__HomeNotice *notice)
 {
     const struct wp_arena outer = wp_scope_begin(core);
-    notice_save(core, key, notice);
-    wp_warning_take(core, key, notice);
+    if (notice->status) {
+        wp_home_status_take(core, key, notice->status);
+    } else {
+        notice_save(core, key, notice);
+        wp_warning_take(core, key, notice);
+    }
     wp_scope_end(core, outer);
 }
 
@@ -477,6 +489,27 @@ void wp_stat_notice_take(struct wp_core *core, struct wp_slice id, Wp__HomeNotic
     if (row.state == 0 || wp_store_count(core->store, WP_TABLE_EARLY, row.state, &scan.group) < NOTICES_MAX) {
         wp_row_save(core, WP_TABLE_EARLY, &row, &notice->base, wp_slice(NULL, 0));
     }
+}
+
+void wp_stat_status_take(struct wp_core *core, struct wp_slice body)
+{
+    Wp__HomeNotice notice = WP__HOME_NOTICE__INIT;
+    notice.kind = WP__HOME_NOTICE__KIND__STATUS;
+    notice.status = wp_decoded(core, &wp__page_status__descriptor, body);
+    const Wp__Reference *named = notice.status ? notice.status->page : NULL;
+    if (!named || named->id.len != WP_UUID_SIZE || !wp_address_valid(named->sender)) {
+        return;
+    }
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (wp_reference_find(core, named, &row, &page) == WP_OK ||
+        (wp_stat_find(core, wp_binary_slice(named->id), &row, &page) == WP_OK &&
+            strcmp(page->from, named->sender) == 0)) {
+        notice_apply(core, row.key, &notice);
+        return;
+    }
+    row = (struct wp_row){.group = id_group(core, wp_binary_slice(named->id)), .time_ms = core->now_ms};
+    wp_row_save(core, WP_TABLE_EARLY, &row, &notice.base, wp_slice(NULL, 0));
 }
 
 void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id)
@@ -771,6 +804,9 @@ int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     rpcs_queue(core, UNSENT, row->key, message, 0);
     wp_channel_acknowledge(core, message);
     statements_send(core, message);
+    if (wp_page_has_home(core, message)) {
+        wp_act_queue_kind(core, row->key, message, WP__ACT__KIND__TAKE);
+    }
     if (message->sealing == WP__SEALING__DEVICE) {
         thread_tell(core, row->key, message);
     }
@@ -810,6 +846,9 @@ int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *m
     message->stat->decline_error = too_old ? WP_E_FEATURE_LEVEL : WP_OK;
     rpcs_queue(core, UNSENT_DECLINES, row->key, message, 0);
     statements_send(core, message);
+    if (wp_page_has_home(core, message)) {
+        wp_act_queue_kind(core, row->key, message, WP__ACT__KIND__DECLINE);
+    }
     return wp_stat_save(core, row, message);
 }
 
@@ -903,7 +942,8 @@ int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request)
     Wp__HomeMessage *message = NULL;
     int error = requested_get(core, request, &row, &message);
     bool was_warned =
-        !error && (wp_warnings_dismiss(message) || wp_page_has_only_added(message, core->identity.user));
+        !error && (wp_warnings_dismiss(message) || wp_page_has_only_added(message, core->identity.user) ||
+                      wp_page_has_alert(core, message));
     if (error || !(was_warned || needs_call(&row, message)) || !wp_stat_ensure(core, message)) {
         return WP_REFUSE(request, error ? error : WP_E_NOT_FOUND, "there is no such overdue message");
     }

@@ -22,6 +22,8 @@ void wp_stat_closure_prepare(struct wp_core *core, Wp__HomeMessage *message);
 /* A copy of the stored message `key` has arrived under `wire_id`. That is empty if the copy did not pass
  * through the cluster; an acknowledgement is then not sent there until one has. */
 void wp_stat_received(struct wp_core *core, int64_t key, struct wp_slice wire_id);
+/* Takes the body of the notice `status`, and keeps it if its page has yet to arrive. */
+void wp_stat_status_take(struct wp_core *core, struct wp_slice body);
 /* Applies the notices about `id` that came before message `key`. */
 void wp_stat_catch_up(struct wp_core *core, int64_t key, struct wp_slice id);
 void wp_stat_notice(struct wp_core *core, const struct wp_connection_receipt *receipt);

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "client/core/history/messages.h"
+#include "client/core/history/thread.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
@@ -111,6 +112,43 @@ void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *pag
     letter.n_read = 1;
     letter.written_ms = event->time_ms;
     wp_outbox_add(core, &outgoing, &letter);
+}
+
+/* An answer to a text that is not verified says nothing about the real one, which may have the same id. So
+ * the page's sender does not hear of it. */
+void wp_event_announce(
+    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeEvent *event, bool is_untaken)
+{
+    struct wp_thread thread;
+    struct wp_people people = {0};
+    wp_thread_load(core, key, page, &thread);
+    wp_thread_people(core, &thread, &people);
+    for (size_t i = 0; is_untaken && i < page->n_planned; i++) {
+        wp_people_add(core, &people, page->planned[i]);
+    }
+    for (size_t i = 0; i < people.count; i++) {
+        if (strcmp(people.names[i], page->from) != 0 || !wp_message_unauthenticated(core, page)) {
+            wp_event_send(core, key, page, event, people.names[i]);
+        }
+    }
+    for (size_t i = 0; is_untaken && i < page->n_people && i < WP_PEOPLE_SHOWN; i++) {
+        if (!wp_names_have(people.names, people.count, page->people[i]->person)) {
+            wp_event_send(core, key, page, event, page->people[i]->person);
+        }
+    }
+}
+
+void wp_event_foresee(struct wp_core *core, Wp__HomeMessage *page, Wp__HomeEvent__Kind kind)
+{
+    Wp__HomeEvent event = WP__HOME_EVENT__INIT;
+    event.kind = kind;
+    event.person = wp_lend_text(core->identity.user);
+    event.clock = wp_event_clock_next(page);
+    event.time_ms = core->now_ms;
+    event.is_acted = true;
+    if (!page->status && wp_stat_ensure(core, page)) {
+        wp_event_add(core, page, &event);
+    }
 }
 
 /* NULL if the answer is no event, or not this person's to give. */

@@ -20,6 +20,12 @@ void wp_closure_replay(struct wp_core *core, const Wp__HomeMessage *page, const 
 /* Queues this user's event on the page `key` for one person, who may be this user (assignment.h). */
 void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const Wp__HomeEvent *event,
     const char *person);
+/* The same for everybody else on the page. With `is_untaken`, also for those who may yet get this user's
+ * page. */
+void wp_event_announce(
+    struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeEvent *event, bool is_untaken);
+/* Shows an act of this user's on a page that has no status yet. The caller saves the page. */
+void wp_event_foresee(struct wp_core *core, Wp__HomeMessage *page, Wp__HomeEvent__Kind kind);
 /* Turns the signed letter of `person` into a notice, which borrows from both. False: it is no statement. */
 bool wp_statement_read(struct wp_core *core, const char *person, const Wp__Letter *letter, uint64_t time_ms,
     Wp__HomeNotice *ret_notice);

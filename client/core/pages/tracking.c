@@ -7,8 +7,10 @@
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
 #include "client/core/history/preferences.h"
+#include "client/core/outbox/act_queue.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/thread_status.h"
@@ -116,6 +118,9 @@ void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__H
     if ((is_automated && core->policy.can_decline) || (core->policy.is_level_5 && may_be_page(message))) {
         read_queue(core, message, no_page);
     }
+    if (wp_act_opening_queue(core, message)) {
+        return;
+    }
     if (core->policy.is_level_5 && wp_message_is_follow_up(message) && message->thread->page &&
         strcmp(message->thread->page->sender, message->from) == 0) {
         read_queue(core, message, message->thread->page->id);
@@ -125,7 +130,7 @@ void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__H
 static bool can_be_followed(const struct wp_core *core, const Wp__HomeMessage *page)
 {
     return core->policy.is_level_5 && strcmp(page->from, WP_SERVICE_NAME) != 0 &&
-           !wp_group_id_of_chat(page->chat);
+           !wp_group_id_of_chat(page->chat) && !wp_page_has_home(core, page);
 }
 
 bool wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)

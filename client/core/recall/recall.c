@@ -20,6 +20,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/order.h"
 #include "client/core/keys/contacts.h"
+#include "client/core/outbox/act_queue.h"
 #include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/copies.h"
@@ -492,7 +493,7 @@ static int recall_begin(
     struct wp_core *core, struct wp_request *request, struct wp_row *row, Wp__HomeMessage *message)
 {
     struct resends resends = resends_begin(row->key);
-    bool unsent = wp_outbox_unsent(core, row->key);
+    bool unsent = wp_outbox_unsent(core, row->key) || wp_act_text_is_unsent(core, row->key, message);
     bool cancels = unsent && !resends_next(core, &resends);
     if (!cancels && !core->policy.can_decline) {
         core->prekeys_due_ms = 0; /* The level may have been raised since this device last asked. */

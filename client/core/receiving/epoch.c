@@ -10,9 +10,11 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "client/core/history/messages.h"
+#include "client/core/outbox/act_queue.h"
 #include "client/core/outbox/link_queue.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/copies.h"
+#include "client/core/pages/home.h"
 #include "client/core/pages/outcome.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/stat_raise.h"
@@ -206,6 +208,10 @@ static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
     struct wp_row row;
     int64_t open = wp_store_count(core->store, WP_TABLE_MESSAGES, WP__HOME_STATE__HOME_SENT, NULL);
     for (Wp__HomeMessage *message; (message = head_next(core, &scan, &wp__home_message__descriptor, &row));) {
+        if (message->status) { /* The home may have lost what that status says. */
+            wp_home_leave(core, row.key, message, true);
+            wp_message_change_quietly(core, &row, message);
+        }
         wp_recall_repeat(core, &row, message);
         bool recent = age_s(core, message) < (uint64_t)LAPSE_AGE_MAX_S;
         if (!recent && open <= 0) {
@@ -218,7 +224,7 @@ static void history_replay(struct wp_core *core, uint32_t ttl_default_s)
             wp_stat_acknowledge_again(core, row.key, message);
             wp_track_again(core, &row, message);
         }
-        if (message->link) {
+        if (message->link && !wp_act_text_waits(core, row.key, message)) {
             wp_link_queue_repeat(core, row.key);
         }
     }

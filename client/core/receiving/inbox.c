@@ -382,6 +382,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
             wp_skip_marks_send(core, message.from, &message.id, 1);
         }
     }
+    if (wp_message_is_quiet(&message, core->identity.user) && message.thread->is_automatic) {
+        state = WP__HOME_STATE__HOME_SEEN;
+    }
     bool is_new = wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK;
     if (is_new) {
         wp_thread_add(core, page, key, &message);
@@ -742,7 +745,8 @@ static bool link_take(struct wp_core *core, const struct wp_connection_message *
         return false;
     }
     const Wp__Letter *letter = in.unsealed.letter;
-    if (!letter->thread || !letter->thread->page || letter->lane == WP__LANE__STAT || letter->passed ||
+    bool is_reply = letter->thread && letter->thread->page && !letter->passed;
+    if (!(is_reply || (notice->link.is_enclosed && letter->passed)) || letter->lane == WP__LANE__STAT ||
         letter->recall) {
         return false;
     }
@@ -765,6 +769,10 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         wp_log(WP_LOG_WARN, "message_malformed", "%s", "");
         return;
     }
+    if (wp_slice_equal(message->service.kind, wp_text_slice("status"))) {
+        wp_stat_status_take(core, message->body);
+        return;
+    }
     enum wp_arrival earlier = wp_order_arrival(core, in.sender, in.id);
     if (core->failed || earlier == WP_ARRIVAL_AUTHENTICATED) {
         direct_recorded(core, in.sender, in.id, message->accepted_ms);
@@ -775,7 +783,7 @@ void wp_inbox_take(struct wp_core *core, const struct wp_connection_message *mes
         return;
     }
     if (message->link.present) {
-        if (earlier == WP_ARRIVAL_NONE && !link_take(core, message)) {
+        if (earlier == WP_ARRIVAL_NONE && !link_take(core, message) && !message->link.is_enclosed) {
             wp_missing_link_add(core, message);
         }
         wp_order_arrived(core, in.sender, in.id, in.sealing);

@@ -14,6 +14,7 @@
 #include "client/core/status/proof.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/status.h"
+#include "proto/page/codec.h"
 
 /* A row applies to the object at `path`, or to each object of a list there, that has `member`; with `value`,
  * only if the member is that text. "%" stands for the object's name. */
@@ -300,11 +301,19 @@ static json_t *history_json(struct wp_core *core, const Wp__HomeMessage *message
     }
     for (size_t i = 0; i < message->n_events; i++) {
         const Wp__HomeEvent *event = message->events[i];
-        if ((size_t)event->kind < sizeof deeds / sizeof deeds[0]) {
+        if ((size_t)event->kind < sizeof deeds / sizeof deeds[0] && !(event->is_acted && message->status)) {
             history_add(out,
                 json_sprintf("%s %s%s", wp_display_name(core, event->person), deeds[event->kind],
                     event->to[0] ? wp_display_name(core, event->to) : ""),
                 event->time_ms);
+        }
+    }
+    for (size_t i = 0; message->status && i < message->status->n_parts; i++) {
+        const Wp__PagePart *part = message->status->parts[i];
+        if (wp_page_part_needs_proof(part)) {
+            const char *deed =
+                deeds[part->state == WP__PAGE_PART__STATE__DONE ? WP_EVENT(DONE) : WP_EVENT(TAKEN)];
+            history_add(out, json_sprintf("%s %s", wp_display_name(core, part->name), deed), part->time_ms);
         }
     }
     return out;

@@ -6,11 +6,13 @@
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
+#include "client/core/outbox/act_queue.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
 #include "client/core/pages/tracking.h"
 #include "client/core/recall/recall.h"
 #include "client/core/requests/reply.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
@@ -19,18 +21,26 @@ struct page {
     struct wp_row row;
     Wp__HomeMessage *message;
     struct wp_work work;
+    bool has_home;
 };
 
 static int page_get(struct wp_core *core, struct wp_request *request, struct page *ret_page)
 {
     WP_TRY(wp_named_page_get(core, request, NULL, &ret_page->row, &ret_page->message));
     wp_work_get(core, &ret_page->row, ret_page->message, &ret_page->work);
+    ret_page->has_home = wp_page_has_home(core, ret_page->message);
     return WP_OK;
 }
 
 static bool asks(const struct wp_request *request, const char *verb)
 {
     return wp_json_is(request->in, "do", verb);
+}
+
+static bool has_text(const struct wp_request *request)
+{
+    return json_string_length(json_object_get(request->in, "text")) > 0 ||
+           json_object_get(request->in, "photo");
 }
 
 bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *request)
@@ -45,34 +55,26 @@ bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *re
     return page.work.is_forwarded_stat;
 }
 
-/* An answer to a text that is not verified says nothing about the real one, which may have the same id. So
- * the page's sender does not hear of it. */
-static void people_notify(struct wp_core *core, const struct page *page, const Wp__HomeEvent *event)
+static int act_queue(struct wp_core *core, struct page *page, Wp__HomeEvent__Kind kind)
 {
-    Wp__HomeMessage *message = page->message;
-    struct wp_thread thread;
-    struct wp_people people = {0};
-    wp_thread_load(core, page->row.key, message, &thread);
-    wp_thread_people(core, &thread, &people);
-    bool is_untaken = message->mine && !page->work.assignment.was_taken;
-    for (size_t i = 0; is_untaken && i < message->n_planned; i++) {
-        wp_people_add(core, &people, message->planned[i]);
+    static const Wp__Act__Kind acts[] = {[WP_EVENT(TAKEN)] = WP__ACT__KIND__TAKE,
+        [WP_EVENT(DONE)] = WP__ACT__KIND__DONE,
+        [WP_EVENT(ENDED)] = WP__ACT__KIND__DONE,
+        [WP_EVENT(HIDDEN)] = WP__ACT__KIND__HIDE};
+    wp_act_queue_kind(core, page->row.key, page->message, acts[kind]);
+    wp_event_foresee(core, page->message, kind);
+    if (!wp_stat_ensure(core, page->message)) {
+        return core->failed;
     }
-    for (size_t i = 0; i < people.count; i++) {
-        if (strcmp(people.names[i], message->from) != 0 || !wp_message_unauthenticated(core, message)) {
-            wp_event_send(core, page->row.key, message, event, people.names[i]);
-        }
-    }
-    for (size_t i = 0; is_untaken && i < message->n_people && i < WP_PEOPLE_SHOWN; i++) {
-        if (!wp_names_have(people.names, people.count, message->people[i]->person)) {
-            wp_event_send(core, page->row.key, message, event, message->people[i]->person);
-        }
-    }
+    return wp_stat_save(core, &page->row, page->message);
 }
 
 /* Records what this user has done, and tells those whom it concerns. */
 static int event_state(struct wp_core *core, struct page *page, Wp__HomeEvent__Kind kind)
 {
+    if (page->has_home) {
+        return act_queue(core, page, kind);
+    }
     Wp__HomeEvent event = WP__HOME_EVENT__INIT;
     event.kind = kind;
     event.person = wp_lend_text(core->identity.user);
@@ -83,7 +85,8 @@ static int event_state(struct wp_core *core, struct page *page, Wp__HomeEvent__K
     }
     event.time_ms = core->now_ms;
     if (kind != WP_EVENT(HIDDEN) && !page->message->recall) {
-        people_notify(core, page, &event);
+        wp_event_announce(core, page->row.key, page->message, &event,
+            page->message->mine && !page->work.assignment.was_taken);
     }
     wp_event_send(core, page->row.key, page->message, &event, core->identity.user);
     if (!wp_stat_ensure(core, page->message)) {
@@ -97,8 +100,9 @@ static int answer_write(const struct page *page, const char *answer, const char 
 {
     bool is_teams = wp_message_address(page->message).kind == WP_ADDRESS_TEAM &&
                     !page->work.assignment.people[0].forwarder;
+    bool is_routine = is_teams || (page->has_home && page->message->lane == WP__LANE__ROUTINE);
     *ret_send = json_pack("{s:I, s:s, s:s, s:s}", "page", (json_int_t)page->row.key, "answer", answer, "text",
-        text, "lane", is_teams ? "routine" : "urgent");
+        text, "lane", is_routine ? "routine" : "urgent");
     return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 
@@ -109,9 +113,12 @@ static int take(struct wp_core *core, struct page *page, json_t **ret_send)
     if (wp_stat_can_acknowledge(page->message)) {
         WP_TRY(wp_stat_acknowledge(core, &page->row, page->message));
         /* An acknowledgement has no place in the log, so it would not undo this user's earlier events. */
-        if (work->assignment.people[0].state == WP_ASSIGNEE_NONE || page->message->stat->cover_sender[0]) {
+        if (work->assignment.people[0].state == WP_ASSIGNEE_NONE || page->message->stat->cover_sender[0] ||
+            page->has_home) {
             return WP_OK;
         }
+    } else if (page->has_home) {
+        is_reported = false;
     } else if (wp_message_address(page->message).kind == WP_ADDRESS_TEAM &&
                !wp_assignment_find_answerer(&work->assignment, WP_ASSIGNEE_TAKEN) && !work->ends_by_opening &&
                !wp_message_unauthenticated(core, page->message)) {
@@ -136,13 +143,15 @@ static int cant_begin(struct wp_core *core, struct wp_request *request, struct p
     if (!work->can_decline) {
         return WP_OK;
     }
+    const char *reason = wp_json_string(request->in, "text");
+    bool has_reason = reason && reason[0];
     if (work->is_escalating && wp_stat_can_acknowledge(page->message)) {
         WP_TRY(wp_stat_decline(core, &page->row, page->message));
-        if (!wp_assignment_is_own(&work->assignment)) {
+        if (!wp_assignment_is_own(&work->assignment) && !has_reason) {
             return WP_OK;
         }
     }
-    return answer_write(page, "cant", "I can't take this page.", ret_send);
+    return answer_write(page, "cant", has_reason ? reason : "I can't take this page.", ret_send);
 }
 
 static bool has_unread_follow_up(struct wp_core *core, const Wp__HomeMessage *page)
@@ -158,6 +167,70 @@ static bool has_unread_follow_up(struct wp_core *core, const Wp__HomeMessage *pa
     return false;
 }
 
+/* Whether the other side has written something that this user has to read first. A placeholder that the user
+ * has opened counts as its text, because nothing else may ever come. */
+static bool has_unread_text(struct wp_core *core, struct page *page)
+{
+    struct wp_page_status_buffer buffer;
+    struct wp_thread thread;
+    bool found = false;
+    if (!page->has_home || !wp_home_status_get(core, page->message, &buffer)) {
+        return has_unread_follow_up(core, page->message);
+    }
+    wp_thread_load(core, page->row.key, page->message, &thread);
+    for (size_t i = 0; i < thread.count; i++) {
+        struct wp_row row;
+        Wp__HomeMessage *reply;
+        uint8_t id[WP_UUID_SIZE];
+        const struct wp_arena outer = wp_scope_begin(core);
+        bool is_others = wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK && !reply->mine;
+        if (is_others) {
+            memcpy(id, reply->id.data, sizeof id);
+        }
+        wp_scope_end(core, outer);
+        uint32_t index = is_others ? wp_text_index(&buffer.status, wp_text_tag(id)) : UINT32_MAX;
+        if (index >= buffer.status.text_count || buffer.texts[index].is_seen) {
+            continue;
+        }
+        if (!wp_row_is_unread(&row)) {
+            wp_act_text_seen(core, page->message, wp_slice(id, sizeof id));
+        } else if (buffer.texts[index].side == WP_SIDE_ASKER && page->work.home.part.side != WP_SIDE_ASKER) {
+            found = true;
+        }
+    }
+    wp_row_save(core, WP_TABLE_MESSAGES, &page->row, &page->message->base, wp_slice(NULL, 0));
+    return found;
+}
+
+/* The text that goes with a Done, if any. A sender who ends a page that somebody has taken must stop them. */
+static int last_text_write(struct wp_request *request, const struct page *page, json_t **ret_send)
+{
+    const struct wp_work *work = &page->work;
+    bool stops_taker = page->message->mine && wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN);
+    if (work->home.is_set) {
+        stops_taker = work->home.part.side == WP_SIDE_ASKER && page->message->mine &&
+                      wp_assignment_find_answerer(&work->assignment, WP_ASSIGNEE_TAKEN);
+    }
+    if (has_text(request)) {
+        bool is_asker = page->message->mine || work->assignment.people[0].is_added;
+        *ret_send = json_pack("{s:s, s:O*, s:O*, s:O*}", "manner", is_asker ? "note" : "normal", "text",
+            json_object_get(request->in, "text"), "photo", json_object_get(request->in, "photo"),
+            "ends_draft", json_object_get(request->in, "ends_draft"));
+        if (!is_asker && wp_json_is(request->in, "manner", "urgent")) {
+            json_object_set_new(*ret_send, "manner", json_string("urgent"));
+        }
+    } else if (stops_taker && !wp_json_true(request->in, "announced")) {
+        *ret_send = json_pack("{s:s, s:b}", "text", "I have ended this page.", "quiet", true);
+    } else {
+        return WP_OK;
+    }
+    json_object_set_new(*ret_send, "page", json_integer(page->row.key));
+    if (page->has_home && !(page->message->mine && work->is_escalating)) {
+        json_object_set_new(*ret_send, "answer", json_string("finish"));
+    }
+    return *ret_send ? WP_OK : WP_E_NOMEM;
+}
+
 static int finish_begin(
     struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
 {
@@ -166,7 +239,7 @@ static int finish_begin(
     if (version && (uint64_t)json_integer_value(version) != work->version) {
         return WP_REFUSE(request, WP_E_EXISTS, "the page has changed, so it is not finished; read it again");
     }
-    if (work->can_finish && !work->is_withdrawn && has_unread_follow_up(core, page->message)) {
+    if (work->can_finish && !work->is_withdrawn && has_unread_text(core, page)) {
         return WP_REFUSE(
             request, WP_E_EXISTS, "the page has an unread follow-up, so it is not finished; read that first");
     }
@@ -176,14 +249,36 @@ static int finish_begin(
                 ? "the page stays yours until it is taken; to take it back, recall the forward"
                 : "a page that has no text or is not sent yet cannot be finished");
     }
-    if (work->can_finish && work->can_take) {
-        return take(core, page, ret_send);
+    if (!work->can_finish || work->is_withdrawn) {
+        if (has_text(request)) {
+            return WP_REFUSE(request, WP_E_EXISTS, "the page is not open, so the text was not sent");
+        }
+        return WP_OK;
     }
-    if (work->can_finish && page->message->mine && wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN)) {
-        *ret_send = json_pack("{s:I, s:s, s:b}", "page", (json_int_t)page->row.key, "text",
-            "I have ended this page.", "quiet", true);
+    /* A Done tells the home of the Take too. */
+    if (work->can_take && (!page->has_home || wp_stat_can_acknowledge(page->message))) {
+        WP_TRY(take(core, page, ret_send));
     }
-    return WP_OK;
+    if (*ret_send && has_text(request)) { /* The text tells a team of the Take. */
+        json_object_set(*ret_send, "text", json_object_get(request->in, "text"));
+        json_object_set(*ret_send, "photo", json_object_get(request->in, "photo"));
+    }
+    if (*ret_send) {
+        return WP_OK;
+    }
+    return last_text_write(request, page, ret_send);
+}
+
+static int thank_begin(struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
+{
+    if (wp_page_side(core, page->message) != WP_SIDE_ASKER || page->work.is_withdrawn) {
+        return WP_REFUSE(
+            request, WP_E_INVALID, "only somebody who waits for the answer to a page can thank for it");
+    }
+    (void)has_unread_text(core, page);
+    *ret_send = json_pack("{s:I, s:s, s:s, s:s}", "page", (json_int_t)page->row.key, "answer", "thank",
+        "manner", "quiet", "text", "Thanks");
+    return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 
 int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_t **ret_send)
@@ -194,6 +289,9 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
     const Wp__HomeStat *stat = page.message->stat;
     if (asks(request, "cant") || asks(request, "decline")) {
         return cant_begin(core, request, &page, ret_send);
+    }
+    if (asks(request, "thank")) {
+        return thank_begin(core, request, &page, ret_send);
     }
     if (asks(request, "finish")) {
         return finish_begin(core, request, &page, ret_send);
@@ -242,11 +340,16 @@ int wp_page_action_end(struct wp_core *core, struct wp_request *request)
 {
     struct page page;
     WP_TRY(page_get(core, request, &page));
-    if ((asks(request, "finish") && page.work.can_finish) ||
-        (asks(request, "done") && page.message->stat->assigned)) {
+    const Wp__HomeMessage *message = page.message;
+    bool is_queued = message->n_acts > 0 &&
+                     message->acts[message->n_acts - 1]->act->kind == WP__ACT__KIND__DONE &&
+                     message->acts[message->n_acts - 1]->time_ms == core->now_ms && page.has_home;
+    if (!is_queued && ((asks(request, "finish") && page.work.can_finish) ||
+                          (asks(request, "done") && page.message->stat->assigned))) {
         WP_TRY(finish(core, &page));
     }
     WP_TRY(wp_message_get(core, page.row.key, &page.row, &page.message));
     json_t *shown = wp_message_json(core, &page.row, page.message);
+    json_object_set(request->out, "reply", json_object_get(request->out, "message"));
     return json_object_set_new(request->out, "message", shown) ? WP_E_NOMEM : WP_OK;
 }

@@ -13,6 +13,7 @@
 #include "client/core/people/names.h"
 #include "client/core/requests/drafts.h"
 #include "client/core/requests/reply.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/status.h"
 #include "proto/address.h"
@@ -278,6 +279,49 @@ static json_t *later_reports_json(struct wp_core *core, int64_t key, const Wp__H
     return list;
 }
 
+static void away_add(
+    struct wp_core *core, const char *person, const char *reason, const char *offer, json_t *out)
+{
+    json_t *entry = wp_peer_json(core, person);
+    wp_name_add_profile(core, entry, person);
+    json_object_set_new(entry, "reason", json_string(reason));
+    if (offer) {
+        json_object_set_new(entry, "holder", wp_peer_json(core, offer));
+    }
+    json_array_append_new(out, entry);
+}
+
+/* Those of the other side for whom a text would be meant, and who have gone or have left the page's role. The
+ * profile of somebody who is off duty names their cover. NULL if there are none. */
+static json_t *away_json(struct wp_core *core, const Wp__HomeMessage *page)
+{
+    struct wp_page_status_buffer buffer;
+    if (!wp_page_has_home(core, page) || !wp_home_status_get(core, page, &buffer)) {
+        return NULL;
+    }
+    const struct wp_page_status *status = &buffer.status;
+    const Wp__PageState *state = wp_page_people(page);
+    const char *holder = state && wp_address_valid(state->role_holder) ? state->role_holder : NULL;
+    enum wp_side side = wp_side_other(wp_page_side(core, page));
+    bool is_open = wp_side_is_open(status, side);
+    json_t *out = json_array();
+    for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count; part++) {
+        if (part->side != side || !(wp_part_is_open(part) || (!is_open && part->state == WP_PART_DONE))) {
+            continue;
+        }
+        if (part->is_holder && holder && strcmp(holder, part->name) != 0) {
+            away_add(core, part->name, "left_role", holder, out);
+        } else if (part->has_gone) {
+            away_add(core, part->name, "gone", NULL, out);
+        }
+    }
+    if (json_array_size(out) == 0) {
+        json_decref(out);
+        return NULL;
+    }
+    return out;
+}
+
 int wp_page_request(struct wp_core *core, struct wp_request *request)
 {
     struct wp_row row;
@@ -290,6 +334,7 @@ int wp_page_request(struct wp_core *core, struct wp_request *request)
     json_object_set_new(request->out, "list", wp_page_people_json(core, page, message));
     json_object_set_new(request->out, "also", further_readers_json(core, message, to));
     json_object_set_new(request->out, "to", to);
+    json_object_set_new(request->out, "away", away_json(core, message));
     json_object_set_new(request->out, "later_reports", later_reports_json(core, page, message));
     json_t *list = json_array();
     replies_load(core, page, &replies);

@@ -5,16 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/history/messages.h"
-#include "client/core/pages/outcome.h"
 #include "client/core/pages/pagers.h"
 #include "client/core/pages/stat.h"
 #include "client/core/people/groups.h"
 #include "client/core/people/names.h"
+#include "client/core/requests/text_act.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/stat_status.h"
@@ -294,14 +294,17 @@ static Wp__RoleReply *role_reply(struct wp_core *core, const Wp__HomeMessage *pa
 }
 
 /* Puts a new message on the screen of the page `key`, after everything that has happened to that page. */
-static int page_attach(struct wp_core *core, const json_t *send, int64_t key, Wp__HomeMessage *message)
+static int page_attach(
+    struct wp_core *core, struct wp_request *request, int64_t key, Wp__HomeMessage *message)
 {
+    const json_t *send = request->in;
     struct wp_row row;
     Wp__HomeMessage *page;
     struct wp_work work;
     Wp__Thread *thread = message->thread;
     const char *answer = wp_json_string(send, "answer");
     WP_TRY(wp_message_get(core, key, &row, &page));
+    WP_TRY(wp_text_room_check(request, page));
     wp_work_get(core, &row, page, &work);
     message->page_key = key;
     if (core->policy.is_level_5) {
@@ -311,9 +314,13 @@ static int page_attach(struct wp_core *core, const json_t *send, int64_t key, Wp
     }
     thread->is_chosen = true;
     thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;
-    if (page->mine && wp_json_true(send, "instead")) {
+    enum wp_manner manner = wp_manner_of(core, send, page, message);
+    thread->is_quiet = core->policy.is_level_6 && manner == WP_MANNER_QUIET;
+    thread->is_automatic =
+        thread->is_quiet && (thread->n_newcomers > 0 || wp_json_is(send, "answer", "thank"));
+    if (page->mine && (wp_json_true(send, "instead") || wp_json_is(send, "as", "instead"))) {
         thread->effect = WP__THREAD__EFFECT__REASSIGNS;
-    } else if (page->mine && message->lane == WP__LANE__URGENT) {
+    } else if (page->mine && (message->lane == WP__LANE__URGENT || wp_manner_asks(manner))) {
         thread->effect = work.is_finished ? WP__THREAD__EFFECT__REOPENS : WP__THREAD__EFFECT__FOLLOWS_UP;
     } else if (answer && strcmp(answer, "take") == 0) {
         thread->effect = WP__THREAD__EFFECT__TAKES;
@@ -363,33 +370,10 @@ int wp_reply_prepare(
     message->reply = is_personal ? NULL : role_reply(core, subject.thread.page);
     *ret_page = subject.thread.key;
     if (wp_message_is_page(subject.thread.page) || thread->n_newcomers > 0) {
-        return page_attach(core, request->in, subject.thread.key, message);
+        return page_attach(core, request, subject.thread.key, message);
     }
     message->is_page = message->lane == WP__LANE__URGENT;
     return core->failed;
-}
-
-int wp_reply_send(struct wp_core *core, int64_t key)
-{
-    struct wp_row row;
-    Wp__HomeMessage *message;
-    struct wp_thread thread;
-    size_t room = 0;
-    WP_TRY(wp_message_get(core, key, &row, &message));
-    WP_ASSERT(message->mine && wp_message_is_listed(message));
-    wp_thread_load(core, key, message, &thread);
-    WP_TRY(wp_store_get(core->store, WP_TABLE_MESSAGES, key, &row)); /* Loading has overwritten its text. */
-    for (size_t i = 0; i < message->thread->n_people; i++) {
-        Wp__HomePerson *person = wp_message_person(core, message, message->thread->people[i], &room);
-        if (!person) {
-            return core->failed;
-        }
-        person->paged_ms = thread.page->time_ms;
-    }
-    for (size_t i = 0; i < message->n_people; i++) {
-        WP_TRY(wp_message_again(core, &row, message, message->people[i]->person, &room));
-    }
-    return WP_OK;
 }
 
 int wp_forward_request_read(struct wp_core *core, struct wp_request *request, json_t **ret_send)
@@ -402,6 +386,7 @@ int wp_forward_request_read(struct wp_core *core, struct wp_request *request, js
     }
     WP_TRY(subject_get(core, request, NULL, &subject));
     WP_TRY(forwarding_check(request, subject.thread.page));
+    WP_TRY(wp_passing_check(core, request, subject.thread.page));
     struct wp_people people = {0};
     wp_people_add(core, &people, to);
     wp_thread_people(core, &subject.thread, &people);
@@ -414,6 +399,9 @@ int wp_forward_request_read(struct wp_core *core, struct wp_request *request, js
     *ret_send = json_pack("{s:I, s:b, s:o, s:o, s:s}", "reply_to", (json_int_t)subject.key, "quote", false,
         "people", names, "text", text, "forward_to", to);
     json_object_set(*ret_send, "instead", json_object_get(request->in, "instead"));
+    json_object_set(*ret_send, "as", json_object_get(request->in, "as"));
+    json_object_set(*ret_send, "hand_over", json_object_get(request->in, "hand_over"));
+    json_object_set_new(*ret_send, "manner", json_string(note && note[0] ? "note" : "quiet"));
     return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 
@@ -531,7 +519,7 @@ int wp_page_reply_read(struct wp_core *core, struct wp_request *request, json_t 
         (wp_named_page_get(core, request, reply_to, &quoted, &other) != WP_OK || quoted.key != row.key)) {
         return WP_REFUSE(request, WP_E_INVALID, "the quoted message does not belong to this page");
     }
-    bool is_asking = page->mine || wp_page_has_only_added(page, core->identity.user);
+    bool is_asking = wp_page_side(core, page) == WP_SIDE_ASKER;
     bool rings = is_asking && !wp_json_true(request->in, "quiet");
     json_t *send = json_pack("{s:I, s:b, s:s}", "reply_to", (json_int_t)row.key, "quote", reply_to != NULL,
         "lane", rings ? "urgent" : "routine");
@@ -539,6 +527,11 @@ int wp_page_reply_read(struct wp_core *core, struct wp_request *request, json_t 
         json_object_update(send, request->in)) {
         json_decref(send);
         return WP_E_NOMEM;
+    }
+    int error = wp_manner_read(core, request, &row, page, send);
+    if (error) {
+        json_decref(send);
+        return error;
     }
     *ret_send = send;
     return WP_OK;

@@ -11,8 +11,6 @@
  * role. With `people`, it also sets its conversation. *ret_page is the key of the thread's page, or 0. */
 int wp_reply_prepare(
     struct wp_core *core, struct wp_request *request, Wp__HomeMessage *message, int64_t *ret_page);
-/* Queues the stored reply `key` for each person of its list. */
-int wp_reply_send(struct wp_core *core, int64_t key);
 
 /* The request `thread`. */
 int wp_thread_request(struct wp_core *core, struct wp_request *request);

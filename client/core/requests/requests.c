@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "base/try.h"
 #include "client/core/keys/contacts.h"
+#include "client/core/pages/listed_reply.h"
 #include "client/core/pages/unlinked_copies.h"
 #include "client/core/outbox/link_queue.h"
 #include "client/core/pages/tracking.h"
@@ -19,6 +20,7 @@
 #include "client/core/requests/drafts.h"
 #include "client/core/requests/duty.h"
 #include "client/core/requests/sign_ins.h"
+#include "client/core/requests/text_act.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/fold.h"
 #include "client/core/pages/forwards.h"
@@ -193,6 +195,7 @@ static int message_send(struct wp_core *core, struct wp_request *request)
     letter.floor_us = message.floor_us;
     letter.reply = message.reply;
     letter.thread = message.thread;
+    const enum wp_text_route route = wp_text_route_choose(core, request->in, page, &message);
     WP_TRY(wp_message_add(core, &message, WP__HOME_STATE__HOME_WAITING, body, &outgoing.message));
     wp_thread_add(core, page, outgoing.message, &message);
     wp_forward_take(core, page, &message);
@@ -201,15 +204,17 @@ static int message_send(struct wp_core *core, struct wp_request *request)
         error = wp_photo_save(core, outgoing.message, jpeg);
         error = error ? error : wp_photo_attach(core, &outgoing, &letter);
     }
-    outgoing.has_outsiders = pagers.count > 0;
+    outgoing.has_outsiders = pagers.count > 0 && route != WP_TEXT_BY_ACT;
     WP_TRY(error);
-    if (wp_message_is_listed(&message)) {
+    if (route != WP_TEXT_BY_ACT && wp_message_is_listed(&message)) {
         error = wp_reply_send(core, outgoing.message);
-    } else {
+    } else if (route != WP_TEXT_BY_ACT) {
         error = wp_outbox_add(core, &outgoing, &letter);
     }
     error = error || !outgoing.has_outsiders ? error : wp_pagers_send(core, outgoing.message, &pagers);
-    if (!error && page != 0) {
+    if (!error && route != WP_TEXT_BY_LETTERS) {
+        error = wp_text_act_queue(core, request->in, outgoing.message, route);
+    } else if (!error && page != 0) {
         wp_link_queue_add(core, outgoing.message);
         wp_unlinked_copies_for_covers(core, page);
     }
@@ -897,7 +902,7 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"reach", wp_reach_request}, {"thread", wp_thread_request}, {"forward", do_forward},
         {"overview", do_overview}, {"pages", wp_pages_request}, {"page", wp_page_request},
         {"take", do_page_action}, {"cant", do_page_action}, {"finish", do_page_action}, {"hide", do_page_action},
-        {"done", do_page_action}, {"details", wp_details_request}, {"callers", wp_ring_callers_request},
+        {"done", do_page_action}, {"thank", do_page_action}, {"details", wp_details_request}, {"callers", wp_ring_callers_request},
         {"recall", wp_recall_request}, {"previewed", wp_recall_previewed_request},
         {"react", wp_react_request}, {"preference", wp_preference_request},
         {"close", wp_recall_close_request}, {"directory", wp_directory_request},

@@ -229,6 +229,12 @@ struct wp_links {
     } open;
 };
 
+/* The pages that have queued acts (act_queue.h). Each entry's key is its page's. */
+struct wp_acts {
+    struct wp_queued_link *pages;
+    uint32_t count, capacity;
+};
+
 /* The state of replay.c. */
 struct wp_replay {
     uint64_t until_ms;       /* What the cluster accepted before this is history; 0: no replay is running. */
@@ -290,6 +296,7 @@ struct wp_core {
     struct wp_groups groups;
     struct wp_role_change role_change;
     struct wp_links links;
+    struct wp_acts acts;
     struct wp_replay replay;
     bool wanted_served;       /* No stored notice `wanted` needs a look now. */
     uint64_t wanted_since_ms; /* Such notices have waited for their pages' lists since then; 0: none waits. */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -33,7 +34,9 @@ static bool is_same(const char *a, const char *b)
 void wp_assignment_get(
     const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment)
 {
-    wp_events_replay(core, page, ret_assignment);
+    if (!wp_home_assignment_get(core, page, ret_assignment)) {
+        wp_events_replay(core, page, ret_assignment);
+    }
 }
 
 enum wp_assignee_state wp_assignment_state(const struct wp_assignment *assignment, const char *person)
@@ -75,7 +78,7 @@ bool wp_forwarded_stat_rings(const Wp__HomeMessage *page, const struct wp_assign
         page->stat->withdrawn) {
         return false;
     }
-    return own->forward && own->forward->is_owed && wp_assignment_is_own(assignment) &&
+    return own->rings && wp_assignment_is_own(assignment) &&
            !wp_assignment_is_forwarding(assignment, own->person);
 }
 

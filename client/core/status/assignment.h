@@ -28,6 +28,7 @@ struct wp_assignee {
     /* The sender has only added this person, such as the next nurse. They wait for the answer as the sender
      * does, so their Take and Done concern only their own part. */
     bool is_added;
+    bool rings; /* A STAT that is forwarded to this person rings until they answer. */
 };
 
 /* Its names are borrowed from the page. */

@@ -7,6 +7,8 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "client/core/people/names.h"
+#include "client/core/status/home_caption.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/homeless/work.h"
 #include "client/core/status/link_status.h"
@@ -113,7 +115,9 @@ void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp_
                            !page->lost && !wp_copy_is_unproven(page);
     work.is_forwarding = wp_assignment_is_forwarding(&work.assignment, core->identity.user);
     work.is_forwarded_stat = wp_forwarded_stat_rings(page, &work.assignment);
-    wp_homeless_work_get(core, row, page, &work);
+    if (work.is_withdrawn || !wp_home_work_get(core, row, page, &work)) {
+        wp_homeless_work_get(core, row, page, &work);
+    }
     *ret_work = work;
 }
 
@@ -127,6 +131,9 @@ static enum wp_status_code answer_progress(
         if (unsent) {
             return strcmp(unsent, "queued") == 0 ? WP_CODE_SENDING : WP_CODE_UNDELIVERED;
         }
+    }
+    if (wp_page_has_unsent_act(page)) {
+        return WP_CODE_SENDING;
     }
     for (size_t i = 0; page->n_events > 0 && i < core->outgoing_count; i++) {
         const struct wp_outgoing *entry = &core->outgoing[i];
@@ -159,6 +166,9 @@ static struct wp_caption status_of(const struct wp_core *core, const struct wp_r
     enum wp_status_code unsent = answer_progress(core, row->key, message, shown);
     if (unsent != WP_CODE_NONE) {
         return (struct wp_caption){unsent, NULL};
+    }
+    if (work->home.is_set) {
+        return wp_home_caption(core, row, message, work, delivery);
     }
     return wp_homeless_caption(core, row, message, work, delivery);
 }
@@ -245,6 +255,12 @@ static bool is_unseen(const struct wp_core *core, const struct wp_row *row, cons
            wp_time_distance_ms(core->now_ms, wp_message_written_ms(page)) < UNSEEN_MS;
 }
 
+/* The next step is then to choose somebody, and the status says whether that presses. */
+static bool has_come_back(const struct wp_work *work)
+{
+    return work->home.is_set && work->home.summary.headline >= WP_HEADLINE_DECLINED;
+}
+
 static json_t *work_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page,
     const struct wp_work *work, struct wp_caption status)
 {
@@ -265,13 +281,19 @@ static json_t *work_json(struct wp_core *core, const struct wp_row *row, const W
         hand_over = "follow";
     } else if (work->is_open && !page->mine && work->can_forward) {
         hand_over = "forward";
-    } else if (work->is_open && page->mine && !stat->dismissed &&
+    } else if (work->is_open && page->mine && !stat->dismissed && !has_come_back(work) &&
                (status.code == WP_CODE_UNANSWERED || (status.code == WP_CODE_UNDELIVERED && has_failed))) {
         alert = "call";
     }
     bool is_warned = status.code == WP_CODE_UNANSWERED && work->warning.kind != WP_WARNING_NONE;
+    if (work->home.is_set) {
+        is_warned = wp_home_needs_call(page, work);
+    }
     if (is_warned && !alert) {
         alert = "call";
+    }
+    if (work->home.is_set && work->warning.kind == WP_WARNING_FOLLOW_UP) {
+        status.address = work->warning.callee;
     }
     json_t *callee = callee_json(core, page, status.address, is_warned);
     json_t *out = json_pack("{s:[s*, s*, s*, s*, s*, s*], s:s*, s:s*, s:o, s:I}", "actions",
@@ -286,6 +308,7 @@ static json_t *work_json(struct wp_core *core, const struct wp_row *row, const W
     if (forwarder && work->can_decline) {
         json_object_set_new(out, "forwarded_by", wp_person_json(core, forwarder));
     }
+    wp_home_work_json_add(core, page, work, out);
     return out;
 }
 
@@ -313,8 +336,13 @@ static json_t *caution_json(
 {
     static const char *const doubts[] = {"replaced", "damaged", "missing", "notice", "cover"};
     const json_t *answer = json_object_get(shown, "acknowledged");
-    if (message->mine && status.code == WP_CODE_TAKEN && answer && !json_object_get(answer, "verified") &&
-        strcmp(message->stat->answer->name, status.address) == 0 &&
+    bool is_claim = (status.code == WP_CODE_TAKEN || status.code == WP_CODE_DONE) && status.address;
+    if (is_claim && wp_home_claim_is_unproven(core, message, status.address)) {
+        return json_pack(
+            "{s:s, s:s+}", "code", "check", "text", "Check with ", wp_display_name(core, status.address));
+    }
+    if (message->mine && !message->status && status.code == WP_CODE_TAKEN && answer &&
+        !json_object_get(answer, "verified") && strcmp(message->stat->answer->name, status.address) == 0 &&
         !has_said_taken(message, status.address) &&
         wp_time_distance_ms(core->now_ms, message->stat->answer->time_ms) >= SIGNATURE_WAIT_MS) {
         return json_pack("{s:s, s:s+}", "code", "check", "text", "Check with ", name_of(core, status));
@@ -380,7 +408,9 @@ void wp_status_json_add(
     }
     json_t *shown = status_json(status.code, name_of(core, status));
     json_t *link_note = wp_link_note(core, message), *page_note = NULL;
-    if (is_page) {
+    if (is_page && work.home.is_set) {
+        wp_home_status_complete(core, message, &work, status, shown);
+    } else if (is_page) {
         page_note = wp_homeless_note(core, message, &work, status);
     }
     if (link_note) {
@@ -391,7 +421,8 @@ void wp_status_json_add(
         flag_add(shown, "failed", true);
     } else if (page_note) {
         json_object_set(shown, "note", page_note);
-    } else if ((status.code == WP_CODE_DELIVERED || status.code == WP_CODE_READ) && reached > 0 &&
+    } else if (!json_object_get(shown, "note") &&
+               (status.code == WP_CODE_DELIVERED || status.code == WP_CODE_READ) && reached > 0 &&
                reached < message->n_people) {
         json_object_set_new(shown, "note", json_sprintf("%zu of %zu", reached, message->n_people));
     }

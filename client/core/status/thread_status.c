@@ -95,6 +95,12 @@ bool wp_message_introduces(const Wp__HomeMessage *message, const char *person)
     return message->thread && wp_names_have(message->thread->newcomers, message->thread->n_newcomers, person);
 }
 
+bool wp_message_is_quiet(const Wp__HomeMessage *message, const char *person)
+{
+    return !message->mine && message->page_key != 0 && message->thread && message->thread->is_quiet &&
+           !wp_message_introduces(message, person);
+}
+
 uint64_t wp_message_written_ms(const Wp__HomeMessage *message)
 {
     return message->written_ms ? message->written_ms : message->time_ms;

@@ -40,6 +40,8 @@ bool wp_message_plans_for(const Wp__HomeMessage *message, const char *person);
 const Wp__Reference *wp_message_quote(const Wp__HomeMessage *message);
 /* Whether the message forwards its page to this person. */
 bool wp_message_introduces(const Wp__HomeMessage *message, const char *person);
+/* Whether the incoming message is to make no sound for this person. */
+bool wp_message_is_quiet(const Wp__HomeMessage *message, const char *person);
 /* When it was written. The `time_ms` of a copy that was passed on or resent is that of the copy. */
 uint64_t wp_message_written_ms(const Wp__HomeMessage *message);
 /* Its place in its conversation, in microseconds (sequence.h). */

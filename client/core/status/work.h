@@ -3,9 +3,13 @@
 #ifndef WP_CORE_WORK_H
 #define WP_CORE_WORK_H
 
+#include <string.h>
+
 #include "client/core/status/assignment.h"
 #include "client/core/status/homeless/warnings.h"
 #include "client/core/status/stat_status.h"
+#include "client/core/status/thread_status.h"
+#include "proto/page/summary.h"
 
 enum wp_status_code {
     WP_CODE_NONE,
@@ -28,7 +32,16 @@ struct wp_caption {
     const char *address; /* Whom it is about, or NULL. */
 };
 
+/* What the page's home says. */
+struct wp_home_view {
+    bool is_set;
+    struct wp_page_summary summary; /* Without `part` and `unseen`, whose copies follow. */
+    struct wp_page_part part;
+    struct wp_page_text unseen; /* Its writer is NULL if there is none. */
+};
+
 struct wp_work {
+    struct wp_home_view home;
     struct wp_assignment assignment;
     bool is_withdrawn;
     bool is_escalating; /* It is a STAT for which the cluster still looks for a taker. */
@@ -50,6 +63,13 @@ static inline const Wp__HomeStat *wp_stat_of(const Wp__HomeMessage *message)
         return &empty;
     }
     return message->stat;
+}
+
+/* Whether this device can show the page's own text. */
+static inline bool wp_page_has_text(const struct wp_row *row, const Wp__HomeMessage *page)
+{
+    return !row->is_damaged && !page->lost && row->state < WP__HOME_STATE__HOME_UNREADABLE &&
+           strcmp(page->from, WP_SERVICE_NAME) != 0;
 }
 
 /* Whether the cluster awaits this user's answer to a STAT that nobody has taken. */

@@ -195,6 +195,14 @@ void sim_screen_page(const struct sim_phone *phone, const json_t *found)
     for (size_t i = 0; i < json_array_size(actions); i++) {
         line_append(&buttons, " %s", json_string_value(json_array_get(actions, i)));
     }
+    if (wp_json_true(json_object_get(page, "work"), "can_thank")) {
+        line_append(&buttons, " thank");
+    }
+    for (size_t i = 0; i < wp_json_count(found, "away"); i++) {
+        const json_t *person = json_array_get(json_object_get(found, "away"), i);
+        sim_transcript_print(
+            "%s:   %s: %s", phone->name, wp_json_text(person, "chat"), wp_json_text(person, "reason"));
+    }
     if (buttons.size > 0) {
         sim_transcript_print("%s:   buttons:%s", phone->name, buttons.text);
     }

@@ -38,7 +38,7 @@ static struct sim_post *post_write(
     }
     const json_t *reply = sim_phone_ask(step->phone, request, "o", members);
     if (sim_use_succeeded(step->phone, reply)) {
-        const json_t *message = json_object_get(reply, "message");
+        const json_t *message = json_object_get(reply, json_object_get(reply, "reply") ? "reply" : "message");
         field_copy(post->id, sizeof post->id, wp_json_text(message, "id"));
         field_copy(post->lane, sizeof post->lane, wp_json_text(message, "lane"));
     }
@@ -170,9 +170,23 @@ static void page_answer(const struct sim_step *step)
         } else if (strcmp(action, "take") == 0 || strcmp(action, "finish") == 0) {
             page->takers |= sim_person_bit(step->phone->user);
         }
-        const json_t *reply = sim_phone_ask(step->phone, action, "{s:I}", "key", key_of(found));
-        sim_use_succeeded(step->phone, reply);
-        sim_oracles_button(step->phone, page, reply);
+        json_t *members = json_pack("{s:I}", "key", key_of(found));
+        if (step->text && step->text[0]) {
+            post_write(step, (struct sim_post){.kind = SIM_POST_REPLY, .page = page}, action, members);
+        } else {
+            const json_t *reply = sim_phone_ask(step->phone, action, "o", members);
+            sim_use_succeeded(step->phone, reply);
+            sim_oracles_button(step->phone, page, reply);
+        }
+    }
+    page_close(step, found);
+}
+
+static void page_thank(const struct sim_step *step)
+{
+    json_t *found = page_open(step);
+    if (found) {
+        sim_use_succeeded(step->phone, sim_phone_ask(step->phone, "thank", "{s:I}", "key", key_of(found)));
     }
     page_close(step, found);
 }
@@ -183,11 +197,13 @@ static void page_reply(const struct sim_step *step)
     if (json_object_get(found, "to") && wp_json_count(found, "to") == 0) {
         sim_transcript_print("%s: nobody would get a reply to [%s]", step->phone->name, step->post->label);
     } else if (found) {
-        json_t *members =
-            json_pack("{s:I, s:s*}", "page", key_of(found), "lane", sim_step_word(step, "urgent"));
+        const char *manner = "auto";
         if (sim_step_has(step, "quietly")) {
-            json_object_set_new(members, "quiet", json_true());
+            manner = "quiet";
+        } else if (sim_step_has(step, "urgent")) {
+            manner = "urgent";
         }
+        json_t *members = json_pack("{s:I, s:s}", "page", key_of(found), "manner", manner);
         post_write(
             step, (struct sim_post){.kind = SIM_POST_REPLY, .page = step->post->page}, "send", members);
     }
@@ -224,8 +240,15 @@ static void page_forward(const struct sim_step *step)
         if (is_own && adds) {
             draft.page->added |= sim_person_bit(reader);
         }
-        post_write(step, draft, "forward",
-            json_pack("{s:I, s:s, s:b}", "key", key_of(found), "to", reader, "instead", is_own && !adds));
+        json_t *members = json_pack("{s:I, s:s}", "key", key_of(found), "to", reader);
+        if (sim_step_has(step, "hands")) {
+            json_object_set_new(members, "hand_over", json_true());
+        } else if (sim_step_has(step, "chooses")) {
+            json_object_set_new(members, "as", json_string("for_asker"));
+        } else {
+            json_object_set_new(members, "instead", json_boolean(is_own && !adds));
+        }
+        post_write(step, draft, "forward", members);
     }
     page_close(step, found);
 }
@@ -338,9 +361,13 @@ const struct sim_verb sim_page_verbs[] = {
     {"PHONE opens POST", page_show},
     {"PHONE opens the details of POST", details_show},
     {"PHONE takes|declines|finishes|hides POST", page_answer},
+    {"PHONE declines|finishes POST with TEXT [as NAME]", page_answer},
+    {"PHONE thanks for POST", page_thank},
     {"PHONE writes on POST [urgent] [quietly] TEXT [as NAME]", page_reply},
     {"PHONE begins to write on POST TEXT", page_draft},
     {"PHONE forwards POST to USER [TEXT] [as NAME]", page_forward},
+    {"PHONE hands POST over to USER [TEXT] [as NAME]", page_forward},
+    {"PHONE chooses USER for POST [TEXT] [as NAME]", page_forward},
     {"PHONE adds USER to POST [TEXT] [as NAME]", page_forward},
     {"PHONE corrects POST to TEXT [as NAME]", page_correct},
     {"PHONE withdraws|closes|likes POST", post_act},

@@ -65,7 +65,7 @@ bool wp_event_add(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEve
     if (!events || !kept) {
         return false;
     }
-    kept->is_listed = wp_page_lists(page, kept->person);
+    kept->is_listed = kept->is_listed || wp_page_lists(page, kept->person);
     for (; at > 0 && precedes(kept, events[at - 1]); at--) {
         events[at] = events[at - 1];
     }
@@ -132,6 +132,7 @@ static void state_set(struct wp_assignee *assignee, enum wp_assignee_state state
     assignee->state = state;
     assignee->forwarder = NULL;
     assignee->forward = NULL;
+    assignee->rings = false;
     assignee->replaces_all = false;
 }
 
@@ -249,6 +250,7 @@ static void forward_apply(struct wp_assignment *assignment, const Wp__HomeMessag
         target->forwarder = forwarder->person;
     }
     target->forward = event;
+    target->rings = event->is_owed;
     if (target->state == WP_ASSIGNEE_TAKEN) {
         take_apply(assignment, target);
     } else if (event->warning && target != assignment->people) {

@@ -88,8 +88,7 @@ static void actions_decide(
     const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page, struct wp_work *work)
 {
     const struct wp_assignee *own = &work->assignment.people[0];
-    bool has_text = !row->is_damaged && !page->lost && row->state < WP__HOME_STATE__HOME_UNREADABLE &&
-                    strcmp(page->from, WP_SERVICE_NAME) != 0;
+    bool has_text = wp_page_has_text(row, page);
     if (work->is_withdrawn) {
         work->can_finish = work->is_open;
         return;

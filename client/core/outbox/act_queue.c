@@ -1,0 +1,186 @@
+#include "client/core/outbox/act_queue.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/error.h"
+#include "client/core/history/lists.h"
+#include "client/core/history/messages.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/status/home_status.h"
+
+void wp_act_queue_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *page)
+{
+    struct wp_acts *acts = &core->acts;
+    bool has_acts = page && page->n_acts > 0;
+    uint32_t at = 0;
+    while (at < acts->count && acts->pages[at].key != key) {
+        at++;
+    }
+    wp_list_set(core, WP_LIST_QUEUED_ACTS, key, has_acts);
+    if (!has_acts && at < acts->count) {
+        acts->count--;
+        memmove(&acts->pages[at], &acts->pages[at + 1], (acts->count - at) * sizeof acts->pages[0]);
+    } else if (has_acts && at == acts->count &&
+               wp_core_fail(core, WP_ARRAY_RESERVE(acts->pages, acts->count, acts->capacity, 4)) == WP_OK) {
+        acts->pages[acts->count++] = (struct wp_queued_link){.key = key, .page = key};
+    }
+}
+
+int wp_act_queue_load(struct wp_core *core)
+{
+    struct wp_scan scan = wp_list_scan(WP_LIST_QUEUED_ACTS);
+    scan.down = false;
+    for (int64_t key; (key = wp_list_next(core, &scan));) {
+        struct wp_row row;
+        Wp__HomeMessage *page;
+        wp_arena_reset(&core->arena);
+        if (wp_message_get(core, key, &row, &page) != WP_OK) {
+            page = NULL;
+        }
+        wp_act_queue_update(core, key, page);
+    }
+    return core->failed;
+}
+
+void wp_act_queue_free(struct wp_core *core)
+{
+    free(core->acts.pages);
+    core->acts = (struct wp_acts){0};
+}
+
+/* A Take or Can't must not wait for a photo. */
+static bool overtakes(const Wp__Act *act, const Wp__HomeAct *earlier)
+{
+    bool is_answer = act->kind == WP__ACT__KIND__TAKE || act->kind == WP__ACT__KIND__DECLINE;
+    return is_answer && act->manner == WP__ACT__MANNER__NO_TEXT &&
+           earlier->act->kind <= WP__ACT__KIND__WRITE && !earlier->was_offered;
+}
+
+static void act_complete(struct wp_core *core, const Wp__HomeMessage *page, Wp__Act *act)
+{
+    uint8_t id[WP_UUID_SIZE];
+    if (act->id.len == 0) {
+        wp_id_make(core, id);
+        act->id = wp_lend_bytes(wp_arena_copy(core, id, sizeof id, 0), sizeof id);
+    }
+    const Wp__Reference reference = wp_message_reference(page);
+    act->page = wp_arena_copy(core, &reference, sizeof reference, 0);
+    act->cluster_id = core->identity.link->cluster_id;
+    act->person = wp_lend_text(core->identity.user);
+    act->side = (Wp__PagePart__Side)wp_page_side(core, page);
+    act->seen = page->seen_texts;
+    act->n_seen = page->n_seen_texts;
+    if (page->status) {
+        act->basis = page->status->number;
+    }
+}
+
+Wp__HomeAct *wp_act_queue_add(struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__Act act)
+{
+    const size_t size = sizeof(Wp__HomeAct *);
+    Wp__HomeAct fresh = WP__HOME_ACT__INIT;
+    act_complete(core, page, &act);
+    fresh.act = wp_arena_copy(core, &act, sizeof act, 0);
+    fresh.time_ms = core->now_ms;
+    Wp__HomeAct *queued = wp_arena_copy(core, &fresh, sizeof fresh, 0);
+    Wp__HomeAct **acts = (Wp__HomeAct **)wp_arena_copy(core, (void *)page->acts, page->n_acts * size, size);
+    if (core->failed) {
+        return NULL;
+    }
+    WP_ASSERT(wp_act_is_valid(&act));
+    size_t at = page->n_acts++;
+    for (; at > 0 && overtakes(&act, acts[at - 1]); at--) {
+        acts[at] = acts[at - 1];
+    }
+    acts[at] = queued;
+    page->acts = acts;
+    if (act.kind != WP__ACT__KIND__OPEN) {
+        page->overtaken_act = NULL;
+    }
+    wp_act_queue_update(core, key, page);
+    return queued;
+}
+
+Wp__HomeAct *wp_act_queue_kind(struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__Act__Kind kind)
+{
+    Wp__Act act = WP__ACT__INIT;
+    act.kind = kind;
+    return wp_act_queue_add(core, key, page, act);
+}
+
+void wp_act_queue_remove(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeAct *queued)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < page->n_acts; i++) {
+        if (page->acts[i] != queued) {
+            page->acts[kept++] = page->acts[i];
+        }
+    }
+    WP_ASSERT(kept + 1 == page->n_acts);
+    page->n_acts = kept;
+    wp_act_queue_update(core, key, page);
+}
+
+void wp_act_text_seen(struct wp_core *core, Wp__HomeMessage *page, struct wp_slice id)
+{
+    uint32_t tag = wp_text_tag(id.data);
+    for (size_t i = 0; i < page->n_seen_texts; i++) {
+        if (page->seen_texts[i] == tag) {
+            return;
+        }
+    }
+    if (page->n_seen_texts == WP_PAGE_TEXTS_MAX) {
+        page->seen_texts++;
+        page->n_seen_texts--;
+    }
+    uint32_t *tags = wp_arena_copy(core, page->seen_texts, page->n_seen_texts * sizeof tag, sizeof tag);
+    if (tags) {
+        tags[page->n_seen_texts++] = tag;
+        page->seen_texts = tags;
+    }
+}
+
+bool wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    const struct wp_arena outer = wp_scope_begin(core);
+    bool has_home = core->policy.is_level_6 && reply->page_key != 0 && reply->id.len == WP_UUID_SIZE &&
+                    wp_message_get(core, reply->page_key, &row, &page) == WP_OK &&
+                    wp_page_has_home(core, page);
+    if (has_home) {
+        wp_act_text_seen(core, page, wp_binary_slice(reply->id));
+        const Wp__HomeAct *last = page->n_acts > 0 ? page->acts[page->n_acts - 1] : NULL;
+        if (last && last->act->kind == WP__ACT__KIND__OPEN && !last->was_offered) {
+            wp_act_queue_remove(core, row.key, page, last); /* The new act says all that this one does. */
+        }
+        wp_act_queue_kind(core, row.key, page, WP__ACT__KIND__OPEN);
+        wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
+    }
+    wp_scope_end(core, outer);
+    return has_home;
+}
+
+static const Wp__HomeAct *act_find(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (!wp_acts_wait_for(core, reply->page_key) ||
+        wp_message_get(core, reply->page_key, &row, &page) != WP_OK) {
+        return NULL;
+    }
+    return wp_page_act_of(page, key);
+}
+
+bool wp_act_text_waits(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
+{
+    return act_find(core, key, reply) != NULL;
+}
+
+bool wp_act_text_is_unsent(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply)
+{
+    const Wp__HomeAct *queued = act_find(core, key, reply);
+    return queued && !queued->has_letters && !queued->was_offered;
+}

@@ -1,0 +1,36 @@
+/* The acts that this user has done, and that their pages' homes have not confirmed (docs/developer/pages.md).
+ * sending/act_pump.h sends them.
+ *
+ * Each page stores its own acts in order (HomeMessage.acts), so that two patients never wait for each other.
+ * Invariant: a page with acts is in the list WP_LIST_QUEUED_ACTS, and has an entry in core->acts. */
+#ifndef WP_CORE_ACT_QUEUE_H
+#define WP_CORE_ACT_QUEUE_H
+
+#include "client/core/state/core.h"
+
+#define WP_PAGE_ACTS_MAX 128U /* Of one page. */
+
+int wp_act_queue_load(struct wp_core *core);
+void wp_act_queue_free(struct wp_core *core);
+/* Keeps the list and core->acts in step with the page's acts. */
+void wp_act_queue_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *page);
+
+/* Queues an act on the page `key`, which the caller saves. `act` has the kind, the manner, what a forward
+ * needs, and the ID of any text. The rest is added here. Returns the queued act, or NULL after a failure. */
+Wp__HomeAct *wp_act_queue_add(struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__Act act);
+/* The same for an act without a text. */
+Wp__HomeAct *wp_act_queue_kind(struct wp_core *core, int64_t key, Wp__HomeMessage *page, Wp__Act__Kind kind);
+/* The caller saves the page. */
+void wp_act_queue_remove(struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeAct *queued);
+
+/* Notes that the user has opened the text with this ID, so that later acts say so. The caller saves the page.
+ */
+void wp_act_text_seen(struct wp_core *core, Wp__HomeMessage *page, struct wp_slice id);
+/* This user has opened a reply. Returns whether its page's home is told. */
+bool wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply);
+/* Whether the reply `key` waits in an act. */
+bool wp_act_text_waits(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply);
+/* Whether it does, and nothing of it has left this device. */
+bool wp_act_text_is_unsent(struct wp_core *core, int64_t key, const Wp__HomeMessage *reply);
+
+#endif

@@ -1,0 +1,514 @@
+/* A doctor forwards a page with two replies, and walks into the lift. Either the new reader has all three and
+ * a deadline, or nothing has happened and the forward still reads "Sending". That holds because the act, its
+ * text and its copies are one request, which the page's home applies in one log entry.
+ *
+ * Invariants:
+ *   1. One RPC is open for each page, and a page's acts leave in the order of their queue.
+ *   2. An act leaves after the cluster has answered for its page.
+ *   3. HomeAct.was_offered is committed before the RPC leaves. The home recognises a repeat by the act's ID.
+ *   4. Whatever the home cannot decide goes on without it (pages/home.h), so no act is dropped. */
+#include "client/core/sending/act_pump.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/error.h"
+#include "base/log.h"
+#include "client/core/history/messages.h"
+#include "client/core/keys/contacts.h"
+#include "client/core/outbox/act_queue.h"
+#include "client/core/outbox/outbox.h"
+#include "client/core/pages/home.h"
+#include "client/core/pages/page_people.h"
+#include "client/core/sending/act_text.h"
+#include "client/core/sending/enclosures.h"
+#include "client/core/state/questions.h"
+#include "client/core/status/home_status.h"
+#include "client/core/status/homeless/event_log.h"
+#include "client/core/status/link_status.h"
+#include "client/core/status/proof.h"
+#include "proto/address.h"
+#include "proto/crypto/act_signature.h"
+#include "proto/group_id.h"
+
+#define TEXT_WAIT_MS 3000U /* For a text that the list names, and that is still in this user's mailbox. */
+#define NAME_SIZE 24U
+
+/* The first act of a page. `link.message` is NULL unless it carries a text. */
+struct attempt {
+    struct wp_link_text link;
+    Wp__HomeAct *queued;
+    Wp__ActAsk ask;
+    Wp__PageAsk page;
+};
+
+static void name_format(int64_t key, char ret_name[NAME_SIZE])
+{
+    (void)snprintf(ret_name, NAME_SIZE, "%lld", (long long)key);
+}
+
+static void page_save(struct wp_core *core, struct attempt *attempt)
+{
+    wp_row_save(
+        core, WP_TABLE_MESSAGES, &attempt->link.page_row, &attempt->link.page->base, wp_slice(NULL, 0));
+}
+
+/* The entry is gone afterwards, or starts anew with the page's next act. */
+static void act_end(struct wp_core *core, struct attempt *attempt)
+{
+    struct wp_link_text *link = &attempt->link;
+    *link->entry = (struct wp_queued_link){.key = link->page_row.key, .page = link->page_row.key};
+    link->entry = NULL;
+    wp_act_queue_remove(core, link->page_row.key, link->page, attempt->queued);
+    wp_link_wake_at(core, core->now_ms);
+}
+
+static void home_leave(struct wp_core *core, struct attempt *attempt, bool tells_home)
+{
+    wp_home_leave(core, attempt->link.page_row.key, attempt->link.page, tells_home);
+    wp_message_change_quietly(core, &attempt->link.page_row, attempt->link.page);
+    wp_link_wake_at(core, core->now_ms);
+}
+
+static bool attempt_load(struct wp_core *core, struct wp_queued_link *entry, struct attempt *ret_attempt)
+{
+    *ret_attempt =
+        (struct attempt){.link.entry = entry, .ask = WP__ACT_ASK__INIT, .page = WP__PAGE_ASK__INIT};
+    struct wp_link_text *link = &ret_attempt->link;
+    if (wp_message_get(core, entry->key, &link->page_row, &link->page) != WP_OK || link->page->n_acts == 0) {
+        wp_act_queue_update(core, entry->key, NULL);
+        return false;
+    }
+    ret_attempt->queued = link->page->acts[0];
+    if (ret_attempt->queued->text != 0 &&
+        (wp_message_get(core, ret_attempt->queued->text, &link->row, &link->message) != WP_OK ||
+            link->message->recall || !link->message->link)) {
+        link->message = NULL;
+    }
+    return !core->failed;
+}
+
+/* The user has recalled or deleted the act's text. A Take or Done that came with it stands. */
+static void text_drop(struct wp_core *core, struct attempt *attempt)
+{
+    Wp__Act *act = attempt->queued->act;
+    uint8_t id[WP_UUID_SIZE];
+    if (act->kind == WP__ACT__KIND__WRITE || act->kind == WP__ACT__KIND__FORWARD) {
+        act_end(core, attempt);
+    } else {
+        wp_id_make(core, id);
+        act->id = wp_lend_bytes(id, sizeof id);
+        act->manner = WP__ACT__MANNER__NO_TEXT;
+        attempt->queued->text = 0;
+        wp_link_wake_at(core, core->now_ms);
+    }
+    wp_message_change_quietly(core, &attempt->link.page_row, attempt->link.page);
+}
+
+/* Finds the address and the ID under which the home has the page. Returns false while the act should wait. */
+static bool page_locate(struct wp_core *core, struct attempt *attempt)
+{
+    struct wp_link_text *link = &attempt->link;
+    Wp__HomeMessage *page = link->page;
+    attempt->page.sender = page->from;
+    if (wp_group_id_of_chat(page->chat)) {
+        attempt->page.id = wp_page_newest_id(page);
+        attempt->page.address = page->chat;
+        return true;
+    }
+    if (page->status && (!link->message || !wp_page_has_home(core, page))) {
+        attempt->page.id = page->status->page->id;
+        attempt->page.address = page->status->address;
+        return true;
+    }
+    /* A role can change hands, and the cluster can learn of a page, while a cached answer looks fresh. */
+    uint32_t age_ms = WP_LINK_LIST_FRESH_MS;
+    if (wp_page_is_unlisted(page)) {
+        age_ms = 0;
+    }
+    if ((link->message || !wp_page_people(page)) &&
+        !wp_page_people_are_fresh(page, link->entry->tried_ms, age_ms)) {
+        wp_page_people_fetch(core, link->page_row.key, page);
+        return false;
+    }
+    if (wp_page_is_unlisted(page)) {
+        home_leave(core, attempt, false);
+        return false;
+    }
+    attempt->page.id = page->list->id;
+    attempt->page.address = page->home_address;
+    return true;
+}
+
+static bool has_older_people(struct wp_core *core, const Wp__HomeMessage *page, const char *newcomer)
+{
+    const Wp__PageState *state = wp_page_people(page);
+    bool found = wp_person_has_older_device(core, core->identity.user) ||
+                 wp_person_has_older_device(core, page->from) ||
+                 (newcomer && wp_person_has_older_device(core, newcomer));
+    for (size_t i = 0; state && i < state->n_people && !found; i++) {
+        found = wp_person_has_older_device(core, state->people[i]->name);
+    }
+    return found;
+}
+
+/* Whom the act may bring into the page, or NULL. The home ignores copies that it does not need. */
+static const char *newcomer_of(const struct wp_core *core, const struct attempt *attempt)
+{
+    const Wp__HomeMessage *page = attempt->link.page;
+    const Wp__Act *act = attempt->queued->act;
+    const char *holder = wp_page_people(page)->role_holder;
+    if (act->kind == WP__ACT__KIND__FORWARD) {
+        return act->target;
+    }
+    if (act->side != WP__PAGE_PART__SIDE__ASKER || !wp_manner_asks((enum wp_manner)act->manner) ||
+        !wp_address_valid(holder) || strcmp(holder, core->identity.user) == 0 ||
+        strcmp(holder, page->from) == 0 || wp_page_lists(page, holder)) {
+        return NULL;
+    }
+    struct wp_page_status_buffer buffer;
+    if (attempt->link.entry->stale > 0 || !page->status || !wp_page_status_decode(page->status, &buffer)) {
+        return holder;
+    }
+    struct wp_page_act decoded = wp_act_decode(&buffer.status, act);
+    decoded.target = holder;
+    return wp_page_status_newcomer(&buffer.status, &decoded);
+}
+
+/* The members of a large team are not listed, and a ward display reads no links. */
+static bool needs_letters(struct wp_core *core, const struct wp_link_text *link)
+{
+    const Wp__PageState *state = wp_page_people(link->page);
+    bool found = state->is_broadcast;
+    if (wp_message_address(link->message).kind != WP_ADDRESS_TEAM) {
+        return false;
+    }
+    for (size_t i = 0; i < state->n_people && !found; i++) {
+        Wp__HomeContact *contact;
+        const struct wp_arena outer = wp_scope_begin(core);
+        found = wp_contact_load(core, state->people[i]->name, &contact) == WP_OK && contact->listed_ms != 0 &&
+                !contact->person && !contact->undecided;
+        wp_scope_end(core, outer);
+    }
+    return found;
+}
+
+static bool enclose(struct wp_core *core, struct attempt *attempt, const char *newcomer)
+{
+    struct wp_link_text *link = &attempt->link;
+    uint64_t until_ms = link->entry->since_ms + TEXT_WAIT_MS;
+    if (core->now_ms < until_ms && !wp_enclosures_are_complete(core, link)) {
+        wp_link_wake_at(core, until_ms);
+        return false;
+    }
+    attempt->ask.newcomer = wp_lend_text(newcomer);
+    if (wp_enclosures_make(core, link, attempt->queued, &attempt->ask)) {
+        return true;
+    }
+    /* The newcomer has no device with a key yet. A letter waits for one, or is refused. */
+    home_leave(core, attempt, true);
+    return false;
+}
+
+/* Encrypts the text for the page's people. Returns false while the act should wait. */
+static bool readers_serve(
+    struct wp_core *core, struct attempt *attempt, const struct wp_link_names *sent_to, Wp__LinkAsk *text)
+{
+    struct wp_link_text *link = &attempt->link;
+    struct wp_link_names readers;
+    const char *newcomer = newcomer_of(core, attempt);
+    if (!wp_link_readers_find(core, link, newcomer, sent_to, &readers)) {
+        return false;
+    }
+    if (has_older_people(core, link->page, newcomer)) {
+        home_leave(core, attempt, true);
+        return false;
+    }
+    if (!attempt->queued->has_letters && needs_letters(core, link)) {
+        wp_act_text_post(core, attempt->queued, link->page->time_ms);
+        page_save(core, attempt);
+        wp_link_wake_at(core, core->now_ms);
+        return false;
+    }
+    if ((link->message->photo && wp_link_photo_yields(core)) ||
+        (newcomer && !enclose(core, attempt, newcomer))) {
+        return false;
+    }
+    wp_link_reused_remove(core, link->page, &readers);
+    text->version = wp_page_people(link->page)->version;
+    text->sealed = wp_link_seal(core, link, attempt->queued->act->id, &readers);
+    return true;
+}
+
+/* Fills ask.text, in the arena. Returns false while the act should wait. */
+static bool text_prepare(struct wp_core *core, struct attempt *attempt)
+{
+    struct wp_link_text *link = &attempt->link;
+    struct wp_link_names sent_to = {0};
+    Wp__LinkAsk text = WP__LINK_ASK__INIT;
+    if (attempt->queued->has_letters) {
+        wp_link_sent_to_find(core, link->message, &sent_to);
+    }
+    if (wp_outbox_unsent(core, link->row.key)) {
+        return false; /* Its ID may still change. */
+    }
+    attempt->queued->act->id = wp_message_reference(link->message).id;
+    bool has_readers = wp_page_has_home(core, link->page) && !wp_group_id_of_chat(link->page->chat);
+    if (has_readers && !readers_serve(core, attempt, &sent_to, &text)) {
+        return false;
+    }
+    text.lane = link->message->lane;
+    text.sent_to = (char **)wp_arena_copy(core, (void *)sent_to.list, sent_to.count * sizeof(char *), 1);
+    text.n_sent_to = sent_to.count;
+    attempt->ask.text = wp_arena_copy(core, &text, sizeof text, 0);
+    return !core->failed;
+}
+
+/* An answer to a text that is not verified says nothing about the real one, which may have the same ID. */
+static Wp__SignedAct *act_sign(struct wp_core *core, const struct attempt *attempt)
+{
+    const Wp__HomeMessage *page = attempt->link.page;
+    Wp__Reference reference = WP__REFERENCE__INIT;
+    Wp__SignedAct item = WP__SIGNED_ACT__INIT;
+    Wp__Act act = *attempt->queued->act;
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    reference.sender = attempt->page.sender;
+    reference.id = attempt->page.id;
+    act.page = &reference;
+    if (wp_core_fail(core, wp_act_sign(&core->keys->sign, &act, &packed)) == WP_OK) {
+        item.act = wp_decoded(core, &wp__signed__descriptor, wp_slice(packed.data, packed.size));
+    }
+    wp_buffer_free(&packed);
+    if (!item.act) {
+        return NULL;
+    }
+    if (!page->mine && wp_message_claims_person(core, page)) {
+        memset(item.act->signature.data, 0, item.act->signature.len);
+    }
+    if (act.kind == WP__ACT__KIND__TAKE || act.kind == WP__ACT__KIND__DONE) {
+        item.chain = wp_own_chain(core);
+    }
+    return wp_arena_copy(core, &item, sizeof item, 0);
+}
+
+static void rpc_open(struct wp_core *core, struct attempt *attempt)
+{
+    struct wp_link_text *link = &attempt->link;
+    char name[NAME_SIZE];
+    name_format(link->page_row.key, name);
+    attempt->ask.page = &attempt->page;
+    attempt->ask.act = act_sign(core, attempt);
+    if (!attempt->ask.act || wp_question_ask(core, "act", name, NULL, &attempt->ask.base) != WP_OK) {
+        return;
+    }
+    attempt->queued->was_offered = true;
+    page_save(core, attempt);
+    if (link->message) {
+        link->message->link->was_offered = true;
+        wp_row_save(core, WP_TABLE_MESSAGES, &link->row, &link->message->base, wp_slice(NULL, 0));
+    }
+}
+
+/* Sends the page's first act, asks for what it needs, or ends it. */
+static void entry_try(struct wp_core *core, struct wp_queued_link *entry)
+{
+    struct attempt attempt;
+    wp_arena_reset(&core->arena);
+    if (!attempt_load(core, entry, &attempt)) {
+        return;
+    }
+    struct wp_link_text *link = &attempt.link;
+    const Wp__Act *act = attempt.queued->act;
+    if (act->kind == WP__ACT__KIND__LEAVE) {
+        attempt.page.sender = act->page->sender;
+        attempt.page.id = act->page->id;
+        attempt.page.address = link->page->home_address;
+        rpc_open(core, &attempt);
+        return;
+    }
+    if (!wp_page_awaits_home(core, link->page) || wp_link_page_is_queued(core, link)) {
+        return;
+    }
+    if (attempt.queued->text != 0 && !link->message) {
+        text_drop(core, &attempt);
+        return;
+    }
+    if (entry->tried_ms == 0) {
+        entry->tried_ms = core->now_ms;
+    }
+    if (!page_locate(core, &attempt)) {
+        return;
+    }
+    if (entry->since_ms == 0) {
+        entry->since_ms = entry->began_ms = core->now_ms;
+    }
+    if (!link->message && has_older_people(core, link->page, NULL)) {
+        home_leave(core, &attempt, true);
+    } else if (!link->message || text_prepare(core, &attempt)) {
+        rpc_open(core, &attempt);
+    }
+}
+
+void wp_acts_pump(struct wp_core *core)
+{
+    struct wp_acts *acts = &core->acts;
+    for (uint32_t i = 0; i < acts->count && core->up && !core->failed;) {
+        struct wp_queued_link *entry = &acts->pages[i];
+        const uint32_t count = acts->count;
+        char name[NAME_SIZE];
+        name_format(entry->key, name);
+        if (entry->later_ms > core->now_ms) {
+            wp_link_wake_at(core, entry->later_ms);
+        } else if (!wp_question_open(core, "act", name) && wp_questions_count(core) < WP_QUESTIONS_MAX / 2) {
+            entry_try(core, entry);
+        }
+        i += acts->count >= count; /* Otherwise the next entry has taken its place. */
+    }
+}
+
+static void forward_refuse(struct wp_core *core, struct attempt *attempt, const char *reason)
+{
+    struct wp_link_text *link = &attempt->link;
+    wp_act_text_refuse(core, attempt->queued, reason);
+    if (wp_message_get(core, attempt->queued->text, &link->row, &link->message) == WP_OK) {
+        wp_events_revoke(core, link->page, link->row.key, link->message);
+    }
+    if (link->page->stat) {
+        link->page->stat->handed_on = false;
+    }
+}
+
+static bool status_has(const Wp__PageStatus *status, const char *person)
+{
+    for (size_t i = 0; status && i < status->n_parts; i++) {
+        if (strcmp(status->parts[i]->name, person) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void reply_take(struct wp_core *core, struct attempt *attempt, const Wp__ActReply *reply)
+{
+    struct wp_link_text *link = &attempt->link;
+    Wp__HomeAct *queued = attempt->queued;
+    bool is_void = reply->verdict != WP__ACT_REPLY__VERDICT__APPLIED, alerts = false;
+    if (is_void && queued->act->kind == WP__ACT__KIND__FORWARD) {
+        bool is_withdrawn = reply->verdict == WP__ACT_REPLY__VERDICT__WITHDRAWN;
+        forward_refuse(
+            core, attempt, is_withdrawn ? "the page was withdrawn or corrected" : "the page has changed");
+    } else if (queued->text != 0) {
+        wp_act_text_accept(core, queued, reply);
+    }
+    if (is_void && queued->act->kind != WP__ACT__KIND__THANK && queued->act->kind != WP__ACT__KIND__HIDE) {
+        link->page->overtaken_act = queued->act;
+    }
+    act_end(core, attempt);
+    if (reply->status) {
+        wp_home_status_merge(core, link->page_row.key, link->page, reply->status, &alerts);
+    }
+    if (alerts || link->page->overtaken_act == queued->act) {
+        wp_message_change(core, &link->page_row, link->page, wp_slice(NULL, 0));
+    } else {
+        wp_message_change_quietly(core, &link->page_row, link->page);
+    }
+    if (!(is_void && queued->act->kind == WP__ACT__KIND__FORWARD) &&
+        status_has(reply->status, queued->newcomer)) {
+        wp_enclosures_record(core, queued);
+    }
+}
+
+static void answer_take(
+    struct wp_core *core, struct attempt *attempt, const struct wp_connection_event *event)
+{
+    struct wp_link_text *link = &attempt->link;
+    const Wp__Act *act = attempt->queued->act;
+    if (wp_link_refusal_is_temporary(event)) {
+        link->entry->tries = MAX(link->entry->tries, 1);
+        wp_link_postpone(core, link->entry);
+        return;
+    }
+    if (act->kind == WP__ACT__KIND__LEAVE) {
+        act_end(core, attempt);
+        page_save(core, attempt);
+        return;
+    }
+    if (event->error == WP_E_STALE_DEVICES && link->entry->stale < WP_LINK_STALE_MAX && link->page->list) {
+        link->entry->stale++;
+        link->page->list->is_outdated = true;
+        page_save(core, attempt);
+        wp_link_postpone(core, link->entry);
+        return;
+    }
+    const Wp__ActReply *reply = NULL;
+    if (!event->error) {
+        reply = wp_decoded(core, &wp__act_reply__descriptor, event->answer.payload);
+    } else if (event->error != WP_E_NOT_FOUND) {
+        wp_log(WP_LOG_WARN, "act_refused", "reason=%s", wp_error_slug(event->error));
+    }
+    bool is_withdrawn = reply && reply->verdict == WP__ACT_REPLY__VERDICT__WITHDRAWN;
+    if (reply && (reply->verdict <= WP__ACT_REPLY__VERDICT__OVERTAKEN ||
+                     (is_withdrawn && act->kind == WP__ACT__KIND__FORWARD))) {
+        reply_take(core, attempt, reply);
+        return;
+    }
+    bool alerts;
+    if (reply && reply->status) {
+        wp_home_status_merge(core, link->page_row.key, link->page, reply->status, &alerts);
+    }
+    home_leave(core, attempt, !reply && event->error != WP_E_NOT_FOUND);
+}
+
+/* The ID of the act that the RPC carried; empty if it cannot be read. */
+static struct wp_slice asked_id(struct wp_core *core, const struct wp_question *question)
+{
+    const Wp__ActAsk *ask =
+        wp_decoded(core, &wp__act_ask__descriptor, wp_slice(question->payload, question->payload_size));
+    const Wp__Act *act = NULL;
+    if (ask) {
+        act = wp_decoded(core, &wp__act__descriptor, wp_binary_slice(ask->act->act->body));
+    }
+    if (!act) {
+        return wp_slice(NULL, 0);
+    }
+    return wp_binary_slice(act->id);
+}
+
+bool wp_acts_answer(
+    struct wp_core *core, struct wp_question *question, const struct wp_connection_event *event)
+{
+    if (strcmp(question->method, "act") != 0) {
+        return false;
+    }
+    int64_t key = strtoll(question->name, NULL, 10);
+    const struct wp_slice id = asked_id(core, question);
+    wp_question_close(core, question);
+    for (uint32_t i = 0; i < core->acts.count; i++) {
+        struct attempt attempt;
+        if (core->acts.pages[i].key != key) {
+            continue;
+        }
+        if (attempt_load(core, &core->acts.pages[i], &attempt) &&
+            wp_slice_equal(wp_binary_slice(attempt.queued->act->id), id)) {
+            answer_take(core, &attempt, event);
+        }
+        break;
+    }
+    return true;
+}
+
+void wp_acts_down(struct wp_core *core)
+{
+    for (unsigned i = 0; i < WP_QUESTIONS_MAX;
+        i++) { /* A photo would be repeated ahead of everything else. */
+        if (core->questions[i].number != 0 && strcmp(core->questions[i].method, "act") == 0) {
+            wp_question_close(core, &core->questions[i]);
+        }
+    }
+    for (uint32_t i = 0; i < core->acts.count; i++) {
+        struct wp_queued_link *entry = &core->acts.pages[i];
+        entry->tried_ms = entry->since_ms = entry->later_ms = 0;
+    }
+}

@@ -1,0 +1,198 @@
+/* Programs know only the released codes, so a new headline takes the nearest code and has its own text. */
+#include "client/core/status/home_caption.h"
+
+#include <string.h>
+
+#include "client/core/people/names.h"
+#include "client/core/status/home_status.h"
+#include "client/core/status/homeless/work.h"
+#include "client/core/status/thread_status.h"
+#include "proto/address.h"
+#include "proto/group_id.h"
+
+static const struct {
+    enum wp_status_code code;
+    const char *before, *after; /* Around the name, if the text differs from the code's. */
+    const char *returned;       /* Why the page has come back to this user. */
+} headlines[] = {
+    [WP_HEADLINE_WAITING] = {WP_CODE_WAITING, NULL, NULL, NULL},
+    [WP_HEADLINE_TAKEN] = {WP_CODE_TAKEN, NULL, NULL, NULL},
+    [WP_HEADLINE_ANSWERED] = {WP_CODE_WAITING, "Answered by ", "", NULL},
+    [WP_HEADLINE_DONE] = {WP_CODE_DONE, NULL, NULL, NULL},
+    [WP_HEADLINE_CLOSED] = {WP_CODE_CLOSED, NULL, NULL, NULL},
+    [WP_HEADLINE_OVERDUE] = {WP_CODE_UNANSWERED, NULL, NULL, NULL},
+    [WP_HEADLINE_DECLINED] = {WP_CODE_UNANSWERED, "", " can't take it: ask somebody else", "declined"},
+    [WP_HEADLINE_GONE] = {WP_CODE_UNANSWERED, "", " has gone: choose somebody", "gone"},
+    [WP_HEADLINE_NOT_TAKEN_OVER] = {WP_CODE_UNANSWERED, "", " has not taken over", "not_taken_over"},
+};
+
+/* The notices of a STAT's escalation say more than its status does. */
+static bool shows_escalation(const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    return work->is_escalating && (page->mine || wp_stat_can_acknowledge(page)) &&
+           !(work->home.summary.headline == WP_HEADLINE_WAITING && work->home.summary.keeper);
+}
+
+struct wp_caption wp_home_caption(const struct wp_core *core, const struct wp_row *row,
+    const Wp__HomeMessage *page, const struct wp_work *work, enum wp_status_code delivery)
+{
+    const struct wp_page_summary *summary = &work->home.summary;
+    bool is_overdue_stat = page->mine && work->is_escalating && wp_stat_is_overdue(wp_stat_of(page));
+    if (shows_escalation(page, work) || is_overdue_stat) {
+        return wp_homeless_caption(core, row, page, work, delivery);
+    }
+    struct wp_caption caption = {headlines[summary->headline].code, summary->about};
+    bool awaits_addressee =
+        summary->headline == WP_HEADLINE_WAITING || summary->headline == WP_HEADLINE_OVERDUE;
+    if (awaits_addressee && delivery == WP_CODE_UNDELIVERED && !page->status->was_taken &&
+        !page->status->has_answer && (!summary->about || wp_message_had(page, summary->about))) {
+        return (struct wp_caption){WP_CODE_UNDELIVERED, NULL};
+    }
+    if (summary->headline == WP_HEADLINE_WAITING && !caption.address) {
+        caption.address = page->status->address;
+    }
+    if (summary->headline == WP_HEADLINE_DECLINED && work->home.part.side != WP_SIDE_ASKER) {
+        return (struct wp_caption){WP_CODE_WAITING, NULL};
+    }
+    return caption;
+}
+
+bool wp_home_needs_call(const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    uint32_t alerts = work->home.part.alerts;
+    if (page->lane == WP__LANE__ROUTINE) {
+        return alerts & WP_PAGE_ALERT_UNSEEN;
+    }
+    if (page->mine && work->is_escalating) {
+        return false; /* Its caption decides. */
+    }
+    /* Somebody has dealt with the page, so only an Urgent text can press. */
+    if (page->status->was_taken && work->home.summary.headline == WP_HEADLINE_GONE) {
+        return alerts & WP_PAGE_ALERT_UNSEEN;
+    }
+    return alerts != 0;
+}
+
+static const char *name_of(struct wp_core *core, const char *address)
+{
+    if (strcmp(address, core->identity.user) == 0) {
+        return "you";
+    }
+    if (wp_group_id_of_chat(address)) {
+        return "the group";
+    }
+    return wp_display_name(core, address);
+}
+
+static json_t *overtaken_note(const Wp__HomeMessage *page)
+{
+    switch (page->overtaken_act->kind) {
+    case WP__ACT__KIND__TAKE:
+        return json_string("your Take came too late");
+    case WP__ACT__KIND__DONE:
+        return json_string("not finished: read what is new");
+    case WP__ACT__KIND__FORWARD:
+        return json_string("not forwarded: the page has changed");
+    case WP__ACT__KIND__DECLINE:
+        return json_string("your Can't came too late");
+    default:
+        return NULL;
+    }
+}
+
+static json_t *note_json(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work)
+{
+    const struct wp_page_summary *summary = &work->home.summary;
+    if (work->warning.kind == WP_WARNING_FOLLOW_UP || (work->home.part.alerts & WP_PAGE_ALERT_UNSEEN)) {
+        if (!summary->unseen_by) {
+            return json_string("Not seen: call");
+        }
+        return json_sprintf("Not seen by %s: call", name_of(core, summary->unseen_by));
+    }
+    if (page->overtaken_act && !work->is_finished) {
+        return overtaken_note(page);
+    }
+    if (summary->headline == WP_HEADLINE_OVERDUE && summary->about) {
+        return json_sprintf("waiting for %s", name_of(core, summary->about));
+    }
+    if (summary->headline == WP_HEADLINE_NOT_TAKEN_OVER && wp_home_needs_call(page, work)) {
+        return json_string("call");
+    }
+    if (summary->keeper && strcmp(summary->keeper, core->identity.user) == 0) {
+        return json_string("still yours");
+    }
+    if (summary->keeper) {
+        return json_sprintf("still with %s", name_of(core, summary->keeper));
+    }
+    if (work->home.unseen.writer && work->is_open) {
+        return json_string("Not seen yet");
+    }
+    return NULL;
+}
+
+void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work,
+    struct wp_caption caption, json_t *out)
+{
+    const struct wp_page_summary *summary = &work->home.summary;
+    if (caption.code == WP_CODE_SENDING) {
+        return;
+    }
+    bool is_headline = caption.code == headlines[summary->headline].code && caption.address == summary->about;
+    if (is_headline && headlines[summary->headline].before && summary->about) {
+        const char *name = name_of(core, summary->about);
+        json_object_set_new(out, "name", json_string(name));
+        json_object_set_new(out, "text",
+            json_sprintf(
+                "%s%s%s", headlines[summary->headline].before, name, headlines[summary->headline].after));
+        json_object_del(out, "failed");
+    }
+    if (wp_home_needs_call(page, work)) {
+        json_object_set_new(out, "failed", json_true());
+    }
+    json_object_set_new(out, "note", note_json(core, page, work));
+}
+
+static json_t *not_seen_json(struct wp_core *core, const struct wp_work *work)
+{
+    const struct wp_page_text *text = &work->home.unseen;
+    json_t *out = json_pack("{s:I, s:b, s:b}", "time", (json_int_t)text->time_ms, "urgent",
+        text->manner == WP_MANNER_URGENT, "late", text->is_late);
+    if (work->home.summary.unseen_by) {
+        json_object_set_new(out, "by", wp_peer_json(core, work->home.summary.unseen_by));
+    }
+    return out;
+}
+
+static void flag_add(json_t *out, const char *name, bool is_set)
+{
+    if (is_set) {
+        json_object_set_new(out, name, json_true());
+    }
+}
+
+void wp_home_work_json_add(
+    struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, json_t *out)
+{
+    if (!core->policy.is_level_6) {
+        return;
+    }
+    bool is_asker = wp_page_side(core, page) == WP_SIDE_ASKER;
+    json_object_set_new(out, "side", json_string(is_asker ? "asker" : "answerer"));
+    flag_add(out, "starts_urgent", wp_work_manner(core, page, work) == WP_MANNER_URGENT);
+    if (!work->home.is_set) {
+        flag_add(out, "needs_me",
+            work->is_open && ((!is_asker && !work->is_forwarding) || json_object_get(out, "alert")));
+        return;
+    }
+    const struct wp_page_summary *summary = &work->home.summary;
+    flag_add(out, "needs_me", work->is_open && (summary->needs_person || json_object_get(out, "alert")));
+    flag_add(out, "answered", summary->headline == WP_HEADLINE_ANSWERED);
+    flag_add(out, "settled", summary->is_settled && work->is_open);
+    flag_add(out, "can_thank", summary->can_thank);
+    if (work->home.part.alerts != 0 && headlines[summary->headline].returned) {
+        json_object_set_new(out, "came_back", json_string(headlines[summary->headline].returned));
+    }
+    if (work->home.unseen.writer) {
+        json_object_set_new(out, "not_seen", not_seen_json(core, work));
+    }
+}

@@ -1,0 +1,19 @@
+/* The words for a page that has a status from its home (docs/clinician/status.md). `work->home` is set. */
+#ifndef WP_CORE_HOME_CAPTION_H
+#define WP_CORE_HOME_CAPTION_H
+
+#include "client/core/status/work.h"
+
+/* `delivery` is how far this user's own page has come. */
+struct wp_caption wp_home_caption(const struct wp_core *core, const struct wp_row *row,
+    const Wp__HomeMessage *page, const struct wp_work *work, enum wp_status_code delivery);
+/* Whether the user has to call somebody now. */
+bool wp_home_needs_call(const Wp__HomeMessage *page, const struct wp_work *work);
+/* Completes the member `status`, which has the caption's code and its usual text. */
+void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work,
+    struct wp_caption caption, json_t *out);
+/* Adds the members of `work` that releases before 0.6.0 lack. This also serves a page without a status. */
+void wp_home_work_json_add(
+    struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, json_t *out);
+
+#endif

@@ -1,0 +1,40 @@
+/* Reads the status that a page's home has published (docs/developer/pages.md), and adds this user's unsent
+ * acts. Nothing here decides anything, changes a message or uses the store. */
+#ifndef WP_CORE_HOME_STATUS_H
+#define WP_CORE_HOME_STATUS_H
+
+#include "client/core/status/work.h"
+#include "proto/page/codec.h"
+
+/* Whether this device sends acts for the page, and not letters. */
+bool wp_page_has_home(const struct wp_core *core, const Wp__HomeMessage *page);
+/* Whether the page's first queued act is to go to its home. Only the home knows whether a forward came before
+ * the page's withdrawal. */
+bool wp_page_awaits_home(const struct wp_core *core, const Wp__HomeMessage *page);
+/* Whether the user has done something with the page that its home has not confirmed. */
+bool wp_page_has_unsent_act(const Wp__HomeMessage *page);
+/* Whether the page `key` has queued acts. */
+bool wp_acts_wait_for(const struct wp_core *core, int64_t key);
+/* The queued act that carries the message `key`, or NULL. */
+Wp__HomeAct *wp_page_act_of(const Wp__HomeMessage *page, int64_t key);
+/* Whether the page's status has an alert for this user, even a dismissed one. */
+bool wp_page_has_alert(const struct wp_core *core, const Wp__HomeMessage *page);
+/* This user's side. It is known also for a page without a status. */
+enum wp_side wp_page_side(const struct wp_core *core, const Wp__HomeMessage *page);
+
+/* Returns false if the page has no status. The result borrows from the page. */
+bool wp_home_status_get(
+    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_page_status_buffer *ret_buffer);
+/* Returns false if the page has no status. */
+bool wp_home_assignment_get(
+    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment);
+/* As wp_homeless_work_get, and sets `home`. Returns false if the page has no status. */
+bool wp_home_work_get(
+    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page, struct wp_work *work);
+/* How this user's next text on the page starts. */
+enum wp_manner wp_work_manner(
+    const struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work);
+/* Whether the status says that the person has taken or finished the page, and no signed act confirms that. */
+bool wp_home_claim_is_unproven(const struct wp_core *core, const Wp__HomeMessage *page, const char *person);
+
+#endif
