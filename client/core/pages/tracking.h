@@ -1,5 +1,5 @@
 /* What a device reports to the cluster, so that the cluster knows who has a page and who still has to see
- * it (docs/developer/threads.md, "Who is responsible").
+ * it (docs/developer/threads.md, "Pages without a home").
  *
  * Each report is stored, and its RPC is repeated until it is answered (stat.h). A refusal only means that the
  * cluster does not follow that page, so the user never hears of one. Below feature level 5, only an
