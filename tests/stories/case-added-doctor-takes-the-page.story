@@ -1,5 +1,4 @@
 # A nurse pages the doctor on call, and adds a second doctor who may also hold that role. Only the second one taps Take.
-known fault: Priya was only added, and reads "No answer: call". Ana should read the same, and not "Taken by Priya".
 staff ana omar priya
 role %medicine held by omar
 
@@ -9,9 +8,10 @@ role %medicine held by omar
   | omar's phone rings: "Urgent message"
   | priya's phone rings: "Urgent message"
 priya takes dizzy
+  | priya: [dizzy] has no button "take"
   | ana's phone rings: "Urgent message not answered"
   | omar's phone rings: "Urgent message", 3 times
-  | priya's phone rings: "Urgent message not answered"
+  | priya's phone rings: "Urgent message"
 10:12 ana, priya look
-  | ana: [dizzy] urgent to %medicine: "Bed 4 is dizzy" | Taken by Priya
-  | priya: [dizzy] urgent from ana for %medicine: "Bed 4 is dizzy" | No answer: call (%medicine has not taken it) | banner: call
+  | ana: [dizzy] urgent to %medicine: "Bed 4 is dizzy" | No answer: call (waiting for Omar) | banner: call
+  | priya: [dizzy] urgent from ana for %medicine: "Bed 4 is dizzy" | No answer: call (waiting for Omar) | banner: call

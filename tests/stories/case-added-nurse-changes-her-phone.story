@@ -1,5 +1,4 @@
 # A nurse is added to a page, and then takes another shared phone. The doctor does not open the page.
-known fault: Nina should see one page, from Ana. She also sees one that she seems to have sent, without its text.
 staff ana omar
 policy history_hours is 72
 policy shift_hours is 12
@@ -16,10 +15,10 @@ omar looks
   | omar:   from ana, forwarding to nina: "Yours tonight"
 nina signs out anyway
 nina signs in on a shared phone
-  | ana's phone rings: "Urgent message not answered", 2 times
-  | nina's phone rings: "Urgent message not answered"
+  | ana's phone rings: "Urgent message not answered"
+  | ana's phone rings: "Urgent message"
+  | nina's phone rings: "Urgent message"
   | omar's phone rings: "Urgent message", 3 times
 10:12 nina looks
-  | nina: [dizzy] urgent to omar: "(Text not on this device.)" | No answer: call (Omar has not opened it) | banner: call
-  | nina: [dizzy] urgent from ana for @omar: "Bed 4 is dizzy" | No answer: call (Omar has not taken it) | 2 unread | banner: call
-  | nina:   urgent from ana, forwarding to nina: "Yours tonight"
+  | nina: [dizzy] urgent from ana for @omar: "Bed 4 is dizzy" | No answer: call (waiting for Omar) | 2 unread | banner: call
+  | nina:   from ana, forwarding to nina: "Yours tonight"

@@ -13,10 +13,8 @@ pia looks
   | pia: [wrong] urgent from ana for #pharmacy: "Bed 4: meropenem is missing" | Corrected | 1 unread
   | pia:   urgent from ana: "It was due at 09:00"
 pia takes right
-  | ana's phone rings: "New message"
 10:15 ana, pia look
-  | ana: [right] urgent to #pharmacy: "Bed 14: meropenem is missing" | Taken by Pia | 1 unread
-  | ana:   from pia: "I am taking this page."
+  | ana: [right] urgent to #pharmacy: "Bed 14: meropenem is missing" | Taken by Pia
   | pia: [right] urgent from ana for #pharmacy: "Bed 14: meropenem is missing" | Taken by you
   | pia: [wrong] urgent from ana for #pharmacy: "Bed 4: meropenem is missing" | Corrected | 1 unread
   | pia:   urgent from ana: "It was due at 09:00"

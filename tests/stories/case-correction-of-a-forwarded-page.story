@@ -5,14 +5,12 @@ ana keeps the app open
 10:00 ana pages marta urgent "Bed 4: potassium 6.1" as wrong
   | marta's phone rings: "Urgent message"
 marta forwards wrong to ben
-  | ana's open app announces a message: routine
   | ben's phone rings: "Urgent message"
 10:01 ben takes wrong
 10:02 ana corrects wrong to "Bed 14: potassium 6.1" as right
   | ben's phone rings: "Urgent message"
   | marta's phone rings: "Urgent message"
 marta, ben look
-  | ben's phone rings: "Urgent message"
   | marta: [wrong] urgent from ana: "Bed 4: potassium 6.1" | Corrected | banner: changed
   | marta: [right] urgent from ana: "Bed 14: potassium 6.1" | Waiting for you | 1 unread
   | ben: [wrong] urgent from ana for @marta: "Bed 4: potassium 6.1" | Corrected | banner: changed

@@ -1,6 +1,5 @@
 # A page and its follow-up pass to the day doctor before the night doctor's phone has fetched them. He reads both in
 # time.
-known fault: Maya's phone should not ring with "Urgent message not answered".
 staff maya noor ben
 role %medicine held by noor
 
@@ -13,7 +12,6 @@ maya writes on breath "I meant bed 14"
   | ben's phone rings: "Urgent message"
   | noor's phone rings: "Urgent message"
 07:01 ben takes breath
-  | maya's phone rings: "Urgent message not answered"
 07:07 maya looks
   | maya: [breath] urgent to %medicine: "Bed 4: short of breath" | Taken by Ben
-  | maya:   urgent from you: "I meant bed 14" | Read (read by Ben)
+  | maya:   urgent from you: "I meant bed 14" | Sent (read by Ben)

@@ -1,5 +1,4 @@
 # A doctor loses the signal while he forwards a page. Its reader takes it before the cluster has heard of the forward.
-known fault: Ana should read "Taken by Ben" as soon as he has taken it, even while Omar has no signal.
 policy urgent_climbs is off
 staff ana omar ben
 
@@ -7,10 +6,13 @@ staff ana omar ben
   | omar's phone rings: "Urgent message"
 omar will lose the signal after the next message to ben
 omar forwards fever to ben "Yours"
+  | ana's phone rings: "New message"
   | ben's phone rings: "Urgent message"
 ben takes fever
 ana, ben look
-  | ana: [fever] urgent to omar: "Bed 5: fever" | Waiting for Omar
+  | ana: [fever] urgent to omar: "Bed 5: fever" | Taken by Ben | 1 unread
+  | ana:   from omar, forwarding to ben: "Yours"
   | ben: [fever] urgent from ana for @omar: "Bed 5: fever" | Taken by you
 10:11 ana looks
-  | ana: [fever] urgent to omar: "Bed 5: fever" | Waiting for Omar
+  | ana: [fever] urgent to omar: "Bed 5: fever" | Taken by Ben | 1 unread
+  | ana:   from omar, forwarding to ben: "Yours"

@@ -1,5 +1,4 @@
 # A doctor forwards a result in a weak signal, and its reader gets it. The laboratory corrects the result meanwhile.
-known fault: Ben has the page, so Omar should not read "Not delivered".
 staff omar ben
 system lab
 
@@ -9,12 +8,14 @@ omar will lose the signal after the next message to ben
 omar forwards first to ben "Yours"
   | ben's phone rings: "Urgent message"
 ben opens first
-  | ben: [first] urgent from lab for @omar: "Bed 5: sodium 118" | Waiting for you | caution: Passed on by Omar, who says that it is from lab
+  | ben: [first] urgent from lab for @omar: "Bed 5: sodium 118" | Waiting for you (still with Omar) | caution: Passed on by Omar, who says that it is from lab
+  | ben:   from omar, forwarding to ben: "Yours"
   | ben:   buttons: take cant forward finish
 10:01 lab reports to omar urgent "Bed 5: sodium 138" with key k5 as second
-10:02 omar has a signal again
-  | omar's phone rings: "Urgent message"
-omar opens first
   | ben's phone rings: "Urgent message"
-  | omar: [first] urgent from lab: "Bed 5: sodium 118" | Corrected
-  | omar:   from you, forwarding to ben: "Yours" | Not delivered: call
+  | omar's phone rings: "Urgent message"
+10:02 omar has a signal again
+omar opens first
+  | omar: [first] urgent from lab: "Bed 5: sodium 118" | Corrected | banner: changed
+  | omar:   from you, forwarding to ben: "Yours" | Read
+  | omar:   buttons: finish

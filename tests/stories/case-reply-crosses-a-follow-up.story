@@ -1,5 +1,4 @@
 # A doctor answers while the nurse has no signal. The role changes hands, and she follows up before she has caught up.
-known fault: Tom should get Marta's reply, or a notice of it. He has only the page and the follow-up.
 staff ana marta tom
 role %medicine held by marta
 
@@ -9,19 +8,19 @@ marta takes sats
 ana looks
   | ana: [sats] urgent to %medicine: "Bed 6: sats 88" | Taken by Marta
 ana loses the signal
-06:58 marta writes on sats "Gave 40 mg furosemide"
+06:58 marta finishes sats with "Gave 40 mg furosemide"
 07:00 operator gives %medicine to tom
   | marta's phone rings: "Urgent message"
   | tom's phone rings: "Urgent message"
 07:01 ana writes on sats "Now 84"
 ana has a signal again
-  | ana's phone rings: "New message"
+  | ana's phone rings: "Urgent message"
 ana looks
-  | marta's phone rings: "Urgent message"
   | tom's phone rings: "Urgent message"
-  | ana: [sats] urgent to %medicine: "Bed 6: sats 88" | Taken by Marta | 1 unread
+  | ana: [sats] urgent to %medicine: "Bed 6: sats 88" | Waiting for Tom (Not seen yet) | 1 unread
   | ana:   urgent from you: "Now 84" | Sent
 tom opens sats
-  | tom: [sats] urgent from ana for %medicine: "Bed 6: sats 88" | Waiting for you
+  | tom: [sats] urgent from ana for %medicine: "Bed 6: sats 88" | Waiting for you (Not seen yet)
+  | tom:   urgent from marta: "Gave 40 mg furosemide"
   | tom:   urgent from ana: "Now 84"
   | tom:   buttons: take cant forward finish

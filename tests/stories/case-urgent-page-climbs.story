@@ -16,7 +16,7 @@ marta opens sats
   | tom's phone rings: "Urgent message"
 03:11 tom opens sats
   | tom: [sats] urgent from ana for @marta: "Bed 6: sats 88" | Waiting for you
-  | tom:   urgent from ana: "I meant bed 16"
+  | tom:   from ana: "I meant bed 16"
   | tom:   buttons: take cant forward finish
 tom finishes sats
 03:25 ana, desk look

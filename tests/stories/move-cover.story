@@ -20,7 +20,7 @@ lab reports to omar urgent "Bed 4: haemoglobin 71" as anaemia
 lab reports to omar stat "Bed 5: sodium 118" with key k5 as sodium
   | omar's phone rings: "STAT message"
   | ann's phone rings: "STAT not acknowledged"
-  | ann's phone rings: "Urgent message not answered", 2 times
+  | ann's phone rings: "Urgent message not answered"
   | ben's phone rings: "STAT message", 3 times
   | desk's phone rings: "Urgent message"
   | omar's phone rings: "STAT message", 2 times

@@ -12,8 +12,5 @@ operator adds raj to #pharmacy
 raj looks
   | raj: [dose] from ana for #pharmacy: "Bed 6: tonight's statin is missing" | Waiting for #pharmacy | 1 unread
 raj takes dose
-  | ana's phone rings: "New message"
-  | pia's phone rings: "New message"
 ana looks
-  | ana: [dose] to #pharmacy: "Bed 6: tonight's statin is missing" | Taken by Raj | 1 unread
-  | ana:   from raj: "I am taking this page."
+  | ana: [dose] to #pharmacy: "Bed 6: tonight's statin is missing" | Taken by Raj

@@ -14,9 +14,9 @@ noor looks
   | ben's phone rings: "Urgent message"
   | noor's phone rings: "Urgent message"
 maya looks
-  | maya: [breath] urgent to %medicine: "Bed 4: short of breath" | Waiting for Ben
+  | maya: [breath] urgent to %medicine: "Bed 4: short of breath" | Waiting for Ben (Not seen yet)
   | maya:   urgent from you: "I meant bed 14" | Delivered
 07:01 ben takes breath
 07:07 maya looks
   | maya: [breath] urgent to %medicine: "Bed 4: short of breath" | Taken by Ben
-  | maya:   urgent from you: "I meant bed 14" | Read (read by Ben)
+  | maya:   urgent from you: "I meant bed 14" | Delivered (read by Ben)

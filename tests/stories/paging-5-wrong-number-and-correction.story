@@ -1,5 +1,4 @@
 # A result for an unknown pager goes to the switchboard, which forwards it. Its correction then reaches both readers.
-known fault: Alice already has the correction, so her phone should not ring again when Sam opens the app.
 staff sam alice
 system lab
 fallback is sam
@@ -18,5 +17,5 @@ alice takes first
 alice, sam look
   | alice: [first] STAT from lab for @sam: "Bed 9: potassium 6.8 [Meant for 4712, who could not be paged]" | Corrected | caution: Passed on by Sam, who says that it is from lab | banner: changed
   | alice: [second] urgent from lab for @sam: "Bed 9: potassium 4.1, the first sample was haemolysed [Meant for 4712, who could not be paged]" | Waiting for you | 1 unread
-  | alice's phone rings: "Urgent message"
+  | sam: [first] STAT from lab: "Bed 9: potassium 6.8 [Meant for 4712, who could not be paged]" | Corrected | banner: changed
   | sam: [second] urgent from lab: "Bed 9: potassium 4.1, the first sample was haemolysed [Meant for 4712, who could not be paged]" | Waiting for you | 1 unread

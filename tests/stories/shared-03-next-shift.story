@@ -9,17 +9,17 @@ ana signs in on a shared phone
 19:00 ana pages marta urgent "Bed 5: INR 6.1" as inr
   | marta's phone rings: "Urgent message"
 marta writes on inr "Hold warfarin"
-  | ana's phone rings: "New message"
+  | ana's phone rings: "Urgent message"
 marta finishes inr
 ana opens inr
   | ana: [inr] urgent to marta: "Bed 5: INR 6.1" | Done
-  | ana:   from marta: "Hold warfarin"
-  | ana:   buttons: forward reopen
+  | ana:   urgent from marta: "Hold warfarin"
+  | ana:   buttons: forward finish thank
 ana signs out
 19:30 ana signs in on a shared phone
 ana looks
-  | ana: nothing is waiting
+  | ana: [inr] urgent to marta: "Bed 5: INR 6.1" | Done
 ana opens inr
   | ana: [inr] urgent to marta: "Bed 5: INR 6.1" | Done
-  | ana:   from marta: "Hold warfarin"
-  | ana:   buttons: forward reopen
+  | ana:   urgent from marta: "Hold warfarin"
+  | ana:   buttons: forward finish thank

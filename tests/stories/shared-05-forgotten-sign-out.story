@@ -10,7 +10,7 @@ ana signs in on a shared phone
 19:32 somebody signs ana out
   | marta's phone rings: "Urgent message not answered"
 19:41 marta looks
-  | marta: [warfarin] urgent to ana: "Bed 5: was the warfarin given?" | No answer: call (Ana has not opened it) | banner: call
+  | marta: [warfarin] urgent to ana: "Bed 5: was the warfarin given?" | No answer: call (waiting for Ana) | banner: call
 ana signs in on a shared phone
   | ana's phone rings: "Urgent message"
 ana looks

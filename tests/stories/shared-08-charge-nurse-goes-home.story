@@ -1,5 +1,4 @@
 # The charge nurse is warned at sign-out that she holds the role, and leaves all the same. Joy is the role's next step.
-known fault: The page that Ana has only read should go to Joy with the role. It waits for Ana, who has no phone.
 policy history_hours is 72
 policy shift_hours is 13
 staff marta joy
@@ -19,6 +18,7 @@ marta pages %charge "Who has bed 5 tonight?" as who
   | joy's phone rings: "New message"
 joy takes the role %charge
 joy, marta look
+  | joy: [bed] from marta for %charge: "Is there a bed for an admission?" | Waiting for you | 1 unread
   | joy: [who] from marta for %charge: "Who has bed 5 tonight?" | Waiting for you | 1 unread
   | marta: [who] to %charge: "Who has bed 5 tonight?" | Waiting for Joy
-  | marta: [bed] to %charge: "Is there a bed for an admission?" | Waiting for Ana
+  | marta: [bed] to %charge: "Is there a bed for an admission?" | Waiting for Joy

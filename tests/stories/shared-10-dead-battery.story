@@ -19,5 +19,5 @@ ana/second looks
   | ana: [sats] urgent to marta: "Bed 6: sats 88" | Waiting for Marta
   | ana: chat @wardpost, last from wardpost: "Automatic notice: you have signed in on a shared device (shared-2). It can read your messages of the last 72 hours. If that was not you, call the help desk now." | 1 unread
 marta writes on sats "Coming"
-  | ana's phone rings: "New message"
-  | ana/second's phone rings: "New message"
+  | ana's phone rings: "Urgent message"
+  | ana/second's phone rings: "Urgent message"

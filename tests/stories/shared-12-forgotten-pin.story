@@ -8,9 +8,9 @@ ana signs in on a shared phone
 11:00 ana pages marta urgent "Bed 6: sats 88" as sats
   | marta's phone rings: "Urgent message"
 marta writes on sats "Oxygen at 4 litres"
-  | ana's phone rings: "New message"
+  | ana's phone rings: "Urgent message"
 somebody signs ana out
 ana signs in on a shared phone
 ana looks
   | ana: [sats] urgent to marta: "Bed 6: sats 88" | Waiting for Marta | 1 unread
-  | ana:   from marta: "Oxygen at 4 litres"
+  | ana:   urgent from marta: "Oxygen at 4 litres"

@@ -9,8 +9,8 @@ marta takes sats
 marta looks
   | marta: [sats] urgent from ana: "Bed 6: sats 88" | Taken by you
 marta writes on sats "Coming"
-  | ana's phone rings: "New message"
+  | ana's phone rings: "Urgent message"
 ana opens sats
   | ana: [sats] urgent to marta: "Bed 6: sats 88" | Taken by Marta
-  | ana:   from marta: "Coming"
-  | ana:   buttons: forward finish
+  | ana:   urgent from marta: "Coming"
+  | ana:   buttons: forward finish thank

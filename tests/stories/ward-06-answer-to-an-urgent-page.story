@@ -1,5 +1,4 @@
 # A doctor gives an order on an urgent page and taps Done, while the nurse has a routine request open too.
-known fault: The order should ring as urgent, come first on Ana's list, and stay on Marta's until Ana has seen it.
 staff ana marta
 role %medicine held by marta
 
@@ -8,10 +7,11 @@ role %medicine held by marta
 15:00 ana pages %medicine urgent "Bed 5: INR 6.1" as inr
   | marta's phone rings: "Urgent message"
 15:02 marta writes on inr "Hold warfarin"
-  | ana's phone rings: "New message"
+  | ana's phone rings: "Urgent message"
 marta finishes inr
 ana, marta look
-  | ana: [patch] to %medicine: "Bed 7 would like a nicotine patch" | Waiting for Marta
   | ana: [inr] urgent to %medicine: "Bed 5: INR 6.1" | Done | 1 unread
-  | ana:   from marta: "Hold warfarin"
+  | ana:   urgent from marta: "Hold warfarin"
+  | ana: [patch] to %medicine: "Bed 7 would like a nicotine patch" | Waiting for Marta
+  | marta: [inr] urgent from ana for %medicine: "Bed 5: INR 6.1" | Done (Not seen yet)
   | marta: [patch] from ana for %medicine: "Bed 7 would like a nicotine patch" | Waiting for you | 1 unread

@@ -1,5 +1,4 @@
 # The doctor asks back before she decides. Each turn rings the other side, and all of it stays on one page.
-known fault: Ana's answer should ring as routine, like its page. At the end, the page should count as answered.
 staff ana marta
 role %medicine held by marta
 
@@ -8,12 +7,12 @@ role %medicine held by marta
 15:02 marta writes on ramipril "What is the pressure now?"
   | ana's phone rings: "New message"
 15:04 ana writes on ramipril "98 over 60"
-  | marta's phone rings: "Urgent message"
+  | marta's phone rings: "New message"
 15:06 marta writes on ramipril "Hold it tonight"
   | ana's phone rings: "New message"
 ana opens ramipril
-  | ana: [ramipril] to %medicine: "Bed 5: give the evening ramipril?" | Waiting for Marta
+  | ana: [ramipril] to %medicine: "Bed 5: give the evening ramipril?" | Answered by Marta
   | ana:   from marta: "What is the pressure now?"
-  | ana:   urgent from you: "98 over 60" | Read
+  | ana:   from you: "98 over 60" | Read
   | ana:   from marta: "Hold it tonight"
-  | ana:   buttons: forward finish
+  | ana:   buttons: forward finish thank

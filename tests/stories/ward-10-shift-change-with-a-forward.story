@@ -1,5 +1,4 @@
 # The day doctor hands the role over, and forwards the page that she has taken. It is hers until Tom takes it.
-known fault: The forward should not ring Ana with "Message not delivered".
 staff ana marta tom
 role %medicine held by marta
 
@@ -9,16 +8,14 @@ marta takes fluids
 20:00 marta hands the role %medicine to tom
   | tom's phone rings: "Urgent message"
 marta forwards fluids to tom
-  | ana's phone rings: "Message not delivered"
-  | ana's phone rings: "New message"
   | tom's phone rings: "Urgent message"
 marta looks
   | marta: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Waiting for Tom (still yours)
 tom takes fluids
 20:05 ana writes on fluids "The bag is empty now"
-  | tom's phone rings: "Urgent message"
+  | tom's phone rings: "New message"
 ana, marta look
-  | ana: [fluids] to %medicine: "Bed 1: please review the fluids" | Taken by Tom
-  | ana:   urgent from you: "The bag is empty now" | Sent
+  | ana: [fluids] to %medicine: "Bed 1: please review the fluids" | Taken by Tom (Not seen yet)
+  | ana:   from you: "The bag is empty now" | Sent
   | marta: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Taken by Tom | 1 unread
   | marta:   from ana: "The bag is empty now"

@@ -1,5 +1,4 @@
 # The day doctor hands the role over with two pages open. She has read one, and not the other.
-known fault: The page that Marta has only read should go with the role, and its follow-up should not ring her.
 staff ana marta tom
 role %medicine held by marta
 
@@ -14,18 +13,18 @@ ana pages %medicine "Bed 2: sleeping tablet?" as tablet
   | tom's phone rings: "Urgent message"
 tom looks
   | tom: [tablet] from ana for %medicine: "Bed 2: sleeping tablet?" | Waiting for you | 1 unread
+  | tom: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Waiting for you | 1 unread
   | tom: chat @wardpost, last from wardpost: notice "role" about %medicine | 1 unread
 20:05 ana writes on fluids "The bag is empty now"
-  | marta's phone rings: "Urgent message"
-  | tom's phone rings: "Urgent message"
+  | tom's phone rings: "New message"
 ana, marta, tom look
   | ana: [tablet] to %medicine: "Bed 2: sleeping tablet?" | Waiting for Tom
-  | ana: [fluids] to %medicine: "Bed 1: please review the fluids" | Waiting for Tom
-  | ana:   urgent from you: "The bag is empty now" | Sent
-  | marta: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Waiting for you | 1 unread
-  | marta:   urgent from ana: "The bag is empty now"
-  | marta: [tablet] from ana for %medicine: "Bed 2: sleeping tablet?" | Waiting for %medicine | 1 unread
-  | tom: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Waiting for you | 2 unread
-  | tom:   urgent from ana: "The bag is empty now"
+  | ana: [fluids] to %medicine: "Bed 1: please review the fluids" | Waiting for Tom (Not seen yet)
+  | ana:   from you: "The bag is empty now" | Sent
+  | marta: [tablet] from ana for %medicine: "Bed 2: sleeping tablet?" | Waiting for Tom | 1 unread
+  | marta: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Waiting for Tom | 1 unread
+  | marta:   from ana: "The bag is empty now"
   | tom: [tablet] from ana for %medicine: "Bed 2: sleeping tablet?" | Waiting for you | 1 unread
+  | tom: [fluids] from ana for %medicine: "Bed 1: please review the fluids" | Waiting for you | 2 unread
+  | tom:   from ana: "The bag is empty now"
   | tom: chat @wardpost, last from wardpost: notice "role" about %medicine | 1 unread

@@ -11,7 +11,8 @@ role %medicine held by marta
   | marta:   buttons: take cant forward finish
   | marta:   a reply goes to ana (off duty)
 marta writes on warfarin "Hold warfarin"
+  | ana's phone rings: "New message"
 marta finishes warfarin
 19:55 marta, joy look
-  | marta: nothing is waiting
+  | marta: [warfarin] from ana for %medicine: "Bed 5: INR 4.8. Warfarin tonight?" | Done (Not seen yet)
   | joy: nothing is waiting

@@ -1,5 +1,4 @@
 # The doctor on call sleeps through an urgent page. Tom is the role's next step.
-known fault: Ana should see that Tom is asked now.
 staff ana marta tom
 role %medicine held by marta then tom
 
@@ -9,7 +8,7 @@ role %medicine held by marta then tom
   | marta's phone rings: "Urgent message", 3 times
   | tom's phone rings: "Urgent message"
 03:11 ana, tom look
-  | ana: [sats] urgent to %medicine: "Bed 6: sats 88 on 4 litres" | Not delivered: call | banner: call
+  | ana: [sats] urgent to %medicine: "Bed 6: sats 88 on 4 litres" | No answer: call (waiting for Tom) | banner: call
   | tom: [sats] urgent from ana for %medicine: "Bed 6: sats 88 on 4 litres" | Waiting for you | 1 unread
   | marta's phone rings: "Urgent message"
   | tom's phone rings: "Urgent message"

@@ -7,9 +7,9 @@ staff ana marta
   | marta's phone rings: "Urgent message"
   | marta's phone rings: "Urgent message"
 04:14:20 marta writes on pulse "ECG, then 500 ml saline"
-  | ana's phone rings: "New message"
+  | ana's phone rings: "Urgent message"
   | marta's phone rings: "Urgent message", 2 times
 04:20 ana searches for "bed 12"
   | ana: 04:10 [pulse] urgent to marta: "Bed 12: pulse 130" | Waiting for Marta
 ana searches for "saline"
-  | ana: 04:14 from marta: "ECG, then 500 ml saline"
+  | ana: 04:14 urgent from marta: "ECG, then 500 ml saline"

@@ -1,5 +1,4 @@
 # A nurse asks the pharmacy for a missing dose. One pharmacist takes the page, and the other sees that.
-known fault: Pia's Take should not ring Raj, who has nothing left to do.
 staff ana pia raj
 team #pharmacy of pia, raj
 
@@ -7,12 +6,8 @@ team #pharmacy of pia, raj
   | pia's phone rings: "Urgent message"
   | raj's phone rings: "Urgent message"
 09:01 pia takes dose
-  | ana's phone rings: "New message"
-  | raj's phone rings: "Urgent message"
 raj opens dose
   | raj: [dose] urgent from ana for #pharmacy: "Bed 6: the 09:00 meropenem is missing" | Taken by Pia
-  | raj:   from pia: "I am taking this page."
   | raj:   buttons: take forward
 ana looks
-  | ana: [dose] urgent to #pharmacy: "Bed 6: the 09:00 meropenem is missing" | Taken by Pia | 1 unread
-  | ana:   from pia: "I am taking this page."
+  | ana: [dose] urgent to #pharmacy: "Bed 6: the 09:00 meropenem is missing" | Taken by Pia

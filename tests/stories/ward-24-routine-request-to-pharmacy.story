@@ -10,10 +10,6 @@ ana pages #pharmacy routinely "Bed 6: tonight's statin is missing" as dose
   | ana: [dose] to #pharmacy: "Bed 6: tonight's statin is missing" | Waiting for #pharmacy
   | raj: [dose] from ana for #pharmacy: "Bed 6: tonight's statin is missing" | Waiting for #pharmacy | 1 unread
 pia takes dose
-  | ana's phone rings: "New message"
-  | raj's phone rings: "New message"
 ana, raj look
-  | ana: [dose] to #pharmacy: "Bed 6: tonight's statin is missing" | Taken by Pia | 1 unread
-  | ana:   from pia: "I am taking this page."
-  | raj: [dose] from ana for #pharmacy: "Bed 6: tonight's statin is missing" | Taken by Pia | 2 unread
-  | raj:   from pia: "I am taking this page."
+  | ana: [dose] to #pharmacy: "Bed 6: tonight's statin is missing" | Taken by Pia
+  | raj: [dose] from ana for #pharmacy: "Bed 6: tonight's statin is missing" | Taken by Pia | 1 unread

@@ -6,14 +6,14 @@ ana/desk enrols
 ana/desk pages marta urgent "Bed 3: glucose 2.9" as glucose
   | marta's phone rings: "Urgent message"
 10:01 marta writes on glucose "Give juice, and recheck"
-  | ana's phone rings: "New message"
-  | ana/desk's open app announces a message: routine
+  | ana's phone rings: "Urgent message"
+  | ana/desk's open app announces a message: urgent
 ana looks
   | ana: [glucose] urgent to marta: "Bed 3: glucose 2.9" | Waiting for Marta | 1 unread
-  | ana:   from marta: "Give juice, and recheck"
+  | ana:   urgent from marta: "Give juice, and recheck"
 ana/desk opens glucose
   | ana/desk: [glucose] urgent to marta: "Bed 3: glucose 2.9" | Waiting for Marta
-  | ana/desk:   from marta: "Give juice, and recheck"
-  | ana/desk:   buttons: forward finish
+  | ana/desk:   urgent from marta: "Give juice, and recheck"
+  | ana/desk:   buttons: forward finish thank
 ana looks
   | ana: [glucose] urgent to marta: "Bed 3: glucose 2.9" | Waiting for Marta
