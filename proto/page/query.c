@@ -196,6 +196,9 @@ bool wp_text_rings(const struct wp_page_status *status, const char *person)
         strcmp(text->writer, person) == 0) {
         return false;
     }
+    if (part->has_gone && wp_text_lane(status->lane, text->manner) == WP__LANE__ROUTINE) {
+        return false;
+    }
     bool was_stopped = part->state == WP_PART_DONE && part->ended_at == text->number;
     return wp_part_is_open(part) || was_stopped || (part->side != text->side && is_addressed(status, part));
 }
@@ -427,4 +430,16 @@ uint32_t wp_part_alerts(const struct wp_page_status *status, const struct wp_pag
         alerts |= WP_PAGE_ALERT_NOT_TAKEN_OVER;
     }
     return alerts;
+}
+
+bool wp_part_needs_call(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    uint32_t pressing = WP_PAGE_ALERT_UNSEEN;
+    if (status->lane != WP__LANE__ROUTINE) {
+        pressing |= WP_PAGE_ALERT_OVERDUE | WP_PAGE_ALERT_DECLINED | WP_PAGE_ALERT_NOT_TAKEN_OVER;
+    }
+    if (status->lane != WP__LANE__ROUTINE && !status->was_taken) {
+        pressing |= WP_PAGE_ALERT_GONE;
+    }
+    return (part->alerts & pressing) != 0;
 }

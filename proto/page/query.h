@@ -103,6 +103,8 @@ const struct wp_page_part *wp_forward_late_for(
 /* The oldest Urgent text that is not seen in time and that concerns the part, or NULL. */
 const struct wp_page_text *wp_text_late_for(
     const struct wp_page_status *status, const struct wp_page_part *part);
+/* Whether the part's alerts mean "call now". Any other alert only asks the person to choose somebody. */
+bool wp_part_needs_call(const struct wp_page_status *status, const struct wp_page_part *part);
 /* The bits of enum wp_page_alert that hold for the part now. */
 uint32_t wp_part_alerts(const struct wp_page_status *status, const struct wp_page_part *part);
 

@@ -268,11 +268,9 @@ uint64_t wp_page_decision_due_ms(const struct wp_page *page)
 /* Whether a receipt has told the person that the page is overdue (outcome.c). */
 static bool was_warned(const struct wp_page *page, const char *person)
 {
-    const struct wp_forward *forward = wp_page_list_forward(&page->list, person);
-    bool is_told = strcmp(person, page->head.sender) == 0 ||
-                   (forward && !forward->is_taken && strcmp(forward->forwarder, page->head.sender) == 0);
     bool has_warning = wp_page_has(page, WP_STEP_UNOPENED) || wp_page_has(page, WP_STEP_DELAYED);
-    return is_told && (wp_page_is_stat(page) || (has_warning && !wp_page_is_attended(page)));
+    return strcmp(person, page->head.sender) == 0 &&
+           (wp_page_is_stat(page) || (has_warning && !wp_page_is_attended(page)));
 }
 
 bool wp_page_status_wakes(const struct wp_page *page, const char *person, uint32_t previous)

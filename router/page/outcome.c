@@ -14,6 +14,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/decision.h"
 
 int wp_page_outcome_notify(struct wp_page_run *run, const char *user)
 {
@@ -141,6 +142,9 @@ int wp_page_reader_warn(struct wp_page_run *run, const char *reader)
 int wp_page_readers_warn(struct wp_page_run *run)
 {
     const struct wp_page_list *list = &run->page->list;
+    if (wp_page_is_decided(run->page)) {
+        return WP_OK; /* Its status warns them. */
+    }
     for (uint32_t i = 0; i < list->forward_count; i++) {
         const struct wp_forward *forward = &list->forwards[i];
         if (wp_page_is_sender(run->page, forward->forwarder) && !forward->is_taken &&

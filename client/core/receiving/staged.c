@@ -24,7 +24,8 @@ static const struct member message_members[] = {VALUE(message.has_id), VALUE(mes
     SLICE(message.cover.to), SLICE(message.cover.missed), VALUE(message.cover.time_ms),
     SLICE(message.service.kind), SLICE(message.service.role), SLICE(message.service.sender),
     VALUE(message.service.until_ms), VALUE(message.link.present), VALUE(message.link.page),
-    VALUE(message.link.id), SLICE(message.link.writer), VALUE(message.link.time_ms)};
+    VALUE(message.link.id), SLICE(message.link.writer), VALUE(message.link.time_ms),
+    VALUE(message.link.is_enclosed)};
 
 static const struct member receipt_members[] = {VALUE(receipt.has_id), VALUE(receipt.id),
     SLICE(receipt.state), SLICE(receipt.person), SLICE(receipt.error), VALUE(receipt.time_ms),

@@ -10,12 +10,14 @@
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
 #include "client/core/pages/tracking.h"
+#include "client/core/people/groups.h"
 #include "client/core/recall/recall.h"
 #include "client/core/requests/reply.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/status.h"
+#include "proto/group_id.h"
 
 struct page {
     struct wp_row row;
@@ -287,6 +289,11 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
     WP_TRY(page_get(core, request, &page));
     const struct wp_work *work = &page.work;
     const Wp__HomeStat *stat = page.message->stat;
+    const char *chat = page.message->chat;
+    if (page.has_home && !asks(request, "hide") && wp_group_id_of_chat(chat) &&
+        wp_groups_is_out(wp_groups_find(core, wp_address_parse_chat(chat).name))) {
+        return WP_REFUSE(request, WP_E_UNKNOWN_RECIPIENT, "you are not in this group");
+    }
     if (asks(request, "cant") || asks(request, "decline")) {
         return cant_begin(core, request, &page, ret_send);
     }

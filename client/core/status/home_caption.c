@@ -57,22 +57,6 @@ struct wp_caption wp_home_caption(const struct wp_core *core, const struct wp_ro
     return caption;
 }
 
-bool wp_home_needs_call(const Wp__HomeMessage *page, const struct wp_work *work)
-{
-    uint32_t alerts = work->home.part.alerts;
-    if (page->lane == WP__LANE__ROUTINE) {
-        return alerts & WP_PAGE_ALERT_UNSEEN;
-    }
-    if (page->mine && work->is_escalating) {
-        return false; /* Its caption decides. */
-    }
-    /* Somebody has dealt with the page, so only an Urgent text can press. */
-    if (page->status->was_taken && work->home.summary.headline == WP_HEADLINE_GONE) {
-        return alerts & WP_PAGE_ALERT_UNSEEN;
-    }
-    return alerts != 0;
-}
-
 static const char *name_of(struct wp_core *core, const char *address)
 {
     if (strcmp(address, core->identity.user) == 0) {
@@ -100,7 +84,8 @@ static json_t *overtaken_note(const Wp__HomeMessage *page)
     }
 }
 
-static json_t *note_json(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work)
+static json_t *note_json(
+    struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, enum wp_status_code code)
 {
     const struct wp_page_summary *summary = &work->home.summary;
     if (work->warning.kind == WP_WARNING_FOLLOW_UP || (work->home.part.alerts & WP_PAGE_ALERT_UNSEEN)) {
@@ -112,10 +97,10 @@ static json_t *note_json(struct wp_core *core, const Wp__HomeMessage *page, cons
     if (page->overtaken_act && !work->is_finished) {
         return overtaken_note(page);
     }
-    if (summary->headline == WP_HEADLINE_OVERDUE && summary->about) {
+    if (code == WP_CODE_UNANSWERED && summary->headline == WP_HEADLINE_OVERDUE && summary->about) {
         return json_sprintf("waiting for %s", name_of(core, summary->about));
     }
-    if (summary->headline == WP_HEADLINE_NOT_TAKEN_OVER && wp_home_needs_call(page, work)) {
+    if (summary->headline == WP_HEADLINE_NOT_TAKEN_OVER && work->home.needs_call) {
         return json_string("call");
     }
     if (summary->keeper && strcmp(summary->keeper, core->identity.user) == 0) {
@@ -146,10 +131,10 @@ void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, 
                 "%s%s%s", headlines[summary->headline].before, name, headlines[summary->headline].after));
         json_object_del(out, "failed");
     }
-    if (wp_home_needs_call(page, work)) {
+    if (work->home.needs_call) {
         json_object_set_new(out, "failed", json_true());
     }
-    json_object_set_new(out, "note", note_json(core, page, work));
+    json_object_set_new(out, "note", note_json(core, page, work, caption.code));
 }
 
 static json_t *not_seen_json(struct wp_core *core, const struct wp_work *work)

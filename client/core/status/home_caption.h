@@ -7,8 +7,6 @@
 /* `delivery` is how far this user's own page has come. */
 struct wp_caption wp_home_caption(const struct wp_core *core, const struct wp_row *row,
     const Wp__HomeMessage *page, const struct wp_work *work, enum wp_status_code delivery);
-/* Whether the user has to call somebody now. */
-bool wp_home_needs_call(const Wp__HomeMessage *page, const struct wp_work *work);
 /* Completes the member `status`, which has the caption's code and its usual text. */
 void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work,
     struct wp_caption caption, json_t *out);

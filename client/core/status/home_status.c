@@ -277,6 +277,8 @@ bool wp_home_work_get(
     work->version = version_of(status, summary.part->side);
     actions_set(row, page, &summary, work);
     work->home = (struct wp_home_view){.is_set = true, .summary = summary, .part = *summary.part};
+    /* The caption of this user's own open STAT decides whether to call. */
+    work->home.needs_call = wp_part_needs_call(status, summary.part) && !(page->mine && work->is_escalating);
     if (summary.unseen) {
         work->home.unseen = *summary.unseen;
     }

@@ -287,7 +287,7 @@ static json_t *work_json(struct wp_core *core, const struct wp_row *row, const W
     }
     bool is_warned = status.code == WP_CODE_UNANSWERED && work->warning.kind != WP_WARNING_NONE;
     if (work->home.is_set) {
-        is_warned = wp_home_needs_call(page, work);
+        is_warned = work->home.needs_call;
     }
     if (is_warned && !alert) {
         alert = "call";

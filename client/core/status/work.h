@@ -35,6 +35,7 @@ struct wp_caption {
 /* What the page's home says. */
 struct wp_home_view {
     bool is_set;
+    bool needs_call;
     struct wp_page_summary summary; /* Without `part` and `unseen`, whose copies follow. */
     struct wp_page_part part;
     struct wp_page_text unseen; /* Its writer is NULL if there is none. */

@@ -76,6 +76,9 @@ static int reply_make(struct request *request, const Wp__RecordAct *record)
     struct wp_status_message status;
     Wp__ActReply reply = WP__ACT_REPLY__INIT;
     reply.verdict = WP__ACT_REPLY__VERDICT__HOMELESS;
+    if (request->trace->page.state == WP_PAGE_RECALLED) {
+        reply.verdict = WP__ACT_REPLY__VERDICT__WITHDRAWN;
+    }
     if (record) {
         reply.verdict = record->verdict;
         reply.recipients = record->recipients;

@@ -45,7 +45,8 @@ struct own_message {
     const char *to;
     Wp__Lane lane;
     char text[640];
-    struct wp_slice status;                    /* Unless empty, a packed PageStatus in place of `text`. */
+    struct wp_slice status; /* Unless empty, a packed PageStatus in place of `text`. */
+    bool is_quiet;
     const char *properties[PROPERTIES_MAX][2]; /* The name and value of each. */
     size_t property_count;
 };
@@ -419,7 +420,7 @@ static int message_queue(struct wp_machine *machine, struct wp_mailbox *mailbox,
         .sender = wp_intern_get(&machine->intern, wp_text_slice(WP_NOTICE_SENDER)),
         .size = (uint32_t)size,
         .receipt_state = WP_ROW_NOTICE,
-        .quiet = message->status.size > 0 && message->lane == WP__LANE__ROUTINE,
+        .quiet = message->is_quiet,
         .for_role = message->status.size > 0};
     memcpy(row.id, message->id, WP_UUID_SIZE);
     if (!packed || !row.sender) {
@@ -547,7 +548,7 @@ static int status_room_make(struct wp_machine *machine, struct wp_mailbox *mailb
     wp_mailbox_touch(machine, mailbox);
     for (uint32_t index = rows->count; index-- > 0;) {
         const struct wp_row *row = wp_lane_row(rows, index);
-        if (!wp_row_is_status(machine, row)) {
+        if (!wp_row_is_status(machine, row) || !row->quiet) {
             continue;
         }
         count++;
@@ -560,7 +561,7 @@ static int status_room_make(struct wp_machine *machine, struct wp_mailbox *mailb
 }
 
 int wp_notice_status(struct wp_machine *machine, const struct wp_page_head *page, struct wp_slice status,
-    bool wakes, struct wp_mailbox *mailbox)
+    const Wp__StatusReader *reader, struct wp_mailbox *mailbox)
 {
     if (wp_mailbox_lacks_devices(machine, mailbox) && !wp_history_is_on(machine, mailbox)) {
         return WP_OK; /* No later device could read the page. */
@@ -568,8 +569,8 @@ int wp_notice_status(struct wp_machine *machine, const struct wp_page_head *page
     char page_id[WP_UUID_TEXT_SIZE], subject[WP_UUID_TEXT_SIZE + 2 * WP_ADDRESS_SIZE];
     wp_uuid_format(page->id, page_id);
     snprintf(subject, sizeof subject, "%s %s %s", page_id, page->sender, page->address);
-    struct own_message message = {.to = mailbox->user, .status = status};
-    if (wakes) {
+    struct own_message message = {.to = mailbox->user, .status = status, .is_quiet = !reader->wakes};
+    if (reader->is_urgent) {
         message.lane = WP__LANE__URGENT;
     }
     property_add(&message, "wp-notice", "status");

@@ -35,7 +35,7 @@ int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, 
     const struct wp_page_call *call, struct wp_mailbox *mailbox, int *ret_refusal);
 /* Queues a packed PageStatus, even in a full mailbox. It replaces the page's earlier quiet one. */
 int wp_notice_status(struct wp_machine *machine, const struct wp_page_head *page, struct wp_slice status,
-    bool wakes, struct wp_mailbox *mailbox);
+    const Wp__StatusReader *reader, struct wp_mailbox *mailbox);
 /* Carries out WP_DO_INFORM. */
 int wp_notice_inform(struct wp_machine *machine, const struct wp_page_head *page,
     const struct wp_page_call *call, struct wp_mailbox *mailbox);

@@ -60,7 +60,7 @@ static int people_queue(struct wp_machine *machine, const struct wp_page_head *h
         if (wp_paging_has_older_device(mailbox)) {
             *older = mailbox->user;
         } else {
-            WP_TRY(wp_notice_status(machine, head, packed, person->wakes, mailbox));
+            WP_TRY(wp_notice_status(machine, head, packed, person, mailbox));
         }
     }
     return WP_OK;
@@ -123,6 +123,8 @@ static int shard_publish(
         readers[i].name = people[i];
         readers[i].named_ms = named_ms(machine, page, people[i]);
         readers[i].wakes = wp_page_status_wakes(page, people[i], publishing->publication.previous);
+        readers[i].is_urgent =
+            readers[i].wakes && wp_part_needs_call(&page->status, wp_part_find(&page->status, people[i]));
         status.people[status.n_people++] = &readers[i];
     }
     Wp__TraceHead head = wp_page_head_encode(&page->head);
