@@ -1,0 +1,11 @@
+# Marta loses the signal while she forwards, and withdraws the forward. Ben is not left with the page.
+staff ana marta ben
+
+09:00 ana pages marta urgent "Bed 9: fall" as fall
+marta takes fall
+marta loses the signal after 6 packets
+marta forwards fall to ben "Can you go?" as note
+marta withdraws note
+09:01 marta has a signal again
+marta looks
+ben, ana look
