@@ -92,6 +92,8 @@ static const struct {
     [WP_ACT_DECLINE] = {"cannot-take", "cannot be taken by"},
     [WP_ACT_DONE] = {"done", "marked as done by"},
     [WP_ACT_THANK] = {"thanked", "thanks given by"},
+    [WP_ACT_GONE] = {"gone", "off duty or without a usable device:"},
+    [WP_ACT_BACK] = {"back", "available again:"},
 };
 
 #define STATE_COUNT (sizeof states / sizeof states[0])

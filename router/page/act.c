@@ -14,12 +14,14 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/climb.h"
 #include "router/page/decision.h"
 #include "router/page/forward.h"
 #include "router/page/home.h"
 #include "router/page/link.h"
 #include "router/page/outcome.h"
 #include "router/page/people.h"
+#include "router/page/presence.h"
 
 static bool has_text(const struct wp_page_act *act)
 {
@@ -281,6 +283,9 @@ int wp_page_on_act(struct wp_page_run *run, const struct wp_page_event *event)
     WP_TRY(follow_ups_note(run, act));
     WP_TRY(opening_note(run, act->person, in_turn));
     WP_TRY(outcome_note(run, act, event->deed->device));
+    if (page->head.climbs) {
+        WP_TRY(wp_page_climb_act_note(run, act));
+    }
     bool had_links = !sending.newcomer || wp_page_is_sender(page, sending.newcomer) ||
                      is_listed(page, run->world, sending.newcomer);
     if (sending.newcomer && !wp_page_is_sender(page, sending.newcomer)) {
@@ -300,6 +305,9 @@ int wp_page_on_act(struct wp_page_run *run, const struct wp_page_event *event)
 
 int wp_page_on_act_step(struct wp_page_run *run, const struct wp_page_event *event)
 {
+    if (event->step.act.kind == WP_ACT_GONE || event->step.act.kind == WP_ACT_BACK) {
+        return wp_page_on_presence_report(run, event);
+    }
     if (event->step.act.kind != WP_ACT_LEAVE) {
         return WP_OK;
     }

@@ -52,7 +52,7 @@ int wp_page_arrival_review(struct wp_page_run *run)
     }
     bool goes_onward =
         awaits_opening && run->world->reroutes_unopened && page->head.from_system && page->timer.deadline_ms;
-    if (!page->first_person_reached || goes_onward) {
+    if (!(page->first_person_reached || page->list.is_opened) || goes_onward) {
         return WP_OK;
     }
     return wp_page_routing_end(run);

@@ -11,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "proto/page/query.h"
 #include "router/page/people.h"
 
 /* Whether the page is on its way to somebody of whom the home has yet to hear. */
@@ -34,6 +35,18 @@ int wp_page_climb_decline(struct wp_page_run *run, const char *person, bool is_l
     }
     const struct wp_step declined = {WP_STEP_DECLINED, .name = person};
     return wp_page_send(run, person, (struct wp_page_event){WP_ON_STEP, .step = declined}, false);
+}
+
+/* Somebody who hides the page is not rung again either, although their part stays open. */
+int wp_page_climb_act_note(struct wp_page_run *run, const struct wp_page_act *act)
+{
+    const struct wp_page_status *status = &run->page->status;
+    const struct wp_page_part *part = wp_part_find(status, act->person);
+    if ((act->kind != WP_ACT_DECLINE && act->kind != WP_ACT_HIDE) || !part ||
+        part->side != WP_SIDE_ANSWERER) {
+        return WP_OK;
+    }
+    return wp_page_climb_decline(run, act->person, !wp_side_is_open(status, WP_SIDE_ANSWERER));
 }
 
 bool wp_page_all_declined(const struct wp_page_run *run)

@@ -41,6 +41,7 @@ enum value {
     LINK,
     ROLE,
     READER,
+    PRESENCE,
     ACT
 };
 
@@ -118,6 +119,7 @@ static const struct {
     [WP_STEP_EXHAUSTED] = {STORED(EXHAUSTED), NONE},
     [WP_STEP_TEXT_MISSING] = {STORED(TEXT_MISSING), JOIN},
     [WP_STEP_ACT] = {STORED(ACT), ACT},
+    [WP_STEP_PRESENCE] = {STORED(PRESENCE), PRESENCE},
     [WP_STEP_FOLLOW_ENDED] = {STORED(FOLLOW_ENDED), NONE},
     [WP_STEP_OVERDUE] = {STORED(OVERDUE), NONE},
     [WP_STEP_ACKNOWLEDGED] = {STORED(ACKNOWLEDGED), ACK},
@@ -309,6 +311,8 @@ static int32_t value_encode(const struct wp_step *step)
         return (int32_t)step->role.generation;
     case READER:
         return step->reader.of_earlier_report;
+    case PRESENCE:
+        return (int32_t)step->presence.kind << 1 | step->presence.has_work;
     case ACT:
         return (int32_t)act_encode(step);
     default:
@@ -387,6 +391,10 @@ static bool value_decode(const Wp__Step *stored, struct wp_step *step)
     case READER:
         step->reader.of_earlier_report = value != 0;
         return true;
+    case PRESENCE:
+        step->presence.kind = (enum wp_presence)(value >> 1 & 3);
+        step->presence.has_work = value & 1;
+        return value >= 0 && value >> 1 < WP_PRESENCES;
     case ACT:
         return act_decode(stored, step);
     default:

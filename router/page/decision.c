@@ -63,6 +63,7 @@ static int status_begin(struct wp_page *page, const struct wp_step *step)
     status->address = page->head.address;
     status->lane = page->head.lane;
     status->from_system = page->head.from_system;
+    status->climbs = page->head.climbs;
     WP_TRY(room_make(status, false));
     wp_page_status_begin(status, step->time_ms, step->start.deadline_s);
     page->timer.asked_ms = step->time_ms;

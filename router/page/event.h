@@ -7,6 +7,7 @@
 #ifndef WP_ROUTER_PAGE_EVENT_H
 #define WP_ROUTER_PAGE_EVENT_H
 
+#include "router/page/party.h"
 #include "router/page/step.h"
 #include "router/page/world.h"
 
@@ -36,6 +37,7 @@ enum wp_page_event_kind {
     WP_ON_TIME_LOST,       /* time_lost: nobody knows how much time has passed since then. */
     WP_ON_EVICT,           /* The page is about to be dropped, for room or for age. */
     WP_ON_DEVICES_CHANGED, /* party */
+    WP_ON_PRESENCE,        /* presence: the person may have gone or come back, or has had a status. */
     WP_ON_STRANDED,        /* party: the person has lost the last device, with the page unopened. */
     WP_ON_TEAM_CHANGED,    /* team */
     WP_ON_HOLDER_CHANGED,  /* hand_over */
@@ -174,6 +176,10 @@ struct wp_page_event {
         struct {
             const char *person;
         } party;
+        struct {
+            const char *person;
+            enum wp_page_work work;
+        } presence;
         struct {
             const char *address;
             uint64_t created_ms;

@@ -27,6 +27,7 @@
 #include "router/page/link.h"
 #include "router/page/membership.h"
 #include "router/page/opening.h"
+#include "router/page/presence.h"
 #include "router/page/replacement.h"
 #include "router/page/review.h"
 #include "router/page/wanted.h"
@@ -127,6 +128,7 @@ static wp_page_handler *const handlers[WP_PAGE_EVENT_KINDS] = {
     [WP_ON_LINK_COPY] = wp_page_on_link_copy,
     [WP_ON_LATER_READERS] = wp_page_on_later_readers,
     [WP_ON_INFORM] = wp_page_on_inform,
+    [WP_ON_PRESENCE] = wp_page_on_presence,
     [WP_ON_STRANDED] = wp_page_on_stranded,
     [WP_ON_CLOSE] = wp_page_on_close,
     [WP_ON_RECALL] = wp_page_on_recall,
@@ -209,6 +211,7 @@ static int handle_with_list(struct wp_page_run *run, const struct wp_page_event 
     bool had_warned = has_warned(page);
     WP_TRY(handlers[event->kind](run, event));
     WP_TRY(wp_page_contacts_list(run, event, contact_count));
+    WP_TRY(wp_page_contacts_check(run, contact_count));
     if (!had_warned && has_warned(page) && page->head.warns_sender) {
         WP_TRY(wp_page_sender_check(run, ""));
     }

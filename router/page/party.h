@@ -26,6 +26,9 @@ enum wp_standing {
     WP_STANDING_OUT,     /* The party has declined or left, or the copy has expired. This is final. */
 };
 
+/* What a status says of a person's own part. The numbers are sent between shards. */
+enum wp_page_work { WP_WORK_UNKNOWN, WP_WORK_NONE, WP_WORK_OPEN, WP_WORK_TAKEN, WP_WORK_KINDS };
+
 /* One occasion on which the page turned to a party. */
 struct wp_party_contact {
     uint64_t time_ms;
@@ -51,6 +54,9 @@ struct wp_party {
     bool has_opened_in_turn;
     bool has_earlier_report; /* The party is a reader because of an earlier report, and not a replacement. */
     uint8_t wanted_round;
+    uint8_t presence; /* An enum wp_presence. This and the next two are from the last WP_STEP_PRESENCE. */
+    uint8_t work;     /* An enum wp_page_work. */
+    uint64_t presence_ms;
     uint64_t wanted_ms; /* When the text was last requested for them, in `wanted_round`; 0: never. */
     uint64_t owner_ms;  /* Since when they have been an owner; 0: they are none. */
 };

@@ -625,8 +625,11 @@ uint64_t wp_page_delay_due_ms(const struct wp_page *page)
 uint64_t wp_page_warning_due_ms(const struct wp_page *page)
 {
     const struct wp_page_timer *timer = &page->timer;
-    if (page->state != WP_PAGE_UNOPENED || !page->head.warns_sender || !timer->deadline_ms ||
-        !timer->reached_ms || wp_page_has(page, WP_STEP_UNOPENED)) {
+    /* The opening of a page that climbs can overtake the report of its delivery. */
+    bool is_reached = timer->reached_ms ||
+                      (page->head.climbs && page->list.is_opened && !wp_page_has(page, WP_STEP_DELAYED));
+    if (page->state != WP_PAGE_UNOPENED || !page->head.warns_sender || !timer->deadline_ms || !is_reached ||
+        wp_page_has(page, WP_STEP_UNOPENED)) {
         return UINT64_MAX;
     }
     if (wp_page_has(page, WP_STEP_DELAYED)) { /* That warning has ended with the delivery. */

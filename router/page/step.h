@@ -50,6 +50,7 @@ enum wp_page_step_kind {
     WP_STEP_ROLE_BOUND,   /* The page has turned to this shard's role `name`, in the generation in `role`. */
     WP_STEP_TEXT_MISSING, /* The shard `join` had no text for the notice to `name`. The home records this too.
                            */
+    WP_STEP_PRESENCE,     /* The `presence` of `name`, as the home has been told (presence.c). */
 
     /* The list (list.h), at the home. The shard of a forward's reader also records that forward. */
     WP_STEP_LISTED,           /* `name` has the page, for the reason in `listed`. */
@@ -119,7 +120,7 @@ enum wp_page_step_kind {
 #define WP_STEP_KIND_BITS 8
 _Static_assert(WP_STEP_KINDS < 1 << WP_STEP_KIND_BITS, "wp_step.kind must hold every kind.");
 
-/* The numbers of the next seven enums are stored. */
+/* The numbers of the next eight enums are stored. */
 
 /* An acknowledgement is announced only if all earlier acknowledgements have a lower rank. */
 enum wp_answer_rank { WP_BY_NOBODY, WP_BY_DELIVERY, WP_BY_COVER, WP_BY_RECIPIENT };
@@ -156,6 +157,14 @@ enum wp_listed_reason {
     WP_LISTED_LATER,   /* The person has an earlier report of the same order. */
     WP_LISTED_COVER,   /* The person had the page as a member, and has now been called as a cover. */
     WP_LISTED_REASONS
+};
+
+/* Whether somebody is there to do their part of a page. */
+enum wp_presence {
+    WP_PRESENT,
+    WP_OFF_DUTY, /* The person is off duty, and does not hold the page's role. */
+    WP_ABSENT,   /* The person has no usable device, or has left. */
+    WP_PRESENCES
 };
 
 enum wp_forward_end {
@@ -235,6 +244,10 @@ struct wp_step {
         struct {
             uint32_t generation;
         } role;
+        struct {
+            enum wp_presence kind : 8;
+            bool has_work; /* The person has an open part. */
+        } presence;
         struct {
             bool of_earlier_report; /* Otherwise, this page replaces the reader's page. */
         } reader;

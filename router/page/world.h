@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "proto/schema.h"
+#include "router/page/step.h"
 #include "router/state/tables/intern.h"
 
 /* A list of usernames. A list of one needs no array. */
@@ -130,6 +131,7 @@ struct wp_page_view {
     /* Whether this shard has lately passed on so many of the sender's pages that further ones are counted.
      * Pages of a backlog have an allowance of their own. */
     bool (*is_flooded)(void *context, const char *sender, bool is_backlog);
+    enum wp_presence (*presence)(void *context, const char *person);
 };
 
 struct wp_page_world {

@@ -15,7 +15,7 @@
 
 /* A new member must be copied and hashed here. This misses one that fits into padding. */
 _Static_assert(
-    sizeof(void *) != 8 || (sizeof(struct wp_page) == 680 && sizeof(struct wp_party) == 56 &&
+    sizeof(void *) != 8 || (sizeof(struct wp_page) == 680 && sizeof(struct wp_party) == 64 &&
                                sizeof(struct wp_party_contact) == 32 &&
                                sizeof(struct wp_party_device) == 48 && sizeof(struct wp_listed) == 32 &&
                                sizeof(struct wp_forward) == 40 && sizeof(struct wp_link) == 32),
@@ -94,7 +94,8 @@ static uint64_t parties_hash(const struct wp_parties *parties, bool has_links)
         hash += HASH(1, NAME(party->name), party->refused_ms, (uint64_t)party->refusal, party->removed,
             party->expired, party->declined, party->acknowledged_notice, party->acknowledged,
             party->is_awaited, party->owner_ms, party->wanted_ms, party->wanted_round, party->is_opener,
-            party->has_opened, party->is_assumed_open, party->has_opened_in_turn, party->has_earlier_report);
+            party->has_opened, party->is_assumed_open, party->has_opened_in_turn, party->has_earlier_report,
+            party->presence, party->work);
     }
     for (uint32_t i = 0; i < parties->device_count; i++) {
         const struct wp_party_device *device = &parties->devices[i];

@@ -217,11 +217,18 @@ static bool view_is_flooded(void *context, const char *sender, bool is_backlog)
     return false;
 }
 
+static enum wp_presence view_presence(void *context, const char *person)
+{
+    const struct world *world = context;
+    return world->left & BIT(person_named(person)) ? WP_ABSENT : WP_PRESENT;
+}
+
 struct wp_page_world world_view(const struct world *world, uint32_t shard)
 {
     /* No page here has a team's epoch, so none asks for newcomers. */
     static const struct wp_page_view view = {view_shard_of, view_user, view_team, view_is_member, NULL,
-        view_role, view_covers, view_has_key_part, view_is_queued, view_opens, view_is_flooded};
+        view_role, view_covers, view_has_key_part, view_is_queued, view_opens, view_is_flooded,
+        view_presence};
     viewer = shard;
     return (struct wp_page_world){.now_ms = world->now_ms,
         .shard = shard + 1,

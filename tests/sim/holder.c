@@ -483,7 +483,10 @@ void sim_holder_look(const struct wp_machine *machine, uint64_t index)
     }
     for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
         for (uint32_t i = 0; i < mailbox->lanes[lane].count; i++) {
-            row_look(mailbox, &view, lane, wp_lane_row(&mailbox->lanes[lane], i));
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], i);
+            if (!wp_row_is_status(machine, row) || view.deactivated) { /* A status is nobody's message. */
+                row_look(mailbox, &view, lane, row);
+            }
         }
     }
     if (index > holder.view.index) {

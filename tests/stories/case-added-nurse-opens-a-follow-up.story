@@ -27,8 +27,8 @@ nina opens dizzy
   | nina:   buttons: forward finish
   | ann's phone rings: "Urgent message not answered"
   | ann's phone rings: "Urgent message"
-  | nina's phone rings: "Urgent message"
+  | nina's phone rings: "Urgent message", 2 times
   | omar's phone rings: "Urgent message", 3 times
 19:16 ann looks
-  | ann: [dizzy] urgent to omar: "Bed 4 is dizzy" | Waiting for Omar (Not seen by Omar: call) | banner: call
+  | ann: [dizzy] urgent to omar: "Bed 4 is dizzy" | No answer: call (Not seen by Omar: call) | banner: call
   | ann:   urgent from you: "BP now 70" | Delivered

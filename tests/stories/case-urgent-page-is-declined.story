@@ -6,9 +6,9 @@ cover of marta is tom
   | marta's phone rings: "Urgent message"
 marta declines sats
   | ana's phone rings: "Urgent message"
-  | marta's phone rings: "Urgent message"
+  | tom's phone rings: "Urgent message"
+  | tom's phone rings: "Urgent message"
 03:04 tom takes sats
-  | tom: does not have [sats]
 ana looks
-  | ana: [sats] urgent to marta: "Bed 6: sats 88" | Marta can't take it: ask somebody else | 1 unread | banner: call
+  | ana: [sats] urgent to marta: "Bed 6: sats 88" | Taken by Tom | 1 unread
   | ana:   urgent from marta: "I can't take this page."

@@ -7,8 +7,10 @@ marta opens letter
   | marta: [letter] from ana: "Bed 3 needs a discharge letter" | Waiting for you
   | marta:   buttons: take cant forward finish
 17:00 marta goes off duty
+  | ana's phone rings: "New message"
 ana opens letter
-  | ana: [letter] to marta: "Bed 3 needs a discharge letter" | Waiting for Marta
+  | ana: [letter] to marta: "Bed 3 needs a discharge letter" | Marta has gone: choose somebody
+  | ana:   @marta: gone
   | ana:   buttons: forward finish
   | ana:   a reply goes to marta (off duty)
 ana forwards letter to ben

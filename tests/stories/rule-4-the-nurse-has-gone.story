@@ -8,7 +8,7 @@ role %medicine held by marta
 07:10 marta finishes sugar with "Insulin 4 units"
   | ana's phone rings: "New message"
 marta looks
-  | marta: [sugar] from ana for %medicine: "Bed 14: glucose 19.8" | Done (Not seen yet)
+  | marta: [sugar] from ana for %medicine: "Bed 14: glucose 19.8" | Ana has gone: choose somebody (Not seen yet)
 marta chooses nina for sugar
   | nina's phone rings: "New message"
 nina takes sugar

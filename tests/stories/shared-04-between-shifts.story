@@ -1,5 +1,5 @@
 # A doctor writes to a nurse who has signed out. Joy is her cover.
-known fault: Marta should be told before she writes that Ana has gone, and the urgent page should go on to Joy.
+known fault: Marta should be told before she writes that Ana has gone.
 policy history_hours is 72
 policy shift_hours is 13
 staff marta joy
@@ -13,9 +13,10 @@ ana signs out
 marta texts ana "Thanks for today"
 marta pages ana urgent "Bed 5: was the warfarin given?" as warfarin
 marta looks
-  | marta: [warfarin] urgent to ana: "Bed 5: was the warfarin given?" | Not delivered: call
+  | marta: [warfarin] urgent to ana: "Bed 5: was the warfarin given?" | Ana has gone: choose somebody | banner: call
   | joy's phone rings: "Urgent message"
   | marta's phone rings: "Urgent message not answered"
+  | marta's phone rings: "Urgent message"
 20:11 joy looks
   | joy: [warfarin] urgent from marta for @ana: "Bed 5: was the warfarin given?" | Waiting for you | 1 unread
 ana signs in on a shared phone

@@ -10,4 +10,4 @@ staff ana without phones
 20:02 marta pages ana urgent "Bed 5: was the warfarin given?" as warfarin
 marta reads ana
   | marta: from you: "Are you still here?" | Sent
-  | marta: [warfarin] urgent to ana: "Bed 5: was the warfarin given?" | Not delivered: call
+  | marta: [warfarin] urgent to ana: "Bed 5: was the warfarin given?" | Ana has gone: choose somebody | banner: call

@@ -8,7 +8,7 @@ staff ana without phones
 19:00 ana signs in on a shared phone
 20:02 marta pages ana urgent "Bed 2: please repeat the ECG" as ecg
 marta, ana look
-  | marta: [ecg] urgent to ana: "Bed 2: please repeat the ECG" | Not delivered: call
+  | marta: [ecg] urgent to ana: "Bed 2: please repeat the ECG" | Ana has gone: choose somebody | banner: call
   | ana: the app is closed (removed)
 ana/again signs in on a shared phone
 ana/again looks

@@ -1,5 +1,4 @@
 # The doctor's answer comes after the nurse has gone off duty, and has named Joy as her cover.
-known fault: Nobody has read the order. The page should return to Marta, so that she can choose somebody else.
 staff ana joy marta
 role %medicine held by marta
 
@@ -14,5 +13,5 @@ marta writes on warfarin "Hold warfarin"
   | ana's phone rings: "New message"
 marta finishes warfarin
 19:55 marta, joy look
-  | marta: [warfarin] from ana for %medicine: "Bed 5: INR 4.8. Warfarin tonight?" | Done (Not seen yet)
+  | marta: [warfarin] from ana for %medicine: "Bed 5: INR 4.8. Warfarin tonight?" | Ana has gone: choose somebody (Not seen yet)
   | joy: nothing is waiting

@@ -15,7 +15,6 @@ ana forwards drain to sam
   | sam's phone rings: "Urgent message"
 10:03 marta looks
   | marta: nothing is waiting
-  | marta's phone rings: "Urgent message"
 sam takes drain
 ana looks
   | ana: [drain] urgent to %medicine: "Bed 11: the drain is full of blood" | Taken by Sam

@@ -226,6 +226,7 @@ int wp_covers_choose(struct wp_machine *machine, const Wp__CommandDuty *command,
     }
     cover_set(&covers->chosen, cover, since_ms);
     until_set(machine, covers, until_ms);
+    WP_TRY(wp_presence_changed(machine, command->user));
     return covers_put(machine, covers);
 }
 
@@ -254,6 +255,7 @@ int wp_covers_expire(struct wp_machine *machine)
             WP_ASSERT(covers->chosen.named_ms != 0);
             cover_set(&covers->chosen, "", 0);
             until_set(machine, covers, 0);
+            WP_TRY(wp_presence_changed(machine, covers->address));
             WP_TRY(covers_put(machine, covers));
         }
     }

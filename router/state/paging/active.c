@@ -12,6 +12,7 @@
 #include "router/state/paging/apply.h"
 #include "router/state/paging/flood.h"
 #include "router/state/paging/notice.h"
+#include "router/state/paging/view.h"
 
 #define ENTRY_RECORDS_MAX 10000U /* An entry stops once it has added about this many steps. */
 
@@ -186,9 +187,10 @@ void wp_machine_untaken_each(const struct wp_machine *machine, uint64_t since_ms
                 turn->standing != WP_STANDING_IN) {
                 continue;
             }
-            const struct wp_mailbox *mailbox =
-                wp_machine_user(machine, wp_text_slice(wp_party_of(parties, turn)->name));
-            if (mailbox) {
+            const struct wp_party *party = wp_party_of(parties, turn);
+            const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(party->name));
+            /* An older device does not report a Can't, which may have followed the opening. */
+            if (mailbox && !(party->has_opened && wp_paging_has_older_device(mailbox))) {
                 each(context, mailbox->number, turn->time_ms);
             }
         }

@@ -89,6 +89,9 @@ int wp_holding_handle(struct wp_machine *machine, const Wp__RecordHolding *updat
     }
     const Wp__RecordHolding *known = wp_machine_holding(machine, update->role);
     const Wp__RecordHolding *other = NULL;
+    if (wp_machine_duty(machine, update->holder->address).off_duty) { /* A holder counts as present. */
+        WP_TRY(wp_presence_changed(machine, update->holder->address));
+    }
     if (known && strcmp(known->holder->address, update->holder->address) != 0) {
         other = known;
         known = NULL;
@@ -103,6 +106,7 @@ int wp_holding_handle(struct wp_machine *machine, const Wp__RecordHolding *updat
         Wp__RecordHolding end = *other;
         end.ended = true;
         end.successor = update->holder->address;
+        WP_TRY(wp_presence_changed(machine, other->holder->address));
         WP_TRY(end_handle(machine, &end, other));
     }
     return shift_handle(machine, update, known);

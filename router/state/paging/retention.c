@@ -16,6 +16,7 @@
 #include "router/state/paging/apply.h"
 #include "router/state/paging/deferred.h"
 #include "router/state/paging/flood.h"
+#include "router/state/paging/presence.h"
 #include "router/state/paging/status.h"
 #include "router/state/traces/held.h"
 
@@ -264,6 +265,7 @@ int wp_paging_entry_close(struct wp_machine *machine)
     WP_TRY(wp_deferred_start_queued(machine));
     WP_TRY(wp_deferred_start_members(machine));
     WP_TRY(reviews_apply(machine));
+    WP_TRY(wp_presence_changes_apply(machine));
     WP_TRY(wp_statuses_publish(machine));
     WP_TRY(aged_remove(machine));
     WP_TRY(room_make(machine));

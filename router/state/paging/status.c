@@ -14,10 +14,12 @@
 #include "router/page/codec.h"
 #include "router/page/decision.h"
 #include "router/page/people.h"
+#include "router/page/presence.h"
 #include "router/state/directory/teams.h"
 #include "router/state/directory/users.h"
 #include "router/state/paging/apply.h"
 #include "router/state/paging/notice.h"
+#include "router/state/paging/presence.h"
 #include "router/state/paging/view.h"
 #include "router/state/store/outbox.h"
 #include "router/state/traces/act_store.h"
@@ -80,6 +82,13 @@ int wp_status_signal_handle(struct wp_machine *machine, const Wp__TraceSignal *s
         return WP_OK;
     }
     WP_TRY(people_queue(machine, &head, signal->status, &older));
+    for (size_t i = 0; i < signal->status->n_people; i++) {
+        const Wp__StatusReader *person = signal->status->people[i];
+        if (wp_address_valid(person->name) && person->work > WP_WORK_UNKNOWN &&
+            person->work < WP_WORK_KINDS) {
+            WP_TRY(wp_presence_status_note(machine, &head, person->name, person->work));
+        }
+    }
     uint32_t home = wp_machine_home_of(machine, wp_address_parse(head.address));
     if (!older || signal->status->is_last || home == machine->shard) {
         return WP_OK;
@@ -125,6 +134,7 @@ static int shard_publish(
         readers[i].wakes = wp_page_status_wakes(page, people[i], publishing->publication.previous);
         readers[i].is_urgent =
             readers[i].wakes && wp_part_needs_call(&page->status, wp_part_find(&page->status, people[i]));
+        readers[i].work = wp_page_work_of(page, people[i]);
         status.people[status.n_people++] = &readers[i];
     }
     Wp__TraceHead head = wp_page_head_encode(&page->head);
@@ -220,6 +230,7 @@ int wp_statuses_publish(struct wp_machine *machine)
         const struct wp_publication publication = ((const struct wp_publication *)(void *)list->data)[i];
         publication.trace->is_unpublished = false;
         WP_TRY(status_publish(machine, publication));
+        WP_TRY(wp_presence_parts_note(machine, publication.trace));
     }
     list->size = 0;
     return WP_OK;

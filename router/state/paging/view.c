@@ -53,11 +53,14 @@ static bool reports_pages(const struct wp_mailbox *mailbox)
     return false;
 }
 
+/* Without a usable device, a locked one counts, because it gets what was queued once it is unlocked. */
 bool wp_paging_has_older_device(const struct wp_mailbox *mailbox)
 {
+    bool has_usable = newest_device(mailbox) != NULL;
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
         const struct wp_enrolled *enrolled = mailbox->devices[i]->enrolled;
-        if (enrolled && enrolled->prekey && !enrolled->sends_acts && wp_device_usable(mailbox->devices[i])) {
+        bool counts = !has_usable || wp_device_usable(mailbox->devices[i]);
+        if (enrolled && enrolled->prekey && !enrolled->sends_acts && counts) {
             return true;
         }
     }
@@ -254,6 +257,24 @@ static bool is_flooded(void *context, const char *sender, bool is_backlog)
     return wp_flood_is_on(view->machine, sender, is_backlog);
 }
 
+static enum wp_presence presence_of(void *context, const char *person)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_mailbox *mailbox = wp_machine_user(view->machine, wp_text_slice(person));
+    if (!mailbox || mailbox->deactivated_ms || !newest_device(mailbox)) {
+        return WP_ABSENT;
+    }
+    if (!wp_machine_duty(view->machine, person).off_duty) {
+        return WP_PRESENT;
+    }
+    const struct wp_address to = wp_address_parse(view->trace->address);
+    const Wp__RecordHolding *holding = wp_machine_holding(view->machine, to.name);
+    if (to.kind == WP_ADDRESS_ROLE && holding && strcmp(holding->holder->address, person) == 0) {
+        return WP_PRESENT;
+    }
+    return WP_OFF_DUTY;
+}
+
 struct wp_page_world wp_paging_world(struct wp_paging_view *view)
 {
     static const struct wp_page_view answers = {.shard_of = shard_of,
@@ -266,7 +287,8 @@ struct wp_page_world wp_paging_world(struct wp_paging_view *view)
         .has_key_part = has_key_part,
         .is_queued = is_queued,
         .opens = opens,
-        .is_flooded = is_flooded};
+        .is_flooded = is_flooded,
+        .presence = presence_of};
     struct wp_machine *machine = view->machine;
     return (struct wp_page_world){.now_ms = machine->time_ms,
         .shard = machine->shard,

@@ -50,6 +50,7 @@ void wp_traces_fini(struct wp_traces *traces)
     wp_buffer_free(&traces->publications);
     wp_buffer_free(&traces->recipients);
     wp_buffer_free(&traces->reviews);
+    wp_buffer_free(&traces->presence_changes);
     wp_buffer_free(&traces->hand_overs);
     wp_buffer_free(&traces->deferred_starts);
     wp_buffer_free(&traces->untraced_losses);
@@ -400,7 +401,19 @@ int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox 
         trace = TAILQ_NEXT(trace, active)) {
         WP_TRY(local_apply(machine, trace, &event));
     }
-    return WP_OK;
+    return wp_presence_changed(machine, mailbox->user);
+}
+
+int wp_presence_changed(struct wp_machine *machine, const char *user)
+{
+    if (machine->level < 6) {
+        return WP_OK;
+    }
+    const char *name = wp_page_intern(&machine->intern, user);
+    if (!name) {
+        return WP_E_NOMEM;
+    }
+    return wp_buffer_append(&machine->traces.presence_changes, (const void *)&name, sizeof name);
 }
 
 int wp_page_start_later(struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_row *row)

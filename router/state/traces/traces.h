@@ -53,6 +53,7 @@ struct wp_traces {
     struct wp_buffer hand_overs;      /* struct wp_hand_over, likewise. */
     struct wp_buffer deferred_starts; /* struct wp_deferred_start, likewise. */
     struct wp_buffer untraced_losses; /* struct wp_untraced_loss, likewise. */
+    struct wp_buffer presence_changes; /* The interned names from wp_presence_changed, likewise. */
     struct wp_buffer deferred_records; /* Those that the entry has written (deferred.c). */
     struct wp_page_effects effects;    /* Of the events under way, the innermost last. */
     struct wp_buffer
@@ -100,6 +101,8 @@ int wp_stat_undelivered(struct wp_machine *machine, struct wp_slice sender, cons
     struct wp_slice person, int refusal);
 /* The user's devices have changed. */
 int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox *mailbox);
+/* The user's duty, devices or roles have changed, so they may have gone or come back. */
+int wp_presence_changed(struct wp_machine *machine, const char *user);
 /* Has the page record a step that calls for no decision. */
 int wp_trace_note(struct wp_machine *machine, struct wp_trace *trace, struct wp_step step);
 /* Deletes the held text of the trace, if it has one. */

@@ -32,12 +32,13 @@ void fixture_init(struct fixture *f)
                 .stat_per_minute_max = 0,
                 .inactive_ms = 7u * DAY_MS,
             },
+        .shard = FIXTURE_SHARD,
         .time_ms = FIXTURE_START_MS,
     };
     wp_prng_init(&f->prng, 1);
     wp_arena_init(&f->arena, 64u << 20);
     f->store = wp_sim_create();
-    assert_int_equal(wp_machine_create(f->store, FIXTURE_SHARD, &f->limits, &f->machine), WP_OK);
+    assert_int_equal(wp_machine_create(f->store, f->shard, &f->limits, &f->machine), WP_OK);
 }
 
 void fixture_fini(struct fixture *f)
@@ -61,13 +62,13 @@ void fixture_ring(struct fixture *f, uint32_t shard_count)
 uint32_t fixture_shard_of(const struct fixture *f, const char *name)
 {
     return f->limits.shard_count ? wp_shard_of(f->limits.hash_key, f->limits.shard_count, name)
-                                 : FIXTURE_SHARD;
+                                 : f->shard;
 }
 
 void fixture_restart(struct fixture *f)
 {
     wp_machine_destroy(&f->machine);
-    assert_int_equal(wp_machine_create(f->store, FIXTURE_SHARD, &f->limits, &f->machine), WP_OK);
+    assert_int_equal(wp_machine_create(f->store, f->shard, &f->limits, &f->machine), WP_OK);
 }
 
 void fixture_crash(struct fixture *f, uint64_t seed)
@@ -76,9 +77,9 @@ void fixture_crash(struct fixture *f, uint64_t seed)
     struct wp_store *image = wp_sim_crash(f->store, seed);
     wp_store_close(&f->store);
     f->store = image;
-    assert_int_equal(wp_machine_create(f->store, FIXTURE_SHARD, &f->limits, &f->machine), WP_OK);
+    assert_int_equal(wp_machine_create(f->store, f->shard, &f->limits, &f->machine), WP_OK);
     uint64_t applied, term;
-    wp_state_applied(f->store, FIXTURE_SHARD, &applied, &term);
+    wp_state_applied(f->store, f->shard, &applied, &term);
     for (uint64_t index = applied + 1; index <= f->index; index++) {
         struct wp_bytes *entry = f->log[index - 1];
         wp_arena_reset(&f->arena);
@@ -806,11 +807,11 @@ Wp__RecordMessage *fixture_record(
 {
     struct wp_key key;
     if (pending->body) {
-        wp_key_mailbox(&key, FIXTURE_SHARD, WP_KEY_BODY, pending->body);
+        wp_key_mailbox(&key, f->shard, WP_KEY_BODY, pending->body);
     } else if (pending->pack) {
-        wp_key_mailbox(&key, FIXTURE_SHARD, WP_KEY_PACK, pending->pack);
+        wp_key_mailbox(&key, f->shard, WP_KEY_PACK, pending->pack);
     } else {
-        wp_key_position(&key, FIXTURE_SHARD, WP_KEY_MESSAGE, mailbox, (uint8_t)lane, pending->sequence);
+        wp_key_position(&key, f->shard, WP_KEY_MESSAGE, mailbox, (uint8_t)lane, pending->sequence);
     }
     struct wp_buffer value = WP_BUFFER_INIT;
     bool found = wp_state_get(f->store, wp_key_slice(&key), &value) == WP_OK;
@@ -846,8 +847,8 @@ bool fixture_record_id(const struct fixture *f, uint64_t mailbox, Wp__Lane lane,
 uint64_t fixture_rows(const struct fixture *f, uint8_t tag)
 {
     struct wp_key from, to;
-    wp_key_tag(&from, FIXTURE_SHARD, (enum wp_key_tag)tag);
-    wp_key_tag(&to, FIXTURE_SHARD, (enum wp_key_tag)(tag + 1));
+    wp_key_tag(&from, f->shard, (enum wp_key_tag)tag);
+    wp_key_tag(&to, f->shard, (enum wp_key_tag)(tag + 1));
     struct wp_state_iter *iter = wp_state_iter_create(f->store, wp_key_slice(&from), wp_key_slice(&to));
     uint64_t count = 0;
     for (; wp_state_iter_valid(iter); wp_state_iter_next(iter)) {

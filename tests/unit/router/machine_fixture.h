@@ -21,6 +21,7 @@ struct fixture {
     struct wp_store *store;
     struct wp_machine *machine;
     struct wp_machine_limits limits;
+    uint32_t shard; /* FIXTURE_SHARD. Before the first entry, a test may change it and restart. */
     uint64_t index;
     uint64_t time_ms;
     struct wp_prng prng;

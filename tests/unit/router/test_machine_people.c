@@ -1272,7 +1272,7 @@ TEST(an_opened_page_climbs_with_its_links_and_stops_before_the_last_resort)
     pass(1);
     assert_string_equal(got("cem", &page), "text");
     assert_string_equal(got("cem", &link), "text");
-    assert_string_equal(reminded(), " bob cem");
+    assert_string_equal(reminded(), " cem"); /* Bob's phone would not report a Can't. */
     open_on("cem", &page, NULL);
     pass(URGENT_MS);
     assert_string_equal(got("dev", &page), "text");
