@@ -19,6 +19,9 @@ objects_of = $(patsubst %.c,$(out)/objects/%.o,$(1))
 objects := $(call objects_of,$(libraries) $(schema_code) $(own))
 headers := $(gen)/sqlite/sqlite3.c $(gen)/sodium/version.h $(gen)/jansson_config.h
 
+# The store uses none of this SQL. SQLite's parser must be generated with the same options as its code is compiled with.
+unused_sql := $(addprefix -DSQLITE_OMIT_,ALTERTABLE ANALYZE CTE EXPLAIN INTEGRITY_CHECK WINDOWFUNC)
+
 # Every supported browser has these two extensions. With bulk memory, Clang 14 needs the TLS model for errno.
 common := -mcpu=mvp -mbulk-memory -msign-ext -ftls-model=local-exec -D_GNU_SOURCE -MD -MP \
 	$(addprefix -isystem ,$(gen) $(gen)/proto $(gen)/sodium $(gen)/sqlite $(sodium)/include $(src)/jansson/src $(src)/protobuf-c)
@@ -29,7 +32,7 @@ $(out)/objects/$(src)/protobuf-c/%: flags = -Os -w -DNDEBUG
 $(out)/objects/$(src)/jansson/%: flags = -Os -w -DNDEBUG -DHAVE_STDINT_H
 $(out)/objects/$(sodium)/%: flags = -O2 -w -fno-strict-aliasing -fno-strict-overflow -I$(sodium)/include/sodium -DCONFIGURED \
 	-DNATIVE_LITTLE_ENDIAN -DHAVE_EXPLICIT_BZERO -D_WASI_EMULATED_SIGNAL
-$(out)/objects/$(gen)/sqlite/%: flags = -Oz -w $(addprefix -DSQLITE_,OS_OTHER=1 THREADSAFE=0 TEMP_STORE=3 DQS=0 DEFAULT_MEMSTATUS=0 \
+$(out)/objects/$(gen)/sqlite/%: flags = -Oz -w $(unused_sql) $(addprefix -DSQLITE_,OS_OTHER=1 THREADSAFE=0 TEMP_STORE=3 DQS=0 DEFAULT_MEMSTATUS=0 \
 	MAX_MMAP_SIZE=0 $(addprefix OMIT_,DEPRECATED LOAD_EXTENSION SHARED_CACHE JSON UTF16 LOCALTIME DESERIALIZE TRACE \
 	DATETIME_FUNCS AUTHORIZATION PROGRESS_CALLBACK DECLTYPE COMPILEOPTION_DIAGS INTROSPECTION_PRAGMAS))
 
@@ -62,10 +65,10 @@ $(schema_code) $(schema_code:.c=.h) &: $(schemas)
 	protoc-c --proto_path=proto --c_out=$(gen)/proto $^
 
 # SQLite's own build makes the amalgamation, with a compiler for this machine and tclsh.
-$(gen)/sqlite/sqlite3.c:
+$(gen)/sqlite/sqlite3.c: client/wasm/wasm.mk
 	rm -rf $(@D)
 	mkdir -p $(@D)
-	cd $(@D) && { CFLAGS=-O0 sh $(abspath $(src))/sqlite3/configure --disable-tcl && env -u MAKEFLAGS make sqlite3.c; } >make.log 2>&1 || \
+	cd $(@D) && { CFLAGS=-O0 sh $(abspath $(src))/sqlite3/configure --disable-tcl && env -u MAKEFLAGS make OPTS='$(unused_sql)' sqlite3.c; } >make.log 2>&1 || \
 		{ tail make.log; false; }
 
 $(gen)/sodium/version.h: $(sodium)/../../builds/msvc/version.h
