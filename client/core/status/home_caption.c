@@ -125,7 +125,10 @@ void wp_home_status_complete(struct wp_core *core, const Wp__HomeMessage *page, 
     bool is_headline = caption.code == headlines[summary->headline].code && caption.address == summary->about;
     if (is_headline && headlines[summary->headline].before && summary->about) {
         const char *name = name_of(core, summary->about);
-        json_object_set_new(out, "name", json_string(name));
+        json_object_del(out, "name"); /* It is the end of the text, or absent. */
+        if (!headlines[summary->headline].after[0]) {
+            json_object_set_new(out, "name", json_string(name));
+        }
         json_object_set_new(out, "text",
             json_sprintf(
                 "%s%s%s", headlines[summary->headline].before, name, headlines[summary->headline].after));
