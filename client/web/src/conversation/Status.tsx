@@ -12,17 +12,20 @@ const ICONS: Record<string, IconName> = {
   delivered: "delivered",
   read: "delivered",
   taken: "person",
+  answered: "person",
+  unanswered: "warning",
   done: "sent",
 };
 
-export function Status({ of: { status } }: { of: Pick<Message, "status"> }): VNode | null {
+export function Status({ of: { status, work } }: { of: Pick<Message, "status" | "work"> }): VNode | null {
   if (!status) return null;
-  const { code, text, name = "", note, failed } = status;
+  const { text, name = "", note, failed } = status;
+  const code = work?.answered && status.code === "waiting" ? "answered" : status.code;
   return (
     <span class={`status ${failed ? "failed" : `is-${code}`}`}>
       <Icon name={failed ? "warning" : (ICONS[code] ?? "close")} />
       <span>
-        {text.slice(0, text.length - name.length)}
+        {visible(text.slice(0, text.length - name.length))}
         <bdi>{visible(name)}</bdi>
         {note && ` (${visible(note)})`}
       </span>

@@ -1,6 +1,6 @@
 // A draft, and who gets one that is written in a conversation. A draft belongs to the screen on which it was typed.
 import { formatAddress, isRole, parseAddress } from "../address";
-import type { Lane, Pager, Peer, Requests } from "../device/api";
+import type { Lane, Page, Pager, Peer, Requests } from "../device/api";
 import { explain, slugOf } from "../errors";
 import { peerName, type Phrase } from "../text";
 
@@ -20,7 +20,7 @@ export interface Draft {
   problem: string;
 }
 
-export type Destination = Pick<Requests["send"][0], "to" | "team" | "also" | "page" | "quiet">;
+export type Destination = Pick<Requests["send"][0], "to" | "team" | "also" | "page" | "quiet" | "manner">;
 
 export const EMPTY: Draft = { text: "", lane: "routine", quote: undefined, pictures: [], scaling: undefined, problem: "" };
 
@@ -55,6 +55,11 @@ export function destinationOf(chat: string, quoted?: Pager[]): Destination {
   const address = parseAddress(chat);
   if (address.kind !== "team") return { to: formatAddress(address) };
   return { team: address.name, also: peopleAmong(quoted).map((pager) => parseAddress(pager.chat).name) };
+}
+
+/** Below feature level 6, a text's priority depends on its writer, and a manner would take a follow-up's deadline away. */
+export function replyDestination({ key, work }: Page, quiet: boolean): Destination {
+  return work.side ? { page: key, manner: quiet ? "quiet" : "auto" } : { page: key, quiet };
 }
 
 /** The line above a conversation's text field, unless the header says it all. */

@@ -135,6 +135,14 @@ export interface Work {
   hand_over?: "forward" | "answer" | "confirm" | "follow";
   call?: Peer;
   version: number;
+  /** It is absent below feature level 6, like the members that follow. */
+  side?: "asker" | "answerer";
+  needs_me?: boolean;
+  /** Somebody has answered without Take or Done. */
+  answered?: boolean;
+  can_thank?: boolean;
+  /** Why the user has to choose somebody. */
+  came_back?: "declined" | "gone" | "not_taken_over";
 }
 
 export interface Message {
@@ -280,6 +288,9 @@ export interface Directory {
   partial: boolean;
 }
 
+/** Which part a forward passes on. */
+export type Passing = "own_part" | "add" | "instead" | "for_asker";
+
 type Nothing = Record<string, never>;
 
 /** Each request's members and its reply. */
@@ -299,6 +310,7 @@ export interface Requests {
   details: [{ key: number }, { message: Message; reasons: string[]; history: { text: string; time: number }[] }];
   take: [{ key: number }, unknown];
   cant: [{ key: number }, unknown];
+  thank: [{ key: number }, unknown];
   finish: [{ key: number; version: number }, unknown];
   hide: [{ key: number }, unknown];
   dismiss: [{ key: number }, unknown];
@@ -323,13 +335,17 @@ export interface Requests {
       more_photos?: string[];
       page?: number;
       quiet?: boolean;
+      manner?: "auto" | "quiet";
       ends_draft?: true;
       reply_to?: number;
     },
     { message: Message },
   ];
   thread: [{ key: number }, { thread?: { pagers?: Pager[] } }];
-  forward: [{ key: number; to: string; text?: string; instead?: boolean; as_page?: boolean; utc_offset?: number }, { message: Message }];
+  forward: [
+    { key: number; to: string; text?: string; instead?: boolean; as?: Passing; hand_over?: true; as_page?: boolean; utc_offset?: number },
+    { message: Message },
+  ];
   plain: [{ id: string }, unknown];
   photo: [{ key: number }, { data: string }];
   read: [{ chat: string; keys: number[] } | { chat: string; skipped: true; until?: number }, unknown];

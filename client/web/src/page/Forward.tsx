@@ -6,7 +6,7 @@ import { isRole, isTeam, parseAddress, userChat } from "../address";
 import { changeDraft, useDraft } from "../conversation/drafts";
 import { quoteOf } from "../conversation/message";
 import { Quotation } from "../conversation/Quotation";
-import type { Message, Peer, Person } from "../device/api";
+import type { Message, Passing, Peer, Person } from "../device/api";
 import { useHolding } from "../roles/Holder";
 import { checkObstacle } from "../roles/reach";
 import { ask } from "../session";
@@ -14,6 +14,7 @@ import { peerName, personName } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
 import { Choose } from "./Choose";
+import { passingsOf } from "./passing";
 
 /** `obstacle` is from `checkObstacle`. */
 type Target = Person & { obstacle: string };
@@ -37,20 +38,37 @@ function Confirmation({ message, target, onDone }: { message: Message; target: T
   const setNote = (text: string): void => changeDraft(slot, { text });
   const action = useAction();
   const name = <bdi>{personName(target)}</bdi>;
-  // A sender may want another doctor, or only to inform the next nurse.
-  const asks = message.mine && message.work !== undefined && !message.work.finished;
-  const forward = (instead: boolean): void =>
+  const passings = passingsOf(message);
+  const forward = (passing: Passing): void =>
     action.run(async () => {
       const zone = { utc_offset: -60 * new Date(message.written).getTimezoneOffset() };
-      await ask("forward", { key: message.key, to: target.person, text: note.trim(), instead, as_page: true, ...zone });
+      const part = message.work?.came_back ? { as: passing } : { instead: passing === "instead" };
+      await ask("forward", { key: message.key, to: target.person, text: note.trim(), as_page: true, ...part, ...zone });
       setNote("");
       onDone();
     });
-  const button = (instead: boolean, label: VNode): VNode => (
-    <button type="button" class={asks ? "button" : "button primary"} aria-disabled={action.busy} onClick={() => forward(instead)}>
-      {label}
-    </button>
-  );
+  const paged = message.mine ? "whoever I paged" : "whoever was paged";
+  const labels: Record<Passing, VNode> = {
+    own_part: (
+      <span>
+        Forward {passings.length > 1 && "my part "}to {name}
+      </span>
+    ),
+    add: (
+      <span>
+        Add {name}, and keep {paged}
+      </span>
+    ),
+    instead:
+      passings.length > 1 ? (
+        <span>
+          Ask {name} instead of {paged}
+        </span>
+      ) : (
+        <span>Forward to {name}</span>
+      ),
+    for_asker: <span>Let {name} take over from whoever paged me</span>,
+  };
   const isTeamChat = isTeam(message.chat) && message.lane === "routine" && !message.page_key;
   return (
     <>
@@ -59,7 +77,7 @@ function Confirmation({ message, target, onDone }: { message: Message; target: T
       ) : (
         <p>
           {name} gets it {isTeamChat ? <b>without what others reply in the team&apos;s chat</b> : "with its replies"}.{" "}
-          {!message.mine && "It stays yours until they take it. "}Everybody who takes part is told, and can read your note.
+          {passings[0] === "own_part" && "It stays yours until they take it. "}Everybody who takes part is told, and can read your note.
         </p>
       )}
       {target.obstacle && (
@@ -76,8 +94,17 @@ function Confirmation({ message, target, onDone }: { message: Message; target: T
         </label>
       </form>
       <Problem text={action.problem} />
-      {asks && button(false, <span>Add {name}, and keep whoever I paged</span>)}
-      {button(message.mine, asks ? <span>Ask {name} instead of whoever I paged</span> : <span>Forward to {name}</span>)}
+      {passings.map((passing, place) => (
+        <button
+          key={passing}
+          type="button"
+          class={place === 0 && (passings.length === 1 || message.work?.came_back) ? "button primary" : "button"}
+          aria-disabled={action.busy}
+          onClick={() => forward(passing)}
+        >
+          {labels[passing]}
+        </button>
+      ))}
     </>
   );
 }

@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { isGroup, isRole } from "../address";
 import { CallIcon, CallPeer } from "../call/Call";
-import { isEmpty } from "../conversation/compose";
+import { isEmpty, replyDestination } from "../conversation/compose";
 import { Composer } from "../conversation/Composer";
 import { Details } from "../conversation/Details";
 import { changeDraft, draftOf, moveDraft, useDraft } from "../conversation/drafts";
@@ -60,7 +60,7 @@ function Loaded(props: Props & Requests["page"][1]): VNode {
   // The menu reports that it has closed after the dialog that it leads to has opened.
   const close = (): void => setDialog((last) => (last === dialog ? undefined : last));
   // How the user has chosen to write on a finished page.
-  const [manner, setManner] = useState<"quiet" | "reopen">();
+  const [manner, setManner] = useState<"quiet" | "reopen" | "reply">();
   useLayoutEffect(() => setManner(undefined), [work.finished]);
   const drafted = !useDraft(key, isEmpty);
   // The beginning names the patient, so it returns into view when writing begins.
@@ -76,7 +76,11 @@ function Loaded(props: Props & Requests["page"][1]): VNode {
   const nameOf = distinctNames([...to, ...also, ...peers]);
   const readers = [...to, ...also].map((peer) => nameOf(peer) + (peer.off_duty ? " (off duty)" : "")).join(", ");
   const unnamed = list && !list.current ? " and anybody else who has this page" : "";
-  const leads = { quiet: "Quiet reply to ", reopen: "Reopens this page for " };
+  const leads = { quiet: "Quiet reply to ", reopen: "Reopens this page for ", reply: "Reply to " };
+  // A page that is done stays open until Thanks, and any other text of an asker asks again.
+  const asksAgain = work.side === "asker" && page.status?.code === "done";
+  const lead = manner ? leads[manner] : asksAgain ? leads.reopen : mine ? "Follow-up to " : leads.reply;
+  const thanksNext = work.can_thank && work.needs_me && !work.came_back;
   const take = (): void => action.run(() => ask("take", { key }));
   const step = (label: string, act: () => void): Answer => ({ label, act, harmless: true });
   const onceShown = (answer: Answer): Answer => (shown.length > 0 ? answer : step("Read it all", () => readOn(frame.current)));
@@ -91,20 +95,26 @@ function Loaded(props: Props & Requests["page"][1]): VNode {
     offers(page, "take") &&
       onceShown({ label: awaited ? "Take" : work.finished ? "Keep on my list" : "Take it anyway", act: take, primary: awaited }),
     offers(page, "cant") && { label: "Can't", act: () => action.run(() => ask("cant", { key })) },
+    work.can_thank && !offers(page, "take") && { label: "Thanks", act: () => action.run(() => ask("thank", { key })), primary: thanksNext },
     !mine &&
       offers(page, "finish") &&
       !offers(page, "take") && {
         label: work.alert === "changed" ? "I have seen this" : "Done",
         act: () => finishSoon(page),
-        primary: true,
+        primary: !work.can_thank && !work.came_back,
       },
-    !mine && work.open && offers(page, "forward") && step("Forward", () => setDialog("forward")),
+    (!mine || work.came_back) &&
+      work.open &&
+      offers(page, "forward") && { ...step("Forward", () => setDialog("forward")), primary: work.came_back && !awaited },
     offers(page, "hide") &&
       !offers(page, "take") && { label: "Hide from my list", act: () => action.run(() => ask("hide", { key }).then(onBack)) },
     isOutdated(page) && step("Show later pages", () => open(chatOf(page, peers))),
     mine && step("New page", startPage),
-    mine && !work.finished && page.lane !== "stat" && canCarry(page) && step("Send as STAT", () => setDialog("stat")),
-    !writable && to.length > 0 && step("Quiet reply", () => setManner("quiet")),
+    mine && !work.finished && !asksAgain && page.lane !== "stat" && canCarry(page) && step("Send as STAT", () => setDialog("stat")),
+    // An answerer's text may be an order, so it always rings.
+    !writable &&
+      to.length > 0 &&
+      (work.side === "answerer" ? step("Reply", () => setManner("reply")) : step("Quiet reply", () => setManner("quiet"))),
     offersUrgent(page) && step("Urgent message", () => setDialog("urgent")),
     !writable && offers(page, "reopen") && step("Reopen", () => setManner("reopen")),
   ];
@@ -170,8 +180,8 @@ function Loaded(props: Props & Requests["page"][1]): VNode {
       {writable && (
         <Composer
           slot={key}
-          destination={{ page: key, quiet: manner === "quiet" }}
-          audience={[manner ? leads[manner] : mine ? "Follow-up to " : "Reply to ", readers, unnamed]}
+          destination={replyDestination(page, manner === "quiet")}
+          audience={[lead, readers, unnamed]}
           placeholder="Reply about this page"
           focused={manner !== undefined}
           quickReplies={!mine && work.open && page.sealing === "device" && !replies.some((reply) => reply.mine)}

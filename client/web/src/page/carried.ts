@@ -15,7 +15,7 @@ const hasText = (message: Message): boolean => !(message.notice ?? noticeSender(
 /** A text that was taken back must not be repeated, and a notice has none. */
 export const canCarry = (message: Message): boolean => hasText(message) && !isTakenBack(message);
 
-/** A reader's replies are routine, so she needs a page of her own for what must not be missed, such as stopping a drug. */
+/** A reader's replies have no deadline, so she needs a page of her own for what must not be missed, such as stopping a drug. */
 export const offersUrgent = (page: Page): boolean => !page.mine && page.sealing === "device" && !offers(page, "take") && canCarry(page);
 
 /** Whom to suggest, and why. Somebody whom the sender has added may have the patient by now. */

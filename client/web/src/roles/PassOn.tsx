@@ -25,7 +25,7 @@ export const forgetAttempts = (role: Role): void => void attempts.delete(role.ch
 
 export async function passOn(role: Role, pages: Message[], holder: Person): Promise<void> {
   const attempt = (page: Message): Promise<Attempt> =>
-    ask("forward", { key: page.key, to: holder.person }).then(
+    ask("forward", { key: page.key, to: holder.person, hand_over: true }).then(
       ({ message }) => ({ page, holder, id: message.id, problem: "" }),
       (error: unknown) => ({ page, holder, problem: explain(error) }),
     );

@@ -2,7 +2,7 @@
 import { type Message, offers, type Page, type Role } from "../device/api";
 import { reason } from "../errors";
 
-/** The user's unfinished pages that can be forwarded. */
+/** The user's unfinished pages that can be forwarded. One that follows its role is not, because its forward would be void. */
 export const passable = (pages: Message[] = []): Message[] => pages.filter(({ work }) => work?.hand_over === "forward");
 
 /** The pages that somebody has forwarded to the user, and that wait to be taken. */

@@ -79,7 +79,8 @@ function useAlarms(lists?: Overview): void {
     if (!lists) return;
     const [before, now] = [ringing.current, alarmsOf(lists)];
     for (const { tone, kind, key } of now) if (!before.some((old) => old.key === key && old.kind === kind)) announce(tone, kind, key);
-    for (const { kind } of before) if (!now.some((alarm) => alarm.kind === kind)) withdraw(kind);
+    // The routine notification also stands for unread messages.
+    for (const { kind } of before) if (kind !== "routine" && !now.some((alarm) => alarm.kind === kind)) withdraw(kind);
     ringing.current = now;
   }, [lists]);
 }

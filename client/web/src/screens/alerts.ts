@@ -18,7 +18,7 @@ export function alerting(overview: Overview | undefined, alert: Alert, open?: nu
 /** Whether a STAT still needs its notification. */
 export const hasStat = (overview: Overview): boolean => alerting(overview, "answer").length + alerting(overview, "unseen").length > 0;
 
-/** Whether something unread is more than routine. The follow-ups to a page are urgent. */
+/** Whether something unread is more than routine. A routine page can have an urgent reply. */
 export const hasUrgent = ({ pages }: Overview): boolean =>
   pages.some(
     ({ unread, lane, last_reply, urgent_reply }) => urgent_reply ?? (unread && (lane !== "routine" || last_reply?.lane === "urgent")),

@@ -23,7 +23,10 @@ export function alarmsOf(overview?: Overview): Alarm[] {
     if (lane === "stat") return { tone: "stat", kind: state === "refused" || state === "expired" ? "failed" : "overdue", key };
     return { tone: "urgent", kind: status?.code === "unanswered" ? "unanswered" : "delayed", key };
   });
-  return [...calls, ...alerting(overview, "changed").map(({ key }): Alarm => ({ tone: "urgent", kind: "changed", key }))];
+  const changes = alerting(overview, "changed").map(({ key }): Alarm => ({ tone: "urgent", kind: "changed", key }));
+  // A Can't comes with a text, which rings.
+  const returns = overview?.pages.filter(({ work }) => work.came_back && work.came_back !== "declined" && !work.alert) ?? [];
+  return [...calls, ...changes, ...returns.map(({ key }): Alarm => ({ tone: "routine", kind: "routine", key }))];
 }
 
 /** Whether a routine message rings for somebody who is off duty. */

@@ -21,8 +21,9 @@ export const patienceMs = ({ online, locked }: State): number => (online && !loc
 /** The pages for which the user is still responsible. */
 export const unfinished = (pages: Page[]): Page[] => pages.filter(({ work }) => work.hand_over !== undefined);
 
-/** The user's own pages that nobody has taken. After signing out, no warning about them reaches the user. */
-export const unanswered = (pages: Page[]): Page[] => pages.filter(({ mine, work }) => mine && work.open && work.untaken && !work.hand_over);
+/** The user's own pages that nobody has taken or answered. After signing out, no warning about them reaches the user. */
+export const unanswered = (pages: Page[]): Page[] =>
+  pages.filter(({ mine, work }) => mine && work.open && work.untaken && !work.answered && !work.hand_over);
 
 export const isUnsent = ({ mine, state, status }: Message): boolean => mine && (state === "waiting" || status?.code === "sending");
 
