@@ -7,4 +7,3 @@ marta takes pain
 ana thanks for pain
 02:11 ana looks
   | ana: [pain] STAT to marta: "Bed 3: chest pain" | Taken by Marta
-  | ana:   from you: "Thanks" | Sent

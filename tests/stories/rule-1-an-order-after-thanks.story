@@ -14,7 +14,5 @@ ana, marta look
   | ana's phone rings: "New message"
 ana, marta look
   | ana: [fever] to %medicine: "Bed 7: temperature 38.4" | Done | 1 unread
-  | ana:   from you: "Thanks" | Sent
   | ana:   from marta: "Take blood cultures first"
   | marta: [fever] from ana for %medicine: "Bed 7: temperature 38.4" | Done (Not seen yet)
-  | marta:   from ana: "Thanks"

@@ -91,7 +91,8 @@ static json_t *row_json(struct wp_core *core, int64_t key, json_t *unread_by_cha
         }
         bool is_last = !json_object_get(out, "last_reply");
         bool is_follow_up = work_has(out, "open") && !json_object_get(out, "follow_up") &&
-                            wp_json_is(out, "from", message->from) && !is_forward && !message->recall;
+                            wp_json_is(out, "from", message->from) && !is_forward && !message->recall &&
+                            !(message->thread && message->thread->is_automatic);
         if (!is_last && !is_follow_up) {
             continue;
         }
@@ -122,13 +123,21 @@ static bool is_active(struct wp_core *core, int64_t key, const json_t *page)
 /* Opening a page moves its row only if the row stood higher for something unread. */
 static unsigned rank_of(const json_t *page)
 {
-    bool is_open = work_has(page, "open");
+    const json_t *work = json_object_get(page, "work");
+    bool is_unread = wp_json_number(page, "unread") > 0;
+    /* An unread answer has its page's priority, even if the page is finished. */
+    bool is_open = work_has(page, "open") || (is_unread && wp_json_is(work, "side", "asker"));
     unsigned alert = work_has(page, "alert");
+    if (work_has(page, "settled") && !is_unread && !alert) {
+        return 0;
+    }
     bool is_with_taker = wp_json_true(page, "mine") &&
                          wp_json_is(json_object_get(page, "status"), "code", "taken") &&
-                         !json_object_get(page, "caution") && wp_json_number(page, "unread") == 0;
-    if (is_with_taker && !alert && !wp_json_is(page, "lane", "routine")) {
-        return 3U; /* It asks nothing of its sender, so it must not bury a page that does. */
+                         !json_object_get(page, "caution");
+    bool is_with_asker = is_open && wp_json_is(work, "side", "answerer") && work_has(page, "not_seen") &&
+                         !work_has(page, "needs_me");
+    if ((is_with_taker || is_with_asker) && !is_unread && !alert && !wp_json_is(page, "lane", "routine")) {
+        return 3U; /* It asks nothing of this user, so it must not bury a page that does. */
     }
     if ((is_open && wp_json_is(page, "lane", "stat")) || work_has(page, "unseen")) {
         return 6U + alert;
@@ -287,6 +296,8 @@ static void away_add(
     json_object_set_new(entry, "reason", json_string(reason));
     if (offer) {
         json_object_set_new(entry, "holder", wp_peer_json(core, offer));
+    } else if (!json_object_get(entry, "off_duty")) {
+        wp_name_refresh(core, person); /* The cached profile may be too old to name the cover. */
     }
     json_array_append_new(out, entry);
 }

@@ -39,7 +39,13 @@ struct wp_caption wp_home_caption(const struct wp_core *core, const struct wp_ro
     const struct wp_page_summary *summary = &work->home.summary;
     bool is_overdue_stat = page->mine && work->is_escalating && wp_stat_is_overdue(wp_stat_of(page));
     if (shows_escalation(page, work) || is_overdue_stat) {
-        return wp_homeless_caption(core, row, page, work, delivery);
+        struct wp_caption escalation = wp_homeless_caption(core, row, page, work, delivery);
+        /* An unseen text keeps the page on the list of somebody who has declined it. */
+        if (work->home.part.state == WP_PART_DECLINED && escalation.address &&
+            strcmp(escalation.address, core->identity.user) == 0) {
+            escalation.address = NULL;
+        }
+        return escalation;
     }
     struct wp_caption caption = {headlines[summary->headline].code, summary->about};
     bool awaits_addressee =
@@ -68,19 +74,23 @@ static const char *name_of(struct wp_core *core, const char *address)
     return wp_display_name(core, address);
 }
 
-static json_t *overtaken_note(const Wp__HomeMessage *page)
+struct overtaken {
+    const char *request, *note; /* Both are NULL if the user need not know. */
+};
+
+static struct overtaken overtaken_of(const Wp__HomeMessage *page)
 {
     switch (page->overtaken_act->kind) {
     case WP__ACT__KIND__TAKE:
-        return json_string("your Take came too late");
+        return (struct overtaken){"take", "your Take came too late"};
     case WP__ACT__KIND__DONE:
-        return json_string("not finished: read what is new");
+        return (struct overtaken){"finish", "not finished: read what is new"};
     case WP__ACT__KIND__FORWARD:
-        return json_string("not forwarded: the page has changed");
+        return (struct overtaken){"forward", "not forwarded: the page has changed"};
     case WP__ACT__KIND__DECLINE:
-        return json_string("your Can't came too late");
+        return (struct overtaken){"cant", "your Can't came too late"};
     default:
-        return NULL;
+        return (struct overtaken){NULL, NULL};
     }
 }
 
@@ -95,7 +105,7 @@ static json_t *note_json(
         return json_sprintf("Not seen by %s: call", name_of(core, summary->unseen_by));
     }
     if (page->overtaken_act && !work->is_finished) {
-        return overtaken_note(page);
+        return json_string(overtaken_of(page).note);
     }
     if (code == WP_CODE_UNANSWERED && summary->headline == WP_HEADLINE_OVERDUE && summary->about) {
         return json_sprintf("waiting for %s", name_of(core, summary->about));
@@ -167,6 +177,9 @@ void wp_home_work_json_add(
     bool is_asker = wp_page_side(core, page) == WP_SIDE_ASKER;
     json_object_set_new(out, "side", json_string(is_asker ? "asker" : "answerer"));
     flag_add(out, "starts_urgent", wp_work_manner(core, page, work) == WP_MANNER_URGENT);
+    if (page->overtaken_act) {
+        json_object_set_new(out, "too_late", json_string(overtaken_of(page).request));
+    }
     if (!work->home.is_set) {
         flag_add(out, "needs_me",
             work->is_open && ((!is_asker && !work->is_forwarding) || json_object_get(out, "alert")));
@@ -177,6 +190,7 @@ void wp_home_work_json_add(
     flag_add(out, "answered", summary->headline == WP_HEADLINE_ANSWERED);
     flag_add(out, "settled", summary->is_settled && work->is_open);
     flag_add(out, "can_thank", summary->can_thank);
+    flag_add(out, "handed_over", wp_part_is_pending(&work->home.part) && work->home.part.is_hand_over);
     if (work->home.part.alerts != 0 && headlines[summary->headline].returned) {
         json_object_set_new(out, "came_back", json_string(headlines[summary->headline].returned));
     }
