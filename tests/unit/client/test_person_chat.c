@@ -1558,7 +1558,7 @@ static void a_corrected_text_is_hidden_until_it_is_asked_for(void **state)
 {
     (void)state;
     page_begin("bob", TAKEN);
-    changes(1, "{'status': {'code': 'corrected', 'text': 'Corrected'}, 'work': {'open': true, 'alert': 'changed'}}");
+    changes(1, "{'sealing': 'gateway', 'status': {'code': 'corrected', 'text': 'Corrected'}, 'work': {'open': true, 'alert': 'changed'}}");
     assert_false(shows(24, 120, "pulse"));
     SHOWS("Ctrl-T I have seen this  Ctrl-N the sender's later pages");
     press(WP_KEY_DETAILS);
