@@ -23,8 +23,17 @@ json_t *wp_send_request(const char *chat, json_t *text, const char *lane, const 
 
 static bool needs_sequel(const struct wp_chat *chat)
 {
-    return wp_json_true(wp_show_work(json_object_get(chat->page, "page")), "finished") &&
+    const json_t *page = json_object_get(chat->page, "page");
+    return wp_json_true(wp_show_work(page), "finished") && !wp_show_has_sides(page) &&
            chat->sequel == WP_CHAT_UNCHOSEN;
+}
+
+enum wp_chat_sequel wp_compose_manner(const struct wp_chat *chat)
+{
+    if (chat->sequel == WP_CHAT_UNCHOSEN && wp_json_true(wp_show_work(chat->subject), "starts_urgent")) {
+        return WP_CHAT_PRESSING;
+    }
+    return chat->sequel;
 }
 
 bool wp_compose_possible(const struct wp_chat *chat)
@@ -84,6 +93,9 @@ void wp_compose_describe(const struct wp_chat *chat, char ret_text[WP_LINE_SIZE]
         wp_show_append(
             ret_text, WP_LINE_SIZE, "Text here is not a reply to a page. To open one: Ctrl-Q, Enter.\n");
     }
+    if (wp_chat_on_page(chat)) {
+        wp_show_away(ret_text, chat->page);
+    }
     names_append(names, "Also goes to ", chat->pagers);
     if (names[0]) {
         wp_show_append(ret_text, WP_LINE_SIZE, "%s, outside the team.\n", names);
@@ -100,9 +112,17 @@ void wp_compose_describe(const struct wp_chat *chat, char ret_text[WP_LINE_SIZE]
 void wp_compose_send(struct wp_chat *chat)
 {
     static const char *const lanes[WP_CHAT_LANES] = {"routine", "urgent", "stat"};
+    static const char *const manners[] = {[WP_CHAT_UNCHOSEN] = "auto",
+        [WP_CHAT_QUIET] = "quiet",
+        [WP_CHAT_REOPEN] = "auto",
+        [WP_CHAT_NORMAL] = "normal",
+        [WP_CHAT_PRESSING] = "urgent"};
     char name[WP_ADDRESS_SIZE], to[WP_LINE_SIZE];
     json_t *request;
-    if (wp_chat_on_page(chat)) {
+    if (wp_chat_on_page(chat) && wp_show_has_sides(chat->subject)) {
+        request = json_pack("{s:s, s:I, s:s, s:s}", "do", "send", "page", chat->place.page_key, "text",
+            chat->edit.text, "manner", manners[chat->sequel]);
+    } else if (wp_chat_on_page(chat)) {
         request = json_pack("{s:s, s:I, s:s, s:o*}", "do", "send", "page", chat->place.page_key, "text",
             chat->edit.text, "quiet", chat->sequel == WP_CHAT_QUIET ? json_true() : NULL);
     } else {
@@ -135,7 +155,8 @@ void wp_compose_enter(struct wp_chat *chat)
     bool on_page = wp_chat_on_page(chat);
     bool in_team = wp_address_parse_chat(chat->place.name).kind == WP_ADDRESS_TEAM;
     bool has_photo = !on_page && chat->place.page_key && chat->photo;
-    if (strspn(chat->edit.text, " \n") == chat->edit.size && !has_photo) {
+    bool is_nudge = on_page && chat->sequel == WP_CHAT_PRESSING && chat->edit.size == 0;
+    if (strspn(chat->edit.text, " \n") == chat->edit.size && !has_photo && !is_nudge) {
         return;
     }
     if ((on_page && !chat->subject) || (in_team && chat->selected && !chat->pagers)) {

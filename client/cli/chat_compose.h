@@ -22,4 +22,7 @@ void wp_compose_send(struct wp_chat *chat);
 /* The agent has refused the request `send`. Later texts of that screen return too, so that none overtakes. */
 void wp_compose_refused(struct wp_chat *chat, const json_t *request, int error, const char *why);
 
+/* How the text on the open page would be sent: as the user has chosen, or else as the page starts. */
+enum wp_chat_sequel wp_compose_manner(const struct wp_chat *chat);
+
 #endif

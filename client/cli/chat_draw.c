@@ -514,11 +514,11 @@ static int input_rows(const struct wp_edit *edit, unsigned columns, int rows_max
 static const char *prompt_of(const struct wp_chat *chat)
 {
     static const char *const lanes[] = {"routine", "urgent", " STAT "};
-    static const char *const sequels[] = {"reply", "quiet reply", "reopen"};
+    static const char *const sequels[] = {"reply", "quiet reply", "reopen", "reply", "urgent reply"};
     if (chat->mode != WP_CHAT_TALK) {
         return chat->mode == WP_CHAT_FIND ? "search" : "to";
     }
-    return wp_chat_on_page(chat) ? sequels[chat->sequel] : lanes[chat->lane];
+    return wp_chat_on_page(chat) ? sequels[wp_compose_manner(chat)] : lanes[chat->lane];
 }
 
 /* Word-wraps `text` into the rows before `bottom`, and returns the first of them. */

@@ -63,10 +63,23 @@ static void forward_propose(struct wp_chat *chat, const json_t *row)
         WP_CHAT_NOTICE(chat, "choose a person, or a role that somebody holds");
         return;
     }
+    /* If the other side has declined or gone, the forward replaces that side. */
+    const json_t *work = wp_show_work(json_object_get(chat->page, "page"));
+    bool has_gone = wp_json_is(work, "came_back", "gone");
+    const char *passing = NULL, *before = "forward this page to", *after = "";
+    if (wp_json_is(work, "side", "asker") &&
+        (has_gone || wp_json_is(work, "came_back", "declined") || json_object_get(chat->page, "away"))) {
+        passing = "instead";
+        before = "ask";
+        after = " instead";
+    } else if (has_gone) {
+        passing = "for_asker";
+        after = ", for the asker who has gone";
+    }
     wp_chat_open(chat, "", chat->place.page_key);
-    wp_chat_keep(&chat->proposal,
-        json_pack("{s:s, s:I, s:s}", "do", "forward", "key", chat->place.page_key, "to", user));
-    WP_CHAT_NOTICE(chat, "Ctrl-Y forward this page to %s  Esc cancel", wp_json_text(row, "label"));
+    wp_chat_keep(&chat->proposal, json_pack("{s:s, s:I, s:s, s:s*}", "do", "forward", "key",
+                                      chat->place.page_key, "to", user, "as", passing));
+    WP_CHAT_NOTICE(chat, "Ctrl-Y %s %s%s  Esc cancel", before, wp_json_text(row, "label"), after);
 }
 
 static void match_choose(struct wp_chat *chat)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "client/cli/chat_compose.h"
 #include "client/cli/chat_new.h"
 
 #define PAUSE_MS 700U /* Longer than the delay before a held key repeats. */
@@ -103,6 +104,7 @@ static bool has_text(const json_t *page)
 
 enum action {
     TAKE,
+    THANK,
     CANT,
     FORWARD,
     CONFIRM,
@@ -114,6 +116,7 @@ enum action {
     CORRECTION,
     AS_STAT,
     URGENT,
+    MANNER,
     CONVERSATION,
     DISMISS,
     HIDE,
@@ -127,26 +130,45 @@ struct offer {
     const char *hint;
 };
 
+/* Only an asker can write quietly, because an answer must be seen. */
+static enum wp_chat_sequel manner_next(const struct wp_chat *chat)
+{
+    enum wp_chat_sequel manner = wp_compose_manner(chat);
+    if (manner == WP_CHAT_PRESSING && wp_json_is(wp_show_work(chat->subject), "side", "asker")) {
+        return WP_CHAT_QUIET;
+    }
+    if (manner == WP_CHAT_PRESSING || manner == WP_CHAT_QUIET) {
+        return WP_CHAT_NORMAL;
+    }
+    return WP_CHAT_PRESSING;
+}
+
 /* The actions before AS_STAT are the main ones. */
 static struct offer offer_of(const struct wp_chat *chat, enum action action)
 {
+    static const char *const manners[] = {
+        [WP_CHAT_QUIET] = "Tab quiet", [WP_CHAT_NORMAL] = "Tab normal", [WP_CHAT_PRESSING] = "Tab urgent"};
     const json_t *page = chat->subject, *work = wp_show_work(page);
     bool mine = wp_json_true(page, "mine"), takes = wp_show_offers(page, "take");
     bool changed = wp_json_is(work, "alert", "changed"), calls = wp_json_is(work, "alert", "call");
     bool finishes = wp_show_offers(page, "finish");
-    bool has_sequel = wp_json_true(work, "finished") && wp_json_count(chat->page, "to") > 0;
+    bool has_sides = wp_show_has_sides(page), has_readers = wp_json_count(chat->page, "to") > 0;
+    bool has_sequel = wp_json_true(work, "finished") && has_readers && !has_sides;
     const struct offer offers[ACTION_COUNT] = {
         [TAKE] = {WP_KEY_TAKE, takes, "Ctrl-G take"},
+        [THANK] = {WP_KEY_TAKE, !takes && wp_show_offers(page, "thank"), "Ctrl-G thanks"},
         [CANT] = {WP_KEY_CANT, wp_show_offers(page, "cant"), "Ctrl-R can't"},
         [FORWARD] = {WP_KEY_FORWARD, wp_show_offers(page, "forward"), "Ctrl-F forward"},
         [CONFIRM] = {WP_KEY_DONE, changed, "Ctrl-T I have seen this"},
         [TAKE_FINISH] = {WP_KEY_DONE, finishes && !mine && !changed && takes, "Ctrl-T take and done"},
         [FINISH] = {WP_KEY_DONE, finishes && !mine && !changed && !takes, "Ctrl-T done"},
         [QUIET] = {WP_KEY_SELECT, has_sequel && chat->sequel == WP_CHAT_UNCHOSEN, "Ctrl-Q quiet reply"},
-        [REOPEN] = {WP_KEY_CANT, wp_show_offers(page, "reopen") && chat->sequel != WP_CHAT_REOPEN,
-            "Ctrl-R reopen"},
-        [URGENT] = {WP_KEY_TAB, !mine && !takes && has_text(page) && wp_json_is(page, "sealing", "device"),
+        [REOPEN] = {WP_KEY_CANT,
+            !has_sides && wp_show_offers(page, "reopen") && chat->sequel != WP_CHAT_REOPEN, "Ctrl-R reopen"},
+        [URGENT] = {WP_KEY_TAB,
+            !has_sides && !mine && !takes && has_text(page) && wp_json_is(page, "sealing", "device"),
             "Tab urgent"},
+        [MANNER] = {WP_KEY_TAB, has_sides && has_readers, manners[manner_next(chat)]},
         [NEW_PAGE] = {WP_KEY_NEW, mine, "Ctrl-N new page"},
         [CORRECTION] = {WP_KEY_NEW, !mine && wp_show_outdated(page), "Ctrl-N the sender's later pages"},
         [AS_STAT] = {WP_KEY_STAT, has_text(page), "Ctrl-S send as STAT"},
@@ -164,6 +186,12 @@ static void action_run(struct wp_chat *chat, enum action action)
     case TAKE:
     case CANT:
         wp_page_answer(chat, action == TAKE ? "take" : "cant");
+        break;
+    case THANK:
+        wp_page_answer(chat, "thank");
+        break;
+    case MANNER:
+        chat->sequel = manner_next(chat);
         break;
     case FORWARD:
     case AS_STAT:

@@ -17,8 +17,8 @@ enum wp_chat_mode {
 
 enum wp_chat_purpose { WP_CHAT_FOR_CHAT, WP_CHAT_FOR_FORWARD, WP_CHAT_FOR_STAT, WP_CHAT_FOR_URGENT };
 enum wp_chat_lane { WP_CHAT_ROUTINE, WP_CHAT_URGENT, WP_CHAT_STAT, WP_CHAT_LANES };
-/* What the user has chosen to write on a finished page. */
-enum wp_chat_sequel { WP_CHAT_UNCHOSEN, WP_CHAT_QUIET, WP_CHAT_REOPEN };
+/* How the user has chosen to write on a page. Below feature level 6, only a finished page has a choice. */
+enum wp_chat_sequel { WP_CHAT_UNCHOSEN, WP_CHAT_QUIET, WP_CHAT_REOPEN, WP_CHAT_NORMAL, WP_CHAT_PRESSING };
 
 /* A page has only `page_key`, and a chat only `name`. The draft of a page as a new page has both. */
 struct wp_chat_place {

@@ -44,6 +44,8 @@ struct wp_command {
     bool reply;         /* send: also to those outside the team who paged it */
     const char *reply_to; /* send: the ID of the message to answer, instead of a user */
     bool as_page;       /* send: a routine message is a page too */
+    const char *manner; /* send, done: how the text sounds, as the agent names it; or NULL */
+    const char *passing; /* forward: the member `as` of the request, or NULL */
     bool ids; /* Messages are printed with their IDs. */
     bool wait;          /* send: until it is known how it ended */
     const char *device; /* enrol: its name */
@@ -59,6 +61,8 @@ struct wp_command {
 int wp_person_send(const struct wp_command *command);
 int wp_person_forward(const struct wp_command *command);
 int wp_person_done(const struct wp_command *command);
+int wp_person_thank(const struct wp_command *command);
+int wp_person_nudge(const struct wp_command *command);
 int wp_person_chat(const struct wp_command *command);
 int wp_person_inbox(const struct wp_command *command);
 int wp_person_listen(const struct wp_command *command);

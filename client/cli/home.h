@@ -73,6 +73,13 @@ void wp_message_print(const struct wp_command *command, struct wp_talk *talk, co
 /* Prints a line that names the page to which `reply` belongs, if there is one. */
 void wp_page_name_print(FILE *out, const struct wp_command *command, struct wp_talk *talk, const json_t *reply);
 
+/* Returns an exit code, after printing any error, unless the message `id` is on a page whose sides the agent
+ * knows. An older agent or cluster would ignore a manner, a last text or the purpose of a forward. */
+int wp_page_sides_check(struct wp_talk *talk, const char *id);
+
+/* Warns on standard error of each person on the other side of the page who has gone or left the role. */
+void wp_page_away_print(struct wp_talk *talk, const char *id);
+
 /* Lists this user's unfinished pages, each with the command that hands it to `successor`. */
 void wp_hand_over_print(const struct wp_command *command, struct wp_talk *talk, const char *successor);
 

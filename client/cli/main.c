@@ -81,6 +81,29 @@ static int gateway_parse(const char *text, struct wp_command *command)
     return error;
 }
 
+static int manner_parse(const char *text, struct wp_command *command)
+{
+    static const char *const manners[] = {"auto", "normal", "urgent", "quiet"};
+    for (size_t i = 0; i < sizeof manners / sizeof manners[0]; i++) {
+        if (strcmp(text, manners[i]) == 0) {
+            command->manner = manners[i];
+            return WP_OK;
+        }
+    }
+    fprintf(stderr, "wardpost: invalid --manner \"%s\": expected auto, normal, urgent or quiet\n", text);
+    return WP_E_INVALID;
+}
+
+static int passing_set(const char *passing, struct wp_command *command)
+{
+    if (command->passing && strcmp(command->passing, passing) != 0) {
+        fputs("wardpost: choose only one of --add, --instead, --hand-over and --for-asker\n", stderr);
+        return WP_E_INVALID;
+    }
+    command->passing = passing;
+    return WP_OK;
+}
+
 /* Options that are kept as they are: the place of a text, or of a switch. */
 static bool option_keep(struct arguments *arguments, int id, const char *value)
 {
@@ -128,6 +151,16 @@ static int option_take(struct arguments *arguments, int id, const char *value)
     case WP_OPTION_LANE:
         command->has_lane = true;
         return lane_parse(value, &command->lane);
+    case WP_OPTION_MANNER:
+        return manner_parse(value, command);
+    case WP_OPTION_ADD:
+        return passing_set("add", command);
+    case WP_OPTION_INSTEAD:
+        return passing_set("instead", command);
+    case WP_OPTION_HAND_OVER:
+        return passing_set("own_part", command);
+    case WP_OPTION_FOR_ASKER:
+        return passing_set("for_asker", command);
     case WP_OPTION_TTL:
         return number_parse("ttl", value, 30u * 24 * 3600, &command->ttl_s);
     case WP_OPTION_TIMEOUT:
@@ -261,6 +294,14 @@ static int verb_check(const struct wp_verb *verb, const struct arguments *argume
     }
     if (command->as_page && (arguments->as || command->reply || command->reply_to)) {
         fputs("wardpost: --page cannot be combined with --as, --reply or --reply-to\n", stderr);
+        return WP_EXIT_USAGE;
+    }
+    if (command->manner && (verb->options & WP_FOR_SEND) && (!command->reply_to || command->has_lane)) {
+        fputs("wardpost: --manner requires --reply-to, and cannot be combined with --lane\n", stderr);
+        return WP_EXIT_USAGE;
+    }
+    if (command->manner && !(verb->options & WP_FOR_SEND) && (count < 2 || strcmp(command->manner, "quiet") == 0)) {
+        fputs("wardpost: done --manner requires a TEXT, and an answer cannot be quiet\n", stderr);
         return WP_EXIT_USAGE;
     }
     bool nobody = (verb->options & WP_FOR_TEAM) && !command->team && !command->reply_to && count == 0;

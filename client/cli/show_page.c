@@ -20,6 +20,9 @@ const json_t *wp_show_work(const json_t *message)
 
 bool wp_show_offers(const json_t *page, const char *action)
 {
+    if (strcmp(action, "thank") == 0) {
+        return wp_json_true(wp_show_work(page), "can_thank");
+    }
     const json_t *actions = json_object_get(wp_show_work(page), "actions");
     for (size_t i = 0; i < json_array_size(actions); i++) {
         const char *offered = json_string_value(json_array_get(actions, i));
@@ -28,6 +31,28 @@ bool wp_show_offers(const json_t *page, const char *action)
         }
     }
     return false;
+}
+
+bool wp_show_has_sides(const json_t *page)
+{
+    return json_object_get(wp_show_work(page), "side") != NULL;
+}
+
+void wp_show_away(char text[WP_LINE_SIZE], const json_t *thread)
+{
+    const json_t *away = json_object_get(thread, "away");
+    for (size_t i = 0; i < json_array_size(away); i++) {
+        const json_t *person = json_array_get(away, i), *holder = json_object_get(person, "holder");
+        wp_show_clean(text, WP_LINE_SIZE, "! ", wp_address_of_chat(wp_json_text(person, "chat")));
+        if (holder) {
+            wp_show_append(text, WP_LINE_SIZE, " has left the role, which %s holds now",
+                wp_address_of_chat(wp_json_text(holder, "chat")));
+        } else {
+            wp_show_append(text, WP_LINE_SIZE, " has gone");
+            wp_show_clean(text, WP_LINE_SIZE, "; the cover is ", wp_json_text(person, "cover"));
+        }
+        wp_show_append(text, WP_LINE_SIZE, "\n");
+    }
 }
 
 const char *wp_show_lane(const json_t *message)
@@ -149,7 +174,7 @@ bool wp_show_rings(const json_t *event, json_int_t *alert_key)
 {
     const json_t *message = json_object_get(event, "message");
     const json_t *work = wp_show_work(message), *delayed = json_object_get(message, "delayed");
-    if (wp_json_true(event, "quiet")) {
+    if (wp_json_true(event, "quiet") || wp_json_true(event, "muted")) {
         return false;
     }
     if (wp_json_is(work, "alert", "answer")) {

@@ -544,6 +544,13 @@ int wp_person_send(const struct wp_command *command)
     if (command->plain) {
         json_object_set_new(request, "plain", json_true());
     }
+    if (!exit_code && command->manner) {
+        json_object_set_new(request, "manner", json_string(command->manner));
+        exit_code = wp_page_sides_check(talk, command->reply_to);
+    }
+    if (!exit_code && command->reply_to && json_object_get(request, "page")) {
+        wp_page_away_print(talk, command->reply_to);
+    }
     if (!exit_code) {
         exit_code = wp_send_run(command, talk, chat, request);
     }

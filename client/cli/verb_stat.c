@@ -1,4 +1,5 @@
-/* `wardpost ack`, `wardpost decline`, `wardpost done`, `wardpost close` and `wardpost duty`. */
+/* `wardpost ack`, `wardpost decline`, `wardpost done`, `wardpost thank`, `wardpost close` and `wardpost
+ * duty`. */
 #include <string.h>
 #include <unistd.h>
 
@@ -16,7 +17,7 @@ struct stat_answer {
     const char *verb;
     const char *purpose; /* Completes "to ... it". */
     const char *action;  /* The request, and its name in the page's `actions`. */
-    const char *request; /* The request of earlier releases, whose refusals scripts rely on. */
+    const char *request; /* The request of earlier releases, whose refusals scripts rely on; or NULL. */
     const char *member;  /* Of the message; it has `unsent` until the cluster has accepted the answer. */
     const char *failure;
     const char *list; /* Of the request `chats`: the messages that the verb lists as JSON. */
@@ -26,13 +27,14 @@ struct stat_answer {
 
 static bool is_offered(const json_t *page, const struct stat_answer *kind)
 {
-    return wp_show_offers(page, kind->action) && wp_json_true(page, "mine") == kind->by_sender;
+    return wp_show_offers(page, kind->action) &&
+           (!kind->request || wp_json_true(page, "mine") == kind->by_sender);
 }
 
 static int open_list(const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
     json_t *answer = NULL;
-    bool lists_pages = !command->json && !wp_home_is_old(talk), is_empty = true;
+    bool lists_pages = (!command->json || !kind->request) && !wp_home_is_old(talk), is_empty = true;
     int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", lists_pages ? "overview" : "chats"), &answer);
     const json_t *list = json_object_get(answer, lists_pages ? "pages" : kind->list);
     for (size_t i = json_array_size(list); i-- > 0;) {
@@ -56,16 +58,19 @@ static int open_list(const struct wp_command *command, struct wp_talk *talk, con
     return exit_code;
 }
 
-/* Whether the message `id` is answered with `action`. Only `close` may stop an escalation. */
-static bool takes_action(struct wp_talk *talk, const char *id, const struct stat_answer *kind)
+/* Whether the named message is answered with `action`. Only `close` may stop an escalation. */
+static bool takes_action(
+    const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
+    const char *id = command->arguments[0];
     json_t *answer = wp_home_try(talk, json_pack("{s:s, s:s}", "do", "page", "id", id));
     const json_t *page = json_object_get(answer, "page");
     bool mine = wp_json_true(page, "mine"), is_stat = wp_json_is(page, "lane", "stat");
     bool takes = page && mine == kind->by_sender && (!is_stat || is_offered(page, kind));
     if (page && strcmp(kind->verb, "done") == 0) {
         /* Scripts for release 0.4.0 finish a taken page without reading its follow-ups. */
-        bool is_scripted = wp_json_true(page, "taken") && !isatty(STDIN_FILENO);
+        bool is_scripted =
+            wp_json_true(page, "taken") && !isatty(STDIN_FILENO) && command->argument_count == 1;
         takes = !is_scripted && !(mine && is_stat && wp_json_true(wp_show_work(page), "untaken"));
     }
     json_decref(answer);
@@ -77,15 +82,20 @@ static const char *unsent_of(const json_t *line, const struct stat_answer *kind)
     return wp_json_text(json_object_get(json_object_get(line, "message"), kind->member), "unsent");
 }
 
-static bool is_queued(const json_t *line, const struct stat_answer *kind)
+static bool is_sending(const json_t *message)
 {
-    return strcmp(unsent_of(line, kind), "queued") == 0 ||
-           wp_json_is(json_object_get(json_object_get(line, "message"), "status"), "code", "sending");
+    return wp_json_is(json_object_get(message, "status"), "code", "sending");
 }
 
-static json_int_t key_of(const json_t *line)
+static bool is_queued(const json_t *line, const struct stat_answer *kind)
 {
-    return wp_json_number(json_object_get(line, "message"), "key");
+    return strcmp(unsent_of(line, kind), "queued") == 0 || is_sending(json_object_get(line, "message")) ||
+           is_sending(json_object_get(line, "reply"));
+}
+
+static json_int_t key_of(const json_t *line, const char *member)
+{
+    return wp_json_number(json_object_get(line, member), "key");
 }
 
 /* Updates `line` from the agent's events while the answer is queued, for CONFIRM_US at most. */
@@ -95,27 +105,66 @@ static void line_await(struct wp_talk *talk, json_t *line, const struct stat_ans
     uint64_t end_us = wp_clock_mono_us() + CONFIRM_US;
     for (uint64_t now_us; is_queued(line, kind) && (now_us = wp_clock_mono_us()) < end_us &&
                           !wp_talk_next(talk, (unsigned)((end_us - now_us) / 1000) + 1, &event);) {
-        if (key_of(event) == key_of(line)) {
+        if (key_of(event, "message") == key_of(line, "message")) {
             json_object_update(line, event);
+        } else if (key_of(event, "message") == key_of(line, "reply")) {
+            json_object_set(line, "reply", json_object_get(event, "message"));
         }
         json_decref(event);
     }
+}
+
+/* Gives `line` the page as its home has it after a Thanks. Returns whether an unread text keeps it open. */
+static bool thanks_review(struct wp_talk *talk, json_t *line)
+{
+    json_t *answer = wp_home_try(talk, json_pack("{s:s, s:I}", "do", "page", "key", key_of(line, "message")));
+    json_t *page = json_object_get(answer, "page");
+    const json_t *replies = json_object_get(answer, "replies");
+    bool is_unread = false;
+    for (size_t i = 0; i < json_array_size(replies); i++) {
+        is_unread = is_unread || wp_show_new(json_array_get(replies, i));
+    }
+    bool stays_open = is_unread && wp_json_true(wp_show_work(page), "needs_me");
+    json_object_set(line, "message", page);
+    json_decref(answer);
+    return stays_open;
+}
+
+/* Sends the answer, with the words after the ID as its text. Returns an exit code. */
+static int answer_ask(
+    const struct wp_command *command, struct wp_talk *talk, const char *verb, json_t **ret_line)
+{
+    json_t *text = NULL;
+    int exit_code = WP_EXIT_OK;
+    if (command->argument_count > 1 || strcmp(verb, "thank") == 0) {
+        exit_code = wp_page_sides_check(talk, command->arguments[0]);
+    }
+    if (!exit_code && command->argument_count > 1) {
+        wp_page_away_print(talk, command->arguments[0]);
+        exit_code = wp_body_text_read(command, 1, &text);
+    }
+    if (!exit_code) {
+        exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
+    }
+    if (!exit_code) {
+        exit_code = wp_home_ask(talk,
+            json_pack("{s:s, s:s, s:O*, s:s*}", "do", verb, "id", command->arguments[0], "text", text,
+                "manner", command->manner),
+            ret_line);
+    }
+    json_decref(text);
+    return exit_code;
 }
 
 /* Waits briefly for the cluster, and prints the message with its text. The answer is stored either way. */
 static int answer_give(const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
     json_t *line = NULL;
-    bool is_action = takes_action(talk, command->arguments[0], kind);
-    int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);
-    if (!exit_code) {
-        exit_code = wp_home_ask(talk,
-            json_pack(
-                "{s:s, s:s}", "do", is_action ? kind->action : kind->request, "id", command->arguments[0]),
-            &line);
-    }
+    bool is_action = !kind->request || takes_action(command, talk, kind);
+    int exit_code = answer_ask(command, talk, is_action ? kind->action : kind->request, &line);
     line_await(talk, line, kind);
     if (!exit_code) {
+        bool is_overtaken = strcmp(kind->action, "thank") == 0 && thanks_review(talk, line);
         const json_t *message = json_object_get(line, "message");
         wp_message_print(command, talk, message);
         if (is_queued(line, kind)) {
@@ -124,6 +173,16 @@ static int answer_give(const struct wp_command *command, struct wp_talk *talk, c
             char reasons[WP_LINE_SIZE];
             wp_home_explain(talk, message, reasons);
             (void)fprintf(stderr, "wardpost: %s: %s\n", kind->failure, reasons);
+            exit_code = WP_EXIT_REFUSED;
+        } else if (is_overtaken || wp_json_is(wp_show_work(message), "too_late", kind->action)) {
+            (void)fflush(stdout);
+            (void)fprintf(stderr,
+                "wardpost: %s: the page has changed%s; to read what is new, run: wardpost inbox\n",
+                kind->failure, json_object_get(line, "reply") ? ", so only your text was sent" : "");
+            exit_code = WP_EXIT_REFUSED;
+        } else if (command->argument_count > 1 && !json_object_get(line, "reply")) {
+            (void)fflush(stdout);
+            (void)fputs("wardpost: your text was not sent; use wardpost send --reply-to ID\n", stderr);
             exit_code = WP_EXIT_REFUSED;
         } else if (!is_action && !json_object_get(message, kind->done)) {
             (void)fflush(stdout);
@@ -170,6 +229,13 @@ int wp_person_done(const struct wp_command *command)
 {
     static const struct stat_answer kind = {
         "done", "finish", "finish", "done", "done", "not done", "taken", "done", false};
+    return answer_run(command, &kind);
+}
+
+int wp_person_thank(const struct wp_command *command)
+{
+    static const struct stat_answer kind = {
+        "thank", "thank for", "thank", NULL, "", "not finished", "", "", false};
     return answer_run(command, &kind);
 }
 

@@ -1,10 +1,51 @@
-/* `wardpost forward`, `wardpost correct`, and the pages to forward in a hand-over. */
+/* `wardpost forward`, `wardpost correct`, `wardpost nudge`, and the pages to forward in a hand-over. */
 #include <string.h>
 #include <time.h>
 
 #include "client/cli/home.h"
 #include "client/cli/people.h"
 #include "client/cli/show.h"
+#include "client/cli/show_page.h"
+
+int wp_page_sides_check(struct wp_talk *talk, const char *id)
+{
+    json_t *answer = NULL;
+    int exit_code = wp_home_ask(talk, json_pack("{s:s, s:s}", "do", "page", "id", id), &answer);
+    if (!exit_code && !wp_show_has_sides(json_object_get(answer, "page"))) {
+        (void)fputs("wardpost: not sent: this needs feature level 6 and an agent of release 0.6.0\n", stderr);
+        exit_code = WP_EXIT_REFUSED;
+    }
+    json_decref(answer);
+    return exit_code;
+}
+
+void wp_page_away_print(struct wp_talk *talk, const char *id)
+{
+    char text[WP_LINE_SIZE] = "";
+    json_t *answer = wp_home_try(talk, json_pack("{s:s, s:s}", "do", "page", "id", id));
+    wp_show_away(text, answer);
+    (void)fputs(text, stderr);
+    json_decref(answer);
+}
+
+int wp_person_nudge(const struct wp_command *command)
+{
+    const char *id = command->arguments[0];
+    struct wp_talk *talk = NULL;
+    json_t *request =
+        json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "page", id, "text", "", "manner", "urgent");
+    int exit_code = wp_home_open(command, true, &talk);
+    if (!exit_code) {
+        exit_code = wp_page_sides_check(talk, id);
+    }
+    if (!exit_code) {
+        wp_page_away_print(talk, id);
+        exit_code = wp_send_run(command, talk, "", request);
+    }
+    json_decref(request);
+    wp_talk_close(&talk);
+    return exit_code;
+}
 
 /* Sets `to` of the request to the role's holder. Returns an exit code. */
 static int holder_resolve(struct wp_talk *talk, const char *chat, json_t *request)
@@ -54,6 +95,11 @@ int wp_person_forward(const struct wp_command *command)
     if (!exit_code) {
         exit_code = wp_home_open(command, true, &talk);
     }
+    if (!exit_code && command->passing) {
+        json_object_set_new(request, "as", json_string(command->passing));
+        json_object_set_new(request, "hand_over", json_boolean(strcmp(command->passing, "own_part") == 0));
+        exit_code = wp_page_sides_check(talk, command->arguments[0]);
+    }
     if (!exit_code && to.kind == WP_ADDRESS_ROLE) {
         exit_code = holder_resolve(talk, chat, request);
     }
@@ -99,10 +145,11 @@ void wp_hand_over_print(const struct wp_command *command, struct wp_talk *talk, 
         wp_home_previewed(command, talk, page);
         wp_message_print(command, talk, page);
         if (strcmp(step, "forward") == 0) {
-            printf("    to pass it on, run: wardpost forward %s %s\n", id, successor);
+            printf("    to pass it on, run: wardpost forward %s %s%s\n", id, successor,
+                wp_show_has_sides(page) ? " --hand-over" : "");
         } else if (strcmp(step, "follow") == 0) {
-            printf("    nobody has opened it, so it goes with its role; to check, run: wardpost status %s\n",
-                id);
+            printf("    nobody has %s it, so it goes with its role; to check, run: wardpost status %s\n",
+                wp_show_has_sides(page) ? "taken" : "opened", id);
         } else if (strcmp(step, "answer") == 0) {
             printf("    nobody has taken it; to take it, run: wardpost ack %s\n", id);
         } else {

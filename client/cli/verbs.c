@@ -22,7 +22,7 @@ const struct wp_verb wp_verbs[] = {
         "send a message\nWrite %ROLE for USER to reach whoever holds that role.\nIf TEXT is omitted or is -, "
         "the message is read from standard input.\nWith --reply-to, omit USER: the reply belongs to that message's page.",
         "wardpost send bob \"bed 4 needs you\" --lane stat",
-        WP_FOR_SEND | WP_FOR_TEAM | WP_FOR_COUNT | WP_FOR_TIME, wp_person_send, wp_command_send},
+        WP_FOR_SEND | WP_FOR_MANNER | WP_FOR_TEAM | WP_FOR_COUNT | WP_FOR_TIME, wp_person_send, wp_command_send},
     {WP_GROUP_MESSAGES, "inbox", "", 0, 0, "show new messages and exit", "wardpost inbox", WP_FOR_TIME | WP_FOR_IDS,
         wp_person_inbox, wp_command_inbox},
     {WP_GROUP_MESSAGES, "listen", "", 0, 0, "show messages as they arrive, until Ctrl-C or --count",
@@ -30,8 +30,8 @@ const struct wp_verb wp_verbs[] = {
     {WP_GROUP_MESSAGES, "ack", "[ID]", 0, 1,
         "take a page, which acknowledges a STAT\nWithout ID, lists the pages that you can take.",
         "wardpost ack", 0, wp_person_ack, NULL},
-    {WP_GROUP_MESSAGES, "decline", "[ID]", 0, 1,
-        "say that you cannot take a page\nA STAT goes on to a cover. Without ID, lists the pages that you can decline.",
+    {WP_GROUP_MESSAGES, "decline", "[ID [TEXT...]]", 0, -1,
+        "say that you cannot take a page\nTEXT is your reason. A STAT goes on to a cover.\nWithout ID, lists the pages that you can decline.",
         "wardpost decline", 0, wp_person_decline, NULL},
     {WP_GROUP_MESSAGES, "close", "[ID]", 0, 1,
         "end a page that you sent\nA STAT stops escalating. Without ID, lists your open pages.",
@@ -39,13 +39,20 @@ const struct wp_verb wp_verbs[] = {
     {WP_GROUP_MESSAGES, "forward", "ID USER ...", 2, -1,
         "pass a page on, with its thread\nWrite %ROLE for USER to reach whoever holds that role now.\n"
         "Further words are a note. The thread's people are told.\n"
-        "A colleague's or your own chat message is quoted in a new urgent page of yours instead.\n"
+        "A colleague's or your own chat message is quoted in a new urgent page\nof yours instead.\n"
         "To find ID, run wardpost done, or wardpost history with --ids.",
-        "wardpost forward ID %cardio \"please take over\"", 0, wp_person_forward, NULL},
-    {WP_GROUP_MESSAGES, "done", "[ID]", 0, 1,
-        "finish your part of a page\nIf nobody has taken the page, this also takes it.\n"
-        "Without ID, lists the pages that you can finish.", "wardpost done", 0,
+        "wardpost forward ID %cardio \"please take over\"", WP_FOR_FORWARD, wp_person_forward, NULL},
+    {WP_GROUP_MESSAGES, "done", "[ID [TEXT...]]", 0, -1,
+        "finish your part of a page\nTEXT is sent with it as your answer.\nIf nobody has taken the page, this also takes it.\n"
+        "Without ID, lists the pages that you can finish.", "wardpost done", WP_FOR_MANNER,
         wp_person_done, NULL},
+    {WP_GROUP_MESSAGES, "thank", "[ID]", 0, 1,
+        "thank for the answer to a page\nThis rings nobody. Once the page is answered, it ends your part.\n"
+        "Without ID, lists the pages that you can thank for.",
+        "wardpost thank", 0, wp_person_thank, NULL},
+    {WP_GROUP_MESSAGES, "nudge", "ID", 1, 1,
+        "ring the other side of a page again\nYou are told to call if they do not open it in time.",
+        "wardpost nudge ID", 0, wp_person_nudge, NULL},
     {WP_GROUP_MESSAGES, "correct", "ID [TEXT...]", 1, -1,
         "replace a page that you sent\nTEXT is the whole new page. It goes to the same address, in the same lane.\n"
         "If TEXT is omitted or is -, it is read from standard input.\nTo find ID, run wardpost close.",
@@ -126,6 +133,14 @@ const struct wp_option wp_options[] = {
     {{"reply-to", required_argument, NULL, WP_OPTION_REPLY_TO}, "ID", "answer and quote this message, instead of naming USER",
         WP_FOR_SEND},
     {{"page", no_argument, NULL, WP_OPTION_PAGE}, NULL, "send a routine message as a page, not as chat", WP_FOR_SEND},
+    {{"manner", required_argument, NULL, WP_OPTION_MANNER}, "MANNER",
+        "how a text on a page rings: auto, normal, urgent or quiet", WP_FOR_MANNER},
+    {{"add", no_argument, NULL, WP_OPTION_ADD}, NULL, "USER waits for the answer with you", WP_FOR_FORWARD},
+    {{"instead", no_argument, NULL, WP_OPTION_INSTEAD}, NULL, "ask USER instead of whoever was asked", WP_FOR_FORWARD},
+    {{"hand-over", no_argument, NULL, WP_OPTION_HAND_OVER}, NULL, "pass on your part at the end of your shift",
+        WP_FOR_FORWARD},
+    {{"for-asker", no_argument, NULL, WP_OPTION_FOR_ASKER}, NULL, "USER replaces an asker who has gone",
+        WP_FOR_FORWARD},
     {{"ids", no_argument, NULL, WP_OPTION_IDS}, NULL, "show the ID of each message", WP_FOR_IDS},
     {{"wait", no_argument, NULL, WP_OPTION_WAIT}, NULL, "wait until the message is delivered", WP_FOR_SEND},
     {{"plain", no_argument, NULL, WP_OPTION_PLAIN}, NULL,

@@ -19,6 +19,8 @@ enum wp_option_set {
     WP_FOR_SECRET = 1 << 7, /* a device with a secret */
     WP_FOR_DELETE = 1 << 8,
     WP_FOR_IDS = 1 << 9,
+    WP_FOR_MANNER = 1 << 10,
+    WP_FOR_FORWARD = 1 << 11,
     WP_FOR_ROLE = 1 << 14,
 };
 
@@ -71,6 +73,11 @@ enum wp_option_id {
     WP_OPTION_REPLY_TO,
     WP_OPTION_PAGE,
     WP_OPTION_IDS,
+    WP_OPTION_MANNER,
+    WP_OPTION_ADD,
+    WP_OPTION_INSTEAD,
+    WP_OPTION_HAND_OVER,
+    WP_OPTION_FOR_ASKER,
 };
 
 struct wp_option {
@@ -80,7 +87,7 @@ struct wp_option {
     unsigned verbs;
 };
 
-#define WP_OPTIONS_MAX 32u
+#define WP_OPTIONS_MAX 40u
 
 /* The last one has option.name NULL. */
 extern const struct wp_option wp_options[];

@@ -64,7 +64,7 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
     assert "not a reply to a page" in cover("send", "ann", "on my way").stderr
     assert "page_key" not in arrived(ann, "@cem", "on my way")
     cover("send", "ben", "newer")
-    assert f"[Taken by you]  {page}\n         └ A lot\n" in cover("chats").stdout
+    assert f"[Taken by you, Not seen yet]  {page}\n         └ A lot\n" in cover("chats").stdout
     cover("role", "cardio", "take")
     assert f"wardpost forward {page} dee" in cover("role", "cardio", "give", "dee").stdout
     with window(ann, "%cardio") as screen:
@@ -73,7 +73,7 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
         screen.shows("A lot")
         screen.keys("C-q")
         screen.keys("Thanks")
-        screen.shows("to cem, ben reply> Thanks")
+        screen.shows("to cem, ben urgent reply> Thanks")
         screen.keys("Enter")
         assert arrived(cem, "@ann", "Thanks")["quote"]["text"] == "A lot"
 
@@ -134,7 +134,7 @@ def test_reply_finds_the_only_page_of_the_only_outsider(playground: Playground, 
 
 @pytest.mark.slow
 def test_the_verbs_act_on_pages_below_stat(playground: Playground, people: People) -> None:
-    ann, ben, _ = map(people, ("ann", "ben", "cem"))
+    ann, ben, cem = map(people, ("ann", "ben", "cem"))
     for words in ("role add cardio", "role eligible cardio ben cem", "role assign cardio ben --until 12h"):
         playground.ctl(*words.split())
     nurse, doctor = Person(ann.home).wardpost, Person(ben.home).wardpost
@@ -142,7 +142,7 @@ def test_the_verbs_act_on_pages_below_stat(playground: Playground, people: Peopl
     arrived(ben, "@ann", "bed 4")
     assert "[Taken by you]" in doctor("ack", taken).stdout
     doctor("decline", declined)
-    prints(ann, "[✗ No answer: call]", "status", declined)
+    prints(ann, "[ben can't take it: ask somebody else]", "status", declined)
     assert "[Done]" in doctor("done", done).stdout
     assert doctor("close", unread, check=None).returncode != 0
     nurse("close", closed)
@@ -151,7 +151,9 @@ def test_the_verbs_act_on_pages_below_stat(playground: Playground, people: Peopl
     nurse("send", "--reply-to", taken, "no hurry", "--lane", "routine")
     assert [arrived(ben, "@ann", text)["lane"] for text in ("worse", "no hurry")] == ["urgent", "routine"]
     listed = doctor("role", "cardio", "give", "cem").stdout
-    assert [page for page in pages if page in listed] == [taken, unread]
+    assert [page for page in pages if page in listed and page != unread] == [taken]
+    prints(cem, unread, "ack")
+    wait_until(lambda: unread not in doctor("done").stdout, 60, "that the page has left the former holder")
 
 
 def test_two_patients_have_a_screen_and_a_draft_each(people: People) -> None:
