@@ -149,6 +149,16 @@ static int opening_replay(struct wp_page *page, const struct wp_step *step)
     return fact_apply(page, WP_ACT_OPEN, step);
 }
 
+/* A forward's reader has no turn, so the RPC "decline" only ends the forward. */
+static int forward_end_replay(struct wp_page *page, const struct wp_step *step)
+{
+    const struct wp_page_part *part = wp_part_find(&page->status, step->name);
+    if (step->forward_end.reason != WP_FORWARD_DECLINED || !part || !wp_part_is_pending(part)) {
+        return WP_OK;
+    }
+    return fact_apply(page, WP_ACT_DECLINE, step);
+}
+
 static int taking_replay(struct wp_page *page, const struct wp_step *step)
 {
     const struct wp_page_part *part = wp_part_find(&page->status, step->name);
@@ -193,6 +203,8 @@ int wp_page_decision_replay(struct wp_page *page, const struct wp_step *step)
             return WP_OK;
         }
         return taking_replay(page, step);
+    case WP_STEP_FORWARD_ENDED:
+        return forward_end_replay(page, step);
     case WP_STEP_OVERDUE:
         return fact_apply(page, WP_ACT_OVERDUE, step);
     case WP_STEP_CLOSED:

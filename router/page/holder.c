@@ -19,8 +19,11 @@ int wp_page_holder_send(struct wp_page_run *run, const Wp__RoleEntry *holder, bo
         return wp_page_record(run, (struct wp_step){.kind = WP_STEP_HOLDER});
     }
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_HOLDER, .name = holder->address}));
-    const struct wp_page_call call = {
+    struct wp_page_call call = {
         .address = run->page->head.address, .named_ms = holder->named_ms, .as_notice = as_notice};
+    if (as_notice && !wp_page_open(run->page->state)) {
+        call.reason = WP_CALL_AFTER_END;
+    }
     return wp_page_send_people(run, WP_ON_ADD_PEOPLE, call, wp_page_people_one(holder->address));
 }
 
@@ -60,9 +63,9 @@ static int refusal_record(struct wp_page_run *run, const struct wp_page_event *e
                                    .round = event->turn.call.round, .refusal.error = refusal});
 }
 
-/* A page that somebody has opened has ended and gets no reviews, but its status may still ask a new holder.
+/* A page that has ended gets no reviews and waits for no resend, but its status may still ask a new holder.
  */
-static int opened_page_give(struct wp_page_run *run, const char *person)
+static int ended_page_give(struct wp_page_run *run, const char *person)
 {
     const struct wp_page_head *head = &run->page->head;
     bool has_device = wp_page_user_find(run, person).device != NULL;
@@ -87,9 +90,8 @@ int wp_page_on_message_turn(struct wp_page_run *run, const struct wp_page_event 
     if (refusal) {
         return refusal_record(run, event, refusal);
     }
-    if (event->turn.call.as_notice && page->head.rules->decides && !page->head.from_system &&
-        page->state == WP_PAGE_ROUTED) {
-        return opened_page_give(run, person);
+    if (event->turn.call.reason == WP_CALL_AFTER_END) {
+        return ended_page_give(run, person);
     }
     if (event->turn.call.as_notice) {
         return wp_page_party_add(run, person);

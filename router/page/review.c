@@ -174,7 +174,7 @@ int wp_page_on_notice_offered(struct wp_page_run *run, const struct wp_page_even
     uint8_t round = event->turn.call.round;
     if (event->turn.refusal) {
         const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, person);
-        if (!page->head.rules->reroutes || turn->standing == WP_STANDING_REFUSED) {
+        if (!page->head.rules->reroutes || !turn || turn->standing == WP_STANDING_REFUSED) {
             return WP_OK;
         }
         struct wp_step refused = {

@@ -52,6 +52,7 @@ enum wp_call_reason {
     WP_CALL_STRANDED,         /* The person in `missed` has not opened the page, and has no usable device. */
     WP_CALL_SENDER_CHECK,     /* Only to the sender, who is being warned. Nobody is told of this call. */
     WP_CALL_SENDER_GONE,      /* The sender has no usable device on which to read that warning. */
+    WP_CALL_AFTER_END,        /* The page has ended, and its status asks the role's new holder. */
     WP_CALL_REASONS
 };
 
