@@ -6,6 +6,8 @@
 #include <sys/param.h>
 
 #include "base/error.h"
+#include "router/page/decision.h"
+#include "tests/explore/moves_acts.h"
 #include "tests/explore/moves_people.h"
 #include "tests/explore/oracle.h"
 #include "tests/explore/pages.h"
@@ -353,10 +355,11 @@ static void operator_close(struct world *world, uint32_t subject)
     entry_apply(&(struct wp_page_event){.kind = WP_ON_CLOSE});
 }
 
-/* A shard gives changes of people only to its active pages. */
+/* A shard gives changes of people only to its active pages, and to those that may follow their role. */
 static void change_apply(const struct world *world, uint32_t shard, const struct wp_page_event *event)
 {
-    if (world->pages[shard] && wp_page_is_active(world->pages[shard])) {
+    const struct wp_page *page = world->pages[shard];
+    if (page && (wp_page_is_active(page) || wp_page_follow_end_ms(page))) {
         entry_apply(event);
     }
 }
@@ -482,6 +485,13 @@ const struct move moves[] = {
     {"a message is linked by", FOR_USERS, WITH_LINKS, false, link_where, link_write},
     {"its writer recalls message", FOR_LINKS, WITH_LINKS, false, link_recall_where, link_recall},
     {"the follow-ups are opened by", FOR_PEOPLE, WITH_LINKS, false, follow_ups_where, follow_ups_open},
+    {"an act opens it, by", FOR_USERS, WITH_ACTS, false, act_where, act_open},
+    {"an act takes it, by", FOR_USERS, WITH_ACTS, false, act_where, act_take},
+    {"an act declines it, by", FOR_USERS, WITH_ACTS, false, act_where, act_decline},
+    {"an act finishes it, by", FOR_USERS, WITH_ACTS, false, act_where, act_finish},
+    {"an act writes an Urgent text, by", FOR_USERS, WITH_ACTS, false, text_where, act_write},
+    {"an act forwards it to bob, by", FOR_USERS, WITH_ACTS, false, text_where, act_forward_to_bob},
+    {"an act forwards it to cal, by", FOR_USERS, WITH_ACTS, false, text_where, act_forward_to_cal},
     {0},
 };
 

@@ -31,7 +31,7 @@ struct oracle {
 };
 
 extern const struct oracle stat_oracle, urgent_oracle, opening_oracle, owner_oracle, forward_oracle,
-    link_oracle, climb_oracle;
+    link_oracle, climb_oracle, act_oracle;
 
 /* Calls this member of each of the scenario's oracles. */
 #define ORACLES_CALL(member, ...)                                                                            \

@@ -48,6 +48,10 @@ const struct scenario scenarios[] = {
     {"late-signals", {HEAD(6), NURSE, STAT}, {&stat_oracle, &forward_oracle, &link_oracle},
         WITH_FORWARDS | WITH_LINKS | WITH_DELAYS, .is_brief = true},
 
+    {"stat-acts", {HEAD(6), NURSE, STAT}, {&act_oracle}, .events = WITH_ACTS},
+    {"urgent-acts", {NURSE_URGENT}, {&act_oracle},
+        .events = WITH_ACTS | WITH_OPENING | WITH_ENDS | WITH_DELAYS},
+
     {"level-4-stat", {HEAD(4), NURSE, STAT}, {&stat_oracle}, USUAL | WITH_UPHEAVALS, .is_brief = true},
     {"level-4-lab-stat", {LAB_STAT(4)}, {&stat_oracle}, USUAL | WITH_CORRECTION, .is_brief = true},
     {"level-4-lab-urgent", {HEAD(4), LAB, URGENT}, {&urgent_oracle}, USUAL, .is_brief = true},

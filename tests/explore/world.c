@@ -8,6 +8,8 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "router/page/codec.h"
+#include "router/page/decision.h"
+#include "tests/explore/moves_acts.h"
 #include "tests/explore/oracle.h"
 #include "tests/explore/pages.h"
 
@@ -139,8 +141,9 @@ static struct wp_page_user view_user(void *context, const char *name)
         return (struct wp_page_user){WP_PAGE_USER_PERSON, .deactivated = true};
     }
     return (struct wp_page_user){WP_PAGE_USER_PERSON, .can_acknowledge = true, .has_prekey = true,
-        .reports_pages = !(scenario->older & BIT(person)), .has_older_device = true,
-        .device_has_prekey = true, .device = "phone", .device_created_ms = world->phone_ms[person]};
+        .reports_pages = !(scenario->older & BIT(person)),
+        .has_older_device = !(scenario->events & WITH_ACTS), .device_has_prekey = true, .device = "phone",
+        .device_created_ms = world->phone_ms[person]};
 }
 
 static int view_team(void *context, const char *name, struct wp_page_team *ret_team)
@@ -440,7 +443,9 @@ static void link_queue(const struct wp_page_event *event)
 {
     const Wp__RecordLink *message = event->message;
     const char *name = wp_page_people_names(&event->people.list)[0];
-    if (message->recalled) {
+    if (scenario->events & WITH_ACTS) {
+        act_copy_note(entry.world, event, person_named(name));
+    } else if (message->recalled) {
         link_oracle_recalled(entry.world, message->id.data[0], person_named(name));
     } else {
         link_oracle_queued(
@@ -519,14 +524,17 @@ static void effect_apply(const struct wp_page_effect *effect)
         link_queue(&effect->link.event);
         break;
     case WP_DO_LINK_WARN:
-        link_oracle_warned(entry.world, effect->link.number);
+        require(!wp_page_is_decided(entry.world->pages[HOME]), "a receipt repeats the status's warning");
+        if (!(scenario->events & WITH_ACTS)) {
+            link_oracle_warned(entry.world, effect->link.number);
+        }
         break;
     case WP_DO_INFORM:
         inform(effect);
         break;
     default:
         WP_ASSERT(effect->kind == WP_DO_COUNT || effect->kind == WP_DO_LINK_KEEP ||
-                  effect->kind == WP_DO_NOTICE_CLOSE);
+                  effect->kind == WP_DO_NOTICE_CLOSE || effect->kind == WP_DO_RECIPIENT);
         break;
     }
 }
@@ -723,9 +731,11 @@ void entry_end(void)
     const struct wp_page *page = entry.world->pages[entry.shard];
     if (page) {
         entry.world->has_text[entry.shard] &= wp_page_text_needed_ms(page) > entry.world->now_ms;
-        entry.world->page_hashes[entry.shard] = page_hash(page, scenario->events & WITH_LINKS, false);
+        entry.world->page_hashes[entry.shard] =
+            page_hash(page, scenario->events & WITH_LINKS, scenario->events & WITH_ACTS);
     }
-    if (page && page->is_home && !wp_page_open(page->state) && !entry.is_earlier) {
+    if (page && page->is_home && !wp_page_open(page->state) && !wp_page_follow_end_ms(page) &&
+        !entry.is_earlier) {
         memset(entry.world->link_parts, 0, sizeof entry.world->link_parts);
     }
 }

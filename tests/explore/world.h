@@ -164,6 +164,7 @@ enum events {
     WITH_FORWARDS = 1024,
     WITH_LINKS = 2048,
     WITH_DELAYS = 4096, /* Time passes while a signal is on its way. This multiplies the states the most. */
+    WITH_ACTS = 8192,   /* Without it, everybody has a client of release 0.5.0 or older. */
 };
 
 #define ORACLES_MAX 4U

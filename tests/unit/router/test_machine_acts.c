@@ -893,7 +893,7 @@ TEST(a_correction_reaches_a_forwards_reader_and_ends_the_status)
     assert_string_equal(lane_of("cem", URGENT), "page!");
     assert_string_equal(news("cem"), "REPLACED lab");
     ACT("cem", &result, WP_ACT_TAKE);
-    assert_int_equal(answer->verdict, VERDICT(HOMELESS));
+    assert_int_equal(answer->verdict, VERDICT(WITHDRAWN));
     pass(0);
     assert_false(wp_page_is_live(page_of(&result)));
 }
@@ -1083,7 +1083,7 @@ TEST(a_page_without_room_becomes_homeless)
     assert_int_equal(answer->status->n_texts, 2);
 }
 
-TEST(a_message_that_is_no_page_and_a_withdrawn_page_are_homeless)
+TEST(a_message_that_is_no_page_and_a_withdrawn_page_take_no_acts)
 {
     next.purpose = WP__PURPOSE__PURPOSE_OTHER;
     const struct sent other = page_send(&ann, "bob", URGENT), withdrawn = taken_page(URGENT);
@@ -1092,7 +1092,7 @@ TEST(a_message_that_is_no_page_and_a_withdrawn_page_are_homeless)
     WRITE("ann", &withdrawn, WP_MANNER_URGENT);
     sender_ask(WP_COMMAND_RECALL, &withdrawn);
     ACT("bob", &withdrawn, WP_ACT_DONE);
-    assert_int_equal(answer->verdict, VERDICT(HOMELESS));
+    assert_int_equal(answer->verdict, VERDICT(WITHDRAWN));
     catch_up();
     pass(URGENT_MS);
     assert_null(status_for("ann"));
@@ -1122,13 +1122,13 @@ TEST(a_page_with_an_open_part_is_kept_for_seven_days)
     fixture_restart(&f);
     const struct sent open = taken_page(URGENT), later = taken_page(URGENT), finished = taken_page(URGENT);
     ACT("bob", &finished, WP_ACT_DONE);
-    pass(2 * DAY_MS);
+    pass(UINT64_C(2) * DAY_MS);
     assert_null(wp_trace_newest(f.machine, finished.id));
     ACT("bob", &later, WP_ACT_DONE);
     assert_null(wp_trace_newest(f.machine, later.id));
-    pass(5 * DAY_MS - MINUTE_MS);
+    pass(UINT64_C(5) * DAY_MS - MINUTE_MS);
     assert_string_equal(parts_of(&open), "ann taken, bob taken");
-    pass(2 * MINUTE_MS);
+    pass(UINT64_C(2) * MINUTE_MS);
     assert_null(wp_trace_newest(f.machine, open.id));
     assert_int_equal(fixture_rows(&f, WP_KEY_ACT), 0);
 }
