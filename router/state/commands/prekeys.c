@@ -249,6 +249,7 @@ static int apply_prekeys_put(struct wp_machine *machine, const void *message, st
         WP_TRY(wp_statuses_owe(machine, mailbox, device));
     }
     if (!error && first) {
+        WP_TRY(wp_statuses_withhold(machine, mailbox, device));
         wp_bytes_release(&device->enrolled->secrets); /* The device has stored them. */
         WP_TRY(wp_lost_device_review(machine, mailbox));
         error = wp_mailbox_reroute(machine, mailbox, wp_mailbox_unreachable(mailbox));

@@ -111,6 +111,23 @@ int wp_statuses_owe(struct wp_machine *machine, struct wp_mailbox *mailbox, stru
     return wp_machine_emit(machine, WP_EVENT_MAILBOX_CHANGED, mailbox->number, 0);
 }
 
+int wp_statuses_withhold(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+{
+    if (!device->enrolled || !device->enrolled->prekey || device->enrolled->sends_acts) {
+        return WP_OK;
+    }
+    for (uint32_t lane = 0; lane < WP__LANE__STAT; lane++) {
+        for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
+            const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
+            if (wp_row_is_status(machine, row) &&
+                wp_cursor_owing(&device->cursors[lane], row->sequence) != WP_SETTLED) {
+                WP_TRY(wp_device_row_settle(machine, mailbox, device, lane, row->sequence));
+            }
+        }
+    }
+    return WP_OK;
+}
+
 static bool lane_is_replaying(const struct wp_lane *rows, const struct wp_cursor *cursor, uint64_t tail)
 {
     for (uint32_t i = 0; i < cursor->owed_count && cursor->owed[i].sequence <= tail; i++) {

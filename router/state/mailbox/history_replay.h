@@ -16,6 +16,9 @@ int wp_history_replay_begin(struct wp_machine *machine, struct wp_mailbox *mailb
 /* Gives a device the statuses of pages that were queued before it was enrolled. An older client would show
  * them as text, so this waits until the device's prekey says that it sends acts. */
 int wp_statuses_owe(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
+/* Keeps the queued statuses from the device if it is an older one. It can be owed any because it was locked,
+ * or had no prekey, when they were queued. */
+int wp_statuses_withhold(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device);
 
 /* Whether the device is still owed a row that it is being replayed. */
 bool wp_device_is_replaying(const struct wp_mailbox *mailbox, const struct wp_device *device);

@@ -17,6 +17,7 @@
 #include "router/page/presence.h"
 #include "router/state/directory/teams.h"
 #include "router/state/directory/users.h"
+#include "router/state/mailbox/history_replay.h"
 #include "router/state/paging/apply.h"
 #include "router/state/paging/notice.h"
 #include "router/state/paging/presence.h"
@@ -61,8 +62,11 @@ static int people_queue(struct wp_machine *machine, const struct wp_page_head *h
         }
         if (wp_paging_has_older_device(mailbox)) {
             *older = mailbox->user;
-        } else {
-            WP_TRY(wp_notice_status(machine, head, packed, person, mailbox));
+            continue;
+        }
+        WP_TRY(wp_notice_status(machine, head, packed, person, mailbox));
+        for (uint32_t k = 0; k < mailbox->device_count; k++) {
+            WP_TRY(wp_statuses_withhold(machine, mailbox, mailbox->devices[k]));
         }
     }
     return WP_OK;

@@ -1019,6 +1019,19 @@ TEST(an_older_device_gets_no_status_and_makes_the_page_homeless)
     assert_null(status_for("bob"));
 }
 
+TEST(an_older_device_that_was_locked_or_new_gets_no_status)
+{
+    const struct sent page = page_send(&ann, "old", STAT);
+    APPLY(lock, "old", "phone", true);
+    assert_int_equal(fixture_enrol_now(&f, "old", "tablet", 30)->error, WP_OK);
+    ACT("ann", &page, WP_ACT_DONE);
+    assert_string_equal(lane_of("old", ROUTINE), "status");
+    APPLY(lock, "old", "phone", false);
+    prekey_put("old", ONLY_REPORTS);
+    assert_string_equal(fixture_pending(&f, mailbox("old")->number, 1, ROUTINE), "");
+    assert_string_equal(fixture_pending(&f, mailbox("old")->number, 2, ROUTINE), "");
+}
+
 TEST(an_older_clients_opening_ends_the_following_of_a_role)
 {
     holder_set("old");
