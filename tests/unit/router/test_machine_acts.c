@@ -713,18 +713,24 @@ TEST(a_text_rings_open_parts_and_gives_its_writer_receipts)
     assert_string_equal(lane_of("bob", URGENT), "");
 }
 
-TEST(a_routine_text_wakes_somebody_who_is_off_duty)
+static bool is_woken_for_routine(const char *user)
+{
+    struct wp_push_backlog backlog;
+    assert_true(wp_machine_push_backlog(f.machine, mailbox(user)->number, 1, f.time_ms, &backlog));
+    return backlog.first[ROUTINE] != 0;
+}
+
+TEST(a_routine_forward_wakes_somebody_who_is_off_duty_and_a_routine_text_does_not)
 {
     const struct sent page = taken_page(ROUTINE);
-    struct wp_push_backlog backlog;
     APPLY(push_set, mailbox("ann")->number, 1, "https://push.example/");
+    APPLY(push_set, mailbox("cem")->number, 1, "https://push.example/");
     assert_int_equal(duty_off_until("ann", "", 0), WP_OK);
-    WRITE("bob", &page, WP_MANNER_QUIET);
-    assert_true(wp_machine_push_backlog(f.machine, mailbox("ann")->number, 1, f.time_ms, &backlog));
-    assert_int_equal(backlog.first[ROUTINE], 0);
+    assert_int_equal(duty_off_until("cem", "", 0), WP_OK);
     WRITE("bob", &page, WP_MANNER_NORMAL);
-    assert_true(wp_machine_push_backlog(f.machine, mailbox("ann")->number, 1, f.time_ms, &backlog));
-    assert_int_not_equal(backlog.first[ROUTINE], 0);
+    assert_false(is_woken_for_routine("ann"));
+    FORWARD("bob", &page, "cem");
+    assert_true(is_woken_for_routine("cem"));
 }
 
 TEST(a_text_that_cannot_be_queued_is_asked_for_or_refused)
