@@ -31,6 +31,7 @@ static uint32_t late_openers[SIM_PAGES_MAX];
 static struct climb {
     uint64_t owed_ms; /* When its sender was warned, although its address had a cover; 0: never. */
     uint32_t rounds;
+    bool is_untracked; /* It was forwarded to somebody whose phones report no Take. */
 } climbs[SIM_PAGES_MAX];
 
 void sim_openings_begin(void)
@@ -183,13 +184,13 @@ void sim_openings_warned(const struct sim_page *page, uint64_t now_ms)
 /* Whether somebody may have taken the page, or may have it on phones that cannot say so. */
 static bool may_be_taken(const struct sim_page *page)
 {
+    uint32_t holders = sim_screens_sight(page->id)->holders;
     for (int place = 0; place < SIM_WARD_USERS; place++) {
-        if (page->taken[place].order ||
-            (place != SIM_WARD_DISPLAY && sim_ward_was_silent(place, page->sent_us))) {
+        if (page->taken[place].order || (holders >> place & 1 && sim_ward_was_silent(place, page->sent_us))) {
             return true;
         }
     }
-    return false;
+    return climbs[page - sim_pages].is_untracked;
 }
 
 static void round_check(const struct sim_page *page, const struct wp_step *cover, uint64_t now_ms)
@@ -222,7 +223,11 @@ void sim_openings_step(const struct wp_machine *machine, const uint8_t *id, cons
     if (step->kind == WP_STEP_COVER) {
         round_check(page, step, now_ms);
     }
-    bool has_cover = !page->to_role && wp_machine_covers(machine, page->address)->standing.address[0];
+    if (step->kind == WP_STEP_FORWARD_ENDED && step->forward_end.reason == WP_FORWARD_UNTRACKED) {
+        climb->is_untracked = true;
+    }
+    bool has_cover =
+        !page->to_role && wp_cover_in_effect(wp_machine_covers(machine, page->address))->address[0];
     bool has_declined = false;
     for (int place = 0; place < SIM_WARD_USERS; place++) {
         has_declined = has_declined || page->declined[place].order; /* The chain may have ended early. */
@@ -284,7 +289,7 @@ const char *sim_openings_unfinished(void)
         const struct climb *climb = &climbs[page - sim_pages];
         bool is_untaken = page->climbs && !may_be_taken(page);
         if (is_untaken && climb->owed_ms) {
-            sim_count(&i46_climbs);
+            sim_tally(&i46_climbs, page->id);
         }
         if (is_untaken && climb->owed_ms && climb->rounds == 0) {
             return sim_text("page %td is not taken in time, and goes to no cover", page - sim_pages);

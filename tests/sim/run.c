@@ -204,6 +204,7 @@ static void phases(const struct sim_options *options, uint32_t users)
     sim_counters_tally(sim_stat_unfinished);
     sim_counters_tally(sim_stat_unanswered);
     sim_counters_tally(sim_unreached_unfinished);
+    sim_counters_tally(sim_openings_unfinished);
     sim_counters_tally(sim_recall_unfinished);
     sim_replicas_compare();
     sim_throttle_check();
