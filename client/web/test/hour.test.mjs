@@ -193,7 +193,9 @@ test("Done can be undone, and the next page does not join the finished one", asy
   await holder.tap("Done");
   await noor.status(GALE, "Done");
   await noor.shows(threads[GALE]);
-  assert.equal(await noor.field.count(), 0);
+  await noor.tap("Thanks");
+  threads[GALE].push("Thanks");
+  await noor.field.waitFor({ state: "detached" });
   await noor.audit();
   await noor.tap("New page");
   await noor.pageRow(HURD).getByText("Taken by Mira Holt").waitFor();
@@ -215,8 +217,9 @@ test("a hand-over offers exactly the unfinished pages, rings once besides its ST
     navigator.vibrate = (pattern) => ++window.rings[pattern.length > 4 ? "stat" : "other"];
   });
   await eventually(async () => assert.equal(await holder.page.title(), "(1) Wardpost", "she has read the chat"));
-  // Unopened, it would follow the role by itself.
+  // Without a Take, it would follow the role by itself.
   await holder.openPage(NEXT);
+  await holder.tap("Take");
   await eventually(async () => assert.equal(await holder.page.title(), "Wardpost"));
   await holder.toList();
   await holder.tap(`Hand over ${ROLE}`);

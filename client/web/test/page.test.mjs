@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 
-import { Phone } from "./phone.mjs";
+import { Phone, TAKE } from "./phone.mjs";
 import { eventually, ROOT, Ward } from "./ward.mjs";
 
 const ward = new Ward();
@@ -17,6 +17,65 @@ before(async () => {
 after(() => ward.stop());
 
 // Only CI runs the tests below.
+
+test("an answer is not seen yet until its asker opens it, and Thanks ends the page without a sound", async () => {
+  await ben.page.evaluate(() => {
+    window.rings = 0;
+    navigator.vibrate = () => ++window.rings;
+  });
+  await ann.find("Ben Okafor");
+  await ann.send("Bed 9: INR 4.8", "Urgent");
+  await ann.toList();
+  await ben.openPage("Bed 9");
+  await ben.send("Hold warfarin", undefined, TAKE);
+  await ben.tap("Done");
+  await ben.status("Bed 9", "Done (Not seen yet)");
+  await ben.lists(["Bed 9: INR 4.8"]);
+  await ann.openPage("Bed 9");
+  await ben.lists([]);
+  await ann.sees("Reopens this page for");
+  await ann.audit();
+  await ann.tap("Thanks");
+  await ann.lists([]);
+  await ben.openPage("Bed 9", { finished: true });
+  await ben.shows(["Bed 9: INR 4.8", "Hold warfarin", "Thanks"]);
+  assert.equal(await ben.page.evaluate(() => window.rings), 1);
+
+  // An order after Thanks opens the page again for its asker.
+  await ben.tap("Reply");
+  await ben.send("Repeat it tomorrow");
+  await ann.openPage("Bed 9");
+  await ann.tap("Thanks");
+  await ann.lists([]);
+  await ben.lists([]);
+});
+
+test("a page comes back without an alarm when its asker has gone, and Forward passes on her part", async () => {
+  const eve = await ward.terminal("eve");
+  await eve.wardpost("send", "ben", "Bed 8: glucose 19", "--lane", "urgent");
+  await ben.openPage("Bed 8");
+  await ben.tap("Take");
+  await eve.wardpost("duty", "off");
+  await ben.send("Insulin 4 units");
+  await ben.tap("Done");
+  await ben.button("Undo").waitFor();
+  await ben.button("Undo").waitFor({ state: "detached" });
+  await ben.status("Bed 8", "eve has gone: choose somebody");
+  await ben.audit();
+  await ben.toList();
+  assert.equal(await ben.page.locator(".banner.overdue").count(), 0);
+  await ben.openPage("Bed 8");
+  await ben.tap("Forward");
+  await ben.page.getByRole("searchbox").fill("Ann");
+  await ben.page.getByRole("dialog").getByText("Nurse").click();
+  await ben.choose("Let Ann Öberg take over from whoever paged me");
+  await ann.openPage("Bed 8");
+  await ann.sees("Insulin 4 units");
+  await ann.tap("Take");
+  await ann.tap("Thanks");
+  await ann.lists([]);
+  await ben.lists([]);
+});
 
 test("a follow-up during the wait for Undo keeps the page open, and locking ends the wait", async () => {
   await ann.find("Ben Okafor");
@@ -69,7 +128,7 @@ test("after Can't the sender is told to call, and Send as STAT carries text and 
   await ann.field.fill("About the rota");
   await ben.openPage("Bed 2");
   await ben.tap("Can't");
-  await ann.page.locator(".banner.overdue").getByText("No answer: call").click();
+  await ann.page.locator(".banner.overdue").getByText("Ben Okafor can't take it: ask somebody else").click();
   await ann.tap("Send as STAT");
   await ann.page.getByText("As before").click();
   await ann.page.locator("dialog textarea:focus").waitFor();
@@ -91,7 +150,7 @@ test("after Can't the sender is told to call, and Send as STAT carries text and 
   await ben.toList();
   await ben.tap("Lock");
   await ann.status("Now wheezing", "Done");
-  await ann.openPage("No answer");
+  await ann.openPage("ask somebody else");
   await ann.menu("End this page");
   await ann.status("Bed 2", "Closed, not taken");
   await ann.lists([]);
@@ -150,12 +209,12 @@ test("a message that was written earlier stands above later ones, and is found w
   await eventually(async () => assert.equal((await cy.history("ann")).find(({ text }) => text === "written first").state, "read"));
 });
 
-test("an unopened page warns its sender, and a follow-up on a screen that nobody touches stays unread", async () => {
+test("a page that is not taken warns its sender, and a follow-up on a screen that nobody touches stays unread", async () => {
   await ward.ctl("policy", "set", "urgent_deadline_s", "3");
   await ben.unlock();
   await ann.find("Ben Okafor");
   await ann.send("Bed 7: pale", "Urgent");
-  await ann.status("Bed 7", "Ben Okafor has not opened it");
+  await ann.status("Bed 7", "No answer: call (waiting for Ben Okafor)");
   await ann.audit();
   await ben.openPage("Bed 7");
   await ben.tap("Take");
@@ -169,6 +228,9 @@ test("an unopened page warns its sender, and a follow-up on a screen that nobody
   // The page's timers run in order, so the app has looked at the screen several times by then.
   await ben.page.evaluate(() => new Promise((resolve) => setTimeout(resolve, 1500)));
   await ann.status("BP now 70", "Delivered");
+  await ann.status("Bed 7", "Taken by Ben Okafor (Not seen by Ben Okafor: call)");
+  await ann.toList();
+  await ann.page.locator(".banner.overdue").getByText("Not seen by Ben Okafor: call").click();
   await ben.page.keyboard.press("Shift");
   await ann.status("BP now 70", "Read");
   await ward.ctl("policy", "set", "urgent_deadline_s", "600");

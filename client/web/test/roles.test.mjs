@@ -225,19 +225,24 @@ test("a page that was forwarded to the role shows its follow-up, and is not left
   const { id } = await eventually(
     async () => (await sam.history("omar")).find(({ text }) => text === "Bed 6: chest pain") ?? assert.fail(),
   );
-  await sam.wardpost("forward", id, "%cardio");
+  await eventually(() => omar.wardpost("forward", id, "%cardio"));
   await sam.wardpost("send", "--reply-to", id, "Moved to bed 9");
   await priya.openPage("Bed 6");
   await priya.tap("Take");
   await priya.send("On my way");
+  await sam.wardpost("send", "%cardio", "Bed 7: fluids");
+  await priya.openPage("Bed 7");
+  await eventually(async () => assert.equal((await sam.history("%cardio")).at(-1).state, "read"));
   await priya.toList();
   await priya.pageRow("Bed 6").filter({ hasNotText: "unread" }).getByText("Moved to bed 9").waitFor();
   await priya.tap(`Hand over ${ROLE}`);
   await priya.page.getByRole("checkbox", { name: "Bed 6", checked: false }).waitFor();
   await priya.sees("You keep 1 unticked page.");
+  await priya.sees("Goes with the role:Bed 7");
   await priya.audit();
   await priya.tap("Hand over to Omar Haddad");
   await roleBar("You still have 1 other unfinished page.");
+  await eventually(async () => assert.ok((await omar.texts("sam")).includes("Bed 7: fluids")));
   await priya.audit();
   await priya.tap("Choose pages to forward");
   await priya.page.getByRole("checkbox", { name: "Bed 6" }).check();
