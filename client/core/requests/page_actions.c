@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "client/core/history/messages.h"
 #include "client/core/outbox/act_queue.h"
+#include "client/core/pages/home.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
 #include "client/core/pages/tracking.h"
@@ -170,9 +171,8 @@ static bool has_unread_follow_up(struct wp_core *core, const Wp__HomeMessage *pa
 }
 
 /* Whether the other side has written something that this user has to read first. A placeholder that the user
- * has opened counts as its text, because nothing else may ever come. With `skips_reading`, so does every
- * text that is on this device. */
-static bool has_unread_text(struct wp_core *core, struct page *page, bool skips_reading)
+ * has opened counts as its text, because nothing else may ever come. */
+static bool has_unread_text(struct wp_core *core, struct page *page)
 {
     struct wp_page_status_buffer buffer;
     struct wp_thread thread;
@@ -195,7 +195,7 @@ static bool has_unread_text(struct wp_core *core, struct page *page, bool skips_
         if (index >= buffer.status.text_count || buffer.texts[index].is_seen) {
             continue;
         }
-        if (!wp_row_is_unread(&row) || skips_reading) {
+        if (!wp_row_is_unread(&row)) {
             wp_act_text_seen(core, page->message, wp_slice(id, sizeof id));
         } else if (buffer.texts[index].side == WP_SIDE_ASKER && page->work.home.part.side != WP_SIDE_ASKER) {
             found = true;
@@ -242,7 +242,7 @@ static int finish_begin(
     if (version && (uint64_t)json_integer_value(version) != work->version) {
         return WP_REFUSE(request, WP_E_EXISTS, "the page has changed, so it is not finished; read it again");
     }
-    if (work->can_finish && !work->is_withdrawn && has_unread_text(core, page, false)) {
+    if (work->can_finish && !work->is_withdrawn && has_unread_text(core, page)) {
         return WP_REFUSE(
             request, WP_E_EXISTS, "the page has an unread follow-up, so it is not finished; read that first");
     }
@@ -278,7 +278,7 @@ static int thank_begin(struct wp_core *core, struct wp_request *request, struct 
         return WP_REFUSE(
             request, WP_E_INVALID, "only somebody who waits for the answer to a page can thank for it");
     }
-    (void)has_unread_text(core, page, false);
+    (void)has_unread_text(core, page);
     *ret_send = json_pack("{s:I, s:s, s:s, s:s}", "page", (json_int_t)page->row.key, "answer", "thank",
         "manner", "quiet", "text", "Thanks");
     return *ret_send ? WP_OK : WP_E_NOMEM;
@@ -308,8 +308,11 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
         return WP_REFUSE(request, WP_E_INVALID,
             "only a page that you took, or that was forwarded to you, can be marked done");
     }
-    if (asks(request, "done") && stat->assigned && !work->is_forwarding) {
-        (void)has_unread_text(core, &page, true); /* Released programs finish a page without reading it. */
+    if (asks(request, "done") && stat->assigned && page.has_home && has_unread_text(core, &page)) {
+        /* Released programs finish a page without reading it, and its sender is still warned. Only letters
+         * can say that. */
+        wp_home_leave(core, page.row.key, page.message, true);
+        wp_row_save(core, WP_TABLE_MESSAGES, &page.row, &page.message->base, wp_slice(NULL, 0));
     }
     if (asks(request, "hide") && work->is_open) {
         if (!work->can_hide) {
