@@ -212,7 +212,12 @@ static const char *ring_check(const struct wp_page_act *act, const struct wp_pag
 {
     for (size_t i = 0; i < PEOPLE; i++) {
         const struct wp_page_part *part = wp_part_of(after, people[i]);
-        if (part && wp_part_is_open(part) && wp_text_rings(after, people[i]) == (people[i] == act->person)) {
+        if (!part || !wp_part_is_open(part)) {
+            continue;
+        }
+        bool is_routine = after->lane == WP__LANE__ROUTINE && act->manner != WP_MANNER_URGENT;
+        bool is_left_alone = people[i] == act->person || (part->has_gone && is_routine);
+        if (wp_text_rings(after, people[i]) == is_left_alone) {
             return "a text does not ring everybody else with an open part";
         }
     }

@@ -24,6 +24,7 @@ __typeof__(wp_machine_push) __wrap_wp_machine_push;
 __typeof__(wp_machine_push_backlog) __wrap_wp_machine_push_backlog;
 __typeof__(wp_machine_mailbox_user) __wrap_wp_machine_mailbox_user;
 __typeof__(wp_machine_unacknowledged_each) __wrap_wp_machine_unacknowledged_each;
+__typeof__(wp_machine_untaken_each) __wrap_wp_machine_untaken_each;
 
 /* The fakes ignore most of their arguments. NOLINTBEGIN(misc-unused-parameters) */
 #pragma GCC diagnostic ignored "-Wunused-parameter"
@@ -81,6 +82,11 @@ bool __wrap_wp_machine_push_backlog(const struct wp_machine *machine, uint64_t m
 const char *__wrap_wp_machine_mailbox_user(const struct wp_machine *machine, uint64_t mailbox)
 {
     return NULL;
+}
+
+void __wrap_wp_machine_untaken_each(const struct wp_machine *machine, uint64_t since_ms,
+    void (*each)(void *context, uint64_t mailbox, uint64_t asked_ms), void *context)
+{
 }
 
 void __wrap_wp_machine_unacknowledged_each(const struct wp_machine *machine, uint64_t since_ms,
