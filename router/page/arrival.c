@@ -12,6 +12,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/decision.h"
 #include "router/page/outcome.h"
 
 static int routed_announce(struct wp_page_run *run)

@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "base/buffer.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/load_test.h"
@@ -221,6 +222,14 @@ int wp_page_decision_replay(struct wp_page *page, const struct wp_step *step)
     default:
         return WP_OK;
     }
+}
+
+bool wp_page_is_attended(const struct wp_page *page)
+{
+    if (!page->head.climbs || WP_BUG_IS(OPENING_STOPS_CLIMB)) {
+        return page->list.is_opened;
+    }
+    return wp_page_has(page, WP_STEP_OWNER) || (page->list.has_older_reader && page->list.is_opened);
 }
 
 bool wp_page_has_open_part(const struct wp_page *page)

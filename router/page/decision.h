@@ -22,6 +22,8 @@ static inline bool wp_page_is_decided(const struct wp_page *page)
     return page->status.number > 0 && !page->status.is_homeless && page->state != WP_PAGE_RECALLED;
 }
 
+/* At the home: whether a page that awaits opening has been opened or, if it climbs, taken. */
+bool wp_page_is_attended(const struct wp_page *page);
 /* Whether the page is decided, and somebody has an open part that the home will see end. */
 bool wp_page_has_open_part(const struct wp_page *page);
 /* Whether the status says when the page goes to a new holder. It does for a person's page below STAT. */

@@ -9,6 +9,7 @@
 #include <xxhash.h>
 
 #include "proto/address.h"
+#include "router/page/decision.h"
 
 /* The lower bits of a version stand for the people. With a new holder, the others are the number of links. */
 #define VERSION_PEOPLE_BITS 25U

@@ -335,14 +335,6 @@ bool wp_page_is_active(const struct wp_page *page)
     return has_party && wp_page_needs_taker(page);
 }
 
-bool wp_page_is_attended(const struct wp_page *page)
-{
-    if (!page->head.climbs || WP_BUG_IS(OPENING_STOPS_CLIMB)) {
-        return page->list.is_opened;
-    }
-    return wp_page_has(page, WP_STEP_OWNER) || (page->list.has_older_reader && page->list.is_opened);
-}
-
 uint64_t wp_page_forward_due_ms(const struct wp_page *page, const struct wp_forward *forward)
 {
     if (!forward->is_owed || !page->is_home) {

@@ -281,8 +281,6 @@ static inline bool wp_page_is_pinned(const struct wp_page *page)
 bool wp_page_needs_taker(const struct wp_page *page);
 /* Whether the page is open, and this shard has started the page or has a party. */
 bool wp_page_is_active(const struct wp_page *page);
-/* At the home: whether a page that awaits opening has been opened or, if it climbs, taken. */
-bool wp_page_is_attended(const struct wp_page *page);
 /* Whether the page is active, or something is owed after its end. Only such a page needs events of time. */
 bool wp_page_is_live(const struct wp_page *page);
 /* Returns how long a round lasts if nobody answers, or 0 without a deadline. Only the home knows. */

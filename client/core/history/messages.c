@@ -9,12 +9,13 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "base/try.h"
+#include "client/core/history/page_source.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/fold.h"
 #include "client/core/people/groups.h"
-#include "client/core/history/corrections.h"
 #include "client/core/history/lists.h"
 #include "client/core/people/names.h"
 #include "client/core/history/order.h"
@@ -607,6 +608,41 @@ static json_t *quote_json(struct wp_core *core, const Wp__Reference *quote)
     return out;
 }
 
+static json_t *pointer_json(ProtobufCBinaryData id, int64_t key)
+{
+    char text[WP_UUID_TEXT_SIZE];
+    wp_uuid_format(id.data, text);
+    json_t *out = json_pack("{s:s}", "id", text);
+    if (key != 0) {
+        json_object_set_new(out, "key", json_integer(key));
+    }
+    return out;
+}
+
+/* `out` has its status already. */
+static void corrections_json_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *out)
+{
+    struct wp_row row;
+    Wp__HomeMessage *other;
+    if (core->policy.is_level_6 && !wp_correction_obstacle(message)) {
+        json_object_set_new(out, "correctable", json_true());
+    }
+    const struct wp_arena outer = wp_scope_begin(core);
+    if (message->corrects && wp_reference_find(core, message->corrects, &row, &other) == WP_OK) {
+        json_object_set_new(out, "corrects", pointer_json(other->id, row.key));
+    } else if (message->corrects) {
+        json_object_set_new(out, "corrects", pointer_json(message->corrects->id, 0));
+    }
+    json_t *status = json_object_get(out, "status");
+    if (message->corrected_by != 0 && wp_message_get(core, message->corrected_by, &row, &other) == WP_OK) {
+        json_object_set_new(out, "corrected_by", pointer_json(other->id, row.key));
+    } else if (!message->mine && message->sealing == WP__SEALING__DEVICE &&
+               wp_json_is(status, "code", "corrected")) {
+        json_object_set_new(status, "note", json_sprintf("call %s", wp_display_name(core, message->from)));
+    }
+    wp_scope_end(core, outer);
+}
+
 json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
     static const char *const lanes[] = {"routine", "urgent", "stat"}, *const sealings[] = {
@@ -711,7 +747,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     wp_reactions_json_add(core, row, message, out);
     json_object_set_new(out, "order", json_integer((json_int_t)wp_message_order(message)));
     wp_status_json_add(core, row, message, out);
-    wp_corrections_json_add(core, message, out);
+    corrections_json_add(core, message, out);
     return out;
 }
 

@@ -12,9 +12,5 @@ void wp_quotation_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, W
 /* The whole text of a message, after who wrote it and to whom. It does not use the store. */
 struct wp_slice wp_forward_text(
     struct wp_core *core, const Wp__HomeMessage *message, const char *address, struct wp_slice text);
-/* Whether the message is a person's chat that a new page can quote. A system's message is forwarded as it is,
- * so that its corrections follow it, and so is an unproven one, so that it keeps its caution. */
-bool wp_chat_forwards_as_page(
-    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message);
 
 #endif

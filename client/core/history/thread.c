@@ -8,6 +8,7 @@
 #include "client/core/history/former_readers.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/proof.h"
 #include "client/core/status/stat_status.h"

@@ -12,6 +12,7 @@
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
 #include "client/core/pages/tracking.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"

@@ -20,6 +20,7 @@
 #include "client/core/outbox/outbox.h"
 #include "client/core/pages/placeholder.h"
 #include "client/core/status/assignment.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/recall_status.h"
 #include "client/core/pages/stat.h"
 #include "client/core/status/stat_status.h"

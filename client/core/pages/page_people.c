@@ -12,6 +12,7 @@
 #include "client/core/keys/contacts.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/role_status.h"

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "client/core/history/lists.h"
 #include "client/core/history/messages.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/thread_status.h"
 #include "proto/group_id.h"

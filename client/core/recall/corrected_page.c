@@ -17,6 +17,7 @@
 #include "client/core/pages/tracking.h"
 #include "client/core/recall/recall.h"
 #include "client/core/status/assignment.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"

@@ -29,6 +29,7 @@
 #include "client/core/pages/stat.h"
 #include "client/core/recall/recall_outcome.h"
 #include "client/core/state/effects.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/recall_status.h"
 #include "client/core/status/stat_status.h"

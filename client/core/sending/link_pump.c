@@ -25,6 +25,7 @@
 #include "client/core/pages/warnings.h"
 #include "client/core/sending/link_seal.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "proto/address.h"

@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "client/core/status/home_status.h"
-#include "client/core/status/homeless/event_log.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 
@@ -29,14 +27,6 @@ bool wp_message_is_page(const Wp__HomeMessage *message)
 static bool is_same(const char *a, const char *b)
 {
     return a && b && strcmp(a, b) == 0;
-}
-
-void wp_assignment_get(
-    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment)
-{
-    if (!wp_home_assignment_get(core, page, ret_assignment)) {
-        wp_events_replay(core, page, ret_assignment);
-    }
 }
 
 enum wp_assignee_state wp_assignment_state(const struct wp_assignment *assignment, const char *person)

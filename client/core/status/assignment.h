@@ -51,8 +51,6 @@ static inline bool wp_assignee_has_part(const struct wp_assignee *assignee)
 /* Whether the message asks somebody to act (docs/developer/threads.md). */
 bool wp_message_is_page(const Wp__HomeMessage *message);
 
-void wp_assignment_get(
-    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment);
 enum wp_assignee_state wp_assignment_state(const struct wp_assignment *assignment, const char *person);
 /* A person in this state who is not only added, or NULL. It prefers this user, and anybody who has not
  * forwarded the page. */

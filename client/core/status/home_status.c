@@ -161,7 +161,7 @@ static bool has_confirmed_withdrawal(const Wp__HomeMessage *page)
     return false;
 }
 
-bool wp_home_assignment_get(
+static bool assignment_from_status(
     const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment)
 {
     struct wp_page_status_buffer buffer;
@@ -184,6 +184,14 @@ bool wp_home_assignment_get(
         }
     }
     return true;
+}
+
+void wp_assignment_get(
+    const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment)
+{
+    if (!assignment_from_status(core, page, ret_assignment)) {
+        wp_events_replay(core, page, ret_assignment);
+    }
 }
 
 /* The key of the sender's follow-up with this tag, or 0. */

@@ -25,8 +25,8 @@ enum wp_side wp_page_side(const struct wp_core *core, const Wp__HomeMessage *pag
 /* Returns false if the page has no status. The result borrows from the page. */
 bool wp_home_status_get(
     const struct wp_core *core, const Wp__HomeMessage *page, struct wp_page_status_buffer *ret_buffer);
-/* Returns false if the page has no status. */
-bool wp_home_assignment_get(
+/* From the page's status or, without one, from its log of events. */
+void wp_assignment_get(
     const struct wp_core *core, const Wp__HomeMessage *page, struct wp_assignment *ret_assignment);
 /* As wp_homeless_work_get, and sets `home`. Returns false if the page has no status. */
 bool wp_home_work_get(
