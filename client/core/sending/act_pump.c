@@ -24,6 +24,7 @@
 #include "client/core/pages/page_people.h"
 #include "client/core/sending/act_text.h"
 #include "client/core/sending/enclosures.h"
+#include "client/core/sending/held_parts.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
@@ -195,6 +196,16 @@ static bool needs_letters(struct wp_core *core, const struct wp_link_text *link)
     return found;
 }
 
+static bool asks_for_keys(const struct wp_core *core)
+{
+    for (unsigned i = 0; i < WP_QUESTIONS_MAX; i++) {
+        if (core->questions[i].number != 0 && strcmp(core->questions[i].method, "devices") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool enclose(struct wp_core *core, struct attempt *attempt, const char *newcomer)
 {
     struct wp_link_text *link = &attempt->link;
@@ -202,6 +213,9 @@ static bool enclose(struct wp_core *core, struct attempt *attempt, const char *n
     if (core->now_ms < until_ms && !wp_enclosures_are_complete(core, link)) {
         wp_link_wake_at(core, until_ms);
         return false;
+    }
+    if (!wp_held_parts_reach(core, newcomer) && asks_for_keys(core)) {
+        return false; /* A weak signal must not cost the page its home. */
     }
     attempt->ask.newcomer = wp_lend_text(newcomer);
     if (wp_enclosures_make(core, link, attempt->queued, &attempt->ask)) {
