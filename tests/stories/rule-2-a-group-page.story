@@ -1,0 +1,21 @@
+# A group's urgent page has a status too. Everybody sees who has taken it, and an Urgent text has its deadline.
+staff ana joy kim
+ana starts the group Ward7 with joy, kim
+  | joy's phone rings: "New message"
+  | kim's phone rings: "New message"
+
+13:00 ana pages Ward7 urgent "Bed 2 is on the floor" as lift
+  | joy's phone rings: "Urgent message"
+  | kim's phone rings: "Urgent message"
+joy takes lift
+13:01 ana writes on lift "He is bleeding"
+  | joy's phone rings: "Urgent message"
+  | kim's phone rings: "Urgent message"
+kim opens lift
+  | kim: [lift] urgent from ana for Ward7: "Bed 2 is on the floor" | Taken by Joy
+  | kim:   urgent from ana: "He is bleeding"
+  | kim:   buttons: take
+  | ana's phone rings: "Urgent message"
+13:12 ana looks
+  | ana: [lift] urgent to Ward7: "Bed 2 is on the floor" | Taken by Joy (Not seen by Joy: call) | banner: call
+  | ana:   urgent from you: "He is bleeding" | Delivered (1 of 2)
