@@ -140,6 +140,7 @@ struct wp_page_event {
             const char *by, *to;
             bool undone;
             uint64_t brought; /* A bit for each link that the forwarder has passed on. */
+            bool is_correction;
         } forward;
         struct {
             const char *person;

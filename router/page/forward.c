@@ -97,6 +97,19 @@ static int forward_add(struct wp_page_run *run, const char *reader, const char *
     return wp_page_links_send(run, reader, brought);
 }
 
+/* The reader of a corrected page is asked beside the new page's addressee, so the page keeps its home. */
+static int corrected_reader_add(struct wp_page_run *run, const char *reader)
+{
+    const struct wp_page *page = run->page;
+    if (wp_page_is_listed(page, run->world, wp_page_list_find(&page->list, reader))) {
+        return WP_OK;
+    }
+    WP_TRY(wp_page_record(
+        run, (struct wp_step){WP_STEP_LISTED, .name = reader, .listed.reason = WP_LISTED_GIVEN}));
+    WP_TRY(reader_register(run, reader, page->head.sender, false));
+    return wp_page_links_send(run, reader, 0);
+}
+
 static bool may_forward(const struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
@@ -122,6 +135,10 @@ int wp_page_on_forward(struct wp_page_run *run, const struct wp_page_event *even
     }
     if (event->forward.undone) {
         return step_send(run, page->head.address, end_step(reader, forwarder, WP_FORWARD_UNDONE));
+    }
+    if (page->is_home && event->forward.is_correction && wp_page_is_decided(page) &&
+        wp_page_is_sender(page, forwarder)) {
+        return corrected_reader_add(run, reader);
     }
     if (page->is_home) {
         return forward_add(run, reader, forwarder, event->forward.brought);

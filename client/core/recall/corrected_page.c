@@ -46,8 +46,8 @@ static bool may_act(const struct wp_row *row, const Wp__HomeMessage *old,
     return !wp_message_had(old, person) || wp_outcome_of(row, old, person) == WP__HOME_STATE__HOME_READ;
 }
 
-/* The cluster hears of each copy as of a forward. It then counts that person's Take, gives them the replies,
- * and tells them of a further correction. */
+/* The cluster hears of each copy, and asks that person as it does a cover. It then counts that person's Take,
+ * gives them the replies, and tells them of a further correction. */
 static void readers_serve(
     struct wp_core *core, const struct wp_thread *correction, const struct wp_row *row, Wp__HomeMessage *old)
 {
@@ -71,6 +71,7 @@ static void readers_serve(
         wp_copies_queue(core, &order, correction);
         Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
         ask.person = people.names[i];
+        ask.is_correction = true;
         wp_track_forward(core, correction->page, ask);
     }
 }

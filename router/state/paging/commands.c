@@ -116,7 +116,8 @@ static int apply_forward(struct wp_machine *machine, const void *message, struct
         return WP_OK;
     }
     result->error = WP_E_NOT_FOUND;
-    struct wp_page_event event = {WP_ON_FORWARD, .forward = {command->user, ask->person, ask->undone, 0}};
+    struct wp_page_event event = {
+        WP_ON_FORWARD, .forward = {command->user, ask->person, ask->undone, 0, ask->is_correction}};
     for (struct wp_trace *trace = wp_trace_newest(machine, ask->id.data); trace; trace = trace->same_id) {
         if (strcmp(trace->page.head.sender, ask->sender) == 0) {
             event.forward.brought = wp_link_bits(trace, ask->brought, ask->n_brought);
