@@ -382,7 +382,9 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
             wp_skip_marks_send(core, message.from, &message.id, 1);
         }
     }
-    if (wp_message_is_quiet(&message, core->identity.user) && message.thread->is_automatic) {
+    /* A quiet Thanks or forward needs no reading, even if it has overtaken its page. */
+    if (message.thread && message.thread->is_quiet && message.thread->is_automatic &&
+        !wp_message_introduces(&message, core->identity.user)) {
         state = WP__HOME_STATE__HOME_SEEN;
     }
     bool is_new = wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK;
