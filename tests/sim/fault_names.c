@@ -43,7 +43,7 @@ static const struct fault_name names[] = {
     {"rings", SIM_FAULT_RINGS, "two bridges ring people about their STAT messages (from level 4)"},
     {"history", SIM_FAULT_HISTORY, "a person has history and shift devices (from level 5)"},
     {"phones", SIM_FAULT_PHONES,
-        "real phones play a ward's day, in place of every other scenario (from level 5)"},
+        "real phones play a ward's day, in place of every other scenario (from level 6)"},
 };
 
 #define NAME_COUNT (sizeof names / sizeof names[0])

@@ -390,7 +390,7 @@ static void row_check(const struct row *row)
         }
         return;
     }
-    if (message->to_group) {
+    if (message->to_group || (message->page && message->page->to_group)) {
         return;
     }
     row_count(row, message);

@@ -4,18 +4,18 @@ cover of omar is dee
 
 02:00:00 ann pages omar stat "Bleeding in bed 4" as bleeding
   | omar's phone rings: "STAT message"
-ann will lose the signal after the next message to omar
+ann will lose the signal after the next act
 ann writes on bleeding "I meant 14"
   | omar's phone rings: "STAT message"
-  | ann's phone rings: "STAT not acknowledged"
   | dee's phone rings: "STAT message"
   | omar's phone rings: "STAT message", 4 times
 02:02:15 dee, ann look
   | dee: [bleeding] STAT from ann as cover for @omar: "Bleeding in bed 4" | Waiting for you | 2 unread | banner: answer
   | dee:   urgent from ann: "I meant 14"
-  | ann: [bleeding] STAT to omar: "Bleeding in bed 4" | No answer: call (waiting for Dee) | banner: call
-  | ann:   urgent from you: "I meant 14" | Sent
+  | ann: [bleeding] STAT to omar: "Bleeding in bed 4" | Waiting for Omar
+  | ann:   urgent from you: "I meant 14" | Sending
 ann has a signal again
+  | ann's phone rings: "STAT not acknowledged"
 ann, dee look
   | ann: [bleeding] STAT to omar: "Bleeding in bed 4" | No answer: call (waiting for Dee) | banner: call
   | ann:   urgent from you: "I meant 14" | Sent

@@ -1,9 +1,12 @@
-# A doctor loses the signal while he forwards a page. Its reader finishes it before the forward's note arrives.
+# A doctor loses the signal as soon as his forward has left. Its reader finishes the page before he has the reply.
 staff ana omar ben
 
 10:00 ana pages omar urgent "Bed 5: fever" as fever
   | omar's phone rings: "Urgent message"
-omar will lose the signal after the next message to ben
+omar opens fever
+  | omar: [fever] urgent from ana: "Bed 5: fever" | Waiting for you
+  | omar:   buttons: take cant forward finish
+omar will lose the signal after the next act
 omar forwards fever to ben "Yours"
   | ana's phone rings: "New message"
   | ben's phone rings: "Urgent message"

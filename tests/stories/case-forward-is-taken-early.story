@@ -1,10 +1,13 @@
-# A doctor loses the signal while he forwards a page. Its reader takes it before the cluster has heard of the forward.
+# A doctor loses the signal as soon as his forward has left. Its reader takes the page, and nobody is warned.
 policy urgent_climbs is off
 staff ana omar ben
 
 10:00 ana pages omar urgent "Bed 5: fever" as fever
   | omar's phone rings: "Urgent message"
-omar will lose the signal after the next message to ben
+omar opens fever
+  | omar: [fever] urgent from ana: "Bed 5: fever" | Waiting for you
+  | omar:   buttons: take cant forward finish
+omar will lose the signal after the next act
 omar forwards fever to ben "Yours"
   | ana's phone rings: "New message"
   | ben's phone rings: "Urgent message"

@@ -18,6 +18,7 @@
 #include "tests/sim/phones/transcript.h"
 #include "tests/sim/phones/use.h"
 #include "tests/sim/phones/verdict.h"
+#include "tests/sim/phones/views.h"
 #include "tests/sim/world.h"
 
 #define PEOPLE 5U
@@ -29,7 +30,7 @@
         SIM_FAULT_SLOW | SIM_FAULT_TRANSFER)
 
 static const char *const people[PEOPLE] = {"ana", "nina", "omar", "priya", "tom"};
-static const char *const lanes[] = {"", " urgent", " urgent", " urgent", " stat", " stat"};
+static const char *const lanes[] = {"", "", " urgent", " urgent", " urgent", " stat", " stat"};
 
 static struct {
     bool is_calm, has_shifts;
@@ -89,7 +90,11 @@ static void page_send(const char *user)
 {
     const char *address = any_address(user);
     unsigned number = ++day.post_count;
-    play("%s pages %s%s \"Page %u\" as p%u", user, address, any_lane(), number, number);
+    const char *lane = any_lane();
+    if (!lane[0] && strcmp(address, "ward") != 0 && sim_chance(800)) {
+        lane = " routinely";
+    }
+    play("%s pages %s%s \"Page %u\" as p%u", user, address, lane, number, number);
     day.focus = sim_post_labelled(sim_text("p%u", number));
 }
 
@@ -157,28 +162,36 @@ static json_t *listed_page(struct sim_phone *phone)
     return post && post->page == post && post->id[0] ? json_incref(page) : NULL;
 }
 
-/* A system cannot read a reply, so its page is only opened. */
+/* A system cannot read a reply, so its page is only opened until somebody has forwarded it. */
 static void reply_write(const char *user, const struct sim_post *post)
 {
-    if (post->is_from_system) {
+    static const char *const manners[] = {"", "", "", "", " urgent", " quietly"};
+    if (post->is_from_system && !post->forwarded) {
         play("%s opens %s", user, post->label);
         return;
     }
     unsigned number = ++day.post_count;
-    play("%s writes on %s \"Reply %u\" as r%u", user, post->label, number, number);
+    const char *manner = manners[sim_random(sizeof manners / sizeof manners[0])];
+    play("%s writes on %s%s \"Reply %u\" as r%u", user, post->label, manner, number, number);
     if (sim_chance(50) && sim_post_labelled(sim_text("r%u", number))) {
         play("%s withdraws r%u", user, number);
     }
 }
 
 /* The reader is somebody who has nothing to do with the page yet. */
-static void page_pass(const char *user, const struct sim_post *post, bool adds)
+static void page_pass(const char *user, const json_t *page)
 {
+    const struct sim_post *post = sim_post_of(page);
     const char *reader = somebody_else(user);
+    bool is_asker = sim_work_is_askers(page);
     unsigned number = ++day.post_count;
     if (sim_person_bit(reader) & (sim_person_bit(post->writer) | post->forwarded | sim_members(post->to))) {
         reply_write(user, post);
-    } else if (adds) {
+    } else if (!is_asker && wp_json_is(json_object_get(page, "work"), "came_back", "gone")) {
+        play("%s chooses %s for %s \"Note %u\" as f%u", user, reader, post->label, number, number);
+    } else if (sim_chance(250)) {
+        play("%s hands %s over to %s \"Note %u\" as f%u", user, post->label, reader, number, number);
+    } else if (is_asker && sim_chance(700)) {
         play("%s adds %s to %s \"Note %u\" as f%u", user, reader, post->label, number, number);
     } else {
         play("%s forwards %s to %s \"Note %u\" as f%u", user, post->label, reader, number, number);
@@ -188,25 +201,43 @@ static void page_pass(const char *user, const struct sim_post *post, bool adds)
     }
 }
 
+/* Taps Done or Can't, half of the time with a text. */
+static void page_leave(const char *user, const struct sim_post *post, const char *verb, bool may_press)
+{
+    if (sim_chance(500) || (post->is_from_system && !post->forwarded) || sim_post_is_void(post)) {
+        play("%s %s %s", user, verb, post->label);
+        return;
+    }
+    unsigned number = ++day.post_count;
+    const char *manner = may_press && sim_chance(300) ? " urgent" : "";
+    play("%s %s %s with%s \"Reply %u\" as r%u", user, verb, post->label, manner, number, number);
+}
+
 static void page_act(const char *user, const json_t *page)
 {
     const struct sim_post *post = sim_post_of(page);
     bool is_mine = wp_json_true(page, "mine");
+    bool is_asker = sim_work_is_askers(page);
     uint64_t choice = sim_random(100);
     bool may_pass = sim_chance(is_mine ? day.additions : day.forwards) &&
                     __builtin_popcount(post->forwarded) < 2 - is_mine;
     day.focus = post;
     if (sim_screen_offers(page, "forward") && may_pass) {
-        page_pass(user, post, is_mine && sim_chance(750));
+        page_pass(user, page);
     } else if (choice < 30 && sim_screen_offers(page, "take")) {
         play("%s takes %s", user, post->label);
+    } else if (choice < 30 && sim_work_is(page, "can_thank")) {
+        play("%s thanks for %s", user, post->label);
     } else if (choice < 37 && sim_screen_offers(page, "cant") && !day.is_calm) {
-        play("%s declines %s", user, post->label);
-    } else if (choice >= 37 && choice < 50 && sim_screen_offers(page, "finish")) {
-        play("%s finishes %s", user, post->label);
+        page_leave(user, post, "declines", false);
+    } else if (choice >= 37 && choice < (is_asker ? 45 : 55) && sim_screen_offers(page, "finish")) {
+        page_leave(user, post, "finishes", !is_asker);
     } else if (choice == 50 && is_mine) {
         play("%s withdraws %s", user, post->label);
-    } else if (is_mine || choice < 65) {
+    } else if (choice >= 95 && wp_json_true(page, "correctable")) {
+        unsigned number = ++day.post_count;
+        play("%s corrects %s to \"Page %u\" as p%u", user, post->label, number, number);
+    } else if (is_mine || choice < 80) {
         reply_write(user, post);
     } else {
         play("%s opens %s", user, post->label);
@@ -216,9 +247,11 @@ static void page_act(const char *user, const json_t *page)
 static void mishap(const char *user)
 {
     uint64_t choice = sim_random(100);
-    if (choice < 50) {
-        play("%s loses the signal after %u messages", user, 1 + (unsigned)sim_random(4));
-    } else if (choice < 75) {
+    if (choice < 15) {
+        play("%s loses the signal after %u messages", user, 1 + (unsigned)sim_random(2));
+    } else if (choice < 40) {
+        play("%s loses the signal after %u acts", user, 1 + (unsigned)sim_random(2));
+    } else if (choice < 70) {
         play("%s loses the signal after %u packets", user, 1 + (unsigned)sim_random(30));
     } else if (choice < 83) {
         play("%s loses the signal", user);
@@ -269,8 +302,8 @@ static bool person_answer(const char *user)
     for (size_t i = 0; i < wp_json_count(overview, "pages"); i++) {
         const json_t *page = json_array_get(json_object_get(overview, "pages"), i);
         const struct sim_post *post = sim_post_of(page);
-        bool waits =
-            wp_json_is(json_object_get(page, "status"), "code", "waiting") && sim_screen_offers(page, "take");
+        bool is_asked = sim_screen_offers(page, "cant") || sim_status_is(page, "waiting");
+        bool waits = is_asked && sim_screen_offers(page, "take") && !sim_work_is(page, "answered");
         if (post && (waits || wp_json_number(page, "unread") > 0)) {
             play("%s %s %s", user, waits ? "takes" : "opens", post->label);
             has_acted = true;
@@ -348,7 +381,7 @@ static void ward_set_up(void)
 {
     play("policy urgent_deadline_s is %u", DEADLINE_S);
     play("policy stat_deadline_s is %u", DEADLINE_S / 2);
-    if (sim_cluster.level >= 6 && sim_cluster.hash_key[0] % 4 == 0) {
+    if (sim_cluster.hash_key[0] % 4 == 0) {
         play("policy urgent_climbs is off");
     }
     bool has_history = sim_chance(400);

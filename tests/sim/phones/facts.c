@@ -109,22 +109,28 @@ static void named_extend(void)
         if (post != page) {
             continue;
         }
+        uint32_t addressed = sim_members(page->to);
         /* A page below STAT reaches the last resort only if it is a system's, or if its role is vacant. */
         page->was_vacant |=
             page->to[0] == '%' && (sim_members(page->to) & ~sim_person_bit(page->writer)) == 0;
         if (sim_post_climbs(page)) {
-            page->named |= covering(page->to, 0);
-            page->dropped &= ~covering(page->to, 0);
+            addressed |= covering(page->to, 0);
         }
         if (strcmp(page->lane, "stat") == 0 || page->is_from_system || page->was_vacant) {
-            page->named |= covering(page->to, 0) | covering("*", 0);
-            page->dropped &= ~(covering(page->to, 0) | covering("*", 0));
+            addressed |= covering(page->to, 0) | covering("*", 0);
         }
+        page->named |= addressed;
+        page->named_twice |= addressed;
+        page->dropped &= ~addressed;
+        page->askers |= sim_person_bit(page->writer);
+        page->answerers |= addressed & ~sim_person_bit(page->writer);
     }
     for (struct sim_post *later = posts; later < posts + post_count; later++) {
-        for (const struct sim_post *earlier = posts; earlier < later && later->is_from_system; earlier++) {
+        for (const struct sim_post *earlier = posts; earlier < later && later->page == later; earlier++) {
             if (are_related(earlier, later)) {
                 later->named |= earlier->named;
+                later->named_twice |= earlier->named;
+                later->answerers |= earlier->named & ~sim_person_bit(later->writer);
             }
         }
     }
@@ -170,9 +176,11 @@ struct sim_post *sim_post_add(const struct sim_post *post)
             added->follows |= (uint64_t)((earlier->openers & sim_person_bit(added->writer)) != 0) << age++;
         }
     }
+    if (added->page != added) {
+        added->page->actors |= sim_person_bit(added->writer);
+    }
     added->former_readers = added->page->dropped;
     added->is_to_named = added->page != added && (added->page->named & sim_person_bit(added->to));
-    added->is_to_taker = added->page != added && (added->page->takers & sim_person_bit(added->to));
     for (struct sim_post *earlier = posts; earlier < added && added->alert_key[0]; earlier++) {
         if (strcmp(earlier->alert_key, added->alert_key) == 0 && !earlier->correction &&
             !earlier->is_withdrawn) {
@@ -189,6 +197,12 @@ void sim_post_withdraw(struct sim_post *post)
     if (post->kind == SIM_POST_FORWARD && !post->is_to_named) {
         post->page->dropped |= sim_person_bit(post->to);
     }
+}
+
+void sim_post_correct(struct sim_post *page, struct sim_post *correction)
+{
+    page->correction = correction;
+    named_extend();
 }
 
 struct sim_post *sim_post_next(const struct sim_post *post)
@@ -235,18 +249,27 @@ const struct sim_post *sim_post_origin(const struct sim_post *post)
     return origin;
 }
 
-const struct sim_post *sim_forward_find(
-    const struct sim_post *page, bool (*is_meant)(const struct sim_post *))
+bool sim_post_is_void(const struct sim_post *post)
 {
-    for (const struct sim_post *post = sim_post_next(page); post; post = sim_post_next(post)) {
-        if (post->kind == SIM_POST_FORWARD && (!page || post->page == page) && is_meant(post)) {
-            return post;
-        }
-    }
-    return NULL;
+    return post->is_withdrawn || post->page->is_withdrawn || post->page->correction;
 }
 
-bool sim_forward_is_interrupted(const struct sim_post *forward)
+void sim_forward_note(const struct sim_post *forward, bool is_instead)
 {
-    return (forward->page->interrupted & sim_person_bit(forward->writer)) != 0;
+    struct sim_post *page = forward->page;
+    uint32_t writer = sim_person_bit(forward->writer);
+    uint32_t reader = sim_person_bit(forward->to);
+    page->forwarded |= reader;
+    if (forward->is_to_named) {
+        page->named_twice |= reader;
+    }
+    if (is_instead || (forward->is_own_part && (page->answerers & writer))) {
+        page->answerers |= reader;
+    }
+    if (!is_instead && (!forward->is_own_part || (page->askers & writer))) {
+        page->askers |= reader;
+    }
+    if (page->is_from_system) {
+        page->askers |= writer;
+    }
 }

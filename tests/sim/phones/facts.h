@@ -26,26 +26,32 @@ struct sim_post {
     uint32_t former_readers; /* Who had lost its page, through a withdrawn forward, when it was written. */
     bool is_linked;          /* Its writer's phone has reported that the cluster has it. */
     bool is_withdrawn;
-    bool is_to_named;  /* It forwards the page to somebody who was named for it already. */
-    bool is_to_taker;  /* Likewise, to somebody who had taken it. */
-    bool is_overtaken; /* Its reader has answered the page before this forward reached their phone. */
+    bool is_to_named; /* It forwards the page to somebody who was named for it already. */
+    bool is_own_part; /* It forwards its writer's own part. */
+    bool is_hand_over;
+    bool is_askers; /* Its writer's screen showed them on the asking side. */
+    enum { SIM_TEXT_ASIDE, SIM_TEXT_NORMAL, SIM_TEXT_URGENT } weight; /* Nobody has to see an aside. */
+    uint32_t awaited; /* Who had taken the page, as its writer's screen said. */
 
     /* The rest is only for a first post. */
     bool is_from_system;
     bool was_vacant; /* At some time, nobody but its sender has held its role. */
     char alert_key[32], link_key[32];
-    struct sim_post *correction; /* The next page with its alert key. */
-    uint32_t named;              /* Who may get its texts. */
-    uint32_t takers;             /* Who has tapped Take or Done. */
-    uint32_t dropped;            /* Who had it only through a forward that was withdrawn. */
-    uint32_t
-        interrupted; /* Whose phone had no signal or power, or a failing cluster, when they acted on it. */
+    struct sim_post *correction;       /* The next page with its alert key. */
+    uint32_t named;                    /* Who may get its texts. */
+    uint32_t named_twice;              /* Who has it through more than one forward, or through its address. */
+    uint32_t takers;                   /* Who has tapped Take or Done. */
+    uint32_t dropped;                  /* Who had it only through a forward that was withdrawn. */
     char second_id[WP_UUID_TEXT_SIZE]; /* If it was sent under another ID after a long time offline. */
     uint32_t noticed; /* Who has since got a notice of a system's page that does not say which page it is. */
-    uint32_t answerers; /* Who has tapped any button. */
-    uint32_t added;     /* Whom its sender has only added. */
+    uint32_t actors;  /* Who has tapped any button, or written. */
+    uint32_t finishers; /* Who has tapped Done, Thanks or Hide, or closed the page. */
+    uint32_t decliners; /* Who has tapped Can't. */
     uint32_t forwarded; /* To whom anybody has forwarded it. */
-    uint64_t ended_us;  /* When its sender last ended it; 0: never. */
+    /* Acts cross, so somebody can be in both of these sets. */
+    uint32_t askers;    /* Who may have been on the asking side. */
+    uint32_t answerers; /* Who may have been on the answering side. */
+    uint32_t enders;    /* Which of `askers` has tapped Done, or closed the page. */
 };
 
 void sim_person_add(const char *user);
@@ -55,6 +61,7 @@ uint32_t sim_person_bit(const char *name);
 /* Copies a post, which then lives until the run ends. A NULL `page` makes it a first post. */
 struct sim_post *sim_post_add(const struct sim_post *post);
 void sim_post_withdraw(struct sim_post *post);
+void sim_post_correct(struct sim_post *page, struct sim_post *correction);
 /* Iterates in the order of writing; begin with NULL. */
 struct sim_post *sim_post_next(const struct sim_post *post);
 /* These return NULL if there is none. */
@@ -64,12 +71,11 @@ struct sim_post *sim_post_of(const json_t *message);
 /* The first page of the series of corrections that `post` belongs to. */
 const struct sim_post *sim_post_origin(const struct sim_post *post);
 
-/* The first forward of `page`, or with NULL of any page, for which `is_meant` holds. */
-const struct sim_post *sim_forward_find(
-    const struct sim_post *page, bool (*is_meant)(const struct sim_post *));
+/* Puts the reader of a new forward on the side or sides that it may bring them to. */
+void sim_forward_note(const struct sim_post *forward, bool is_instead);
 
-/* For sim_forward_find: the forwarder was interrupted in an act on the page. */
-bool sim_forward_is_interrupted(const struct sim_post *forward);
+/* Whether the post or its page was withdrawn, or its page corrected. */
+bool sim_post_is_void(const struct sim_post *post);
 
 /* Who holds a role, or belongs to a team or group. */
 uint32_t sim_members(const char *address);

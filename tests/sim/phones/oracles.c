@@ -24,25 +24,9 @@ SIM_CHECK(latecomer, "S-latecomer",
 
 SIM_HAZARD(
     former_member, "H-button-of-former-member", "a group's page offers buttons to somebody who was removed");
-SIM_HAZARD(needless_resend, "H-forward-alarms-writer",
-    "a forward makes a writer's phone ring with \"Message not delivered\"");
-SIM_HAZARD(needless_copy, "H-copy-rings-taker",
-    "after the Take of a forward, copies of texts that the taker has ring the phone");
-SIM_HAZARD(forward_to_taker, "H-forward-to-taker",
-    "a forward to somebody who has taken the page returns unanswered");
 
 static bool is_calm;
 static uint32_t rung; /* Whose phones have rung since they were last woken. */
-
-static bool is_to_taker(const struct sim_post *forward)
-{
-    return forward->is_to_taker;
-}
-
-static bool is_latest(const struct sim_post *forward)
-{
-    return !sim_post_next(forward);
-}
 
 void sim_oracles_expect_calm(void)
 {
@@ -91,9 +75,8 @@ void sim_oracles_message(const struct sim_phone *phone, const json_t *message)
      * it. */
     if (is_calm && json_object_get(message, "status") && !post->is_withdrawn) {
         sim_count(&calm_status);
-        if (json_object_get(message, "returned") && sim_forward_find(post->page, is_to_taker)) {
-            sim_verdict_hazard(&forward_to_taker, post);
-        } else if (sim_status_is(message, "unanswered") || sim_status_is(message, "undelivered")) {
+        if (sim_status_is(message, "unanswered") || sim_status_is(message, "undelivered") ||
+            (sim_status_says(message, "call") && !sim_status_is(message, "corrected"))) {
             sim_verdict_breach(&calm_status, post, "%s reads \"%s\"", phone->name, sim_status_text(message));
         }
     }
@@ -105,14 +88,7 @@ void sim_oracles_push(const struct sim_phone *phone, const char *title)
     if (strcmp(phone->name, phone->user) == 0) {
         rung |= sim_person_bit(phone->user);
     }
-    if (!is_calm || !strstr(title, " not ")) {
-        return;
-    }
-    if (strcmp(title, "Message not delivered") == 0 && sim_forward_find(NULL, is_latest)) {
-        sim_verdict_hazard(&needless_resend, sim_forward_find(NULL, is_latest));
-    } else if (strcmp(title, "Urgent message not answered") == 0 && sim_forward_find(NULL, is_to_taker)) {
-        sim_verdict_hazard(&forward_to_taker, sim_forward_find(NULL, is_to_taker));
-    } else {
+    if (is_calm && strstr(title, " not ")) {
         sim_breach(calm_status.name, "the phone of %s rings with \"%s\"", phone->name, title);
     }
 }
@@ -130,13 +106,13 @@ static void latecomer_judge(struct sim_phone *phone)
         bool is_holder =
             page->to[0] == '%' && sim_members(page->to) == person && phone->created_us < page->written_us;
         if (!post->is_linked || post->kind != SIM_POST_REPLY || post->is_withdrawn || !is_holder ||
-            page->ended_us || (page->forwarded & person)) {
+            page->enders || (page->forwarded & person)) {
             continue;
         }
         json_t *found = sim_screen_find(phone, page);
         if (wp_json_true(json_object_get(json_object_get(found, "page"), "work"), "open")) {
             sim_count(&latecomer);
-            if (!sim_screen_post(found, post) && !sim_verdict_missing_is_known(post, person)) {
+            if (!sim_screen_post(found, post)) {
                 sim_verdict_breach(&latecomer, post, "%s has the page without it", phone->name);
             }
         }
@@ -184,29 +160,15 @@ void sim_oracles_woken(struct sim_phone *phone)
         }
     }
     sim_count(&calm_ring);
-    if (waits) {
-        return;
+    if (!waits) {
+        sim_breach(calm_ring.name, "the phone of %s has rung, and shows nothing new", phone->name);
     }
-    for (const struct sim_post *post = sim_post_next(NULL); post; post = sim_post_next(post)) {
-        if (post->forwarded & post->takers & sim_person_bit(phone->user)) {
-            sim_verdict_hazard(&needless_copy, post);
-            return;
-        }
-    }
-    sim_breach(calm_ring.name, "the phone of %s has rung, and shows nothing new", phone->name);
 }
 
-void sim_oracles_button(const struct sim_phone *phone, struct sim_post *page, const json_t *reply)
+void sim_oracles_button(const struct sim_phone *phone, const struct sim_post *page, const json_t *reply)
 {
-    page->answerers |= sim_person_bit(phone->user);
     if (!sim_phone_has_power(phone)) {
         return;
-    }
-    for (struct sim_post *post = sim_post_next(page); post; post = sim_post_next(post)) {
-        if (post->page == page &&
-            (sim_person_bit(post->to) & sim_person_bit(phone->user) & ~post->receivers)) {
-            post->is_overtaken = true;
-        }
     }
     sim_count(&button);
     bool has_left = page->to[0] == '#' && !(sim_members(page->to) & sim_person_bit(phone->user));

@@ -16,6 +16,6 @@ void sim_oracles_push(const struct sim_phone *phone, const char *title);
 /* The phone has been woken, and has caught up. */
 void sim_oracles_woken(struct sim_phone *phone);
 /* The reply to a button that the page has offered. */
-void sim_oracles_button(const struct sim_phone *phone, struct sim_post *page, const json_t *reply);
+void sim_oracles_button(const struct sim_phone *phone, const struct sim_post *page, const json_t *reply);
 
 #endif

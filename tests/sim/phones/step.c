@@ -202,6 +202,17 @@ static void sentence_run(const struct word *words)
         furthest->text ? furthest->text : "(its end)");
 }
 
+uint64_t sim_step_wait_us(const char *line)
+{
+    char word[16];
+    uint64_t time_s = 0;
+    (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(line, " "), line);
+    if (origin_us == 0 || !time_parse(word, &time_s)) {
+        return 0;
+    }
+    return until_us(time_s);
+}
+
 void sim_step_run(const char *line)
 {
     struct word words[SIM_STEP_WORDS_MAX];

@@ -48,6 +48,8 @@ bool sim_step_has(const struct sim_step *step, const char *word);
 
 /* Waits until the line's time, adds it to the transcript, and runs it. */
 void sim_step_run(const char *line);
+/* How long the clock would run before this line. */
+uint64_t sim_step_wait_us(const char *line);
 /* The story's clock, as HH:MM:SS. */
 const char *sim_step_clock(void);
 /* The wall clock, in milliseconds, at which the story's clock next shows `time`. */

@@ -1,6 +1,7 @@
 /* Each story is played in a process of its own. For --cuts, the story is played a second time, and that
  * process forks at every packet: the child loses its signal there, plays the rest, and must end with the
- * screens of the first play. */
+ * screens of the first play. Idle hours are most of that cost, so with --quick a child ends before the next
+ * long wait, and is compared with the first play at that point. */
 #include "tests/sim/phones/story.h"
 
 #include <getopt.h>
@@ -28,16 +29,18 @@
 #define KNOWN_WHEN_CUT "known fault when cut: "
 #define DIFFERENCES_PRINTED 3U
 #define STORY_SIZE_MAX 65536U
+#define LONG_WAIT_US UINT64_C(1200000000)
+#define ENDS_MAX 16U
 
 static struct {
     uint64_t seed;
     uint32_t level;
-    bool rewrites, cuts, counts;
+    bool rewrites, cuts, is_quick, counts;
 } options = {.seed = 1, .level = WP_FEATURE_LEVEL_MAX};
 
 /* Shared between the processes. */
 static struct {
-    char screens[STORY_SIZE_MAX]; /* At the end of the play without a cut. */
+    char screens[ENDS_MAX][STORY_SIZE_MAX]; /* Of the play without a cut, wherever a variant can end. */
     uint64_t cuts, differing_cuts, breached_cuts;
 } *shared;
 
@@ -45,9 +48,10 @@ static struct {
     const char *path;
     char text[STORY_SIZE_MAX];
     unsigned line_number;
-    bool may_differ; /* It has a known fault when cut. */
-    bool forks;      /* Each packet now begins a variant. */
-    char cut[96];    /* Where this variant was cut; empty: it is none. */
+    unsigned end_count; /* How many places it has passed at which a variant can end. */
+    bool may_differ;    /* It has a known fault when cut. */
+    bool forks;         /* Each packet now begins a variant. */
+    char cut[96];       /* Where this variant was cut; empty: it is none. */
 } story;
 
 static bool begins_with(const char *text, const char *prefix)
@@ -119,29 +123,6 @@ static void difference_print(const char *expected, const char *found)
     missing_print('+', found, expected);
 }
 
-static void lines_play(bool forks)
-{
-    char *copy = strdup(story.text);
-    WP_ASSERT(copy);
-    char *rest = copy;
-    for (char *line; rest[0] && !sim_breach_text()[0] && (line = strsep(&rest, "\n"));) {
-        story.line_number++;
-        if (!line[0] || line[0] == '#' || begins_with(line, KNOWN_FAULT) ||
-            begins_with(line, KNOWN_WHEN_CUT)) {
-            sim_transcript_line(line);
-        } else if (!begins_with(line, SIM_OUTPUT_PREFIX)) {
-            /* The set-up ends with the first line that has a time. */
-            story.forks = story.forks || (forks && !story.cut[0] && line[0] >= '0' && line[0] <= '9');
-            sim_step_run(line);
-        }
-        if (!rest) {
-            break;
-        }
-    }
-    story.forks = false;
-    free(copy);
-}
-
 /* Everybody's list and every page, once all phones have caught up. Returns NULL after a breach. */
 static char *screens_text(void)
 {
@@ -174,13 +155,81 @@ static bool file_write(const char *text)
 
 static void variant_check(const char *screens)
 {
-    if (strcmp(screens, shared->screens) == 0) {
+    const char *expected = shared->screens[story.end_count];
+    if (strcmp(screens, expected) == 0) {
         return;
     }
     if (shared->differing_cuts++ < DIFFERENCES_PRINTED && (!story.may_differ || options.counts)) {
         printf("%s: the last screens differ if %s; ", story.path, story.cut);
-        difference_print(shared->screens, screens);
+        difference_print(expected, screens);
     }
+}
+
+/* Records the screens of the first play, or compares those of the second. A breach ends the process. */
+static void screens_take(bool forks)
+{
+    char *screens = screens_text();
+    if (!screens) {
+        printf("%s:%u: %s%s%s\n", story.path, story.line_number, story.cut, story.cut[0] ? ": " : "",
+            sim_breach_text());
+        if (!story.cut[0]) {
+            (void)fputs(sim_transcript_text(0, sim_verdict_subject()), stdout);
+        }
+        process_end(false);
+    }
+    WP_ASSERT(strlen(screens) < sizeof shared->screens[0]);
+    if (forks) {
+        variant_check(screens);
+    } else {
+        (void)snprintf(shared->screens[story.end_count], sizeof shared->screens[0], "%s", screens);
+    }
+    free(screens);
+}
+
+static void long_wait_reach(bool forks)
+{
+    (void)fflush(stdout);
+    if (story.cut[0]) {
+        screens_take(true);
+        process_end(true);
+    }
+    if (!forks) {
+        pid_t child = fork();
+        if (child == 0) {
+            screens_take(false);
+            process_end(true);
+        }
+        if (!child_succeeded(child)) {
+            process_end(false);
+        }
+    }
+    story.end_count++;
+}
+
+static void lines_play(bool forks)
+{
+    char *copy = strdup(story.text);
+    WP_ASSERT(copy);
+    char *rest = copy;
+    for (char *line; rest[0] && !sim_breach_text()[0] && (line = strsep(&rest, "\n"));) {
+        story.line_number++;
+        if (!line[0] || line[0] == '#' || begins_with(line, KNOWN_FAULT) ||
+            begins_with(line, KNOWN_WHEN_CUT)) {
+            sim_transcript_line(line);
+        } else if (!begins_with(line, SIM_OUTPUT_PREFIX)) {
+            if (options.is_quick && sim_step_wait_us(line) > LONG_WAIT_US && story.end_count + 1 < ENDS_MAX) {
+                long_wait_reach(forks);
+            }
+            /* The set-up ends with the first line that has a time. */
+            story.forks = story.forks || (forks && !story.cut[0] && line[0] >= '0' && line[0] <= '9');
+            sim_step_run(line);
+        }
+        if (!rest) {
+            break;
+        }
+    }
+    story.forks = false;
+    free(copy);
 }
 
 /* Plays the story in this process, and ends it. */
@@ -193,22 +242,8 @@ static _Noreturn void play(bool forks)
     sim_hospital_start(1, 1, options.level);
     lines_play(forks);
     char *transcript = sim_transcript_text(0, NULL);
-    char *screens = screens_text();
-    if (!screens) {
-        printf("%s:%u: %s%s%s\n", story.path, story.line_number, story.cut, story.cut[0] ? ": " : "",
-            sim_breach_text());
-        if (!story.cut[0]) {
-            (void)fputs(sim_transcript_text(0, sim_verdict_subject()), stdout);
-        }
-        process_end(false);
-    }
-    if (forks) {
-        variant_check(screens);
-        process_end(true);
-    }
-    WP_ASSERT(strlen(screens) < sizeof shared->screens);
-    (void)snprintf(shared->screens, sizeof shared->screens, "%s", screens);
-    if (strcmp(transcript, story.text) == 0) {
+    screens_take(forks);
+    if (forks || strcmp(transcript, story.text) == 0) {
         process_end(true);
     }
     if (options.rewrites) {
@@ -270,11 +305,12 @@ static bool story_check(const char *path, unsigned *known_faults)
 }
 
 static const char usage[] =
-    "usage: wardpost-sim story [--rewrite] [--cuts] [--seed N] [--level N] [--counts] [--trace] [--log] FILE...\n"
+    "usage: wardpost-sim story [--rewrite] [--cuts] [--quick] [--seed N] [--level N] [--counts] [--trace] [--log] FILE...\n"
     "\n"
     "Plays each story on real phones, and fails if its output differs from that in the file.\n"
     "  --rewrite   write the output into the file\n"
     "  --cuts      also play it with the connection cut after each packet in turn\n"
+    "  --quick     with --cuts: compare the screens before the next wait of over 20 minutes, and end there\n"
     "  --seed N    for keys and small delays, on which no story may depend (1)\n"
     "  --level N   the cluster's feature level (the highest)\n"
     "  --counts    print how often each check applied and each known hazard occurred\n"
@@ -289,6 +325,8 @@ static bool option_take(int choice)
         return options.rewrites = true;
     case 'c':
         return options.cuts = true;
+    case 'q':
+        return options.is_quick = true;
     case 'n':
         return options.counts = true;
     case 'v':
@@ -309,8 +347,8 @@ static bool option_take(int choice)
 int sim_story_main(int argc, char **argv)
 {
     static const struct option rows[] = {{"rewrite", 0, 0, 'r'}, {"cuts", 0, 0, 'c'}, {"seed", 1, 0, 's'},
-        {"level", 1, 0, 'e'}, {"counts", 0, 0, 'n'}, {"trace", 0, 0, 'v'}, {"log", 0, 0, 'l'},
-        {"help", 0, 0, 'h'}, {0}};
+        {"quick", 0, 0, 'q'}, {"level", 1, 0, 'e'}, {"counts", 0, 0, 'n'}, {"trace", 0, 0, 'v'},
+        {"log", 0, 0, 'l'}, {"help", 0, 0, 'h'}, {0}};
     int choice;
     do {
         choice = getopt_long(argc, argv, "", rows, NULL);

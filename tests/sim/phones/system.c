@@ -15,16 +15,20 @@
 #define ATTEMPT_US_MAX 8000000U
 #define ATTEMPTS_MAX 100U
 
-static json_t *secrets; /* By the system's name. */
+static json_t *secrets;  /* By the system's name. */
+static json_t *receipts; /* By the system's name and a page's ID: whose receipts were final. */
 
 struct attempt {
     struct wp_connection *connection;
     struct sim_wire *wire;
-    struct wp_connection_publish publish;
+    struct wp_connection_publish publish; /* Without a topic, the attempt subscribes to receipts. */
+    json_t *receipts; /* Takes the receipts, which are otherwise left in the mailbox; or NULL. */
     bool is_answered;
     int error;
     char id[WP_UUID_TEXT_SIZE];
 };
+
+static void attempt_run(struct attempt *attempt, const char *name, struct sim_gateway *gateway);
 
 const char *sim_system_add(const char *name)
 {
@@ -39,12 +43,29 @@ const char *sim_system_add(const char *name)
         secrets = json_object();
     }
     json_object_set_new(secrets, name, json_string(wp_json_text(answer, "secret")));
+    attempt_run(&(struct attempt){0}, name, &sim_cluster.gateways[0]);
     return NULL;
 }
 
 bool sim_system_exists(const char *name)
 {
     return json_object_get(secrets, name) != NULL;
+}
+
+static void receipt_take(struct attempt *attempt, const struct wp_connection_receipt *receipt)
+{
+    char id[WP_UUID_TEXT_SIZE];
+    wp_uuid_format(receipt->id, id);
+    if (receipt->has_id && !receipt->notice && !wp_slice_equal(receipt->state, wp_text_slice("queued"))) {
+        if (!json_object_get(attempt->receipts, id)) {
+            json_object_set_new(attempt->receipts, id, json_array());
+        }
+        json_array_append_new(json_object_get(attempt->receipts, id),
+            json_stringn((const char *)receipt->person.data, receipt->person.size));
+    }
+    int error = wp_connection_acknowledge(attempt->connection, receipt->packet_id);
+    WP_ASSERT(!error);
+    sim_wire_write(attempt->wire, wp_connection_output(attempt->connection));
 }
 
 static void on_data(void *context, struct wp_slice bytes)
@@ -54,8 +75,18 @@ static void on_data(void *context, struct wp_slice bytes)
     int error = wp_connection_receive(attempt->connection, bytes, sim_now_us() / 1000);
     WP_ASSERT(!error);
     while (attempt->wire && wp_connection_event(attempt->connection, &event)) {
+        if (event.kind == WP_CONNECTION_RECEIPT && attempt->receipts) {
+            receipt_take(attempt, &event.receipt);
+        }
+        if (event.kind == WP_CONNECTION_RECEIPT || attempt->receipts) {
+            continue;
+        }
         if (event.kind == WP_CONNECTION_UP) {
-            error = wp_connection_publish(attempt->connection, &attempt->publish);
+            if (attempt->publish.topic) {
+                error = wp_connection_publish(attempt->connection, &attempt->publish);
+            } else {
+                error = wp_connection_subscribe_receipts(attempt->connection);
+            }
             WP_ASSERT(!error);
             sim_wire_write(attempt->wire, wp_connection_output(attempt->connection));
             continue;
@@ -122,4 +153,17 @@ const char *sim_system_send(
     }
     memcpy(ret_id, attempt.id, sizeof attempt.id);
     return attempt.error ? wp_error_slug(attempt.error) : NULL;
+}
+
+const json_t *sim_system_receipts(const char *name, const char *id)
+{
+    if (!receipts) {
+        receipts = json_object();
+    }
+    if (!json_object_get(receipts, name)) {
+        struct attempt attempt = {.receipts = json_object()};
+        json_object_set_new(receipts, name, attempt.receipts);
+        attempt_run(&attempt, name, &sim_cluster.gateways[0]);
+    }
+    return json_object_get(json_object_get(receipts, name), id);
 }

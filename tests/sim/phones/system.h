@@ -5,6 +5,8 @@
 
 #include <stdbool.h>
 
+#include <jansson.h>
+
 #include "proto/uuid.h"
 
 /* The members after `text` may be NULL. */
@@ -20,5 +22,8 @@ bool sim_system_exists(const char *name);
 /* Returns NULL, or the slug of the refusal. `ret_id` is empty if the answer names no page. */
 const char *sim_system_send(
     const char *name, const struct sim_system_page *page, char ret_id[WP_UUID_TEXT_SIZE]);
+/* The person of each final receipt that the system has for this page, or NULL. Only the first call fetches
+ * them. */
+const json_t *sim_system_receipts(const char *name, const char *id);
 
 #endif

@@ -3,12 +3,12 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "tests/sim/faults.h"
 #include "tests/sim/phones/oracles.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/step.h"
 #include "tests/sim/phones/transcript.h"
 #include "tests/sim/phones/use.h"
+#include "tests/sim/phones/views.h"
 #include "tests/sim/world.h"
 
 /* The headers of a JPEG of 8 by 8 pixels, in base64. A device checks no more. */
@@ -112,12 +112,20 @@ static json_int_t key_of(const json_t *found)
 
 static void page_close(const struct sim_step *step, json_t *found)
 {
-    struct sim_phone *phone = step->phone;
     json_decref(found);
-    sim_use_end(phone);
-    if (!phone->has_signal || !sim_phone_has_power(phone) || sim_faults_active()) {
-        step->post->page->interrupted |= sim_person_bit(phone->user);
+    sim_use_end(step->phone);
+}
+
+/* A text on the step's page, with what its writer sees there. */
+static struct sim_post text_draft(const struct sim_step *step, const json_t *found)
+{
+    const json_t *page = json_object_get(found, "page");
+    struct sim_post draft = {
+        .kind = SIM_POST_REPLY, .page = step->post->page, .is_askers = sim_work_is_askers(page)};
+    if (sim_status_is(page, "taken")) {
+        draft.awaited = sim_person_bit(wp_json_text(json_object_get(page, "status"), "name"));
     }
+    return draft;
 }
 
 static void page_show(const struct sim_step *step)
@@ -153,6 +161,24 @@ static bool is_offered(const struct sim_step *step, const json_t *found, const c
     return offers;
 }
 
+static void button_record(struct sim_post *page, uint32_t person, const char *action)
+{
+    bool finishes = strcmp(action, "finish") == 0;
+    page->actors |= person;
+    if (finishes || strcmp(action, "take") == 0) {
+        page->takers |= person & ~sim_person_bit(page->writer);
+    }
+    if (finishes || strcmp(action, "hide") == 0 || strcmp(action, "thank") == 0) {
+        page->finishers |= person;
+    }
+    if (finishes) {
+        page->enders |= person & page->askers;
+    }
+    if (strcmp(action, "cant") == 0) {
+        page->decliners |= person;
+    }
+}
+
 static void page_answer(const struct sim_step *step)
 {
     static const char *const actions[][2] = {
@@ -165,14 +191,17 @@ static void page_answer(const struct sim_step *step)
     struct sim_post *page = step->post->page;
     json_t *found = page_open(step);
     if (is_offered(step, found, action)) {
-        if (strcmp(page->writer, step->phone->user) == 0 && strcmp(action, "finish") == 0) {
-            page->ended_us = sim_now_us();
-        } else if (strcmp(action, "take") == 0 || strcmp(action, "finish") == 0) {
-            page->takers |= sim_person_bit(step->phone->user);
-        }
+        button_record(page, sim_person_bit(step->phone->user), action);
         json_t *members = json_pack("{s:I}", "key", key_of(found));
+        struct sim_post draft = text_draft(step, found);
+        if (sim_step_has(step, "urgent") && !draft.is_askers) {
+            draft.weight = SIM_TEXT_URGENT;
+            json_object_set_new(members, "manner", json_string("urgent"));
+        } else if (sim_step_has(step, "finishes") && !draft.is_askers) {
+            draft.weight = SIM_TEXT_NORMAL;
+        }
         if (step->text && step->text[0]) {
-            post_write(step, (struct sim_post){.kind = SIM_POST_REPLY, .page = page}, action, members);
+            post_write(step, draft, action, members);
         } else {
             const json_t *reply = sim_phone_ask(step->phone, action, "o", members);
             sim_use_succeeded(step->phone, reply);
@@ -186,6 +215,7 @@ static void page_thank(const struct sim_step *step)
 {
     json_t *found = page_open(step);
     if (found) {
+        button_record(step->post->page, sim_person_bit(step->phone->user), "thank");
         sim_use_succeeded(step->phone, sim_phone_ask(step->phone, "thank", "{s:I}", "key", key_of(found)));
     }
     page_close(step, found);
@@ -198,14 +228,18 @@ static void page_reply(const struct sim_step *step)
         sim_transcript_print("%s: nobody would get a reply to [%s]", step->phone->name, step->post->label);
     } else if (found) {
         const char *manner = "auto";
+        struct sim_post draft = text_draft(step, found);
+        draft.weight = SIM_TEXT_NORMAL;
         if (sim_step_has(step, "quietly")) {
             manner = "quiet";
+            draft.weight = SIM_TEXT_ASIDE;
         } else if (sim_step_has(step, "urgent")) {
             manner = "urgent";
+            draft.weight = SIM_TEXT_URGENT;
+        } else if (sim_work_is(json_object_get(found, "page"), "starts_urgent")) {
+            draft.weight = SIM_TEXT_URGENT;
         }
-        json_t *members = json_pack("{s:I, s:s}", "page", key_of(found), "manner", manner);
-        post_write(
-            step, (struct sim_post){.kind = SIM_POST_REPLY, .page = step->post->page}, "send", members);
+        post_write(step, draft, "send", json_pack("{s:I, s:s}", "page", key_of(found), "manner", manner));
     }
     page_close(step, found);
 }
@@ -236,19 +270,21 @@ static void page_forward(const struct sim_step *step)
     } else if (found && (!is_page || is_offered(step, found, "forward"))) {
         bool is_own = strcmp(draft.page->writer, step->phone->user) == 0;
         bool adds = sim_step_has(step, "adds");
-        draft.page->forwarded |= sim_person_bit(reader);
-        if (is_own && adds) {
-            draft.page->added |= sim_person_bit(reader);
-        }
+        bool is_instead = is_own && sim_step_has(step, "forwards");
+        draft.is_askers = sim_work_is_askers(json_object_get(found, "page"));
+        draft.is_own_part = !is_instead && !sim_step_has(step, "chooses") && !(adds && draft.is_askers);
+        draft.is_hand_over = sim_step_has(step, "hands");
         json_t *members = json_pack("{s:I, s:s}", "key", key_of(found), "to", reader);
         if (sim_step_has(step, "hands")) {
             json_object_set_new(members, "hand_over", json_true());
         } else if (sim_step_has(step, "chooses")) {
             json_object_set_new(members, "as", json_string("for_asker"));
+        } else if (adds && draft.is_askers && !is_own) {
+            json_object_set_new(members, "as", json_string("add"));
         } else {
-            json_object_set_new(members, "instead", json_boolean(is_own && !adds));
+            json_object_set_new(members, "instead", json_boolean(is_instead));
         }
-        post_write(step, draft, "forward", members);
+        sim_forward_note(post_write(step, draft, "forward", members), is_instead);
     }
     page_close(step, found);
 }
@@ -261,7 +297,9 @@ static void page_correct(const struct sim_step *step)
     draft.named = step->post->named;
     json_t *found = page_open(step);
     if (found) {
-        step->post->correction = post_write(step, draft, "correct", json_pack("{s:I}", "key", key_of(found)));
+        sim_post_correct(
+            step->post, post_write(step, draft, "correct", json_pack("{s:I}", "key", key_of(found))));
+        sim_transcript_about(sim_post_origin(step->post));
     }
     page_close(step, found);
 }
@@ -280,7 +318,7 @@ static void post_act(const struct sim_step *step)
     if (found && sim_step_has(step, "withdraws")) {
         sim_post_withdraw(step->post);
     } else if (found && sim_step_has(step, "closes")) {
-        step->post->ended_us = sim_now_us();
+        button_record(step->post, sim_person_bit(step->phone->user), "finish");
     }
     page_close(step, found);
 }
@@ -361,7 +399,7 @@ const struct sim_verb sim_page_verbs[] = {
     {"PHONE opens POST", page_show},
     {"PHONE opens the details of POST", details_show},
     {"PHONE takes|declines|finishes|hides POST", page_answer},
-    {"PHONE declines|finishes POST with TEXT [as NAME]", page_answer},
+    {"PHONE declines|finishes POST with [urgent] TEXT [as NAME]", page_answer},
     {"PHONE thanks for POST", page_thank},
     {"PHONE writes on POST [urgent] [quietly] TEXT [as NAME]", page_reply},
     {"PHONE begins to write on POST TEXT", page_draft},

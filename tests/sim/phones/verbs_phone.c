@@ -11,6 +11,7 @@
 #include "tests/sim/world.h"
 
 #define MESSAGE_TOPIC "wp/v1/to/"
+#define ACT_TOPIC "wp/v1/rpc/act"
 
 static uint32_t number_of(const struct sim_step *step)
 {
@@ -32,17 +33,23 @@ static void app_close(const struct sim_step *step)
 
 static void signal_lose(const struct sim_step *step)
 {
+    const char *topic = "";
+    if (sim_step_has(step, "messages")) {
+        topic = MESSAGE_TOPIC;
+    } else if (sim_step_has(step, "acts")) {
+        topic = ACT_TOPIC;
+    }
     if (number_of(step) > 0) {
-        sim_phone_signal_lose_after(
-            step->phone, number_of(step), sim_step_has(step, "messages") ? MESSAGE_TOPIC : "");
+        sim_phone_signal_lose_after(step->phone, number_of(step), topic);
     } else {
         sim_phone_signal_set(step->phone, false);
     }
 }
 
-static void signal_lose_in_mid_send(const struct sim_step *step)
+/* The request leaves, and its reply is lost. */
+static void signal_lose_in_mid_act(const struct sim_step *step)
 {
-    sim_phone_signal_lose_after(step->phone, 1, sim_text(MESSAGE_TOPIC "%s", sim_step_word(step, "USER")));
+    sim_phone_signal_lose_after(step->phone, 1, ACT_TOPIC);
 }
 
 static void signal_regain(const struct sim_step *step)
@@ -117,8 +124,8 @@ static void sign_out(const struct sim_step *step)
 const struct sim_verb sim_phone_verbs[] = {
     {"PHONE keeps the app open", app_open},
     {"PHONE puts the phone away", app_close},
-    {"PHONE loses the signal [after NUMBER packets|messages]", signal_lose},
-    {"PHONE will lose the signal after the next message to USER", signal_lose_in_mid_send},
+    {"PHONE loses the signal [after NUMBER packets|messages|acts]", signal_lose},
+    {"PHONE will lose the signal after the next act", signal_lose_in_mid_act},
     {"PHONE has a signal again", signal_regain},
     {"PHONE loses power [after NUMBER writes]", power_lose},
     {"PHONE replaces the phone", phone_replace},

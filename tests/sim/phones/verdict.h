@@ -8,9 +8,6 @@
 void sim_verdict_breach(const struct sim_counter *check, const struct sim_post *post, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void sim_verdict_hazard(const struct sim_counter *known, const struct sim_post *post);
-/* Counts the known hazard that explains why these people lack a reply or a forward's note. Returns false if
- * none does. */
-bool sim_verdict_missing_is_known(const struct sim_post *post, uint32_t people);
 /* The first page of the series that the breach, or the hazard of `--stop-at`, is about; or NULL. */
 const struct sim_post *sim_verdict_subject(void);
 

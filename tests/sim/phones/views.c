@@ -5,10 +5,6 @@
 #include "base/json.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/transcript.h"
-#include "tests/sim/phones/verdict.h"
-
-SIM_HAZARD(phantom_page, "H-phantom-own-page",
-    "the newer phone of an added colleague shows a warning as a page that she has sent");
 
 bool sim_status_is(const json_t *message, const char *code)
 {
@@ -18,6 +14,22 @@ bool sim_status_is(const json_t *message, const char *code)
 const char *sim_status_text(const json_t *message)
 {
     return wp_json_text(json_object_get(message, "status"), "text");
+}
+
+bool sim_status_says(const json_t *message, const char *words)
+{
+    const char *note = wp_json_text(json_object_get(message, "status"), "note");
+    return strstr(sim_status_text(message), words) || strstr(note, words);
+}
+
+bool sim_work_is(const json_t *page, const char *flag)
+{
+    return wp_json_true(json_object_get(page, "work"), flag);
+}
+
+bool sim_work_is_askers(const json_t *page)
+{
+    return wp_json_is(json_object_get(page, "work"), "side", "asker");
 }
 
 const json_t *sim_screen_post(const json_t *found, const struct sim_post *post)
@@ -71,6 +83,28 @@ uint32_t sim_views_steady(const struct sim_views *views, const struct sim_post *
     return people;
 }
 
+uint32_t sim_views_listing(const struct sim_views *views)
+{
+    uint32_t people = 0;
+    for (size_t i = 0; i < views->count; i++) {
+        if (sim_work_is(json_object_get(views->of[i].found, "page"), "open")) {
+            people |= sim_person_bit(views->of[i].phone->user);
+        }
+    }
+    return people;
+}
+
+uint32_t sim_views_reading(const struct sim_views *views, const char *words)
+{
+    uint32_t people = 0;
+    for (size_t i = 0; i < views->count; i++) {
+        if (sim_status_says(json_object_get(views->of[i].found, "page"), words)) {
+            people |= sim_person_bit(views->of[i].phone->user);
+        }
+    }
+    return people;
+}
+
 int sim_screen_place(const json_t *found, const struct sim_post *post)
 {
     for (size_t i = 0; i < wp_json_count(found, "replies"); i++) {
@@ -88,15 +122,8 @@ void sim_views_fill(struct sim_views *views, const struct sim_post *page)
         if (wp_json_true(sim_phone_ask(phone, "state", "{}"), "locked")) {
             continue;
         }
-        json_t *found = sim_screen_find(phone, page);
-        bool is_added = (page->added & sim_person_bit(phone->user)) && phone->created_us > page->written_us;
-        if (is_added && wp_json_true(json_object_get(found, "page"), "mine")) {
-            sim_verdict_hazard(&phantom_page, page); /* It hides the real page from the request. */
-            json_decref(found);
-            continue;
-        }
         views->of[views->count].phone = phone;
-        views->of[views->count++].found = found;
+        views->of[views->count++].found = sim_screen_find(phone, page);
     }
 }
 

@@ -26,6 +26,10 @@ const json_t *sim_views_post(const struct sim_views *views, uint32_t people, con
 uint32_t sim_views_readers(const struct sim_views *views, const struct sim_post *post);
 /* Who has a phone that is usable, and has been in use ever since the post was written. */
 uint32_t sim_views_steady(const struct sim_views *views, const struct sim_post *post);
+/* Who has the page on their list. */
+uint32_t sim_views_listing(const struct sim_views *views);
+/* Who reads these words in the page's status. */
+uint32_t sim_views_reading(const struct sim_views *views, const char *words);
 
 /* The post in a result of sim_screen_find, or NULL. */
 const json_t *sim_screen_post(const json_t *found, const struct sim_post *post);
@@ -35,5 +39,9 @@ int sim_screen_place(const json_t *found, const struct sim_post *post);
 /* These take a message of a device, or NULL. */
 bool sim_status_is(const json_t *message, const char *code);
 const char *sim_status_text(const json_t *message);
+/* Whether the words are in the status or in its note. */
+bool sim_status_says(const json_t *message, const char *words);
+bool sim_work_is(const json_t *page, const char *flag);
+bool sim_work_is_askers(const json_t *page);
 
 #endif
