@@ -1,0 +1,197 @@
+/* A device against a home that the test plays: one that lies, repeats itself, is silent or has forgotten the
+ * page. The stories cover an honest home. */
+#include <time.h>
+
+#include "base/error.h"
+#include "proto/page/codec.h"
+#include "tests/support/test.h"
+#include "tests/unit/client/page_steps.h"
+
+#define SHOWS(device, about, words) assert_string_equal(text_at(found(device, about), "status.text"), words)
+#define REFUSES(device, ...) assert_int_equal(refusal(device, json_pack(__VA_ARGS__)), WP_E_INVALID)
+
+static struct {
+    int (*others)(struct rig *rig, const char *method, struct wp_slice question, struct wp_buffer *out);
+    int error;        /* The answer to every act. */
+    unsigned asked;   /* How many acts have come. */
+    Wp__ActAsk *last; /* The last one. */
+} home;
+
+static int home_answer(struct rig *asked, const char *method, struct wp_slice question, struct wp_buffer *out)
+{
+    if (strcmp(method, "act") != 0) {
+        return home.others(asked, method, question, out);
+    }
+    wp__act_ask__free_unpacked(home.last, NULL);
+    home.last = wp__act_ask__unpack(NULL, question.size, question.data);
+    assert_non_null(home.last);
+    home.asked++;
+    return home.error;
+}
+
+static int setup_6(void **state)
+{
+    setup(state);
+    rig->feature_level = 6;
+    for (unsigned i = 0; i < rig->count; i++) {
+        rig_down(&rig->devices[i]);
+        agent_reconnect(&rig->devices[i]);
+    }
+    memset(&home, 0, sizeof home);
+    home.others = rig->answer;
+    rig->answer = home_answer;
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    wp__act_ask__free_unpacked(home.last, NULL);
+    return page_teardown(state);
+}
+
+static void bytes_publish(struct rig_device *device, struct wp_slice body)
+{
+    uint8_t id[WP_UUID_SIZE];
+    char text[WP_UUID_TEXT_SIZE];
+    wp_id_make(ann->core, id);
+    wp_uuid_format(id, text);
+    page_publish(device, "wp/v1/inbox/routine/wardpost",
+        (const char *[]){"wp-id", text, "wp-from", "cluster", "wp-notice", "status", NULL}, body, "");
+}
+
+/* Says that Bob's part of Ann's last page is in this state. `proof` may be NULL. */
+static void status_publish(
+    struct rig_device *device, uint32_t number, enum wp_part_state state, Wp__SignedAct *proof)
+{
+    struct wp_page_part parts[] = {{.name = "ann", .side = WP_SIDE_ASKER, .state = WP_PART_TAKEN},
+        {.name = "bob",
+            .side = WP_SIDE_ANSWERER,
+            .state = state,
+            .time_ms = rig->now_ms,
+            .has_taken = state == WP_PART_TAKEN}};
+    const struct wp_page_status status = {.sender = "ann",
+        .address = "bob",
+        .number = number,
+        .lane = WP__LANE__URGENT,
+        .was_taken = state == WP_PART_TAKEN,
+        .is_touched = true,
+        .parts = parts,
+        .part_count = 2};
+    static struct wp_page_status_message encoded;
+    struct wp_buffer packed = WP_BUFFER_INIT;
+    wp_page_status_encode(&status, cluster.id, &encoded);
+    encoded.message.epoch = device->core->epoch;
+    encoded.message.acts = &proof;
+    encoded.message.n_acts = proof != NULL;
+    assert_int_equal(wp_pack(&encoded.message.base, &packed), WP_OK);
+    bytes_publish(device, wp_slice(packed.data, packed.size));
+    wp_buffer_free(&packed);
+}
+
+static void page_send(const char *text)
+{
+    rig->accept = page_accept;
+    rig_write(ann, "bob", "urgent", text);
+    rig->accept = NULL;
+    status_publish(ann, 1, WP_PART_ASKED, NULL);
+    status_publish(bob, 1, WP_PART_ASKED, NULL);
+}
+
+static const char *caution_later(const char *about)
+{
+    rig->now_ms += 20000;
+    const json_t *caution = at(found(ann, about), "caution.text");
+    if (!caution) {
+        return "none";
+    }
+    return json_string_value(caution);
+}
+
+TEST_FIXTURE(setup_6, teardown);
+
+TEST(a_take_needs_the_takers_signature)
+{
+    page_send("bed 4 is short of breath");
+    status_publish(ann, 2, WP_PART_TAKEN, NULL);
+    SHOWS(ann, "bed 4", "Taken by bob");
+    assert_string_equal(caution_later("bed 4"), "Check with bob");
+    act(bob, "take", "bed 4");
+    status_publish(ann, 2, WP_PART_TAKEN, home.last->act);
+    assert_string_equal(caution_later("bed 4"), "none");
+}
+
+TEST(the_take_of_another_page_proves_nothing)
+{
+    page_send("bed 4 is short of breath");
+    act(bob, "take", "bed 4");
+    page_send("bed 7 has fallen");
+    status_publish(ann, 2, WP_PART_TAKEN, home.last->act);
+    assert_string_equal(caution_later("bed 7"), "Check with bob");
+}
+
+TEST(a_changed_signature_proves_nothing)
+{
+    page_send("bed 4 is short of breath");
+    act(bob, "take", "bed 4");
+    home.last->act->act->signature.data[0] ^= 1;
+    status_publish(ann, 2, WP_PART_TAKEN, home.last->act);
+    assert_string_equal(caution_later("bed 4"), "Check with bob");
+}
+
+TEST(an_older_or_malformed_status_changes_nothing)
+{
+    page_send("bed 4 is short of breath");
+    status_publish(ann, 3, WP_PART_TAKEN, NULL);
+    status_publish(ann, 2, WP_PART_ASKED, NULL);
+    status_publish(ann, 4, (enum wp_part_state)99, NULL);
+    bytes_publish(ann, wp_text_slice("\xff\xff\xff"));
+    SHOWS(ann, "bed 4", "Taken by bob");
+    assert_int_equal(json_array_size(at(screen(ann, "bed 4"), "replies")), 0);
+}
+
+TEST(an_unanswered_act_is_repeated_unchanged_after_a_restart)
+{
+    uint8_t first[200];
+    page_send("bed 4 is short of breath");
+    home.error = RIG_SILENT;
+    act(bob, "take", "bed 4");
+    SHOWS(bob, "bed 4", "Sending");
+    const ProtobufCBinaryData body = home.last->act->act->body;
+    const unsigned asked = home.asked;
+    assert_true(body.len <= sizeof first);
+    memcpy(first, body.data, body.len);
+    rig_kill(bob);
+    rig_run(rig);
+    assert_int_equal(home.asked, asked + 1);
+    assert_int_equal(home.last->act->act->body.len, body.len);
+    assert_memory_equal(home.last->act->act->body.data, first, body.len);
+}
+
+TEST(queued_acts_become_letters_if_the_home_has_forgotten_the_page)
+{
+    page_send("bed 4 is short of breath");
+    rig_down(bob);
+    act(bob, "take", "bed 4");
+    type(bob, "bed 4", "give furosemide");
+    home.error = WP_E_NOT_FOUND;
+    agent_reconnect(bob);
+    SHOWS(bob, "bed 4", "Taken by you");
+    SHOWS(ann, "bed 4", "Taken by bob");
+    assert_string_equal(joined(at(screen(ann, "bed 4"), "replies"), "text"), "give furosemide");
+}
+
+TEST(an_unknown_manner_or_purpose_is_refused)
+{
+    page_send("bed 4 is short of breath");
+    const json_int_t anns = key_of(ann, "bed 4"), bobs = key_of(bob, "bed 4");
+    const char *text = "{s:s, s:I, s:s, s:s, s:s*}", *pass = "{s:s, s:I, s:s, s:s}";
+    REFUSES(ann, text, "do", "send", "page", anns, "text", "x", "manner", "loud", "lane", NULL);
+    REFUSES(ann, text, "do", "send", "page", anns, "text", "x", "manner", "quiet", "lane", "urgent");
+    REFUSES(ann, text, "do", "send", "page", anns, "text", "", "manner", "quiet", "lane", NULL);
+    REFUSES(ann, pass, "do", "forward", "key", anns, "to", "dan", "as", "boss");
+    REFUSES(ann, pass, "do", "forward", "key", anns, "to", "dan", "as", "for_asker");
+    REFUSES(bob, pass, "do", "forward", "key", bobs, "to", "dan", "as", "add");
+    REFUSES(bob, "{s:s, s:I}", "do", "thank", "key", bobs);
+    rig_run(rig);
+    assert_int_equal(home.asked, 0);
+}
