@@ -77,7 +77,7 @@ static void status_publish(
         .is_touched = true,
         .parts = parts,
         .part_count = 2};
-    static struct wp_page_status_message encoded;
+    struct wp_page_status_message encoded;
     struct wp_buffer packed = WP_BUFFER_INIT;
     wp_page_status_encode(&status, cluster.id, &encoded);
     encoded.message.epoch = device->core->epoch;
