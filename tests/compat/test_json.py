@@ -649,6 +649,9 @@ def requests_of_0_4(cluster, make_home, command, ask):
         jon.await_message("@hal", stat, "taken")
         hal.await_message("@ida", stat, "forwards")
     ask(hal, "thread", id=reply)
+    # From level 6, a page is not finished for its taker while the sender has not seen the last text.
+    hal.ask("read", chat="@ida")
+    wait_until(lambda: "not_seen" not in jon.await_message("@hal", first).get("work", {}), 30, "his opening")
     ask(jon, "done", id=first)
     command(jon, "done", second)
     for home, chat in (hal, "@ida"), (ida, "@hal"), (jon, "@hal"):
@@ -826,4 +829,4 @@ def test_wardpost_and_its_agent_answer_with_every_released_member(release, make_
     assert len(old_commands.types) >= MINIMUM[release]["wardpost"]
     assert len(old_requests.types) >= MINIMUM[release]["agent"]
     assert old_commands.missing_from(commands) == []
-    assert old_requests.missing_from(requests) == []
+    assert not (missing := old_requests.missing_from(requests)), "\n".join(missing)

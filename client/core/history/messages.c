@@ -550,6 +550,18 @@ json_t *wp_people_json(struct wp_core *core, const Wp__HomeMessage *message, boo
     return people;
 }
 
+/* The text of a queued act has no recipients until its page's home has chosen them. */
+static void intended_people_add(struct wp_core *core, const Wp__HomeMessage *message, json_t *people)
+{
+    for (size_t i = 0; message->thread && i < message->thread->n_people; i++) {
+        const char *person = message->thread->people[i];
+        json_t *entry = json_pack("{s:s, s:s, s:I}", "person", person, "state",
+            state_name(WP__HOME_STATE__HOME_WAITING), "time", (json_int_t)message->time_ms);
+        wp_name_add(core, entry, "name", person);
+        json_array_append_new(people, entry);
+    }
+}
+
 static json_t *reach_json(const Wp__HomeMessage *message)
 {
     json_int_t read = 0, delivered = 0, failed = 0;
@@ -732,7 +744,11 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
     }
     if (message->mine && wp_message_address(message).kind != WP_ADDRESS_USER) {
         bool many = message->n_people > WP_PEOPLE_SHOWN;
-        json_object_set_new(out, "people", wp_people_json(core, message, many));
+        json_t *people = wp_people_json(core, message, many);
+        if (message->n_people == 0 && row->state == WP__HOME_STATE__HOME_WAITING) {
+            intended_people_add(core, message, people);
+        }
+        json_object_set_new(out, "people", people);
         json_object_set_new(out, "reach", many ? reach_json(message) : NULL);
     }
     if (wp_message_is_reply(core, message)) {

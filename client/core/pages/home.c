@@ -7,6 +7,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/act_queue.h"
+#include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
@@ -112,21 +113,22 @@ static bool is_newer(const Wp__PageStatus *status, const Wp__PageStatus *known)
     return status->number > known->number;
 }
 
-/* The released member `done`. */
-static void done_note(struct wp_core *core, Wp__HomeMessage *page, const struct wp_page_status *status)
+/* The released member `done`. It names this user from the moment of their own Done. */
+static void done_note(struct wp_core *core, Wp__HomeMessage *page)
 {
-    const struct wp_page_summary summary = wp_page_summary_get(status, core->identity.user);
-    const struct wp_page_part *finisher = wp_part_find(status, summary.about);
+    struct wp_page_status_buffer buffer;
     page->stat->done = NULL;
-    if (summary.headline == WP_HEADLINE_DONE && finisher && finisher->has_taken) {
-        Wp__HomeNotice done = WP__HOME_NOTICE__INIT;
-        done.kind = WP__HOME_NOTICE__KIND__DONE;
-        done.name = wp_lend_text(finisher->name);
-        done.time_ms = finisher->time_ms;
-        if (!wp_home_claim_is_unproven(core, page, finisher->name)) {
-            done.signed_for = page->from;
-        }
-        page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
+    if (!wp_home_status_get(core, page, &buffer)) {
+        return;
+    }
+    const struct wp_page_summary summary = wp_page_summary_get(&buffer.status, core->identity.user);
+    const struct wp_page_part *finisher = summary.part;
+    if (summary.headline == WP_HEADLINE_DONE) {
+        finisher = wp_part_find(&buffer.status, summary.about);
+    }
+    if (finisher && finisher->state == WP_PART_DONE && finisher->has_taken) {
+        bool is_proven = !wp_home_claim_is_unproven(core, page, finisher->name);
+        wp_stat_done_set(core, page, finisher->name, finisher->time_ms, is_proven);
     }
 }
 
@@ -169,7 +171,7 @@ bool wp_home_status_merge(
     if (*ret_alerts) {
         wp_list_set(core, WP_LIST_WARNED, key, true);
     }
-    done_note(core, page, &buffer.status);
+    done_note(core, page);
     if (status->is_homeless || status->epoch < core->epoch) {
         wp_home_leave(core, key, page, false);
     }

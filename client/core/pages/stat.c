@@ -376,14 +376,22 @@ bool wp_stat_event_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__
     }
     wp_assignment_get(core, page, &assignment);
     if (is_put_away || wp_assignment_state(&assignment, event.person) == WP_ASSIGNEE_DONE) {
-        Wp__HomeNotice done = WP__HOME_NOTICE__INIT;
-        done.kind = WP__HOME_NOTICE__KIND__DONE;
-        done.name = event.person;
-        done.time_ms = event.time_ms;
-        done.signed_for = page->from;
-        page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
+        wp_stat_done_set(core, page, event.person, event.time_ms, true);
     }
     return true;
+}
+
+void wp_stat_done_set(
+    struct wp_core *core, Wp__HomeMessage *page, const char *person, uint64_t time_ms, bool is_verified)
+{
+    Wp__HomeNotice done = WP__HOME_NOTICE__INIT;
+    done.kind = WP__HOME_NOTICE__KIND__DONE;
+    done.name = wp_lend_text(person);
+    done.time_ms = time_ms;
+    if (is_verified) {
+        done.signed_for = page->from;
+    }
+    page->stat->done = wp_arena_copy(core, &done, sizeof done, 0);
 }
 
 static bool statement_merge(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeNotice *statement)

@@ -8,6 +8,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/thread.h"
 #include "client/core/outbox/outbox.h"
+#include "client/core/pages/stat.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/stat_status.h"
 #include "client/core/status/thread_status.h"
@@ -146,8 +147,14 @@ void wp_event_foresee(struct wp_core *core, Wp__HomeMessage *page, Wp__HomeEvent
     event.clock = wp_event_clock_next(page);
     event.time_ms = core->now_ms;
     event.is_acted = true;
-    if (!page->status && wp_stat_ensure(core, page)) {
+    if (!wp_stat_ensure(core, page)) {
+        return;
+    }
+    if (!page->status) {
         wp_event_add(core, page, &event);
+    }
+    if (kind == WP_EVENT(DONE)) {
+        wp_stat_done_set(core, page, event.person, event.time_ms, true);
     }
 }
 

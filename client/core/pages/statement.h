@@ -24,7 +24,7 @@ void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *pag
  * page. */
 void wp_event_announce(
     struct wp_core *core, int64_t key, Wp__HomeMessage *page, const Wp__HomeEvent *event, bool is_untaken);
-/* Shows an act of this user's on a page that has no status yet. The caller saves the page. */
+/* Shows an act of this user's before a status confirms it. The caller saves the page. */
 void wp_event_foresee(struct wp_core *core, Wp__HomeMessage *page, Wp__HomeEvent__Kind kind);
 /* Turns the signed letter of `person` into a notice, which borrows from both. False: it is no statement. */
 bool wp_statement_read(struct wp_core *core, const char *person, const Wp__Letter *letter, uint64_t time_ms,

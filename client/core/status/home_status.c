@@ -209,16 +209,17 @@ static int64_t follow_up_key(const Wp__HomeMessage *page, uint32_t tag)
 static struct wp_warning warning_of(
     const Wp__HomeMessage *page, const struct wp_page_status *status, const struct wp_page_summary *summary)
 {
+    /* A forward shows that the page was opened, so it counts even while the page is overdue. */
+    const struct wp_page_part *reader = wp_forward_late_for(status, summary->part);
+    if (reader && summary->part->alerts & WP_PAGE_ALERT_NOT_TAKEN_OVER) {
+        return (struct wp_warning){WP_WARNING_FORWARD, reader->name, reader->name, reader->due_ms, 0};
+    }
     if (summary->headline == WP_HEADLINE_OVERDUE && (status->lane != WP__LANE__STAT || !page->mine)) {
         const char *awaited = status->address;
         if (summary->about) {
             awaited = summary->about;
         }
         return (struct wp_warning){WP_WARNING_PAGE, awaited, NULL, status->due_ms, 0};
-    }
-    if (summary->headline == WP_HEADLINE_NOT_TAKEN_OVER && summary->about) {
-        const struct wp_page_part *reader = wp_part_find(status, summary->about);
-        return (struct wp_warning){WP_WARNING_FORWARD, reader->name, reader->name, reader->due_ms, 0};
     }
     if (summary->part->alerts & WP_PAGE_ALERT_UNSEEN && summary->unseen) {
         const char *awaited = status->address;

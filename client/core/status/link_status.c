@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/core/people/names.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/thread_status.h"
 
@@ -20,6 +21,15 @@ bool wp_link_is_awaited(const struct wp_core *core, int64_t key)
 {
     const struct wp_queued_link *entry = wp_link_find(core, key);
     return entry && entry->is_awaited;
+}
+
+bool wp_reply_is_awaited(const struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
+{
+    if (wp_link_find(core, key)) {
+        return wp_link_is_awaited(core, key);
+    }
+    return message->link && message->link->state == WP_LINK(QUEUED) &&
+           wp_acts_wait_for(core, message->page_key);
 }
 
 bool wp_link_has_failed(const Wp__HomeMessage *message)
@@ -58,7 +68,7 @@ void wp_link_json_add(struct wp_core *core, int64_t key, const Wp__HomeMessage *
         return;
     }
     json_t *shown = json_pack("{s:s}", "state", states[link->state]);
-    if (wp_link_is_awaited(core, key)) {
+    if (wp_reply_is_awaited(core, key, message)) {
         json_object_set_new(shown, "awaited", json_true());
     }
     if (link->n_read_by > 0) {

@@ -11,6 +11,8 @@
 struct wp_queued_link *wp_link_find(const struct wp_core *core, int64_t key);
 /* Whether message `key` still reads "Sending", because its link has no answer yet. */
 bool wp_link_is_awaited(const struct wp_core *core, int64_t key);
+/* The same for a reply, whose link may also be part of a queued act. */
+bool wp_reply_is_awaited(const struct wp_core *core, int64_t key, const Wp__HomeMessage *message);
 /* Whether the cluster has refused the link, so that some of the page's people may lack the message. */
 bool wp_link_has_failed(const Wp__HomeMessage *message);
 /* Whether the cluster may have given a recalled message to people who do not reply to the recall. */

@@ -84,7 +84,7 @@ static enum wp_status_code delivery_of(
         (code == WP_CODE_SENT && message->n_people > 0 && counts[WP_CODE_UNDELIVERED] == message->n_people)) {
         return WP_CODE_UNDELIVERED;
     }
-    if (code != WP_CODE_UNDELIVERED && wp_link_is_awaited(core, row->key)) {
+    if (code != WP_CODE_UNDELIVERED && wp_reply_is_awaited(core, row->key, message)) {
         return WP_CODE_SENDING;
     }
     return code == WP_CODE_SENT && *ret_reached > 0 ? WP_CODE_DELIVERED : code;
