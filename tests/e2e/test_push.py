@@ -374,6 +374,6 @@ def test_muted_chat_and_a_thumbs_up_wake_nobody_but_a_reply_to_a_page_does(ward)
     reply = ann.ask("send", page=page, text="give oxygen")["message"]["id"]
     # A wake-up for anything earlier would have been reported for the chat message.
     wait_until(lambda: ward.notified(reply), 30, "the wake-up for the reply")
-    assert bob.kinds() == ["routine"] and not ward.notified(chat)
+    assert bob.kinds() == ["urgent"] and not ward.notified(chat)  # A text sounds like its page.
     bob.opens_with("bed 4", "lunch?", "give oxygen")
     assert bob.agent.ask("message", id=note)["message"]["reactions"] == [{"person": "ann"}]

@@ -87,7 +87,7 @@ def test_an_unanswered_page_goes_to_the_cover_and_a_late_answer_to_all(playgroun
     assert alarms(playground) == []
     expected = ["accepted ann", "delivered ann phone", "overdue ann", "passed-to-cover desk",
                 "cover-queued desk", "cover-delivered desk phone", "no-cover-left ann",
-                "acknowledged ann phone"]
+                "acknowledged ann phone", "taken ann"]
     # If the deadline moves the STAT on before that reply, one step is absent. The next test requires it.
     wait_until(lambda: sorted(step for step in steps(playground, message) if step != "nobody-can-answer desk")
                == sorted(expected))
