@@ -377,6 +377,26 @@ def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
     for home in ann, bob:
         home.await_status("bed forwarded", "Taken by cem")
 
+    # Feature level 6 opens no finished page, and the open ones can still be taken and finished.
+    def open_pages():
+        return [{page["text"] for page in home.ask("overview")["pages"] if "open" in page["work"]}
+                for home in homes]
+
+    before = open_pages()
+    assert before[0] >= {"bed unopened", "bed opened", "bed taken"} and "bed finished" not in before[0]
+    left.cluster.upgrade()
+    for home in homes:
+        home.restart()  # A device learns of the level when it connects.
+        home.await_text("bed forwarded", lambda row: "side" in row["work"])
+    assert open_pages() == before
+    ann.ask("take", key=ann.read("bed unopened"))
+    bob.await_status("bed unopened", "Taken by ann")
+    ann.read("since noon")
+    ended = {"bed unopened": ann, "bed taken": ann, "bed forwarded": cem}
+    for text, home in ended.items():
+        home.ask("finish", key=home.read(text))
+    wait_until(lambda: open_pages() == [texts - ended.keys() for texts in before], 60, "their end")
+
 
 @pytest.mark.slow
 def test_one_released_vault_restores_the_others(release, make_cluster, make_home):

@@ -100,8 +100,35 @@ class Alarms:
             assert [display.take().payload.decode() for _ in texts] == texts
 
 
+class OpenStats:
+    """Two STATs of Noor's that are open throughout. Of their recipients, only Ada gets the current client."""
+
+    def __init__(self, cluster, release, make_home):
+        cluster.ctl("policy", "set", "stat_deadline_s", "3600")
+        self.noor, *doctors = (make_home(release, cluster.link(user)) for user in ("noor", "ada", "omar"))
+        self.doctors = dict(zip(("ada", "omar"), doctors))
+        for user, home in self.doctors.items():
+            self.noor.send(user, f"STAT for {user}", lane="stat")
+            home.await_text(f"STAT for {user}")
+        for home in self.noor, *doctors:
+            home.stop()
+
+    def judge(self):
+        self.noor.start(CURRENT)
+        for user, home in self.doctors.items():
+            page = f"STAT for {user}"
+            home.start(CURRENT if user == "ada" else None)
+            home.online()
+            assert home.await_text(page)["work"]["alert"] == "answer"
+            home.ask("take", key=home.read(page))
+            self.noor.await_status(page, f"Taken by {user}")
+            home.ask("finish", key=home.read(page))
+            done = self.noor.await_status(page, "Done")
+            assert done["acknowledged"]["person"] == user and "caution" not in done
+
+
 @pytest.mark.slow
-def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, request, tmp_path):
+def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, make_home, request, tmp_path):
     roomy = {router: {"limits.mailbox_messages_max": 1000000} for router in ROUTERS}
     cluster = make_cluster(release, "--routers", "3", "--gateways", "2", settings=roomy)
     cluster.ctl("cluster", "await-safe")
@@ -110,6 +137,7 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, reque
     load.flows("before the upgrade")
     alarms = Alarms(cluster)
     alarms.send()
+    stats = OpenStats(cluster, release, make_home) if release.level >= 5 else None
 
     def switch(node, version):
         cluster.switch_node(node, version)
@@ -157,6 +185,8 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, reque
     load.flows("at the new level")
     alarms.send()
     load.stop_sending()
+    if stats:
+        stats.judge()
     check_digests(cluster)
 
     # A crash makes every router replay entries of both levels.

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import pytest
 
-from conftest import BUILD, ROOT, Playground, run, wait_until
+from conftest import BUILD, ROOT, Playground, TimedOut, run, wait_until
 from enrolled import Agent
 from pki import tls_address
 
@@ -202,9 +202,13 @@ class Home(Agent):
         """Returns the message with this text, once holds(message) is true. Searching opens nothing."""
         def found():
             rows = self.ask("search", text=text, count=1000)["messages"]
-            return [row for row in rows if row["text"] == text and holds(row)]
+            return [row for row in rows if row["text"] == text]
 
-        return wait_until(found, 60, f"{text!r} on {self.home.name}")[0]
+        try:
+            return wait_until(lambda: [*filter(holds, found())], 60, f"{text!r} on {self.home.name}")[0]
+        except TimedOut as error:
+            error.add_note(f"It has {found()}")
+            raise
 
     def await_status(self, text, status):
         return self.await_text(text, lambda row: row.get("status", {}).get("text") == status)

@@ -76,6 +76,59 @@ def test_a_restore_does_not_shorten_response_times(playground, people, tmp_path)
     assert [row["median_ms"] >= waited_ms for row in playground.ctl_json("report")["rows"]] == [True, True]
 
 
+def test_a_page_that_had_a_status_goes_on_by_letters(playground, people, tmp_path):
+    """The restored cluster does not know the pages. Ada finishes one of them while it is down."""
+    agents = noor, ada, omar = [people(user) for user in ("noor", "ada", "omar")]
+    playground.ctl("backup", "create", tmp_path / "backup")
+
+    def shown(agent, text, holds=bool):
+        def found():
+            return [row for row in agent.ask("search", text=text)["messages"] if holds(row)]
+        return wait_until(found, 60, f"{text!r} on {agent.home.name}")[0]
+
+    def read(agent, text):
+        row = shown(agent, text)
+        agent.ask("read", chat=row["chat"], keys=[row["key"]])
+        return row["key"]
+
+    def shows(agent, text, status, is_open):
+        shown(agent, text, lambda row: (row["status"]["text"], "open" in row["work"]) == (status, is_open))
+
+    for page in "bed 1", "bed 2", "bed 3":
+        noor.send("ada", page, lane="urgent")
+        ada.ask("take", key=read(ada, page))
+        shows(noor, page, "Taken by ada", True)
+    ada.ask("finish", key=read(ada, "bed 3"))
+    shows(noor, "bed 3", "Done", False)
+    ada.ask("send", page=read(ada, "bed 1"), text="since when?")
+    read(noor, "since when?")
+    shown(noor, "bed 1", lambda row: "can_thank" in row["work"])  # Only a status offers that.
+
+    empty(playground, "router-1")
+    ada.ask("finish", key=read(ada, "bed 2"), text="gave oxygen")
+    playground.ctl("backup", "restore", tmp_path / "backup", "--yes")
+    playground.ctl("device", "release", "--all")
+
+    assert shown(noor, "gave oxygen")["page_key"] == shown(noor, "bed 2")["key"]
+    shows(noor, "bed 1", "Taken by ada", True)
+    noor.ask("send", page=read(noor, "bed 1"), text="since noon")
+    read(ada, "since noon")
+    ada.ask("forward", key=read(ada, "bed 1"), to="omar")
+    shows(noor, "bed 1", "Waiting for omar", True)
+    for text in "since when?", "since noon":
+        read(omar, text)
+    omar.ask("take", key=read(omar, "bed 1"))
+    shows(ada, "bed 1", "Taken by omar", False)
+    omar.ask("finish", key=read(omar, "bed 1"))
+    for agent in agents:
+        shows(agent, "bed 1", "Done", False)
+    for agent in noor, ada:
+        for page in "bed 2", "bed 3":
+            shows(agent, page, "Done", False)
+    assert noor.texts("@ada") == ["bed 1", "bed 2", "bed 3", "since when?", "gave oxygen", "since noon",
+                                  "Forwarded to omar."]
+
+
 def result_send(bridge, number):
     with socket.create_connection(bridge.endpoint("mllp"), 30 * SLOW) as line:
         line.sendall(hl7_result(number, "12"))
