@@ -184,7 +184,7 @@ function Loaded(props: Props & Requests["page"][1]): VNode {
           audience={[lead, readers, unnamed]}
           placeholder="Reply about this page"
           focused={manner !== undefined}
-          quickReplies={!mine && work.open && page.sealing === "device" && !replies.some((reply) => reply.mine)}
+          quickReplies={!mine && work.side !== "asker" && work.open && page.sealing === "device" && !replies.some((reply) => reply.mine)}
           messages={replies}
           choice={awaited ? choice : undefined}
           onSent={() => setManner(undefined)}
