@@ -238,11 +238,13 @@ test("a page that was forwarded to the role shows its follow-up, and is not left
   await priya.tap(`Hand over ${ROLE}`);
   await priya.page.getByRole("checkbox", { name: "Bed 6", checked: false }).waitFor();
   await priya.sees("You keep 1 unticked page.");
-  await priya.sees("Goes with the role:Bed 7");
+  await priya.page.getByRole("checkbox", { name: "Bed 7", checked: true }).waitFor();
   await priya.audit();
   await priya.tap("Hand over to Omar Haddad");
   await roleBar("You still have 1 other unfinished page.");
-  await eventually(async () => assert.ok((await omar.texts("sam")).includes("Bed 7: fluids")));
+  // It would also follow the role, which must not void its forward.
+  await priya.pageRow("Bed 7").getByText("Waiting for Omar Haddad (still yours)").waitFor();
+  assert.equal(await priya.page.getByText("Not forwarded").count(), 0);
   await priya.audit();
   await priya.tap("Choose pages to forward");
   await priya.page.getByRole("checkbox", { name: "Bed 6" }).check();

@@ -2,7 +2,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
-import type { Person, Reachability, Role } from "../device/api";
+import type { Message, Person, Reachability, Role } from "../device/api";
 import { explain } from "../errors";
 import { ask, refresh, useLoaded, usePerson } from "../session";
 import { ending, now, peerName } from "../text";
@@ -14,7 +14,7 @@ import { Until, untilOf } from "../ui/Until";
 import type { OwnRoles } from "./held";
 import { Holder, useHolding } from "./Holder";
 import { dismissEnded } from "./own";
-import { forgetAttempts, OpenPages, passOn, usePageChoice } from "./PassOn";
+import { forgetAttempts, handOver, OpenPages, usePageChoice } from "./PassOn";
 import { checkObstacle, ReachTags, useReach } from "./reach";
 
 const HOUR_MS = 3_600_000;
@@ -70,12 +70,13 @@ function useReady(): boolean {
 
 function ChangeDialog({
   title,
-  onHandedOver,
+  pages = [],
   onClose,
   children,
 }: {
   title: string;
-  onHandedOver?: (holder: Person) => Promise<void>;
+  /** They are forwarded to the next holder. */
+  pages?: Message[];
   onClose: () => void;
   children: (change: Change) => ComponentChildren;
 }): VNode {
@@ -88,8 +89,9 @@ function ChangeDialog({
     setQuestion(undefined);
     forgetAttempts(role);
     const until = untilOf(field.current) ?? usualEnd(role);
-    await ask("role", { role: role.chat, until, ...(holder ? { holder: holder.person } : { take: true }) }).finally(refresh);
-    if (holder) await onHandedOver?.(holder);
+    const pass = (): Promise<Role> =>
+      ask("role", { role: role.chat, until, ...(holder ? { holder: holder.person } : { take: true }) }).finally(refresh);
+    await (holder ? handOver(role, pages, holder, pass) : pass());
     onClose();
   }
   const apply: Change["apply"] = (role, holder) =>
@@ -192,7 +194,7 @@ function HandOver({ role, onClose }: { role: Role; onClose: () => void }): VNode
   const reachOf = useReach(found.map(({ person }) => person));
   const [pages, boxes] = usePageChoice({ chat: role.chat });
   return (
-    <ChangeDialog title={`Hand over ${peerName(role)}`} onHandedOver={(holder) => passOn(role, pages, holder)} onClose={onClose}>
+    <ChangeDialog title={`Hand over ${peerName(role)}`} pages={pages} onClose={onClose}>
       {({ ready, endOf, apply }) => (
         <>
           <p class="hint">

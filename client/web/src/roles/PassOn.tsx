@@ -8,7 +8,10 @@ import { ask, askOverview, refresh, useLoaded, usePerson } from "../session";
 import { count, peerName, preview, senderName } from "../text";
 import { useAction } from "../ui/action";
 import { Dialog } from "../ui/Dialog";
-import { forwardFailure, isFor, leftOver, passable, staying } from "./handover";
+import { forwardFailure, isFor, leftOver, mayFollow, passable, staying } from "./handover";
+
+const SENDING_MS = 10_000;
+const LOOK_MS = 200;
 
 interface Attempt {
   page: Message;
@@ -23,14 +26,35 @@ const attempts = new Map<string, Attempt[]>();
 
 export const forgetAttempts = (role: Role): void => void attempts.delete(role.chat);
 
-export async function passOn(role: Role, pages: Message[], holder: Person): Promise<void> {
+async function passOn(role: Role, pages: Message[], holder: Person): Promise<void> {
   const attempt = (page: Message): Promise<Attempt> =>
     ask("forward", { key: page.key, to: holder.person, hand_over: true }).then(
       ({ message }) => ({ page, holder, id: message.id, problem: "" }),
       (error: unknown) => ({ page, holder, problem: explain(error) }),
     );
-  attempts.set(role.chat, await Promise.all(pages.map(attempt)));
+  attempts.set(role.chat, [...(attempts.get(role.chat) ?? []), ...(await Promise.all(pages.map(attempt)))]);
   refresh();
+}
+
+async function untilSent(role: Role): Promise<void> {
+  const end = performance.now() + SENDING_MS;
+  for (const { id } of attempts.get(role.chat) ?? []) {
+    while (id && performance.now() < end && (await ask("message", { id })).message.state === "waiting")
+      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+  }
+}
+
+/** A forward is void once its page has followed the role, so such pages go first. The others go only if `passRole` succeeds. */
+export async function handOver(role: Role, pages: Message[], holder: Person, passRole: () => Promise<unknown>): Promise<void> {
+  const early = pages.filter((page) => mayFollow(page, role));
+  const rest = pages.filter((page) => !early.includes(page));
+  if (early.length > 0) {
+    await ask("role", { role: role.chat }); // Without a network, this fails before anything is queued.
+    await passOn(role, early, holder);
+    await untilSent(role);
+  }
+  await passRole();
+  await passOn(role, rest, holder);
 }
 
 /** The cluster can refuse a forward after the device has queued it. */
@@ -88,7 +112,9 @@ export function usePageChoice(role: Pick<Role, "chat" | "holder">): [Message[], 
 function Offer({ role, holder, onClose }: { role: Role; holder: Person; onClose: () => void }): VNode {
   const [chosen, boxes] = usePageChoice(role);
   const action = useAction();
-  const send = (): void => void (chosen.length > 0 && action.run(() => passOn(role, chosen, holder).then(onClose)));
+  function send(): void {
+    if (chosen.length > 0) action.run(() => (forgetAttempts(role), passOn(role, chosen, holder).then(onClose)));
+  }
   return (
     <Dialog title={peerName(role)} onClose={onClose}>
       <button type="button" class="button primary" aria-disabled={chosen.length === 0} onClick={send}>

@@ -10,6 +10,10 @@ export const forwardedIn = (pages: Page[]): Page[] => pages.filter((page) => pag
 
 export const isFor = ({ addressed }: Message, role: Pick<Role, "chat">): boolean => addressed?.chat === role.chat;
 
+/** Whether a page may go with the role by itself. The device cannot tell that of one that has only been opened. */
+export const mayFollow = (page: Message, role: Pick<Role, "chat">): boolean =>
+  isFor(page, role) && page.work?.untaken === true && !page.work.answered;
+
 /** The pages of a role that its present holder has not been given. */
 export const leftOver = (pages: Message[] | undefined, role: Pick<Role, "chat" | "holder">): Message[] =>
   passable(pages).filter(
