@@ -217,8 +217,9 @@ test("a hand-over offers exactly the unfinished pages, rings once besides its ST
     navigator.vibrate = (pattern) => ++window.rings[pattern.length > 4 ? "stat" : "other"];
   });
   await eventually(async () => assert.equal(await holder.page.title(), "(1) Wardpost", "she has read the chat"));
-  // Unopened, it would follow the role by itself.
+  // Without a Take, it could follow the role by itself.
   await holder.openPage(NEXT);
+  await holder.tap("Take");
   await eventually(async () => assert.equal(await holder.page.title(), "Wardpost"));
   await holder.toList();
   await holder.tap(`Hand over ${ROLE}`);
