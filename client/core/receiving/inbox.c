@@ -56,6 +56,8 @@
 #define MENDED_MS 60000u /* a device gets a new session at most so often */
 /* No user has this name. The ids under it were read on an earlier device, and their messages are not here. */
 #define READ_EARLIER "/read"
+/* Likewise, for the read marks of another device that have overtaken a message in a higher lane. */
+#define READ_AHEAD "/ahead"
 
 struct incoming {
     const struct wp_connection_message *message;
@@ -387,6 +389,10 @@ static void text_take(struct wp_core *core, const struct incoming *in, const Wp_
         !wp_message_introduces(&message, core->identity.user)) {
         state = WP__HOME_STATE__HOME_SEEN;
     }
+    if (message.lane == WP__LANE__URGENT &&
+        wp_order_arrival(core, READ_AHEAD, wp_binary_slice(message.id)) != WP_ARRIVAL_NONE) {
+        state = WP__HOME_STATE__HOME_SEEN;
+    }
     bool is_new = wp_message_store(core, &message, state, text, letter->photo, &key) == WP_OK;
     if (is_new) {
         wp_thread_add(core, page, key, &message);
@@ -571,6 +577,8 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
             }
         } else if (id.size == WP_UUID_SIZE && core->is_replaying) {
             wp_order_arrived(core, READ_EARLIER, id, WP__SEALING__DEVICE);
+        } else if (id.size == WP_UUID_SIZE && wp_order_arrival(core, letter->to, id) == WP_ARRIVAL_NONE) {
+            wp_order_arrived(core, READ_AHEAD, id, WP__SEALING__DEVICE);
         }
     }
 }

@@ -78,6 +78,19 @@ static void own_devices_tell(struct wp_core *core, const struct wp_row *row, con
     (void)wp_outbox_add(core, &copy, &letter);
 }
 
+/* A read mark can overtake the home's reply. Returns whether the person's has, and forgets it as a
+ * bystander's. */
+static bool early_read_take(Wp__HomeLink *link, const char *person)
+{
+    for (size_t i = 0; i < link->n_read_by; i++) {
+        if (strcmp(link->read_by[i], person) == 0) {
+            link->read_by[i] = link->read_by[--link->n_read_by];
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The home has chosen the recipients, whose receipts now make the message's state. */
 static void recipients_set(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const Wp__ActReply *reply)
@@ -95,7 +108,9 @@ static void recipients_set(
     size_t room = 0, count = 0;
     for (; count < reply->n_recipients && wp_address_valid(reply->recipients[count]); count++) {
         Wp__HomePerson *person = wp_message_person(core, message, reply->recipients[count], &room);
-        if (person && person->state == WP__HOME_STATE__HOME_WAITING) {
+        if (person && early_read_take(message->link, reply->recipients[count])) {
+            person->state = WP__HOME_STATE__HOME_READ;
+        } else if (person && person->state == WP__HOME_STATE__HOME_WAITING) {
             person->state = WP__HOME_STATE__HOME_SENT;
         }
     }
