@@ -30,7 +30,8 @@ wp_wrap(wardpost-sim wp_divergence_compare wp_arena_alloc)
 wp_wrap(wardpost-sim wp_mailbox_queue wp_page_defer wp_stat_pass_on wp_stat_rejected wp_machine_ended_close)
 wp_wrap(wardpost-sim wp_state_put wp_state_insert wp_state_delete wp_state_delete_run wp_state_delete_range wp_state_install_add)
 if(WP_BUG_TESTS)
-  target_link_libraries(wardpost-sim PRIVATE wp_cluster_bugs wp_meta_bugs wp_dispatch_bugs wp_router_bugs wp_gateway_bugs wp_sim_store_bugs)
+  target_link_libraries(wardpost-sim PRIVATE wp_proto_bugs wp_cluster_bugs wp_meta_bugs wp_dispatch_bugs wp_router_bugs wp_gateway_bugs
+    wp_sim_store_bugs)
   target_sources(wardpost-sim PRIVATE "$<FILTER:$<TARGET_OBJECTS:wp_machine_bugs>,EXCLUDE,/pack\\.c\\.o$>"
     "$<FILTER:$<TARGET_OBJECTS:wp_storage_bugs>,EXCLUDE,/storage/rocks/>")
 endif()
@@ -221,14 +222,15 @@ if(sim_seeds EQUAL 100)
   wp_test(test_sim_phones_days COMMAND wardpost-sim ${days} --count 120 --expect S-,I41-named-link)
   set_property(TEST test_sim_phones_days APPEND PROPERTY LABELS slow)
 endif()
-foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST UNNAMED_COVER_CALLED)
+foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST UNNAMED_COVER_CALLED
+    OPENING_FINISHES_WORK FORWARDER_RELIEVED_EARLY)
   wp_bug_test(test_sim_phones_bug_${bug} ${bug} COMMAND wardpost-sim ${days} --count 150)
 endforeach()
 if(WP_BUG_TESTS)
   # A breach prints what people did, what their screens show, and what the cluster did.
   wp_test(test_sim_phones_breach_story COMMAND wardpost-sim ${days} --count 150 ENV WP_BUG=FORWARD_NEVER_RETURNS)
   set_tests_properties(test_sim_phones_breach_story PROPERTIES PASS_REGULAR_EXPRESSION
-    "S-returned at.*\n[a-z/]+ (forwards|adds) .*The screens at rest.*Waiting for.*story of page.*FORWARDED")
+    "S-returned at.*\n[a-z/]+ (forwards|hands) .*The screens at rest.*Waiting for.*story of page.*FORWARDED")
 endif()
 
 # Stories (stories/README.md). Their variants with a cut after each packet take minutes, so only CI runs them, in the release build.

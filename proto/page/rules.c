@@ -694,7 +694,7 @@ static uint64_t overdue_ms(const struct wp_page_status *status)
 
 static uint64_t forward_due_ms(const struct wp_page_part *part)
 {
-    if (!wp_part_is_pending(part) || part->is_late) {
+    if (!wp_part_is_pending(part) || part->is_late || WP_BUG_IS(FORWARD_NEVER_RETURNS)) {
         return UINT64_MAX;
     }
     return part->due_ms;

@@ -12,6 +12,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
 #include "router/page/climb.h"
@@ -166,7 +167,7 @@ static bool person_get(const struct wp_page_run *run, uint32_t index, struct wp_
     }
     const struct wp_listed *listed = &page->list.people[index];
     *ret_person = (struct wp_page_target){listed->name, listed->since_ms};
-    return wp_page_is_listed(page, run->world, listed);
+    return wp_page_is_listed(page, run->world, listed) || WP_BUG_IS(LINK_LEAVES_LIST);
 }
 
 static bool rings_anybody(const struct wp_page_run *run)

@@ -1,4 +1,4 @@
-# An added nurse's Urgent text has a deadline, like the sender's, and she is the one who is warned.
+# An added nurse's Urgent text has a deadline, like the sender's, and both nurses are warned.
 staff ana nina marta
 
 09:00 ana pages marta urgent "Bed 5: BP 90/60" as bp

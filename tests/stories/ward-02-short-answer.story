@@ -1,4 +1,4 @@
-# A doctor answers in one word, and taps nothing else. The nurse hears of it, and both have finished.
+# A doctor answers in one word, and taps nothing else. The nurse hears of it, and both read "Answered".
 staff ana marta
 role %medicine held by marta
 
