@@ -138,6 +138,26 @@ def test_a_released_client_gets_a_page_from_its_taker_and_hears_of_its_end(mixed
 
 
 @pytest.mark.slow
+@only(V0_5)
+def test_a_released_member_hears_of_a_take_that_the_home_has_applied(mixed):
+    """Ben's Take is each page's first act, and nothing has told his device of Old's."""
+    cluster, homes = mixed
+    ana, ben, old = homes.values()
+    for words in ("team add icu", "team member add icu ben old", "team senders icu anyone"):
+        cluster.ctl(*words.split())
+    group = ana.ask("group", action="create", name="Bed 4", users=["ben", "old"])["chat"]
+    pages = {"to the group": group, "to the team": "#icu"}
+    for page, chat in pages.items():
+        ana.send(chat, page, lane="urgent")
+        old.await_text(page, lambda row: "open" in row["work"])
+    for key in [ben.await_text(page)["key"] for page in pages]:
+        ben.ask("take", key=key)
+    for page in pages:
+        await_work(old, page, "Taken by ben", False)
+        await_work(ana, page, "Taken by ben", True)
+
+
+@pytest.mark.slow
 @only(V0_4._replace(recorded=True), V0_5)
 def test_the_requests_of_level_6_work_by_letters_below_it(release, left):
     """Level 4 can be had only from a release, so this starts from the homes that one has stored."""

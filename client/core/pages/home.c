@@ -9,6 +9,7 @@
 #include "client/core/outbox/act_queue.h"
 #include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
+#include "client/core/people/groups.h"
 #include "client/core/state/questions.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
@@ -132,6 +133,33 @@ static void done_note(struct wp_core *core, Wp__HomeMessage *page)
     }
 }
 
+static void member_tell(struct wp_core *core, int64_t key, const Wp__HomeMessage *page,
+    const Wp__HomeEvent *event, const char *member)
+{
+    if (wp_address_valid(member) && strcmp(member, core->identity.user) != 0 &&
+        strcmp(member, page->from) != 0) {
+        wp_event_send(core, key, page, event, member);
+    }
+}
+
+/* Without a home, a Take is a reply to the whole team. The Take of an act was not, so a member with an older
+ * device would go on to do the same work. */
+static void members_tell(
+    struct wp_core *core, int64_t key, const Wp__HomeMessage *page, const Wp__HomeEvent *event)
+{
+    const Wp__PageState *list = wp_page_people(page);
+    for (size_t i = 0; list && i < list->n_people; i++) {
+        member_tell(core, key, page, event, list->people[i]->name);
+    }
+    if (!wp_group_id_of_chat(page->chat)) {
+        return;
+    }
+    const Wp__HomeGroup *group = wp_groups_find(core, wp_address_parse_chat(page->chat).name);
+    for (size_t i = 0; group && i < group->n_members; i++) {
+        member_tell(core, key, page, event, group->members[i]);
+    }
+}
+
 /* A device with an older release has missed what this user told only the home. */
 static void own_event_repeat(struct wp_core *core, int64_t key, Wp__HomeMessage *page)
 {
@@ -140,6 +168,9 @@ static void own_event_repeat(struct wp_core *core, int64_t key, Wp__HomeMessage 
         if (event->reply == 0 && event->kind != WP_EVENT(DECLINED) && event->kind != WP_EVENT(HIDDEN) &&
             strcmp(event->person, core->identity.user) == 0) {
             wp_event_announce(core, key, page, event, false);
+            if (!page->mine && wp_message_address(page).kind == WP_ADDRESS_TEAM) {
+                members_tell(core, key, page, event);
+            }
             return;
         }
     }
