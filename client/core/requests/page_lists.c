@@ -148,6 +148,16 @@ static unsigned rank_of(const json_t *page)
     return is_open ? 1U + alert : 0;
 }
 
+/* Lanes overtake each other, so pages that ask for nothing stand by their time, and not by their arrival. */
+static bool precedes(const json_t *page, const json_t *other)
+{
+    unsigned rank = rank_of(page), other_rank = rank_of(other);
+    if (rank == 0 && other_rank == 0) {
+        return wp_json_number(page, "time") > wp_json_number(other, "time");
+    }
+    return rank > other_rank;
+}
+
 json_t *wp_active_pages_add(struct wp_core *core, json_t *out)
 {
     json_t *pages = json_array(), *unread_by_chat = json_object();
@@ -160,7 +170,7 @@ json_t *wp_active_pages_add(struct wp_core *core, json_t *out)
             continue;
         }
         size_t at = json_array_size(pages);
-        while (at > 0 && rank_of(json_array_get(pages, at - 1)) < rank_of(page)) {
+        while (at > 0 && precedes(page, json_array_get(pages, at - 1))) {
             at--;
         }
         json_array_insert_new(pages, at, page);

@@ -45,6 +45,11 @@ struct wp_caption wp_home_caption(const struct wp_core *core, const struct wp_ro
             strcmp(escalation.address, core->identity.user) == 0) {
             escalation.address = NULL;
         }
+        /* The notice that a role has gone can overtake its STAT, so the status says that it has moved on. */
+        if (work->home.part.is_holder && work->home.part.state == WP_PART_RELIEVED &&
+            escalation.address == core->identity.user) {
+            escalation.address = page->status->address;
+        }
         return escalation;
     }
     struct wp_caption caption = {headlines[summary->headline].code, summary->about};
