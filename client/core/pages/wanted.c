@@ -53,8 +53,9 @@ static bool is_unanswered(struct wp_core *core, const struct wp_row *row, const 
     struct wp_work work;
     wp_work_get(core, row, page, &work);
     /* A forward's reader does not hear of the answers, and a forward turns any chat message into a page. */
-    bool was_paged =
-        !page->passed_by[0] && (page->lane == WP__LANE__URGENT || page->as_page || !page->is_page);
+    bool is_roles = page->status && wp_address_parse(page->status->address).kind == WP_ADDRESS_ROLE;
+    bool was_paged = !page->passed_by[0] &&
+                     (page->lane == WP__LANE__URGENT || page->as_page || is_roles || !page->is_page);
     return core->policy.is_level_5 && was_paged && !work.is_finished && !work.assignment.was_taken &&
            wp_copies_is_recent(core, page);
 }

@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "proto/page/codec.h"
 #include "router/page/codec.h"
+#include "router/page/decision.h"
 #include "router/page/link.h"
 #include "router/page/people.h"
 #include "router/state/directory/users.h"
@@ -97,7 +98,7 @@ int wp_machine_page(struct wp_machine *machine, const char *user, const Wp__Page
     const struct wp_page_world world = wp_paging_world(&view);
     const Wp__RoleEntry *holder = wp_page_new_holder(page, &world);
     state->is_complete = true;
-    state->is_open = wp_page_open(page->state);
+    state->is_open = wp_page_open(page->state) || wp_page_follows_by_status(page);
     state->version = wp_page_people_version(page, &world);
     state->people = ret_state->list;
     if (holder) {
