@@ -12,6 +12,7 @@ marta finishes pain with "Morphine 5 mg ordered"
 07:30 ana opens pain
   | ana: [pain] to %medicine: "Bed 3 is in pain" | Done
   | ana:   from marta: "Morphine 5 mg ordered"
+  | ana:   @marta: left_role
   | ana:   buttons: forward finish thank
 ana writes on pain "Still in pain"
   | ben's phone rings: "Urgent message"

@@ -28,6 +28,11 @@ bool wp_page_people_are_fresh(const Wp__HomeMessage *page, uint64_t since_ms, ui
     return page->list && !page->list->is_outdated && page->list->fetched_ms + age_ms >= since_ms;
 }
 
+bool wp_page_people_are_current(const struct wp_core *core, const Wp__HomeMessage *page)
+{
+    return wp_page_people(page) && wp_time_distance_ms(page->list->fetched_ms, core->now_ms) <= CURRENT_MS;
+}
+
 static bool can_have_list(const struct wp_core *core, const Wp__HomeMessage *page)
 {
     return core->policy.is_level_5 && wp_page_can_travel(page) && !wp_link_is_missing(page);
@@ -209,8 +214,8 @@ json_t *wp_page_people_json(struct wp_core *core, int64_t key, const Wp__HomeMes
         }
         json_array_append_new(people, person);
     }
-    bool is_current = state && wp_time_distance_ms(page->list->fetched_ms, core->now_ms) <= CURRENT_MS;
-    json_t *out = json_pack("{s:o, s:b}", "people", people, "current", is_current);
+    json_t *out =
+        json_pack("{s:o, s:b}", "people", people, "current", wp_page_people_are_current(core, page));
     if (is_due) {
         json_object_set_new(out, "fetching", json_true());
     }

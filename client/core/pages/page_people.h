@@ -11,6 +11,8 @@
 ProtobufCBinaryData wp_page_newest_id(const Wp__HomeMessage *page);
 /* Whether the cached answer was fetched at most `age_ms` before `since_ms`, or later. */
 bool wp_page_people_are_fresh(const Wp__HomeMessage *page, uint64_t since_ms, uint32_t age_ms);
+/* Whether the page has a list that is recent enough to be shown as today's. */
+bool wp_page_people_are_current(const struct wp_core *core, const Wp__HomeMessage *page);
 /* Fetches the list of the page `key`, unless it can have none or too many RPCs are open. */
 void wp_page_people_fetch(struct wp_core *core, int64_t key, const Wp__HomeMessage *page);
 /* Fetches it if the page has an answer that counts only once the list names its writer. */

@@ -322,7 +322,10 @@ static json_t *away_json(struct wp_core *core, const Wp__HomeMessage *page)
     }
     const struct wp_page_status *status = &buffer.status;
     const Wp__PageState *state = wp_page_people(page);
-    const char *holder = state && wp_address_valid(state->role_holder) ? state->role_holder : NULL;
+    const char *holder = NULL;
+    if (wp_page_people_are_current(core, page) && wp_address_valid(state->role_holder)) {
+        holder = state->role_holder;
+    }
     enum wp_side side = wp_side_other(wp_page_side(core, page));
     bool is_open = wp_side_is_open(status, side);
     json_t *out = json_array();

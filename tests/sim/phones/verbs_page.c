@@ -131,6 +131,12 @@ static struct sim_post text_draft(const struct sim_step *step, const json_t *fou
 static void page_show(const struct sim_step *step)
 {
     json_t *found = page_open(step);
+    if (wp_json_true(
+            json_object_get(found, "list"), "fetching")) { /* The app redraws when the list arrives. */
+        sim_phones_settle();
+        json_decref(found);
+        found = sim_screen_find(step->phone, step->post);
+    }
     if (found) {
         sim_screen_page(step->phone, found);
         sim_screen_composer(step->phone, found);
