@@ -1,15 +1,26 @@
-# Ana adds the next nurse to a page, and then corrects it. That nurse is told whom to call.
-staff ana marta nina
+# The next nurse has read the order for the wrong bed. The correction rings her, and she gets the new order.
+staff ana joy marta
+role %medicine held by marta
 
-10:00 ana pages marta urgent "Bed 4: potassium 6.1" as wrong
-  | marta's phone rings: "Urgent message"
-ana adds nina to wrong
-  | nina's phone rings: "Urgent message"
-nina opens wrong
-  | nina: [wrong] urgent from ana for @marta: "Bed 4: potassium 6.1" | Waiting for Marta
-  | nina:   from ana, forwarding to nina: "Forwarded to nina."
-  | nina:   buttons: forward finish
-10:01 ana corrects wrong to "Bed 14: potassium 6.1" as right
-  | marta's phone rings: "Urgent message"
-nina looks
-  | nina: [wrong] urgent from ana for @marta: "Bed 4: potassium 6.1" | Corrected (call Ana) | banner: changed
+06:50 ana pages %medicine "Bed 4 insulin" as page
+  | marta's phone rings: "New message"
+06:51 ana adds joy to page
+  | joy's phone rings: "New message"
+06:53 marta finishes page with "Give 10 units"
+  | ana's phone rings: "New message"
+  | joy's phone rings: "New message"
+06:54 joy opens page
+  | joy: [page] from ana for %medicine: "Bed 4 insulin" | Done
+  | joy:   from ana, forwarding to joy: "Forwarded to Joy."
+  | joy:   from marta: "Give 10 units"
+  | joy:   buttons: forward finish thank
+06:55 ana corrects page to "Bed 14 insulin" as right
+  | joy's phone rings: "New message"
+  | marta's phone rings: "New message"
+06:57 marta finishes right with "Give 4 units"
+  | ana's phone rings: "New message"
+  | joy's phone rings: "New message"
+06:58 joy looks
+  | joy: [page] from ana for %medicine: "Bed 4 insulin" | Corrected | banner: changed
+  | joy: [right] from ana for %medicine: "Bed 14 insulin" | Done | 3 unread
+  | joy:   from marta: "Give 4 units"

@@ -4,7 +4,8 @@
  *
  * 1. The old page ends only after the new one is accepted, so a refused correction leaves it escalating.
  * 2. A colleague whom the sender has added gets no copy, because her Take of a copy would count as the
- * answer. She is told whom to call, as is a reader of whom the sender has not heard yet. */
+ *    answer. The request has added her to the new page instead.
+ * 3. A reader of whom the sender has not heard yet is told whom to call. */
 #include "client/core/recall/corrected_page.h"
 
 #include <string.h>

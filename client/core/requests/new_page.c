@@ -15,6 +15,7 @@
 #include "client/core/people/names.h"
 #include "client/core/requests/reply.h"
 #include "client/core/state/fold.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 #include "proto/group_id.h"
@@ -116,6 +117,25 @@ int wp_correct_request_read(struct wp_core *core, struct wp_request *request, js
     }
     *ret_send = send;
     return send ? WP_OK : WP_E_NOMEM;
+}
+
+json_t *wp_correction_askers(struct wp_core *core, const struct wp_request *request)
+{
+    struct wp_row row;
+    Wp__HomeMessage *old;
+    struct wp_assignment assignment;
+    struct wp_request probe = *request; /* It takes the refusal. */
+    json_t *names = json_array();
+    if (wp_named_message_get(core, &probe, NULL, &row, &old) != WP_OK || wp_correction_obstacle(old)) {
+        return names;
+    }
+    wp_assignment_get(core, old, &assignment);
+    for (size_t i = 0; i < assignment.count; i++) {
+        if (assignment.people[i].is_added && wp_assignee_has_part(&assignment.people[i])) {
+            json_array_append_new(names, json_string(assignment.people[i].person));
+        }
+    }
+    return names;
 }
 
 /* The core knows no time zone, so the request states the user's. Otherwise the time is marked as UTC. */

@@ -304,9 +304,23 @@ static int do_forward(struct wp_core *core, struct wp_request *request)
     return send_as(core, request, wp_chat_forward_read, message_send);
 }
 
+/* Whoever was added to the old page may be acting on its answer, and so is added to the new one. If that is refused,
+ * the old page still tells them whom to call. */
 static int do_correct(struct wp_core *core, struct wp_request *request)
 {
-    return send_as(core, request, wp_correct_request_read, message_send);
+    json_t *askers = wp_correction_askers(core, request);
+    int error = send_as(core, request, wp_correct_request_read, message_send);
+    json_t *key = json_object_get(json_object_get(request->out, "message"), "key");
+    for (size_t i = 0; !error && i < json_array_size(askers); i++) {
+        struct wp_request forward = {.out = json_object(),
+            .in = json_pack("{s:s, s:O, s:O}", "do", "forward", "key", key, "to", json_array_get(askers, i))};
+        wp_arena_reset(&core->arena);
+        (void)do_forward(core, &forward);
+        json_decref(forward.in);
+        json_decref(forward.out);
+    }
+    json_decref(askers);
+    return error;
 }
 
 static int do_page_action(struct wp_core *core, struct wp_request *request)
