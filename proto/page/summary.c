@@ -158,7 +158,9 @@ static void asker_actions(const struct wp_page_status *status, struct wp_page_su
     summary->can_thank = wp_part_is_open(own) && (own->owes_thanks || status->was_taken);
     summary->can_hide = summary->is_open && !wp_part_is_open(own);
     summary->needs_person = wp_part_is_pending(own) || (wp_part_is_open(own) && own->owes_thanks);
-    if (status->lane != WP__LANE__ROUTINE && wp_side_owes(status, WP_SIDE_ANSWERER) && !status->is_ended) {
+    /* The text that follows an answer is usually a typed "Thanks". Any later one is not. */
+    bool is_unfinished = wp_side_owes(status, WP_SIDE_ANSWERER) && !status->is_ended;
+    if (status->lane != WP__LANE__ROUTINE && (is_unfinished || !own->owes_thanks)) {
         summary->manner = WP_MANNER_URGENT;
     }
 }
