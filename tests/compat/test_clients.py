@@ -156,13 +156,18 @@ def test_the_released_client_works_on_pages_and_has_history(release, make_cluste
         taker.ask("react", key=taker.read(f"thanks from {writer}"))
         sender.await_text(f"thanks from {writer}", lambda row: row.get("reactions"))
 
+    def screens(home):
+        """From level 6 an unread answer ranks with its page, so the two versions' orders differ."""
+        shown = screens_of(home.ask)
+        shown["open pages"].sort(key=lambda page: page["id"])
+        return shown
+
     # A shared phone of each version replays what a device of the other one wrote and read.
     for user, version in (("old", CURRENT), ("new", release)):
         shared = make_home(version, cluster.link(user, "--shift"), "246813", "shared")
         shared.ask("unlock", pin="246813")
         shared.await_replay()
-        wait_until(lambda: not differences(screens_of(homes[user].ask), screens_of(shared.ask)), 30,
-                   "the same screens")
+        wait_until(lambda: not differences(screens(homes[user]), screens(shared)), 30, "the same screens")
         wait_until(lambda: shared.ask("sign-out").get("connect"), 30, "an empty outbox")
         wait_until(lambda: len(cluster.admin("GET", f"/v1/users/{user}/devices")["devices"]) == 1, 30,
                    "the end of the shift")
