@@ -146,6 +146,11 @@ void sim_members_set(const char *address, uint32_t members)
         WP_ASSERT(membership_count < ADDRESSES_MAX);
         (void)snprintf(memberships[membership_count++].address, sizeof memberships[0].address, "%s", address);
     }
+    for (struct sim_post *page = posts; page < posts + post_count; page++) {
+        if (strcmp(page->to, address) == 0 && sim_post_is_to_group(page)) {
+            page->removed |= memberships[i].people & ~members;
+        }
+    }
     memberships[i].people = members;
     named_extend();
 }
@@ -247,6 +252,11 @@ const struct sim_post *sim_post_origin(const struct sim_post *post)
         }
     }
     return origin;
+}
+
+bool sim_post_is_to_group(const struct sim_post *page)
+{
+    return strncmp(page->to, "#group-", strlen("#group-")) == 0;
 }
 
 bool sim_post_is_void(const struct sim_post *post)

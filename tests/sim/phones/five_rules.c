@@ -23,15 +23,10 @@ SIM_CHECK(waiting, "S-waiting", "\"Waiting for\" names somebody who has it open,
 SIM_CHECK(warned, "S-warning", "\"Not seen\", \"can't take it\" and \"has not taken over\" are true");
 SIM_CHECK(agreed, "S-agree", "the phones of a page's people agree whether it waits, is taken or is over");
 
-static bool is_group_page(const struct sim_post *page)
-{
-    return strncmp(page->to, "#group-", strlen("#group-")) == 0;
-}
-
 /* Somebody who is removed from a group gets no further status. */
 static bool has_left(const struct sim_post *page, const struct sim_phone *phone)
 {
-    return is_group_page(page) && !(sim_members(page->to) & sim_person_bit(phone->user));
+    return (page->removed & sim_person_bit(phone->user)) != 0;
 }
 
 /* Whether all these people have had one phone since the page was written. */
@@ -165,7 +160,7 @@ static void deadline_judge(const struct sim_views *views)
     uint32_t steady = sim_views_steady(views, page);
     bool is_had =
         (page->takers & page->answerers) || (!sim_post_climbs(page) && (page->openers & page->answerers));
-    if (strcmp(page->lane, "urgent") != 0 || is_had || page->enders || is_group_page(page) ||
+    if (strcmp(page->lane, "urgent") != 0 || is_had || page->enders || sim_post_is_to_group(page) ||
         !(steady & writer)) {
         return;
     }

@@ -80,7 +80,7 @@ uint32_t sim_views_steady(const struct sim_views *views, const struct sim_post *
             people |= sim_person_bit(views->of[i].phone->user);
         }
     }
-    return people;
+    return people & ~views->page->removed;
 }
 
 uint32_t sim_views_listing(const struct sim_views *views)

@@ -24,7 +24,8 @@ void sim_views_print(const struct sim_views *views);
 const json_t *sim_views_post(const struct sim_views *views, uint32_t people, const struct sim_post *post);
 /* Who can read the post's text. */
 uint32_t sim_views_readers(const struct sim_views *views, const struct sim_post *post);
-/* Who has a phone that is usable, and has been in use ever since the post was written. */
+/* Who has a phone that is usable, and has been in use ever since the post was written. Nobody who was removed
+ * from the page's group counts. */
 uint32_t sim_views_steady(const struct sim_views *views, const struct sim_post *post);
 /* Who has the page on their list. */
 uint32_t sim_views_listing(const struct sim_views *views);
