@@ -182,7 +182,9 @@ def test_between_two_shifts(playground, people, sign_in):
     omar.send("noor", "urgent between", lane="urgent")
     omar.send("noor", "stat between", lane="stat")
     await_row(cover, "stat between")
-    assert await_status(omar, "urgent between", "undelivered")["status"]["text"] == "Not delivered: call"
+    returned = await_status(omar, "urgent between", "unanswered")
+    assert returned["status"]["text"] == "noor has gone: choose somebody" and returned["status"]["failed"]
+    assert (returned["warning"], returned["work"]["alert"]) == ("locked", "call")
     assert await_row(omar, "chat waits", lambda found: "warning" in found)["status"]["code"] == "sent"
     omar.ask("forward", key=page["key"], to="priya", text="yours")
     priya.send("noor", "so that she has the device list")
