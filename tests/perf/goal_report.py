@@ -66,6 +66,7 @@ GOALS = [
     compared("The same, against this build without a fallback", "fallback", "cpu_us", most=1.1),
     Goal("Messages per second in the slowest 10 s against the median, worst round", "sustained",
          window_rate(min), window_rate(statistics.median), least=0.6, combine=min),
+    compared("CPU µs per chat message, against 0.5.0", "chat", "cpu_us", most=1.02),
     compared("CPU µs per team delivery, from a person", "team-person", "cpu_us", most=0.85),
     compared("CPU µs per team delivery, from an integration", "team-integration", "cpu_us", most=0.85),
     compared_latency("Last member, from a person", "team-person", "last", 50, 0.85),

@@ -25,6 +25,7 @@ MEMBERS = 1000
 
 PLAIN = "accept"
 TO_PERSONS = "accept --persons recipients"
+CHAT = "accept --persons all"
 TO_ONLINE_PERSONS = "online --persons recipients"
 TEAM = f"fanout --users {MEMBERS}"
 TEAM_FROM_PERSON = f"{TEAM} --persons all"
@@ -122,6 +123,11 @@ def cpu_costs(settings: Settings, clusters: dict[str, Cluster], command: str, co
     if not all(counts.values()):
         raise RuntimeError(f"no message was {counted}")
     return {side: {"cpu_us": 1e6 * used[side] / count, "messages": count} for side, count in counts.items()}
+
+
+def chat(settings: Settings) -> Round:
+    with both_clusters(settings) as clusters:
+        return cpu_costs(settings, clusters, CHAT, "accepted")
 
 
 def to_persons(settings: Settings, baseline_fallback: bool = True) -> Round:

@@ -34,6 +34,7 @@ class Measurement(NamedTuple):
 MEASUREMENTS = {
     "identical": Measurement(goal_runs.identical),
     "person": Measurement(goal_runs.to_persons, RELEASE),
+    "chat": Measurement(goal_runs.chat, "0.5.0"),
     "fallback": Measurement(goal_runs.fallback),
     "team-person": Measurement(partial(goal_runs.team, goal_runs.TEAM_FROM_PERSON), RELEASE),
     "team-integration": Measurement(partial(goal_runs.team, goal_runs.TEAM_FROM_INTEGRATION), RELEASE),
@@ -66,7 +67,7 @@ def arguments_parse() -> argparse.Namespace:
                         help="rounds of each measurement (default 3); the long ones get one, "
                              "unless they are named")
     parser.add_argument("--against", type=pathlib.Path, metavar="DIR",
-                        help=f"compare with the programs in DIR instead of release {RELEASE}")
+                        help=f"compare with the programs in DIR instead of release {RELEASE} or 0.5.0")
     parser.add_argument("--generator", type=pathlib.Path, default=brokers.PROGRAMS / "wardpost-bench",
                         metavar="FILE", help="the wardpost-bench for both sides (default: the build's)")
     parser.add_argument("--out", type=pathlib.Path, default=ROOT / "build/goals", metavar="DIR",
