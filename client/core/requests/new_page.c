@@ -116,7 +116,10 @@ int wp_correct_request_read(struct wp_core *core, struct wp_request *request, js
         json_object_set_new(send, "to", json_string(wp_address_of_chat(old->chat)));
     }
     *ret_send = send;
-    return send ? WP_OK : WP_E_NOMEM;
+    if (!send) {
+        return WP_E_NOMEM;
+    }
+    return WP_OK;
 }
 
 json_t *wp_correction_askers(struct wp_core *core, const struct wp_request *request)
@@ -165,7 +168,10 @@ static int photo_add(struct wp_core *core, int64_t key, json_t *send)
         return WP_E_NOMEM;
     }
     sodium_bin2base64(text, size, jpeg.data, jpeg.size, sodium_base64_VARIANT_ORIGINAL);
-    return json_object_set_new(send, "photo", json_string(text)) ? WP_E_NOMEM : WP_OK;
+    if (json_object_set_new(send, "photo", json_string(text))) {
+        return WP_E_NOMEM;
+    }
+    return WP_OK;
 }
 
 /* The page is urgent, because that is the lowest lane in which its sender is warned if nobody opens it. */
@@ -185,7 +191,10 @@ static int quoting_page_make(struct wp_core *core, struct wp_request *request, s
     json_t *send = NULL;
     int error = WP_E_NOMEM;
     if (quoted && (send = json_pack("{s:s, s:s, s:O}", "to", to, "lane", "urgent", "text", text))) {
-        error = message->photo ? photo_add(core, row->key, send) : WP_OK;
+        error = WP_OK;
+    }
+    if (!error && message->photo) {
+        error = photo_add(core, row->key, send);
     }
     json_decref(quoted);
     json_decref(text);

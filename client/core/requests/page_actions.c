@@ -186,12 +186,12 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
         Wp__HomeMessage *reply;
         uint8_t id[WP_UUID_SIZE];
         const struct wp_arena outer = wp_scope_begin(core);
-        bool is_others = wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK && !reply->mine;
-        if (is_others) {
+        uint32_t index = UINT32_MAX;
+        if (wp_message_get(core, thread.keys[i], &row, &reply) == WP_OK && !reply->mine) {
             memcpy(id, reply->id.data, sizeof id);
+            index = wp_text_index(&buffer.status, wp_text_tag(id));
         }
         wp_scope_end(core, outer);
-        uint32_t index = is_others ? wp_text_index(&buffer.status, wp_text_tag(id)) : UINT32_MAX;
         if (index >= buffer.status.text_count || buffer.texts[index].is_seen) {
             continue;
         }

@@ -69,7 +69,10 @@ enum wp_manner wp_manner_of(const struct wp_core *core, const json_t *send, cons
     enum wp_manner stated = (enum wp_manner)word_find(send, "manner", manners, WP_MANNERS);
     if (message->thread->n_newcomers > 0 || wp_json_is(send, "answer", "cant") ||
         wp_json_is(send, "answer", "thank")) {
-        return stated == WP_MANNER_QUIET ? WP_MANNER_QUIET : WP_MANNER_NOTE;
+        if (stated == WP_MANNER_QUIET) {
+            return WP_MANNER_QUIET;
+        }
+        return WP_MANNER_NOTE;
     }
     if (stated != WP_MANNERS) {
         return stated;
