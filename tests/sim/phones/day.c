@@ -185,7 +185,8 @@ static void page_pass(const char *user, const json_t *page)
     const char *reader = somebody_else(user);
     bool is_asker = sim_work_is_askers(page);
     unsigned number = ++day.post_count;
-    if (sim_person_bit(reader) & (sim_person_bit(post->writer) | post->forwarded | sim_members(post->to))) {
+    if (sim_person_bit(reader) &
+        (sim_person_bit(post->writer) | post->forwarded | post->actors | sim_members(post->to))) {
         reply_write(user, post);
     } else if (!is_asker && wp_json_is(json_object_get(page, "work"), "came_back", "gone")) {
         play("%s chooses %s for %s \"Note %u\" as f%u", user, reader, post->label, number, number);
@@ -218,6 +219,7 @@ static void page_act(const char *user, const json_t *page)
     const struct sim_post *post = sim_post_of(page);
     bool is_mine = wp_json_true(page, "mine");
     bool is_asker = sim_work_is_askers(page);
+    bool holds_role = post->to[0] == '%' && (sim_members(post->to) & sim_person_bit(user));
     uint64_t choice = sim_random(100);
     bool may_pass = sim_chance(is_mine ? day.additions : day.forwards) &&
                     __builtin_popcount(post->forwarded) < 2 - is_mine;
@@ -234,7 +236,7 @@ static void page_act(const char *user, const json_t *page)
         page_leave(user, post, "finishes", !is_asker);
     } else if (choice == 50 && is_mine) {
         play("%s withdraws %s", user, post->label);
-    } else if (choice >= 95 && wp_json_true(page, "correctable")) {
+    } else if (choice >= 95 && wp_json_true(page, "correctable") && !holds_role) {
         unsigned number = ++day.post_count;
         play("%s corrects %s to \"Page %u\" as p%u", user, post->label, number, number);
     } else if (is_mine || choice < 80) {

@@ -29,7 +29,8 @@ struct sim_post {
     bool is_to_named; /* It forwards the page to somebody who was named for it already. */
     bool is_own_part; /* It forwards its writer's own part. */
     bool is_hand_over;
-    bool is_askers; /* Its writer's screen showed them on the asking side. */
+    bool is_by_stranger; /* Its writer has the page from a forward that was withdrawn, or that nobody made. */
+    bool is_askers;      /* Its writer's screen showed them on the asking side. */
     enum { SIM_TEXT_ASIDE, SIM_TEXT_NORMAL, SIM_TEXT_URGENT } weight; /* Nobody has to see an aside. */
     uint32_t awaited; /* Who had taken the page, as its writer's screen said. */
 

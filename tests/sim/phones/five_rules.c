@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "tests/sim/phones/screen.h"
 #include "tests/sim/phones/verdict.h"
+#include "tests/sim/world.h"
 
 SIM_CHECK(listed, "S-listed", "unfinished work is on an answerer's list, or has come back to an asker");
 SIM_CHECK(
@@ -130,8 +131,8 @@ static void forward_judge(
     }
     sim_count(&relieved);
     if (!(sim_views_listing(views) & writer)) {
-        sim_verdict_breach(
-            &relieved, forward, "nobody else has the page, and it is off the list of %s", forward->writer);
+        sim_verdict_unless_stranger(&relieved, forward,
+            sim_text("nobody else has the page, and it is off the list of %s", forward->writer));
     }
     uint32_t reader = sim_person_bit(forward->to);
     bool is_addition = !forward->is_own_part && (page->askers & reader);
@@ -145,8 +146,9 @@ static void forward_judge(
         if (sim_person_bit(phone->user) == writer && !sim_work_is(page_of(views, i), "settled")) {
             sim_count(&returned);
             if (!sim_status_is(page_of(views, i), "unanswered")) {
-                sim_verdict_breach(&returned, forward, "%s is not told, and reads \"%s\"", phone->name,
-                    sim_status_text(page_of(views, i)));
+                sim_verdict_unless_stranger(&returned, forward,
+                    sim_text(
+                        "%s is not told, and reads \"%s\"", phone->name, sim_status_text(page_of(views, i))));
             }
         }
     }

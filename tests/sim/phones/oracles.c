@@ -24,6 +24,7 @@ SIM_CHECK(latecomer, "S-latecomer",
 
 SIM_HAZARD(
     former_member, "H-button-of-former-member", "a group's page offers buttons to somebody who was removed");
+SIM_HAZARD(group_thanks, "H-thanks-rings-group", "Thanks on a group's page rings the members' phones");
 
 static bool is_calm;
 static uint32_t rung; /* Whose phones have rung since they were last woken. */
@@ -160,9 +161,17 @@ void sim_oracles_woken(struct sim_phone *phone)
         }
     }
     sim_count(&calm_ring);
-    if (!waits) {
-        sim_breach(calm_ring.name, "the phone of %s has rung, and shows nothing new", phone->name);
+    if (waits) {
+        return;
     }
+    for (const struct sim_post *post = sim_post_next(NULL); post; post = sim_post_next(post)) {
+        if (sim_post_is_to_group(post) && (post->finishers & post->askers) &&
+            (post->named & sim_person_bit(phone->user))) {
+            sim_verdict_hazard(&group_thanks, post);
+            return;
+        }
+    }
+    sim_breach(calm_ring.name, "the phone of %s has rung, and shows nothing new", phone->name);
 }
 
 void sim_oracles_button(const struct sim_phone *phone, const struct sim_post *page, const json_t *reply)

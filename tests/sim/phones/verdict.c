@@ -5,6 +5,9 @@
 
 #include "tests/sim/world.h"
 
+SIM_HAZARD(stranger, "H-act-by-unlisted-reader",
+    "somebody whom the home does not list writes on a page or forwards it, and its deadline or status is wrong");
+
 static const struct sim_post *subject;
 
 static void subject_set(const struct sim_post *post)
@@ -33,6 +36,16 @@ void sim_verdict_hazard(const struct sim_counter *known, const struct sim_post *
     sim_count(known);
     if (!sim_breach_text()[0]) {
         subject = before;
+    }
+}
+
+void sim_verdict_unless_stranger(
+    const struct sim_counter *check, const struct sim_post *post, const char *text)
+{
+    if (post->is_by_stranger) {
+        sim_verdict_hazard(&stranger, post);
+    } else {
+        sim_verdict_breach(check, post, "%s", text);
     }
 }
 
