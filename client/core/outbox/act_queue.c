@@ -9,6 +9,7 @@
 #include "client/core/history/messages.h"
 #include "client/core/outbox/outbox.h"
 #include "client/core/status/home_status.h"
+#include "client/core/status/link_status.h"
 
 void wp_act_queue_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *page)
 {

@@ -7,7 +7,6 @@
 #include "client/core/history/messages.h"
 #include "client/core/keys/contacts.h"
 #include "client/core/outbox/act_queue.h"
-#include "client/core/pages/stat.h"
 #include "client/core/pages/statement.h"
 #include "client/core/people/groups.h"
 #include "client/core/state/questions.h"

@@ -50,9 +50,6 @@ bool wp_stat_notice_find(
 void wp_stat_stored(struct wp_core *core, int64_t key, int64_t page, const Wp__HomeMessage *message);
 /* Adds a statement's event to a page that has a `stat`. Returns whether the caller has to save the page. */
 bool wp_stat_event_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *said);
-/* Sets the released member `done` of a page that has a `stat`. It borrows `person`. */
-void wp_stat_done_set(
-    struct wp_core *core, Wp__HomeMessage *page, const char *person, uint64_t time_ms, bool is_verified);
 /* This user answers a STAT that they can acknowledge. */
 int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);

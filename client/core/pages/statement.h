@@ -10,6 +10,9 @@
 
 /* The STAT that a message is, or that it is the cluster's notice about. It borrows from the message. */
 Wp__Reference wp_stat_reference(const Wp__HomeMessage *message);
+/* Sets the released member `done` of a page that has a `stat`. It borrows `person`. */
+void wp_stat_done_set(
+    struct wp_core *core, Wp__HomeMessage *page, const char *person, uint64_t time_ms, bool is_verified);
 /* Queues a statement about a STAT for one person, who may be this user. Only CLOSED is about their own. */
 void wp_statement_send(
     struct wp_core *core, const Wp__HomeMessage *message, Wp__Answer__Kind kind, const char *person);

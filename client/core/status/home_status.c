@@ -34,16 +34,6 @@ bool wp_page_has_unsent_act(const Wp__HomeMessage *page)
     return false;
 }
 
-bool wp_acts_wait_for(const struct wp_core *core, int64_t key)
-{
-    for (uint32_t i = 0; i < core->acts.count; i++) {
-        if (core->acts.pages[i].key == key) {
-            return true;
-        }
-    }
-    return false;
-}
-
 Wp__HomeAct *wp_page_act_of(const Wp__HomeMessage *page, int64_t key)
 {
     for (size_t i = 0; i < page->n_acts; i++) {

@@ -13,8 +13,6 @@ bool wp_page_has_home(const struct wp_core *core, const Wp__HomeMessage *page);
 bool wp_page_awaits_home(const struct wp_core *core, const Wp__HomeMessage *page);
 /* Whether the user has done something with the page that its home has not confirmed. */
 bool wp_page_has_unsent_act(const Wp__HomeMessage *page);
-/* Whether the page `key` has queued acts. */
-bool wp_acts_wait_for(const struct wp_core *core, int64_t key);
 /* The queued act that carries the message `key`, or NULL. */
 Wp__HomeAct *wp_page_act_of(const Wp__HomeMessage *page, int64_t key);
 /* Whether the page's status has an alert for this user, even a dismissed one. */

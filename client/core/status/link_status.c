@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "client/core/people/names.h"
-#include "client/core/status/home_status.h"
 #include "client/core/status/role_status.h"
 #include "client/core/status/thread_status.h"
 
@@ -21,6 +20,16 @@ bool wp_link_is_awaited(const struct wp_core *core, int64_t key)
 {
     const struct wp_queued_link *entry = wp_link_find(core, key);
     return entry && entry->is_awaited;
+}
+
+bool wp_acts_wait_for(const struct wp_core *core, int64_t key)
+{
+    for (uint32_t i = 0; i < core->acts.count; i++) {
+        if (core->acts.pages[i].key == key) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool wp_reply_is_awaited(const struct wp_core *core, int64_t key, const Wp__HomeMessage *message)

@@ -9,6 +9,8 @@
 
 /* The entry of message `key` in the link queue, or NULL. */
 struct wp_queued_link *wp_link_find(const struct wp_core *core, int64_t key);
+/* Whether the page `key` has queued acts. */
+bool wp_acts_wait_for(const struct wp_core *core, int64_t key);
 /* Whether message `key` still reads "Sending", because its link has no answer yet. */
 bool wp_link_is_awaited(const struct wp_core *core, int64_t key);
 /* The same for a reply, whose link may also be part of a queued act. */
