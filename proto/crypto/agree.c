@@ -52,6 +52,6 @@ int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_m
     prekey.opens_held = true;
     prekey.signs = level >= 4;
     prekey.reports_pages = level >= 5;
-    prekey.sends_acts = level >= 6;
+    prekey.sends_acts = level >= 6 || level == WP_PREKEY_LEVEL_UNKNOWN;
     return wp_signed_append(&own->sign, WP_SIGNED_PREKEY, &prekey.base, out);
 }

@@ -10,6 +10,10 @@
 
 #include "proto/crypto/certificate.h"
 
+/* A new device learns the level from the reply to its first prekey. Until then it must not pass for an older
+ * device, whose user's pages would lose their home. */
+#define WP_PREKEY_LEVEL_UNKNOWN UINT32_C(1)
+
 #define WP_CONTENT_KEY_SIZE 32u
 #define WP_RATCHET_SKIPPED_MAX 1000u
 #define WP_RATCHET_SKIPPED_LIFE_MS (7ull * 24 * 3600 * 1000)

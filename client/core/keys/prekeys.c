@@ -48,6 +48,9 @@ static uint32_t level_of(const struct wp_device_policy *policy)
     if (policy->is_level_5) {
         return 5;
     }
+    if (!policy->can_decline && !policy->is_level_4) {
+        return WP_PREKEY_LEVEL_UNKNOWN;
+    }
     return policy->is_level_4 ? 4 : 3;
 }
 
