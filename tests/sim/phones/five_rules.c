@@ -24,6 +24,9 @@ SIM_CHECK(waiting, "S-waiting", "\"Waiting for\" names somebody who has it open,
 SIM_CHECK(warned, "S-warning", "\"Not seen\", \"can't take it\" and \"has not taken over\" are true");
 SIM_CHECK(agreed, "S-agree", "the phones of a page's people agree whether it waits, is taken or is over");
 
+SIM_HAZARD(opened_early, "H-group-text-opened-early",
+    "a group's text that is opened before its act arrives stays \"Not seen\"");
+
 /* Somebody who is removed from a group gets no further status. */
 static bool has_left(const struct sim_post *page, const struct sim_phone *phone)
 {
@@ -208,6 +211,10 @@ static void warning_judge(const struct sim_views *views, const struct sim_phone 
         sim_count(&warned);
         is_true = has_unopened_text(
             views, reader, wp_json_true(not_seen, "late") ? SIM_TEXT_URGENT : SIM_TEXT_NORMAL);
+        if (!is_true && sim_post_is_to_group(page)) {
+            sim_verdict_hazard(&opened_early, page);
+            is_true = true;
+        }
     }
     if (person && sim_status_says(shown, "can't take it")) {
         sim_count(&warned);

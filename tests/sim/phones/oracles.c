@@ -72,9 +72,12 @@ void sim_oracles_message(const struct sim_phone *phone, const json_t *message)
                 &former, post, "it is on the phone of %s, whose forward was withdrawn", phone->user);
         }
     }
+    /* A text on a system's page can be addressed to the system, which cannot read it. */
+    bool is_for_system = post->kind == SIM_POST_REPLY && post->page->is_from_system && !post->is_askers &&
+                         sim_status_is(message, "undelivered");
     /* A writer's other device may hear that a message is refused just before it hears that she has withdrawn
      * it. */
-    if (is_calm && json_object_get(message, "status") && !post->is_withdrawn) {
+    if (is_calm && json_object_get(message, "status") && !post->is_withdrawn && !is_for_system) {
         sim_count(&calm_status);
         if (sim_status_is(message, "unanswered") || sim_status_is(message, "undelivered") ||
             (sim_status_says(message, "call") && !sim_status_is(message, "corrected"))) {
