@@ -1,5 +1,6 @@
 #include "tests/sim/phones/review.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/json.h"
@@ -169,8 +170,10 @@ static void link_judge(const struct sim_views *views, const struct sim_post *rep
             (at_work & sim_person_bit(views->of[i].phone->user))) {
             sim_count(&linked);
             if (!sim_screen_post(views->of[i].found, reply)) {
-                sim_verdict_breach(
-                    &linked, reply, "%s has the page open without it", views->of[i].phone->name);
+                char text[100];
+                (void)snprintf(
+                    text, sizeof text, "%s has the page open without it", views->of[i].phone->name);
+                sim_verdict_unless_stranger(&linked, reply, text);
             }
         }
     }
@@ -260,6 +263,25 @@ static void thread_judge(const struct sim_views *views)
     }
 }
 
+/* Those of `people` whose newest version of the page tells them whom to call about its correction. */
+static uint32_t told_to_call(const struct sim_post *page, uint32_t people)
+{
+    uint32_t told = 0;
+    for (const struct sim_post *version = page; version->correction; version = version->correction) {
+        struct sim_views views;
+        sim_views_fill(&views, version);
+        for (uint32_t rest = people & sim_views_readers(&views, version); rest; rest &= rest - 1) {
+            const json_t *status = json_object_get(sim_views_post(&views, rest & -rest, version), "status");
+            told &= ~(rest & -rest);
+            if (wp_json_is(status, "code", "corrected") && json_object_get(status, "note")) {
+                told |= rest & -rest;
+            }
+        }
+        sim_views_free(&views);
+    }
+    return told;
+}
+
 static void correction_judge(const struct sim_views *views)
 {
     const struct sim_post *page = views->page;
@@ -276,12 +298,14 @@ static void correction_judge(const struct sim_views *views)
     uint32_t lacking = readers & ~sim_views_readers(&later, latest);
     /* Somebody other than the addressee of a person's page may be told whom to call instead. */
     uint32_t addressee = page->to[0] == '@' ? sim_person_bit(page->to) : 0;
-    for (uint32_t rest = lacking & ~addressee; rest; rest &= rest - 1) {
-        const json_t *status = json_object_get(sim_views_post(views, rest & -rest, page), "status");
-        if (!page->is_from_system && wp_json_is(status, "code", "corrected") &&
-            json_object_get(status, "note")) {
-            lacking &= ~(rest & -rest);
-        }
+    if (!page->is_from_system && lacking) {
+        lacking &= ~told_to_call(page, lacking & ~addressee);
+    }
+    /* Somebody who signs out may choose to discard what she has not sent. Her page is then not corrected. */
+    uint32_t writer = sim_person_bit(page->writer);
+    if (!page->is_from_system && !(writer & sim_views_steady(&later, latest)) &&
+        !sim_views_readers(&later, latest)) {
+        lacking = 0;
     }
     bool have_notices = is_only_noticed(&later, lacking);
     sim_views_free(&later);

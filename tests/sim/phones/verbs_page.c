@@ -116,13 +116,22 @@ static void page_close(const struct sim_step *step, json_t *found)
     sim_use_end(step->phone);
 }
 
+/* Whether the forward that gave this person the page was withdrawn, or was that of an earlier report. */
+static bool is_stranger(const struct sim_step *step, const json_t *found)
+{
+    const struct sim_post *page = step->post->page;
+    uint32_t person = sim_person_bit(step->phone->user);
+    bool is_passed = json_object_get(json_object_get(found, "page"), "passed_by") != NULL;
+    return (page->dropped & person) || (is_passed && !(page->forwarded & person));
+}
+
 /* A text on the step's page, with what its writer sees there. */
 static struct sim_post text_draft(const struct sim_step *step, const json_t *found)
 {
     const json_t *page = json_object_get(found, "page");
     struct sim_post draft = {
         .kind = SIM_POST_REPLY, .page = step->post->page, .is_askers = sim_work_is_askers(page)};
-    draft.is_by_stranger = (draft.page->dropped & sim_person_bit(step->phone->user)) != 0;
+    draft.is_by_stranger = is_stranger(step, found);
     if (sim_status_is(page, "taken")) {
         draft.awaited = sim_person_bit(wp_json_text(json_object_get(page, "status"), "name"));
     }
@@ -280,10 +289,7 @@ static void page_forward(const struct sim_step *step)
         bool is_instead = is_own && sim_step_has(step, "forwards");
         draft.is_askers = sim_work_is_askers(json_object_get(found, "page"));
         draft.is_own_part = !is_instead && !sim_step_has(step, "chooses") && !(adds && draft.is_askers);
-        uint32_t writer = sim_person_bit(step->phone->user);
-        bool is_passed = json_object_get(json_object_get(found, "page"), "passed_by") != NULL;
-        draft.is_by_stranger =
-            (draft.page->dropped & writer) || (is_passed && !(draft.page->forwarded & writer));
+        draft.is_by_stranger = is_stranger(step, found);
         draft.is_hand_over = sim_step_has(step, "hands");
         json_t *members = json_pack("{s:I, s:s}", "key", key_of(found), "to", reader);
         if (sim_step_has(step, "hands")) {
