@@ -22,6 +22,7 @@
 #include "client/core/pages/page_people.h"
 #include "client/core/pages/stat.h"
 #include "client/core/state/questions.h"
+#include "client/core/status/home_status.h"
 #include "client/core/status/homeless/event_log.h"
 #include "client/core/status/link_status.h"
 #include "client/core/status/proof.h"
@@ -126,6 +127,10 @@ static bool lacks(struct wp_core *core, const struct wp_copy_order *order, const
         return false;
     }
     const Wp__HomeLink *link = message->link;
+    bool is_unsent = (link && link->state == WP_LINK(QUEUED)) || (!link && message->error == WP_E_RECALLED);
+    if (message->mine && is_unsent && wp_page_has_home(core, page)) {
+        return false; /* A text leaves only inside its act, which the home may refuse. */
+    }
     bool has_part =
         link && link->state == WP_LINK(LINKED) && wp_names_have(link->readers, link->n_readers, person);
     return written_ms <= request->enrolled_ms || !(has_part || wp_copies_was_given(message, person));
