@@ -11,6 +11,7 @@
 #include "base/try.h"
 #include "proto/cover.h"
 #include "proto/load_test.h"
+#include "router/state/directory/presence_changes.h"
 #include "router/state/directory/roles.h"
 #include "router/state/directory/teams.h"
 #include "router/state/machine_inner.h"

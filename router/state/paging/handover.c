@@ -19,6 +19,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/presence_changes.h"
 #include "router/state/directory/roles.h"
 #include "router/state/paging/active.h"
 #include "router/state/paging/notice.h"

@@ -12,6 +12,7 @@
 #include "proto/load_test.h"
 #include "router/page/codec.h"
 #include "router/page/decision.h"
+#include "router/state/directory/presence_changes.h"
 #include "router/state/machine_inner.h"
 #include "router/state/store/outbox.h"
 #include "router/state/traces/act_store.h"
@@ -402,18 +403,6 @@ int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox 
         WP_TRY(local_apply(machine, trace, &event));
     }
     return wp_presence_changed(machine, mailbox->user);
-}
-
-int wp_presence_changed(struct wp_machine *machine, const char *user)
-{
-    if (machine->level < 6) {
-        return WP_OK;
-    }
-    const char *name = wp_page_intern(&machine->intern, user);
-    if (!name) {
-        return WP_E_NOMEM;
-    }
-    return wp_buffer_append(&machine->traces.presence_changes, (const void *)&name, sizeof name);
 }
 
 int wp_page_start_later(struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_row *row)

@@ -101,8 +101,6 @@ int wp_stat_undelivered(struct wp_machine *machine, struct wp_slice sender, cons
     struct wp_slice person, int refusal);
 /* The user's devices have changed. */
 int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox *mailbox);
-/* The user's duty, devices or roles have changed, so they may have gone or come back. */
-int wp_presence_changed(struct wp_machine *machine, const char *user);
 /* Has the page record a step that calls for no decision. */
 int wp_trace_note(struct wp_machine *machine, struct wp_trace *trace, struct wp_step step);
 /* Deletes the held text of the trace, if it has one. */
