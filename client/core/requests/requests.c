@@ -21,6 +21,7 @@
 #include "client/core/requests/duty.h"
 #include "client/core/requests/sign_ins.h"
 #include "client/core/requests/text_act.h"
+#include "client/core/sending/enclosures.h"
 #include "client/core/state/effects.h"
 #include "client/core/state/fold.h"
 #include "client/core/pages/forwards.h"
@@ -321,6 +322,17 @@ static int do_correct(struct wp_core *core, struct wp_request *request)
     }
     json_decref(askers);
     return error;
+}
+
+static int do_recall(struct wp_core *core, struct wp_request *request)
+{
+    struct wp_row row;
+    Wp__HomeMessage *message;
+    struct wp_request probe = *request; /* It takes the refusal. */
+    if (wp_named_message_get(core, &probe, NULL, &row, &message) == WP_OK) {
+        wp_enclosures_presume(core, row.key, message);
+    }
+    return wp_recall_request(core, request);
 }
 
 static int do_page_action(struct wp_core *core, struct wp_request *request)
@@ -917,7 +929,7 @@ int wp_request_do(struct wp_core *core, struct wp_request *request)
         {"overview", do_overview}, {"pages", wp_pages_request}, {"page", wp_page_request},
         {"take", do_page_action}, {"cant", do_page_action}, {"finish", do_page_action}, {"hide", do_page_action},
         {"done", do_page_action}, {"thank", do_page_action}, {"details", wp_details_request}, {"callers", wp_ring_callers_request},
-        {"recall", wp_recall_request}, {"previewed", wp_recall_previewed_request},
+        {"recall", do_recall}, {"previewed", wp_recall_previewed_request},
         {"react", wp_react_request}, {"preference", wp_preference_request},
         {"close", wp_recall_close_request}, {"directory", wp_directory_request},
         {"correct", do_correct}, {"sign-ins", wp_sign_ins_request}};

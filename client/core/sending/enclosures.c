@@ -207,3 +207,20 @@ void wp_enclosures_record(struct wp_core *core, const Wp__HomeAct *queued)
         wp_scope_end(core, outer);
     }
 }
+
+void wp_enclosures_presume(struct wp_core *core, int64_t key, const Wp__HomeMessage *note)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (note->page_key == 0 || wp_message_get(core, note->page_key, &row, &page) != WP_OK) {
+        return;
+    }
+    Wp__HomeAct *queued = wp_page_act_of(page, key);
+    if (!queued || !queued->was_offered || queued->act->kind != WP__ACT__KIND__FORWARD) {
+        return;
+    }
+    const Wp__HomeAct offered = *queued;
+    queued->n_enclosed = 0; /* The home's reply may still come. */
+    wp_row_save(core, WP_TABLE_MESSAGES, &row, &page->base, wp_slice(NULL, 0));
+    wp_enclosures_record(core, &offered);
+}

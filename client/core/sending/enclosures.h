@@ -14,5 +14,8 @@ bool wp_enclosures_make(
 /* The home has queued the copies. Records each in its message, so that the user sees it and a recall follows
  * it. */
 void wp_enclosures_record(struct wp_core *core, const Wp__HomeAct *queued);
+/* The same if message `key` is the note of a forward that has left without a reply. It is about to be
+ * recalled, and that recall can overtake the copies unless it names them. */
+void wp_enclosures_presume(struct wp_core *core, int64_t key, const Wp__HomeMessage *note);
 
 #endif
