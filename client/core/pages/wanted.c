@@ -46,6 +46,18 @@ struct request {
     bool *is_lacking; /* Set by lack_note. */
 };
 
+/* The status is the cluster's word, so a signed follow-up has to confirm that the page was asked again. */
+static bool is_asked_again(const struct wp_core *core, const Wp__HomeMessage *page)
+{
+    struct wp_page_status_buffer buffer;
+    bool has_follow_up = false;
+    for (size_t i = 0; i < page->n_events; i++) {
+        has_follow_up = has_follow_up || page->events[i]->kind == WP_EVENT(FOLLOWED_UP);
+    }
+    return has_follow_up && wp_home_status_get(core, page, &buffer) &&
+           wp_page_status_follows_role(&buffer.status);
+}
+
 static bool is_unanswered(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page)
 {
     if (page->lane == WP__LANE__STAT) {
@@ -57,8 +69,8 @@ static bool is_unanswered(struct wp_core *core, const struct wp_row *row, const 
     bool is_roles = page->status && wp_address_parse(page->status->address).kind == WP_ADDRESS_ROLE;
     bool was_paged = !page->passed_by[0] &&
                      (page->lane == WP__LANE__URGENT || page->as_page || is_roles || !page->is_page);
-    return core->policy.is_level_5 && was_paged && !work.is_finished && !work.assignment.was_taken &&
-           wp_copies_is_recent(core, page);
+    bool is_waiting = (!work.is_finished && !work.assignment.was_taken) || is_asked_again(core, page);
+    return core->policy.is_level_5 && was_paged && is_waiting && wp_copies_is_recent(core, page);
 }
 
 static bool is_named_in(const Wp__HomeMessage *message, const char *person)
