@@ -651,7 +651,9 @@ def requests_of_0_4(cluster, make_home, command, ask):
     ask(hal, "thread", id=reply)
     # From level 6, a page is not finished for its taker while the sender has not seen the last text.
     hal.ask("read", chat="@ida")
-    wait_until(lambda: "not_seen" not in jon.await_message("@hal", first).get("work", {}), 30, "his opening")
+    wait_until(lambda: "not_seen" not in ida.await_message("@hal", first).get("work", {}), 30, "his opening")
+    # Jon's screen does not show that status yet, so a later message stands for it.
+    jon.await_message("@ida", ida.ask("send", to="jon", text="all seen")["message"]["id"])
     ask(jon, "done", id=first)
     command(jon, "done", second)
     for home, chat in (hal, "@ida"), (ida, "@hal"), (jon, "@hal"):

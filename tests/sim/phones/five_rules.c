@@ -111,7 +111,10 @@ static void text_judge(const struct sim_views *views, const struct sim_post *tex
     } else if (!text->is_askers && are_steady(views, page->askers) && !(listing & page->askers)) {
         sim_verdict_breach(&unseen, text, "it is not seen, and no asker has the page listed");
     }
-    if (text->weight != SIM_TEXT_URGENT || !deadlines_passed) {
+    /* An asker who now holds the page's role is the one who has to see her text. */
+    bool is_asked = text->is_askers && page->to[0] == '%' && (sim_members(page->to) & writer) &&
+                    sim_person_bit(page->writer) != writer;
+    if (text->weight != SIM_TEXT_URGENT || !deadlines_passed || is_asked) {
         return;
     }
     sim_count(&urgent_text);
