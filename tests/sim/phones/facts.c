@@ -199,6 +199,9 @@ struct sim_post *sim_post_add(const struct sim_post *post)
 void sim_post_withdraw(struct sim_post *post)
 {
     post->is_withdrawn = true;
+    if (post->kind == SIM_POST_FORWARD) {
+        post->page->unforwarded |= sim_person_bit(post->to);
+    }
     if (post->kind == SIM_POST_FORWARD && !post->is_to_named) {
         post->page->dropped |= sim_person_bit(post->to);
     }

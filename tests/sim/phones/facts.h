@@ -41,9 +41,10 @@ struct sim_post {
     struct sim_post *correction; /* The next page with its alert key. */
     uint32_t named;              /* Who may get its texts. */
     uint32_t named_twice;        /* Who has it through more than one forward, or through its address. */
-    uint32_t removed; /* Who has since been removed from its group, and so gets nothing more of it. */
-    uint32_t takers;  /* Who has tapped Take or Done. */
-    uint32_t dropped; /* Who had it only through a forward that was withdrawn. */
+    uint32_t removed;     /* Who has since been removed from its group, and so gets nothing more of it. */
+    uint32_t takers;      /* Who has tapped Take or Done. */
+    uint32_t dropped;     /* Who had it only through a forward that was withdrawn. */
+    uint32_t unforwarded; /* To whom a forward of it was withdrawn, even if they may get it in another way. */
     char second_id[WP_UUID_TEXT_SIZE]; /* If it was sent under another ID after a long time offline. */
     uint32_t noticed; /* Who has since got a notice of a system's page that does not say which page it is. */
     uint32_t actors;  /* Who has tapped any button, or written. */

@@ -262,6 +262,9 @@ static void agreement_judge(const struct sim_views *views)
 {
     const struct sim_post *page = views->page;
     uint32_t people = (sim_person_bit(page->writer) | page->actors | page->forwarded) & ~page->dropped;
+    if (page->is_from_system) { /* The reader of an earlier version then finishes a copy of their own. */
+        people &= ~page->unforwarded;
+    }
     size_t first = views->count;
     for (size_t i = 0; i < views->count; i++) {
         const struct sim_phone *phone = views->of[i].phone;

@@ -97,7 +97,8 @@ void sim_oracles_push(const struct sim_phone *phone, const char *title)
     }
 }
 
-/* The phone alone has caught up, so only the cluster can have brought the replies. */
+/* The phone alone has caught up, so only the cluster can have brought the replies. Those of its own user
+ * come from the phone that wrote them. */
 static void latecomer_judge(struct sim_phone *phone)
 {
     uint32_t person = sim_person_bit(phone->user);
@@ -110,7 +111,7 @@ static void latecomer_judge(struct sim_phone *phone)
         bool is_holder =
             page->to[0] == '%' && sim_members(page->to) == person && phone->created_us < page->written_us;
         if (!post->is_linked || post->kind != SIM_POST_REPLY || post->is_withdrawn || !is_holder ||
-            page->enders || (page->forwarded & person)) {
+            page->enders || (page->forwarded & person) || sim_person_bit(post->writer) == person) {
             continue;
         }
         json_t *found = sim_screen_find(phone, page);

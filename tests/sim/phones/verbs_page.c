@@ -122,7 +122,7 @@ static bool is_stranger(const struct sim_step *step, const json_t *found)
     const struct sim_post *page = step->post->page;
     uint32_t person = sim_person_bit(step->phone->user);
     bool is_passed = json_object_get(json_object_get(found, "page"), "passed_by") != NULL;
-    return (page->dropped & person) || (is_passed && !(page->forwarded & person));
+    return (page->dropped & person) || (is_passed && !(page->forwarded & ~page->unforwarded & person));
 }
 
 /* A text on the step's page, with what its writer sees there. */
