@@ -24,6 +24,8 @@ SIM_CHECK(waiting, "S-waiting", "\"Waiting for\" names somebody who has it open,
 SIM_CHECK(warned, "S-warning", "\"Not seen\", \"can't take it\" and \"has not taken over\" are true");
 SIM_CHECK(agreed, "S-agree", "the phones of a page's people agree whether it waits, is taken or is over");
 
+SIM_HAZARD(own_reader, "H-writer-becomes-reader",
+    "an asker is asked to answer, and her own Urgent text then counts as seen");
 SIM_HAZARD(opened_early, "H-group-text-opened-early",
     "a group's text that is opened before its act arrives stays \"Not seen\"");
 
@@ -111,14 +113,16 @@ static void text_judge(const struct sim_views *views, const struct sim_post *tex
     } else if (!text->is_askers && are_steady(views, page->askers) && !(listing & page->askers)) {
         sim_verdict_breach(&unseen, text, "it is not seen, and no asker has the page listed");
     }
-    /* An asker who now holds the page's role is the one who has to see her text. */
-    bool is_asked = text->is_askers && page->to[0] == '%' && (sim_members(page->to) & writer) &&
-                    sim_person_bit(page->writer) != writer;
-    if (text->weight != SIM_TEXT_URGENT || !deadlines_passed || is_asked) {
+    if (text->weight != SIM_TEXT_URGENT || !deadlines_passed) {
         return;
     }
     sim_count(&urgent_text);
-    if (!(sim_views_reading(views, "call") & own_side)) {
+    if (sim_views_reading(views, "call") & own_side) {
+        return;
+    }
+    if (text->is_askers && may_change_sides) {
+        sim_verdict_hazard(&own_reader, text);
+    } else {
         sim_verdict_breach(&urgent_text, text, "it is not seen, and nobody on its side reads \"call\"");
     }
 }
