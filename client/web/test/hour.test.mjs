@@ -170,6 +170,8 @@ test("a STAT that the cover has finished does not look new to the silent holder"
   await lena.status(EYRE, "Taken by Otto Brandt");
   await swipe(lena, "What is his saturation?");
   await lena.page.locator(".composer .quotation").waitFor();
+  // A reply to an answer that is not marked as read would leave her a Thanks to tap.
+  await cover.page.getByText("Not seen yet").first().waitFor({ state: "detached" });
   await reply(lena, EYRE, "It is 96 now");
   await reads(holder, GALE);
   await reply(holder, GALE, "5 mg, slowly");
