@@ -251,8 +251,11 @@ static void events_append(struct wp_core *core, Wp__HomeMessage *page, const str
         for (const struct wp_page_part *part = status->parts; part < status->parts + status->part_count;
             part++) {
             bool is_by_opening = part->state == WP_PART_DONE && !part->has_taken && !status->has_answer;
+            /* The log knows only the askers whom the sender has added. Another's Take would be the answer. */
+            bool is_unknown = part->side == WP_SIDE_ASKER && !status->from_system &&
+                              !wp_page_has_only_added(page, part->name);
             if (part->state == order[k].state && wp_address_valid(part->name) && !is_by_opening &&
-                strcmp(part->name, status->sender) != 0) {
+                !is_unknown && strcmp(part->name, status->sender) != 0) {
                 event_append(core, page, order[k].kind, part->name, part->time_ms);
             }
         }
