@@ -102,8 +102,9 @@ static void arrival_judge(const struct sim_views *views, const struct sim_post *
     if (sim_post_is_void(post)) {
         return;
     }
-    if (owed ||
-        (is_reachable && post == page && (page->named & ~writer) && !sim_status_is(own, "unanswered"))) {
+    /* A page to one's own role reaches nobody if it is closed before its first step. */
+    bool claims_reader = !sim_status_is(own, "unanswered") && !sim_status_is(own, "closed");
+    if (owed || (is_reachable && post == page && (page->named & ~writer) && claims_reader)) {
         sim_count(&arrived);
         bool is_missing = (owed & ~holders) || !holders;
         if (is_missing && is_only_noticed(views, owed)) {
