@@ -39,6 +39,8 @@ SIM_HAZARD(team_message_after_recall, "team-message-after-recall",
 SIM_HAZARD(overtaken_stat_stays_open, "overtaken-stat-stays-open",
     "a STAT stays open, although a later STAT with its key was answered or replaced");
 
+#define SUBSCRIPTION_RACE_US 50000U
+
 /* Devices. The first reader has two, and the absent one connects only after the faults. The relief is never
  * paged, and is only forwarded pages. */
 enum { CLERK, MONITOR_A, MONITOR_B, READER, READER_TABLET, SECOND, THIRD, ABSENT, RELIEF, DEVICES };
@@ -56,6 +58,7 @@ struct device {
     uint64_t opened_us, back_us;
     uint32_t subscriptions; /* On this connection. */
     bool subscribed;        /* Ever. */
+    uint64_t subscribed_us; /* When it first did. */
 };
 
 /* Publishes with one alert key. */
@@ -209,6 +212,20 @@ static bool message_take(struct device *device, const struct wp_connection_event
     return world.calm || !sim_chance(250);
 }
 
+/* Notices are kept only for a subscriber. These devices' first subscription may have crossed what was just
+ * heard. */
+static uint32_t new_subscribers(void)
+{
+    uint32_t found = 0;
+    for (uint32_t i = READER; i < DEVICES; i++) {
+        const struct device *device = &world.devices[i];
+        if (device->subscribed && sim_now_us() - device->subscribed_us < SUBSCRIPTION_RACE_US) {
+            found |= 1U << i;
+        }
+    }
+    return found;
+}
+
 static void notice_take(const struct device *device, const struct wp_connection_receipt *notice)
 {
     struct item *item = notice->has_id && notice->notice ? item_find(notice->id) : NULL;
@@ -224,6 +241,7 @@ static void notice_take(const struct device *device, const struct wp_connection_
         item->told |= 1U << (device - world.devices); /* The senders are in the team too. */
     } else if (ends) {
         item->ended_ms = notice->time_ms;
+        item->told |= new_subscribers();
         item->heard_end |= 1U << (device - world.devices);
     } else if (wp_slice_equal(notice->state, wp_text_slice("overdue"))) {
         uint32_t bit = 1U << (device - world.devices);
@@ -261,7 +279,10 @@ static bool event_take(struct device *device, const struct wp_connection_event *
         return true;
     case WP_CONNECTION_SUBSCRIBED:
         device->subscriptions += event->code < 0x80;
-        device->subscribed = device->subscribed || device->subscriptions == 2;
+        if (!device->subscribed && device->subscriptions == 2) {
+            device->subscribed = true;
+            device->subscribed_us = sim_now_us();
+        }
         return event->code < 0x80;
     case WP_CONNECTION_PUBLISHED:
         puback_take(event);
