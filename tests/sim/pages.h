@@ -19,10 +19,10 @@ struct sim_act {
 };
 
 struct sim_page {
-    uint8_t id[WP_UUID_SIZE], alert[WP_ALERT_SIZE];
-    char sender[WP_ADDRESS_SIZE], to[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE];
     Wp__Lane lane;
     Wp__Purpose purpose;
+    uint8_t id[WP_UUID_SIZE], alert[WP_ALERT_SIZE];
+    char sender[WP_ADDRESS_SIZE], to[WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE];
     bool to_team, to_role, skips_fallback, has_choice, has_key, from_person, is_plain, is_update, expires;
     bool has_deadline, reroutes_unopened; /* The policies of its home when it was sent. */
     bool may_climb, climbs;               /* These differ if it was sent around an upgrade. */

@@ -256,7 +256,7 @@ static void untaken_each(void *context, uint64_t mailbox, uint64_t asked_ms)
     for (uint32_t i = 0; i < count; i++) {
         struct watch *watch = watch_start(shard, mailbox, devices[i]);
         if (watch) { /* It outlasts the next look, or the watch would be dropped with its timer. */
-            watch->wakeup.remind_until_ms = shard->reactor->mono_ms + 2 * REPEATS_LOOK_MS;
+            watch->wakeup.remind_until_ms = shard->reactor->mono_ms + UINT64_C(2) * REPEATS_LOOK_MS;
         }
     }
 }

@@ -1246,16 +1246,20 @@ static void climbing_start(void)
     cover_set("cem", "dev");
 }
 
+#define REMINDED_SIZE 64U
+
 static void untaken_note(void *context, uint64_t number, uint64_t asked_ms)
 {
     (void)asked_ms;
-    strcat(strcat(context, " "), wp_machine_mailbox(f.machine, number)->user);
+    char *names = context;
+    size_t used = strlen(names);
+    (void)snprintf(names + used, REMINDED_SIZE - used, " %s", wp_machine_mailbox(f.machine, number)->user);
 }
 
 /* Whose phones ring again, each after a blank. */
 static const char *reminded(void)
 {
-    static char names[64];
+    static char names[REMINDED_SIZE];
     names[0] = '\0';
     wp_machine_untaken_each(f.machine, 0, untaken_note, names);
     return names;
