@@ -77,6 +77,13 @@ char *ctl_hosts_format(
                 sign_in->claim, "scope", sign_in->scope, "end_session",
                 sign_in->end_session ? "true" : "false"));
     }
+    const typeof(inventory->helpdesk) *helpdesk = &inventory->helpdesk;
+    if (helpdesk->name[0]) {
+        const char *address = helpdesk->address[0] ? helpdesk->address : helpdesk->name;
+        json_array_append_new(others, json_string(address));
+        json_object_set_new(site, "helpdesk",
+            json_pack("{s:s, s:{s:s}}", "address", address, "settings", "name", helpdesk->name));
+    }
     json_object_set_new(site, "ssh", ssh_list_pack(inventory));
     json_t *root = json_pack("{s:{s:{s:o, s:o}}, s:{s:o}}", "all", "vars", "wardpost_site", site,
         "wardpost_other_hosts", others, "wardpost_machines", "hosts", machines);

@@ -90,7 +90,7 @@ static void management_write(
     if (machine->router) {
         fprintf(out, "  admin_group: '%s'\n", inventory->admin_group);
     }
-    if (machine->router && inventory->sign_in.name[0]) {
+    if (machine->router && (inventory->sign_in.name[0] || inventory->helpdesk.name[0])) {
         fprintf(out, "  console_group: wardpost-console\n");
     }
 }

@@ -5,58 +5,37 @@ has {"changed", "value"}, where the value may be a secret for the next step.
 
 1. Every action can be repeated, and finds what is left to do in the state of the machine.
 2. A secret is written only to its final directory, and is never an argument of a program.
-3. Ansible passes this text as an argument and expands variables in it, so it must contain no dollar sign.
+3. Ansible passes this module and those that it imports as arguments of load.py, and expands variables in
+   them, so they must contain no dollar sign.
+4. They run on Python 3.9, which RHEL 9 has.
 """
-import base64
-import contextlib
+from __future__ import annotations
+
 import fcntl
 import http.client
 import json
 import os
-import pwd
 import re
 import shutil
-import signal
 import socket
-import subprocess
 import sys
 import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+
+import consoles
+import packages
+from step import Failure, attempt, file_write, is_running, read, run, say, wait
 
 ETC = Path("/etc/wardpost")
 CREDENTIALS = ETC / "bridge"
 JOURNAL = Path("/var/lib/wardpost-journal")
 HAPROXY_LOADED = Path("/etc/haproxy/haproxy.cfg.loaded")
-SIGN_IN = Path("/var/lib/wardpost-sign-in")
-RELAY = "/usr/share/wardpost/relay"
-SIGN_IN_ETC = ETC / "sign-in"
-SIGN_IN_SITE = Path("/etc/apache2/sites-available/wardpost-sign-in.conf")
 BACKUP_KEY = ETC / "backup.key.pub"
 BACKUP_SETTINGS = Path("/etc/default/wardpost-backup")
 BACKUP_ENCRYPTION = Path("/etc/systemd/system/wardpost-backup.service.d/encrypt.conf")
 ROLES = ("router", "gateway", "bridge")
 NOT_FOUND = 66
-
-
-class Failure(Exception):
-    """Its text is for the operator."""
-
-
-def say(text: str) -> None:
-    print(text.strip(), file=sys.stderr)
-
-
-def attempt(*words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
-    return subprocess.run(words, input=stdin, capture_output=True, text=True, errors="replace", cwd="/")
-
-
-def run(*words: str, stdin: str = "") -> str:
-    done = attempt(*words, stdin=stdin)
-    if done.returncode != 0:
-        raise Failure(f"{' '.join(words)} failed: {done.stderr}")
-    return done.stdout
 
 
 def ask(verb: str, *names: str) -> Any:
@@ -77,27 +56,10 @@ def device_exists(device: str) -> bool:
     return any(row["device"] == name for row in account(user).get("devices", []))
 
 
-def wait(condition: Callable[[], bool], timeout_s: float, pause_s: float = 0.5) -> bool:
-    deadline = time.monotonic() + timeout_s
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(pause_s)
-    return True
-
-
-def read(path: Path) -> str:
-    return path.read_text(errors="replace") if os.access(path, os.R_OK) else ""
-
-
 def setting(role: str, key: str) -> str | None:
     """A top-level key of an installed configuration."""
     found = re.search(rf"^{key}: *['\"]?([^'\"\s]+)", read(ETC / f"{role}.yaml"), re.MULTILINE)
     return found[1] if found else None
-
-
-def is_running(unit: str) -> bool:
-    return attempt("systemctl", "is-active", unit).returncode == 0
 
 
 def is_ready(role: str) -> bool:
@@ -138,38 +100,8 @@ def needs_restart(role: str) -> bool:
     return marker(role, "restart").exists() or os.readlink(f"/proc/{pid}/exe").endswith(" (deleted)")
 
 
-def private_write(path: Path, content: bytes, owner: str) -> None:
-    """The file has no name until it is complete."""
-    folder = os.open(path.parent, os.O_RDONLY)
-    with open(os.open(path.parent, os.O_TMPFILE | os.O_WRONLY, 0o600), "wb", buffering=0) as file:
-        unnamed = f"/proc/self/fd/{file.fileno()}"
-        file.write(content)
-        shutil.chown(unnamed, owner, owner)
-        os.fsync(file.fileno())
-        path.unlink(missing_ok=True)
-        os.link(unnamed, path.name, dst_dir_fd=folder)
-    os.close(folder)
-
-
 def credential_write(name: str, content: bytes) -> None:
-    private_write(CREDENTIALS / name, content, "wardpost-bridge")
-
-
-def apt_get(*words: str) -> None:
-    """A second attempt follows the repair of an interrupted run. Edited configuration files are kept. With a
-    pseudo-terminal, apt would print dpkg's errors on standard output."""
-    os.environ.update(DEBIAN_FRONTEND="noninteractive", NEEDRESTART_SUSPEND="1")
-    command = ("apt-get", "--yes", "--no-remove", "-o", "DPkg::Lock::Timeout=300", "-o", "Dpkg::Use-Pty=0",
-               "-o", "DPkg::Options::=--force-confold", *words)
-    if attempt(*command).returncode != 0:
-        attempt("dpkg", "--force-confold", "--configure", "--pending")
-        attempt("apt-get", "update")
-        run(*command)
-
-
-def unneeded_kernels() -> list[str]:
-    """apt keeps the running and the newest kernel, and those installed by name. The others fill /boot."""
-    return re.findall(r"(?m)^(?:Remv|Purg) (linux-image-\d\S+)", run("apt-get", "--simulate", "autoremove"))
+    file_write(CREDENTIALS / name, content, "wardpost-bridge")
 
 
 def check_backup_options() -> None:
@@ -178,17 +110,6 @@ def check_backup_options() -> None:
     if options and str(BACKUP_KEY) not in re.split(r"[\s='\"]", options[-1]):
         raise Failure(f"BACKUP_OPTIONS in {BACKUP_SETTINGS} overrides the inventory's {BACKUP_KEY.name}. "
                       f"Delete that line, or use --encrypt-to {BACKUP_KEY} in it.")
-
-
-def changed_since(timestamp: list[str], *paths: Path) -> bool:
-    """`timestamp` is a property of systemd, and the unit that has it, if any."""
-    time_text = run("systemctl", "show", "--value", "--timestamp=us+utc", "-p", *timestamp)
-    return float(run("date", "+%s.%N", "--date", time_text)) < max(path.stat().st_ctime for path in paths)
-
-
-def is_outdated(unit: str, *paths: Path) -> bool:
-    """Whether a unit is stopped, or was started before the last change of one of these files."""
-    return not is_running(unit) or changed_since(["InactiveExitTimestamp", unit], *paths)
 
 
 def is_usable(unit: str) -> bool:
@@ -200,33 +121,12 @@ def data_directory() -> Path:
     return Path(setting("router", "data") or "/var/lib/wardpost-router/data")
 
 
-def sign_in_site(settings: dict[str, str]) -> str:
-    """The shipped Apache site, with the inventory's values."""
-    text = Path("/usr/share/wardpost/apache-sign-in.conf").read_text()
-    for key, value in settings.items():
-        text = re.sub(f"(?m)^(Define WARDPOST_{key.upper()}) .*", rf'\1 "{value}"', text)
-    return text
-
-
-def sign_in_secrets(client_secret: bytes) -> str:
-    """The passphrase is created once."""
-    secret = client_secret.decode("utf-8-sig", errors="replace").strip()
-    if not re.fullmatch("[!-~]+", secret) or re.search(r'["\\]|\x24[{]|^exec:', secret):
-        raise Failure("secrets/sign-in/client-secret must be one line of ASCII, without blanks, double "
-                      "quotes and backslashes.")
-    kept = re.search(r"OIDCCryptoPassphrase (\w+)", read(SIGN_IN_ETC / "secrets.conf"))
-    return f'OIDCClientSecret "{secret}"\nOIDCCryptoPassphrase {kept[1] if kept else os.urandom(32).hex()}\n'
-
-
 def survey() -> dict[str, Any]:
     """Everything that plan.py knows of a machine. It contains no secret."""
-    rows = [line.split() for line in attempt("dpkg-query", "--list", "*wardpost*").stdout.splitlines()]
     units = Path("/etc/systemd/system").glob("*.wants/wardpost-journal@*.service")
     facts: dict[str, Any] = {
-        "debian": read(Path("/etc/debian_version")).partition(".")[0],
-        "packages": {row[1]: row[2] if row[0][1:] == "i" else "" for row in rows
-                     if re.fullmatch("[ih][iUFHWt]R?", row[0])},
-        "raft": re.findall(r"\t(\S+)", attempt("dpkg-query", "--show", "libraft[0-9]*").stdout),
+        **packages.survey(),
+        "consoles": consoles.survey(),
         "nodes": {role: setting(role, "node") for role in ROLES},
         "running": [role for role in ROLES if is_running(f"wardpost-{role}")],
         "boot_id": read(Path("/proc/sys/kernel/random/boot_id")),
@@ -236,8 +136,6 @@ def survey() -> dict[str, Any]:
         "credentials_folder": setting("bridge", "credentials"),
         "haproxy": read(HAPROXY_LOADED) if is_running("haproxy") else "",
         "host_key": read(Path("/etc/ssh/ssh_host_ed25519_key.pub")).split()[:2],
-        "sign_in_key": " ".join(read(SIGN_IN / "key.pub").split()[:2]),
-        "sign_in_allowed": read(SIGN_IN / ".ssh/authorized_keys"),
         "journal_key": read(JOURNAL / "key.pub").split()[:2],
         "journal_allowed": read(JOURNAL / ".ssh/authorized_keys"),
         "journal_known": [line.split() for line in read(JOURNAL / "known_hosts").splitlines()],
@@ -250,27 +148,7 @@ def survey() -> dict[str, Any]:
     return facts
 
 
-class Step:
-    """The methods do_ACTION take the arguments of a step, and return the value for the next."""
-
-    def __init__(self, request: dict[str, Any]) -> None:
-        self.check = request["check"]
-        self.files = dict(zip(request["step"]["files"], map(base64.b64decode, request["contents"])))
-        self.previous = request["previous"].get("value")
-        self.changed = False
-
-    def change(self, what: str) -> bool:
-        """Reports a change, and returns whether to make it."""
-        self.changed = True
-        say(f"would {what}" if self.check else what)
-        return not self.check
-
-    def do_packages(self, names: list[str]) -> None:
-        paths = [f"/var/cache/wardpost/{name}" for name in names]
-        apt_get("install", *paths)
-        for path in paths:
-            os.unlink(path)
-
+class Steps(packages.PackageSteps, consoles.ConsoleSteps):
     def do_command(self, words: list[str]) -> str:
         return run(*words, stdin=self.previous or "")
 
@@ -285,25 +163,6 @@ class Step:
         if not wait(lambda: not absent_servers(servers), 120):
             raise Failure(f"Not in service: {', '.join(absent_servers(servers))}. Run wardpostctl cluster "
                           "status, and then the playbook again.")
-
-    def do_update(self) -> None:
-        """Check mode uses the package lists as they are. apt does not wait for the lock on the lists, which
-        its daily job also takes."""
-        refresh = ("apt-get", "update", "--error-on=any")
-        if not self.check and not wait(lambda: attempt(*refresh).returncode == 0, 60, pause_s=10):
-            run(*refresh)
-        upgrade = ("upgrade", "--with-new-pkgs")
-        names = set(re.findall(r"(?m)^(?:Inst|Conf) (\S+)", run("apt-get", "--simulate", *upgrade)))
-        if names and (kernels := unneeded_kernels()) and self.change(f"remove {', '.join(kernels)}"):
-            apt_get("--remove", "remove", *kernels)
-        if names and self.change(f"update {', '.join(sorted(names))}"):
-            apt_get(*upgrade)
-
-    def do_reboot(self) -> bool:
-        """Returns whether Ansible is to reboot the machine. Debian does not ask for that after the update of
-        a library, so any package counts."""
-        updated = changed_since(["UserspaceTimestamp"], Path("/var/lib/dpkg/status"))
-        return (updated or Path("/run/reboot-required").exists()) and self.change("reboot")
 
     def do_await_boot(self, roles: list[str]) -> None:
         """`systemctl start` waits for the start that the boot has queued, which a router's clock delays."""
@@ -330,9 +189,8 @@ class Step:
             check_backup_options()
             self.provide(BACKUP_KEY, key, "wardpost-router")
             self.provide(BACKUP_ENCRYPTION,
-                         f'[Service]\nEnvironment="BACKUP_OPTIONS=--encrypt-to {BACKUP_KEY}"\n')
+                         f'[Service]\nEnvironment="BACKUP_OPTIONS=--encrypt-to {BACKUP_KEY}"\n', mode=0o644)
             if self.changed and not self.check:
-                BACKUP_ENCRYPTION.chmod(0o644)
                 run("systemctl", "daemon-reload")
                 run("systemctl", "stop", "wardpost-backup.timer")  # The new key is tried at once.
         for name in jobs:
@@ -385,90 +243,6 @@ class Step:
         run("systemctl", "enable", "haproxy")
         run("systemctl", "reload-or-restart", "haproxy")
         new.rename(HAPROXY_LOADED)
-
-    def do_sign_in_key(self) -> str:
-        run("install", "-d", "-m", "755", str(SIGN_IN))
-        if not (SIGN_IN / "key.pub").exists():
-            (SIGN_IN / "key").unlink(missing_ok=True)
-            run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(SIGN_IN / "key"))
-        shutil.chown(SIGN_IN / "key", "wardpost-sign-in")
-        return " ".join(read(SIGN_IN / "key.pub").split()[:2])
-
-    def do_sign_in_allow(self) -> None:
-        """The key replaces that of an earlier server."""
-        if not re.fullmatch("ssh-ed25519 [A-Za-z0-9+/]{68}", self.previous):
-            raise Failure("The self-service page's machine did not return an ssh-ed25519 public key.")
-        self.do_sign_in_revoke()
-        run("install", "-d", "-m", "755", str(SIGN_IN), str(SIGN_IN / ".ssh"))
-        run("usermod", "--shell", RELAY, "wardpost-sign-in")
-        (SIGN_IN / ".ssh/authorized_keys").write_text(f'restrict,command="{RELAY}" {self.previous}\n')
-        (SIGN_IN / ".ssh/authorized_keys").chmod(0o644)
-
-    def do_sign_in_revoke(self) -> None:
-        """An open connection would outlive its key."""
-        (SIGN_IN / ".ssh/authorized_keys").unlink(missing_ok=True)
-        uid = pwd.getpwnam("wardpost-sign-in").pw_uid
-        for status in Path("/proc").glob("[0-9]*/status"):
-            with contextlib.suppress(OSError):
-                if f"\nUid:\t{uid}\t" in read(status):
-                    os.kill(int(status.parent.name), signal.SIGTERM)
-
-    def provide(self, path: Path, content: bytes | str, owner: str = "root") -> None:
-        if isinstance(content, str):
-            content = content.encode()
-        if (not path.exists() or path.read_bytes() != content) and self.change(f"install {path}"):
-            run("install", "-d", "-m", "755", str(path.parent))
-            private_write(path, content, owner)
-
-    def serve(self, unit: str, *paths: Path) -> None:
-        if attempt("systemctl", "is-enabled", unit).returncode != 0 and self.change(f"enable {unit}"):
-            run("systemctl", "enable", unit)
-        if is_outdated(unit, *paths) and self.change(f"restart {unit}"):
-            run("systemctl", "daemon-reload")
-            run("systemctl", "restart", unit)
-
-    def provide_apache(self, settings: dict[str, str]) -> None:
-        modules = ("auth_openidc", "headers", "proxy_http", "rewrite", "ssl")
-        secrets = sign_in_secrets(self.files["client-secret"])
-        if not all(Path(f"/etc/apache2/mods-enabled/{name}.load").exists() for name in modules):
-            if self.change("install Apache and mod_auth_openidc"):
-                apt_get("install", "apache2", "libapache2-mod-auth-openidc")
-                run("a2enmod", *modules)
-        self.provide(SIGN_IN_ETC / "secrets.conf", secrets)
-        for name in "tls.pem", "tls.key":
-            self.provide(SIGN_IN_ETC / name, self.files[name])
-        self.provide(SIGN_IN_SITE, sign_in_site(settings))
-        enabled = Path("/etc/apache2/sites-enabled", SIGN_IN_SITE.name)
-        if not enabled.exists() and self.change("enable the site"):
-            run("a2ensite", SIGN_IN_SITE.stem)
-
-    def do_sign_in(self, settings: dict[str, str], routers: dict[str, str]) -> None:
-        """`routers` has each router's ssh host key, or an empty one if it was not reached."""
-        for name, content in self.files.items():
-            if name.startswith("ca/"):
-                self.provide(SIGN_IN / name, content, "wardpost-sign-in")
-        history_key = SIGN_IN / "ca/history.key"
-        if "ca/history.key" not in self.files and history_key.exists() and self.change("delete history.key"):
-            history_key.unlink()
-        known = dict(line.split(" ", 1) for line in read(SIGN_IN / "known_hosts").splitlines())
-        keys = {address: key or known.get(address) for address, key in routers.items()}
-        self.provide(SIGN_IN / "known_hosts", "".join(f"{name} {key}\n" for name, key in keys.items() if key),
-                     "wardpost-sign-in")
-        self.provide(SIGN_IN / ".ssh/config", f"IdentityFile {SIGN_IN}/key\nUpdateHostKeys no\n"
-                     f"UserKnownHostsFile {SIGN_IN}/known_hosts\n", "wardpost-sign-in")
-        defaults = Path("/etc/default/wardpost-sign-in")
-        self.provide(defaults, f'SIGN_IN_URL=https://{settings["name"]}\n'
-                               f'SIGN_IN_ACCESS="--ssh {",".join(routers)}"\n')
-        self.provide_apache(settings)
-        if self.check and self.changed:
-            return
-        run("apache2ctl", "configtest")
-        tunnel = "wardpost-sign-in-tunnel"
-        state = attempt("systemctl", "is-active", tunnel).stdout
-        if state.startswith("activ") and self.change(f"stop {tunnel}"):
-            run("systemctl", "stop", tunnel)
-        self.serve("wardpost-sign-in", defaults, Path("/usr/bin/wardpostctl"))
-        self.serve("apache2", SIGN_IN_SITE, *SIGN_IN_ETC.iterdir())
 
     def do_retire(self, role: str, name: str, reuse: bool = False) -> None:
         """The address may belong to another node by now. The configuration is deleted last."""
@@ -584,7 +358,7 @@ def main() -> None:
         return
     # A step of an interrupted run may still be at work.
     fcntl.flock(os.open("/run/wardpost-playbook.lock", os.O_CREAT | os.O_RDWR, 0o600), fcntl.LOCK_EX)
-    step, value = Step(request), None
+    step, value = Steps(request), None
     if not planned["change"] or step.change(planned["change"]):
         value = getattr(step, f"do_{planned['action']}")(**planned["arguments"])
     print(json.dumps({"changed": step.changed, "value": value}))

@@ -7,12 +7,13 @@ The request is JSON on standard input. The output is a plan or {"refusal"}, and 
 3. No server is restarted while another of its role is out of reach.
 4. Of routers that disagree, those of the highest epoch are the cluster.
 """
+from __future__ import annotations
+
 import json
 import os
 import re
 import secrets
 import shlex
-import subprocess
 import sys
 import time
 from dataclasses import dataclass
@@ -28,6 +29,23 @@ RUNBOOKS = "docs/operator/runbooks"
 
 class Refusal(Exception):
     """Its text says what to do instead."""
+
+
+@dataclass
+class Console:
+    """A server that holds the issuer key and reaches the routers over ssh. consoles.py installs it."""
+    section: str  # Of the inventory. It also names the step.
+    name: str
+    title: str
+    page: str  # Of the manual. It also names the directory of secrets.
+    secrets: tuple[str, ...]
+    comment: str  # Marks the key on the routers, where the manual has also had one admitted by hand.
+
+
+CONSOLES = (
+    Console("helpdesk", "console", "the help desk", "helpdesk", ("tls.pem", "tls.key"), " wardpost-playbook"),
+    Console("sign_in", "sign-in", "the self-service page", "sign-in", ("client-secret", "tls.pem", "tls.key"),
+            ""))
 
 
 @dataclass
@@ -83,11 +101,16 @@ def needs_token(sender: dict[str, str]) -> bool:
 
 
 def is_newer(version: str, other: str) -> bool:
-    return subprocess.run(["dpkg", "--compare-versions", version, "gt", other]).returncode == 0
+    """Debian's order, for versions that differ only in their numbers and in a backport's tilde."""
+    def key(text: str) -> list[int]:
+        return [-1 if part == "~" else int(part) for part in re.findall(r"\d+|~", text)] + [0]
+    return key(version) > key(other)
 
 
 def version_of(package: Path) -> str:
-    return package.name.split("_")[1]
+    if package.suffix == ".deb":
+        return package.name.split("_")[1]
+    return package.name.split("-")[1]
 
 
 def names_in(variable: object) -> set[str]:
@@ -215,8 +238,9 @@ class Planner:
         for path in filter(Path.exists, sources + list(self.folder.glob("settings/[!.]*"))):
             if self.hosts_file.stat().st_ctime < path.stat().st_ctime <= time.time():
                 raise Refusal(f"{path} has changed. Run wardpostctl cluster init again.")
-        if "sign_in" in self.site:
-            self.sign_in_files()
+        for console in CONSOLES:
+            if console.section in self.site:
+                self.console_files(console)
         if names := self.rejoin - {node.name for node in self.routers}:
             raise Refusal(f"rejoin names {', '.join(sorted(names))}, which is not a router of the inventory.")
         survivors = [node for node in self.routers if node.name not in self.rejoin]
@@ -260,42 +284,69 @@ class Planner:
                           f"its data, follow {RUNBOOKS}/lost-cluster.md. If it is new, first add a user "
                           "with wardpostctl user add.")
 
-    def package(self, name: str, debian: str) -> Path:
-        """The newest build of this release."""
-        folder = self.folder / str(self.request["packages"] or "")
-        pattern = f"{name}_{self.site['version']}+*+deb{debian}_*.deb"
-        if not (paths := sorted(folder.glob(pattern))):
-            raise Refusal(f"{folder} has no {pattern}. Put the packages there, or pass -e packages=DIR. "
-                          "After upgrading wardpost-tools here, run cluster init again.")
-        return paths[-1]
+    def builds(self, pattern: str) -> list[Path]:
+        return sorted((self.folder / str(self.request["packages"] or "")).glob(pattern))
+
+    def newest_build(self, host: str, pattern: str, installed: str) -> list[Path]:
+        """The file to install, if the machine does not have it yet."""
+        if not (paths := self.builds(pattern)):
+            folder = self.folder / str(self.request["packages"] or "")
+            raise Refusal(f"{folder} has no {pattern}, which {host} needs. Put the packages there, or pass "
+                          "-e packages=DIR. After upgrading the tools here, run cluster init again.")
+        if is_newer(installed, version_of(paths[-1])):
+            raise Refusal(f"{host} has Wardpost {installed}, which is newer than {paths[-1]}.")
+        return paths[-1:] if installed != version_of(paths[-1]) else []
+
+    def package_pattern(self, name: str, debian: str) -> str:
+        return f"{name}_{self.site['version']}+*+deb{debian}_*.deb"
+
+    @property
+    def tarball_pattern(self) -> str:
+        return f"wardpost-{self.site['version']}+*-linux-x86_64.tar.gz"
+
+    def uses_tarball(self, facts: dict[str, Any]) -> bool:
+        """A machine keeps what it has. A new Debian gets the tarball only if it is all that is on offer."""
+        if facts["packages"]:
+            return False
+        if "tarball" in facts or not facts["debian"]:
+            return True
+        packages = self.builds(self.package_pattern("wardpost-tools", facts["debian"]))
+        return not packages and bool(self.builds(self.tarball_pattern))
+
+    def outdated_packages(self, host: str, address: str) -> list[Path]:
+        """All packages of a machine are installed together, because they depend on each other's version."""
+        facts, paths = self.facts[host], []
+        names = {"wardpost-tools", *facts["packages"],
+                 *(f"wardpost-{node.role}" for node in self.nodes if node.address == address)}
+        for name in sorted(names):
+            pattern = self.package_pattern(name, facts["debian"])
+            paths += (newest := self.newest_build(host, pattern, facts["packages"].get(name, "")))
+            if newest and name == "wardpost-router":
+                paths += [raft for raft in self.builds("libraft*_*.deb")
+                          if ("~bpo12" in raft.name) == (facts["debian"] == "12")
+                          and not any(is_newer(have, version_of(raft)) for have in facts["raft"])][-1:]
+        return paths
 
     def plan_packages(self) -> None:
-        """All packages of a machine are installed together, because they depend on each other's version."""
         machines = {self.site["collector"]: self.site["collector"]}
         machines.pop("localhost", None)
-        if sign_in := self.site.get("sign_in"):
-            machines[sign_in["address"]] = sign_in["address"]
+        for console in CONSOLES:
+            if section := self.site.get(console.section):
+                machines[section["address"]] = section["address"]
         machines.update({node.address: node.name for node in self.nodes})
         for address, host in machines.items():
             if not (facts := self.facts.get(host)):
                 continue
-            names = {"wardpost-tools", *facts["packages"],
-                     *(f"wardpost-{node.role}" for node in self.nodes if node.address == address)}
-            paths = []
-            for name in sorted(names):
-                path, installed = self.package(name, facts["debian"]), facts["packages"].get(name, "")
-                if installed == version_of(path):
-                    continue
-                if is_newer(installed, version_of(path)):
-                    raise Refusal(f"{host} has {name} {installed}, which is newer than {path}.")
-                paths.append(path)
-                if name == "wardpost-router":
-                    paths += [raft for raft in sorted(path.parent.glob("libraft*_*.deb"))[-1:]
-                              if not any(is_newer(version, version_of(raft)) for version in facts["raft"])]
+            if self.uses_tarball(facts):
+                if facts["architecture"] != "x86_64":
+                    raise Refusal(f"The tarball is for x86_64, but {host} is {facts['architecture']}.")
+                if paths := self.newest_build(host, self.tarball_pattern, facts.get("tarball", "")):
+                    self.add(host, "install the tarball", "tarball", name=paths[0].name)
+            elif paths := self.outdated_packages(host, address):
+                self.add(host, "install the packages", "packages", names=[path.name for path in paths])
             if paths:
                 self.outdated.add(address)
                 self.uploads += [{"host": host, "path": str(path)} for path in paths]
-                self.add(host, "install the packages", "packages", names=[path.name for path in paths])
 
     def plan_first_start(self) -> None:
         """Gateways are installed after the routers. Where one is, empty routers would hide a lost cluster."""
@@ -489,38 +540,47 @@ class Planner:
             if name in self.lead.facts["bridges"]:
                 self.add_verb("bridge forget", name, "--yes")
 
-    def sign_in_files(self) -> dict[str, Path]:
+    def console_files(self, console: Console) -> dict[str, Path]:
         """The root key stays here."""
         authority = self.folder / "wardpost-ca"
         files = {f"ca/{name}": authority / name for name in ("issuer.key", "gateways.json", "web-url")}
-        files.update({name: self.folder / "secrets/sign-in" / name
-                      for name in ("client-secret", "tls.pem", "tls.key")})
+        files.update({name: self.folder / "secrets" / console.page / name for name in console.secrets})
         if missing := [str(path) for path in files.values() if not path.is_file()]:
-            raise Refusal(f"Single sign-on needs {', '.join(missing)}. See docs/operator/sign-in.md.")
+            raise Refusal(f"{console.title.capitalize()} needs {', '.join(missing)}. See "
+                          f"docs/operator/{console.page}.md.")
         if (authority / "history.key").exists():
             files["ca/history.key"] = authority / "history.key"
         return files
 
-    def plan_sign_in(self) -> None:
-        routers = self.reached("router")
-        if not (sign_in := self.site.get("sign_in")):
-            admitting = [node for node in routers if node.facts["sign_in_allowed"]]
-            for node in admitting:
-                self.add(node.name, "shut out the self-service page", "sign_in_revoke")
-            if admitting:
-                self.notes.append("Switch the self-service page's machine off and erase its disks, which "
-                                  "hold the issuer key.")
+    def plan_console_removal(self, console: Console) -> None:
+        admitting = [node for node in self.reached("router")
+                     if node.facts["consoles"][console.name]["allowed"].endswith(f"{console.comment}\n")]
+        for node in admitting:
+            self.add(node.name, f"shut out {console.title}", "console_revoke", console=console.name)
+        if admitting:
+            self.notes.append(f"Switch {console.title}'s machine off and erase its disks, which hold the "
+                              "issuer key.")
+
+    def plan_console(self, console: Console) -> None:
+        if not (section := self.site.get(console.section)):
+            self.plan_console_removal(console)
             return
-        host, files = sign_in["address"], self.sign_in_files()
+        host = section["address"]
         if not (server := self.facts.get(host)):
             return
-        for node in routers:
-            if f'/relay" {server["sign_in_key"]}\n' not in node.facts["sign_in_allowed"]:
-                self.add(host, "provide the self-service page's key", "sign_in_key")
-                self.add(node.name, "admit the self-service page", "sign_in_allow", chained=True)
+        line = f'/relay" {server["consoles"][console.name]["key"]}{console.comment}\n'
+        for node in self.reached("router"):
+            if line not in node.facts["consoles"][console.name]["allowed"]:
+                self.add(host, f"provide {console.title}'s key", "console_key", console=console.name)
+                self.add(node.name, f"admit {console.title}", "console_allow", chained=True,
+                         console=console.name, comment=console.comment)
         host_keys = {node.address: " ".join(node.facts.get("host_key", [])) for node in self.routers}
-        self.add(host, "install the self-service page", "sign_in", files=files, routers=host_keys,
-                 settings=sign_in["settings"], changes=self.request["check"] and host in self.outdated)
+        self.add(host, f"install {console.title}", console.section, files=self.console_files(console),
+                 routers=host_keys, settings=section["settings"],
+                 changes=self.request["check"] and host in self.outdated)
+        if console.section == "helpdesk" and not server["consoles"][console.name]["key"]:
+            self.notes.append(f"Give the help desk's staff their logins on {host}. See "
+                              "docs/operator/helpdesk.md.")
 
     def plan_feature_level(self) -> bool:
         """Returns whether the cluster ends at the highest level."""
@@ -603,7 +663,8 @@ class Planner:
             for role in ("router", "gateway", "bridge"):
                 self.plan_updates(role)
             self.plan_bridge_removal()
-            self.plan_sign_in()
+            for console in CONSOLES:
+                self.plan_console(console)
             ringer = next((node.ringer for node in self.reached("bridge") if node.ringer), None)
             policies = self.lead.facts["policies"]
             if self.plan_feature_level() and ringer and policies.get("ringer", "none") == "none":
@@ -612,8 +673,11 @@ class Planner:
             self.plan_patches()
         else:
             self.plan_first_start()
+        # In check mode, a router of an earlier release keeps a wardpostctl without `cluster status --check`.
+        reports = self.cluster and not (self.request["check"] and self.lead.address in self.outdated)
         return {"steps": self.steps, "uploads": self.uploads, "notes": self.unreached + self.notes,
-                "again": not self.cluster, "incomplete": bool(self.unreached)}
+                "again": not self.cluster, "incomplete": bool(self.unreached),
+                "health_from": self.lead.name if reports else ""}
 
 
 def main() -> None:

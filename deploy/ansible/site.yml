@@ -10,7 +10,18 @@
     ansible_pipelining: true
     ansible_ssh_pipelining: true
     ansible_python_interpreter: /usr/bin/python3
-    wardpost_machine: [/usr/bin/python3, -Ic, "{{ lookup('ansible.builtin.file', 'machine.py') }}"]
+    wardpost_machine:
+      - /usr/bin/python3
+      - -Ic
+      - "{{ lookup('ansible.builtin.file', 'load.py') }}"
+      - step
+      - "{{ lookup('ansible.builtin.file', 'step.py') }}"
+      - packages
+      - "{{ lookup('ansible.builtin.file', 'packages.py') }}"
+      - consoles
+      - "{{ lookup('ansible.builtin.file', 'consoles.py') }}"
+      - __main__
+      - "{{ lookup('ansible.builtin.file', 'machine.py') }}"
   tasks:
     - name: Check the hosts file
       ansible.builtin.assert:
@@ -25,7 +36,22 @@
       ansible.builtin.include_tasks: tasks/apply.yml
       when: wardpost_plan.again and not ansible_check_mode
 
-    - name: Show what is left to do
+    # An alarm does not fail the run, whose exit status says only whether the inventory was applied.
+    - name: Ask the cluster for its health
+      ansible.builtin.command:
+        argv: [wardpostctl, cluster, status, --check]
+      delegate_to: "{{ wardpost_plan.health_from or 'localhost' }}"
+      become: true
+      when: wardpost_plan.health_from | length > 0
+      register: wardpost_health
+      check_mode: false
+      changed_when: false
+      failed_when: false
+      ignore_unreachable: true
+
+    - name: Show what is left to do, and the cluster's health
       ansible.builtin.debug:
-        msg: "{{ wardpost_plan.notes or 'Nothing.' }}"
+        msg: "{{ wardpost_plan.notes + (wardpost_health.stdout_lines | default([]) or [wardpost_unknown]) }}"
+      vars:
+        wardpost_unknown: The cluster's health is not known. Run wardpostctl cluster status --check.
       failed_when: wardpost_plan.incomplete

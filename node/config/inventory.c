@@ -54,6 +54,10 @@
     X(T, TEXT, scope, "openid", 1, 200, "scopes that yield this claim, separated by blanks")                 \
     X(T, BOOL, end_session, "false", 0, 1, "end the provider's session after a sign-in on a shared device")
 
+#define HELPDESK_KEYS(X, T)                                                                                  \
+    X(T, TEXT, name, "", 0, 110, "host name of the help desk's console; empty = the playbook installs none") \
+    X(T, TEXT, address, "", 0, 110, "machine on which the playbook installs it; empty = its name")
+
 #define MACHINE_KEYS(X, T)                                                                                   \
     X(T, TEXT, name, NULL, 1, 64, "unique name")                                                             \
     X(T, TEXT, role, NULL, 1, 64, "router, gateway or bridge")                                               \
@@ -69,11 +73,14 @@ static const cyaml_schema_field_t tls_fields[] = {
     TLS_KEYS(WP_CONFIG_FIELD, typeof(((struct wp_inventory *)0)->tls)) CYAML_FIELD_END};
 static const cyaml_schema_field_t sign_in_fields[] = {
     SIGN_IN_KEYS(WP_CONFIG_FIELD, typeof(((struct wp_inventory *)0)->sign_in)) CYAML_FIELD_END};
+static const cyaml_schema_field_t helpdesk_fields[] = {
+    HELPDESK_KEYS(WP_CONFIG_FIELD, typeof(((struct wp_inventory *)0)->helpdesk)) CYAML_FIELD_END};
 static const cyaml_schema_field_t root_fields[] = {
     CYAML_FIELD_SEQUENCE("machines", CYAML_FLAG_POINTER, struct wp_inventory, machines, &machine_schema, 0,
         WP_CONFIG_ITEMS_MAX),
     CYAML_FIELD_MAPPING("tls", CYAML_FLAG_OPTIONAL, struct wp_inventory, tls, tls_fields),
     CYAML_FIELD_MAPPING("sign_in", CYAML_FLAG_OPTIONAL, struct wp_inventory, sign_in, sign_in_fields),
+    CYAML_FIELD_MAPPING("helpdesk", CYAML_FLAG_OPTIONAL, struct wp_inventory, helpdesk, helpdesk_fields),
     ROOT_KEYS(WP_CONFIG_FIELD, struct wp_inventory) CYAML_FIELD_END};
 static const cyaml_schema_value_t schema = {
     CYAML_VALUE_MAPPING(CYAML_FLAG_POINTER, struct wp_inventory, root_fields)};
@@ -84,12 +91,14 @@ static const cyaml_schema_value_t schema = {
     {"tls", #name, WP_CONFIG_##type, default_text, min, max, help, offsetof(T, tls.name), NULL, 0},
 #define SIGN_IN_ROW(T, type, name, default_text, min, max, help)                                             \
     {"sign_in", #name, WP_CONFIG_##type, default_text, min, max, help, offsetof(T, sign_in.name), NULL, 0},
+#define HELPDESK_ROW(T, type, name, default_text, min, max, help)                                            \
+    {"helpdesk", #name, WP_CONFIG_##type, default_text, min, max, help, offsetof(T, helpdesk.name), NULL, 0},
 static const struct wp_config_row machine_rows[] = {MACHINE_KEYS(ROW, struct wp_inventory_machine)};
 static const struct wp_config_row rows[] = {
     {"", "machines", WP_CONFIG_LIST, NULL, 1, WP_CONFIG_ITEMS_MAX, "routers, gateways and bridges", 0,
         machine_rows, WP_CONFIG_COUNT(machine_rows)},
     ROOT_KEYS(ROW, struct wp_inventory) TLS_KEYS(TLS_ROW, struct wp_inventory)
-        SIGN_IN_KEYS(SIGN_IN_ROW, struct wp_inventory)};
+        SIGN_IN_KEYS(SIGN_IN_ROW, struct wp_inventory) HELPDESK_KEYS(HELPDESK_ROW, struct wp_inventory)};
 
 /* Lowers the letters of `text` up to the first character of `stop`. */
 static void case_lower(char *text, const char *stop)
@@ -272,34 +281,55 @@ static int playbook_keys_check(struct wp_config_guard *guard, const struct wp_in
         inventory->journal_collector);
 }
 
-/* The value goes into Apache's configuration and through Ansible's templates. */
-static int sign_in_text_check(
-    struct wp_config_guard *guard, const char *key, const char *text, const char *punctuation)
+/* The value goes into a web server's configuration and through Ansible's templates. */
+static int console_text_check(struct wp_config_guard *guard, const char *section, const char *key,
+    const char *text, const char *punctuation)
 {
     for (; *text; text++) {
         if (!isalnum((unsigned char)*text) && !strchr(punctuation, *text)) {
-            return wp_config_guard_fail(guard, wp_config_guard_line(guard, "sign_in", key),
+            return wp_config_guard_fail(guard, wp_config_guard_line(guard, section, key),
                 "\"%s\" may contain only ASCII letters, digits and \"%s\"", key, punctuation);
         }
     }
     return WP_OK;
 }
 
-static int sign_in_host_check(
-    struct wp_config_guard *guard, const struct wp_inventory *inventory, const char *key, char *host)
+/* Checks the name or the address of the help desk or of the self-service page. */
+static int console_host_check(struct wp_config_guard *guard, const struct wp_inventory *inventory,
+    const char *section, const char *key, char *host)
 {
-    unsigned line = wp_config_guard_line(guard, "sign_in", key);
+    if (!host[0]) {
+        return WP_OK;
+    }
+    unsigned line = wp_config_guard_line(guard, section, key);
     case_lower(host, "");
     WP_TRY(host_check(guard, line, key, host));
     bool is_taken = strcmp(host, inventory->public_name) == 0;
     for (uint32_t i = 0; i < inventory->machines_count; i++) {
         is_taken = is_taken || strcmp(host, inventory->machines[i].address) == 0;
     }
+    if (strcmp(section, "sign_in") != 0) {
+        is_taken = is_taken || strcmp(host, inventory->sign_in.name) == 0 ||
+                   strcmp(host, inventory->sign_in.address) == 0;
+    }
     if (is_taken) {
         return wp_config_guard_fail(guard, line,
-            "the self-service page holds the issuer key and needs a machine of its own, not \"%s\"", host);
+            "the server of \"%s\" holds the issuer key and needs a machine of its own, not \"%s\"", section,
+            host);
     }
     return WP_OK;
+}
+
+static int helpdesk_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
+{
+    const typeof(inventory->helpdesk) *helpdesk = &inventory->helpdesk;
+    if (helpdesk->address[0] && !helpdesk->name[0]) {
+        return wp_config_guard_fail(
+            guard, wp_config_guard_line(guard, "helpdesk", "address"), "\"helpdesk\" needs a \"name\"");
+    }
+    WP_TRY(console_text_check(guard, "helpdesk", "name", helpdesk->name, ".-"));
+    WP_TRY(console_host_check(guard, inventory, "helpdesk", "name", helpdesk->name));
+    return console_host_check(guard, inventory, "helpdesk", "address", helpdesk->address);
 }
 
 static int sign_in_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
@@ -313,15 +343,13 @@ static int sign_in_check(struct wp_config_guard *guard, const struct wp_inventor
         return wp_config_guard_fail(
             guard, line, "\"sign_in\" needs a \"name\", and a \"provider\" that starts with https://");
     }
-    WP_TRY(sign_in_text_check(guard, "name", sign_in->name, ".-"));
-    WP_TRY(sign_in_host_check(guard, inventory, "name", sign_in->name));
-    if (sign_in->address[0]) {
-        WP_TRY(sign_in_host_check(guard, inventory, "address", sign_in->address));
-    }
-    WP_TRY(sign_in_text_check(guard, "provider", sign_in->provider, ".-_~:/?=&%"));
-    WP_TRY(sign_in_text_check(guard, "client_id", sign_in->client_id, ".-_:/@"));
-    WP_TRY(sign_in_text_check(guard, "claim", sign_in->claim, ".-_"));
-    return sign_in_text_check(guard, "scope", sign_in->scope, ".-_:/ ");
+    WP_TRY(console_text_check(guard, "sign_in", "name", sign_in->name, ".-"));
+    WP_TRY(console_host_check(guard, inventory, "sign_in", "name", sign_in->name));
+    WP_TRY(console_host_check(guard, inventory, "sign_in", "address", sign_in->address));
+    WP_TRY(console_text_check(guard, "sign_in", "provider", sign_in->provider, ".-_~:/?=&%"));
+    WP_TRY(console_text_check(guard, "sign_in", "client_id", sign_in->client_id, ".-_:/@"));
+    WP_TRY(console_text_check(guard, "sign_in", "claim", sign_in->claim, ".-_"));
+    return console_text_check(guard, "sign_in", "scope", sign_in->scope, ".-_:/ ");
 }
 
 static int inventory_check(struct wp_config_guard *guard, const void *loaded)
@@ -357,7 +385,8 @@ static int inventory_check(struct wp_config_guard *guard, const void *loaded)
     error = error ? error : url_check(guard, "push_proxy", inventory->push_proxy, "http://");
     WP_TRY(error);
     WP_TRY(machines_check(guard, inventory));
-    return sign_in_check(guard, inventory);
+    WP_TRY(sign_in_check(guard, inventory));
+    return helpdesk_check(guard, inventory);
 }
 
 const struct wp_config_kind wp_config_inventory_kind = {

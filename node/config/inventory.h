@@ -35,6 +35,10 @@ struct wp_inventory {
         char *address, *provider, *client_id, *claim, *scope;
         bool end_session;
     } sign_in;
+    struct {
+        char *name; /* Empty if the playbook does not install a help desk. */
+        char *address;
+    } helpdesk;
 };
 
 struct wp_inventory_alertmanager {

@@ -2,25 +2,32 @@
 import fcntl
 import hashlib
 import importlib.util
+import json
 import os
+import re
+import subprocess
 
 import pytest
+import yaml
 
 from conftest import ROOT, need_program, run
+
+PLAYBOOK = ROOT / "deploy/ansible"
 
 
 @pytest.fixture
 def machine(monkeypatch):
     for name in "DEBIAN_FRONTEND", "NEEDRESTART_SUSPEND":  # The steps set these.
         monkeypatch.setenv(name, "")
-    spec = importlib.util.spec_from_file_location("machine", ROOT / "deploy/ansible/machine.py")
+    monkeypatch.syspath_prepend(PLAYBOOK)
+    spec = importlib.util.spec_from_file_location("machine", PLAYBOOK / "machine.py")
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return module
 
 
 def new_step(machine, check=False):
-    return machine.Step({"check": check, "step": {"files": []}, "contents": [], "previous": {}})
+    return machine.Steps({"check": check, "step": {"files": []}, "contents": [], "previous": {}})
 
 
 @pytest.fixture
@@ -63,7 +70,7 @@ def test_only_unneeded_kernels_are_removed(machine, root):
     for number, name in enumerate([*kernels, "tool"]):
         offer(root, name, number)
     offer(root, "linux-image-amd64", 1, depends=kernels[2])
-    machine.apt_get("install", "linux-image-amd64", "tool", *kernels[:3])
+    machine.packages.apt_get("install", "linux-image-amd64", "tool", *kernels[:3])
     machine.run("apt-mark", "auto", "tool", *kernels[:3])
     offer(root, "linux-image-amd64", 2, depends=kernels[3])
     new_step(machine).do_update()
@@ -73,7 +80,7 @@ def test_only_unneeded_kernels_are_removed(machine, root):
 def test_the_reason_for_a_failed_package_is_shown(machine, root):
     offer(root, "fix", 1, postinst="echo No space left on device >&2; exit 1")
     with pytest.raises(machine.Failure, match="No space left"):
-        machine.apt_get("install", "fix")
+        machine.packages.apt_get("install", "fix")
 
 
 def test_an_update_waits_for_another_refresh_of_the_lists(machine, root, monkeypatch):
@@ -102,3 +109,35 @@ def test_a_backup_key_is_not_silently_overridden(machine, tmp_path, settings, is
     else:
         with pytest.raises(machine.Failure, match="BACKUP_OPTIONS"):
             step.do_schedule([])
+
+
+def test_the_modules_run_from_the_playbooks_arguments(tmp_path):
+    """Ansible would expand a dollar sign, and Linux limits an argument to 128 KiB."""
+    (play,) = yaml.safe_load((PLAYBOOK / "site.yml").read_text())
+    words = [re.sub(r"\{\{ lookup\(.*'(\w+\.py)'\) }}", lambda name: (PLAYBOOK / name[1]).read_text(), word)
+             for word in play["vars"]["wardpost_machine"]]
+    assert not [word for word in words if "$" in word or len(word) > 100000]
+    (tmp_path / "systemctl").symlink_to(need_program("false"))
+    survey = subprocess.run(words, input=b'{"step": {"action": "survey"}}', env={"PATH": str(tmp_path)},
+                            stdout=subprocess.PIPE, check=True)
+    assert json.loads(survey.stdout)["packages"] == {}, "a machine without dpkg"
+
+
+def test_the_help_desks_logins_and_edited_site_are_kept(machine, tmp_path, monkeypatch):
+    consoles = machine.consoles
+    for name in "GROUP", "ETC", "SITE", "SITE_WRITTEN", "PASSWORDS":
+        monkeypatch.setattr(consoles, f"HELPDESK_{name}", tmp_path / name)
+    monkeypatch.setattr(consoles, "nginx_group", lambda: "nginx")
+    monkeypatch.setattr(consoles, "helpdesk_site", lambda name: f"server_name {name};")
+    monkeypatch.setattr(machine.shutil, "chown", lambda *_: None)
+    (tmp_path / "PASSWORDS").write_text("maria:hash")
+    step = new_step(machine)
+    step.files = {"tls.pem": b"chain", "tls.key": b"key"}
+    for name in "old.example", "new.example":
+        step.provide_nginx(name)
+        assert (tmp_path / "SITE").read_text() == f"server_name {name};"
+    (tmp_path / "SITE").write_text("auth_request /sign-on;")
+    step.provide_nginx("new.example")
+    assert (tmp_path / "SITE").read_text() == "auth_request /sign-on;"
+    assert (tmp_path / "PASSWORDS").read_text() == "maria:hash"
+    assert (tmp_path / "ETC/tls.key").stat().st_mode & 0o777 == 0o600

@@ -12,13 +12,17 @@ from conftest import ROOT, run
 FIRST = "router-1 router-2 router-3 gateway-1 gateway-2"
 
 
+def consoles(key="", allowed=None):
+    return {name: {"key": key, "allowed": (allowed or {}).get(name, "")} for name in ("console", "sign-in")}
+
+
 class Site:
     """A running cluster of the machines in `names`."""
 
     def __init__(self, folder, names=FIRST, copies=3):
         self.folder, self.installed = folder, names.split()
         self.hosts = folder / "wardpost-cluster/hosts.json"
-        self.more, self.allowed, self.others = "", "", []
+        self.more, self.allowed, self.others = "", {}, []
         self.facts = {}  # What differs on some machines.
         self.init(names)
         site = json.loads(self.hosts.read_text())["all"]["vars"]["wardpost_site"]
@@ -44,7 +48,8 @@ class Site:
         facts = {"debian": "12", "packages": {f"wardpost-{part}": self.version for part in ("tools", role)},
                  "nodes": {role: name if old else None}, "running": [role] if old else [],
                  "credentials": self.credentials if old else [], "credentials_folder": None,
-                 "sign_in_allowed": self.allowed, "boot_id": name, "encrypts_backups": False}
+                 "consoles": consoles(allowed=self.allowed), "boot_id": name, "encrypts_backups": False,
+                 "architecture": "x86_64", "raft": []}
         if old and role == "router":
             facts.update(cluster=self.cluster, policies={"default_cover": self.last_resort},
                          bridges=[name for name in self.installed if "bridge" in name])
@@ -61,7 +66,7 @@ class Site:
                    "remove": "", "rejoin": "", "patch": "", "copies": "", "feature_level": "", **variables}
         plan = json.loads(check_output([sys.executable, ROOT / "deploy/ansible/plan.py"],
                                        input=json.dumps(request).encode()))
-        self.steps = plan.get("steps")
+        self.steps, self.uploads = plan.get("steps"), plan.get("uploads")
         return plan.get("refusal") or "\n".join(step["title"] for step in plan["steps"])
 
 
@@ -240,20 +245,93 @@ def test_sign_in_is_installed_only_while_the_inventory_has_it(tmp_path):
     for name in "client-secret", "tls.pem", "tls.key":
         (tmp_path / "secrets/sign-in" / name).touch()
     (tmp_path / "wardpost-ca/history.key").touch()
-    facts = {"debian": "12", "packages": {}, "sign_in_key": "ssh-ed25519 AAAA"}
+    facts = {"debian": "12", "packages": {}, "consoles": consoles("ssh-ed25519 AAAA")}
     site.others = [{"item": "sign-in.example", "rc": 0, "stdout": json.dumps(facts)}]
     steps = site.plan()
     assert "sign-in.example: install the packages" in steps and steps.count("admit the self-service") == 3
     (files,) = (step["files"] for step in site.steps if step["action"] == "sign_in")
     assert {"ca/issuer.key", "ca/history.key"} < set(files) and "ca/root.key" not in files
-    site.allowed = "restrict,port-forwarding ssh-ed25519 AAAA\n"
+    site.allowed["sign-in"] = "restrict,port-forwarding ssh-ed25519 AAAA\n"
     assert site.plan().count("admit the self-service") == 3
-    site.allowed = 'restrict,command="/usr/share/wardpost/relay" ssh-ed25519 AAAA\n'
+    site.allowed["sign-in"] = 'restrict,command="/usr/share/wardpost/relay" ssh-ed25519 AAAA\n'
     assert "admit the self-service" not in site.plan()
 
     site.more = ""
     site.init(FIRST)
     assert site.plan().count("shut out the self-service page") == 3
+
+
+def test_the_help_desk_is_installed_and_one_made_by_hand_is_left_alone(tmp_path):
+    site, relay = Site(tmp_path), 'restrict,command="/usr/share/wardpost/relay" ssh-ed25519 AAAA'
+    for by_hand in f"{relay} root@helpdesk\n", f"{relay}\n":
+        site.allowed["console"] = by_hand
+        assert "help desk" not in site.plan()
+
+    site.more = "helpdesk: {name: Desk.example, address: 10.20.0.30}\n"
+    site.init(FIRST)
+    assert "console_group: wardpost-console" in (site.hosts.parent / "router-1.bundle").read_text()
+    assert "secrets/helpdesk/tls.pem" in site.plan()
+    (tmp_path / "secrets/helpdesk").mkdir(parents=True)
+    for name in "tls.pem", "tls.key":
+        (tmp_path / "secrets/helpdesk" / name).touch()
+    facts = {"debian": "12", "packages": {}, "consoles": consoles("ssh-ed25519 AAAA")}
+    site.others = [{"item": "10.20.0.30", "rc": 0, "stdout": json.dumps(facts)}]
+    assert site.plan().count("admit the help desk") == 3
+    (step,) = (step for step in site.steps if step["action"] == "helpdesk")
+    assert step["arguments"]["settings"] == {"name": "desk.example"}
+    assert "ca/issuer.key" in step["files"] and "ca/root.key" not in step["files"]
+    site.allowed["console"] = f"{relay} wardpost-playbook\n"
+    assert "admit the help desk" not in site.plan()
+
+    site.more = ""
+    site.init(FIRST)
+    assert site.plan().count("shut out the help desk") == 3
+
+
+@pytest.mark.parametrize("section, told", [
+    ("{address: 10.20.0.30}", 'needs a "name"'),
+    ("{name: 'a;b'}", "may contain only"),
+    ("{name: desk.example, address: 10.20.114.1}", "a machine of its own"),
+    ("{name: desk.example, address: sign-in.example}", "a machine of its own"),
+])
+def test_wrong_help_desk_settings(tmp_path, section, told):
+    Site(tmp_path)
+    with open(tmp_path / "inventory.yaml", "a") as inventory:
+        inventory.write(f"{SIGN_IN}helpdesk: {section}\n")
+    assert told in run("wardpostctl", "cluster", "init", inventory.name, check=65).stderr
+
+
+def test_each_machine_gets_the_build_for_its_system(tmp_path):
+    def uploads():
+        site.plan()
+        return [(row["host"], row["path"].rpartition("/")[2]) for row in site.uploads]
+
+    site = Site(tmp_path)
+    release = site.version.partition("+")[0]
+    tarball = f"wardpost-{release}+20270108.120000-linux-x86_64.tar.gz"
+    site.facts = {"gateway-1": {"debian": "", "packages": {}}}
+    assert "x86_64.tar.gz, which gateway-1 needs" in site.plan()
+    (tmp_path / tarball).touch()
+    site.facts["gateway-2"] = {"packages": {}}
+    assert uploads() == [("gateway-1", tarball), *(("gateway-2", f"wardpost-{name}_{site.version}_amd64.deb")
+                                                   for name in ("gateway", "tools"))]
+    for installed, is_outdated in ("", True), ("0.4.0+20280101.000000", True), (tarball.split("-")[1], False):
+        site.facts = {"gateway-2": {"packages": {}, "tarball": installed}}
+        assert uploads() == [("gateway-2", tarball)] * is_outdated
+    site.facts["gateway-2"]["tarball"] = f"{release}+20270109.000000"
+    assert "is newer than" in site.plan()
+    site.facts["gateway-2"]["architecture"] = "aarch64"
+    assert "is for x86_64" in site.plan()
+
+    # A router has moved from Debian 12 to 13, and its packages have not.
+    site.facts = {"router-1": {"debian": "13"}}
+    assert "deb13_*.deb, which router-1 needs" in site.plan()
+    names = [f"wardpost-router_{release}+1+deb13_amd64.deb", "libraft0_0.22.1-1_amd64.deb",
+             f"wardpost-tools_{release}+1+deb13_amd64.deb"]
+    for name in *names, "libraft0_0.22.1-1~bpo12+1_amd64.deb":
+        (tmp_path / name).touch()
+    site.facts["router-1"]["raft"] = ["0.22.1-1~bpo12+1"]
+    assert uploads() == [("router-1", name) for name in names]
 
 
 @pytest.mark.parametrize("old, new, told", [
