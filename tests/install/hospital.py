@@ -34,7 +34,9 @@ INVENTORY = yaml_of("install")
 # A second's wait instead of three minutes, where this machine's clock is not synchronized.
 CLOCK_WAIT = "[Service]\nExecStart=\nExecStart=/usr/bin/wardpostctl clock wait --timeout 1\n"
 OTHERS = {"admin": "10.20.0.100", "balancer": "10.20.0.20", "services": "10.20.0.30"}
+DESK = "10.20.0.50"
 HOSTS = ("127.0.0.1 localhost\n10.20.0.20 ward.example\n10.20.0.30 ldap.ward.example\n"
+         f"{DESK} helpdesk.ward.example\n"
          + "".join(f"10.20.0.{200 + number} r{number}.ward.example\n" for number in range(1, 20)))
 PIN = "echo 471108 | WARDPOST_PIN_FD=0"
 
@@ -61,6 +63,7 @@ class Hospital:
         self.lab, self.image, self.folder, self.machines = lab, image, folder, {}
         self.names = re.findall(r"name: (\S+), role", INVENTORY)
         self.rows = []  # Further lines of the inventory, for roles without a machine of their own.
+        self.more = ""  # Further keys of the inventory.
         self.addresses = {}  # Of the servers that have taken over a machine.
         self.pki = Pki(folder)
 
@@ -87,10 +90,11 @@ class Hospital:
         self.write_inventory(without=[old], new=[new])
         return new
 
-    def buy(self, name):
+    def buy(self, name, address=None):
         """A bare machine with what the manual assumes: ssh for the administrator, and DNS names."""
-        address = OTHERS.get(name) or (f"10.20.0.{200 + number_of(name)}" if name.startswith("router")
-                                       else address_of(name))
+        if name.startswith("router"):
+            address = f"10.20.0.{200 + number_of(name)}"
+        address = address or OTHERS.get(name) or address_of(name)
         machine = self.machines[name] = Machine(self.lab, self.image, self.folder / name, address)
         (machine.folder / "upper/etc/hosts").write_text(HOSTS)
         (machine.folder / "upper/etc/resolv.conf").write_text("")
@@ -120,7 +124,7 @@ class Hospital:
         rows = "".join(f"  - {{name: {name}, role: {name.split('-')[0]}, "
                        f"address: {self.address_of(name)}}}\n"
                        for name in self.names) + "".join(f"  - {row}\n" for row in self.rows)
-        (self.admin.home / "inventory.yaml").write_text(re.sub(r"(  - .*\n)+", rows, INVENTORY))
+        (self.admin.home / "inventory.yaml").write_text(re.sub(r"(  - .*\n)+", rows, INVENTORY) + self.more)
 
     def deliver(self, name):
         """Copies a machine's bundle to it. A new machine is bought and gets its packages."""
@@ -164,13 +168,34 @@ class Hospital:
         self.admin.put("settings/bridge.yaml", yaml_of("bridge") + more)
         self.admin.run("install -D -m 600 -t secrets/bridge-1 tls.pem tls.key")
 
+    def describe_help_desk(self, address=None):
+        """Step 1 of its page."""
+        self.more = yaml_of("helpdesk").replace("}", f", address: {address}}}" if address else "}")
+        self.write_inventory()
+        self.pki.issue("helpdesk", "root", "subjectAltName=DNS:helpdesk.ward.example")
+        for suffix in "pem", "key":
+            shutil.copy(self.folder / f"helpdesk.{suffix}", self.admin.home)
+        self.admin.run("\n".join(*blocks_of("helpdesk", "**1.", "**2.")))
+
+    def give_login(self, server):
+        """Step 3 of the help desk's page. Returns a function that runs a verb as maria's browser does."""
+        ((command,),) = blocks_of("helpdesk", "**3.", "**4.")
+        server.run(command.replace("-6", "-6 right"))
+
+        def browse(verb, *words, password="right"):
+            request = json.dumps({"verb": verb, "words": words, "options": []})
+            site = "https://helpdesk.ward.example"
+            return self.admin.run(f"curl -s --cacert root.pem -u maria:{password} {site}/api/run "
+                                  f"-H 'Origin: {site}' -d '{request}'").stdout
+        return browse
+
     def play(self, options="", check=0):
         """Returns the playbook's output."""
         return self.admin.run(f"{PLAY} {options} 2>&1 | tee playbook.log", check).stdout
 
     def apply(self, options="", check=0):
         self.buy_missing()
-        assert PLAY in self.admin.run(INIT).stdout
+        assert PLAY in self.admin.run(INIT).stdout.replace("/opt/wardpost/", "/usr/")
         return self.play(options, check)
 
     def link(self, user):

@@ -16,9 +16,8 @@ from .hospital import (AWAIT, BALANCE, FORWARD, INIT, ON_GATEWAY, ON_ROUTER, PLA
 
 
 @contextlib.contextmanager
-def load(hospital, label):
-    """The laboratory sends up to ten pages a second, and repeats as integrators are told to. Each must arrive
-    exactly once."""
+def load(hospital, label, lane=None, pause_s=0.1):
+    """The laboratory sends pages, and repeats as integrators are told to. Each must arrive exactly once."""
     token = hospital.machines["services"].run("cat /etc/wardpost/bridge/lab.token").stdout.strip()
     tls = ssl.create_default_context(cafile=hospital.folder / "root.pem")
     stop, delays = threading.Event(), {}
@@ -29,7 +28,8 @@ def load(hospital, label):
                 bridge.sock = tls.wrap_socket(hospital.admin.network.connect(bridge.host, 8444),
                                               server_hostname=bridge.host)
                 bridge.sock.settimeout(10)
-                bridge.request("POST", "/v1/messages", json.dumps({"to": "switchboard", "text": text}),
+                page = {"to": "switchboard", "text": text, **({"lane": lane} if lane else {})}
+                bridge.request("POST", "/v1/messages", json.dumps(page),
                                {"Authorization": f"Bearer {token}", "Idempotency-Key": text})
                 status = bridge.getresponse().status
             except (OSError, http.client.HTTPException):
@@ -39,7 +39,7 @@ def load(hospital, label):
         return status == 200
 
     def send():
-        while not stop.wait(0.1):
+        while not stop.wait(pause_s):
             text, start = f"{label}-{len(delays)}", time.monotonic()
             wait_until(lambda: accepted(text), 60, f"the acceptance of {text}")
             delays[text] = time.monotonic() - start

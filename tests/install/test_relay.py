@@ -105,3 +105,11 @@ def test_relay():
         records = json.loads(admin.run("wardpostctl audit search --json").stdout)["records"]
         assert {"maria(wardpost-console)", "kim"} <= {row["actor"] for row in records}
         print(admin.run("wardpostctl status").stdout)
+
+        # The playbook leaves this server alone until the inventory names it, and then adopts it.
+        assert " changed=0 " in hospital.play()
+        hospital.describe_help_desk("10.20.0.30")
+        admin.run("sed -i 's/^[0-9.]* helpdesk/10.20.0.30 helpdesk/' /etc/hosts")
+        hospital.apply()
+        assert "https://ward.example/#" in hospital.give_login(server)("enrol", "ben")
+        check_confinement(server)
