@@ -14,8 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -400,15 +400,17 @@ int wp_playground_process_signal(const struct wp_playground_process *process, in
     if (process->pid <= 1) {
         return WP_E_NOT_FOUND;
     }
-    int fd = pidfd_open(process->pid, 0);
+    int fd = (int)syscall(SYS_pidfd_open, process->pid, 0); /* glibc has wrappers only since 2.36. */
     if (fd < 0) {
         return WP_E_NOT_FOUND;
     }
     int error = WP_E_NOT_FOUND;
     if (wp_playground_process_alive(process)) {
-        error = pidfd_send_signal(fd, number, NULL, 0) == 0 ? WP_OK
-                : errno == ESRCH                            ? WP_E_NOT_FOUND
-                                                            : WP_E_DENIED;
+        if (syscall(SYS_pidfd_send_signal, fd, number, NULL, 0) == 0) {
+            error = WP_OK;
+        } else if (errno != ESRCH) {
+            error = WP_E_DENIED;
+        }
     }
     close(fd);
     return error;

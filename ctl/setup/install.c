@@ -61,12 +61,16 @@ static void path_replace(json_t *string, const char *from, const char *to)
     }
 }
 
-/* A bundle names the packaged web app, but `make install` may have used another prefix. */
+/* A bundle names the packaged web app, but `make install` may have used another prefix. The tarball links
+ * the packaged path to its own, and the configuration then suits both. */
 static void web_root_adapt(struct install *install)
 {
-    char beside[PATH_MAX], resolved[PATH_MAX];
+    char beside[PATH_MAX], resolved[PATH_MAX], packaged[PATH_MAX];
     wp_playground_program("../share/wardpost/web", beside, sizeof beside);
-    if (beside[0] == '/' && realpath(beside, resolved)) {
+    if (beside[0] != '/' || !realpath(beside, resolved)) {
+        return;
+    }
+    if (!realpath(CTL_WEB_DIR, packaged) || strcmp(packaged, resolved) != 0) {
         path_replace(json_object_get(install->bundle.files, install->config), CTL_WEB_DIR, resolved);
     }
 }
