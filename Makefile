@@ -1,7 +1,7 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
 BENCH_ALIASES = $(addprefix bench-,web console report direct deadlines backup bridge history signing)
-.PHONY: demo test build check lint deb demo-stop demo-sign-in install optimized manual setup format test-web screenshots coverage clean help soak chaos ward-day asan tsan fuzz test-superseded test-install test-packages test-samba fresh-machine bench goals $(BENCH_ALIASES)
+.PHONY: demo test build check lint deb portable demo-stop demo-sign-in install optimized manual setup format test-web screenshots coverage clean help soak chaos ward-day asan tsan fuzz test-superseded test-install test-packages test-samba fresh-machine bench goals $(BENCH_ALIASES)
 
 EFFORT ?= short
 AREA ?=
@@ -69,6 +69,13 @@ optimized: ## build the programs with link-time optimization into build/optimize
 manual: ## build the manual as a searchable site, build/manual/index.html; fails on a broken link
 	@tools/setup install
 	@tools/manual/build_site.py
+
+portable: ## build a tarball for x86-64 Linux with glibc 2.34 or later into build/portable (needs Debian 12 and micromamba)
+	@tools/build-portable check
+	@tools/setup portable
+	@$(MAKE) --no-print-directory optimized manual
+	@tools/build optimized wardpost-call
+	@tools/build-portable
 
 ##@ Developing
 
