@@ -23,7 +23,7 @@ build() {
         '%description' '%post -p <lua>' "$3" '%files' >spec
     rpmbuild --quiet -bb --define '_rpmdir /srv/updates' spec
 }
-echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros.dbpath
+echo '%_dbpath /var/lib/rpm' | install -D /dev/stdin /etc/rpm/macros.dbpath
 build nginx 1 'os.rename("/srv/nginx/nginx", "/usr/sbin/nginx")'
 build fix 1; rpm --install updates/noarch/fix-1-*; build fix 2
 createrepo_c --quiet updates
