@@ -229,7 +229,13 @@ static int scalar_value(struct walk *walk, const struct wp_config_row *row, cons
         value = bool_canonical(value);
     }
     error = error ? error : wp_config_value_check(guard, row, value);
-    if (!error && guard->values) {
+    const char *substitute = NULL;
+    if (!error && guard->filter) {
+        substitute = guard->filter(owner == row ? NULL : owner, row, value);
+    }
+    if (substitute) {
+        error = text_record(walk, owner, substitute);
+    } else if (!error && guard->values) {
         error =
             wp_config_values_append_scalar(guard->values, (size_t)(owner - guard->rows), row->type, value);
     }

@@ -29,6 +29,11 @@ struct wp_config_row {
 
 struct wp_config_values;
 
+/* Returns the text to record in place of a valid value, or NULL to record the value. `list` is NULL unless
+ * `row` is a key of a list's items. */
+typedef const char *wp_config_filter(
+    const struct wp_config_row *list, const struct wp_config_row *row, const char *value);
+
 struct wp_config_guard {
     const char *name; /* of the file */
     const struct wp_config_row *rows;
@@ -43,6 +48,7 @@ struct wp_config_guard {
     /* If set, it receives the values, and the file may be written more freely: keys in any letter case, yes
      * and no, null, empty sections, and a list where the help says "separated by commas". */
     struct wp_config_values *values;
+    wp_config_filter *filter; /* Of the values; may be NULL. */
     bool partial; /* Required keys may be missing, and the file may be empty. */
 };
 
