@@ -165,6 +165,7 @@ enum option_set {
     FOR_RING_SET = 1ull << 38,
     FOR_RING_TEST = 1ull << 39,
     FOR_REPORT = 1ull << 59,
+    FOR_SUPPORT = 1ull << 63,
     FOR_ARCHIVE = 1ull << 54,
     FOR_SECRET_KEY = 1ull << 40, /* reads a backup */
     FOR_BACKUP = 1ull << 41,

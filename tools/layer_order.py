@@ -23,8 +23,8 @@ LAYERS = {
         "state", "people", "keys", "status", "history", "outbox", "directory", "pages", "recall", "sending",
         "receiving", "requests"],
     "ctl": [
-        "api", "command.h", "io", "csv", "access", "pki", "cluster", "backup", "setup", "playground",
-        "recovery", "schedule", "ring", "import", "directory", "verbs", "cli", "console"],
+        "api", "command.h", "io", "csv", "access", "pki", "cluster", "backup", "setup", "support",
+        "playground", "recovery", "schedule", "ring", "import", "directory", "verbs", "cli", "console"],
 }
 
 # What the files of tools/lint-exempt.txt use of higher layers: headers, and functions or data. The check

@@ -25,7 +25,7 @@ static const struct task {
     {"Hospital systems", {"bridge", "alias", "user limit", "user watch"}},
     {"Installation and upgrades", {"cluster init", "cluster install", "cluster admit", "cluster await-safe",
                                       "cluster replicate", "cluster upgrade", "clock"}},
-    {"Routers and gateways", {"status", "cluster", "node", "gateway", "shard", "relay"}},
+    {"Routers and gateways", {"status", "cluster", "node", "gateway", "shard", "relay", "support-bundle"}},
     {"Backup and recovery", {"backup", "report archive", "cluster recover", "cluster set-time"}},
     {"Audit log", {"audit"}},
     {"Certificates and keys", {"ca", "keygen"}},

@@ -10,7 +10,7 @@ extern const struct ctl_verb ctl_playground_verbs[], ctl_router_add_verbs[], ctl
     ctl_policy_verbs[], ctl_shards_verbs[], ctl_ca_verbs[], ctl_audit_show_verbs[], ctl_audit_verbs[],
     ctl_keygen_verbs[];
 extern const struct ctl_verb ctl_profile_verbs[], ctl_import_verbs[], ctl_sync_verbs[], ctl_trust_verbs[];
-extern const struct ctl_verb ctl_backup_create_verbs[], ctl_backup_verify_verbs[];
+extern const struct ctl_verb ctl_backup_create_verbs[], ctl_backup_verify_verbs[], ctl_support_verbs[];
 extern const struct ctl_verb ctl_traffic_verbs[], ctl_console_verbs[], ctl_relay_verbs[];
 extern const struct ctl_verb ctl_audit_search_verbs[], ctl_bridge_verbs[], ctl_bridge_list_verbs[];
 extern const struct ctl_verb ctl_alias_verbs[], ctl_watch_verbs[], ctl_report_verbs[];
@@ -26,7 +26,7 @@ const struct ctl_verb *const ctl_verb_tables[] = {ctl_playground_verbs, ctl_rout
     ctl_init_verbs, ctl_install_verbs, ctl_backup_create_verbs, ctl_backup_verify_verbs, ctl_restore_verbs,
     ctl_nodes_verbs, ctl_policy_verbs, ctl_shards_verbs, ctl_ca_verbs, ctl_trust_verbs, ctl_revoke_verbs,
     ctl_audit_show_verbs, ctl_audit_search_verbs, ctl_audit_verbs, ctl_keygen_verbs, ctl_traffic_verbs,
-    ctl_console_verbs, ctl_relay_verbs, NULL};
+    ctl_console_verbs, ctl_relay_verbs, ctl_support_verbs, NULL};
 
 const struct ctl_verb *ctl_verb_at(size_t index)
 {
@@ -202,6 +202,13 @@ const struct ctl_option ctl_options[] = {
         "read only this copy of the archive, without a cluster (default period: all of it)", FOR_REPORT},
     {{"out", required_argument, NULL, OPTION_MEMBER(out)}, "DIR",
         "also create or update a copy of the archive in this directory", FOR_ARCHIVE},
+    {{"out", required_argument, NULL, OPTION_MEMBER(out)}, "FILE",
+        "file to create (default ./wardpost-support-TIME.txt)", FOR_SUPPORT},
+    {{"since", required_argument, NULL, OPTION_MEMBER(since)}, "TIME",
+        "only log lines since a duration before now, such as 2h, or a time in UTC, such as 2026-03-01T14:30",
+        FOR_SUPPORT},
+    {{"until", required_argument, NULL, OPTION_MEMBER(until)}, "TIME",
+        "only log lines until this time, as for --since; a day is included", FOR_SUPPORT},
     {{"limit", required_argument, NULL, OPTION_MEMBER(limit)}, "N",
         "number of rows (1 to 1000; default 100, but all users and teams)",
         FOR_MESSAGES | FOR_PAGE | FOR_AUDIT},

@@ -22,7 +22,8 @@ VERBS = ["playground up", "playground down", "playground status", "playground ki
          "backup create", "backup verify", "backup restore", "node add", "node list", "node drain", "node revive", "node remove", "node replace",
          "gateway add", "gateway list", "gateway revoke", "policy list", "policy set", "shard list", "shard transfer", "shard move",
          "ca init", "ca gateways", "ca rotate", "ca show", "ca publish", "ca revoke", "audit show", "audit search", "audit export", "audit verify", "audit compare", "keygen id",
-         "keygen cluster", "keygen curve", "keygen certificate", "keygen push", "keygen backup", "console", "relay"]
+         "keygen cluster", "keygen curve", "keygen certificate", "keygen push", "keygen backup", "console", "relay",
+         "support-bundle"]
 USAGE, REFUSED, NOT_FOUND, UNAVAILABLE, IO = 64, 65, 66, 69, 74
 
 
