@@ -291,3 +291,17 @@ def test_a_gateway_that_does_not_start_on_an_installed_machine(machine):
     missing = {row["part"]: row["reason"] for row in answer["missing"]}
     assert "systemd-journal" in missing["gateway log"]
     assert missing["gateway settings"].endswith('"/etc/wardpost/gateway.yaml": Permission denied')
+
+
+def test_a_router_on_an_installed_machine(machine):
+    machine.run("wardpostctl playground up --dir site --no-start; cp site/router-1/router.yaml /etc/wardpost")
+    machine.start("router", "wardpost-router --config /etc/wardpost/router.yaml")
+    wait_until(lambda: machine.run("wardpostctl status --dir site", None).returncode == 0, 60, "the router")
+    journal_add(machine, "wardpost-router", "wardpost-router",
+                (machine.folder / "router.log").read_text().splitlines()[0])
+    machine.run("wardpostctl support-bundle --out bundle.txt")
+    sections = sections_of((machine.home / "bundle.txt").read_text())
+    assert 'asked: "router-1"' in sections["router view of the cluster"]
+    assert 'node: "router-1"' in sections["router settings"]
+    assert "wardpost_up " in sections["router metrics"]
+    assert " program=router-1 event=" in sections["router log"]
