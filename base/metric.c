@@ -136,5 +136,10 @@ int wp_metric_render_markdown(struct wp_buffer *out)
     for (unsigned i = 0; i < WP_METRIC_HISTOGRAM_COUNT && !error; i++) {
         error = markdown_row(&histogram_rows[i], out);
     }
+    if (!error) { /* proto/alarm.c renders this metric, which alone has a label. */
+        error = markdown_row(&(struct metric_row){"gauge", "all", "wardpost_alarm",
+            "[severity](../operator/monitoring.md#severity) of the condition in the label `alarm`: 0 none or a notice, "
+            "1 warning, 2 critical"}, out);
+    }
     return error;
 }

@@ -94,6 +94,7 @@ struct ctl_arguments {
     const char *listen, *url;                      /* of a shared console */
     const char *call, *text;                       /* ring targets */
     bool no_wait;
+    bool check; /* answer as a monitoring plug-in */
     bool csv;
     const char *archive; /* directory to report from, without a cluster */
     bool displace;
@@ -145,6 +146,7 @@ enum option_set {
     FOR_CSV = 1ull << 61, /* reads a CSV file */
     FOR_SYNC = 1ull << 62,
     FOR_STAFF = 1ull << 60,
+    FOR_CHECK = 1ull << 53,
     FOR_FORGET = 1ull << 49,
     FOR_LINKS = 1 << 28, /* makes enrolment links */
     FOR_SUCCESSOR = 1 << 30, /* may replace a device */

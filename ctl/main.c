@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "ctl/cli/help.h"
+#include "ctl/cluster/check.h"
 #include "ctl/playground/ports.h"
 #include "ctl/access/remote.h"
 #include "ctl/cli/verbs.h"
@@ -314,7 +315,7 @@ static int socket_find(const struct ctl_verb *verb, const struct asked *asked, s
     return ctl_remote_discover(arguments, verb->options & FOR_CLUSTER);
 }
 
-int main(int argc, char **argv)
+static int command_run(int argc, char **argv)
 {
     struct ctl_arguments arguments = {.dir = "playground", .routers = 1, .timeout_s = 60, .signal = SIGKILL};
     struct asked asked = {.help = false};
@@ -360,4 +361,12 @@ int main(int argc, char **argv)
     arguments.all_words = words + used;
     arguments.word_count = (unsigned)(count - used);
     return verb->run(&arguments);
+}
+
+int main(int argc, char **argv)
+{
+    if (ctl_check_is_asked(argc, argv)) {
+        return ctl_check_run(command_run, argc, argv);
+    }
+    return command_run(argc, argv);
 }

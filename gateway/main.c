@@ -25,6 +25,7 @@
 #include "node/fabric/keys.h"
 #include "node/http/management.h"
 #include "node/program.h"
+#include "node/user_marker.h"
 #include "node/watchdog.h"
 #include "proto/health.h"
 
@@ -60,6 +61,7 @@ struct program {
     uv_timer_t status_timer, stop_timer;
     struct status status;
     struct wp_health health;
+    struct wp_user_marker marker;
     struct wp_renewal_trust trust;
     char trust_path[PATH_MAX]; /* keeps the CA that devices trust across restarts; empty: no state directory */
     struct wp_router_file routers;
@@ -240,6 +242,10 @@ static void status_refresh(struct program *program)
     wp_metric_set(WP_M_UP, ready);
     wp_metric_set(WP_M_GATEWAY_SHARDS, wp_routing_shard_count(routing));
     wp_metric_set(WP_M_CONNECTIONS_MAX, program->config->limits.connections_max);
+    if (!program->marker.is_set && wp_gateway_sessions(program->gateway) > 0) {
+        wp_user_marker_set(&program->marker);
+    }
+    program->health.had_users = program->marker.is_set;
     wp_health_tick(&program->health, wp_clock_boot_ms(), wp_clock_wall_ms() / 1000);
     if (ready && wp_health_own().failed >> WP_HEALTH_CERTIFICATE_EXPIRED & 1) {
         ready = false; /* Connected devices are still served, so wardpost_up stays 1. */
@@ -363,8 +369,13 @@ static int gateway_start(struct program *program)
 {
     const struct wp_gateway_config *config = program->config;
     uint64_t cluster_id = strtoull(config->cluster_id, NULL, 16);
-    wp_router_file_open(&program->routers, &program->loop,
-        config->state_dir[0] ? config->state_dir : getenv("STATE_DIRECTORY"), cluster_id);
+    const char *state_dir = config->state_dir[0] ? config->state_dir : getenv("STATE_DIRECTORY");
+    wp_router_file_open(&program->routers, &program->loop, state_dir, cluster_id);
+    if (state_dir && state_dir[0]) {
+        char marker_prefix[PATH_MAX];
+        snprintf(marker_prefix, sizeof marker_prefix, "%s/", state_dir);
+        wp_user_marker_open(&program->marker, marker_prefix, config->cluster_id);
+    }
     struct wp_gateway_setup setup = {
         .policy = {.receive_maximum = config->limits.receive_maximum,
             .window = config->limits.window,

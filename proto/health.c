@@ -13,11 +13,9 @@
 
 static_assert(WP_HEALTH_CHECKS <= 64, "Each check needs a bit of Health.failed.");
 
-enum list { ALARM, WARNING };
-
 const struct wp_health_rule wp_health_rules[WP_HEALTH_CHECKS] = {
-#define X(id, word, list, limit, window_s, hold_s, value, text)                                              \
-    {word, text, (list) == ALARM, limit, window_s, hold_s},
+#define X(id, word, list, severity, limit, window_s, hold_s, value, text)                                    \
+    {word, text, WP_HEALTH_LIST_##list, WP_SEVERITY_##severity, limit, window_s, hold_s},
     WP_HEALTH_TABLE(X)
 #undef X
 };
@@ -73,7 +71,7 @@ void wp_health_tick(struct wp_health *health, uint64_t now_ms, uint64_t wall_s)
     }
     uint64_t uptime_ms = now_ms - health->started_ms;
     int64_t values[WP_HEALTH_CHECKS] = {
-#define X(id, word, list, limit, window_s, hold_s, value, text) value,
+#define X(id, word, list, severity, limit, window_s, hold_s, value, text) value,
         WP_HEALTH_TABLE(X)
 #undef X
     };

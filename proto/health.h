@@ -24,9 +24,19 @@ enum wp_health_check {
         WP_HEALTH_CHECKS
 };
 
+/* The values are those of the metric wardpost_alarm, and the exit statuses of a Nagios plug-in. */
+enum wp_severity {
+    WP_SEVERITY_NOTICE,  /* Nobody needs to be told. */
+    WP_SEVERITY_WARNING, /* It can wait for the working day. */
+    WP_SEVERITY_CRITICAL /* Somebody must act now. */
+};
+
+enum wp_health_list { WP_HEALTH_LIST_ALARM, WP_HEALTH_LIST_WARNING, WP_HEALTH_LIST_EVIDENCE };
+
 struct wp_health_rule {
     const char *word, *text;
-    bool is_alarm;
+    enum wp_health_list list;
+    enum wp_severity severity;
     int64_t limit;
     uint32_t window_s, hold_s;
 };
@@ -35,6 +45,7 @@ extern const struct wp_health_rule wp_health_rules[WP_HEALTH_CHECKS];
 /* The history that one process's checks need. Zero it at first. For one thread. */
 struct wp_health {
     bool expects_timers; /* A backup or archive that has never run is a fault. */
+    bool had_users;      /* This machine has the marker of node/user_marker.h. */
     uint64_t started_ms;
     struct wp_health_history {
         int64_t samples[WP_HEALTH_SAMPLES]; /* A ring, with the value at the end of each step. */

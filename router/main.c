@@ -26,6 +26,7 @@
 #include "proto/crypto/witness.h"
 #include "proto/report/archive.h"
 #include "router/admin/admin.h"
+#include "router/admin/alarms.h"
 #include "router/admin/checks.h"
 #include "router/admin/heads.h"
 #include "router/admin/last_resort.h"
@@ -518,6 +519,7 @@ static void on_tick(uv_timer_t *timer)
     struct program *program = timer->data;
     wp_admin_tick(program->admin);
     on_metrics(program);
+    program->health.had_users = wp_admin_had_users(program->admin);
     wp_router_checks_run(&program->health);
 }
 
@@ -571,6 +573,11 @@ static int management_start(struct program *program, char *ret_text, size_t text
     if (!error) {
         error = wp_last_resort_watch_start(program->admin, &program->last_resort);
     }
+    if (!error) {
+        char marker_prefix[PATH_MAX];
+        path_beside_data(program, "", marker_prefix);
+        error = wp_admin_alarms_start(program->admin, marker_prefix);
+    }
     if (error) {
         snprintf(ret_text, text_size, "out of memory");
         return error;
@@ -612,6 +619,9 @@ static void program_end(struct program *program)
 {
     if (program->management) {
         wp_management_destroy(&program->management);
+    }
+    if (program->admin) {
+        wp_admin_alarms_stop(program->admin);
     }
     wp_last_resort_watch_stop(&program->last_resort);
     wp_admin_heads_stop(&program->heads);

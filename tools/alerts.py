@@ -18,7 +18,8 @@ POINTERS = ROOT / "ctl/cluster/alarm_manuals.inc"
 INTRODUCTION = """# Alerts
 
 Generated from `deploy/prometheus/alert-rules.yml` by `tools/alerts.py`. "In status" is the alarm or
-warning under which `wardpostctl cluster status --json` reports the same condition.
+warning under which `wardpostctl cluster status --json` reports the same condition. The cluster
+decides its [severity and delay](../operator/monitoring.md#severity), except for unreachable servers.
 """
 HEADINGS = {"clinical": "Call the clinical desk", "page": "Page immediately",
             "ticket": "Investigate the same day"}
@@ -29,6 +30,19 @@ def receiver_of(labels: dict[str, str]) -> str:
     return labels.get("audience", labels["severity"])
 
 
+def delay_of(rule: dict[str, Any]) -> str:
+    """The rule's own delay, or else the cluster's."""
+    word = re.search(r'alarm=~?"([\w-]+)', rule["expr"])
+    if "for" in rule or not word:
+        return str(rule.get("for", ""))
+    tables = (ROOT / "proto/alarm.h").read_text() + (ROOT / "proto/health_table.h").read_text()
+    seconds = int(re.findall(rf'"{word[1]}",.* (\d+)[,)] *\\', tables)[0])
+    for unit, size in ("h", 3600), ("m", 60), ("s", 1):
+        if seconds and seconds % size == 0:
+            return f"{seconds // size}{unit}"
+    return ""
+
+
 def row(rule: dict[str, Any]) -> str:
     notes = rule["annotations"]
     alarm = ", ".join(f"`{word}`" for word in notes.get("alarm", notes.get("warning", "")).split())
@@ -36,7 +50,7 @@ def row(rule: dict[str, Any]) -> str:
         alarm += " (warning)"
     action = CODE.sub(r"`\g<0>`", notes["description"])
     link = f" [Details](../{notes['manual']})" if "manual" in notes else ""
-    return f"| `{rule['alert']}` | {alarm} | {rule.get('for', '')} | {notes['summary']} {action}{link} |\n"
+    return f"| `{rule['alert']}` | {alarm} | {delay_of(rule)} | {notes['summary']} {action}{link} |\n"
 
 
 def main() -> int:

@@ -65,6 +65,26 @@ void wp_overview_count(struct wp_overview *overview)
     }
 }
 
+bool wp_overview_no_users(const struct wp_overview *overview)
+{
+    for (uint32_t shard = 1; shard <= overview->shard_count; shard++) {
+        if (!overview->groups[shard].no_users) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool wp_overview_holds_users(const struct wp_overview *overview)
+{
+    for (uint32_t shard = 1; shard <= overview->shard_count; shard++) {
+        if (overview->groups[shard].holds_users) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* --- one group
  * ------------------------------------------------------------------------------------------------ */
 
@@ -129,20 +149,6 @@ bool wp_overview_lag(const struct wp_overview_group *group, uint64_t *ret_lag)
 
 /* --- judgement
  * ------------------------------------------------------------------------------------------------ */
-
-static const char *const alarm_words[] = {
-#define X(name, word) [name] = word,
-    WP_ALARM_TABLE(X)
-#undef X
-};
-
-const char *wp_alarm_word(enum wp_alarm_kind kind)
-{
-    if (kind >= WP_ALARM_HEALTH) {
-        return wp_health_rules[kind - WP_ALARM_HEALTH].word;
-    }
-    return alarm_words[kind];
-}
 
 static struct wp_alarm *alarm_add(
     struct wp_judgement *judgement, enum wp_alarm_kind kind, const char *subject)
@@ -259,12 +265,31 @@ static void nodes_judge(const struct wp_overview *overview, struct wp_judgement 
     }
 }
 
+/* Whether a shard lacks a leader and the routers to elect one. */
+static bool majority_lost(const struct wp_overview *overview)
+{
+    for (uint32_t shard = 1; shard <= overview->shard_count; shard++) {
+        const struct wp_overview_group *group = &overview->groups[shard];
+        uint32_t down = 0;
+        for (uint32_t i = 0; i < group->wanted_count; i++) {
+            const struct wp_overview_node *node =
+                wp_overview_node(overview, wp_raft_id_node(group->wanted[i]));
+            down += !node || !node->reachable;
+        }
+        if (!group->leader && down > 0 && 2 * down >= group->wanted_count) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void groups_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
 {
     char shards[192];
     uint32_t count = shards_text(overview, leaderless, 0, shards);
     if (count) {
         struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_NO_LEADER, shards);
+        alarm->is_outage = majority_lost(overview);
         snprintf(alarm->text, sizeof(alarm->text),
             "shard%s %s ha%s no leader and cannot accept messages, not even STAT", are(count), shards,
             count == 1 ? "s" : "ve");
@@ -325,9 +350,14 @@ static void gateways_judge(const struct wp_overview *overview, struct wp_judgeme
     for (uint32_t i = 0; i < overview->node_count; i++) {
         asked = overview->nodes[i].self ? overview->nodes[i].name : asked;
     }
+    bool is_any_connected = false;
+    for (uint32_t i = 0; i < overview->gateway_count; i++) {
+        is_any_connected = is_any_connected || overview->gateway_links[i].connected;
+    }
     for (uint32_t i = 0; i < overview->gateway_count; i++) {
         if (overview->gateway_links[i].down) {
             struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_GATEWAY_DOWN, overview->gateways[i].name);
+            alarm->is_outage = !is_any_connected;
             snprintf(alarm->text, sizeof(alarm->text), "%s is not connected to %s",
                 overview->gateways[i].name, asked);
         }
@@ -578,6 +608,35 @@ static void integrations_judge(const struct wp_overview *overview, struct wp_jud
     }
 }
 
+/* A user is never deleted, so a cluster that has had users and has none has lost its data. */
+static void loss_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
+{
+    bool had_users = overview->had_users;
+    for (uint32_t i = 0; i < overview->health.count; i++) {
+        had_users = had_users || overview->health.rows[i].failed >> WP_HEALTH_HAD_USERS & 1;
+    }
+    if (had_users && wp_overview_no_users(overview) && !wp_overview_holds_users(overview)) {
+        struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_DATA_LOST, "cluster");
+        snprintf(alarm->text, sizeof(alarm->text),
+            "the cluster has lost all its users and messages, so nobody can be paged");
+    }
+}
+
+static void contacts_judge(const struct wp_overview *overview, struct wp_judgement *judgement)
+{
+    for (uint32_t i = 0; i < overview->node_count; i++) {
+        const struct wp_overview_node *node = &overview->nodes[i];
+        if (node->contacts_outdated && node->state == WP_NODE_ACTIVE) {
+            struct wp_alarm *warning = &judgement->warnings[judgement->warning_count++];
+            warning->kind = WP_ALARM_CONTACTS_OUTDATED;
+            snprintf(warning->text, sizeof(warning->text),
+                "if %s ever loses its disk, it will be unable to rejoin, because its cluster.routers lists "
+                "no other current router; install a new bundle or correct the list, and restart it",
+                node->name);
+        }
+    }
+}
+
 /* One entry names all machines on which a check fails, since they usually share the cause. */
 static void health_judge(
     const struct wp_health_reports *reports, enum wp_health_check check, struct wp_judgement *judgement)
@@ -601,15 +660,15 @@ static void health_judge(
         strftime(date, sizeof(date), " (%Y-%m-%d %H:%M UTC)", gmtime_r(&(time_t){(time_t)expires_s}, &parts));
     }
     const struct wp_health_rule *rule = &wp_health_rules[check];
-    if (check == WP_HEALTH_BACKUP_OVERDUE) { /* Any router's backup will do. */
+    if (check == WP_HEALTH_BACKUP_OVERDUE || check == WP_HEALTH_LAST_RESORT_LOST) { /* Of no one machine. */
         snprintf(alarm.subject, sizeof(alarm.subject), "cluster");
         snprintf(alarm.text, sizeof(alarm.text), "%s", rule->text);
     } else {
         snprintf(alarm.text, sizeof(alarm.text), "on %s, %s%s", alarm.subject, rule->text, date);
     }
-    if (rule->is_alarm) {
+    if (rule->list == WP_HEALTH_LIST_ALARM) {
         *alarm_add(judgement, alarm.kind, "") = alarm;
-    } else {
+    } else if (rule->list == WP_HEALTH_LIST_WARNING) {
         judgement->warnings[judgement->warning_count++] = alarm;
     }
 }
@@ -643,6 +702,7 @@ void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *
 {
     char shards[192];
     memset(ret_judgement, 0, sizeof(*ret_judgement));
+    loss_judge(overview, ret_judgement);
     refusals_judge(overview, ret_judgement);
     nodes_judge(overview, ret_judgement);
     groups_judge(overview, ret_judgement);
@@ -660,6 +720,7 @@ void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *
     silence_judge(overview, ret_judgement);
     sync_judge(overview, ret_judgement);
     integrations_judge(overview, ret_judgement);
+    contacts_judge(overview, ret_judgement);
     for (enum wp_health_check check = 0; check < WP_HEALTH_CHECKS; check++) {
         health_judge(&overview->health, check, ret_judgement);
     }

@@ -8,7 +8,7 @@
 #include "cluster/meta/bridges.h"
 #include "cluster/meta/roster.h"
 #include "cluster/meta/sync_status.h"
-#include "proto/health.h"
+#include "proto/alarm.h"
 #include "proto/role.h"
 
 /* A replica that is at most so many entries behind its leader is in step. Those entries are on their way. */
@@ -119,13 +119,15 @@ struct wp_overview_group {
     uint32_t starved; /* devices */
     uint32_t rings_unserved; /* targets */
     int64_t time_ahead_s; /* of the routers' clocks; 0: within the tolerance */
-    bool no_users;
+    bool no_users;    /* Its leader says so. */
+    bool holds_users; /* This router's own replica has some. */
 };
 
 struct wp_overview {
     uint64_t roster_version;
     uint64_t epoch;
     bool forming; /* Neither this router nor any that it hears has the data of a cluster. */
+    bool had_users; /* This router started with the marker of node/user_marker.h. */
     struct wp_sync_status sync, schedules;
     uint64_t now_s; /* Unix time */
     uint32_t feature_level;
@@ -151,6 +153,11 @@ const char *wp_overview_condition(const struct wp_overview *overview, const stru
 /* Fills `replicas` and `leads` of the nodes. */
 void wp_overview_count(struct wp_overview *overview);
 
+/* Whether the leader of every shard says that it has no users. */
+bool wp_overview_no_users(const struct wp_overview *overview);
+/* Whether any replica on this router has users. */
+bool wp_overview_holds_users(const struct wp_overview *overview);
+
 /* Wanted voters that vote, are reachable and are in step. */
 uint32_t wp_overview_in_step(const struct wp_overview_group *group);
 /* Its members are not those that are wanted. */
@@ -162,58 +169,23 @@ bool wp_overview_lag(const struct wp_overview_group *group, uint64_t *ret_lag);
 
 /* --- what to think of it --- */
 
-/* Stable words of JSON, with their names as enum. */
-#define WP_ALARM_TABLE(X)                                                                                    \
-    X(WP_ALARM_NODE_DOWN, "node-down")                                                                       \
-    X(WP_ALARM_EMPTIED, "node-emptied")                                                                      \
-    X(WP_ALARM_FORMING, "forming")                                                                           \
-    X(WP_ALARM_UNDER_REPLICATED, "under-replicated")                                                         \
-    X(WP_ALARM_GATEWAY_DOWN, "gateway-down")                                                                 \
-    X(WP_ALARM_BRIDGE_DOWN, "bridge-down")                                                                   \
-    X(WP_ALARM_PAGES_REFUSED, "pages-refused")                                                               \
-    X(WP_ALARM_HELD, "devices-held")                                                                         \
-    X(WP_ALARM_SHARES_LOST, "shares-lost")                                                                   \
-    X(WP_ALARM_STARVED, "devices-behind")                                                                    \
-    X(WP_ALARM_NO_LEADER, "no-leader")                                                                       \
-    X(WP_ALARM_BEHIND, "replicas-behind")                                                                    \
-    X(WP_ALARM_CLOCK_OFF, "clock-off")                                                                       \
-    X(WP_ALARM_TIME_OFF, "time-off")                                                                         \
-    X(WP_ALARM_DISK_FULL, "disk-full")                                                                       \
-    X(WP_ALARM_MEMORY_FULL, "memory-full")                                                                   \
-    X(WP_ALARM_FORGOTTEN, "forgotten")                                                                       \
-    X(WP_ALARM_SILENT, "sender-silent")                                                                      \
-    X(WP_ALARM_OVERDUE, "stat-overdue")                                                                      \
-    X(WP_ALARM_RING, "ring-unavailable")                                                                     \
-    X(WP_ALARM_ROLE_VACANT, "role-vacant")                                                                   \
-    X(WP_ALARM_ROLE_GAP, "role-gap")                                                                         \
-    X(WP_ALARM_ROLE_UNREACHABLE, "role-unreachable")                                                         \
-    X(WP_ALARM_SYNC, "directory-sync")                                                                       \
-    X(WP_ALARM_SCHEDULES, "schedule-sync")                                                                   \
-    X(WP_ALARM_UNSTAFFED, "team-unstaffed")                                                                  \
-    X(WP_ALARM_REFUSED, "publish-refused")
-
-enum wp_alarm_kind {
-#define X(name, word) name,
-    WP_ALARM_TABLE(X)
-#undef X
-        WP_ALARM_HEALTH /* The first of one kind for each enum wp_health_check. */
-};
-const char *wp_alarm_word(enum wp_alarm_kind kind);
-
 struct wp_alarm {
     enum wp_alarm_kind kind;
     char subject[256]; /* node, user, or shards "1-3, 7" */
     char text[512];    /* a sentence */
+    bool is_outage;    /* No spare machine is left, so the alarm gets no delay. */
+    enum wp_severity severity; /* This and the next are set by wp_severity_assign. */
+    uint32_t rises_in_s;       /* Until the severity rises; 0 if it is final. */
 };
 
 struct wp_judgement {
     bool safe;         /* every group is, on at least `replication` routers */
     char summary[512]; /* one sentence */
     uint32_t alarm_count;
-    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + WP_ROSTER_GATEWAYS_MAX + 29 + WP_ROLE_ALARMS +
+    struct wp_alarm alarms[5 * WP_ROSTER_NODES_MAX + WP_ROSTER_GATEWAYS_MAX + 30 + WP_ROLE_ALARMS +
                            WP_ALARMS_DROPPED_MAX + WP_BRIDGES_MAX + 3 * WP_REFUSED_CAUSES + WP_HEALTH_CHECKS];
     uint32_t warning_count;
-    struct wp_alarm warnings[WP_HEALTH_CHECKS];
+    struct wp_alarm warnings[WP_ROSTER_NODES_MAX + WP_HEALTH_CHECKS];
 };
 
 void wp_overview_judge(const struct wp_overview *overview, struct wp_judgement *ret_judgement);

@@ -295,6 +295,10 @@ const struct ctl_option ctl_options[] = {
         FOR_POLICY},
     {{"lost", required_argument, NULL, OPTION_MEMBER(lost)}, "NAMES",
         "comma-separated routers whose data is gone; those that do not answer are removed", FOR_EPOCH},
+    {{"check", no_argument, NULL, OPTION_MEMBER(check)}, NULL,
+        "answer as a Nagios plug-in: a one-line summary, and the exit status 0 (OK), 1 (WARNING), 2 (CRITICAL) "
+        "or 3 (UNKNOWN) in place of those below",
+        FOR_CHECK},
     {{"for-restore", no_argument, NULL, OPTION_MEMBER(for_restore)}, NULL,
         "let the inventory's routers form a new, empty cluster with the lost one's ID and keys", FOR_INIT},
     {{"apply", no_argument, NULL, OPTION_MEMBER(apply)}, NULL, "carry out the plan", FOR_RECOVER},

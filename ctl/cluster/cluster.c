@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "ctl/cluster/check.h"
 #include "ctl/cluster/goal.h"
 #include "ctl/cluster/next_steps.h"
 #include "ctl/pki/authority.h"
@@ -302,6 +303,38 @@ static void manuals_print(const json_t *alarms)
     }
 }
 
+/* A router raises gateway-down only after 10 s, and never if no gateway is admitted. */
+static void gateways_warn(json_t *view)
+{
+    if (ctl_no_gateway_connected(view) && json_integer_value(json_object_get(view, "roster_version")) > 0) {
+        json_array_append_new(json_object_get(view, "warnings"),
+            json_pack("{s:s, s:s}", "warning", wp_alarm_word(WP_ALARM_NO_GATEWAY), "text",
+                "no gateway is connected to this router, so no device can connect"));
+    }
+}
+
+/* Whether a warning is printed first, like an alarm. */
+static bool is_headline(const json_t *warning)
+{
+    return ctl_text_is(warning, "severity", wp_severity_word(WP_SEVERITY_CRITICAL)) ||
+           ctl_text_is(warning, "warning", wp_alarm_word(WP_ALARM_NO_GATEWAY));
+}
+
+static void headlines_print(const json_t *view)
+{
+    json_t *headlines = json_array(), *warning;
+    size_t i;
+    json_array_extend(headlines, json_object_get(view, "alarms"));
+    json_array_foreach(json_object_get(view, "warnings"), i, warning)
+    {
+        if (is_headline(warning)) {
+            json_array_append(headlines, warning);
+        }
+    }
+    ctl_summary_print(json_string_value(json_object_get(view, "summary")), headlines);
+    json_decref(headlines);
+}
+
 static int ctl_cluster_status(const struct ctl_arguments *arguments)
 {
     const char *playground = arguments->socket ? NULL : arguments->dir;
@@ -325,15 +358,18 @@ static int ctl_cluster_status(const struct ctl_arguments *arguments)
     char room[1024];
     ctl_authority_expiry_warn(
         ctl_ca_dir(arguments, room, sizeof room), wp_clock_wall_ms(), json_object_get(view, "warnings"));
+    gateways_warn(view);
     json_object_set_new(view, "next", ctl_next_steps(view, playground));
+    enum wp_severity health = ctl_health_complete(view);
+    if (arguments->check) {
+        ctl_check_print(view, arguments->json);
+        json_decref(view);
+        return (int)health;
+    }
     if (arguments->json) {
         ctl_print_json(view);
     } else {
-        if (ctl_no_gateway_connected(view)) {
-            puts("! no gateway is connected to this router, so no device can connect");
-        }
-        ctl_summary_print(
-            json_string_value(json_object_get(view, "summary")), json_object_get(view, "alarms"));
+        headlines_print(view);
         json_int_t epoch = json_integer_value(json_object_get(view, "epoch"));
         if (epoch) {
             printf("Epoch %lld (the cluster was restored or recovered)\n\n", (long long)epoch);
@@ -342,12 +378,17 @@ static int ctl_cluster_status(const struct ctl_arguments *arguments)
         printf("\n");
         ctl_shards_print(json_object_get(view, "shards"), true);
         const json_t *warning;
+        const char *gap = "\n";
         size_t i;
         json_array_foreach(json_object_get(view, "warnings"), i, warning)
         {
+            if (is_headline(warning)) {
+                continue;
+            }
             char text[1024];
             snprintf(text, sizeof text, "Warning: %s", json_string_value(json_object_get(warning, "text")));
-            printf("%s", i ? "" : "\n");
+            printf("%s", gap);
+            gap = "";
             ctl_wrapped_print(stdout, text);
             printf("\n");
         }
@@ -466,7 +507,7 @@ static int ctl_cluster_await_safe(const struct ctl_arguments *arguments)
 
 const struct ctl_verb ctl_cluster_verbs[] = {
     {"cluster status", NULL, "show routers, shards, alarms and what to do next", "wardpostctl cluster status",
-        FOR_CLUSTER | FOR_CA, .run = ctl_cluster_status, .console = true},
+        FOR_CLUSTER | FOR_CA | FOR_CHECK, .run = ctl_cluster_status, .console = true},
     {"cluster await-safe", NULL,
         "wait until all replicas of every shard are in sync (exit status 75 on timeout)",
         "wardpostctl cluster await-safe --timeout 120", FOR_CLUSTER | FOR_PATIENCE,

@@ -387,7 +387,10 @@ static void serving_advise(struct advice *advice)
         command_add(advice, "user invite --replace cards.html", "");
     }
     upkeep_advise(advice);
-    if (wp_json_true(view, "no_users")) {
+    if (has_alarm(view, "data-lost")) {
+        restore_advise(advice, "Add no users. Restore the latest backup:");
+        runbook_add(advice, "For the whole procedure", "lost-cluster");
+    } else if (wp_json_true(view, "no_users")) {
         restore_advise(advice, "This cluster has no users yet. If it replaces one that was lost:");
     }
 }

@@ -43,6 +43,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'wardpost_up', values: 1x10 stale}
+      - {series: 'wardpost_alarm{alarm="disk-low"}', values: 0x10 stale}
     alert_rule_test: [{eval_time: 12m, alertname: WardpostNotMonitored, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostNotMonitored", alertstate="firing"})
@@ -51,8 +52,9 @@ tests:
   - name: WardpostGatewayDisconnected
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_gateways_disconnected', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 11m, alertname: WardpostGatewayDisconnected, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="gateway-down"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_gateways_disconnected', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostGatewayDisconnected, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostGatewayDisconnected", alertstate="firing"})
         eval_time: 12m
@@ -70,12 +72,12 @@ tests:
   - name: WardpostPagesRefused
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_lanes_refused{instance="a"}', values: 0x10 1x80}
-      - {series: 'wardpost_router_lanes_refused{instance="b"}', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 11m, alertname: WardpostPagesRefused, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="pages-refused"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_lanes_refused', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostPagesRefused, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostPagesRefused", alertstate="firing"})
-        eval_time: 12m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostGatewayIsolated
     interval: 1m
@@ -89,74 +91,81 @@ tests:
   - name: WardpostRoutersUnsaved
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_routers_unsaved', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostRoutersUnsaved, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="routers-unsaved"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostRoutersUnsaved, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostRoutersUnsaved", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostContactsOutdated
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_contacts_outdated', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 70m, alertname: WardpostContactsOutdated, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="contacts-outdated"}', values: 0x10 1x5}
+      - {series: 'wardpost_router_contacts_outdated', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostContactsOutdated, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostContactsOutdated", alertstate="firing"})
-        eval_time: 71m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostNoLeader
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_shards_without_leader', values: 0x10 2x80}
-    alert_rule_test: [{eval_time: 11m, alertname: WardpostNoLeader, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="no-leader"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_shards_without_leader', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostNoLeader, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostNoLeader", alertstate="firing"})
-        eval_time: 12m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostUnderReplicated
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_shards_under_replicated', values: 0x10 2x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostUnderReplicated, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="under-replicated"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_shards_under_replicated', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostUnderReplicated, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostUnderReplicated", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostRouterEmptied
     interval: 1m
     input_series:
-      - {series: 'wardpost_node_emptied', values: 0x10 2x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostRouterEmptied, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="node-emptied"}', values: 1x10 2x5}
+      - {series: 'wardpost_node_emptied', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostRouterEmptied, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostRouterEmptied", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostForming
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_forming', values: 0x10 2x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostForming, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="forming"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_forming', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostForming, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostForming", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDevicesHeld
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_devices_held', values: 0x10 2x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostDevicesHeld, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="devices-held"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_devices_held', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDevicesHeld, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostDevicesHeld", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostSharesLost
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_shares_lost', values: 0x10 2x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostSharesLost, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="shares-lost"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_shares_lost', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostSharesLost, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostSharesLost", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostStatOverdue
     interval: 1m
@@ -204,19 +213,27 @@ tests:
       - {series: 'wardpost_router_stat_overdue{instance="a"}', values: 2x10 1x9}
     alert_rule_test:
       - {eval_time: 11m, alertname: WardpostStatDeadlineMissed, exp_alerts: []}
+  - name: WardpostStatDeadlineMissed is silent when a router restarts soon after a STAT was closed
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_router_stat_deadlines_missed_total{instance="a"}', values: 0x10 1 1 0x9}
+      - {series: 'wardpost_router_stat_overdue{instance="a"}', values: 0x10 1 0x10}
+    alert_rule_test:
+      - {eval_time: 13m, alertname: WardpostStatDeadlineMissed, exp_alerts: []}
+      - {eval_time: 14m, alertname: WardpostStatDeadlineMissed, exp_alerts: []}
   - name: WardpostLastResortLost
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_last_resort_lost', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 12m, alertname: WardpostLastResortLost, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="last-resort-lost"}', values: 0x10 2x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostLastResortLost, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostLastResortLost", alertstate="firing"})
-        eval_time: 13m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostLastResortUnreached
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_last_resort_unreached_total', values: 0x10 1x80}
+      - {series: 'wardpost_alarm{alarm="last-resort-unreached"}', values: 0x10 2x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostLastResortUnreached, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostLastResortUnreached", alertstate="firing"})
@@ -225,7 +242,7 @@ tests:
   - name: WardpostPageReturned
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_pages_returned_total', values: 0x10 1x80}
+      - {series: 'wardpost_alarm{alarm="page-returned"}', values: 0x10 2x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostPageReturned, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostPageReturned", alertstate="firing"})
@@ -234,93 +251,69 @@ tests:
   - name: WardpostTracesFull
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_trace_records_open', values: 10000x10 10001x80}
-      - {series: 'wardpost_router_trace_records_max', values: 20000x90}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostTracesFull, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="traces-full"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostTracesFull, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostTracesFull", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
-  - name: WardpostPushFailing without a response
+  - name: WardpostPushFailing
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_push_failed_total', values: 0x10 4+4x20}
-      - {series: 'wardpost_gateway_push_refused_total', values: 0x30}
-      - {series: 'wardpost_gateway_push_taken_total', values: 0+1x10 10x20}
-    alert_rule_test:
-      - {eval_time: 12m, alertname: WardpostPushFailing, exp_alerts: []}
+      - {series: 'wardpost_alarm{alarm="push-failing"}', values: 0x10 2x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostPushFailing, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostPushFailing", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
-  - name: WardpostPushFailing with refusals
+  - name: WardpostPushErrors
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_push_failed_total', values: 0x30}
-      - {series: 'wardpost_gateway_push_refused_total', values: 0x10 6+6x20}
-      - {series: 'wardpost_gateway_push_taken_total', values: 0x30}
-    alert_rule_test:
-      - {eval_time: 12m, alertname: WardpostPushFailing, exp_alerts: []}
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WardpostPushFailing", alertstate="firing"})
-        eval_time: 14m
-        exp_samples: [{labels: '{}', value: 1}]
-  - name: WardpostPushErrors while most wake-ups succeed
-    interval: 1m
-    input_series:
-      - {series: 'wardpost_gateway_push_failed_total', values: 0x40}
-      - {series: 'wardpost_gateway_push_refused_total', values: 0x10 2+2x30}
-      - {series: 'wardpost_gateway_push_taken_total', values: 0+9x40}
-    alert_rule_test:
-      - {eval_time: 30m, alertname: WardpostPushFailing, exp_alerts: []}
+      - {series: 'wardpost_alarm{alarm="push-errors"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostPushErrors, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostPushErrors", alertstate="firing"})
-        eval_time: 30m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
-  - name: WardpostPushErrors is silent after one burst
-    interval: 1m
-    input_series:
-      - {series: 'wardpost_gateway_push_failed_total', values: 0x10 20x30}
-      - {series: 'wardpost_gateway_push_refused_total', values: 0x40}
-    alert_rule_test:
-      - {eval_time: 20m, alertname: WardpostPushErrors, exp_alerts: []}
-      - {eval_time: 26m, alertname: WardpostPushErrors, exp_alerts: []}
-      - {eval_time: 30m, alertname: WardpostPushErrors, exp_alerts: []}
   - name: WardpostDevicesBehind
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_devices_behind', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 12m, alertname: WardpostDevicesBehind, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="devices-behind"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_devices_behind', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDevicesBehind, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostDevicesBehind", alertstate="firing"})
-        eval_time: 13m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostRoleVacant
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_roles_vacant', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostRoleVacant, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="role-vacant"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_roles_vacant', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostRoleVacant, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostRoleVacant", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostRoleUnreachable
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_roles_unreachable', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostRoleUnreachable, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="role-unreachable"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_roles_unreachable', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostRoleUnreachable, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostRoleUnreachable", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostRoleGap
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_roles_gap_ahead', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostRoleGap, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="role-gap"}', values: 0x10 1x5}
+      - {series: 'wardpost_router_roles_gap_ahead', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostRoleGap, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostRoleGap", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostSenderSilent
     interval: 1m
@@ -334,7 +327,7 @@ tests:
   - name: WardpostPageUnrouted
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_pages_unrouted_total', values: 0x10 1x80}
+      - {series: 'wardpost_alarm{alarm="page-unrouted"}', values: 0x10 2x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostPageUnrouted, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostPageUnrouted", alertstate="firing"})
@@ -343,7 +336,7 @@ tests:
   - name: WardpostPageFallback
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_pages_fallback_total', values: 0x10 1x80}
+      - {series: 'wardpost_alarm{alarm="page-fallback"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostPageFallback, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostPageFallback", alertstate="firing"})
@@ -352,11 +345,12 @@ tests:
   - name: WardpostTeamUnstaffed
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_teams_unstaffed', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostTeamUnstaffed, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="team-unstaffed"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_teams_unstaffed', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostTeamUnstaffed, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostTeamUnstaffed", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDiskFull
     interval: 1m
@@ -397,8 +391,8 @@ tests:
   - name: WardpostDataDamaged
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_data_set_aside{instance="0"}', values: 0x10 1x80}
-      - {series: 'wardpost_router_corrupt_records_total{instance="1"}', values: 0x10 1x80}
+      - {series: 'wardpost_alarm{alarm="data-damaged", instance="0"}', values: 0x10 1x5}
+      - {series: 'wardpost_alarm{alarm="data-set-aside", instance="1"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostDataDamaged, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostDataDamaged", alertstate="firing"})
@@ -407,7 +401,7 @@ tests:
   - name: WardpostReplicasDiffer
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_digests_differed_total', values: 0x10 1x80}
+      - {series: 'wardpost_alarm{alarm="replicas-differ"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostReplicasDiffer, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostReplicasDiffer", alertstate="firing"})
@@ -416,37 +410,34 @@ tests:
   - name: WardpostDiskStalled
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_disk_stalled', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 12m, alertname: WardpostDiskStalled, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="disk-stalled"}', values: 0x10 2x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDiskStalled, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostDiskStalled", alertstate="firing"})
-        eval_time: 13m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostLeasesMissing
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_leases_held', values: 16x10 15x80}
-      - {series: 'wardpost_gateway_shards', values: 16x90}
-    alert_rule_test: [{eval_time: 11m, alertname: WardpostLeasesMissing, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="leases-missing"}', values: 0x10 2x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostLeasesMissing, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostLeasesMissing", alertstate="firing"})
-        eval_time: 12m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostCommitSlow
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_commit_seconds_bucket{le="2"}', values: 0+100x90}
-      - {series: 'wardpost_router_commit_seconds_bucket{le="5"}', values: 0+100x10 1110+110x80}
-      - {series: 'wardpost_router_commit_seconds_bucket{le="+Inf"}', values: 0+100x10 1110+110x80}
-    alert_rule_test: [{eval_time: 11m, alertname: WardpostCommitSlow, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="commit-slow"}', values: 0x10 2x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostCommitSlow, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostCommitSlow", alertstate="firing"})
-        eval_time: 12m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDeduplicationShort
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_seen_window_min_seconds', values: 3600x10 3599x80}
+      - {series: 'wardpost_alarm{alarm="deduplication-short"}', values: 0x10 2x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostDeduplicationShort, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostDeduplicationShort", alertstate="firing"})
@@ -455,11 +446,12 @@ tests:
   - name: WardpostReplicasBehind
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_replicas_behind', values: 0x10 2x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostReplicasBehind, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="replicas-behind"}', values: 0x10 1x5}
+      - {series: 'wardpost_router_replicas_behind', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostReplicasBehind, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostReplicasBehind", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostRouterRebuilding
     interval: 1m
@@ -473,7 +465,8 @@ tests:
   - name: WardpostPublishRefused
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_publishes_dropped_total', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="publish-refused"}', values: 0x10 1x5}
+      - {series: 'wardpost_gateway_publishes_dropped_total', values: 1x16}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostPublishRefused, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostPublishRefused", alertstate="firing"})
@@ -482,26 +475,25 @@ tests:
   - name: WardpostPreferredLeaderIdle
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_shards_led{preferred_leader="true"}', values: 16x10 0x80}
-      - {series: 'wardpost_router_shards_led', values: 0x90}
-    alert_rule_test: [{eval_time: 70m, alertname: WardpostPreferredLeaderIdle, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="leader-idle"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostPreferredLeaderIdle, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostPreferredLeaderIdle", alertstate="firing"})
-        eval_time: 71m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostOutboxGrowing
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_outbox_bytes', values: 0x10 100+100x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostOutboxGrowing, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="outbox-growing"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostOutboxGrowing, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostOutboxGrowing", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostReceiptsDropped
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_receipts_dropped_total', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="receipts-dropped"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostReceiptsDropped, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostReceiptsDropped", alertstate="firing"})
@@ -510,16 +502,16 @@ tests:
   - name: WardpostStatUntracked
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_stat_forgotten_total', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="stat-untracked"}', values: 0x10 2x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostStatUntracked, exp_alerts: []}]
     promql_expr_test:
-      - expr: count(ALERTS{alertname="WardpostStatUntracked", alertstate="firing", severity="page"})
+      - expr: count(ALERTS{alertname="WardpostStatUntracked", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostAuditHeadsFailing
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_audit_heads_failed_total', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="audit-heads-failing"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostAuditHeadsFailing, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostAuditHeadsFailing", alertstate="firing"})
@@ -528,57 +520,52 @@ tests:
   - name: WardpostBacklogGrowing
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_queued_messages', values: 9x10 10+10x80}
-    alert_rule_test: [{eval_time: 70m, alertname: WardpostBacklogGrowing, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="backlog-growing"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostBacklogGrowing, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBacklogGrowing", alertstate="firing"})
-        eval_time: 71m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostMessagesUncollected
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_expired_total{instance="0"}', values: 3x10 4+1x80}
-      - {series: 'wardpost_router_idle_devices_total{instance="1"}', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="messages-uncollected"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostMessagesUncollected, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostMessagesUncollected", alertstate="firing"})
         eval_time: 11m
-        exp_samples: [{labels: '{}', value: 2}]
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostUndeliverable
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_set_aside_total{instance="0"}', values: 3x10 4+1x80}
-      - {series: 'wardpost_gateway_undeliverable_total{instance="1"}', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="undeliverable"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostUndeliverable, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostUndeliverable", alertstate="firing"})
         eval_time: 11m
-        exp_samples: [{labels: '{}', value: 2}]
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDiskLow
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_disk_free_bytes', values: 300x10 299x80}
-      - {series: 'wardpost_router_disk_reserve_bytes', values: 100x90}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostDiskLow, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="disk-low"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDiskLow, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostDiskLow", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDiskSlow
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_log_sync_seconds_bucket{le="0.05"}', values: 0+100x90}
-      - {series: 'wardpost_router_log_sync_seconds_bucket{le="0.1"}', values: 0+100x10 1110+110x80}
-      - {series: 'wardpost_router_log_sync_seconds_bucket{le="+Inf"}', values: 0+100x10 1110+110x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostDiskSlow, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="disk-slow"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDiskSlow, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostDiskSlow", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostWritesThrottled
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_braked_microseconds_total', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="writes-throttled"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostWritesThrottled, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostWritesThrottled", alertstate="firing"})
@@ -587,38 +574,34 @@ tests:
   - name: WardpostReactorSlow
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_turn_seconds_bucket{le="0.1"}', values: 0+100x90}
-      - {series: 'wardpost_router_turn_seconds_bucket{le="0.2"}', values: 0+100x10 1110+110x80}
-      - {series: 'wardpost_router_turn_seconds_bucket{le="+Inf"}', values: 0+100x10 1110+110x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostReactorSlow, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="reactor-slow"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostReactorSlow, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostReactorSlow", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostAcknowledgementsSlow
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_ack_seconds_bucket{le="1"}', values: 0+100x90}
-      - {series: 'wardpost_gateway_ack_seconds_bucket{le="2"}', values: 0+100x10 1110+110x80}
-      - {series: 'wardpost_gateway_ack_seconds_bucket{le="+Inf"}', values: 0+100x10 1110+110x80}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostAcknowledgementsSlow, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="acknowledgements-slow"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostAcknowledgementsSlow, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostAcknowledgementsSlow", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostBackpressure
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_backpressure_total', values: 3x10 4+1x80}
-    alert_rule_test: [{eval_time: 25m, alertname: WardpostBackpressure, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="backpressure"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostBackpressure, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBackpressure", alertstate="firing"})
-        eval_time: 26m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDevicesSentAway
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_devices_sent_away_total', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="devices-sent-away"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostDevicesSentAway, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostDevicesSentAway", alertstate="firing"})
@@ -627,106 +610,75 @@ tests:
   - name: WardpostFramesDropped
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_peer_frames_dropped_total', values: 3x10 4+1x80}
-    alert_rule_test: [{eval_time: 25m, alertname: WardpostFramesDropped, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="frames-dropped"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostFramesDropped, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostFramesDropped", alertstate="firing"})
-        eval_time: 26m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostConnectionsHigh
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_connections', values: 900x10 901x80}
-      - {series: 'wardpost_gateway_connections_max', values: 1000x90}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostConnectionsHigh, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="connections-high"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostConnectionsHigh, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostConnectionsHigh", alertstate="firing"})
-        eval_time: 16m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostHandshakesAbandoned
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_connections_abandoned_total', values: 3x10 4+1x80}
-    alert_rule_test: [{eval_time: 25m, alertname: WardpostHandshakesAbandoned, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="handshakes-abandoned"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostHandshakesAbandoned, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostHandshakesAbandoned", alertstate="firing"})
-        eval_time: 26m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostCertificateRefused
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_certificate_refused', values: 0x10 1x10}
+      - {series: 'wardpost_alarm{alarm="certificate-refused"}', values: 0x10 2x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostCertificateRefused, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostCertificateRefused", alertstate="firing"})
-        eval_time: 12m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostCertificateExpiring
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_certificate_expires_timestamp_seconds', values: 0x9 1210230x80}
+      - {series: 'wardpost_alarm{alarm="certificate-expiring"}', values: 0x10 1x5}
+      - {series: 'wardpost_gateway_certificate_expires_timestamp_seconds', values: 1x16}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostCertificateExpiring, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostCertificateExpiring", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
-  # Time starts at 0, so the newest backup is 26 hours old at 10m. The second router lags by a day.
   - name: WardpostBackupOverdue
-    interval: 5m
+    interval: 1m
     input_series:
-      - {series: 'wardpost_router_backup_last_success_timestamp_seconds{instance="0"}', values: '-93000+0x15'}
-      - {series: 'wardpost_router_backup_last_success_timestamp_seconds{instance="1"}', values: '-179400+0x15'}
-    alert_rule_test: [{eval_time: 70m, alertname: WardpostBackupOverdue, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="backup-overdue"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostBackupOverdue, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBackupOverdue", alertstate="firing"})
-        eval_time: 71m
-        exp_samples: [{labels: '{}', value: 1}]
-  - name: WardpostBackupOverdue, never backed up
-    interval: 5m
-    input_series:
-      - {series: 'wardpost_router_backup_last_success_timestamp_seconds{instance="0"}', values: 0x14}
-      - {series: 'wardpost_router_backup_last_success_timestamp_seconds{instance="1"}', values: 0x14}
-    alert_rule_test: [{eval_time: 59m, alertname: WardpostBackupOverdue, exp_alerts: []}]
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WardpostBackupOverdue", alertstate="firing"})
-        eval_time: 61m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostScheduleSync
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_schedule_sync_stale', values: 0x10 1x20}
-    alert_rule_test: [{eval_time: 15m, alertname: WardpostScheduleSync, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="schedule-sync"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostScheduleSync, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostScheduleSync", alertstate="firing"})
-        eval_time: 17m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDirectorySync
-    interval: 5m
+    interval: 1m
     input_series:
-      - {series: 'wardpost_router_directory_sync_failed', values: 0x1 1x12}
-      - {series: 'wardpost_router_directory_sync_last_success_timestamp_seconds', values: 0x14}
-    alert_rule_test: [{eval_time: 39m, alertname: WardpostDirectorySync, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="directory-sync"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDirectorySync, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostDirectorySync", alertstate="firing"})
-        eval_time: 41m
-        exp_samples: [{labels: '{}', value: 1}]
-  - name: WardpostDirectorySync, skipped entries
-    interval: 5m
-    input_series:
-      - {series: 'wardpost_router_directory_sync_problems', values: 0x1 2x12}
-    alert_rule_test: [{eval_time: 39m, alertname: WardpostDirectorySync, exp_alerts: []}]
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WardpostDirectorySync", alertstate="firing"})
-        eval_time: 41m
-        exp_samples: [{labels: '{}', value: 1}]
-  - name: WardpostDirectorySync, stopped
-    interval: 5m
-    input_series:
-      - {series: 'wardpost_router_directory_sync_last_success_timestamp_seconds', values: 1x300}
-    alert_rule_test: [{eval_time: 1470m, alertname: WardpostDirectorySync, exp_alerts: []}]
-    promql_expr_test:
-      - expr: count(ALERTS{alertname="WardpostDirectorySync", alertstate="firing"})
-        eval_time: 1480m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostBridgeDisconnected
     interval: 1m
@@ -740,17 +692,18 @@ tests:
   - name: WardpostRingUnavailable
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_ring_targets_unserved{instance="0"}', values: 0x10 1x80}
-    alert_rule_test: [{eval_time: 11m, alertname: WardpostRingUnavailable, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="ring-unavailable"}', values: 1x10 2x5}
+      - {series: 'wardpost_router_ring_targets_unserved', values: 1x16}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostRingUnavailable, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostRingUnavailable", alertstate="firing"})
-        eval_time: 12m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostRingFailed
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_rings_failed_total{instance="0"}', values: 3x4 15x5 50x80}
-      - {series: 'wardpost_bridge_pbx_down{instance="1"}', values: 0x10 1x80}
+      - {series: 'wardpost_alarm{alarm="ring-failed", instance="0"}', values: 0x10 1x5}
+      - {series: 'wardpost_alarm{alarm="pbx-down", instance="1"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostRingFailed, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostRingFailed", alertstate="firing"})
@@ -759,7 +712,7 @@ tests:
   - name: WardpostBridgeRefusedPage
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_refused_total{instance="0"}', values: 3x10 4x80}
+      - {series: 'wardpost_alarm{alarm="bridge-refused-page"}', values: 0x10 2x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostBridgeRefusedPage, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBridgeRefusedPage", alertstate="firing"})
@@ -768,16 +721,17 @@ tests:
   - name: WardpostBridgeDeferring
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_deferred_total{instance="0"}', values: 3x10 4+1x80}
-    alert_rule_test: [{eval_time: 13m, alertname: WardpostBridgeDeferring, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="bridge-deferring"}', values: 0x10 2x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostBridgeDeferring, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBridgeDeferring", alertstate="firing"})
-        eval_time: 14m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostBridgeCertificateExpiring
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_certificate_expires_timestamp_seconds{instance="0"}', values: 0x10 86400x80}
+      - {series: 'wardpost_alarm{alarm="certificate-expiring"}', values: 0x10 1x5}
+      - {series: 'wardpost_bridge_certificate_expires_timestamp_seconds', values: 1x16}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostBridgeCertificateExpiring, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBridgeCertificateExpiring", alertstate="firing"})
@@ -786,18 +740,16 @@ tests:
   - name: WardpostBridgeBadInput
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_malformed_total{instance="0"}', values: 3x10 4+1x80}
-      - {series: 'wardpost_bridge_denied_total{instance="1"}', values: 3x10 4+1x80}
-      - {series: 'wardpost_bridge_connections_refused_total{instance="2"}', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="bridge-bad-input"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostBridgeBadInput, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBridgeBadInput", alertstate="firing"})
         eval_time: 11m
-        exp_samples: [{labels: '{}', value: 3}]
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostBridgeTestData
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_test_data_total{instance="0"}', values: 3x10 4x80}
+      - {series: 'wardpost_alarm{alarm="bridge-test-data"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostBridgeTestData, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBridgeTestData", alertstate="firing"})
@@ -806,7 +758,7 @@ tests:
   - name: WardpostBridgeUnknownFlag
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_hl7_unknown_flags_total{instance="0"}', values: 3x10 4x80}
+      - {series: 'wardpost_alarm{alarm="bridge-unknown-flag"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostBridgeUnknownFlag, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBridgeUnknownFlag", alertstate="firing"})
@@ -815,27 +767,25 @@ tests:
   - name: WardpostBridgeCallbacksFailing
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_callbacks_failed_total{instance="0"}', values: 3x10 4+1x80}
-      - {series: 'wardpost_bridge_callbacks_dropped_total{instance="1"}', values: 3x10 4+1x80}
-    alert_rule_test: [{eval_time: 20m, alertname: WardpostBridgeCallbacksFailing, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="bridge-callbacks-failing"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostBridgeCallbacksFailing, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostBridgeCallbacksFailing", alertstate="firing"})
-        eval_time: 21m
-        exp_samples: [{labels: '{}', value: 2}]
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostPeerRefused
     interval: 1m
     input_series:
-      - {series: 'wardpost_fabric_refused_total{instance="0"}', values: 0x10 1+1x80}
-      - {series: 'wardpost_router_peer_frames_refused_total{instance="1"}', values: 0x10 1+1x80}
-    alert_rule_test: [{eval_time: 20m, alertname: WardpostPeerRefused, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="peer-refused"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostPeerRefused, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostPeerRefused", alertstate="firing"})
-        eval_time: 21m
-        exp_samples: [{labels: '{}', value: 2}]
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostProxyHeaderRefused
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_proxy_headers_refused_total', values: 3x10 4+1x80}
+      - {series: 'wardpost_alarm{alarm="proxy-header-refused"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostProxyHeaderRefused, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostProxyHeaderRefused", alertstate="firing"})
@@ -844,14 +794,12 @@ tests:
   - name: WardpostClientsRefused
     interval: 1m
     input_series:
-      - {series: 'wardpost_gateway_auth_failures_total{instance="0"}', values: 0+2x10 200+200x80}
-      - {series: 'wardpost_gateway_connections_refused_total{instance="1"}', values: 0+2x10 200+200x80}
-      - {series: 'wardpost_gateway_protocol_errors_total{instance="2"}', values: 0+2x10 200+200x80}
+      - {series: 'wardpost_alarm{alarm="clients-refused"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostClientsRefused, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostClientsRefused", alertstate="firing"})
         eval_time: 11m
-        exp_samples: [{labels: '{}', value: 3}]
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostAllDown
     interval: 1m
     input_series:
@@ -864,7 +812,7 @@ tests:
   - name: WardpostCertificateExpired
     interval: 1m
     input_series:
-      - {series: 'wardpost_bridge_certificate_expires_timestamp_seconds', values: 0x5 630x10}
+      - {series: 'wardpost_alarm{alarm="certificate-expired"}', values: 0x10 2x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostCertificateExpired, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostCertificateExpired", alertstate="firing"})
@@ -873,7 +821,7 @@ tests:
   - name: WardpostCaExpiring
     interval: 1m
     input_series:
-      - {series: 'wardpost_trusted_ca_expires_timestamp_seconds', values: 0x5 2592630x10}
+      - {series: 'wardpost_alarm{alarm="ca-expiring"}', values: 0x10 1x5}
     alert_rule_test: [{eval_time: 10m, alertname: WardpostCaExpiring, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostCaExpiring", alertstate="firing"})
@@ -882,18 +830,50 @@ tests:
   - name: WardpostJournalSilent
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_journal_collected_timestamp_seconds', values: 30x40}
-    alert_rule_test: [{eval_time: 32m, alertname: WardpostJournalSilent, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="journal-silent"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostJournalSilent, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostJournalSilent", alertstate="firing"})
-        eval_time: 33m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostArchiveSilent
     interval: 1m
     input_series:
-      - {series: 'wardpost_router_archive_last_success_timestamp_seconds', values: 0x125}
-    alert_rule_test: [{eval_time: 119m, alertname: WardpostArchiveSilent, exp_alerts: []}]
+      - {series: 'wardpost_alarm{alarm="archive-silent"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostArchiveSilent, exp_alerts: []}]
     promql_expr_test:
       - expr: count(ALERTS{alertname="WardpostArchiveSilent", alertstate="firing"})
-        eval_time: 120m
+        eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostDataLost
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_alarm{alarm="data-lost"}', values: 0x10 2x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostDataLost, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostDataLost", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostNoGateway
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_gateway_router_links_up{instance="a"}', values: 0x20}
+      - {series: 'wardpost_gateway_router_links_up{instance="b"}', values: 3x10 0x10}
+    alert_rule_test: [{eval_time: 11m, alertname: WardpostNoGateway, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostNoGateway", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{}', value: 1}]
+  - name: A server that is too old to export wardpost_alarm is reported, and its gauges still alert
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_up{instance="old"}', values: 1x5}
+      - {series: 'wardpost_router_roles_vacant{instance="old"}', values: 1x5}
+      - {series: 'wardpost_up{instance="new"}', values: 1x5}
+      - {series: 'wardpost_alarm{instance="new", alarm="disk-low"}', values: 0x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="WardpostNotMonitored", instance="old"}', value: 1}
+          - {labels: '{alertname="WardpostRoleVacant", instance="old"}', value: 1}

@@ -1,9 +1,14 @@
 # Prometheus alert rules for Wardpost. The names of its scrape jobs must begin with "wardpost".
 #
+# The cluster decides each alarm, its delay and its severity (proto/alarm.h and proto/health_table.h in the source tree), and
+# these rules repeat that. The metric wardpost_alarm is 1 for a warning and 2 for a critical alarm. Only the rules about
+# unreachable servers have a `for` of their own, because a dead cluster decides nothing.
+# In "GAUGE > 0 unless wardpost_alarm < N", the gauge picks the router that has the fault, and the alarm gives the delay.
+#
 # Labels: `severity` is page or ticket. `audience: clinical` marks what a switchboard handles, and not an administrator.
 # `audience: ticket` marks a fault that the cluster works around, so that it can wait for the morning.
 # Annotations: `alarm` or `warning` names the same condition in `wardpostctl cluster status`; `manual` is a section of the manual.
-# A cause must fire before its consequences (`for`), or the inhibit_rules of alertmanager.yml come too late.
+# A cause must fire before its consequences, or the inhibit_rules of alertmanager.yml come too late.
 # In the source tree, tools/alerts.py generates the manual's tables and the console's advice from this file.
 groups:
   - name: wardpost-page
@@ -27,10 +32,26 @@ groups:
           description: Tell the wards to telephone. Check power and network, then follow wardpostctl cluster status.
           manual: operator/monitoring.md#cluster-status
           alarm: node-down gateway-down bridge-down
+      # It likewise precedes what follows when the gateways run, but are cut off from the routers.
+      - alert: WardpostNoGateway
+        expr: max by (job) (wardpost_gateway_router_links_up) == 0
+        for: 25s
+        labels: {severity: page}
+        annotations:
+          summary: No gateway reaches a router, so nobody can page.
+          description: Tell the wards to telephone. Check the network between gateways and routers, and that the gateways are admitted.
+          manual: operator/runbooks/lost-gateway.md
+          alarm: gateway-down leases-missing
+      - alert: WardpostDataLost
+        expr: max by (job) (wardpost_alarm{alarm="data-lost"}) == 2
+        labels: {severity: page}
+        annotations:
+          summary: The routers have lost all users and messages, and formed an empty cluster.
+          description: Tell the wards to telephone. Add no users, and restore a backup with wardpostctl backup restore.
+          manual: operator/runbooks/lost-cluster.md
+          alarm: data-lost
       - alert: WardpostCertificateExpired
-        expr: >-
-          (wardpost_gateway_certificate_expires_timestamp_seconds > 0) < time()
-          or (wardpost_bridge_certificate_expires_timestamp_seconds > 0) < time()
+        expr: max without (alarm) (wardpost_alarm{alarm="certificate-expired"}) == 2
         labels: {severity: page}
         annotations:
           summary: A gateway's or bridge's certificate has expired, so new connections fail.
@@ -46,18 +67,20 @@ groups:
           description: Read its /readyz for the reason. A gateway reports this when it cannot reach a leader.
           alarm: leases-missing bridge-down
       - alert: WardpostNotMonitored
-        expr: absent(wardpost_up)
+        expr: absent(wardpost_up) or (wardpost_up unless ignoring (alarm) wardpost_alarm)
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: Prometheus gets no metrics from Wardpost.
-          description: Check the scrape targets, the firewall and management.allow_remote.
+          summary: Prometheus gets no metrics from Wardpost, or a server is too old for these rules.
+          description: Check the scrape targets, the firewall and management.allow_remote. Upgrade the servers before the rules.
       - alert: WardpostGatewayDisconnected
-        expr: wardpost_router_gateways_disconnected > 0
-        for: 1m
+        expr: >-
+          wardpost_router_gateways_disconnected > 0
+          unless ignoring (alarm) wardpost_alarm{alarm="gateway-down"} < 2
+        for: 30s
         labels: {severity: page}
         annotations:
-          summary: An admitted gateway is not connected to a router.
+          summary: An admitted gateway is not connected to a router. While another is, the cluster first waits 5 minutes.
           description: >-
             Start it, or read its /readyz for the reason. If it is out of service permanently, run wardpostctl gateway revoke.
           manual: operator/runbooks/lost-gateway.md
@@ -72,8 +95,9 @@ groups:
           manual: operator/monitoring.md#bridges
           alarm: bridge-down
       - alert: WardpostPagesRefused
-        expr: max by (job) (wardpost_router_lanes_refused) > 0
-        for: 30s
+        expr: >-
+          max by (job) (wardpost_router_lanes_refused > 0
+          unless ignoring (alarm) wardpost_alarm{alarm="pages-refused"} < 2)
         labels: {severity: page}
         annotations:
           summary: Shards are refusing new pages.
@@ -91,8 +115,7 @@ groups:
           manual: operator/runbooks/lost-gateway.md
           alarm: gateway-down
       - alert: WardpostNoLeader
-        expr: wardpost_router_shards_without_leader > 0
-        for: 10s
+        expr: wardpost_router_shards_without_leader > 0 unless ignoring (alarm) wardpost_alarm{alarm="no-leader"} < 2
         labels: {severity: page}
         annotations:
           summary: Some shards accept no messages.
@@ -100,8 +123,9 @@ groups:
           manual: operator/runbooks/lost-majority.md
           alarm: no-leader
       - alert: WardpostUnderReplicated
-        expr: wardpost_router_shards_under_replicated > 0
-        for: 5m
+        expr: >-
+          wardpost_router_shards_under_replicated > 0
+          unless ignoring (alarm) wardpost_alarm{alarm="under-replicated"} < 2
         labels: {severity: page}
         annotations:
           summary: Shards have too few copies, after a restore or recovery or while the cluster grows.
@@ -109,8 +133,7 @@ groups:
           manual: operator/maintenance.md#add-and-remove-machines
           alarm: under-replicated
       - alert: WardpostRouterEmptied
-        expr: wardpost_node_emptied > 0
-        for: 5m
+        expr: wardpost_node_emptied > 0 unless ignoring (alarm) wardpost_alarm{alarm="node-emptied"} < 2
         labels: {severity: page}
         annotations:
           summary: A router lost its data and no rebuild has begun.
@@ -118,8 +141,7 @@ groups:
           manual: operator/monitoring.md#cluster-status
           alarm: node-emptied
       - alert: WardpostForming
-        expr: wardpost_router_forming > 0
-        for: 5m
+        expr: wardpost_router_forming > 0 unless ignoring (alarm) wardpost_alarm{alarm="forming"} < 2
         labels: {severity: page}
         annotations:
           summary: A router has no data and is waiting for a new cluster to form.
@@ -127,8 +149,7 @@ groups:
           manual: operator/monitoring.md#cluster-status
           alarm: forming
       - alert: WardpostDevicesHeld
-        expr: wardpost_router_devices_held > 0
-        for: 5m
+        expr: wardpost_router_devices_held > 0 unless ignoring (alarm) wardpost_alarm{alarm="devices-held"} < 2
         labels: {severity: page}
         annotations:
           summary: Devices cannot connect after a restore or recovery.
@@ -136,8 +157,7 @@ groups:
           manual: operator/monitoring.md#cluster-status
           alarm: devices-held
       - alert: WardpostSharesLost
-        expr: wardpost_router_shares_lost > 0
-        for: 5m
+        expr: wardpost_router_shares_lost > 0 unless ignoring (alarm) wardpost_alarm{alarm="shares-lost"} < 2
         labels: {severity: page}
         annotations:
           summary: Devices cannot show messages, because their key shares are lost.
@@ -157,11 +177,12 @@ groups:
           alarm: stat-overdue
       # Alertmanager announces only new label sets, so `serial` changes with each missed deadline. It has 100 values, and
       # a router has one such alert at a time. The gauge covers a leader that failed before its counter was scraped.
+      # A restart also changes `serial`, but to a count of 0, which is no missed deadline.
       - alert: WardpostStatDeadlineMissed
         expr: >-
           count_values without () ("serial", wardpost_router_stat_deadlines_missed_total % 100)
           and ignoring (serial) (
-            increase(wardpost_router_stat_deadlines_missed_total[5m]) > 0
+            increase(wardpost_router_stat_deadlines_missed_total[5m]) > 0 and wardpost_router_stat_deadlines_missed_total > 0
             or wardpost_router_stat_overdue > min_over_time(wardpost_router_stat_overdue[5m])
           )
         labels: {severity: page, audience: clinical}
@@ -173,7 +194,7 @@ groups:
           manual: operator/monitoring.md#alerts
           alarm: stat-overdue
       - alert: WardpostStatUntracked
-        expr: increase(wardpost_router_stat_forgotten_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="stat-untracked"}) == 2
         labels: {severity: page}
         annotations:
           summary: The cluster has stopped tracking STAT messages that nobody answered.
@@ -183,8 +204,7 @@ groups:
           manual: operator/paging.md#tracing-a-message
           warning: stat-untracked
       - alert: WardpostLastResortLost
-        expr: wardpost_router_last_resort_lost > 0
-        for: 2m
+        expr: max without (alarm) (wardpost_alarm{alarm="last-resort-lost"}) == 2
         labels: {severity: page}
         annotations:
           summary: The last resort is unknown, has left, is empty or has no usable device.
@@ -192,9 +212,9 @@ groups:
             A STAT that its covers do not answer may reach nobody. Name another default_cover with wardpostctl policy set,
             or give the present one a member, holder or device.
           manual: operator/monitoring.md#without-prometheus
-          warning: no-last-resort
+          warning: last-resort-lost
       - alert: WardpostLastResortUnreached
-        expr: increase(wardpost_router_last_resort_unreached_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="last-resort-unreached"}) == 2
         labels: {severity: page, audience: clinical}
         annotations:
           summary: An overdue STAT has found nobody at the end of its chain.
@@ -203,7 +223,7 @@ groups:
           manual: operator/monitoring.md#without-prometheus
           warning: last-resort-unreached
       - alert: WardpostPageReturned
-        expr: increase(wardpost_router_pages_returned_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="page-returned"}) == 2
         labels: {severity: page}
         annotations:
           summary: A page below STAT has reached nobody, not even the last resort.
@@ -212,8 +232,7 @@ groups:
           manual: operator/monitoring.md#without-prometheus
           warning: page-returned
       - alert: WardpostDevicesBehind
-        expr: wardpost_router_devices_behind > 0
-        for: 2m
+        expr: wardpost_router_devices_behind > 0 unless ignoring (alarm) wardpost_alarm{alarm="devices-behind"} < 2
         labels: {severity: page}
         annotations:
           summary: Connected devices get their messages late.
@@ -222,8 +241,7 @@ groups:
             or an overloaded router or gateway.
           alarm: devices-behind
       - alert: WardpostRoleVacant
-        expr: wardpost_router_roles_vacant > 0
-        for: 5m
+        expr: wardpost_router_roles_vacant > 0 unless ignoring (alarm) wardpost_alarm{alarm="role-vacant"} < 2
         labels: {severity: page, audience: clinical}
         annotations:
           summary: A role has no holder, so its messages go to its steps.
@@ -232,8 +250,9 @@ groups:
           alarm: role-vacant
           manual: operator/on-call.md#alarms
       - alert: WardpostRoleUnreachable
-        expr: wardpost_router_roles_unreachable > 0
-        for: 5m
+        expr: >-
+          wardpost_router_roles_unreachable > 0
+          unless ignoring (alarm) wardpost_alarm{alarm="role-unreachable"} < 2
         labels: {severity: page, audience: clinical}
         annotations:
           summary: A role's holder has no usable device.
@@ -242,8 +261,7 @@ groups:
           alarm: role-unreachable
           manual: operator/on-call.md#alarms
       - alert: WardpostRoleGap
-        expr: wardpost_router_roles_gap_ahead > 0
-        for: 5m
+        expr: wardpost_router_roles_gap_ahead > 0 unless ignoring (alarm) wardpost_alarm{alarm="role-gap"} < 1
         labels: {severity: ticket}
         annotations:
           summary: A role's schedule will soon have a gap or end.
@@ -252,8 +270,7 @@ groups:
           alarm: role-gap
           manual: operator/on-call.md#alarms
       - alert: WardpostTeamUnstaffed
-        expr: wardpost_router_teams_unstaffed > 0
-        for: 5m
+        expr: wardpost_router_teams_unstaffed > 0 unless ignoring (alarm) wardpost_alarm{alarm="team-unstaffed"} < 2
         labels: {severity: page, audience: clinical}
         annotations:
           summary: A team has lost its last person, so nobody reads its messages.
@@ -269,7 +286,7 @@ groups:
           alarm: sender-silent
           manual: operator/runbooks/silent-sender.md
       - alert: WardpostPageUnrouted
-        expr: increase(wardpost_gateway_pages_unrouted_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="page-unrouted"}) == 2
         labels: {severity: page}
         annotations:
           summary: A page was refused because neither its recipient nor a fallback could take it.
@@ -277,10 +294,7 @@ groups:
           manual: operator/aliases.md#the-fallback
           warning: page-unrouted
       - alert: WardpostPushFailing
-        expr: >-
-          increase(wardpost_gateway_push_failed_total[5m]) + increase(wardpost_gateway_push_refused_total[5m])
-          > 5 + increase(wardpost_gateway_push_taken_total[5m])
-        for: 2m
+        expr: max without (alarm) (wardpost_alarm{alarm="push-failing"}) == 2
         labels: {severity: page}
         annotations:
           summary: Most of a gateway's wake-ups fail, so sleeping phones may not ring.
@@ -321,9 +335,7 @@ groups:
           alarm: time-off
           manual: operator/runbooks/wrong-time.md
       - alert: WardpostDataDamaged
-        expr: >-
-          wardpost_router_data_set_aside == 1
-          or increase(wardpost_router_corrupt_records_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm=~"data-damaged|data-set-aside"}) == 1
         labels: {severity: page, audience: ticket}
         annotations:
           summary: A router found damaged data.
@@ -331,8 +343,7 @@ groups:
           manual: operator/maintenance.md#damaged-disk
           warning: data-damaged data-set-aside
       - alert: WardpostDiskStalled
-        expr: wardpost_router_disk_stalled == 1
-        for: 2m
+        expr: max without (alarm) (wardpost_alarm{alarm="disk-stalled"}) == 2
         labels: {severity: page}
         annotations:
           summary: Log writes take over 5 s.
@@ -340,23 +351,21 @@ groups:
           manual: operator/runbooks/lost-router.md
           alarm: disk-stalled
       - alert: WardpostLeasesMissing
-        expr: wardpost_gateway_leases_held < wardpost_gateway_shards
-        for: 45s
+        expr: max without (alarm) (wardpost_alarm{alarm="leases-missing"}) == 2
         labels: {severity: page}
         annotations:
           summary: A gateway cannot deliver for some shards.
           description: Check the network. Stopping the gateway moves its devices.
           alarm: leases-missing
       - alert: WardpostCommitSlow
-        expr: histogram_quantile(0.99, rate(wardpost_router_commit_seconds_bucket[2m])) > 2
-        for: 1m
+        expr: max without (alarm) (wardpost_alarm{alarm="commit-slow"}) == 2
         labels: {severity: page}
         annotations:
           summary: The p99 commit time is over 2 s.
           description: Check disk sync time, then router links.
           warning: commit-slow
       - alert: WardpostDeduplicationShort
-        expr: wardpost_router_seen_window_min_seconds < 3600
+        expr: max without (alarm) (wardpost_alarm{alarm="deduplication-short"}) == 2
         labels: {severity: page}
         annotations:
           summary: At this rate, duplicates are recognized for less than an hour.
@@ -372,7 +381,7 @@ groups:
           manual: operator/bridge.md#senders
           alarm: bridge-down
       - alert: WardpostBridgeRefusedPage
-        expr: increase(wardpost_bridge_refused_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="bridge-refused-page"}) == 2
         labels: {severity: page}
         annotations:
           summary: A hospital system's page was refused, and reached nobody.
@@ -380,8 +389,7 @@ groups:
           manual: operator/bridge.md
           warning: bridge-refused-page
       - alert: WardpostBridgeDeferring
-        expr: increase(wardpost_bridge_deferred_total[2m]) > 0
-        for: 3m
+        expr: max without (alarm) (wardpost_alarm{alarm="bridge-deferring"}) == 2
         labels: {severity: page}
         annotations:
           summary: Hospital systems keep having to repeat their pages.
@@ -389,8 +397,9 @@ groups:
           manual: operator/bridge.md#limits
           warning: bridge-deferring
       - alert: WardpostRingUnavailable
-        expr: wardpost_router_ring_targets_unserved > 0
-        for: 1m
+        expr: >-
+          wardpost_router_ring_targets_unserved > 0
+          unless ignoring (alarm) wardpost_alarm{alarm="ring-unavailable"} < 2
         labels: {severity: page}
         annotations:
           summary: Some telephones or pagers cannot be rung about an unanswered STAT.
@@ -411,8 +420,7 @@ groups:
           description: Unless it was rebooted on purpose, read its journal.
           alarm: node-down gateway-down
       - alert: WardpostTracesFull
-        expr: wardpost_router_trace_records_open > wardpost_router_trace_records_max / 2
-        for: 5m
+        expr: max without (alarm) (wardpost_alarm{alarm="traces-full"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Open pages fill half of a shard's traces. When they fill all, some are no longer tracked.
@@ -421,8 +429,7 @@ groups:
           manual: operator/paging.md#tracing-a-message
           alarm: traces-full
       - alert: WardpostReplicasBehind
-        expr: wardpost_router_replicas_behind > 0
-        for: 5m
+        expr: wardpost_router_replicas_behind > 0 unless ignoring (alarm) wardpost_alarm{alarm="replicas-behind"} < 1
         labels: {severity: ticket}
         annotations:
           summary: Replicas are down or out of sync.
@@ -439,8 +446,7 @@ groups:
           manual: operator/maintenance.md#damaged-disk
           alarm: forgotten
       - alert: WardpostRoutersUnsaved
-        expr: wardpost_gateway_routers_unsaved == 1
-        for: 5m
+        expr: max without (alarm) (wardpost_alarm{alarm="routers-unsaved"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A gateway cannot save the list of routers, and may not find them after a restart.
@@ -448,8 +454,9 @@ groups:
           manual: operator/maintenance.md#replace-a-router
           alarm: routers-unsaved
       - alert: WardpostContactsOutdated
-        expr: wardpost_router_contacts_outdated == 1
-        for: 1h
+        expr: >-
+          wardpost_router_contacts_outdated == 1
+          unless ignoring (alarm) wardpost_alarm{alarm="contacts-outdated"} < 1
         labels: {severity: ticket}
         annotations:
           summary: A router's configuration lists no other current router, so it could not rejoin with an empty disk.
@@ -457,7 +464,7 @@ groups:
           manual: operator/maintenance.md#replace-a-router
           warning: contacts-outdated
       - alert: WardpostPublishRefused
-        expr: increase(wardpost_gateway_publishes_dropped_total[5m]) > 0
+        expr: wardpost_gateway_publishes_dropped_total > 0 and on () wardpost_alarm{alarm="publish-refused"} == 1
         labels: {severity: ticket}
         annotations:
           summary: Messages from an MQTT 3.1.1 integration were refused and dropped.
@@ -465,7 +472,7 @@ groups:
             Correct its recipients or rules. The cluster status names it until 24 hours after the last one.
           alarm: publish-refused
       - alert: WardpostPageFallback
-        expr: increase(wardpost_gateway_pages_fallback_total[1h]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="page-fallback"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Pages went to the fallback, because their recipient was unknown or could not take them.
@@ -473,7 +480,7 @@ groups:
           manual: operator/aliases.md#the-fallback
           warning: page-fallback
       - alert: WardpostReplicasDiffer
-        expr: increase(wardpost_router_digests_differed_total[24h]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="replicas-differ"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Two replicas of a shard stored different data, so a change of leader may lose or repeat pages.
@@ -481,8 +488,7 @@ groups:
           manual: operator/maintenance.md#replicas-that-differ
           warning: replicas-differ
       - alert: WardpostPreferredLeaderIdle
-        expr: wardpost_router_shards_led{preferred_leader="true"} == 0
-        for: 1h
+        expr: max without (alarm) (wardpost_alarm{alarm="leader-idle"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: The lowest-numbered router leads no shard.
@@ -490,24 +496,21 @@ groups:
             Check its clock, disk and replication lag. The log event leadership_not_taken gives the reason.
           warning: leader-idle
       - alert: WardpostOutboxGrowing
-        expr: delta(wardpost_router_outbox_bytes[5m]) > 0
-        for: 5m
+        expr: max without (alarm) (wardpost_alarm{alarm="outbox-growing"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Team messages and receipts pile up between shards.
           description: Look for an unreachable shard.
           warning: outbox-growing
       - alert: WardpostReceiptsDropped
-        expr: increase(wardpost_router_receipts_dropped_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="receipts-dropped"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A full outbox dropped receipts.
           description: Look for an unreachable shard.
           warning: receipts-dropped
       - alert: WardpostPushErrors
-        expr: >-
-          increase(wardpost_gateway_push_failed_total[15m]) + increase(wardpost_gateway_push_refused_total[15m]) > 5
-        for: 15m
+        expr: max without (alarm) (wardpost_alarm{alarm="push-errors"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Some wake-ups keep failing, for example those of one vendor's phones.
@@ -515,120 +518,105 @@ groups:
           manual: operator/push.md#monitor-it
           warning: push-errors
       - alert: WardpostAuditHeadsFailing
-        expr: increase(wardpost_router_audit_heads_failed_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="audit-heads-failing"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Signed audit heads are not written.
           description: Make syslog or the heads file writable.
           warning: audit-heads-failing
       - alert: WardpostBacklogGrowing
-        expr: delta(wardpost_router_queued_messages[5m]) > 0
-        for: 1h
+        expr: max without (alarm) (wardpost_alarm{alarm="backlog-growing"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: The number of queued messages keeps rising.
           description: Look for offline devices with wardpostctl user list.
           warning: backlog-growing
       - alert: WardpostMessagesUncollected
-        expr: >-
-          increase(wardpost_router_expired_total[5m]) > 0
-          or increase(wardpost_router_idle_devices_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="messages-uncollected"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Messages expired, or devices have been idle for long.
           description: Look for offline devices, or a short time to live.
           warning: messages-uncollected
       - alert: WardpostUndeliverable
-        expr: >-
-          increase(wardpost_router_set_aside_total[5m]) > 0
-          or increase(wardpost_gateway_undeliverable_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="undeliverable"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A device does not acknowledge, or cannot receive, a message.
           description: Find the device in the log.
           warning: undeliverable
       - alert: WardpostDiskLow
-        expr: wardpost_router_disk_free_bytes < 3 * wardpost_router_disk_reserve_bytes
-        for: 5m
+        expr: max without (alarm) (wardpost_alarm{alarm="disk-low"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Free space is below three times the reserve.
           description: Look for a growing backlog, or enlarge the disk.
           warning: disk-low
       - alert: WardpostDiskSlow
-        expr: histogram_quantile(0.99, rate(wardpost_router_log_sync_seconds_bucket[2m])) > 0.05
-        for: 5m
+        expr: max without (alarm) (wardpost_alarm{alarm="disk-slow"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: The p99 log sync time is over 50 ms.
           description: Check the disk and what else uses it.
           warning: disk-slow
       - alert: WardpostWritesThrottled
-        expr: increase(wardpost_router_braked_microseconds_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="writes-throttled"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A router throttles writes.
           description: Check the disk, or on Debian 13 raise storage.background_bytes_per_s.
           warning: writes-throttled
       - alert: WardpostReactorSlow
-        expr: histogram_quantile(0.99, rate(wardpost_router_turn_seconds_bucket[2m])) > 0.1
-        for: 5m
+        expr: max without (alarm) (wardpost_alarm{alarm="reactor-slow"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: The p99 reactor iteration is over 100 ms.
           description: Check the routers for overload.
           warning: reactor-slow
       - alert: WardpostAcknowledgementsSlow
-        expr: histogram_quantile(0.99, rate(wardpost_gateway_ack_seconds_bucket[2m])) > 1
-        for: 5m
+        expr: max without (alarm) (wardpost_alarm{alarm="acknowledgements-slow"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: The p99 time to PUBACK is over 1 s.
           description: Check the routers for overload.
           warning: acknowledgements-slow
       - alert: WardpostBackpressure
-        expr: increase(wardpost_gateway_backpressure_total[5m]) > 0
-        for: 15m
+        expr: max without (alarm) (wardpost_alarm{alarm="backpressure"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A gateway keeps pausing devices.
           description: Check the routers for overload.
           warning: backpressure
       - alert: WardpostDevicesSentAway
-        expr: increase(wardpost_gateway_devices_sent_away_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="devices-sent-away"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A gateway closed connections for lack of a lease.
           description: Check its links to the routers.
           warning: devices-sent-away
       - alert: WardpostFramesDropped
-        expr: increase(wardpost_router_peer_frames_dropped_total[5m]) > 0
-        for: 15m
+        expr: max without (alarm) (wardpost_alarm{alarm="frames-dropped"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A router keeps dropping frames for another.
           description: Look for a broken or saturated link.
           warning: frames-dropped
       - alert: WardpostConnectionsHigh
-        expr: wardpost_gateway_connections > 0.9 * wardpost_gateway_connections_max
-        for: 5m
+        expr: max without (alarm) (wardpost_alarm{alarm="connections-high"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A gateway is above 90% of its connection limit.
           description: Add a gateway.
           warning: connections-high
       - alert: WardpostHandshakesAbandoned
-        expr: increase(wardpost_gateway_connections_abandoned_total[5m]) > 0
-        for: 15m
+        expr: max without (alarm) (wardpost_alarm{alarm="handshakes-abandoned"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Devices keep giving up before their TLS handshake.
           description: Add a gateway.
           warning: handshakes-abandoned
       - alert: WardpostCertificateRefused
-        expr: >-
-          wardpost_gateway_certificate_refused > 0
-          unless (wardpost_gateway_certificate_expires_timestamp_seconds > 0) < time()
+        expr: max without (alarm) (wardpost_alarm{alarm="certificate-refused"}) == 2
         labels: {severity: page}
         annotations:
           summary: Devices would reject a gateway's certificate files, and cannot connect once it has restarted.
@@ -636,7 +624,9 @@ groups:
           manual: operator/maintenance.md#renew-a-gateway-certificate
           alarm: certificate-refused
       - alert: WardpostCertificateExpiring
-        expr: (wardpost_gateway_certificate_expires_timestamp_seconds > 0) - time() < 14 * 86400
+        expr: >-
+          max without (alarm) (wardpost_alarm{alarm="certificate-expiring"}) == 1
+          and wardpost_gateway_certificate_expires_timestamp_seconds
         labels: {severity: ticket}
         annotations:
           summary: A gateway's certificate expires within 14 days.
@@ -644,7 +634,9 @@ groups:
           manual: operator/maintenance.md#renew-a-gateway-certificate
           alarm: certificate-expiring
       - alert: WardpostBridgeCertificateExpiring
-        expr: (wardpost_bridge_certificate_expires_timestamp_seconds > 0) - time() < 14 * 86400
+        expr: >-
+          max without (alarm) (wardpost_alarm{alarm="certificate-expiring"}) == 1
+          and wardpost_bridge_certificate_expires_timestamp_seconds
         labels: {severity: ticket}
         annotations:
           summary: A bridge's certificate expires within 14 days.
@@ -652,7 +644,7 @@ groups:
           manual: operator/bridge.md#senders
           alarm: certificate-expiring
       - alert: WardpostCaExpiring
-        expr: (wardpost_trusted_ca_expires_timestamp_seconds > 0) - time() < 30 * 86400
+        expr: max without (alarm) (wardpost_alarm{alarm="ca-expiring"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A CA that a gateway or bridge trusts expires within 30 days, or has expired.
@@ -660,10 +652,7 @@ groups:
           manual: operator/maintenance.md#renew-a-gateway-certificate
           alarm: ca-expiring
       - alert: WardpostBridgeBadInput
-        expr: >-
-          increase(wardpost_bridge_malformed_total[5m]) > 0
-          or increase(wardpost_bridge_denied_total[5m]) > 0
-          or increase(wardpost_bridge_connections_refused_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="bridge-bad-input"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A bridge refused a message or a connection.
@@ -671,8 +660,7 @@ groups:
           manual: operator/bridge.md
           warning: bridge-bad-input
       - alert: WardpostRingFailed
-        # A dead handset fails six calls for each STAT. A dead last resort or outside line fails many more.
-        expr: increase(wardpost_bridge_rings_failed_total[1h]) > 30 or wardpost_bridge_pbx_down > 0
+        expr: max without (alarm) (wardpost_alarm{alarm=~"ring-failed|pbx-down"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A bridge's telephone system is down, or over 30 of its calls and texts failed in an hour.
@@ -680,7 +668,7 @@ groups:
           manual: operator/ring.md#when-it-fails
           warning: ring-failed pbx-down
       - alert: WardpostBridgeTestData
-        expr: increase(wardpost_bridge_test_data_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="bridge-test-data"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: HL7 results or alarms paged nobody because they are marked as test data.
@@ -688,7 +676,7 @@ groups:
           manual: integrator/hl7.md#what-pages
           warning: bridge-test-data
       - alert: WardpostBridgeUnknownFlag
-        expr: increase(wardpost_bridge_hl7_unknown_flags_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="bridge-unknown-flag"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: An HL7 result or alarm had an unknown flag, which may mean that it is critical.
@@ -696,10 +684,7 @@ groups:
           manual: integrator/hl7.md#flags
           warning: bridge-unknown-flag
       - alert: WardpostBridgeCallbacksFailing
-        expr: >-
-          increase(wardpost_bridge_callbacks_failed_total[5m]) > 0
-          or increase(wardpost_bridge_callbacks_dropped_total[5m]) > 0
-        for: 10m
+        expr: max without (alarm) (wardpost_alarm{alarm="bridge-callbacks-failing"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A sender is not taking its state changes.
@@ -707,10 +692,7 @@ groups:
           manual: operator/bridge.md
           warning: bridge-callbacks-failing
       - alert: WardpostBackupOverdue
-        expr: >-
-          time() - max by (job) (wardpost_router_backup_last_success_timestamp_seconds) > 26 * 3600
-          or max by (job) (wardpost_router_backup_last_success_timestamp_seconds) == 0
-        for: 1h
+        expr: max by (job) (wardpost_alarm{alarm="backup-overdue"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: No backup has succeeded in the last 26 hours.
@@ -718,8 +700,7 @@ groups:
           manual: operator/backup.md#schedule-it
           alarm: backup-overdue
       - alert: WardpostJournalSilent
-        expr: time() - (wardpost_router_journal_collected_timestamp_seconds > 0) > 1800
-        for: 2m
+        expr: max without (alarm) (wardpost_alarm{alarm="journal-silent"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A router's lock journal is not being collected, so a restore would hold devices.
@@ -727,10 +708,7 @@ groups:
           manual: operator/audit.md#collect-the-journal
           alarm: journal-silent
       - alert: WardpostArchiveSilent
-        expr: >-
-          time() - wardpost_router_archive_last_success_timestamp_seconds > 12 * 3600
-          or wardpost_router_archive_last_success_timestamp_seconds == 0
-        for: 2h
+        expr: max without (alarm) (wardpost_alarm{alarm="archive-silent"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A router has not archived response times for 12 hours, so reports may get a gap.
@@ -738,11 +716,7 @@ groups:
           manual: operator/report.md
           alarm: archive-silent
       - alert: WardpostDirectorySync
-        expr: >-
-          max by (job) (wardpost_router_directory_sync_failed) > 0
-          or max by (job) (wardpost_router_directory_sync_problems) > 0
-          or time() - max by (job) (wardpost_router_directory_sync_last_success_timestamp_seconds > 0) > 24 * 3600
-        for: 30m
+        expr: max by (job) (wardpost_alarm{alarm="directory-sync"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: The directory sync fails, skips entries, or has not succeeded for a day.
@@ -750,8 +724,7 @@ groups:
           alarm: directory-sync
           manual: operator/directory.md#failures
       - alert: WardpostScheduleSync
-        expr: max by (job) (wardpost_router_schedule_sync_stale) > 0
-        for: 5m
+        expr: max by (job) (wardpost_alarm{alarm="schedule-sync"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A schedule is not being imported from its feed, so a role may reach the wrong person.
@@ -759,28 +732,21 @@ groups:
           alarm: schedule-sync
           manual: operator/on-call.md#feeds
       - alert: WardpostPeerRefused
-        expr: >-
-          increase(wardpost_fabric_refused_total[2m]) > 0
-          or increase(wardpost_router_peer_frames_refused_total[2m]) > 0
-        # A router's restart also causes a few refusals.
-        for: 10m
+        expr: max without (alarm) (wardpost_alarm{alarm="peer-refused"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A peer keeps being refused.
           description: The log has its key and address.
           warning: peer-refused
       - alert: WardpostProxyHeaderRefused
-        expr: increase(wardpost_gateway_proxy_headers_refused_total[5m]) > 0
+        expr: max without (alarm) (wardpost_alarm{alarm="proxy-header-refused"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: A load balancer sent no valid PROXY header.
           description: Turn the PROXY protocol on there, also for health checks of the device ports.
           warning: proxy-header-refused
       - alert: WardpostClientsRefused
-        expr: >-
-          increase(wardpost_gateway_auth_failures_total[5m]) > 100
-          or increase(wardpost_gateway_connections_refused_total[5m]) > 100
-          or increase(wardpost_gateway_protocol_errors_total[5m]) > 100
+        expr: max without (alarm) (wardpost_alarm{alarm="clients-refused"}) == 1
         labels: {severity: ticket}
         annotations:
           summary: Over 100 connections failed in 5 minutes.

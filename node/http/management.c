@@ -26,6 +26,7 @@
 #include "node/http/management_socket.h"
 #include "node/http/parsing.h"
 #include "node/http/respond.h"
+#include "proto/alarm.h"
 
 #define BODY_SIZE_MAX (8u * 1024 * 1024)
 #define CONNECTIONS_MAX 64u
@@ -123,6 +124,9 @@ static enum MHD_Result metrics_answer(struct wp_management *management, struct M
         config->before_metrics(config->context);
     }
     int error = wp_metric_render(config->program, &out);
+    if (!error) {
+        error = wp_alarm_metric_render(&out);
+    }
     enum MHD_Result result =
         error ? answer_error(connection, MHD_HTTP_INTERNAL_SERVER_ERROR, error, wp_error_text(error))
               : answer(connection, MHD_HTTP_OK, TYPE_METRICS, NULL, out.data, out.size);

@@ -43,6 +43,7 @@ int wp_admin_create(const struct wp_admin_config *config, struct wp_admin **ret_
     admin->config = *config;
     admin->look = wp_admin_look;
     pthread_mutex_init(&admin->heads_guard, NULL);
+    pthread_mutex_init(&admin->alarms.guard, NULL);
     admin->exports = exports;
     admin->started_ms = wp_clock_boot_ms();
     *ret_admin = admin;

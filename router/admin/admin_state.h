@@ -6,6 +6,7 @@
 
 #include "cluster/meta/overview.h"
 #include "proto/address.h"
+#include "router/admin/alarms.h"
 #include "router/admin/answer.h"
 #include "router/admin/task.h"
 
@@ -16,6 +17,7 @@ struct wp_admin {
     uint64_t started_ms;          /* CLOCK_BOOTTIME */
     pthread_mutex_t heads_guard;  /* of `heads`; never held while waiting */
     struct wp_admin_heads *heads; /* NULL: nothing is being written */
+    struct admin_alarms alarms;
 };
 
 static inline uint32_t admin_home_of(const struct wp_admin *admin, const char *address)
@@ -122,7 +124,6 @@ void admin_majority_explain(
     struct wp_admin *admin, uint32_t group, const char *then, struct admin_answer *answer);
 /* 421 with {"shard", "leader"}: who leads it instead. */
 struct admin_answer admin_not_leader(struct wp_admin *admin, uint32_t shard);
-json_t *admin_alarms_pack(const struct wp_judgement *judgement);
 
 /* rules.c: {"to", "from", "lanes", "per_minute"} to packed Rules (WP_E_INVALID, WP_E_NOMEM) and back
  * (null: none). */

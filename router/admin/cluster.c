@@ -213,27 +213,11 @@ static json_t *groups_pack(const struct wp_overview *overview)
     return groups;
 }
 
-json_t *admin_alarms_pack(const struct wp_judgement *judgement)
-{
-    json_t *alarms = json_array();
-    for (uint32_t i = 0; i < judgement->alarm_count; i++) {
-        const struct wp_alarm *alarm = &judgement->alarms[i];
-        json_array_append_new(alarms, json_pack("{s:s, s:s, s:s}", "alarm", wp_alarm_word(alarm->kind),
-                                          "subject", alarm->subject, "text", alarm->text));
-    }
-    return alarms;
-}
-
 static int limits_read(struct wp_reactor *reactor, uint32_t shard, void *ret_limits)
 {
     (void)shard;
     wp_policy_limits(wp_reactor_roster(reactor), ret_limits);
     return WP_OK;
-}
-
-static void warning_add(json_t *warnings, const char *word, const char *text)
-{
-    json_array_append_new(warnings, json_pack("{s:s, s:s}", "warning", word, "text", text));
 }
 
 /* Policies under which an unanswered STAT can stay with its recipient. */
@@ -245,14 +229,15 @@ static json_t *warnings_pack(struct wp_admin *admin, const struct wp_overview *o
         return warnings; /* A router without data knows no policies. */
     }
     if (overview->feature_level < 2) {
-        warning_add(warnings, "no-deadline", "no deadline for STAT until wardpostctl cluster upgrade");
+        admin_warning_add(
+            warnings, WP_ALARM_NO_DEADLINE, "no deadline for STAT until wardpostctl cluster upgrade");
     } else if (admin_call(admin, WP_META_GROUP, limits_read, &limits, sizeof(limits)) == WP_OK) {
         if (limits.stat_deadline_s == 0) {
-            warning_add(
-                warnings, "no-deadline", "no deadline for STAT; use wardpostctl policy set stat_deadline_s");
+            admin_warning_add(warnings, WP_ALARM_NO_DEADLINE,
+                "no deadline for STAT; use wardpostctl policy set stat_deadline_s");
         }
         if (!limits.default_cover[0]) {
-            warning_add(warnings, "no-last-resort",
+            admin_warning_add(warnings, WP_ALARM_NO_LAST_RESORT,
                 "no last resort for STAT; use wardpostctl policy set default_cover");
         } else if (admin_reach_find(admin, overview, limits.default_cover) == ADMIN_REACH_NOBODY) {
             char text[320];
@@ -261,25 +246,10 @@ static json_t *warnings_pack(struct wp_admin *admin, const struct wp_overview *o
                 "and a ring only announces a STAT; enrol a device there, or use wardpostctl policy set "
                 "default_cover",
                 limits.default_cover);
-            warning_add(warnings, "no-last-resort", text);
+            admin_warning_add(warnings, WP_ALARM_NO_LAST_RESORT, text);
         }
     }
     return warnings;
-}
-
-static void contacts_warn(const struct wp_overview *overview, json_t *warnings)
-{
-    for (uint32_t i = 0; i < overview->node_count; i++) {
-        const struct wp_overview_node *node = &overview->nodes[i];
-        char text[320];
-        if (node->contacts_outdated && node->state == WP_NODE_ACTIVE) {
-            snprintf(text, sizeof text,
-                "if %s ever loses its disk, it will be unable to rejoin, because its cluster.routers lists "
-                "no other current router; install a new bundle or correct the list, and restart it",
-                node->name);
-            warning_add(warnings, "contacts-outdated", text);
-        }
-    }
 }
 
 static void copies_warn(const struct wp_overview *overview, json_t *warnings)
@@ -294,7 +264,7 @@ static void copies_warn(const struct wp_overview *overview, json_t *warnings)
             "%u routers keep only one copy of each shard, so the loss of one disk can stop paging and lose "
             "messages; run wardpostctl cluster replicate 3",
             routers);
-        warning_add(warnings, "single-copy", text);
+        admin_warning_add(warnings, WP_ALARM_SINGLE_COPY, text);
     }
 }
 
@@ -308,7 +278,7 @@ static struct admin_answer cluster_get(struct wp_admin *admin, const struct admi
         free(judgement);
         return admin_failure(error);
     }
-    wp_overview_judge(overview, judgement);
+    admin_judge(admin, overview, judgement);
     struct admin_answer answer =
         admin_ok(200, json_pack("{s:s, s:s, s:I, s:i, s:i, s:b, s:s, s:o, s:o, s:o}", "cluster_id",
                           admin->config.cluster_id, "asked", admin->config.node, "roster_version",
@@ -318,22 +288,15 @@ static struct admin_answer cluster_get(struct wp_admin *admin, const struct admi
                           nodes_pack(overview), "shards", groups_pack(overview)));
     json_object_set_new(
         answer.body, "uptime_s", json_integer((json_int_t)((wp_clock_boot_ms() - admin->started_ms) / 1000)));
-    bool no_users = true;
-    for (uint32_t shard = 1; shard <= overview->shard_count; shard++) {
-        no_users = no_users && overview->groups[shard].no_users;
-    }
-    json_object_set_new(answer.body, "no_users", json_boolean(no_users));
-    json_object_set_new(answer.body, "warnings", warnings_pack(admin, overview));
-    contacts_warn(overview, json_object_get(answer.body, "warnings"));
-    copies_warn(overview, json_object_get(answer.body, "warnings"));
-    for (uint32_t i = 0; i < judgement->warning_count; i++) {
-        const struct wp_alarm *warning = &judgement->warnings[i];
-        warning_add(json_object_get(answer.body, "warnings"), wp_alarm_word(warning->kind), warning->text);
-    }
+    json_object_set_new(answer.body, "no_users", json_boolean(wp_overview_no_users(overview)));
+    json_t *warnings = warnings_pack(admin, overview);
+    copies_warn(overview, warnings);
+    admin_warnings_append(warnings, judgement);
     char stall[WP_STALL_TEXT_SIZE];
     if (wp_stall_find(overview, stall)) {
-        warning_add(json_object_get(answer.body, "warnings"), "stalled", stall);
+        admin_warning_add(warnings, WP_ALARM_STALLED, stall);
     }
+    json_object_set_new(answer.body, "warnings", warnings);
     json_object_set_new(answer.body, "stalled", stall[0] ? json_string(stall) : json_null());
     json_object_set_new(answer.body, "gateways", gateways_pack(overview));
     json_object_set_new(answer.body, "bridges", bridges_pack(&overview->bridges));

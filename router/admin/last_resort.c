@@ -5,7 +5,6 @@
  * 3. A router that takes over logs its first result, because the one before may have logged a loss. */
 #include "router/admin/last_resort.h"
 
-#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/metric.h"
+#include "router/admin/periodic.h"
 #include "router/admin/reach.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/meta.h"
@@ -21,8 +21,7 @@
 
 struct wp_last_resort_watch {
     struct wp_admin *admin;
-    pthread_t thread;
-    sem_t stop;
+    struct admin_periodic periodic;
     struct wp_last_resort_log log;
 };
 
@@ -83,20 +82,11 @@ static void watch_check(struct wp_last_resort_watch *watch)
     wp_last_resort_note(&watch->log, limits.default_cover, reach);
 }
 
-static void *watch_run(void *context)
+static void watch_run(void *context)
 {
     struct wp_last_resort_watch *watch = context;
-    pthread_setname_np(pthread_self(), "last-resort");
-    for (;;) {
-        struct timespec until;
-        clock_gettime(CLOCK_MONOTONIC, &until);
-        until.tv_sec += INTERVAL_S;
-        if (sem_clockwait(&watch->stop, CLOCK_MONOTONIC, &until) == 0) {
-            return NULL;
-        }
-        watch_check(watch);
-        wp_metric_set(WP_M_LAST_RESORT_LOST, watch->log.lost[0] != '\0');
-    }
+    watch_check(watch);
+    wp_metric_set(WP_M_LAST_RESORT_LOST, watch->log.lost[0] != '\0');
 }
 
 int wp_last_resort_watch_start(struct wp_admin *admin, struct wp_last_resort_watch **ret_watch)
@@ -106,8 +96,9 @@ int wp_last_resort_watch_start(struct wp_admin *admin, struct wp_last_resort_wat
         return WP_E_NOMEM;
     }
     watch->admin = admin;
-    sem_init(&watch->stop, 0, 0);
-    if (pthread_create(&watch->thread, NULL, watch_run, watch)) {
+    watch->periodic = (struct admin_periodic){
+        .name = "last-resort", .interval_s = INTERVAL_S, .run = watch_run, .context = watch};
+    if (admin_periodic_start(&watch->periodic)) {
         free(watch);
         return WP_E_NOMEM;
     }
@@ -120,9 +111,7 @@ void wp_last_resort_watch_stop(struct wp_last_resort_watch **watch)
     if (!*watch) {
         return;
     }
-    sem_post(&(*watch)->stop);
-    pthread_join((*watch)->thread, NULL);
-    sem_destroy(&(*watch)->stop);
+    admin_periodic_stop(&(*watch)->periodic);
     free(*watch);
     *watch = NULL;
 }

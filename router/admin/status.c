@@ -153,7 +153,7 @@ static json_t *gateways_pack(const struct wp_admin *admin, const struct status_d
     return gateways;
 }
 
-static struct admin_answer status_pack(const struct wp_admin *admin, const struct status_data *data)
+static struct admin_answer status_pack(struct wp_admin *admin, const struct status_data *data)
 {
     const struct wp_admin_config *config = &admin->config;
     bool ready = true;
@@ -166,7 +166,7 @@ static struct admin_answer status_pack(const struct wp_admin *admin, const struc
     if (!judgement) {
         return admin_refusal(WP_E_NOMEM, "out of memory");
     }
-    wp_overview_judge(data->overview, judgement);
+    admin_judge(admin, data->overview, judgement);
     struct admin_answer answer = admin_ok(
         200, json_pack("{s:s, s:s, s:s, s:I, s:I, s:b, s:I, s:s, s:o, s:o, s:{s:I, s:I, s:b, s:s}, s:o}",
                  "node", config->node, "version", WP_VERSION, "cluster_id", config->cluster_id, "boot",
@@ -180,7 +180,7 @@ static struct admin_answer status_pack(const struct wp_admin *admin, const struc
     return answer;
 }
 
-static struct admin_answer gateway_list_pack(const struct wp_admin *admin, const struct status_data *data)
+static struct admin_answer gateway_list_pack(struct wp_admin *admin, const struct status_data *data)
 {
     return admin_ok(
         200, json_pack("{s:s, s:o}", "asked", admin->config.node, "gateways", gateways_pack(admin, data)));
@@ -188,7 +188,7 @@ static struct admin_answer gateway_list_pack(const struct wp_admin *admin, const
 
 /* Gathers from every reactor, then packs. */
 static struct admin_answer gather(struct wp_admin *admin,
-    struct admin_answer (*pack)(const struct wp_admin *admin, const struct status_data *data))
+    struct admin_answer (*pack)(struct wp_admin *admin, const struct status_data *data))
 {
     struct status_data *data = calloc(1, sizeof(*data));
     struct admin_task *task = data ? admin_task_create(admin, status_run, status_free, data) : NULL;

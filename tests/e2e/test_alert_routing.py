@@ -17,49 +17,74 @@ RULES = {rule["alert"].removeprefix("Wardpost"): rule
          for rule in group["rules"]}
 JOBS = {"r": "wardpost-router", "g": "wardpost-gateway", "b": "wardpost-bridge"}
 ROUTERS, GATEWAYS, BRIDGES = "r1 r2 r3", "g1 g2", "b1 b2"
-FALLS, RISES, COUNTS = "1 0x60", "0 1x60", "0+1x61"  # Every 5 s; the fault begins with the second sample.
+FALLS, RISES = "1 0x60", "0 1x60"  # Every 5 s; the fault begins with the second sample.
 END_S = 200
 
+TABLES = (ROOT / "proto/alarm.h").read_text() + (ROOT / "proto/health_table.h").read_text()
+
+
+def delay_s(word):
+    """How long the cluster waits until it calls a condition critical."""
+    return int(re.findall(rf'"{word}",.* (\d+)[,)] *\\', TABLES)[0])
+
+
+def critical(word, machines, alerts, after_s=None):
+    """The cluster's decision, as a symptom."""
+    steps = (delay_s(word) if after_s is None else after_s) // 5
+    return f"alarm:{word}", f"0x{steps} 2x60", machines, alerts
+
+
 # A symptom is a metric, its values, its machines, and the alerts that it fires on them.
-DEFERRING = ("bridge_deferred_total", COUNTS, BRIDGES, "BridgeDeferring")
+DEFERRING = critical("bridge-deferring", BRIDGES, "BridgeDeferring")
 BRIDGES_CUT_OFF = [("wardpost_up", FALLS, BRIDGES, "NotServing"), DEFERRING,
                    ("bridge_gateway_links_down", RISES, BRIDGES, "BridgeDisconnected")]
 BRIDGES_MISSED = [("router_bridges_disconnected", RISES, "r1", "BridgeMissing"),
-                  ("router_ring_targets_unserved", RISES, "r1", "RingUnavailable")]
-GATEWAY_MISSED = ("router_gateways_disconnected", RISES, ROUTERS, "GatewayDisconnected")
+                  ("router_ring_targets_unserved", RISES, "r1", ""),
+                  critical("ring-unavailable", "r1", "RingUnavailable")]
 OVERDUE = [("router_stat_overdue", RISES, "r1", "StatOverdue"),
            ("router_stat_deadlines_missed_total", RISES, "r1", "StatDeadlineMissed"),
-           ("router_last_resort_unreached_total", RISES, "r1", "LastResortUnreached")]
+           critical("last-resort-unreached", "r1", "LastResortUnreached")]
+
+
+def gateway_missed(after_s):
+    """The cluster waits only while another gateway is connected. Its 5 minutes are shortened here."""
+    return [("router_gateways_disconnected", RISES, ROUTERS, ""),
+            critical("gateway-down", ROUTERS, "GatewayDisconnected", after_s)]
 
 
 def unserved(gateways):
-    return [("wardpost_up", FALLS, gateways, "NotServing"), ("gateway_shards", "1x61", gateways, ""),
-            ("gateway_leases_held", FALLS, gateways, "LeasesMissing")]
+    return [("wardpost_up", FALLS, gateways, "NotServing"),
+            critical("leases-missing", gateways, "LeasesMissing")]
 
 
 def isolated(gateways):
-    return [("gateway_router_links_up", FALLS, gateways, "GatewayIsolated"), *unserved(gateways)]
+    alerts = "GatewayIsolated NoGateway" if gateways == GATEWAYS else "GatewayIsolated"
+    return [("gateway_router_links_up", FALLS, gateways, alerts), *unserved(gateways)]
 
 
 CAUSES = {
     "router down": (["pager Down"], [
-        ("up", FALLS, "r2", "Down"), ("router_replicas_behind", RISES, "r1", "")]),
+        ("up", FALLS, "r2", "Down"), ("router_replicas_behind", RISES, "r1", ""),
+        ("alarm:replicas-behind", "0x61", "r1", "")]),
     "majority down": (["pager NoLeader"], [
-        ("up", FALLS, "r2 r3", "Down"), ("router_shards_without_leader", RISES, "r1", "NoLeader"),
-        *unserved(GATEWAYS), *BRIDGES_CUT_OFF]),
+        ("up", FALLS, "r2 r3", "Down"), ("router_shards_without_leader", RISES, "r1", ""),
+        critical("no-leader", "r1", "NoLeader"), *unserved(GATEWAYS), *BRIDGES_CUT_OFF]),
     "all routers down": (["pager AllDown"], [
         ("up", FALLS, ROUTERS, "Down AllDown"), *isolated(GATEWAYS), *BRIDGES_CUT_OFF]),
-    "gateway down": (["pager Down"], [("up", FALLS, "g1", "Down"), GATEWAY_MISSED]),
-    "gateway cut off": (["pager GatewayIsolated"], [*isolated("g1"), GATEWAY_MISSED]),
+    "gateway down": (["pager Down"], [("up", FALLS, "g1", "Down"), *gateway_missed(100)]),
+    "gateway cut off": (["pager GatewayIsolated"], [*isolated("g1"), *gateway_missed(100)]),
+    "last gateways cut off": (["pager NoGateway"], [
+        *isolated(GATEWAYS), *gateway_missed(0), *BRIDGES_CUT_OFF, *BRIDGES_MISSED]),
+    "all disks erased": (["pager DataLost"], [critical("data-lost", ROUTERS, "DataLost"), *BRIDGES_CUT_OFF]),
     "all gateways down": (["pager AllDown"], [
-        ("up", FALLS, GATEWAYS, "Down AllDown"), GATEWAY_MISSED, *BRIDGES_CUT_OFF, *BRIDGES_MISSED]),
+        ("up", FALLS, GATEWAYS, "Down AllDown"), *gateway_missed(0), *BRIDGES_CUT_OFF, *BRIDGES_MISSED]),
     "bridge down": (["pager Down"], [("up", FALLS, "b1", "Down"), BRIDGES_MISSED[0]]),
     "expired certificate": (["pager CertificateExpired"], [
-        ("gateway_certificate_expires_timestamp_seconds", RISES, GATEWAYS,
-         "CertificateExpired CertificateExpiring"), *BRIDGES_CUT_OFF, *BRIDGES_MISSED]),
+        critical("certificate-expired", GATEWAYS, "CertificateExpired"), *BRIDGES_CUT_OFF, *BRIDGES_MISSED]),
     "full disk": (["pager DiskFull"], [
         ("router_disk_reserve_reached", RISES, ROUTERS, "DiskFull"),
-        ("router_lanes_refused", RISES, "r1", "PagesRefused"), DEFERRING]),
+        ("router_lanes_refused", RISES, "r1", ""), critical("pages-refused", "r1", "PagesRefused"),
+        DEFERRING]),
     "overdue STAT": (["clinical StatDeadlineMissed"], OVERDUE),
     "overdue STAT whose start was missed": (["clinical StatOverdue"], OVERDUE[:1]),
     "three causes": (["clinical StatDeadlineMissed", "pager Down", "pager GatewayIsolated"], [
@@ -78,24 +103,33 @@ def target(machine):
 def firing(symptoms, time_s):
     """The label sets that are expected at that time."""
     alerts = {}
-    for _, _, machines, names in symptoms:
+    for metric, values, machines, names in symptoms:
+        start_s = 5
+        if metric.startswith("alarm:"):
+            start_s += 5 * int(values.split()[0].removeprefix("0x"))
         for name, machine in ((name, machine) for name in names.split() for machine in machines.split()):
             rule = RULES[name]
             labels = {"alertname": rule["alert"], **rule["labels"], **target(machine)}
             if "by (job)" in rule["expr"]:
                 del labels["instance"]
             delay = rule.get("for", "0s")
-            if 5 + int(delay[:-1]) * {"s": 1, "m": 60}[delay[-1]] <= time_s:
+            if start_s + int(delay[:-1]) * {"s": 1, "m": 60}[delay[-1]] <= time_s:
                 alerts[str(labels)] = labels
     return list(alerts.values())
 
 
+def series_of(metric, machine):
+    name, _, word = re.sub("^(?=router|gateway|bridge|alarm)", "wardpost_", metric).partition(":")
+    return selector(name, target(machine) | ({"alarm": word} if word else {}))
+
+
 def promtool_test(cause, symptoms):
-    series = {selector(metric, target(machine)): "1x61" for metric in ("up", "wardpost_up")
-              for machine in f"{ROUTERS} {GATEWAYS} {BRIDGES}".split()}
+    series = {series_of("gateway_router_links_up", machine): "1x61" for machine in GATEWAYS.split()}
+    for machine in f"{ROUTERS} {GATEWAYS} {BRIDGES}".split():
+        series |= {series_of(metric, machine): "1x61" for metric in ("up", "wardpost_up")}
+        series[series_of("alarm:disk-low", machine)] = "0x61"
     for metric, values, machines, _ in symptoms:
-        name = re.sub("^(?=router|gateway|bridge)", "wardpost_", metric)
-        series |= {selector(name, target(machine)): values for machine in machines.split()}
+        series |= {series_of(metric, machine): values for machine in machines.split()}
     return {"name": cause, "interval": "5s",
             "input_series": [{"series": name, "values": values} for name, values in series.items()],
             "promql_expr_test": [

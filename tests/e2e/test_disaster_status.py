@@ -16,6 +16,7 @@ from enrolled import enrol
 pytestmark = pytest.mark.slow
 
 UNAVAILABLE, TEMPORARY = 69, 75
+OK, WARNING, CRITICAL, UNKNOWN = range(4)
 ROUTERS = ["router-1", "router-2", "router-3"]
 
 
@@ -38,6 +39,21 @@ def expect(cluster: Playground, router: str | None, conditions: str, actions: st
         return wait_until(reached, 30, f"{conditions}: {actions}")
     finally:
         print(f"$ on {router}\n{status(cluster, router).stdout}")
+
+
+def check(cluster: Playground, router: str | None, state: int, summary: str) -> str:
+    """Waits for this result of --check, and returns its output."""
+    start = f"WARDPOST {['OK', 'WARNING', 'CRITICAL', 'UNKNOWN'][state]} - "
+
+    def reached() -> Any:
+        done = status(cluster, router, "--check")
+        first = done.stdout.partition("\n")[0]
+        return done.returncode == state and first.startswith(start) and summary in first and done.stdout
+
+    try:
+        return str(wait_until(reached, 30, start + summary))
+    finally:
+        print(f"$ on {router}\n{status(cluster, router, '--check').stdout}")
 
 
 def settle(cluster: Playground) -> None:
@@ -70,6 +86,7 @@ def emptied(cluster: Playground, router: str) -> Iterator[None]:
 
 def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playground]) -> None:
     cluster = make_playground("--routers", "3")
+    check(cluster, None, OK, "3 of 3 replicas in sync")
     cluster.add_user("alice")
     settle(cluster)
     assert expect(cluster, None, "up up up", "")["epoch"] == 0
@@ -77,6 +94,8 @@ def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playgr
 
     cluster.kill("router-2")
     (start,) = expect(cluster, None, "up down up", "start")["next"]
+    assert "(critical in " in check(cluster, None, WARNING, "router-2 is down")
+    assert cluster.metric("router-1", 'wardpost_alarm{alarm="node-down"}') == WARNING
     run(*shlex.split(start["command"]), check=0)
     settle(cluster)
 
@@ -86,6 +105,10 @@ def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playgr
     assert start["routers"] == ROUTERS[:2] and start["command"] == "systemctl start wardpost-router"
     assert recover["text"].startswith("Only if")
     wait_until(lambda: alarms(cluster.ctl_json("cluster", "status"), "no-leader") == ["1-8", "meta"], 30)
+    check(cluster, "router-3", CRITICAL, "have no leader")
+    as_json = status(cluster, "router-3", "--check", "--json")
+    assert (as_json.returncode, json.loads(as_json.stdout)["health"]) == (CRITICAL, "critical")
+    assert status(cluster, "router-3").returncode == 0
 
     with emptied(cluster, "router-1"):
         for asked in "router-3", "router-1":
@@ -111,13 +134,16 @@ def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playgr
             with emptied(cluster, "router-3"):
                 (restore,) = expect(cluster, "router-1", "up up up", "restore")["next"]
                 assert restore["command"] == "wardpostctl backup restore FILE"
-                wait_until(lambda: cluster.ctl_json("cluster", "status")["alarms"] == [], 30, "no alarms")
+                wait_until(lambda: "(and" not in check(cluster, None, CRITICAL, "lost all its users"), 30)
+                assert status(cluster, None).stdout.startswith("! the cluster has lost all its users")
+                assert cluster.metric("router-1", 'wardpost_alarm{alarm="data-lost"}') == CRITICAL
 
     for where, command in (None, "playground up"), ("router-1", "systemctl start"):
         done = status(cluster, where)
         print(done.stderr)
         assert done.returncode == UNAVAILABLE and done.stdout == ""
         assert f"{command} " in done.stderr and "restore" not in done.stderr
+        assert command in check(cluster, where, UNKNOWN, "")
 
 
 def test_one_emptied_router_only_needs_time(make_playground: Callable[..., Playground]) -> None:
@@ -211,6 +237,30 @@ def test_the_advice_works_for_a_hung_router_and_lost_disks(
     assert "playground up" in status(cluster, None).stderr
     assert "bridge-1 cannot log in" in cluster.ctl("playground", "up").stderr
     expect(cluster, None, "up", "restore")
+
+
+def test_a_gateway_remembers_the_users_of_an_erased_router(
+    make_playground: Callable[..., Playground]
+) -> None:
+    cluster = make_playground("--bridge")
+    wait_until(lambda: list((cluster.dir / "gateway-1").glob("had-users-*")), 30, "the bridge's login")
+    cluster.kill("router-1")
+    for marker in (cluster.dir / "router-1").glob("data.had-users-*"):
+        marker.unlink()
+    with emptied(cluster, "router-1"):
+        check(cluster, None, CRITICAL, "lost all its users")
+        cluster.add_user("alice")
+        check(cluster, None, OK, "in sync")
+
+
+@pytest.mark.parametrize("words", ["--chek --check", "--check surplus", "--check --timeout x", "--check=1",
+                                   "--check --socket /no|such", "--check --ssh a --dir b"])
+def test_a_check_that_cannot_run_is_unknown(words: str) -> None:
+    done = run("wardpostctl", "cluster", "status", *words.split(), check=UNKNOWN)
+    assert done.stdout.startswith("WARDPOST UNKNOWN - ") and "the check failed" not in done.stdout
+    assert "|" not in done.stdout and done.stderr == ""
+    done = run("wardpostctl", "cluster", "status", *words.split(), "--json", check=UNKNOWN)
+    assert json.loads(done.stdout)["health"] == "unknown" and "|" not in done.stdout
 
 
 def test_a_missing_bridge_is_an_alarm_until_forgotten(make_playground: Callable[..., Playground]) -> None:

@@ -106,6 +106,8 @@ def test_a_full_disk_is_told_beside_full_memory(disk):
     wait_until(lambda: alarms() == {"memory-full", "pages-refused"}, what="the alarm of memory alone")
     disk.fill(RESERVE // 2)
     wait_until(lambda: alarms() == {"memory-full", "disk-full", "pages-refused"}, what="both alarms")
+    result = playground.ctl("cluster", "status", "--check", check=2).stdout
+    assert result.startswith("WARDPOST CRITICAL - ") and "Critical: disk-full: " in result
     drain(playground, bob)
     wait_until(lambda: alarms() == {"disk-full", "pages-refused"}, what="the alarm of the disk alone")
 

@@ -60,12 +60,16 @@ def test_an_expired_certificate_is_an_alarm_until_it_is_renewed(make_playground,
     assert "has expired (2021-01-01 00:00 UTC)" in text
     assert "maintenance.md#renew-a-gateway-certificate" in text
     playground.ctl("cluster", "await-safe")
+    playground.ctl("cluster", "status", "--check", check=2)
+    assert playground.metric("gateway-1", 'wardpost_alarm{alarm="certificate-expired"}') == 2
 
     for days, alarms in (10, {"certificate-expiring": "gateway-1"}), (60, {}):
         pki.issue("fresh", "root", days=days)
         pki.install(playground, "fresh", "root")
         gateway.send_signal(signal.SIGHUP)
         await_alarms(playground, alarms)
+        result = playground.ctl("cluster", "status", "--check", check=len(alarms)).stdout
+        assert ("expires within 14 days" in result.partition("\n")[0]) == bool(alarms)
         wait_until(lambda: readiness(playground, "gateway-1").startswith("200"), 30, "readiness")
 
 

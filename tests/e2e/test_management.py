@@ -109,7 +109,8 @@ def parse(text):
             assert head[3] in ("counter", "gauge", "histogram")
             families[family][0] = head[3]
         else:
-            sample = re.fullmatch(r'([a-z_][a-z0-9_]*)(?:\{le="([^"]+)"\})? (\d+(?:\.\d+)?(?:e[+-]?\d+)?)', line)
+            sample = re.fullmatch(r'([a-z_][a-z0-9_]*)(?:\{(?:le|alarm)="([^"]+)"\})? (\d+(?:\.\d+)?(?:e[+-]?\d+)?)',
+                                  line)
             assert sample, f"no sample: {line}"
             suffix = sample[1][len(family):]
             assert sample[1].startswith(family) and suffix in ("", "_bucket", "_sum", "_count"), line
@@ -131,6 +132,9 @@ def test_metrics_are_those_that_are_documented(shared, node, program):
             assert buckets[-1][0] == float("inf")
             assert [v for suffix, _, v in samples if suffix == "_count"] == [buckets[-1][1]]
             assert len([v for suffix, _, v in samples if suffix == "_sum"]) == 1
+        elif name == "wardpost_alarm":
+            assert len({label for _, label, _ in samples} - {None}) == len(samples)
+            assert {value for _, _, value in samples} <= {0, 1, 2}
         else:
             assert [(suffix, label) for suffix, label, _ in samples] == [("", None)], f"{name} has labels"
             assert name.endswith("_total") == (kind == "counter")

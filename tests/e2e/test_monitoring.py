@@ -9,6 +9,11 @@ from conftest import ROOT, need_program, run
 
 FOLDER = ROOT / "deploy/prometheus"
 RULES = (FOLDER / "alert-rules.yml").read_text()
+# The rules that Prometheus decides itself, and the warnings that only the status looks for.
+UNREACHABLE = {"Down", "BrieflyDown", "AllDown", "NotServing", "NoGateway", "GatewayIsolated",
+               "GatewayDisconnected", "BridgeMissing", "BridgeDisconnected"}
+SETTINGS = {"single-copy", "stalled", "no-deadline", "no-last-resort", "no-fallback", "no-gateway",
+            "issuer-expiring"}
 
 
 @pytest.mark.slow
@@ -23,7 +28,10 @@ def test_rules_use_metrics_that_the_servers_export(make_playground):
     playground = make_playground("--bridge")
     exported = {name.partition("{")[0] for node in playground.nodes() for name in playground.metrics(node)}
     used = set(re.findall(r"wardpost_\w+", RULES))
-    assert len(used) > 30 and used <= exported
+    assert len(used) > 20 and used <= exported
+    words = {word for names in re.findall(r'alarm=~?"([^"]+)"', RULES) for word in names.split("|")}
+    samples = playground.metrics("router-1")
+    assert all(f'wardpost_alarm{{alarm="{word}"}}' in samples for word in words)
 
 
 def rules_by_word(member):
@@ -35,38 +43,43 @@ def rules_by_word(member):
     return found
 
 
-def health_checks():
+def decisions():
+    """The cluster's severity and delay for each word. A machine delays its own checks before it reports."""
+    judged = re.findall(r'X\(WP_ALARM_\w+, "(\S+)", (\w+), (\d+)\)', (ROOT / "proto/alarm.h").read_text())
     table = (ROOT / "proto/health_table.h").read_text()
-    rows = re.findall(r'X\(\w+, "(\S+)", (\w+), (\d+), (\d+), (\d+), \\\n(.*)', table)
-    assert len(rows) == table.count("    X(")
-    return rows
+    checks = re.findall(r'X\(\w+, "(\S+)", (\w+), (\w+),', table)
+    assert len(checks) == table.count("    X(")
+    return ({word: (severity, int(delay_s)) for word, severity, delay_s in judged}
+            | {word: (severity, None) for word, kind, severity in checks if kind != "EVIDENCE"})
 
 
 def test_the_rules_and_the_status_have_one_list():
-    alarms, warnings = rules_by_word("alarm"), rules_by_word("warning")
-    judged = re.findall(r'X\(WP_ALARM_\w+, "([a-z-]+)"\)', (ROOT / "cluster/meta/overview.h").read_text())
-    assert set(alarms) == {*judged, *(word for word, kind, *_ in health_checks() if kind == "ALARM")}
-    checked = {word for word, kind, *_ in health_checks() if kind == "WARNING"}
-    settings = re.findall(r'warnings, "([a-z-]+)"', (ROOT / "router/admin/cluster.c").read_text())
-    assert checked <= set(warnings) <= checked | set(settings)
-    shown = {rule["alert"] for rules in (alarms | warnings).values() for rule in rules}
+    ruled = rules_by_word("alarm") | rules_by_word("warning")
+    assert set(decisions()) - set(ruled) == SETTINGS and set(ruled) <= set(decisions())
+    shown = {rule["alert"] for rules in ruled.values() for rule in rules}
     assert set(re.findall(r"alert: (\w+)", RULES)) - shown == {"WardpostNotMonitored"}
 
 
-def test_a_check_and_its_rule_read_the_same_metrics_for_as_long():
-    def seconds(text):
-        return int(text[:-1]) * {"s": 1, "m": 60, "h": 3600}[text[-1]]
+def test_the_rules_repeat_the_severity_and_delay_that_the_cluster_decides():
+    decided = decisions()
+    for word, rules in (rules_by_word("alarm") | rules_by_word("warning")).items():
+        severity, delay_s = decided[word]
+        level = {"WARNING": 1, "CRITICAL": 2}[severity]
+        for rule in (rule for rule in rules if rule["alert"].removeprefix("Wardpost") not in UNREACHABLE):
+            wakes = rule["labels"]["severity"] == "page" and rule["labels"].get("audience") != "ticket"
+            assert wakes == (severity == "CRITICAL"), word
+            assert "for" not in rule, word
+            if delay_s == 0 and "wardpost_alarm" not in rule["expr"]:  # The gauge is the decision.
+                assert word == "stat-overdue" or re.fullmatch(r"\w+ (> 0|== 1)", rule["expr"]), word
+            else:
+                repeats = rf'wardpost_alarm{{alarm=~?"[^"]*{word}[^"]*"}}\)? (==|<) {level}'
+                assert re.search(repeats, rule["expr"]), word
 
-    names = dict(re.findall(r'X\((\w+),.*"(wardpost_\w+)"', (ROOT / "base/metric_table.h").read_text()))
-    names["PREFERRED_LEADER"] = 'preferred_leader="true"'
-    rules = rules_by_word("alarm") | rules_by_word("warning")
-    for word, _, limit, window_s, hold_s, value in health_checks():
-        expression = " ".join(rule["expr"] for rule in rules[word])
-        assert all(names[metric] in expression for metric in re.findall(r"\w\((\w+)", value)), word
-        assert limit == "0" or f"> {limit}" in expression, word
-        assert int(window_s) in (0, *map(seconds, re.findall(r"\[(\w+)\]", expression))), word
-        if "NEVER" not in value:  # Those include the delay in their ages, so that a restart hides nothing.
-            assert int(hold_s) in [seconds(rule.get("for", "0s")) for rule in rules[word]], word
+
+def test_a_dead_router_pages_when_the_cluster_calls_it_critical():
+    """WardpostBrieflyDown holds WardpostDown back until the router was down for half of its window."""
+    (minutes,) = re.findall(r"0\.5 < avg_over_time\(up\S+\[(\d+)m\]", RULES)
+    assert decisions()["node-down"] == ("CRITICAL", int(minutes) * 60 // 2)
 
 
 def test_the_manual_follows_the_rules():

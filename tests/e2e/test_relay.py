@@ -99,6 +99,7 @@ def test_verbs_survive_a_frozen_a_stopped_and_a_restarted_router(make_playground
         wait_until(lambda: serves_without(used), 60, "new leaders")
         cluster.kill(used)
         ctl(network, "user add cleo")
+        wait_until(lambda: ctl(network, "cluster status --check", check=None).returncode == 1, 60, "WARNING")
         assert "the router is not running" in ctl(network, f"status --node {used}", check=69).stderr
         assert "restore" not in ctl(network, "cluster status", hosts=f"r{used[-1]}", check=69).stderr
         cluster.start(used)
@@ -151,6 +152,10 @@ def test_failed_machines_are_skipped_and_named(mocked):
     print(told)
     assert "Permission denied" in told and "r3: wardpostctl: the router is not running" in told
     assert "restore" not in told
+    done = ctl(mocked, "cluster status --check", hosts="r2, r3", check=3)
+    print(done.stdout)
+    assert done.stdout.startswith("WARDPOST UNKNOWN - ") and "Permission denied" in done.stdout
+    assert done.stderr == ""
 
 
 def configure(network, text):

@@ -593,11 +593,12 @@ test("the console marks a gateway whose certificate has expired", async () => {
   await page.route("**/api/run", async (route) => {
     if (route.request().postDataJSON().verb !== "cluster status") return route.continue();
     const json = await (await route.fetch()).json();
-    json.output[0].alarms.push({ alarm: "certificate-expired", subject: "gateway-10, gateway-2", text: "expired" });
+    json.output[0].alarms.push({ alarm: "certificate-expired", subject: "gateway-10, gateway-2", text: "expired", severity: "critical" });
     return route.fulfill({ json });
   });
   await visit("Cluster");
   await page.locator(".machine", { hasText: "gateway-2" }).getByText("Certificate expired").waitFor();
+  await admin.sees("Call the Wardpost administrator now. Devices and hospital systems");
   await page.locator(".machine", { hasText: "gateway-1" }).getByText("Connected", { exact: true }).waitFor();
   await page.unrouteAll({ behavior: "wait" });
 });
@@ -610,7 +611,7 @@ test("the console says what to do when a router is down, and keeps working", asy
   await page.locator(".machine", { hasText: "router-1" }).getByText("Down").waitFor();
   await admin.sees("gateway-2 is not connected");
   await page.getByRole("list", { name: "Bridges" }).getByText("Disconnected").waitFor();
-  await admin.sees("Call the Wardpost administrator now. Paging continues");
+  await admin.sees(/^Call the Wardpost administrator if this lasts [45] more minutes\. Paging continues/);
   await admin.sees("Check the machine and its journal");
   await admin.sees("systemctl start wardpost-router");
   await admin.sees(/^\d+ queued/);

@@ -132,10 +132,13 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
             memcpy(group->dropped, report->dropped, sizeof(group->dropped));
             group->overdue = report->overdue;
         }
+        struct wp_machine_totals totals = {};
+        if (shard && shard->machine) {
+            wp_machine_totals(shard->machine, &totals);
+        }
+        group->holds_users = totals.users > 0;
         /* Only a leader knows these: a replica that is being rebuilt has no users either. */
         if (shard && shard->machine && wp_group_leading(shard->group)) {
-            struct wp_machine_totals totals;
-            wp_machine_totals(shard->machine, &totals);
             group->no_users = totals.users == 0;
             group->held = (uint32_t)totals.held;
             group->refused = wp_shard_refused_lanes(shard);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "cluster/meta/overview.h"
+#include "cluster/meta/severity.h"
 #include "cluster/meta/stall.h"
 
 /* Three nodes, each with a replica of each shard in step; node (s - 1) % 3 + 1 leads shard s. */
@@ -123,6 +124,80 @@ static void test_devices_that_stay_behind_raise_an_alarm(void **state)
     assert_int_equal(judgement.alarm_count, 1);
     assert_string_equal(wp_alarm_word(judgement.alarms[0].kind), "devices-behind");
     assert_non_null(strstr(judgement.alarms[0].text, "501 connected devices"));
+    free(overview);
+}
+
+static struct wp_alarm_onsets onsets;
+static struct wp_judgement timed;
+
+static enum wp_severity severity_at(const struct wp_overview *overview, enum wp_alarm_kind kind, uint64_t now_s)
+{
+    wp_overview_judge(overview, &timed);
+    wp_severity_assign(&onsets, &timed, now_s * 1000);
+    return wp_severity_of_kind(&timed, kind);
+}
+
+static void test_each_router_is_critical_after_its_own_five_minutes(void **state)
+{
+    (void)state;
+    onsets = (struct wp_alarm_onsets){};
+    struct wp_overview *overview = healthy(1);
+    overview->nodes[1].reachable = false;
+    assert_int_equal(severity_at(overview, WP_ALARM_NODE_DOWN, 0), WP_SEVERITY_WARNING);
+    assert_int_equal(severity_at(overview, WP_ALARM_NODE_DOWN, 299), WP_SEVERITY_WARNING);
+    assert_int_equal(timed.alarms[0].rises_in_s, 1);
+    overview->nodes[1].reachable = true; /* Patch day goes on with the next router. */
+    overview->nodes[2].reachable = false;
+    assert_int_equal(severity_at(overview, WP_ALARM_NODE_DOWN, 300), WP_SEVERITY_WARNING);
+    assert_int_equal(severity_at(overview, WP_ALARM_NODE_DOWN, 600), WP_SEVERITY_CRITICAL);
+    assert_int_equal(timed.alarms[0].rises_in_s, 0);
+    overview->nodes[1].reachable = false;
+    (void)severity_at(overview, WP_ALARM_NODE_DOWN, 601);
+    assert_int_equal(timed.alarms[0].severity, WP_SEVERITY_WARNING);
+    free(overview);
+}
+
+static void test_an_election_and_a_start_have_time_but_a_lost_majority_has_none(void **state)
+{
+    (void)state;
+    onsets = (struct wp_alarm_onsets){};
+    struct wp_overview *served = healthy(1), *electing = healthy(1), *alone = healthy(1);
+    electing->groups[1].leader = alone->groups[1].leader = 0;
+    electing->nodes[0].reachable = alone->nodes[0].reachable = alone->nodes[1].reachable = false;
+    assert_int_equal(severity_at(alone, WP_ALARM_NO_LEADER, 0), WP_SEVERITY_WARNING);
+    assert_int_equal(severity_at(served, WP_ALARM_NO_LEADER, 5), WP_SEVERITY_NOTICE);
+    assert_int_equal(severity_at(electing, WP_ALARM_NO_LEADER, 20), WP_SEVERITY_WARNING);
+    assert_int_equal(severity_at(alone, WP_ALARM_NO_LEADER, 21), WP_SEVERITY_CRITICAL);
+    assert_int_equal(severity_at(electing, WP_ALARM_NO_LEADER, 30), WP_SEVERITY_CRITICAL);
+    free(served);
+    free(electing);
+    free(alone);
+}
+
+static void test_the_last_gateway_has_no_time_to_reboot(void **state)
+{
+    (void)state;
+    onsets = (struct wp_alarm_onsets){};
+    struct wp_overview *overview = healthy(1);
+    overview->gateway_count = 2;
+    overview->gateway_links[0].down = overview->gateway_links[1].connected = true;
+    assert_int_equal(severity_at(overview, WP_ALARM_GATEWAY_DOWN, 0), WP_SEVERITY_WARNING);
+    assert_int_equal(severity_at(overview, WP_ALARM_GATEWAY_DOWN, 1), WP_SEVERITY_WARNING);
+    overview->gateway_links[1].connected = false;
+    assert_int_equal(severity_at(overview, WP_ALARM_GATEWAY_DOWN, 2), WP_SEVERITY_CRITICAL);
+    free(overview);
+}
+
+static void test_an_empty_cluster_is_an_alarm_only_if_it_has_had_users(void **state)
+{
+    (void)state;
+    struct wp_overview *overview = healthy(1);
+    overview->groups[1].no_users = true;
+    assert_summary(overview, true, "all 1 shard has 3 of 3 replicas in sync");
+    overview->had_users = true;
+    assert_int_equal(severity_at(overview, WP_ALARM_DATA_LOST, 1000), WP_SEVERITY_CRITICAL);
+    overview->groups[1].holds_users = true; /* The leader's report is older than the first user. */
+    assert_summary(overview, true, "all 1 shard has 3 of 3 replicas in sync");
     free(overview);
 }
 
@@ -369,6 +444,10 @@ int main(void)
         cmocka_unit_test(test_refused_lanes_are_named_with_the_worst_first),
         cmocka_unit_test(test_many_shards_do_not_overrun_the_sentence),
         cmocka_unit_test(test_devices_that_stay_behind_raise_an_alarm),
+        cmocka_unit_test(test_each_router_is_critical_after_its_own_five_minutes),
+        cmocka_unit_test(test_an_election_and_a_start_have_time_but_a_lost_majority_has_none),
+        cmocka_unit_test(test_the_last_gateway_has_no_time_to_reboot),
+        cmocka_unit_test(test_an_empty_cluster_is_an_alarm_only_if_it_has_had_users),
         cmocka_unit_test(test_a_replica_is_in_step_up_to_a_bound),
         cmocka_unit_test(test_a_shard_that_moves),
         cmocka_unit_test(test_the_meta_group_counts_too),

@@ -7,7 +7,7 @@ import { Problem } from "../ui/action";
 import { Icon } from "../ui/Icon";
 import advice from "./advice.json";
 import { type Query, useVerb } from "./api";
-import { Guidance, stepOf } from "./Guidance";
+import { Guidance, type Severity, stepOf, type Urgency } from "./Guidance";
 import { Histogram } from "./Histogram";
 import { type Health, Loaded, Tag } from "./parts";
 import { Plot } from "./Plot";
@@ -39,8 +39,9 @@ interface Shard {
 export interface View {
   safe: boolean;
   summary: string;
-  alarms: { alarm: string; subject: string; text: string }[];
-  warnings?: { warning: string; text: string }[];
+  health: "ok" | "warning" | "critical";
+  alarms: (Urgency & { alarm: string; subject: string; text: string })[];
+  warnings?: (Urgency & { warning: string; text: string })[];
   bridges?: { name: string; up: boolean | null }[];
   next: { text: string; command: string }[];
   epoch?: number;
@@ -125,16 +126,13 @@ export interface Overview extends View {
   gateways: Gateway[];
 }
 
-/** The cluster's status and its gateways. A disconnected gateway is an alarm at once, before the router raises it. */
+/** The cluster's status and its gateways. */
 export function useOverview(): Query<Overview> {
   const { data, problem, reload } = useVerb<View>("cluster status", [], { everyMs: POLL_MS });
   const list = useVerb<{ gateways: Gateway[] }>("gateway list", [], { everyMs: POLL_MS });
   const gateways = list.data?.gateways.filter(({ revoked }) => !revoked) ?? [];
-  const missing = gateways
-    .filter(({ node, up }) => !up && !data?.alarms.some((row) => row.alarm === "gateway-down" && row.subject === node))
-    .map(({ node }) => ({ alarm: "gateway-down", subject: node, text: `${node} is not connected` }));
   return {
-    data: data && { ...data, gateways, alarms: [...data.alarms, ...missing] },
+    data: data && { ...data, gateways },
     problem: problem || list.problem,
     reload,
   };
@@ -188,17 +186,23 @@ function NextSteps({ steps }: { steps: View["next"] }): VNode {
 /** Separates what is wrong from the clause that names a command. */
 const clauses = (text: string): string[] => text.split(/; (?=[^;]*(?:see|use|run) wardpostctl )/);
 
-function Alarm({ kind, view }: { kind: string; view: View }): VNode {
+const RANK: Record<Severity, number> = { critical: 0, warning: 1, notice: 2 };
+const byUrgency = (a: Urgency, b: Urgency): number => RANK[a.severity] - RANK[b.severity] || (a.rises_in_s ?? 0) - (b.rises_in_s ?? 0);
+const bannerOf = ({ severity }: Urgency): string => (severity === "critical" ? "banner problem" : "banner warning");
+
+/** All alarms of one kind. `first` is the most urgent. */
+function Alarm({ first, view }: { first: View["alarms"][number]; view: View }): VNode {
+  const kind = first.alarm;
   const texts = view.alarms.filter(({ alarm }) => alarm === kind).map(({ text }) => clauses(text)[0] ?? text);
   return (
     <>
-      <div class="banner problem">
+      <div class={bannerOf(first)}>
         <Icon name="warning" />
         <div>
           {texts.map((text) => (
             <h2>{visible(text)}</h2>
           ))}
-          <Guidance step={stepOf(kind)} />
+          <Guidance step={stepOf(kind, first)} />
           {ADVICE[kind] && <small>For the administrator: {ADVICE[kind]}</small>}
         </div>
       </div>
@@ -207,13 +211,13 @@ function Alarm({ kind, view }: { kind: string; view: View }): VNode {
   );
 }
 
-function Warning({ warning, text }: { warning: string; text: string }): VNode {
+function Warning({ warning, text, ...urgency }: Urgency & { warning: string; text: string }): VNode {
   const [problem, command] = clauses(text);
   return (
-    <div class="banner warning">
+    <div class={bannerOf(urgency)}>
       <div>
         <b>{explain(problem)}</b>
-        <Guidance step={stepOf(warning)} />
+        <Guidance step={stepOf(warning, urgency)} />
         {command && <small>For the administrator: {explain(command)}</small>}
       </div>
     </div>
@@ -227,10 +231,13 @@ export function Cluster({ view, traffic }: { view: Query<Overview>; traffic: Tra
       <Loaded query={view}>
         {(view) => (
           <>
-            {view.alarms.length === 0 && <p class="banner calm">No alarms: {view.summary}.</p>}
-            {[...new Set(view.alarms.map(({ alarm }) => alarm))].map((kind) => (
-              <Alarm key={kind} kind={kind} view={view} />
-            ))}
+            {view.alarms.length === 0 && view.health !== "critical" && <p class="banner calm">No alarms: {view.summary}.</p>}
+            {[...view.alarms]
+              .sort(byUrgency)
+              .filter((row, at, rows) => rows.findIndex(({ alarm }) => alarm === row.alarm) === at)
+              .map((first) => (
+                <Alarm key={first.alarm} first={first} view={view} />
+              ))}
             {view.warnings?.map((warning) => (
               <Warning {...warning} />
             ))}

@@ -1,0 +1,22 @@
+/* `cluster status --check`: the cluster's decision in the form of a Nagios plug-in.
+ *
+ * The exit status is 0 (OK), 1 (WARNING), 2 (CRITICAL) or 3 (UNKNOWN), whatever goes wrong. The first line of
+ * standard output is a summary. No line has "|", after which Nagios expects performance data. */
+#ifndef WP_CTL_CLUSTER_CHECK_H
+#define WP_CTL_CLUSTER_CHECK_H
+
+#include "ctl/command.h"
+#include "proto/alarm.h"
+
+/* Gives a `severity` to each alarm and warning of the view that lacks one, because an older router or this
+ * program made it. Then sets the view's `health`, and returns it. */
+enum wp_severity ctl_health_complete(json_t *view);
+/* Prints a completed view as the check's result. */
+void ctl_check_print(const json_t *view, bool json);
+
+/* Whether the command line asks for the check. It need not be valid. */
+bool ctl_check_is_asked(int argc, char **argv);
+/* Runs the whole program, and turns any failure, with its messages, into the result UNKNOWN. */
+int ctl_check_run(int (*program)(int argc, char **argv), int argc, char **argv);
+
+#endif
