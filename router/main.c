@@ -19,6 +19,7 @@
 #include "base/try.h"
 #include "cluster/meta/meta.h"
 #include "cluster/meta/self.h"
+#include "cluster/raft/library_check.h"
 #include "node/config/config.h"
 #include "node/program.h"
 #include "node/watchdog.h"
@@ -763,6 +764,28 @@ static int rebuild_run(struct program *program)
     return code;
 }
 
+/* Returns whether the router may run. All routers get the same library, and each may restart before anybody
+ * looks, so refusing it can stop paging. Only a library that is proven to corrupt memory is worth that. */
+static bool raft_library_admit(void)
+{
+    switch (wp_library_check()) {
+    case WP_LIBRARY_COMPATIBLE:
+        break;
+    case WP_LIBRARY_LEAKS:
+        wp_log(WP_LOG_ERROR, "libraft_changed", "effect=leak fix=\"reinstall the previous libraft\"");
+        break;
+    case WP_LIBRARY_UNPROVEN:
+        wp_log(WP_LOG_ERROR, "libraft_changed", "effect=unknown fix=\"reinstall the previous libraft\"");
+        break;
+    case WP_LIBRARY_UNSAFE:
+        (void)fputs("wardpost-router: the installed libraft would corrupt this router's memory; "
+                    "reinstall the previous libraft, or upgrade Wardpost\n",
+            stderr);
+        return false;
+    }
+    return true;
+}
+
 int main(int argc, char **argv)
 {
     static struct program program;
@@ -808,6 +831,9 @@ int main(int argc, char **argv)
     static char node[WP_NAME_SIZE_MAX + 1]; /* outlives the configuration */
     snprintf(node, sizeof(node), "%s", program.config->node);
     wp_log_init(node, program.offline ? WP_LOG_ERROR : level);
+    if (!raft_library_admit()) {
+        return WP_EXIT_INTERNAL;
+    }
     wp_descriptors_raise();
     program.argv = argv;
     return program.offline ? rebuild_run(&program) : program_run(&program);

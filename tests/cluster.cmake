@@ -2,6 +2,7 @@ wp_unit_tests(wp_meta wp_sim_store dep_raft)
 target_link_libraries(test_meta_machine PRIVATE wp_router)
 target_link_libraries(test_cluster_start PRIVATE wp_support_storage)
 
+wp_wrap(test_cluster_library raft_step)
 wp_wrap(test_cluster_sim wp_log_submit)
 wp_with_bugs(test_cluster_sim wp_cluster wp_storage wp_sim_store)
 foreach(bug SNAPSHOT_LACKS_MEMBERSHIP VOTE_NOT_STORED APPLY_BEFORE_COMMIT COMMIT_INDEX_GOES_BACK OLD_WRITE_COMPLETES_NEW

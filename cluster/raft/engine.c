@@ -40,6 +40,33 @@ int wp_engine_configuration(
     return WP_OK;
 }
 
+int wp_engine_start_copies(bool *ret_copies)
+{
+    struct raft raft = {0};
+    int code = raft_init(&raft, NULL, NULL, 1, "1");
+    if (code) {
+        return wp_engine_error(code);
+    }
+    raft.tracer = NULL;
+    struct raft_snapshot_metadata metadata = {.index = 1, .term = 1, .configuration_index = 1};
+    struct raft_event event = {
+        .type = RAFT_START, .start = {.term = 1, .metadata = &metadata, .start_index = 2}};
+    code = raft_configuration_add(&metadata.configuration, 2, "2", RAFT_VOTER);
+    if (!code) {
+        code = raft_step(&raft, &event, &(struct raft_update){0});
+    }
+    bool copies = raft.configuration.servers != metadata.configuration.servers;
+    if (copies) {
+        raft_configuration_close(&metadata.configuration);
+    }
+    raft_close(&raft, NULL);
+    if (code) {
+        return wp_engine_error(code);
+    }
+    *ret_copies = copies;
+    return WP_OK;
+}
+
 int wp_engine_configuration_encode(const struct wp_membership *membership, struct raft_buffer *ret_buffer)
 {
     struct raft_configuration configuration;

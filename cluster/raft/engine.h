@@ -8,8 +8,8 @@
 #include "cluster/raft/message.h"
 #include "cluster/raft/replica.h"
 
-/* Who owns the memory that goes into raft_step changes after this version. */
-_Static_assert(RAFT_VERSION_NUMBER == 2201, "cluster/ is written for the memory ownership of C-Raft 0.22.1");
+/* We read the library's structures. Memory ownership varies within this version (library_check.h). */
+_Static_assert(RAFT_VERSION_NUMBER == 2201, "cluster/ is written for C-Raft 0.22.1");
 
 /* A server's address in the engine is its id in decimal; the real one is the shell's business. */
 #define WP_ENGINE_ADDRESS_SIZE 24
@@ -21,6 +21,9 @@ int wp_engine_error(int error);
 /* In the engine's memory; the engine takes it or raft_configuration_close frees it. WP_OK or WP_E_NOMEM. */
 int wp_engine_configuration(
     const struct wp_membership *membership, struct raft_configuration *ret_configuration);
+/* Finds out whether RAFT_START copies a snapshot's configuration, or takes it. A real start cannot tell,
+ * because its log may replace the configuration at once. WP_OK, WP_E_NOMEM or WP_E_ENGINE. */
+int wp_engine_start_copies(bool *ret_copies);
 /* The encoding that the engine expects in the buffer of a RAFT_CHANGE; raft_free it. WP_OK or WP_E_NOMEM. */
 int wp_engine_configuration_encode(const struct wp_membership *membership, struct raft_buffer *ret_buffer);
 

@@ -111,7 +111,7 @@ static int submit(struct wp_replica *replica, struct raft_entry *entry, struct w
     struct raft_event event = {.type = RAFT_SUBMIT};
     event.submit.entries = entry;
     event.submit.n = 1;
-    struct wp_step_source source = {.base = entry, .single = data};
+    struct wp_step_source source = {.base = entry, .count = 1, .single = data};
     int refused = 0;
     int error = wp_replica_step(replica, &event, &source, &refused);
     if (error || refused == 0) {
@@ -275,12 +275,10 @@ int wp_replica_compacted(struct wp_replica *replica, uint64_t now_ms, uint64_t s
         event.snapshot.metadata.index = snapshot_index;
         event.snapshot.metadata.configuration_index = replica->committed_index;
         event.snapshot.trailing = (unsigned)trailing;
-        int error = wp_engine_configuration(&replica->committed, &event.snapshot.metadata.configuration);
-        if (error) {
-            return error;
-        }
+        /* The engine uses only a configuration newer than its own, and an empty one needs no owner. */
+        raft_configuration_init(&event.snapshot.metadata.configuration);
         struct wp_step_source source = {0};
-        error = wp_replica_step(replica, &event, &source, NULL);
+        int error = wp_replica_step(replica, &event, &source, NULL);
         if (error) {
             return error;
         }

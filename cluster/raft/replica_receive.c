@@ -108,7 +108,8 @@ static int receive_vote(struct wp_replica *replica, struct raft_message *message
 static int receive_part(struct wp_replica *replica, struct raft_message *message,
     const struct wp_rpc_entry *parsed, uint32_t count, uint64_t stamp_ms)
 {
-    struct wp_step_source source = {.base = replica->scratch, .parsed = parsed, .stamp_ms = stamp_ms};
+    struct wp_step_source source = {
+        .base = replica->scratch, .count = count, .parsed = parsed, .stamp_ms = stamp_ms};
     source.stale = message->append_entries.term < raft_current_term(&replica->raft);
     message->append_entries.entries = count > 0 ? replica->scratch : NULL;
     message->append_entries.n_entries = count;

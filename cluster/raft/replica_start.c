@@ -91,7 +91,7 @@ static void start_entries_free(struct raft_entry *entries, uint32_t count)
     raft_free(entries);
 }
 
-/* In the engine's memory: it frees array and batches when the start fails, we do when it succeeds. */
+/* In the engine's memory: we free array and batches when the start succeeds; a failure ends the process. */
 static int start_entries(const struct wp_log_entry *given, uint32_t count, uint64_t snapshot_index,
     struct raft_entry **ret_entries)
 {
@@ -127,8 +127,12 @@ static int start_engine(struct wp_replica *replica, const struct wp_replica_star
     if (error) {
         return error;
     }
+    bool is_copied = false;
     if (start->snapshot_index > 0) {
-        error = wp_engine_configuration(&start->membership, &metadata.configuration);
+        error = wp_engine_start_copies(&is_copied);
+        if (!error) {
+            error = wp_engine_configuration(&start->membership, &metadata.configuration);
+        }
         if (error) {
             start_entries_free(event.start.entries, count);
             return error;
@@ -139,9 +143,12 @@ static int start_engine(struct wp_replica *replica, const struct wp_replica_star
     struct wp_step_source source = {0};
     int refused = 0;
     error = wp_replica_step(replica, &event, &source, &refused);
+    if (is_copied) {
+        raft_configuration_close(&metadata.configuration);
+    }
     if (refused) {
         replica->breach = raft_strerror(refused);
-        return wp_engine_error(refused); /* the engine freed the entries */
+        return wp_engine_error(refused); /* the engine may have freed the entries */
     }
     start_entries_free(event.start.entries, count);
     return error;

@@ -103,18 +103,16 @@ static int truncate_log(struct wp_replica *replica, uint64_t index)
     return WP_OK;
 }
 
-/* The `at`-th entry of the batch that came out of the engine, as an entry of ours with one reference to its
- * data. */
-static struct wp_bytes *entry_data(
-    const struct wp_replica *replica, const struct wp_step_source *source, const struct raft_entry *entry)
+/* Returns one reference to the data of an entry that came out of the engine. The last has `from_end` 1. */
+static struct wp_bytes *entry_data(const struct wp_step_source *source, uint32_t from_end)
 {
-    if (entry == &replica->raft.barrier) {
+    if (source->count == 0) {
         return wp_bytes_create(0); /* the engine's no-op carries eight zero bytes that mean nothing */
     }
     if (source->single) {
         return wp_bytes_retain(source->single);
     }
-    struct wp_slice data = source->parsed[entry - source->base].data;
+    struct wp_slice data = source->parsed[source->count - from_end].data;
     return wp_bytes_copy(data.data, data.size);
 }
 
@@ -134,7 +132,7 @@ static int collect_entries(
     for (unsigned i = 0; i < update->entries.n; i++) {
         const struct raft_entry *given = &update->entries.batch[i];
         struct wp_log_entry entry = {.index = index + i, .term = given->term, .kind = (uint8_t)given->type};
-        entry.data = entry_data(replica, source, given);
+        entry.data = entry_data(source, update->entries.n - i);
         if (!entry.data) {
             return WP_E_NOMEM;
         }
@@ -148,12 +146,19 @@ static int collect_entries(
 }
 
 /* Memory of a submitted entry is ours all along; the barrier's and a received part's came from the engine's
- * heap and fell to us with the flag. */
+ * heap and fell to us with the flag. So did the array, if the engine made a copy of it (raft.md, rule 3). */
 static void free_batch(
     struct wp_replica *replica, const struct raft_update *update, const struct wp_step_source *source)
 {
-    if (update->entries.batch == &replica->raft.barrier || !source->single) {
+    const struct raft_entry *original = &replica->raft.barrier;
+    if (source->count > 0) {
+        original = &source->base[source->count - update->entries.n];
+    }
+    if (!source->single) {
         raft_free(update->entries.batch[0].batch);
+    }
+    if (update->entries.batch != original) {
+        raft_free(update->entries.batch);
     }
 }
 
@@ -339,6 +344,9 @@ static int observe_membership(struct wp_replica *replica)
         if (code) {
             return wp_engine_error(code);
         }
+        if (raft->configuration_committed.servers != event.configuration.conf.servers) {
+            raft_configuration_close(&event.configuration.conf); /* The engine made a copy. */
+        }
     }
     if (raft->configuration_committed_index == replica->committed_index &&
         raft->configuration_uncommitted_index == replica->uncommitted_index) {
@@ -392,6 +400,9 @@ int wp_replica_step(struct wp_replica *replica, struct raft_event *event, const 
     }
     int error = WP_OK;
     if (update.flags & (RAFT_UPDATE_ENTRIES)) {
+        if (update.entries.n == 0 || update.entries.n > (source->count ? source->count : 1)) {
+            return breach(replica, "the engine hands out entries that it was not given");
+        }
         error = collect_entries(replica, &update, source);
         free_batch(replica, &update, source);
     }
@@ -416,7 +427,7 @@ int wp_replica_append_barrier(struct wp_replica *replica)
     struct raft_event event = {.type = RAFT_SUBMIT};
     event.submit.entries = &entry;
     event.submit.n = 1;
-    struct wp_step_source source = {.base = &entry, .single = data};
+    struct wp_step_source source = {.base = &entry, .count = 1, .single = data};
     int error = wp_replica_step(replica, &event, &source, NULL);
     wp_bytes_release(&data);
     return error;

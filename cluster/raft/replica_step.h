@@ -66,10 +66,11 @@ struct wp_replica {
     uint32_t scratch_capacity;
 };
 
-/* Where the data of entries that come out of a step is found: the engine hands back pointers into the array
- * it got. */
+/* Where the data of entries that come out of a step is found. They are the last ones of the array that the
+ * step was given or, if it was given none, the engine's barrier. */
 struct wp_step_source {
     const struct raft_entry *base;     /* the array given to the step; NULL = none */
+    uint32_t count;                    /* of entries in base */
     const struct wp_rpc_entry *parsed; /* parallel to base, for a received part */
     struct wp_bytes *single;           /* for a submitted entry */
     bool stale;                        /* the step receives a request of an older term */
