@@ -6,7 +6,10 @@
  * 1. No request is sent before the relay's greeting shows that the router answers.
  * 2. The first router that knows a leader for every shard wins; if none does, the one that knows the most.
  * 3. Attempts overlap, so that a dead machine costs one second while a slow login still succeeds.
- * 4. The winner is noted in a file and tried first, because the console runs a process for each request. */
+ * 4. The winner is noted in a file and tried first, because the console runs a process for each request.
+ * 5. A shared connection can die unnoticed, so a new login competes with one that stays silent. The shared
+ *    connection is left open: it may only be slow, and a second factor may make it the only way in.
+ * 6. A refused login is not repeated at once, or a command that polls would get its address blocked. */
 #include "ctl/api/failover.h"
 
 #include <fcntl.h>
@@ -14,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -25,14 +29,24 @@
 #define STAGGER_MS 1000U
 #define GREETING_TIMEOUT_MS 15000U
 #define BETTER_TIMEOUT_MS 4000U /* Applies instead once any router has answered. */
+#define SILENCE_MS 3000U        /* This leaves time for a new login within GREETING_TIMEOUT_MS. */
+#define REFUSAL_PAUSE_MS 6000U  /* sshd's default penalty for a refused login lasts 5 s. */
 /* The choice is then made again. This is well below the 30 s after which a router closes an idle socket. */
 #define SESSION_AGE_MAX_MS 10000U
 /* A socket's path has at most 107 bytes, of which ssh adds 58. */
 #define CONTROL_DIR_SIZE 50U
 
+/* The state of one host. */
+struct attempt {
+    struct wp_ssh_session session;
+    struct wp_ssh_session login; /* It competes with a silent `session`, and takes its place if it wins. */
+    uint64_t login_due_ms;       /* UINT64_MAX once `login` has been started. */
+    uint64_t paused_until_ms;
+};
+
 struct wp_failover {
     struct wp_ssh_hosts hosts;
-    struct wp_ssh_session sessions[WP_SSH_HOSTS_MAX];
+    struct attempt attempts[WP_SSH_HOSTS_MAX];
     unsigned current; /* Is tried first. Between calls, no other session is open. */
     uint64_t opened_ms;
     char control_dir[CONTROL_DIR_SIZE]; /* Empty if there is none, which only costs time. */
@@ -112,7 +126,7 @@ int wp_failover_create(const char *list, struct wp_failover **ret_failover)
 
 void wp_failover_abandon(struct wp_failover *failover)
 {
-    wp_ssh_session_close(&failover->sessions[failover->current]);
+    wp_ssh_session_close(&failover->attempts[failover->current].session);
     failover->current = (failover->current + 1) % failover->hosts.count;
 }
 
@@ -134,7 +148,7 @@ static struct wp_ssh_session *best_find(struct wp_failover *failover, const char
 {
     struct wp_ssh_session *best = NULL;
     for (unsigned i = 0; i < failover->hosts.count; i++) {
-        struct wp_ssh_session *session = &failover->sessions[i];
+        struct wp_ssh_session *session = &failover->attempts[i].session;
         if (leads_to(session, node) && (!best || session->unserved < best->unserved)) {
             best = session;
         }
@@ -142,25 +156,68 @@ static struct wp_ssh_session *best_find(struct wp_failover *failover, const char
     return best;
 }
 
+static void attempt_start(struct wp_failover *failover, unsigned host)
+{
+    struct attempt *attempt = &failover->attempts[host];
+    if (wp_clock_boot_ms() < attempt->paused_until_ms) {
+        return; /* The session keeps the reason. */
+    }
+    wp_ssh_session_start(&attempt->session, failover->hosts.rows[host].destination, failover->control_dir);
+    attempt->login_due_ms = wp_clock_boot_ms() + SILENCE_MS;
+}
+
+static void attempt_advance(struct attempt *attempt, const char *destination)
+{
+    struct wp_ssh_session *session = &attempt->session;
+    struct wp_ssh_session *login = &attempt->login;
+    if (session->state != WP_SSH_CONNECTING) {
+        return;
+    }
+    wp_ssh_session_advance(session);
+    if (login->state == WP_SSH_CONNECTING) {
+        wp_ssh_session_advance(login);
+    }
+    if (login->state == WP_SSH_OPEN ||
+        (login->state == WP_SSH_CONNECTING && session->state == WP_SSH_CLOSED)) {
+        wp_ssh_session_close(session);
+        *session = *login;
+        login->state = WP_SSH_CLOSED;
+    }
+    if (session->state == WP_SSH_CLOSED && wp_ssh_session_is_refused(session)) {
+        attempt->paused_until_ms = wp_clock_boot_ms() + REFUSAL_PAUSE_MS;
+    }
+    if (wp_ssh_session_is_silent(session) && wp_clock_boot_ms() >= attempt->login_due_ms) {
+        attempt->login_due_ms = UINT64_MAX;
+        wp_ssh_session_start(login, destination, nullptr);
+    }
+}
+
 /* Waits for input. Returns false if the deadline has passed, or no session is connecting. */
 static bool sessions_advance(struct wp_failover *failover, uint64_t deadline_ms)
 {
-    struct pollfd fds[WP_SSH_HOSTS_MAX];
-    struct wp_ssh_session *connecting[WP_SSH_HOSTS_MAX];
+    struct pollfd fds[2 * WP_SSH_HOSTS_MAX];
     unsigned count = 0;
+    uint64_t wake_ms = deadline_ms;
     for (unsigned i = 0; i < failover->hosts.count; i++) {
-        if (failover->sessions[i].state == WP_SSH_CONNECTING) {
-            connecting[count] = &failover->sessions[i];
-            fds[count++] = (struct pollfd){.fd = failover->sessions[i].fd, .events = POLLIN};
+        const struct attempt *attempt = &failover->attempts[i];
+        if (attempt->session.state != WP_SSH_CONNECTING) {
+            continue;
+        }
+        fds[count++] = (struct pollfd){.fd = attempt->session.fd, .events = POLLIN};
+        if (attempt->login.state == WP_SSH_CONNECTING) {
+            fds[count++] = (struct pollfd){.fd = attempt->login.fd, .events = POLLIN};
+        }
+        if (wp_ssh_session_is_silent(&attempt->session)) {
+            wake_ms = MIN(wake_ms, attempt->login_due_ms);
         }
     }
     uint64_t now_ms = wp_clock_boot_ms();
     if (count == 0 || now_ms >= deadline_ms) {
         return false;
     }
-    (void)poll(fds, count, (int)(deadline_ms - now_ms));
-    for (unsigned i = 0; i < count; i++) {
-        wp_ssh_session_advance(connecting[i]);
+    (void)poll(fds, count, (int)(MAX(wake_ms, now_ms) - now_ms));
+    for (unsigned i = 0; i < failover->hosts.count; i++) {
+        attempt_advance(&failover->attempts[i], failover->hosts.rows[i].destination);
     }
     return true;
 }
@@ -171,9 +228,7 @@ static struct wp_ssh_session *race(struct wp_failover *failover, const char *nod
     unsigned count = failover->hosts.count;
     struct wp_ssh_session *best = NULL;
     for (unsigned tried = 0; tried < count; tried++) {
-        unsigned i = (failover->current + tried) % count;
-        wp_ssh_session_start(
-            &failover->sessions[i], failover->hosts.rows[i].destination, failover->control_dir);
+        attempt_start(failover, (failover->current + tried) % count);
         uint64_t started_ms = wp_clock_boot_ms();
         unsigned wait_ms = STAGGER_MS;
         do {
@@ -189,13 +244,35 @@ static struct wp_ssh_session *race(struct wp_failover *failover, const char *nod
     return best;
 }
 
+/* Returns the length, as snprintf does. */
+static int attempt_describe(const struct attempt *attempt, const char *destination, char *text, size_t size)
+{
+    const struct wp_ssh_session *session = &attempt->session;
+    const char *failure = session->failure;
+    if (wp_ssh_session_is_silent(session) && attempt->login_due_ms == UINT64_MAX) {
+        failure = attempt->login.failure;
+        if (session->route != WP_SSH_ROUTE_OWN) { /* Our own connection closes itself by its keep-alive. */
+            return snprintf(text, size,
+                "\n  %s: your shared ssh connection is silent; close it with \"ssh -O exit %s\" "
+                "and log in again. A new login failed: %s",
+                destination, destination, failure);
+        }
+    }
+    if (wp_ssh_session_is_dropped(session)) {
+        return snprintf(text, size,
+            "\n  %s: %s (after refused logins, sshd may block this address for a while)", destination,
+            failure);
+    }
+    return snprintf(text, size, "\n  %s: %s", destination, failure);
+}
+
 static void failure_describe(const struct wp_failover *failover, const char *node, char *text, size_t size)
 {
     size_t used = (size_t)snprintf(text, size, "cannot reach %s over ssh", node[0] ? node : "a router");
     for (unsigned i = 0; i < failover->hosts.count && used < size; i++) {
-        if (failover->sessions[i].state != WP_SSH_OPEN) {
-            used += (size_t)snprintf(text + used, size - used, "\n  %s: %s",
-                failover->hosts.rows[i].destination, failover->sessions[i].failure);
+        if (failover->attempts[i].session.state != WP_SSH_OPEN) {
+            used += (size_t)attempt_describe(
+                &failover->attempts[i], failover->hosts.rows[i].destination, text + used, size - used);
         }
     }
 }
@@ -203,7 +280,7 @@ static void failure_describe(const struct wp_failover *failover, const char *nod
 /* Between requests, a socket is readable only if the other end has closed it. */
 static bool is_reusable(const struct wp_failover *failover, const char *node)
 {
-    const struct wp_ssh_session *session = &failover->sessions[failover->current];
+    const struct wp_ssh_session *session = &failover->attempts[failover->current].session;
     return leads_to(session, node) && wp_clock_boot_ms() - failover->opened_ms < SESSION_AGE_MAX_MS &&
            poll(&(struct pollfd){.fd = session->fd, .events = POLLIN}, 1, 0) == 0;
 }
@@ -212,23 +289,25 @@ int wp_failover_connect(
     struct wp_failover *failover, const char *node, int *ret_fd, char *ret_text, size_t text_size)
 {
     if (is_reusable(failover, node)) {
-        *ret_fd = failover->sessions[failover->current].fd;
+        *ret_fd = failover->attempts[failover->current].session.fd;
         return WP_OK;
     }
-    wp_ssh_session_close(&failover->sessions[failover->current]);
+    wp_ssh_session_close(&failover->attempts[failover->current].session);
     const struct wp_ssh_session *winner = race(failover, node);
     if (!winner) {
         failure_describe(failover, node, ret_text, text_size);
     }
     for (unsigned i = 0; i < failover->hosts.count; i++) {
-        if (&failover->sessions[i] != winner) {
-            wp_ssh_session_close(&failover->sessions[i]);
+        wp_ssh_session_close(&failover->attempts[i].login);
+        if (&failover->attempts[i].session == winner) {
+            failover->current = i;
+        } else {
+            wp_ssh_session_close(&failover->attempts[i].session);
         }
     }
     if (!winner) {
         return WP_E_CLOSED;
     }
-    failover->current = (unsigned)(winner - failover->sessions);
     failover->opened_ms = wp_clock_boot_ms();
     winner_save(failover);
     *ret_fd = winner->fd;

@@ -14,21 +14,26 @@
 #include "base/json.h"
 
 /* Runs ssh without its first argument, our ControlPath, if the user has a shared connection to the host $0.
- * A new login might need a password or a second factor. The check can block, so the child makes it. */
-#define SSH_SCRIPT "ssh -O check -- \"$0\" </dev/null >/dev/null 2>&1 && shift; exec ssh \"$@\""
+ * A new login might need a password or a second factor. The checks can block, so the child makes them. Its
+ * first byte of output is a wp_ssh_route. */
+#define SHARING_SCRIPT                                                                                       \
+    "is_open() { ssh \"$@\" -O check -- \"$0\" </dev/null >/dev/null 2>&1; }; "                              \
+    "if is_open; then printf u; shift; elif is_open \"$1\"; then printf o; else printf l; fi; "              \
+    "exec ssh \"$@\""
+#define LOGIN_SCRIPT "printf l; exec ssh \"$@\""
 
 /* Returns an errno value. Logins, keys, ports and jump hosts are left to the user's ssh configuration. */
 static int ssh_spawn(struct wp_ssh_session *session, int fd, const char *destination, const char *control_dir)
 {
     char control[128] = "-oControlPath=none";
-    if (control_dir[0]) {
+    const char *script = control_dir ? SHARING_SCRIPT : LOGIN_SCRIPT;
+    if (control_dir && control_dir[0]) {
         (void)snprintf(control, sizeof control, "-oControlPath=%s/%%C", control_dir);
     }
-    const char *words[] = {"/bin/sh", "-c", SSH_SCRIPT, destination, control, "-T", "-a", "-x",
-        "-oBatchMode=yes", "-oClearAllForwardings=yes", "-oRemoteCommand=none", "-oSessionType=default",
-        "-oStdinNull=no", "-oForkAfterAuthentication=no", "-oLogLevel=ERROR", "-oConnectTimeout=8",
-        "-oServerAliveInterval=5", "-oControlMaster=auto", "-oControlPersist=60", "--", destination,
-        "wardpostctl relay", NULL};
+    const char *words[] = {"/bin/sh", "-c", script, destination, control, "-T", "-a", "-x", "-oBatchMode=yes",
+        "-oClearAllForwardings=yes", "-oRemoteCommand=none", "-oSessionType=default", "-oStdinNull=no",
+        "-oForkAfterAuthentication=no", "-oLogLevel=ERROR", "-oConnectTimeout=8", "-oServerAliveInterval=5",
+        "-oControlMaster=auto", "-oControlPersist=60", "--", destination, "wardpostctl relay", NULL};
     const int standard[] = {fd, fd, session->errors_fd};
     posix_spawn_file_actions_t actions;
     int error = posix_spawn_file_actions_init(&actions);
@@ -119,16 +124,43 @@ void wp_ssh_session_advance(struct wp_ssh_session *session)
     if (size == 0 || (size < 0 && errno != EAGAIN && errno != EINTR)) {
         if (pread(session->errors_fd, block, sizeof block - 1, 0) > 0) {
             failure_note(session, block);
+        } else if (!session->has_output) { /* At our log level, newer versions of ssh do not report this. */
+            failure_note(session, "Connection closed by the host");
         }
         wp_ssh_session_close(session);
     }
     for (ssize_t i = 0; i < size; i++) {
+        if (session->route == WP_SSH_ROUTE_UNKNOWN) {
+            session->route = (enum wp_ssh_route)block[i];
+            continue;
+        }
+        session->has_output = true;
         if (block[i] == '\n') {
             line_take(session);
         } else if (session->line_size + 1 < sizeof session->line) {
             session->line[session->line_size++] = block[i];
         }
     }
+}
+
+bool wp_ssh_session_is_silent(const struct wp_ssh_session *session)
+{
+    return session->state == WP_SSH_CONNECTING && session->route != WP_SSH_ROUTE_LOGIN &&
+           !session->has_output;
+}
+
+/* ssh exits with 255 for every failure, and does not translate its messages. */
+bool wp_ssh_session_is_refused(const struct wp_ssh_session *session)
+{
+    return strstr(session->failure, "Permission denied (") ||
+           strstr(session->failure, "Disconnected from ") ||
+           strstr(session->failure, "Host key verification failed");
+}
+
+bool wp_ssh_session_is_dropped(const struct wp_ssh_session *session)
+{
+    return strstr(session->failure, "Connection closed by ") ||
+           strstr(session->failure, "Connection reset by ");
 }
 
 void wp_ssh_session_close(struct wp_ssh_session *session)

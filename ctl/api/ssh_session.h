@@ -16,9 +16,19 @@
 
 enum wp_ssh_state { WP_SSH_CLOSED, WP_SSH_CONNECTING, WP_SSH_OPEN };
 
+/* The values are what the script that starts ssh prints. */
+enum wp_ssh_route : char {
+    WP_SSH_ROUTE_UNKNOWN = 0,
+    WP_SSH_ROUTE_USER = 'u',  /* A shared connection that the user has opened. */
+    WP_SSH_ROUTE_OWN = 'o',   /* A shared connection that an earlier command has opened. */
+    WP_SSH_ROUTE_LOGIN = 'l', /* A new connection. */
+};
+
 /* A zeroed session is closed. */
 struct wp_ssh_session {
     enum wp_ssh_state state;
+    enum wp_ssh_route route;
+    bool has_output; /* Something has arrived from the other machine. */
     pid_t pid;
     int fd;        /* A socket to ssh's standard input and output. */
     int errors_fd; /* A file with its standard error. */
@@ -29,12 +39,22 @@ struct wp_ssh_session {
     char failure[200]; /* Why the session did not open, in printable ASCII. */
 };
 
-/* Starts ssh without waiting for it. Unless `control_dir` is empty, sessions share a connection through a
- * socket in that private directory. On failure, the session stays closed. */
+/* Starts ssh without waiting for it. It uses the user's shared connection, if there is one. Otherwise
+ * sessions share one through a socket in the private directory `control_dir`, unless that is empty. If it is
+ * NULL, ssh logs in anew in any case. On failure, the session stays closed. */
 void wp_ssh_session_start(struct wp_ssh_session *session, const char *destination, const char *control_dir);
 
 /* Reads what has arrived of the greeting, which may open or close the session. Does not block. */
 void wp_ssh_session_advance(struct wp_ssh_session *session);
+
+/* Whether the session waits on a shared connection, through which nothing has arrived yet. */
+bool wp_ssh_session_is_silent(const struct wp_ssh_session *session);
+
+/* Whether the session failed in a way for which sshd penalizes the client's address (PerSourcePenalties). */
+bool wp_ssh_session_is_refused(const struct wp_ssh_session *session);
+
+/* Whether sshd hung up before the login, as it does while it enforces such a penalty. */
+bool wp_ssh_session_is_dropped(const struct wp_ssh_session *session);
 
 /* Ends the process, if there is one. */
 void wp_ssh_session_close(struct wp_ssh_session *session);

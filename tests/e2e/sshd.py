@@ -1,6 +1,7 @@
 """A real sshd on loopback for each router of a playground. Its only key is forced to run the relay."""
 import contextlib
 import os
+import signal
 import socket
 import socketserver
 import subprocess
@@ -10,6 +11,17 @@ from pathlib import Path
 from conftest import BIN, need_program, run
 
 
+def family(pid: int) -> list[int]:
+    """The process and its descendants that are sshd."""
+    try:
+        if not Path(f"/proc/{pid}/comm").read_text().startswith("sshd"):
+            return []
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+    except (FileNotFoundError, ProcessLookupError):
+        return []
+    return [pid, *(member for child in children for member in family(int(child)))]
+
+
 class Machine(socketserver.ThreadingTCPServer):
     """Starts sshd for each connection, as inetd does. The relay connects to the link `admin_socket`."""
 
@@ -17,6 +29,7 @@ class Machine(socketserver.ThreadingTCPServer):
         self.program = need_program("/usr/sbin/sshd")
         super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
         self.logins: list[socket.socket] = []
+        self.servers: list[subprocess.Popen] = []
         self.running = threading.Event()
         self.running.set()
         self.admin_socket, self.config = folder / f"{name}.sock", folder / f"{name}.conf"
@@ -32,7 +45,21 @@ class Machine(socketserver.ThreadingTCPServer):
     def finish_request(self, request, client_address) -> None:
         self.logins.append(request)
         self.running.wait()
-        subprocess.run([self.program, "-i", "-e", "-f", self.config], stdin=request, stdout=request)
+        with subprocess.Popen([self.program, "-i", "-e", "-f", self.config], stdin=request,
+                              stdout=request) as server:
+            self.servers.append(server)
+
+    @contextlib.contextmanager
+    def silenced(self):
+        """Stops the sshd of each open connection meanwhile. New logins still work."""
+        pids = [pid for server in self.servers if server.poll() is None for pid in family(server.pid)]
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for pid in pids:
+                os.kill(pid, signal.SIGCONT)
 
     def disconnect(self) -> None:
         for connection in self.logins:

@@ -7,6 +7,7 @@ import socketserver
 import subprocess
 import tempfile
 import threading
+import time
 from pathlib import Path
 
 import pytest
@@ -168,11 +169,54 @@ def test_settings_for_a_tunnel_or_a_terminal_are_overridden(mocked):
     ctl(mocked, "user add ann", hosts="r1")
 
 
+def log_in(network):
+    configure(network, f"ControlMaster auto\nControlPath {network.folder}/own-%p\nControlPersist 600")
+    subprocess.run(["ssh", "-T", "r1"], env=network.environment, stdin=subprocess.DEVNULL, check=True)
+
+
 def test_a_connection_that_the_user_has_opened_is_used(mocked):
-    configure(mocked, f"ControlMaster auto\nControlPath {mocked.folder}/own-%p\nControlPersist 600")
-    subprocess.run(["ssh", "-T", "r1"], env=mocked.environment, stdin=subprocess.DEVNULL, check=True)
+    log_in(mocked)
     (mocked.folder / "r1.keys").write_text("")  # As with a second factor, no login succeeds unattended.
     ctl(mocked, "user add ann", hosts="r1")
+
+
+@pytest.mark.parametrize("opener", ["user", "command"])
+def test_a_new_login_overtakes_a_silent_shared_connection(mocked, opener):
+    if opener == "user":
+        log_in(mocked)
+    else:
+        ctl(mocked, "cluster status --json", hosts="r1")
+    with mocked.machines["r1"].silenced():
+        ctl(mocked, "user add ann", hosts="r1")
+    assert len(requests(mocked, "POST")) == 1
+
+
+@pytest.mark.slow
+def test_a_silent_shared_connection_is_named_if_no_new_login_succeeds(mocked):
+    log_in(mocked)
+    (mocked.folder / "r1.keys").write_text("")
+    with mocked.machines["r1"].silenced():
+        told = ctl(mocked, "user add ann", hosts="r1", check=69).stderr
+    print(told)
+    assert "ssh -O exit r1" in told and "Permission denied" in told
+    assert len(mocked.machines["r1"].logins) == 2
+    ctl(mocked, "user add ann", hosts="r1")  # The connection was left open, and works again.
+
+
+def test_a_refused_login_is_not_repeated_at_once(mocked):
+    """sshd blocks an address whose logins are refused more often than once in 5 s."""
+    (mocked.folder / "r1.keys").write_text("")
+    mocked.routers[1].drops = "GET /v1/cluster"
+    began = time.monotonic()
+    ctl(mocked, "shard list", hosts="r1,r2", check=75)
+    assert len(requests(mocked, "GET /v1/cluster")) == 3
+    assert len(mocked.machines["r1"].logins) <= 1 + (time.monotonic() - began) // 5
+
+
+def test_a_dropped_connection_points_to_sshd(mocked, monkeypatch):
+    monkeypatch.setattr(mocked.machines["r1"], "finish_request",
+                        lambda request, address: request.sendall(b"Not allowed at this time\r\n"))
+    assert "sshd may block this address" in ctl(mocked, "user add ann", hosts="r1", check=69).stderr
 
 
 def test_the_help_desk_logs_in_once_and_names_the_person(mocked):
