@@ -46,6 +46,8 @@ struct listing {
     char filter[3 * SEARCH_SIZE_MAX + 128]; /* query arguments */
     json_t *rows;
     json_int_t matches;
+    bool hides_deactivated;
+    json_int_t hidden;
     bool more;
     unsigned shards; /* of the cluster; 0 = unknown (one router by its socket) */
     bool covered[SHARDS_MAX + 1];
@@ -66,8 +68,9 @@ static int pages_get(struct ctl_access *access, unsigned router, const struct li
     while (!error && last) {
         char path[768];
         json_t *answer = NULL;
-        snprintf(path, sizeof path, "%s?after=%s&limit=%u%s%s", kind->path, last,
-            listing->limit ? listing->limit : page_count, listing->filter, options);
+        snprintf(path, sizeof path, "%s?after=%s&limit=%u%s%s%s", kind->path, last,
+            listing->limit ? listing->limit : page_count, listing->filter,
+            listing->hides_deactivated ? "&hide=deactivated" : "", options);
         error = wp_operator_call_router(
             access->op, router, 0, "GET", path, NULL, &answer, access->text, sizeof access->text);
         if (!error && first && !json_equal(json_object_get(first, "shards"), json_object_get(answer, "shards"))) {
@@ -99,6 +102,7 @@ static void rows_take(struct listing *listing, const json_t *answer)
         if (shard >= 1 && shard <= (json_int_t)SHARDS_MAX && !listing->covered[shard]) {
             fresh[shard] = listing->covered[shard] = true;
             listing->matches += json_integer_value(json_array_get(json_object_get(answer, "matches"), i));
+            listing->hidden += json_integer_value(json_array_get(json_object_get(answer, "hidden"), i));
         }
     }
     json_array_foreach(json_object_get(answer, listing->kind->rows), i, value)
@@ -251,6 +255,20 @@ static void argument_add(struct listing *listing, const char *name, const char *
     }
 }
 
+/* A table hides deactivated users unless somebody is asked for by name. Programs get them by default.
+ * "active" and "all" are not sent as states, because routers of 0.5.0 would refuse them. */
+static void state_choose(const struct ctl_arguments *arguments, struct listing *listing)
+{
+    if (!arguments->state) {
+        listing->hides_deactivated =
+            listing->kind == &users && !arguments->json && !arguments->search && !arguments->word_count;
+    } else if (strcmp(arguments->state, "active") == 0) {
+        listing->hides_deactivated = true;
+    } else if (strcmp(arguments->state, "all") != 0) {
+        argument_add(listing, "state", arguments->state);
+    }
+}
+
 static int listing_read(const struct ctl_arguments *arguments, struct listing *listing)
 {
     if (arguments->after && !wp_address_valid(arguments->after)) {
@@ -264,7 +282,7 @@ static int listing_read(const struct ctl_arguments *arguments, struct listing *l
     }
     listing->after = arguments->after;
     argument_add(listing, "search", arguments->search);
-    argument_add(listing, "state", arguments->state);
+    state_choose(arguments, listing);
     return ctl_limit_read(arguments, 0, &listing->limit);
 }
 
@@ -284,15 +302,42 @@ static void unusable_put(json_t *row)
     }
 }
 
-static void listing_print(const struct ctl_arguments *arguments, const struct listing *listing, json_t *rows)
+/* Routers of 0.5.0 and earlier ignore `hide`, so their deactivated users are dropped here. */
+static void deactivated_drop(struct listing *listing, json_t *rows)
+{
+    for (size_t i = json_array_size(rows); i-- > 0;) {
+        if (ctl_text_is(json_array_get(rows, i), "state", "deactivated")) {
+            json_array_remove(rows, i);
+            listing->matches--;
+            listing->hidden++;
+        }
+    }
+}
+
+static void listing_print_json(const struct listing *listing, json_t *rows, json_t *next)
+{
+    json_t *output = json_pack("{s:O}", listing->kind->rows, rows);
+    if (listing->limit) {
+        json_object_update_new(output, json_pack("{s:I, s:O?}", "total", listing->matches, "next", next));
+    }
+    if (listing->hides_deactivated) {
+        json_object_set_new(output, "hidden", json_integer(listing->hidden));
+    }
+    ctl_print_json_new(output);
+}
+
+static void listing_print(const struct ctl_arguments *arguments, struct listing *listing, json_t *rows)
 {
     const struct kind *kind = listing->kind;
     bool more = listing->limit && listing->more;
     json_t *next = more ? json_object_get(json_array_get(rows, json_array_size(rows) - 1), kind->name) : NULL;
+    json_incref(next); /* Its row may be dropped. */
+    if (listing->hides_deactivated) {
+        deactivated_drop(listing, rows);
+    }
     if (arguments->json) {
-        ctl_print_json_new(listing->limit ? json_pack("{s:O, s:I, s:O?}", kind->rows, rows, "total", listing->matches,
-                                                "next", next)
-                                          : json_pack("{s:O}", kind->rows, rows));
+        listing_print_json(listing, rows, next);
+        json_decref(next);
         return;
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -307,6 +352,11 @@ static void listing_print(const struct ctl_arguments *arguments, const struct li
     if (next) {
         ctl_fail(CTL_OK, "%lld in all; for the next page, add --after %s", listing->matches, json_string_value(next));
     }
+    if (listing->hidden) {
+        ctl_fail(CTL_OK, "%lld deactivated user%s not shown; to include them, use --state all",
+            listing->hidden, listing->hidden == 1 ? "" : "s");
+    }
+    json_decref(next);
 }
 
 /* Writes the greatest valid name that sorts before `name`, or "" if there is none. */
@@ -365,7 +415,7 @@ static int named_rows_get(struct ctl_access *access, const struct ctl_arguments 
     const struct listing *listing, json_t **ret_rows)
 {
     *ret_rows = NULL;
-    if (listing->filter[0] || listing->limit || listing->after) {
+    if (arguments->state || listing->filter[0] || listing->limit || listing->after) {
         return ctl_fail(CTL_USAGE, "give either names or filters, not both");
     }
     unsigned shards;

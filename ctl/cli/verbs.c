@@ -171,8 +171,8 @@ const struct ctl_option ctl_options[] = {
         FOR_MESSAGES | FOR_CLOSE},
     {{"state", required_argument, NULL, OPTION_MEMBER(state)}, "STATE",
         "of a message: accepted, pushed, delivered, acknowledged, overdue, closed, recalled, expired, refused, "
-        "or unacknowledged (STAT only); of a user: held, share-lost, no-device, deactivated, history or "
-        "no-history",
+        "or unacknowledged (STAT only); of a user: active (a table's default, except in a search), all, "
+        "held, share-lost, no-device, deactivated, history or no-history",
         FOR_MESSAGES | FOR_USERS},
     {{"state", required_argument, NULL, OPTION_MEMBER(state)}, "STATE",
         "overdue (the default), or unacknowledged for every open STAT", FOR_CLOSE},

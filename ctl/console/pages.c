@@ -74,7 +74,8 @@ static void device_describe(FILE *out, const json_t *device)
     if (wp_json_true(device, "attached")) {
         (void)fputs("<p>Connected now</p>\n", out);
     } else {
-        time_write(out, "<p>Last used ", wp_json_number(device, "seen_ms"), "</p>\n");
+        time_write(out, "<p>Last used ", wp_json_number(device, "seen_ms"),
+            wp_json_true(device, "seen_approximate") ? ", or up to an hour later</p>\n" : "</p>\n");
     }
 }
 

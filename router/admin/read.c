@@ -67,7 +67,7 @@ struct users_data {
     uint32_t only;            /* The shard to read in this round; 0: all. */
     struct users_part *parts; /* by reactor */
     bool *covered;            /* by shard - 1; each written by its reactor */
-    uint32_t *matches;        /* likewise */
+    struct wp_user_counts *counts; /* likewise */
 };
 
 static void users_free(struct admin_task *task)
@@ -83,7 +83,7 @@ static void users_free(struct admin_task *task)
     }
     free(data->parts);
     free(data->covered);
-    free(data->matches);
+    free(data->counts);
     free(data);
 }
 
@@ -150,7 +150,7 @@ static void users_run(struct admin_task *task, struct wp_reactor *reactor, uint3
         struct users_walk walk = {wp_reactor_machine(reactor, s), &data->parts[reactor_index], s};
         data->covered[s - 1] = admin_page_covers(&data->page, reactor, s);
         if (data->covered[s - 1] &&
-            wp_machine_users_page(walk.machine, &data->wanted, user_each, &walk, &data->matches[s - 1])) {
+            wp_machine_users_page(walk.machine, &data->wanted, user_each, &walk, &data->counts[s - 1])) {
             walk.part->failed = true;
         }
     }
@@ -233,15 +233,17 @@ static struct admin_answer users_pack(const struct wp_admin *admin, const struct
         profile_put(json_array_get(users, i), all[i].profile);
     }
     free(all);
-    json_t *shards = json_array(), *matches = json_array();
+    json_t *shards = json_array(), *matches = json_array(), *hidden = json_array();
     for (uint32_t i = 0; i < admin->config.shard_count; i++) {
         if (data->covered[i]) {
             json_array_append_new(shards, json_integer((json_int_t)i + 1));
-            json_array_append_new(matches, json_integer(data->matches[i]));
+            json_array_append_new(matches, json_integer(data->counts[i].listed));
+            json_array_append_new(hidden, json_integer(data->counts[i].hidden));
         }
     }
-    return admin_ok(200, json_pack("{s:s, s:o, s:o, s:o, s:b}", "node", admin->config.node, "shards", shards,
-                             "matches", matches, "users", users, "more", count > data->page.limit));
+    return admin_ok(200,
+        json_pack("{s:s, s:o, s:o, s:o, s:o, s:b}", "node", admin->config.node, "shards", shards, "matches",
+            matches, "hidden", hidden, "users", users, "more", count > data->page.limit));
 }
 
 static bool filter_read(const char *state, enum wp_user_filter *ret_filter)
@@ -271,6 +273,10 @@ static struct admin_answer user_list(struct wp_admin *admin, const struct admin_
         return admin_refusal(
             WP_E_INVALID, "a user's state is held, share-lost, no-device, deactivated, history or no-history");
     }
+    const char *hide = admin_argument(request, "hide");
+    if (hide && strcmp(hide, "deactivated") != 0) {
+        return admin_refusal(WP_E_INVALID, "only deactivated users can be hidden");
+    }
     if (!admin_page_read(admin, request, USERS_LIMIT_DEFAULT, &page, &refusal)) {
         return refusal;
     }
@@ -282,13 +288,14 @@ static struct admin_answer user_list(struct wp_admin *admin, const struct admin_
     }
     data->page = page;
     data->wanted.filter = filter;
+    data->wanted.hides_deactivated = hide != NULL;
     data->wanted.limit = page.limit + 1; /* One more tells whether there are more. */
     memcpy(data->wanted.after, page.after, sizeof(page.after));
     wp_search_query_parse(page.search, &data->wanted.query);
-    data->matches = calloc(admin->config.shard_count, sizeof(*data->matches));
+    data->counts = calloc(admin->config.shard_count, sizeof(*data->counts));
     data->parts = calloc(admin->config.reactor_count, sizeof(*data->parts));
     data->covered = calloc(admin->config.shard_count, sizeof(*data->covered));
-    int error = data->parts && data->covered && data->matches ? users_gather(admin, task) : WP_E_NOMEM;
+    int error = data->parts && data->covered && data->counts ? users_gather(admin, task) : WP_E_NOMEM;
     struct admin_answer answer = error ? admin_failure(error) : users_pack(admin, data);
     admin_task_release(task);
     return answer;
@@ -305,7 +312,8 @@ struct device_row {
     bool subscribed;
     bool receipts;
     bool attached;
-    uint64_t active_ms;
+    uint64_t seen_ms;
+    bool is_seen_approximate;
     uint64_t pending[WP_LANE_COUNT];
     uint64_t set_aside;
     bool enrolled;
@@ -363,7 +371,8 @@ static void device_each(void *context, const struct wp_device_detail *detail)
     row->epoch = detail->epoch;
     row->subscribed = detail->inbox_subscribed;
     row->receipts = detail->receipts_subscribed;
-    row->active_ms = detail->active_ms;
+    row->is_seen_approximate = detail->seen_ms == 0;
+    row->seen_ms = row->is_seen_approximate ? detail->active_ms : detail->seen_ms;
     row->set_aside = detail->set_aside;
     row->until_ms = detail->until_ms;
     row->enrolled = detail->enrolled;
@@ -437,7 +446,7 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
                 row->locked_ms ? json_boolean(row->in_effect) : json_null(), "confirmed_ms",
                 row->confirmed_ms ? json_integer((json_int_t)row->confirmed_ms) : json_null(),
                 "one_time_keys", row->enrolled ? json_integer(row->one_time_left) : json_null(), "created_ms",
-                (json_int_t)row->created_ms, "seen_ms", (json_int_t)row->active_ms, "epoch",
+                (json_int_t)row->created_ms, "seen_ms", (json_int_t)row->seen_ms, "epoch",
                 (json_int_t)row->epoch, "subscribed", row->subscribed, "receipts", row->receipts, "attached",
                 data->leading ? json_boolean(row->attached) : json_null(), "pending",
                 admin_lanes_pack(row->pending), "set_aside", (json_int_t)row->set_aside));
@@ -446,6 +455,9 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
         json_object_set_new(json_array_get(devices, i), "share_lost", json_boolean(row->share_lost));
         if (row->until_ms) {
             json_object_set_new(json_array_get(devices, i), "until_ms", json_integer((json_int_t)row->until_ms));
+        }
+        if (row->is_seen_approximate) {
+            json_object_set_new(json_array_get(devices, i), "seen_approximate", json_true());
         }
         if (row->of_bridge) {
             json_object_set_new(json_array_get(devices, i), "of_bridge", json_true());

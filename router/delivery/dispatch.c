@@ -21,6 +21,9 @@
 /* The machine takes a device without a cursor advance for inactive after days: one that is attached but has
  * nothing to acknowledge gives a sign of life. */
 #define TOUCH_MS (6u * 3600 * 1000)
+/* The end of a connection is a sign of life too, which operators read as "last seen". A shorter connection
+ * than this adds nothing to its start, and a flapping one would double its writes. */
+#define END_TOUCH_MS (10u * 1000)
 #define HELD_FORGET_MS (600u * 1000)
 #define RESUME_POSITIONS_MAX 65536u /* more acknowledgements than a log entry holds are delivered again */
 
@@ -155,6 +158,9 @@ static void overdue_note(
 static void attachment_unlink(struct wp_dispatch *dispatch, struct attachment *attachment)
 {
     struct device *device = attachment->device;
+    if (dispatch->mono_ms - attachment->touched_ms >= END_TOUCH_MS) {
+        wp_dispatch_gather(dispatch, device);
+    }
     wp_dispatch_place(dispatch, attachment, PLACE_IDLE);
     wp_lag_forget(attachment);
     wp_map_remove(&dispatch->sessions, &attachment->session_node);

@@ -477,7 +477,8 @@ struct wp_device_detail {
     uint32_t number;
     uint64_t created_ms;
     uint64_t epoch;
-    uint64_t active_ms;
+    uint64_t active_ms; /* the last sign of life as it is stored: up to an hour early */
+    uint64_t seen_ms;   /* the same, but exact; 0 if there was none since this replica was loaded */
     bool inbox_subscribed;
     bool receipts_subscribed;
     bool inactive;      /* as of the last command that looked at the mailbox */

@@ -114,6 +114,7 @@ struct wp_device {
     bool inactive;     /* holds no records; kept current by wp_mailbox_touch */
     uint64_t created_ms;
     uint64_t active_ms;
+    uint64_t seen_ms; /* active_ms, but exact. It is neither stored nor hashed, and is 0 after a load. */
     uint64_t epoch;
     uint64_t locked_ms;           /* 0 = not locked */
     uint64_t confirmed_ms;        /* when it confirmed its lock or wipe; 0 = not yet */

@@ -29,6 +29,26 @@ def fill(cluster, count):
     return sorted(row["user"] for row in users)
 
 
+def test_a_table_hides_and_counts_deactivated_users(playground):
+    playground.admin("POST", "/v1/profiles", {"users": [{"user": user, "name": user.title()}
+                                                        for user in ("abe", "ada", "ann", "ben")]})
+    for user in "abe", "ada":
+        playground.ctl("user", "deactivate", user)
+
+    def table(*words):
+        done = playground.ctl("user", "list", *words)
+        return [line.split()[0] for line in done.stdout.splitlines()[1:]], done.stderr
+
+    users, note = table()
+    assert users == ["ann", "ben"] and "2 deactivated users not shown" in note
+    assert table("--limit", "1")[0] == ["ann"]
+    assert table("--state", "all") == (["abe", "ada", "ann", "ben"], "")
+    assert table("ada") == table("--search", "Ada") == (["ada"], "")
+    assert len(playground.ctl_json("user", "list")["users"]) == 4
+    page = playground.ctl_json("user", "list", "--state", "active", "--limit", "1")
+    assert (page["total"], page["hidden"], page["next"]) == (2, 2, "ann")
+
+
 def test_pages_add_up_to_the_whole_list(playground):
     names = fill(playground, 300)
     assert [row["user"] for row in pages(playground, "user list", "users", "--limit", "7", "--search",

@@ -427,6 +427,9 @@ test("the console shows failing push and held devices", async () => {
   await admin.tap("bob");
   await shows(3, ["Refused by the push service (HTTP 403)"]);
   await inspect("push");
+  edit = { attached: false, seen_approximate: true };
+  await admin.sees(", or up to an hour later");
+  await inspect("last-seen");
   edit = { held: true };
   await shows(2, ["Held after a restore"]);
   await inspect("held");
@@ -503,7 +506,14 @@ test("the console prints cards, voids them, and deactivates a leaver", async () 
   await inspect("deactivate");
   await admin.tap("Deactivate permanently");
   await shows(1, ["cy", "eve"]);
-  await page.getByLabel("Show").selectOption("Deactivated");
+  await page.getByLabel("Show").selectOption("Everybody");
+  await admin.sees("1 deactivated user not shown");
+  assert.equal(await admin.button("ann").count(), 0);
+  await inspect("hidden-users");
+  await page.getByLabel("Search by name").fill("ann");
+  await shows(1, ["ann"]);
+  await page.getByLabel("Search by name").fill("");
+  await admin.tap("List deactivated users");
   await shows(1, ["ann"]);
   assert.deepEqual((await ward.ctl("team", "member", "list", "icu")).members, ["bob"]);
 });
@@ -573,7 +583,7 @@ test("the console searches and pages people and the audit log", async () => {
   const listed = async () => (await ward.ctl("user", "list", "--socket", ward.info.routers[2].socket)).users.length;
   await eventually(async () => assert.equal(await listed(), 2006));
   await visit("People");
-  await admin.sees("1–50 of 2,006");
+  await admin.sees("1–50 of 2,005");
   await admin.tap("Next");
   await admin.sees("51–100 of");
   assert.equal(await page.locator("tbody tr").count(), 50);

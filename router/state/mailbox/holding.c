@@ -434,6 +434,7 @@ void wp_mailbox_device_active(
         device->active_ms = machine->time_ms;
         wp_machine_device_dirty(machine, mailbox, device, WP_DEVICE_DIRTY_RECORD);
     }
+    device->seen_ms = machine->time_ms;
     device->inactive = false;
     device->warned = false;
     uint64_t due_ms = device->active_ms + machine->limits.inactive_ms;

@@ -111,7 +111,8 @@ static int candidate_compare(const void *a, const void *b)
 }
 
 int wp_machine_users_page(const struct wp_machine *machine, const struct wp_user_page *page,
-    void (*each)(void *context, const struct wp_user_view *view), void *context, uint32_t *ret_matches)
+    void (*each)(void *context, const struct wp_user_view *view), void *context,
+    struct wp_user_counts *ret_counts)
 {
     WP_ASSERT(page->limit > 0);
     size_t room = 2 * (size_t)page->limit;
@@ -121,14 +122,18 @@ int wp_machine_users_page(const struct wp_machine *machine, const struct wp_user
     }
     size_t count = 0;
     const char *last = NULL; /* A full page has been seen that ends with this name. */
-    *ret_matches = 0;
+    *ret_counts = (struct wp_user_counts){0};
     for (uint32_t i = 0; i < machine->mailbox_count; i++) {
         const struct wp_mailbox *mailbox = machine->mailboxes[i];
         if (!filter_passes(mailbox, page->filter) ||
             (!page->query.empty && !wp_profile_matches(mailbox->profile, mailbox->user, &page->query))) {
             continue;
         }
-        ++*ret_matches;
+        if (page->hides_deactivated && mailbox->deactivated_ms) {
+            ret_counts->hidden++;
+            continue;
+        }
+        ret_counts->listed++;
         if (strcmp(mailbox->user, page->after) > 0 && (!last || strcmp(mailbox->user, last) < 0)) {
             best[count++].mailbox = mailbox;
         }

@@ -20,12 +20,20 @@ struct wp_user_page {
     uint32_t limit;
     enum wp_user_filter filter;
     struct wp_search_query query;
+    bool hides_deactivated;
+};
+
+/* These count the matching users of all pages. */
+struct wp_user_counts {
+    uint32_t listed;
+    uint32_t hidden;
 };
 
 /* Calls `each`, in name order, for the first `limit` matching users after `after`. It takes one pass and
- * sorts only about a page. `ret_matches` counts the matches on all pages. WP_OK or WP_E_NOMEM. */
+ * sorts only about a page. WP_OK or WP_E_NOMEM. */
 int wp_machine_users_page(const struct wp_machine *machine, const struct wp_user_page *page,
-    void (*each)(void *context, const struct wp_user_view *view), void *context, uint32_t *ret_matches);
+    void (*each)(void *context, const struct wp_user_view *view), void *context,
+    struct wp_user_counts *ret_counts);
 
 /* WP_OK or WP_E_NOT_FOUND. The view is borrowed until the next apply. */
 int wp_machine_user_find(const struct wp_machine *machine, const char *user, struct wp_user_view *ret_view);

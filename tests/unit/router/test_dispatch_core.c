@@ -745,6 +745,23 @@ static void test_skipped_delivery_frees_its_place(void **state)
     fix_destroy(&fix);
 }
 
+static void test_end_of_a_connection_is_a_sign_of_life_unless_it_was_brief(void **state)
+{
+    (void)state;
+    struct fix *fix = fix_create(NULL, 1u << 20);
+    assert_int_equal(fix_attach(fix, 1, 10, 0, 0, 1, 4, NULL), WP_OK);
+    fix_pass(fix, 1000);
+    assert_int_equal(wp_dispatch_detached(fix->dispatch, 1, 10), WP_OK);
+    assert_false(fix_cursors(fix));
+
+    assert_int_equal(fix_attach(fix, 1, 11, 0, 0, 2, 4, NULL), WP_OK);
+    fix_pass(fix, HOUR_MS);
+    assert_false(fix_cursors(fix));
+    assert_int_equal(wp_dispatch_detached(fix->dispatch, 1, 11), WP_OK);
+    assert_true(fix_cursors(fix));
+    fix_destroy(&fix);
+}
+
 static void test_kick_all_ends_every_session(void **state)
 {
     (void)state;
@@ -831,6 +848,7 @@ int main(void)
         cmocka_unit_test(test_back_off_after_setting_aside_grows_and_ends_with_progress),
         cmocka_unit_test(test_expired_message_is_not_delivered),
         cmocka_unit_test(test_skipped_delivery_frees_its_place),
+        cmocka_unit_test(test_end_of_a_connection_is_a_sign_of_life_unless_it_was_brief),
         cmocka_unit_test(test_kick_all_ends_every_session),
         cmocka_unit_test(test_cache_keeps_the_newest_within_its_bytes),
     };

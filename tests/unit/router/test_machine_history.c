@@ -400,9 +400,9 @@ static void user_skip(void *context, const struct wp_user_view *view)
 static uint32_t users_matching(enum wp_user_filter filter)
 {
     const struct wp_user_page page = {.limit = 10, .filter = filter, .query.empty = true};
-    uint32_t matches;
-    assert_int_equal(wp_machine_users_page(f.machine, &page, user_skip, NULL, &matches), WP_OK);
-    return matches;
+    struct wp_user_counts counts;
+    assert_int_equal(wp_machine_users_page(f.machine, &page, user_skip, NULL, &counts), WP_OK);
+    return counts.listed;
 }
 
 TEST(an_operator_can_list_the_people_who_lack_a_key)

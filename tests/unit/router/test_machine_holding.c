@@ -319,6 +319,33 @@ static void test_cursor_advance_is_a_sign_of_life(void **state)
     fixture_fini(&f);
 }
 
+static void detail_keep(void *context, const struct wp_device_detail *detail)
+{
+    *(struct wp_device_detail *)context = *detail;
+}
+
+static void test_last_sign_of_life_is_exact_until_a_restart(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f);
+    uint64_t bob = fixture_user(&f, "bob", 1);
+    uint64_t created_ms = f.time_ms;
+    f.time_ms += 25000;
+    fixture_begin(&f);
+    fixture_acknowledge(&f, bob, 1, WP__LANE__ROUTINE, NULL, 0);
+    fixture_apply(&f);
+    struct wp_device_detail detail;
+    assert_int_equal(wp_machine_devices_each(f.machine, "bob", detail_keep, &detail), WP_OK);
+    assert_int_equal(detail.seen_ms, created_ms + 25000);
+
+    fixture_restart(&f);
+    assert_int_equal(wp_machine_devices_each(f.machine, "bob", detail_keep, &detail), WP_OK);
+    assert_int_equal(detail.seen_ms, 0);
+    assert_int_equal(detail.active_ms, created_ms);
+    fixture_fini(&f);
+}
+
 static void test_removed_device_holds_nothing(void **state)
 {
     (void)state;
@@ -380,6 +407,7 @@ int main(void)
         cmocka_unit_test(test_set_aside_counts_against_the_bounds),
         cmocka_unit_test(test_inactive_device_holds_nothing),
         cmocka_unit_test(test_cursor_advance_is_a_sign_of_life),
+        cmocka_unit_test(test_last_sign_of_life_is_exact_until_a_restart),
         cmocka_unit_test(test_removed_device_holds_nothing),
         cmocka_unit_test(test_phone_in_a_drawer_is_bounded),
     };

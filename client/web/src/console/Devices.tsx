@@ -38,9 +38,16 @@ interface Device {
   confirmed_ms: number | null;
   created_ms: number;
   seen_ms: number;
+  /** The router has restarted since, and knows the time only to an hour. */
+  seen_approximate?: boolean;
   /** When a shared device's shift ends. */
   until_ms?: number;
   pending: Lanes;
+}
+
+function lastSeen({ attached, seen_ms, seen_approximate }: Device): string {
+  if (attached) return "Now";
+  return when(seen_ms, "short") + (seen_approximate ? ", or up to an hour later" : "");
 }
 
 interface Invitation {
@@ -246,7 +253,7 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
                 until_ms ? `${device} (shared, from ${when(created_ms)} until ${when(until_ms)})` : device,
               State: state,
               Push: pushState,
-              "Last seen": (row) => (row.attached ? "Now" : when(row.seen_ms)),
+              "Last seen": lastSeen,
               Queued: (row) => <Queued {...row.pending} />,
               Actions: actions,
             }}

@@ -35,7 +35,8 @@ interface User {
   queued: Lanes;
 }
 
-type Users = Page & { users: User[] };
+/** `hidden` counts the deactivated users who were left out. */
+type Users = Page & { users: User[]; hidden?: number };
 
 type Subject = Pick<User, "user"> & Partial<User>;
 
@@ -128,7 +129,9 @@ export function People(): VNode {
   const [state, setState] = useState("");
   const [open, setOpen] = useState<Subject | "new">();
   const [order, setOrder] = useState<Order>();
-  const list = usePages<Users>("user list", { search: search.trim(), state });
+  // A search also finds deactivated users.
+  const isUnfiltered = !state && !search.trim();
+  const list = usePages<Users>("user list", { search: search.trim(), state: isUnfiltered ? "active" : state });
   const users = list.data?.users ?? [];
   const action = useAction();
 
@@ -139,8 +142,7 @@ export function People(): VNode {
   }
   /** Proposes the people from this page on, unless the list is everybody. */
   async function propose(): Promise<void> {
-    const chosen = list.options.search ?? list.options.state;
-    const [found] = chosen ? (await run<Users>("user list", [], { ...list.options, limit: String(CARDS_MAX) })).output : [];
+    const [found] = isUnfiltered ? [] : (await run<Users>("user list", [], { ...list.options, limit: String(CARDS_MAX) })).output;
     const names = found?.users.filter((row) => row.state === "active").map(({ user }) => user) ?? [];
     const more = found?.next ? (found.total ?? 0) - (list.trail.at(-1)?.skipped ?? 0) - CARDS_MAX : 0;
     setOrder({ users: names, replace: state !== "", more });
@@ -194,6 +196,12 @@ export function People(): VNode {
           />
         )}
       </Loaded>
+      {!!list.data?.hidden && (
+        <div class="heading">
+          <p class="hint">{count(list.data.hidden, "deactivated user")} not shown. A search finds them too.</p>
+          <Button label="List deactivated users" onClick={() => setState("deactivated")} />
+        </div>
+      )}
       {open === "new" && (
         <Dialog title="Add a person" onClose={() => setOpen((now) => (now === "new" ? undefined : now))}>
           <Form fields={{ user: "Username" }} button="Add" submit={add} />

@@ -8,8 +8,8 @@ import { Problem, useAction } from "../ui/action";
 import type { Options, Query, Result } from "./api";
 
 export const PAGE_ROWS = 50;
-export const when = (time: number | null): string =>
-  time ? new Date(time).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" }) : "Never";
+export const when = (time: number | null, timeStyle: "medium" | "short" = "medium"): string =>
+  time ? new Date(time).toLocaleString(undefined, { dateStyle: "medium", timeStyle }) : "Never";
 
 /** Removes case and accents, for searching. */
 export const fold = (text: string): string => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
