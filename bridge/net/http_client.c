@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/ca_bundle.h"
 #include "base/clock.h"
 #include "base/metric.h"
 #include "bridge/core/report.h"
@@ -483,6 +484,7 @@ static bool handle_prepare(struct wp_http_client *client)
     return handle && !curl_easy_setopt(handle, CURLOPT_PROXY, "") &&
            !curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https") &&
            !curl_easy_setopt(handle, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
+           !curl_easy_setopt(handle, CURLOPT_CAINFO, wp_ca_bundle_path()) &&
            !curl_easy_setopt(handle, CURLOPT_USERAGENT, "wardpost-bridge/" WP_VERSION) &&
            !curl_easy_setopt(handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
            !curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, TIMEOUT_MS) &&

@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/ca_bundle.h"
 #include "base/error.h"
 #include "base/input.h"
 #include "proto/x509/chain.h"
@@ -76,6 +77,17 @@ static void policy_set(struct wp_tls_client *tls)
     SSL_CTX_set_mode(tls->context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE);
 }
 
+/* OpenSSL's own file exists only on the distribution that built the library. */
+static bool system_cas_load(SSL_CTX *context)
+{
+    const char *bundle = wp_ca_bundle_path();
+    if (!getenv(X509_get_default_cert_file_env()) && access(X509_get_default_cert_file(), F_OK) != 0 &&
+        access(bundle, F_OK) == 0 && !SSL_CTX_load_verify_file(context, bundle)) {
+        return false;
+    }
+    return SSL_CTX_set_default_verify_paths(context) == 1;
+}
+
 int wp_tls_client_create(
     const char *ca_path, struct wp_tls_client **ret_tls, char *ret_text, size_t text_size)
 {
@@ -87,7 +99,7 @@ int wp_tls_client_create(
     struct wp_input_copy copy = {.fd = -1};
     int loaded =
         tls->context && (ca_path ? SSL_CTX_load_verify_file(tls->context, wp_input_copy_open(ca_path, &copy))
-                                 : SSL_CTX_set_default_verify_paths(tls->context));
+                                 : system_cas_load(tls->context));
     wp_input_copy_close(&copy);
     if (!loaded) {
         snprintf(ret_text, text_size, "cannot load the trusted certificate \"%s\"",

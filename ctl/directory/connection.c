@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/ca_bundle.h"
 #include "ctl/command.h"
 #include "ctl/directory/entry.h"
 #include "proto/schema.h"
@@ -91,14 +92,20 @@ static int tls_configure(const struct ctl_ldap *ldap)
     const int version = LDAP_OPT_X_TLS_PROTOCOL_TLS1_2;
     const int server = 0;
     struct wp_input_copy copy;
-    const char *path = wp_input_copy_open(ldap->config->ca_file, &copy);
+    const char *ca_file = ldap->config->ca_file;
+    if (!ca_file[0]) {
+        ca_file = wp_ca_bundle_path();
+    }
+    const char *path = wp_input_copy_open(ca_file, &copy);
     bool failed = ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_REQUIRE_CERT, &verify) ||
                   ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_PROTOCOL_MIN, &version) ||
                   ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_CACERTFILE, path) ||
                   ldap_set_option(ldap->handle, LDAP_OPT_X_TLS_NEWCTX, &server);
     wp_input_copy_close(&copy);
-    return failed ? ctl_fail(CTL_IO, "cannot load certificates in PEM format from %s", ldap->config->ca_file)
-                  : CTL_OK;
+    if (failed) {
+        return ctl_fail(CTL_IO, "cannot load certificates in PEM format from %s", ca_file);
+    }
+    return CTL_OK;
 }
 
 /* libldap 2.5 applies its timeouts neither to a TLS handshake nor to the rest of a TLS record. */

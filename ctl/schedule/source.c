@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/buffer.h"
+#include "base/ca_bundle.h"
 #include "ctl/command.h"
 #include "ctl/schedule/calendar.h"
 #include "ctl/schedule/midnight.h"
@@ -119,6 +120,8 @@ static int transfer_run(const struct ctl_source *source, CURL *curl, struct wp_b
         curl, CURLOPT_USERAGENT, source->user_agent ? source->user_agent : "wardpostctl/" WP_VERSION);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, bytes_append);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, bytes);
+    curl_easy_setopt(curl, CURLOPT_CAINFO, wp_ca_bundle_path());
+    curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, wp_ca_bundle_path());
     if (source->ca_file) {
         curl_easy_setopt(curl, CURLOPT_CAINFO, source->ca_file);
         curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);

@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
+#include "base/ca_bundle.h"
 #include "base/clock.h"
 #include "gateway/push/encrypt.h"
 #include "gateway/push/wording.h"
@@ -119,6 +120,8 @@ bool wp_push_request_begin(
            !curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "https") &&
            !curl_easy_setopt(handle, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
            !curl_easy_setopt(handle, CURLOPT_PROXY_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
+           !curl_easy_setopt(handle, CURLOPT_CAINFO, wp_ca_bundle_path()) &&
+           !curl_easy_setopt(handle, CURLOPT_PROXY_CAINFO, wp_ca_bundle_path()) &&
            !curl_easy_setopt(handle, CURLOPT_URL, request->push->subscription->endpoint) &&
            !curl_easy_setopt(handle, CURLOPT_COPYPOSTFIELDS, (const char *)body) &&
            !(authorities.len > 0 && curl_easy_setopt(handle, CURLOPT_CAINFO_BLOB, &authorities));

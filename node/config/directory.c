@@ -12,7 +12,7 @@
 /* The columns are those of table.h. */
 #define ROOT_KEYS(X, T)                                                                                      \
     X(T, TEXT, url, NULL, 1, 1000, "ldaps://HOST, or ldap://HOST for StartTLS; several with spaces")         \
-    X(T, TEXT, ca_file, "/etc/ssl/certs/ca-certificates.crt", 1, 2000, "the CA of the server's certificate") \
+    X(T, TEXT, ca_file, "", 0, 2000, "the CA of the server's certificate; empty = the system's CAs")         \
     X(T, TEXT, bind_dn, NULL, 1, 1000, "the account that reads the directory")                               \
     X(T, TEXT, password_file, NULL, 1, 2000, "its password")                                                 \
     X(T, TEXT, base, NULL, 1, 1000, "where the people are")                                                  \
