@@ -1,7 +1,7 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
 BENCH_ALIASES = $(addprefix bench-,web console report direct deadlines backup bridge history signing)
-.PHONY: demo test build check lint deb portable demo-stop demo-sign-in install optimized manual setup format test-web screenshots coverage clean help soak chaos ward-day asan tsan fuzz test-superseded test-install test-packages test-samba fresh-machine bench goals $(BENCH_ALIASES)
+.PHONY: demo test build check lint deb portable image demo-stop demo-sign-in install optimized manual setup format test-web screenshots coverage clean help soak chaos ward-day asan tsan fuzz test-superseded test-install test-packages test-portable test-image test-samba fresh-machine bench goals $(BENCH_ALIASES)
 
 EFFORT ?= short
 AREA ?=
@@ -77,6 +77,9 @@ portable: ## build a tarball for x86-64 Linux with glibc 2.34 or later into buil
 	@tools/build optimized wardpost-call
 	@tools/build-portable
 
+image: portable ## build an OCI image from that tarball, for docker load or podman load, and copy a Compose file beside it
+	@tools/build-image
+
 ##@ Developing
 
 setup: ## install missing packages (Debian 12 and 13, as root or with sudo)
@@ -151,6 +154,14 @@ test-install: deb ## install, run and recover a cluster by the manual, under a r
 test-packages: deb ## install, use, upgrade and purge the packages on clean Debian 12 and 13 systems (needs root and micromamba; slow)
 	@tools/setup develop
 	@tools/test-packages fresh
+
+test-portable: portable ## run the tarball on glibc 2.34, and install, upgrade and remove it on a bare Debian 13 (needs root)
+	@tools/setup develop
+	@tests/portable/run tarball
+
+test-image: image ## run the image's demo, and a cluster of containers through a rolling restart, under runc (needs root)
+	@tools/setup develop
+	@tests/portable/run image
 
 test-samba: ## sync with a Samba domain controller in a network namespace (needs root)
 	@tools/setup samba
