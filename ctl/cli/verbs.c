@@ -329,3 +329,4 @@ const struct ctl_option ctl_options[] = {
         "the user has asked for it by signing in, so refuse it after a theft", FOR_SUCCESSOR},
     {{NULL, 0, NULL, 0}, NULL, NULL, 0},
 };
+static_assert(sizeof ctl_options / sizeof ctl_options[0] <= CTL_OPTIONS_MAX);

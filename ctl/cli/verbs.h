@@ -36,7 +36,7 @@ enum option_id {
  * argument. */
 #define OPTION_MEMBER(member) (OPTION_MEMBER_BASE + (int)offsetof(struct ctl_arguments, member))
 
-#define CTL_OPTIONS_MAX 128u
+#define CTL_OPTIONS_MAX 160u
 
 struct ctl_option {
     struct option option;
