@@ -155,9 +155,10 @@ test-packages: deb ## install, use, upgrade and purge the packages on clean Debi
 	@tools/setup develop
 	@tools/test-packages fresh
 
-test-portable: portable ## run the tarball on glibc 2.34, and install, upgrade and remove it on a bare Debian 13 (needs root)
+test-portable: portable ## run the tarball on glibc 2.34, on a bare Debian 13, and with the playbook under systemd (needs root)
 	@tools/setup develop
 	@tests/portable/run tarball
+	@tools/test-packages portable
 
 test-image: image ## run the image's demo, and a cluster of containers through a rolling restart, under runc (needs root)
 	@tools/setup develop

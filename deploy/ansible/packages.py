@@ -10,8 +10,12 @@ from step import Failure, Step, attempt, read, run, systemd_time, wait
 
 UPLOADS = Path("/var/cache/wardpost")
 PORTABLE = Path("/opt/wardpost")
-# What the tarball needs of the system: a file that shows each package, which apt and dnf name alike.
-PORTABLE_NEEDS = {"tar": "/bin/tar", "gzip": "/bin/gzip", "tzdata": "/usr/share/zoneinfo/Etc/UTC"}
+# The packages that the tarball needs, each with files of which it provides one.
+PORTABLE_NEEDS = {
+    "tar": ["/bin/tar"], "gzip": ["/bin/gzip"], "tzdata": ["/usr/share/zoneinfo/Etc/UTC"],
+    "ca-certificates": ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
+                        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/ca-bundle.pem"]}
+RHEL_CONVERTERS = Path("/usr/lib64/gconv")  # A minimal system has those of only a few character sets.
 
 
 def uses_apt() -> bool:
@@ -79,8 +83,10 @@ class PackageSteps(Step):
 
     def do_tarball(self, name: str) -> None:
         """It is unpacked beside its destination, because hardened systems run no program from /var."""
-        if missing := [package for package, path in PORTABLE_NEEDS.items() if not os.path.exists(path)]:
+        if missing := [name for name, paths in PORTABLE_NEEDS.items() if not any(map(os.path.exists, paths))]:
             install(*missing)
+        if shutil.which("dnf") and RHEL_CONVERTERS.exists() and not any(RHEL_CONVERTERS.glob("ISO8859-2.*")):
+            dnf("install", "glibc-gconv-extra")
         PORTABLE.parent.mkdir(exist_ok=True)
         for interrupted in PORTABLE.parent.glob(".wardpost-playbook-*"):
             shutil.rmtree(interrupted)
