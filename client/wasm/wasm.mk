@@ -8,7 +8,7 @@ cc := $(shell command -v ccache) clang-19 --target=wasm32-wasi
 
 # The linker drops code that the device does not call, so the globs may match more than it needs. These files do not
 # compile here; platform.c replaces the first two.
-native := base/alloc.c base/assert.c base/log.c base/io.c base/names.c base/socket.c base/time_zone.c
+native := base/alloc.c base/assert.c base/ca_bundle.c base/log.c base/io.c base/names.c base/socket.c base/time_zone.c
 own := $(filter-out $(native),$(wildcard base/*.c proto/*.c proto/crypto/*.c proto/page/*.c proto/mqtt/*.c client/core/*.c client/core/*/*.c client/core/*/*/*.c client/device/*.c \
 	client/wasm/*.c $(addprefix client/mqtt/,connection*.c dialer.c profile.c retry.c)))
 schemas := $(wildcard proto/*.proto)
