@@ -69,7 +69,9 @@ def test_installation(hospital):
     assert " changed=0 " in told and "WARDPOST OK" in told
     for name in hospital.names:
         pid = hospital.machines[name].unit(f"wardpost-{name.split('-')[0]}", "MainPID")
-        libraries = set(re.findall(r"/\S+\.so\S*", hospital.machines[name].run(f"cat /proc/{pid}/maps").stdout))
+        maps = hospital.machines[name].run(f"cat /proc/{pid}/maps").stdout
+        libraries = set(re.findall(r"/\S+\.so\S*", maps))
+        assert any("libzmq" in path for path in libraries)
         glibc = r"/(ld-linux|lib(c|m|dl|rt|pthread|resolv)\.so|libnss_|gconv/)"
         assert [path for path in libraries if not re.search(f"^/opt/wardpost/|{glibc}", path)] == []
 
