@@ -29,7 +29,7 @@ install(DIRECTORY ansible DESTINATION share/wardpost PATTERN __pycache__ EXCLUDE
 install(PROGRAMS wardpost-journal DESTINATION bin)
 install(FILES examples/nginx-console.conf examples/apache-sign-in.conf DESTINATION ${WP_DOC_FOLDER}/examples)
 # The playbook reads these copies, because a machine may be set up to omit documentation.
-install(FILES examples/nginx-console.conf examples/apache-sign-in.conf DESTINATION share/wardpost)
+install(FILES examples/nginx-console.conf examples/apache-sign-in.conf examples/wardpost-console.cil DESTINATION share/wardpost)
 install(FILES systemd/wardpost.sysusers.conf DESTINATION lib/sysusers.d RENAME wardpost.conf)
 install(FILES systemd/wardpost.tmpfiles.conf DESTINATION lib/tmpfiles.d RENAME wardpost.conf)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/build/web/ DESTINATION share/wardpost/web OPTIONAL)

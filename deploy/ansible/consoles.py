@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import packages
-from step import Failure, Step, attempt, read, run, say
+from step import Failure, Step, attempt, has_selinux, read, run, say
 
 RELAY = "/usr/share/wardpost/relay"
 SIGN_IN_ETC = Path("/etc/wardpost/sign-in")
@@ -22,6 +22,7 @@ HELPDESK_ETC = Path("/etc/wardpost/helpdesk")
 HELPDESK_SITE = Path("/etc/nginx/conf.d/nginx-console.conf")
 HELPDESK_SITE_WRITTEN = HELPDESK_ETC / "nginx-console.conf.written"
 HELPDESK_PASSWORDS = Path("/etc/nginx/wardpost-console.passwords")
+HELPDESK_POLICY = Path("/usr/share/wardpost/wardpost-console.cil")
 HELPDESK_GROUP = Path("/etc/systemd/system/wardpost-console.service.d/group.conf")
 
 
@@ -92,7 +93,7 @@ class ConsoleSteps(Step):
         run("usermod", "--shell", RELAY, f"wardpost-{console}")
         keys.write_text(f'restrict,command="{RELAY}" {self.previous}{comment}\n')
         keys.chmod(0o644)
-        if shutil.which("restorecon"):
+        if has_selinux():
             run("restorecon", "-R", str(keys.parent))
 
     def do_console_revoke(self, console: str) -> None:
@@ -179,6 +180,10 @@ class ConsoleSteps(Step):
                 return
             packages.install("nginx")
         self.provide_nginx(settings["name"])
+        if has_selinux() and HELPDESK_POLICY.stem not in run("semodule", "--list-modules").split():
+            if self.change("let nginx reach the console under SELinux"):
+                run("semodule", "--install", str(HELPDESK_POLICY))
+                run("systemctl", "stop", "wardpost-console")  # Its directory is labelled when it starts.
         if self.check and self.changed:
             return
         run("nginx", "-t")

@@ -25,7 +25,7 @@ from typing import Any
 
 import consoles
 import packages
-from step import Failure, attempt, file_write, is_running, read, run, say, wait
+from step import Failure, attempt, file_write, has_selinux, is_running, read, run, say, wait
 
 ETC = Path("/etc/wardpost")
 CREDENTIALS = ETC / "bridge"
@@ -240,6 +240,8 @@ class Steps(packages.PackageSteps, consoles.ConsoleSteps):
         new.write_text(text)
         run("haproxy", "-c", "-f", str(new))
         shutil.copyfile(new, HAPROXY_LOADED.with_suffix(""))
+        if has_selinux():  # The policy does not know the ports of MQTT and of the health checks.
+            run("setsebool", "-P", "haproxy_connect_any", "1")
         run("systemctl", "enable", "haproxy")
         run("systemctl", "reload-or-restart", "haproxy")
         new.rename(HAPROXY_LOADED)
@@ -327,6 +329,7 @@ class Steps(packages.PackageSteps, consoles.ConsoleSteps):
     def do_install(self, role: str) -> None:
         """Brings a server into service, but never interrupts one that serves."""
         unit = f"wardpost-{role}"
+        self.adjust_system()
         self.install_files(role)
         if attempt("systemctl", "is-enabled", unit).returncode != 0 and self.change("enable"):
             run("systemctl", "enable", unit)

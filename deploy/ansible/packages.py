@@ -1,4 +1,4 @@
-"""Installs Wardpost and the system's updates, with apt or dnf."""
+"""Installs Wardpost and the system's updates, with apt or dnf, and adjusts the system's defaults."""
 import os
 import re
 import shutil
@@ -9,6 +9,8 @@ from typing import Any
 from step import Failure, Step, attempt, read, run, systemd_time, wait
 
 UPLOADS = Path("/var/cache/wardpost")
+NEEDRESTART = Path("/etc/needrestart/conf.d/wardpost.conf")
+JOURNAL = Path("/var/log/journal")
 PORTABLE = Path("/opt/wardpost")
 # The packages that the tarball needs, each with files of which it provides one.
 PORTABLE_NEEDS = {
@@ -49,8 +51,10 @@ def install(*names: str) -> None:
 
 
 def unneeded_kernels() -> list[str]:
-    """apt keeps the running and the newest kernel, and those installed by name. The others fill /boot."""
-    return re.findall(r"(?m)^(?:Remv|Purg) (linux-image-\d\S+)", run("apt-get", "--simulate", "autoremove"))
+    """apt keeps the running and the newest kernel, and those installed by name. The others fill /boot.
+    Ubuntu's modules must go with their kernel, or apt installs an unsigned one for them."""
+    plan = run("apt-get", "--simulate", "autoremove")
+    return re.findall(r"(?m)^(?:Remv|Purg) (linux-[a-z-]+-\d+\.\d+\.\d\S+)", plan)
 
 
 def last_package_change() -> float:
@@ -75,6 +79,17 @@ def survey() -> dict[str, Any]:
 
 
 class PackageSteps(Step):
+    def adjust_system(self) -> None:
+        """By default, Ubuntu would restart all servers in the same hour after the update of a library, and
+        RHEL would lose the journal at each reboot, with the locks that are not collected yet."""
+        if NEEDRESTART.parent.exists():
+            rule = "\x24nrconf{override_rc}{qr(^wardpost-(router|gateway|bridge))} = 0;\n"
+            self.provide(NEEDRESTART, rule, mode=0o644)
+        if not JOURNAL.exists() and self.change("keep the journal across reboots"):
+            JOURNAL.mkdir()
+            run("systemd-tmpfiles", "--create", "--prefix", str(JOURNAL))
+            run("journalctl", "--flush")
+
     def do_packages(self, names: list[str]) -> None:
         paths = [UPLOADS / name for name in names]
         apt_get("install", *map(str, paths))

@@ -48,6 +48,10 @@ def is_running(unit: str) -> bool:
     return attempt("systemctl", "is-active", unit).returncode == 0
 
 
+def has_selinux() -> bool:
+    return bool(shutil.which("selinuxenabled")) and attempt("selinuxenabled").returncode == 0
+
+
 def file_write(path: Path, content: bytes, owner: str, mode: int = 0o600) -> None:
     """The file has no name until it is complete."""
     folder = os.open(path.parent, os.O_RDONLY)

@@ -49,7 +49,7 @@ def test_the_installation_step_admits_one_command_and_can_be_repeated(shell, tmp
     add(shell)
     add(shell)
     assert (tmp_path / "home/.ssh/authorized_keys").read_text() == (
-        f'restrict,command="{SCRIPT.resolve()} serve" ssh-ed25519 {"B" * 68}\n')
+        f'restrict,command="{SCRIPT} serve" ssh-ed25519 {"B" * 68}\n')
     assert (tmp_path / "home/known_hosts").read_text() == f"r1.example {HOST_KEY}\n"
     assert "restart wardpost-journal@r1.example.service" in (tmp_path / "systemctl").read_text()
     shell("wardpost-journal remove r1.example")

@@ -77,6 +77,18 @@ def test_only_unneeded_kernels_are_removed(machine, root):
     assert machine.run("apt-mark", "showauto").split() == [*kernels[1:], "tool"]
 
 
+@pytest.mark.slow
+def test_ubuntus_modules_are_removed_with_their_kernel(machine, root):
+    for number in range(4):
+        image, modules = (f"linux-{part}-1.0.0-{number}-generic" for part in ("image", "modules"))
+        offer(root, image, number, depends=modules)
+        offer(root, modules, number, depends=f"{image} | {image.replace('image', 'image-unsigned')}")
+        machine.packages.apt_get("install", image)
+        machine.run("apt-mark", "auto", image)
+    assert {"linux-image-1.0.0-0-generic", "linux-modules-1.0.0-0-generic"} <= set(
+        machine.packages.unneeded_kernels())
+
+
 def test_the_reason_for_a_failed_package_is_shown(machine, root):
     offer(root, "fix", 1, postinst="echo No space left on device >&2; exit 1")
     with pytest.raises(machine.Failure, match="No space left"):

@@ -9,15 +9,16 @@ import pytest
 
 from conftest import ROOT
 
-from .hospital import DESK, FORWARD, await_output, new_hospital
+from .hospital import DESK, FORWARD, await_output, blocks_of, new_hospital
 from .test_playbook import assert_no_change, load, processes
 from .test_year import OFFER_UPDATE, patch
 
-AS_UBUNTU = "echo trixie/sid >/etc/debian_version"
+AS_UBUNTU = "echo trixie/sid >/etc/debian_version; mkdir -p /etc/needrestart/conf.d"
 # nginx comes back from the machine's dnf repository, with RHEL's account.
 AS_RHEL = """mkdir -p /srv/nginx /etc/yum.repos.d; cd /srv
 mv /usr/sbin/nginx nginx/; sed -i 's/^user .*/user nginx;/' /etc/nginx/nginx.conf; useradd --system nginx
 rm /etc/debian_version /usr/bin/apt* /usr/bin/dpkg*
+journalctl --relinquish-var; rm -r /var/log/journal
 build() {
     printf '%s\\n' "Name: $1" "Version: $2" 'Release: 1' 'Summary: -' 'License: -' 'BuildArch: noarch' \\
         '%description' '%post -p <lua>' "$3" '%files' >spec
@@ -34,7 +35,10 @@ LIKE_RHEL = ("router-2", "gateway-2", "desk")
 
 
 def install_tools(admin):
-    admin.run("tar -xf wardpost-*-linux-x86_64.tar.gz; wardpost-*/install; rm -r wardpost-[0-9]*/")
+    """Runs the manual's commands for the newest tarball."""
+    version = max(admin.home.glob("wardpost-*.tar.gz")).name.split("-")[1]
+    (commands,) = blocks_of("portable", "### Install a cluster", "### The")
+    admin.run("\n".join(commands).replace("VERSION", version))
 
 
 @pytest.fixture(scope="module")
@@ -67,6 +71,13 @@ def test_installation(hospital):
     hospital.await_no_alarm()
     told = assert_no_change(hospital)
     assert " changed=0 " in told and "WARDPOST OK" in told
+    ubuntu = hospital.machines["router-1"]
+    ubuntu.run("perl -e 'do q(/etc/needrestart/conf.d/wardpost.conf); "
+               "exit !grep q(wardpost-router.service) =~ $_, keys %{$nrconf{override_rc}}'")
+    ubuntu.run("grep '\"/usr/bin/wardpost-journal serve' /var/lib/wardpost-journal/.ssh/authorized_keys")
+    bundle = ubuntu.run("wardpostctl support-bundle --out bundle.txt >&2; cat bundle.txt")
+    assert "Missing" not in bundle.stderr
+    assert all(text in bundle.stdout for text in ("wardpost-backup.timer", "libzmq", "level=info"))
     for name in hospital.names:
         pid = hospital.machines[name].unit(f"wardpost-{name.split('-')[0]}", "MainPID")
         maps = hospital.machines[name].run(f"cat /proc/{pid}/maps").stdout
@@ -93,7 +104,7 @@ def test_help_desk(hospital):
 def test_upgrade(hospital):
     """The next build differs only in its version."""
     admin, before = hospital.admin, processes(hospital)
-    admin.run("tar -xf wardpost-*.tar.gz; rm wardpost-*.tar.gz; old=$(cat wardpost-*/VERSION); "
+    admin.run("old=$(cat wardpost-*/VERSION); "
               "new=${old%+*}+30000101.000000; mv wardpost-$old wardpost-$new; "
               "cd wardpost-$new; echo $new >VERSION; "
               "sums=$(cut -c67- SHA256SUMS | xargs -d '\\n' sha256sum); echo \"$sums\" >SHA256SUMS; cd ..; "
@@ -118,6 +129,7 @@ def test_patch_day(hospital):
         assert patch(hospital, check=0) == servers[1:]
     assert rhel.run("rpm --query fix").stdout == "fix-2-1.noarch\n"
     assert patch(hospital, check=0) == []
+    assert "wardpost-router" in rhel.run("journalctl --boot -1").stdout
 
 
 def test_the_run_ends_with_the_alarms(hospital):
