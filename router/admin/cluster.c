@@ -12,40 +12,6 @@
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/meta.h"
 
-/* --- overview
- * ----------------------------------------------------------------------------------------------- */
-
-static void overview_free(struct admin_task *task)
-{
-    free(task->data);
-}
-
-static void overview_run(struct admin_task *task, struct wp_reactor *reactor, uint32_t reactor_index)
-{
-    (void)reactor_index;
-    wp_reactor_overview(reactor, task->data);
-    admin_job_finish(task);
-}
-
-int admin_overview(struct wp_admin *admin, struct wp_overview **ret_overview)
-{
-    struct wp_overview *overview = wp_overview_create(admin->config.shard_count);
-    struct admin_task *task =
-        overview ? admin_task_create(admin, overview_run, overview_free, overview) : NULL;
-    if (!task) {
-        free(overview);
-        return WP_E_NOMEM;
-    }
-    int error = admin_task_perform(task, admin_every_reactor(admin));
-    if (!error) {
-        wp_overview_count(overview);
-        *ret_overview = overview;
-        task->data = NULL;
-    }
-    admin_task_release(task);
-    return error;
-}
-
 struct admin_answer admin_not_leader(struct wp_admin *admin, uint32_t shard)
 {
     struct wp_overview *overview;
