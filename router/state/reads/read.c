@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 #include "router/state/traces/traces.h"
@@ -188,6 +189,16 @@ static uint64_t set_aside_count(const struct wp_device *device)
     return count;
 }
 
+/* A restore moves each device's last sign of life forward by the lost period, so that the period does not
+ * count as idle time. People must see the true time, for example that of a lost phone. */
+static uint64_t active_before_epoch(const struct wp_machine_epoch *epoch, uint64_t active_ms)
+{
+    if (epoch->state_ms >= epoch->began_ms || active_ms > epoch->began_ms) {
+        return active_ms;
+    }
+    return active_ms - MIN(active_ms, epoch->began_ms - epoch->state_ms);
+}
+
 int wp_machine_devices_each(const struct wp_machine *machine, const char *user,
     void (*each)(void *context, const struct wp_device_detail *detail), void *context)
 {
@@ -202,7 +213,7 @@ int wp_machine_devices_each(const struct wp_machine *machine, const char *user,
             .number = device->number,
             .created_ms = device->created_ms,
             .epoch = device->epoch,
-            .active_ms = device->active_ms,
+            .active_ms = active_before_epoch(&machine->epoch, device->active_ms),
             .seen_ms = device->seen_ms,
             .inbox_subscribed = device->inbox_subscribed,
             .receipts_subscribed = device->receipts_subscribed,

@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "router/state/tables/keys.h"
+#include "router/state/records/epoch.h"
 #include "tests/unit/router/machine_fixture.h"
 
 static void send_ttl(
@@ -346,6 +347,25 @@ static void test_last_sign_of_life_is_exact_until_a_restart(void **state)
     fixture_fini(&f);
 }
 
+static int epoch_begin(struct wp_machine *machine, void *epoch)
+{
+    return wp_machine_epoch_begin(machine, epoch, "root");
+}
+
+static void test_a_restore_is_no_sign_of_life(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_init(&f);
+    fixture_user(&f, "bob", 1);
+    struct wp_machine_epoch epoch = {.number = 77, .state_ms = f.time_ms, .began_ms = f.time_ms + 86400000};
+    assert_int_equal(wp_machine_edit(f.machine, epoch.began_ms, epoch_begin, &epoch), WP_OK);
+    struct wp_device_detail detail;
+    assert_int_equal(wp_machine_devices_each(f.machine, "bob", detail_keep, &detail), WP_OK);
+    assert_int_equal(detail.active_ms, epoch.state_ms);
+    fixture_fini(&f);
+}
+
 static void test_removed_device_holds_nothing(void **state)
 {
     (void)state;
@@ -408,6 +428,7 @@ int main(void)
         cmocka_unit_test(test_inactive_device_holds_nothing),
         cmocka_unit_test(test_cursor_advance_is_a_sign_of_life),
         cmocka_unit_test(test_last_sign_of_life_is_exact_until_a_restart),
+        cmocka_unit_test(test_a_restore_is_no_sign_of_life),
         cmocka_unit_test(test_removed_device_holds_nothing),
         cmocka_unit_test(test_phone_in_a_drawer_is_bounded),
     };

@@ -37,6 +37,7 @@ interface Device {
   in_effect: boolean | null;
   confirmed_ms: number | null;
   created_ms: number;
+  subscribed: boolean;
   seen_ms: number;
   /** The router has restarted since, and knows the time only to an hour. */
   seen_approximate?: boolean;
@@ -45,8 +46,10 @@ interface Device {
   pending: Lanes;
 }
 
-function lastSeen({ attached, seen_ms, seen_approximate }: Device): string {
+function lastSeen({ attached, subscribed, created_ms, seen_ms, seen_approximate }: Device): string {
   if (attached) return "Now";
+  // A device counts as seen when it collects messages, which a new one or a hospital system may never have done.
+  if (seen_approximate && !subscribed && seen_ms === created_ms) return "Not known";
   return when(seen_ms, "short") + (seen_approximate ? ", or up to an hour later" : "");
 }
 
