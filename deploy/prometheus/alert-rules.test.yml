@@ -30,6 +30,11 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="WardpostBrieflyDown", alertstate="firing"})
         eval_time: 17m
         exp_samples: [{labels: '{instance="rebooted"}', value: 1}]
+  - name: The recovery from a long outage opens no ticket
+    interval: 1m
+    input_series:
+      - {series: 'up{job="wardpost-router"}', values: 1x20 0x10 1x20}
+    alert_rule_test: [{eval_time: 38m, alertname: WardpostBrieflyDown, exp_alerts: []}]
   - name: WardpostNotServing
     interval: 1m
     input_series:

@@ -409,10 +409,11 @@ groups:
   - name: wardpost-ticket
     rules:
       # It holds back WardpostDown during a reboot. A bridge gets no such grace, because a hospital system may know only one.
-      # Servers that fail together with a bridge share its notification.
+      # Servers that fail together with a bridge share its notification. The recovery from a long outage is not a brief one.
       - alert: WardpostBrieflyDown
         expr: >-
           0.5 < avg_over_time(up{job=~"wardpost-(router|gateway)"}[10m]) < 0.97
+          unless min_over_time(avg_over_time(up{job=~"wardpost-(router|gateway)"}[10m])[10m:30s]) <= 0.5
           unless on () up{job="wardpost-bridge"} == 0
         labels: {severity: ticket}
         annotations:
