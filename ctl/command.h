@@ -95,6 +95,7 @@ struct ctl_arguments {
     const char *call, *text;                       /* ring targets */
     bool no_wait;
     bool check; /* answer as a monitoring plug-in */
+    const char *audience; /* of the alarms that the check counts */
     bool csv;
     const char *archive; /* directory to report from, without a cluster */
     bool displace;

@@ -42,6 +42,24 @@ enum wp_alarm_kind wp_alarm_kind_of(const char *word)
     return kind;
 }
 
+const char *wp_alarm_audience(enum wp_alarm_kind kind)
+{
+    switch ((int)kind) {
+    case WP_ALARM_OVERDUE:
+    case WP_ALARM_ROLE_VACANT:
+    case WP_ALARM_ROLE_UNREACHABLE:
+    case WP_ALARM_UNSTAFFED:
+    case WP_ALARM_HEALTH + (int)WP_HEALTH_LAST_RESORT_UNREACHED:
+        return "clinical";
+    case WP_ALARM_ROLE_GAP:
+    case WP_ALARM_HEALTH + (int)WP_HEALTH_PAGE_FALLBACK:
+    case WP_ALARM_HEALTH + (int)WP_HEALTH_MESSAGES_UNCOLLECTED:
+        return "helpdesk";
+    default:
+        return "administrator";
+    }
+}
+
 const char *wp_severity_word(enum wp_severity severity)
 {
     static const char *const words[] = {[WP_SEVERITY_NOTICE] = "notice",

@@ -71,6 +71,9 @@ struct wp_alarm_rule wp_alarm_rule_of(enum wp_alarm_kind kind);
 const char *wp_alarm_word(enum wp_alarm_kind kind);
 /* Returns WP_ALARM_KINDS for a word that this release does not know. */
 enum wp_alarm_kind wp_alarm_kind_of(const char *word);
+/* Who deals with a kind, as a stable word: "clinical" for whoever finds a clinician at any hour, "helpdesk"
+ * for whoever keeps people, rotas and aliases in order, and otherwise "administrator". */
+const char *wp_alarm_audience(enum wp_alarm_kind kind);
 /* The stable word of JSON: notice, warning or critical. */
 const char *wp_severity_word(enum wp_severity severity);
 

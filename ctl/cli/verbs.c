@@ -299,6 +299,9 @@ const struct ctl_option ctl_options[] = {
         "answer as a Nagios plug-in: a one-line summary, and the exit status 0 (OK), 1 (WARNING), 2 (CRITICAL) "
         "or 3 (UNKNOWN) in place of those below",
         FOR_CHECK},
+    {{"audience", required_argument, NULL, OPTION_MEMBER(audience)}, "WHO",
+        "with --check, count only the alarms for: administrator, clinical or helpdesk (default: all)",
+        FOR_CHECK},
     {{"for-restore", no_argument, NULL, OPTION_MEMBER(for_restore)}, NULL,
         "let the inventory's routers form a new, empty cluster with the lost one's ID and keys", FOR_INIT},
     {{"apply", no_argument, NULL, OPTION_MEMBER(apply)}, NULL, "carry out the plan", FOR_RECOVER},

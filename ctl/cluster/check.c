@@ -21,6 +21,42 @@ static const char *const labels[] = {"Notice", "Warning", "Critical"};
 
 /* --- the result --- */
 
+int ctl_audience_check(const struct ctl_arguments *arguments)
+{
+    if (!arguments->audience) {
+        return CTL_OK;
+    }
+    if (!arguments->check) {
+        return ctl_fail(CTL_USAGE, "--audience needs --check");
+    }
+    for (enum wp_alarm_kind kind = 0; kind < WP_ALARM_KINDS; kind++) {
+        if (strcmp(wp_alarm_audience(kind), arguments->audience) == 0) {
+            return CTL_OK;
+        }
+    }
+    return ctl_fail(CTL_USAGE, "--audience must be administrator, clinical or helpdesk");
+}
+
+/* A word of a later release is the administrator's. */
+static void list_select(json_t *list, const char *member, const char *audience)
+{
+    for (size_t i = json_array_size(list); i-- > 0;) {
+        enum wp_alarm_kind kind = wp_alarm_kind_of(ctl_text_of(json_array_get(list, i), member));
+        if (strcmp(wp_alarm_audience(kind), audience) != 0) {
+            json_array_remove(list, i);
+        }
+    }
+}
+
+void ctl_audience_select(json_t *view, const char *audience)
+{
+    list_select(json_object_get(view, "alarms"), "alarm", audience);
+    list_select(json_object_get(view, "warnings"), "warning", audience);
+    if (strcmp(audience, "administrator") != 0) { /* The router's summary is about replicas. */
+        json_object_set_new(view, "summary", json_sprintf("nothing urgent for the audience %s", audience));
+    }
+}
+
 /* A word of a later release counts as critical. */
 static enum wp_severity severity_of(const json_t *entry)
 {

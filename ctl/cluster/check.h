@@ -8,6 +8,11 @@
 #include "ctl/command.h"
 #include "proto/alarm.h"
 
+/* Checks the option --audience, and returns an exit status. */
+int ctl_audience_check(const struct ctl_arguments *arguments);
+/* Removes the alarms and warnings of other audiences from the view. */
+void ctl_audience_select(json_t *view, const char *audience);
+
 /* Gives a `severity` to each alarm and warning of the view that lacks one, because an older router or this
  * program made it. Then sets the view's `health`, and returns it. */
 enum wp_severity ctl_health_complete(json_t *view);

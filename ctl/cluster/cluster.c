@@ -338,8 +338,12 @@ static void headlines_print(const json_t *view)
 static int ctl_cluster_status(const struct ctl_arguments *arguments)
 {
     const char *playground = arguments->socket ? NULL : arguments->dir;
+    int status = ctl_audience_check(arguments);
+    if (status) {
+        return status;
+    }
     json_t *view;
-    int status = ctl_view_once(arguments, &view);
+    status = ctl_view_once(arguments, &view);
     bool denied = arguments->socket && access(arguments->socket, W_OK) != 0 && errno == EACCES;
     if ((status == CTL_UNAVAILABLE || status == CTL_TEMPORARY) && !denied) {
         json_t *steps = status == CTL_TEMPORARY ? ctl_next_steps_unresponsive(playground)
@@ -360,6 +364,9 @@ static int ctl_cluster_status(const struct ctl_arguments *arguments)
         ctl_ca_dir(arguments, room, sizeof room), wp_clock_wall_ms(), json_object_get(view, "warnings"));
     gateways_warn(view);
     json_object_set_new(view, "next", ctl_next_steps(view, playground));
+    if (arguments->audience) {
+        ctl_audience_select(view, arguments->audience);
+    }
     enum wp_severity health = ctl_health_complete(view);
     if (arguments->check) {
         ctl_check_print(view, arguments->json);

@@ -21,14 +21,14 @@ static const char number_fields[] =
     "ahead_of_the_clocks_s applied behind_the_median_ms boot bytes bytes_max clean cluster code command count "
     "days delay_ms devices directory duration_ms epoch exit files_set_aside first for_ms free_bytes "
     "incarnation index index_applied index_found index_synced known known_boot last leading line lines loop "
-    "lost_index page reactor reactors replica reserve_bytes rows sequence serial shard shards signal "
+    "lost_index omitted page reactor reactors replica reserve_bytes rows sequence serial shard shards signal "
     "slots status step_ms suppressed targets term term_found term_synced turns unseen_h window_s";
 
 /* Log fields that hold a name, a host address or a word of the product, without quotes. */
 static const char name_fields[] =
     "actor address because by cause default_cover device endpoint error event file for from how lane level "
-    "listener management method node number outcome peer policy program protocol reason sender shard step type user "
-    "version";
+    "listener management method node number outcome peer policy program protocol reason sender shard step "
+    "type user version";
 
 /* Log fields that are safe only in some events. Every quoted field needs a row, and may have one only if all
  * foreign text in it stands in quotes of its own. These are missing on purpose: a sender's ID for a page and

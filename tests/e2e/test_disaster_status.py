@@ -254,7 +254,8 @@ def test_a_gateway_remembers_the_users_of_an_erased_router(
 
 
 @pytest.mark.parametrize("words", ["--chek --check", "--check surplus", "--check --timeout x", "--check=1",
-                                   "--check --socket /no|such", "--check --ssh a --dir b"])
+                                   "--check --socket /no|such", "--check --ssh a --dir b",
+                                   "--check --audience nurses"])
 def test_a_check_that_cannot_run_is_unknown(words: str) -> None:
     done = run("wardpostctl", "cluster", "status", *words.split(), check=UNKNOWN)
     assert done.stdout.startswith("WARDPOST UNKNOWN - ") and "the check failed" not in done.stdout

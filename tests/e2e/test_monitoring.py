@@ -76,6 +76,15 @@ def test_the_rules_repeat_the_severity_and_delay_that_the_cluster_decides():
                 assert re.search(repeats, rule["expr"]), word
 
 
+def test_the_rules_repeat_who_is_clinical():
+    tables = (ROOT / "proto/alarm.h").read_text() + (ROOT / "proto/health_table.h").read_text()
+    words = dict(re.findall(r'X\((?:WP_ALARM_)?(\w+), "(\S+)"', tables))
+    cases = (ROOT / "proto/alarm.c").read_text().partition('return "clinical"')[0]
+    clinical = {words[name] for name in re.findall(r"WP_(?:ALARM|HEALTH)_(\w+):", cases)}
+    assert clinical == {word for word, rules in (rules_by_word("alarm") | rules_by_word("warning")).items()
+                        if any(rule["labels"].get("audience") == "clinical" for rule in rules)}
+
+
 def test_a_dead_router_pages_when_the_cluster_calls_it_critical():
     """WardpostBrieflyDown holds WardpostDown back until the router was down for half of its window."""
     (minutes,) = re.findall(r"0\.5 < avg_over_time\(up\S+\[(\d+)m\]", RULES)

@@ -76,6 +76,9 @@ def test_an_unanswered_page_goes_to_the_cover_and_a_late_answer_to_all(playgroun
         marks = [notice.user("wp-notice" + name) for name in ("", "-id", "-sender", "-to")]
         assert marks == ["cover", message, "lab", "ann"]
         assert alarms(playground) == ["stat-overdue"]
+        for audience, state in (None, 2), ("clinical", 2), ("helpdesk", 0), ("administrator", 0):
+            options = ["--audience", audience] if audience else []
+            playground.ctl("cluster", "status", "--check", *options, check=state)
         assert listed(playground, "--state", "overdue") == [message]
         for name in ("overdue", "unacknowledged_oldest_seconds", "deadlines_missed_total"):
             wait_until(lambda: playground.metric("router-1", f"wardpost_router_stat_{name}") >= 1)

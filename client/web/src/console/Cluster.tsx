@@ -188,7 +188,8 @@ const clauses = (text: string): string[] => text.split(/; (?=[^;]*(?:see|use|run
 
 const RANK: Record<Severity, number> = { critical: 0, warning: 1, notice: 2 };
 const byUrgency = (a: Urgency, b: Urgency): number => RANK[a.severity] - RANK[b.severity] || (a.rises_in_s ?? 0) - (b.rises_in_s ?? 0);
-const bannerOf = ({ severity }: Urgency): string => (severity === "critical" ? "banner problem" : "banner warning");
+const isCritical = ({ severity }: Urgency): boolean => severity === "critical";
+const bannerOf = (urgency: Urgency): string => (isCritical(urgency) ? "banner problem" : "banner warning");
 
 /** All alarms of one kind. `first` is the most urgent. */
 function Alarm({ first, view }: { first: View["alarms"][number]; view: View }): VNode {
@@ -231,6 +232,9 @@ export function Cluster({ view, traffic }: { view: Query<Overview>; traffic: Tra
       <Loaded query={view}>
         {(view) => (
           <>
+            {view.warnings?.filter(isCritical).map((warning) => (
+              <Warning {...warning} />
+            ))}
             {view.alarms.length === 0 && view.health !== "critical" && <p class="banner calm">No alarms: {view.summary}.</p>}
             {[...view.alarms]
               .sort(byUrgency)
@@ -238,9 +242,11 @@ export function Cluster({ view, traffic }: { view: Query<Overview>; traffic: Tra
               .map((first) => (
                 <Alarm key={first.alarm} first={first} view={view} />
               ))}
-            {view.warnings?.map((warning) => (
-              <Warning {...warning} />
-            ))}
+            {view.warnings
+              ?.filter((warning) => !isCritical(warning))
+              .map((warning) => (
+                <Warning {...warning} />
+              ))}
             {view.alarms.length > 0 && view.next.length > 0 && <NextSteps steps={view.next} />}
             <Picture view={view} />
             <Problem text={traffic.problem} />

@@ -34,6 +34,8 @@ const OWN_STEPS = {
   "role-vacant": ["Ask the department who is on call, and add an override to the role.", "Roles"],
   "role-gap": ["Ask the department to extend its rota, or fill the gap with an override.", "Roles"],
   "role-unreachable": ["Unlock or replace the holder’s device, or name somebody else with an override.", "Roles", "People"],
+  "page-fallback": ["The fallback has these pages. Find whom they were meant for, and add or correct the alias.", "Messages"],
+  "messages-uncollected": ["Ask people whose phones have long been off to open the app, and remove devices that nobody uses.", "People"],
   "team-unstaffed": ["Ask the ward who should get the team’s messages, and add them as members.", "Teams"],
 } satisfies Record<string, Step>;
 
@@ -41,7 +43,7 @@ const OWN_STEPS = {
 const ALARMS: Record<Exclude<keyof typeof advice, keyof typeof OWN_STEPS>, Step> = {
   "node-down": ["Paging continues unless another alarm says that messages are not accepted."],
   "gateway-down": ["If no gateway below is connected, nobody can page: tell the wards to use the downtime procedure."],
-  "bridge-down": ["Tell the laboratory and the other departments whose systems send pages to telephone urgent results and alarms."],
+  "bridge-down": ["Departments whose systems cannot use another bridge, such as the laboratory, must telephone urgent results and alarms."],
   "pages-refused": ["Tell the wards and the laboratory to telephone instead of sending these pages."],
   "no-leader": [DOWNTIME],
   forming: [DOWNTIME],

@@ -19,7 +19,8 @@ import { useTraffic } from "./traffic";
 
 function Verdict({ view }: { view?: View }): VNode {
   if (!view) return <Tag health="stat" text="No connection" />;
-  const alarms = view.alarms.length ? `: ${count(view.alarms.length, "alarm")}` : "";
+  const worst = [...view.alarms, ...(view.warnings ?? [])].filter(({ severity }) => severity === view.health);
+  const alarms = `: ${count(worst.length, "alarm")}`;
   if (view.health === "critical") return <Tag health="stat" text={`Critical${alarms}`} />;
   if (view.health === "warning") return <Tag health="urgent" text={`Warning${alarms}`} />;
   return view.safe ? <Tag health="good" text="Healthy" /> : <Tag health="urgent" text="Not in sync" />;
