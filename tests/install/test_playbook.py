@@ -178,6 +178,7 @@ def released_packages(folder):
 def install_by_hand(hospital):
     admin = hospital.admin
     admin.run("sed -i '/^last_resort/d; /^manage_haproxy/d' inventory.yaml; rm -r secrets")
+    admin.run("sed -i /^time_zone/d settings/bridge.yaml")  # 0.3.0 does not know this key.
     admin.run("\n".join(PREPARE))
     for name in hospital.names:
         commands = ON_ROUTER if name in hospital.routers else ON_GATEWAY

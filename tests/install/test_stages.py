@@ -119,17 +119,8 @@ def test_two_phones(hospital):
         hospital.admin.home / "ward.pem", *hospital.links, check=0, timeout_s=300)
 
 
-def test_load_balancer(hospital):
-    """A gateway without routers leaves the pool."""
-    await_pool(hospital, "gateway-1", "gateway-2")
-    for name in hospital.routers:
-        hospital.lab.cut("gateway-1", name)
-    await_pool(hospital, "gateway-2")
-    hospital.lab.heal()
-    await_pool(hospital, "gateway-1", "gateway-2")
-
-
 def test_alert(hospital):
+    """It precedes every fault, because a new Prometheus repeats the warnings that the cluster still has."""
     monitor, router = hospital.machines["services"], hospital.machines["router-3"]
     hospital.admin.run("scp wardpost-tools_*.deb wardpost-cluster/prometheus.yml root@10.20.0.30:")
     monitor.run("apt install ./wardpost-tools_*.deb")
@@ -150,6 +141,16 @@ def test_alert(hospital):
     router.power_on()
     router.await_boot()
     router.run("wardpostctl cluster await-safe --timeout 300")
+
+
+def test_load_balancer(hospital):
+    """A gateway without routers leaves the pool."""
+    await_pool(hospital, "gateway-1", "gateway-2")
+    for name in hospital.routers:
+        hospital.lab.cut("gateway-1", name)
+    await_pool(hospital, "gateway-2")
+    hospital.lab.heal()
+    await_pool(hospital, "gateway-1", "gateway-2")
 
 
 def test_bridge(hospital):
