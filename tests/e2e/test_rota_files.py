@@ -1,4 +1,4 @@
-"""Rotas as they are saved, read by `role preview`, which needs no cluster (docs/operator/on-call.md)."""
+"""Rotas as they are saved, read by `role preview`, which needs no cluster (docs/reference/rotas.md)."""
 import json
 import re
 import shlex
@@ -556,7 +556,7 @@ def test_expansion_is_bounded(read):
 
 
 def test_the_examples_of_the_manual(read):
-    manual = (ROOT / "docs/operator/on-call.md").read_text()
+    manual = (ROOT / "docs/operator/rota-import.md").read_text()
     table, events = (re.search(f"```{kind}\n(.*?)```", manual, re.DOTALL)[1] for kind in ("csv", "ics"))
     assert read.shifts(table, "--zone", "Europe/London") == [
         "03-01 08:00 03-01 20:00 Priya Nair", "03-01 20:00 03-02 08:00 omar"]

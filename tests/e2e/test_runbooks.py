@@ -107,14 +107,14 @@ def test_one_disaster_after_another(site):  # noqa: F811
     hospital.lose("gateway-1")
     ward.run("rm -r /etc/wardpost")
     hospital.inventory([1, 2, 3], "gateway-3")
-    hospital.follow("../by-hand", "### Replace a lost gateway", "\n##")
+    hospital.follow("../machines-by-hand", "### Replace a lost gateway", "\n##")
     await_state(one, "gateway", "gateway-3", "up")
 
     hospital.lose("router-3")
     hospital.follow("lost-router", end="## If it is gone")
     hospital.lose("router-3")
     hospital.inventory([1, 2, 4], "gateway-3")
-    hospital.follow("../by-hand", "### Replace a lost router", "\n##")
+    hospital.follow("../machines-by-hand", "### Replace a lost router", "\n##")
     hospital.serves("after a lost router")
 
     # The survivor is none of the initial routers.
@@ -125,7 +125,7 @@ def test_one_disaster_after_another(site):  # noqa: F811
     hospital.inventory([4, 5, 6], "gateway-3")
     names = {1: 4, 2: 1, 3: 2, 4: 5, 5: 6}
     told = hospital.follow("lost-majority", end="**5.", names=names)
-    hospital.follow("../by-hand", "### Add routers after", "\n##", names)
+    hospital.follow("../machines-by-hand", "### Add routers after", "\n##", names)
     hospital.follow("lost-majority", "**6.", names=names)
     assert "Recovered on router-4" in told and "journal is complete" in told
     hospital.serves("after a lost majority")

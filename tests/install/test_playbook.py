@@ -133,7 +133,7 @@ def test_pilot():
             assert members(hospital) == (3, hospital.routers)
             assert first.unit("wardpost-router", "MainPID") == pid
             assert_no_key_left(hospital, "")
-            admin.run("\n".join(*blocks_of("maintenance", "## Grow a pilot", "\n## ")))
+            admin.run("\n".join(*blocks_of("machines", "## Grow a pilot", "\n## ")))
             assert first.unit("wardpost-router", "MainPID") != pid
 
         hospital.write_inventory(without=["router-1"], new=["router-4"])
@@ -141,7 +141,7 @@ def test_pilot():
         hospital.forward("router-2")
         assert "-e remove=router-1" in assert_no_change(hospital, check=2)
         with load(hospital, "replacement"):
-            admin.run("\n".join(*blocks_of("maintenance", "## Replace a router", "\n## ")))
+            admin.run("\n".join(*blocks_of("machines", "## Replace a router", "\n## ")))
         assert members(hospital) == (3, hospital.routers)
         assert not (first.disk / "data.vault").exists()
         first.run("test ! -e /etc/wardpost/cluster.key; systemctl is-active wardpost-gateway")

@@ -6,7 +6,8 @@ from conftest import wait_until
 
 from .hospital import TOOLS, address_of, blocks_of, new_hospital
 
-(_, *ON_SERVER), DEFAULTS, ON_ROUTER, (SETTING,) = blocks_of("by-hand", "**1. On the server", "**3.")
+(_, *ON_SERVER), DEFAULTS, ON_ROUTER, (SETTING,) = blocks_of(
+    "helpdesk-by-hand", "**1. On the server", "**3.")
 HOME = "/var/lib/wardpost-console"
 ADDRESSES = "r1.ward.example r2.ward.example r3.ward.example"
 AS_DESK = "runuser -u wardpost-console --"

@@ -295,7 +295,7 @@ def test_settings_and_edits(hospital):
 
 def test_replace_all_routers(hospital):
     """No other machine gets a new bundle, so the gateways' configuration names only routers that are gone."""
-    page = part_of("by-hand", "## Add and remove machines", "**Revoke a gateway.**")
+    page = part_of("machines-by-hand", "## Add and remove machines", "**Revoke a gateway.**")
     admit, *removal = re.findall(r"^    (.+)", page, re.MULTILINE)
     for old in hospital.routers:
         (new,), stays = hospital.new_names("router", 1), hospital.routers[1]

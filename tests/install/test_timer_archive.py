@@ -13,7 +13,7 @@ COPY = "/var/lib/wardpost-backup/archive"
 
 
 def command_of(heading, word):
-    return " && ".join(re.findall(rf"^    ({word} .+)", part_of("report", heading), re.MULTILINE))
+    return " && ".join(re.findall(rf"^    ({word} .+)", part_of("report-archive", heading), re.MULTILINE))
 
 
 def settled(machine, folder):
@@ -29,7 +29,7 @@ def test_archive_timer(hospital, tmp_path):
     hospital.admin.run(f"wardpost --home ann close {page}")
     wait_until(lambda: hospital.ask("report")["total"]["settled_by_sender"], 60, "the close")
 
-    first.run(f"systemctl stop wardpost-archive; rm -rf {COPY}; {command_of('## Archive', 'systemctl')}")
+    first.run(f"systemctl stop wardpost-archive; rm -rf {COPY}; {command_of('# Archive', 'systemctl')}")
     early = "/run/systemd/system/wardpost-archive.timer.d/early.conf"
     first.put(early, "[Timer]\nOnActiveSec=1\nRandomizedDelaySec=0\nAccuracySec=1ms\n")
     first.run("systemctl daemon-reload; systemctl restart wardpost-archive.timer")
@@ -43,7 +43,7 @@ def test_archive_timer(hospital, tmp_path):
     first.put(f"/root/response-times/{old.name}", old.read_text())
     stale = day_write(tmp_path, days_ago_ms(0), [])
     first.put(f"/root/response-times/{stale.name}", stale.read_text())
-    first.run(" && ".join(blocks_of("report", "## Copies", "\n## ")[-1]))
+    first.run(" && ".join(blocks_of("report-archive", "## Copies", "\n## ")[-1]))
     assert settled(first, ARCHIVE) == 2
     second.run("systemctl start wardpost-archive")
     assert settled(second, COPY) == 2

@@ -47,7 +47,7 @@ def assert_healthy(hospital, text):
 
 def patch(hospital, check):
     """Runs the manual's command, and starts each machine that reboots. Returns their names."""
-    ((command,),) = blocks_of("maintenance", "## Patch day", "\n## ")
+    ((command,),) = blocks_of("patch-day", "# Patch day", "\n## ")
     rebooted = []
     with ThreadPoolExecutor() as pool:
         play = pool.submit(hospital.admin.run, f"{command} 2>&1 | tee playbook.log", check)
