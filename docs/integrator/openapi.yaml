@@ -9,7 +9,7 @@ paths:
   /v1/messages:
     post:
       summary: Send a page, or cancel one
-      description: A member that the body lacks may be given as an argument of the URL. input.md lists the other forms that are read.
+      description: A member that the body lacks may be given as an argument of the URL. ../reference/input.md lists the other forms that are read.
       parameters:
         - name: Idempotency-Key
           in: header
@@ -124,7 +124,7 @@ components:
     Warnings: {type: array, items: {type: string}, description: What was not understood. The sentences may change.}
     State:
       type: string
-      description: pages.md lists the states. Ignore those that you do not know.
+      description: ../reference/mqtt-pages.md lists the states. Ignore those that you do not know.
     Page:
       type: object
       required: [to, text]

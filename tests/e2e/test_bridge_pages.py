@@ -285,7 +285,7 @@ def test_a_message_to_a_sender_is_refused_instead_of_lying_unread(ward):
 
 @pytest.mark.slow
 def test_alertmanager_pages_once_and_cancels(ward, tmp_path):
-    guide = (ROOT / "docs/integrator/http.md").read_text()
+    guide = (ROOT / "docs/integrator/alertmanager.md").read_text()
     config = yaml.safe_load(guide.split("```yaml\n")[1].split("```")[0])
     hook = config["receivers"][0]["webhook_configs"][0]
     hook["url"] = "https://localhost:%d/v1/alertmanager?to=alice&lane=stat" % ward.one.endpoint("https")[1]

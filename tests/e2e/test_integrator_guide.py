@@ -39,9 +39,11 @@ def test_the_examples_print_what_the_pages_show(playground_folder):
         output = run("bash", "-ec", commands, cwd=folder, env=environment, check=0).stdout
         assert not shown or is_shown(output, shown), f"{commands}printed\n{output}instead of\n{shown}"
 
-    others = sorted({page.name for page in GUIDE.glob("*.md")} - {"README.md", "first-page.md"})
-    assert others and all(examples(page)[0][1] for page in ["first-page.md", *others])
-    *first_steps, clean_up = examples("first-page.md")
+    # A page may continue the examples of one that the index lists before it.
+    first, *others = dict.fromkeys(re.findall(r"\]\(([\w-]+\.md)\)", (GUIDE / "README.md").read_text()))
+    assert {"README.md", first, *others} == {page.name for page in GUIDE.glob("*.md")}
+    assert others and all(examples(page)[0][1] for page in [first, *others])
+    *first_steps, clean_up = examples(first)
     try:
         for example in first_steps:
             follow(*example)
@@ -63,6 +65,7 @@ def test_the_examples_print_what_the_pages_show(playground_folder):
                 follow(*example)
         follow(*clean_up)
     finally:
-        run("wardpost", "--home", folder / "alice", "stop")
+        for person in ("alice", "ben"):
+            run("wardpost", "--home", folder / person, "stop")
         playground.destroy(keep=True)
     shutil.rmtree(folder)
