@@ -128,7 +128,7 @@ class GitHubMarkdown(BasePlugin):  # type: ignore[type-arg]
 
 
 def search_finish(stage: Path, site: Path) -> None:
-    """Drops the pages in source/ that only developers need, because they crowd out other results."""
+    """Ranks the guides first. Drops the pages in source/ that only developers need: they crowd out others."""
     for_users = {html_path(os.path.relpath(page.parent / link, stage)) for page in stage.rglob("*.md")
                  if page.relative_to(stage).parts[0] not in ("source", "developer")
                  for link in re.findall(r"\]\(([^)#]+)", page.read_text())}
@@ -138,6 +138,7 @@ def search_finish(stage: Path, site: Path) -> None:
                      or entry["location"].split("#")[0] in for_users]
     file.write_text(json.dumps(index))
     [worker] = site.glob("assets/javascripts/workers/search.*.js")
+    worker.write_text((HERE / "rank.js").read_text() + worker.read_text())
     file.with_suffix(".js").write_text(SEARCH_FROM_DISK % (file.read_text(), json.dumps(worker.read_text())))
 
 
