@@ -1,4 +1,29 @@
-/* One node for each question that has been asked.
+/* A plan lists the people who get held key parts. The sender's device, or the gateway for an integration,
+ * asks the addressee's shard for its chain, each step's shard for its people, and those people's shards for
+ * their keys. The people who come first in the chain get the 256 parts. Only a usable device whose prekey
+ * says opens_held gets one, and a gateway makes its parts as anonymous boxes.
+ *
+ * The sender asks for a role's holders for each message. Other answers are reused for 5 s, and the keys of
+ * covers for a minute. For two more minutes, a STAT asks again about steps and covers but is sent at once
+ * with the old answers, so a cover named in that time may get only a notice. Older answers are renewed in one
+ * round trip, and a first plan takes up to three. Missing keys are remembered for at most 5 s.
+ *
+ * For an integration's further choices, the fallback and the last resort, a gateway reuses answers for 1 s
+ * and keys for 5 s, and renews them ahead. It asks anew for a refused message (gateway/relay/reroute.c).
+ * Below STAT, it first sends a message to an unknown user plain, and waits for a plan only if the shard names
+ * a person.
+ *
+ * After the longest wait, the message is sent with older answers, or without those parts:
+ *
+ *     Longest wait              On a device                      In a gateway
+ *     A STAT, for one answer    1.5 round trips: 0.5 to 1.5 s    0.25 s; none for a shard without a leader
+ *     A STAT, for all answers   Three times that                 0.75 s
+ *     For the role's own shard  4 s                              2 s
+ *
+ * The role's own shard gets longer because it must accept the message anyway. For a role's message below
+ * STAT, the first two waits are 4 s and 12 s on a device, and eight times as long in a gateway.
+ *
+ * The cache has one node for each question that has been asked.
  *
  * 1. A node lives until the cache is emptied, which never happens during a walk.
  * 2. Its number is not used again, so a late answer finds its own node or none.

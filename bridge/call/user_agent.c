@@ -1,6 +1,21 @@
-/* 1. Each state has a time limit, and ENDED is entered once, with the outcome.
+/* A call has one outcome, with a cause, according to what the PBX does:
+ *
+ * - It is silent for 4 s, or refuses the connection: `unavailable timeout`, `unavailable network`.
+ * - It challenges again, for another realm, or not for MD5: `refused password`, `refused realm`, `refused
+ *   algorithm`.
+ * - It answers 403 before any provisional response: `refused status`. A barred number can look the same.
+ * - It answers 486, 600 or 603, 403 after 183, or another error after 180: `busy status`.
+ * - It rings for 25 s, or answers 408, 480 or 487: `unanswered timeout`, `unanswered status`.
+ *   bridge/ring/pbx.c takes these without ringing as a failure.
+ * - It says only 100 for 20 s, redirects, or gives another error: `failed timeout`, `failed status`.
+ * - It connects the call: the event `announced` for each sender. Then `confirmed` after the key 1 and at
+ *   least one sender, otherwise `unconfirmed`; `failed media` without G.711.
+ *
+ * Rules:
+ *
+ * 1. Each state has a time limit, and ENDED is entered once, with the outcome.
  * 2. The PBX is the outbound route. No redirect is followed, because its number has not passed the allow
- * list.
+ *    list.
  * 3. Only challenges for the order's realm are answered.
  * 4. The key ends a call only once every sender has been announced. */
 #include "bridge/call/user_agent.h"

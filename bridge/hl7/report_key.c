@@ -5,7 +5,10 @@
  * 1. The link key stands for the sender, the patient and the order, whatever the report says.
  * 2. The alert key also stands for the specimens and the set of essential results.
  * 3. Neither depends on the order of the OBX or OBR segments, on a value, or on a status.
- * 4. Release 0.4.0 made the alert key in the sender's order, which gives the former key. */
+ * 4. Release 0.4.0 made the alert key in the sender's order, which gives the former key.
+ *
+ * Where the former key differs, the bridge first asks the RPC "previous". It keeps the former key if the
+ * cluster has a page with it or is below feature level 5. */
 #include "bridge/hl7/report_key.h"
 
 #include <stdlib.h>

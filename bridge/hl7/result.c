@@ -12,7 +12,10 @@
  *    leaves out therefore make one more page, which is sent only if the order has an earlier page. A test
  *    that a rule silences by name stays out, because some laboratories give several orders one number.
  * 6. Links last a day and need feature level 5, so every correction warns that it may miss its readers.
- */
+ *
+ * The page of rule 5 is called conditional. The bridge asks the RPC "previous" whether to send it, and
+ * acknowledges the message only after that answer. A conditional page that is not sent uses none of the
+ * sender's rate, and an older gateway never sees it. */
 #include "bridge/hl7/result.h"
 
 #include <stdio.h>

@@ -2,7 +2,11 @@
  * (8), the clocks when it was written (a time sample), and the share.
  *
  * It stores the rest of the lease instead of its end, so that no setting of the clock gives back time that
- * the device has seen pass. */
+ * the device has seen pass.
+ *
+ * The file is deleted when the lease ends, after three wrong or interrupted PIN checks, and on hearing of a
+ * lock, wipe or removal. It is rewritten every minute, and a clock that is set back to before the last write
+ * deletes it too. */
 #include "client/device/kept_share.h"
 
 #include <sodium.h>

@@ -1,7 +1,5 @@
 /* What can be saved of a PUBLISH that a session refuses, so that a person hears of it
- * (router/state/intake/README.md, "Refused messages"). Nothing is saved unless wp_session.passes_on is set.
- * Pure.
- */
+ * (gateway/relay/reroute.c). Nothing is saved unless wp_session.passes_on is set. Pure. */
 #ifndef WP_GATEWAY_MQTT_REFUSED_H
 #define WP_GATEWAY_MQTT_REFUSED_H
 

@@ -1,4 +1,10 @@
-/* DUP marks a repeat, but not every client sets it. Without it, the evidence is the same content from the
+/* MQTT 3.1.1 can refuse a PUBLISH only by closing the connection. A client with a queue then sends the same
+ * message forever, and nothing behind it arrives. Acknowledging at once would be no better, because a
+ * one-shot sender would take its message for accepted. So the first attempt closes the connection, and only a
+ * repeat is acknowledged and dropped. The repeat may reach another gateway, so the sender's shard stores a
+ * keyed hash of each refused publish (router/state/commands/refusals.h).
+ *
+ * DUP marks a repeat, but not every client sets it. Without it, the evidence is the same content from the
  * same Client Identifier, which a one-shot sender that is run again also has. That sender numbers its packets
  * from 1, whereas a running client keeps or continues its earlier numbers. */
 #include "gateway/mqtt/repeats.h"

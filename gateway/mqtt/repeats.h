@@ -1,6 +1,5 @@
-/* Decides whether an MQTT 3.1.1 PUBLISH repeats one from an earlier connection (gateway/mqtt/README.md,
- * "Repeats in MQTT 3.1.1"). The refusal of a first attempt closes the connection; that of a repeat is
- * acknowledged. One instance per connection. Pure. */
+/* Decides whether an MQTT 3.1.1 PUBLISH repeats one from an earlier connection. The refusal of a first
+ * attempt closes the connection; that of a repeat is acknowledged. One instance per connection. Pure. */
 #ifndef WP_GATEWAY_REPEATS_H
 #define WP_GATEWAY_REPEATS_H
 

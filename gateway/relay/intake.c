@@ -1,13 +1,35 @@
 /* A page is looked up in its sender's ledger while its route is being chosen, and is then submitted like any
  * other message of an integration.
  *
+ * The path of a page:
+ *
+ * a. The gateway gives the page an id: the time, and a 74-bit digest of the user, the repeat key and the
+ *    content. The digest is BLAKE2b under a key derived from the cluster's, so only servers can test a guess
+ *    at the text. Every release must compute the same digest. From feature level 4, each epoch has its own
+ *    key.
+ * b. The gateway asks the ledger (router/state/intake/ledger.c) for the digest, and meanwhile resolves the
+ *    recipients one by one. These are reads. If the ledger has the page, the gateway answers from there. The
+ *    recipients after the chosen one become Header.reroutes. Their lookups are given up after 250 to 450 ms.
+ * c. A page to a user is submitted with Header.keyed. That shard's deduplication window then ignores the
+ *    device and the id's time, so concurrent attempts to the same address become one message with the first
+ *    id. The shard tells the ledger through its outbox, before any receipt. This takes one commit before the
+ *    PUBACK.
+ * d. A page to a team or a role, or to a user who will refuse it, is first claimed in the ledger. Every
+ *    attempt then uses the winning claim's id and address, and completes a fan-out that was interrupted. This
+ *    takes two commits.
+ *
+ * Submit numbers are assigned only after step b, so a repeat that the ledger answers leaves no gap in a
+ * stream. The repeat of a lost page gets a later time. The deduplication window and the claim both include
+ * Header.lost_ms, so concurrent repeats still become one page.
+ *
+ * Rules:
+ *
  * 1. Nothing is decided before the ledger has answered, because a repeat gets its first answer whatever has
  *    become of the recipient.
- * 2. A page to a user takes one commit: that user's shard recognises its digest, and tells the ledger. Any
- *    other page is claimed in the ledger first, so that all attempts have one id on all shards.
+ * 2. All attempts of a page have one id on all shards.
  * 3. Pages with the same candidates and lane, or the same alert key, are submitted in their order.
  * 4. If the repeat key is the alert key, the digest includes that key's last cancel, which is asked for
- * first.
+ *    first.
  * 5. A repeat of a lost page is a new page with the same digest, and Header.lost_ms tells the two apart.
  * 6. The further choices never refuse a page, and delay it by little more than REROUTE_WAIT_MS. */
 #include "gateway/relay/intake.h"

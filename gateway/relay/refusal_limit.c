@@ -1,4 +1,8 @@
-/* 1. A sender has an entry while its minute lasts or it has counts without a confirmed report.
+/* Each gateway reports a sender's count at most once a second, also after the connection has ended. It
+ * remembers a hash of each refused message, so it does not pass a retry on, and sets Header.passed_on where
+ * the shard would.
+ *
+ * 1. A sender has an entry while its minute lasts or it has counts without a confirmed report.
  * 2. Counts are kept by recipient, whose shard drops those for an integration. The last tally is for any. */
 #include "gateway/relay/refusal_limit.h"
 

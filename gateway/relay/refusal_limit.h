@@ -1,6 +1,6 @@
-/* Bounds what the refused messages of each integration cost (router/state/intake/README.md, "Refused
- * messages"): a few are passed on singly, the rest are counted, and a retry is neither. It outlives
- * connections, because a refusal often ends one. No I/O and no clock; one thread. */
+/* Bounds what the refused messages of each integration cost (reroute.c): a few are passed on singly, the rest
+ * are counted, and a retry is neither. It outlives connections, because a refusal often ends one. No I/O and
+ * no clock; one thread. */
 #ifndef WP_GATEWAY_RELAY_REFUSAL_LIMIT_H
 #define WP_GATEWAY_RELAY_REFUSAL_LIMIT_H
 

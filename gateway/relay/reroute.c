@@ -1,4 +1,17 @@
-/* 1. The sender gets the same refusal whatever becomes of passing its message on, only a commit later.
+/* No shard may see a person's text, so only the gateway can pass on a message that is refused before the log.
+ * This includes the leader's refusal of plain text for an unknown name, a leaver or a user without a device.
+ * The gateway encrypts the message with held key parts only, submits it with Header.refusal, and then gives
+ * the sender the original refusal. A message to an empty team is submitted likewise, without a refusal.
+ *
+ * The gateway does not know who is an integration, so the recipient's shard discards the key parts unless the
+ * text was for people. The gateway itself drops the text if the topic names nobody whom a shard could judge.
+ *
+ * A shard passes on what it refuses in its log, except a team's copies, of which it sees only some. A message
+ * that may not be passed on, exceeds the sender's limit, or fails on the way is counted (refusal_limit.c).
+ *
+ * Rules:
+ *
+ * 1. The sender gets the same refusal whatever becomes of passing its message on, only a commit later.
  * 2. A lost message is passed on or counted. If it is unknown whether it was passed on, it is counted too.
  * 3. An outage or an overload loses nothing, because the sender is asked to retry, and so pages nobody. */
 #include "gateway/relay/reroute.h"

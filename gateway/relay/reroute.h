@@ -1,6 +1,5 @@
-/* Lets a person hear of an integration's messages that are refused before a shard's log
- * (router/state/intake/README.md, "Refused messages"). It does nothing unless wp_session.passes_on is set.
- * The thread of the loop. */
+/* Lets a person hear of an integration's messages that are refused before a shard's log. It does nothing
+ * unless wp_session.passes_on is set. The thread of the loop. */
 #ifndef WP_GATEWAY_RELAY_REROUTE_H
 #define WP_GATEWAY_RELAY_REROUTE_H
 

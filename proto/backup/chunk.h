@@ -1,6 +1,5 @@
-/* What routers contribute to a backup (proto/backup/README.md, "File format"): a manifest, then the rows of
- * groups 0 to shard_count in chunks. Each chunk is authenticated, with the manifest, by a key derived from
- * the cluster key. Pure. */
+/* What routers contribute to a backup (layout.h): a manifest, then the rows of groups 0 to shard_count in
+ * chunks. Each chunk is authenticated, with the manifest, by a key derived from the cluster key. Pure. */
 #ifndef WP_PROTO_BACKUP_CHUNK_H
 #define WP_PROTO_BACKUP_CHUNK_H
 

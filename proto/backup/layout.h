@@ -2,7 +2,23 @@
  *
  *     file := header checksum frame*      frame := size:u32le ~size:u32le chunk[size] checksum
  *
- * An empty frame ends the file. Each checksum also covers the one before it, and needs no key. */
+ * An empty frame ends the file. Each checksum also covers the one before it, and needs no key.
+ *
+ * Integers are little-endian, and the sizes in parentheses are in bytes.
+ *
+ *     header    "WPBACKUP", version 1 (4), manifest (56); then, or zeroes without encryption: public key
+ *               (32), sealed stream key (80), stream header (24)
+ *     manifest  feature level (4), shard count (4), cluster ID (8), Unix time in ms (8), check value of the
+ *               cluster key (16), random ID (16)
+ *     chunk     at most 1 MiB: group (4), number in the group (4), applied index (8) and term (8), whether
+ *               it is the group's last (1), rows, MAC. Group 0 is the meta group
+ *     row       key size (4), value size (4), key, value; as stored, in key order
+ *     checksum  BLAKE2b-128 of the previous checksum (at first zeroes) and the header or chunk as written
+ *     MAC       BLAKE2b-256 of the manifest and the chunk, with a key derived from cluster.key (crypto_kdf,
+ *               ID 6, context "wpbackup")
+ *
+ * In an encrypted file, each chunk is a message of libsodium's crypto_secretstream_xchacha20poly1305, whose
+ * key is sealed with crypto_box_seal. The manifest is not encrypted. */
 #ifndef WP_PROTO_BACKUP_LAYOUT_H
 #define WP_PROTO_BACKUP_LAYOUT_H
 

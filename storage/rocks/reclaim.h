@@ -1,5 +1,8 @@
 /* Reclaims the disk space of deleted messages, on a thread of its own.
  *
+ * A blob file stays until its last body is deleted. Old files are therefore rewritten when they reach twice
+ * the queued bytes plus 256 MiB, when the disk is full, and every six hours.
+ *
  * RocksDB's own collection would copy old bodies in every compaction, also while a queue only grows, so it is
  * off. A pass first compacts all keys, which drops the blob files that are wholly dead and makes the count of
  * garbage exact. If too much is left, it turns collection on and compacts again.

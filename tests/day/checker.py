@@ -1,4 +1,22 @@
-"""Judges a hospital day by what its people were shown and did. It does no I/O. Times are in seconds."""
+"""Judges a hospital day by what its people were shown and did. It does no I/O. Times are in seconds.
+
+It verifies that:
+
+- A person's message arrived once, or its sender was told.
+- A system's page reached its recipients, or was shown to another person. A correction also reached everybody
+  who was shown the earlier text.
+- An urgent message that no phone took in time was reported to its sender, or if it was a system's, shown to
+  the fallback.
+- Nobody got only a notice whose phone had a key part. It had one if the sender's composer said so, or a
+  system paged promptly and outside an outage, unless the phone was new.
+- Every STAT, or its correction, was acknowledged by somebody who was shown its text, was closed or recalled,
+  or still has its alarm. No alarm outlasts its STAT.
+- The sender saw who declined, and a person's STAT then went on at once.
+- A STAT that its sender closed went to no further cover, and its recipients, covers and readers of a forward
+  saw that.
+- Every open STAT escalated at its deadline and its trace has true times, whatever the clocks said.
+- Only a recall or a correction removed a text. The upgrade did not.
+"""
 import collections
 import math
 import re

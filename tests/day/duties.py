@@ -1,5 +1,17 @@
 """The two rules of feature level 5: a page reaches whoever has to see it, and its messages reach its people
-(docs/operator/paging.md). They do not hold across a restore."""
+(docs/operator/paging.md). They do not hold across a restore.
+
+It verifies that:
+
+- The sender of an urgent page or follow-up that nobody opened in time was warned, and the unopened correction
+  of a taken result went to the fallback.
+- An unopened page and an open STAT followed their role or team, as the text or as a notice with whom to call.
+  An opened page did not.
+- Whoever took a page or was forwarded it has its replies and the later reports of its order, or a notice of
+  the missing one. Nobody outside its list has them.
+- The forward of an urgent page or STAT was taken, declined or returned to whoever made it, and then the
+  page's sender was warned.
+"""
 import math
 from collections.abc import Iterator, Sequence
 

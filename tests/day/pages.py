@@ -1,4 +1,11 @@
-"""On which screen a text stands, and what a page's status says (docs/clinician/status.md)."""
+"""On which screen a text stands, and what a page's status says (docs/clinician/status.md).
+
+It verifies that:
+
+- A text stood under the page on whose screen it was typed, and under no other.
+- A sender read "Taken by" or "Done" only if it was true, and never while the STAT had its alarm. Without a
+  forward or follow-up, she also read it whenever it was true.
+"""
 import math
 from collections.abc import Iterator
 

@@ -1,4 +1,12 @@
-"""Who is telephoned about a STAT, when, and what its sender reads of that (docs/operator/ring.md)."""
+"""Who is telephoned about a STAT, when, and what its sender reads of that (docs/operator/ring.md).
+
+It verifies that:
+
+- An addressee, cover or last resort who did not answer was called, and a sender at a terminal saw the true
+  outcome. A call to a role's holder is allowed, but not required.
+- A call announced only the numbers of senders whose STAT awaited that person, in their turn or through a
+  forward.
+"""
 import math
 import re
 from collections.abc import Iterator, Sequence

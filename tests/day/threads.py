@@ -1,4 +1,13 @@
-"""Who may read a message, and whom replies and forwards must reach (docs/developer/threads.md)."""
+"""Who may read a message, and whom replies and forwards must reach (docs/developer/threads.md).
+
+It verifies that:
+
+- Nobody read what was not meant for them. A reply may be passed on to its STAT's covers and to the recipients
+  of later replies, but not out of a group.
+- A reply's list had the page's sender and only the thread's people. Whoever took a STAT got what its sender
+  had written below it.
+- A forward brought the page and its replies, and the page's sender was told.
+"""
 import math
 from collections.abc import Iterator
 

@@ -1,6 +1,12 @@
 /* What devices do from feature level 6. A device has the newest status, has opened every text that was queued
  * for it, and encloses everything. The oracle compares the status, which people are shown, with what their
- * phones were given and with the timers. */
+ * phones were given and with the timers.
+ *
+ * The requirements are:
+ *
+ * - Whoever has an open part has the page and every text. An unanswered page has reached the role's holder.
+ * - The status agrees with the list on which forwards are owed, and with the escalation on whether a STAT is
+ *   open. */
 #include "tests/explore/moves_acts.h"
 
 #include "base/assert.h"

@@ -1,5 +1,11 @@
 /* The oracle of a nurse's urgent page under the policy urgent_climbs. It knows what was queued for each
- * phone, who took or declined the page, the nurse's receipts, and the rounds in the operator's trace. */
+ * phone, who took or declined the page, the nurse's receipts, and the rounds in the operator's trace.
+ *
+ * The requirements are:
+ *
+ * - Until somebody takes it, the page reaches each step in time, and sooner only if nobody is asked. It
+ *   reaches the last resort only if it was never queued.
+ * - The nurse is warned by the first deadline, and gets final receipts for one round. There is no alarm. */
 #include <string.h>
 
 #include "tests/explore/oracle.h"

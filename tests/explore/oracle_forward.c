@@ -1,5 +1,12 @@
 /* The oracle of forwards knows who forwarded, took, declined and undid, and the receipts. That a forward
- * never postpones an escalation is checked by the oracle of the STAT, for which a reader has no turn. */
+ * never postpones an escalation is checked by the oracle of the STAT, for which a reader has no turn.
+ *
+ * The requirements are:
+ *
+ * - A forward is taken, declined, undone or overtaken, or returns to the forwarder and the nurse: once, at
+ *   its deadline, and not from an older client.
+ * - If the forwarder of an urgent page has left, somebody else is told. When a STAT ends, the readers of its
+ *   forwards are told. */
 #include "tests/explore/oracle.h"
 
 static uint32_t wait_ms(void)

@@ -1,5 +1,14 @@
 /* The oracle of linked messages knows who was given the page, who wrote and opened what, what was queued, and
- * the receipts. Of the page it learns only what the RPC "page" would tell each person. */
+ * the receipts. Of the page it learns only what the RPC "page" would tell each person.
+ *
+ * The requirements are:
+ *
+ * - Whoever has the page is admitted to the list and is on it. They have each message or a notice, and for a
+ *   notice the writer was asked.
+ * - Nobody gets a message without the page, as after an undone forward. Everybody who got a recalled message
+ *   is told.
+ * - The nurse is warned of a follow-up that no taker has opened in time, and not of one that all have
+ *   opened. */
 #include "router/page/people.h"
 #include "tests/explore/oracle.h"
 

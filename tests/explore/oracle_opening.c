@@ -2,7 +2,16 @@
  * correction. They know who held the role, what phones stored, what people opened, and the receipts.
  *
  * A shard learns late that a turn is over. What the cluster must do therefore follows from those whose turn
- * it certainly is, and what the cluster may do from those whose turn it may seem to be. */
+ * it certainly is, and what the cluster may do from those whose turn it may seem to be.
+ *
+ * The requirements are:
+ *
+ * - Until somebody opens an urgent page in their turn, it has been given to the present holder, unless its
+ *   path has ended and the sender has a refusal.
+ * - The nurse is warned by the deadline, and reads "unopened" if a phone has stored it. She reads "delayed"
+ *   only if none has, and nothing once it is opened.
+ * - No second holder or round gives the sender a final receipt. The laboratory never reads "unopened".
+ * - The last resort is told if a taker of a STAT does not open its correction, and only then. */
 #include "base/error.h"
 #include "tests/explore/oracle.h"
 

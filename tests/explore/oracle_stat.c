@@ -1,6 +1,39 @@
 /* The oracle of the STAT knows what people did, what was queued for them, their receipts, and the escalations
  * in the operator's trace. Of a page it learns only what the alarm shows, and whether a timer is still to
- * fire. */
+ * fire.
+ *
+ * Always:
+ *
+ * - A receipt that ends the STAT is true: the person named acknowledged it with the text before their eyes,
+ *   or it was closed or recalled. So is one that says that somebody passed it on.
+ * - The sender reads at most once that it is overdue, and not after its end.
+ * - Steps fire once, in order, never late, and not after the sender has read of the end.
+ * - A step fires early only if no one person could answer for the whole round so far. The holders of the role
+ *   count as one.
+ * - A replacement keeps the alarm and the place in the chain. After a step of the clocks, the next round
+ *   begins.
+ * - Nobody gets it before their turn, or after they have left the hospital.
+ *
+ * No signal is on its way:
+ *
+ * - Everybody who has an earlier text has the correction, or has it queued.
+ *
+ * No signal is on its way, and it has ended:
+ *
+ * - The sender and everybody who was rung know, and no alarm or deadline remains. After a recall, no notice
+ *   is queued.
+ *
+ * No signal is on its way, and it is open:
+ *
+ * - A deadline is running, or the last resort has been called and the alarm is on.
+ * - No time passes in a round in which nobody can answer.
+ * - Everybody whose turn has come, and who can answer, has the text on their phone or queued for it. A new
+ *   phone has at least a notice, once the wait for a resend is over.
+ * - For somebody who has only a notice, the nurse and everybody who had the text have been asked to pass it
+ *   on. The laboratory is never asked.
+ *
+ * A member who joins a vacant team just as its shard's report is on the way does not hold the next step back.
+ * They still get the page. */
 #include "tests/explore/oracle.h"
 
 #include <string.h>

@@ -1,5 +1,10 @@
 /* The oracle of the laboratory's urgent page. It knows what was queued for each phone and what that has
- * fetched, the laboratory's receipts, and the rounds in the operator's trace. */
+ * fetched, the laboratory's receipts, and the rounds in the operator's trace.
+ *
+ * The page follows its path in order until a phone has it, and never waits where no phone can fetch it. Its
+ * sender is told once that it is delayed, and gets final receipts for only one round. It then goes further
+ * only as a correction, until everybody who saw the earlier text has opened it, or somebody to whom it was
+ * passed on. At feature level 4, storing it is enough. */
 #include <string.h>
 
 #include "base/error.h"

@@ -1,5 +1,10 @@
 /* See clocks.h. A round of a STAT begins when any replica first applies it. It is late if its shard's leader
- * has had time to spare after its end, however often that leader changes. */
+ * has had time to spare after its end, however often that leader changes.
+ *
+ * All clocks step by up to 3 hours either way, also across a restart. I5, I14 and I40 then measure the
+ * cluster's time less its corrections, which may gain on the true time only to catch up with the clocks.
+ * TIME_LOST may end a round early after a step forward or a restart, also one that a replacement has taken
+ * over. */
 #include "tests/sim/clocks.h"
 
 #include <stdio.h>

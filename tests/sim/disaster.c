@@ -1,4 +1,15 @@
-/* See disaster.h. The founders' numbers in the roster are their indexes plus one. */
+/* The fault `disaster` destroys a majority before the other faults begin. One router of three survives, or
+ * two of five. Under load, each of their replicas stops hearing its group at a different moment. The other
+ * routers are then destroyed, or restarted empty, and router/recovery/rebuild.h builds the new data
+ * directory. The cluster grows back to three copies under the usual faults, and the lost routers return with
+ * their old disks.
+ *
+ * salvage.h says which earlier messages are still owed. Those sent before the recovery may get a second
+ * receipt, and I13 and I14 do not cover them. Senders raise their STAT messages again, as the device core
+ * does in test_agent_restore. Backups, the journal, vaults and the swap of directories are tested end to end,
+ * not here.
+ *
+ * The founders' numbers in the roster are their indexes plus one. */
 #include "tests/sim/disaster.h"
 
 #include "base/assert.h"

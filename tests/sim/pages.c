@@ -1,4 +1,36 @@
-/* Receipts are read where a shard makes them, because the ward's senders have no connections.
+/* I14, I18, I45 and I46 judge by what people were shown and did, and by what senders and operators are told.
+ * The ward's phones read the envelopes in their mailboxes (screens.h). A person is shown a stored message
+ * later, newest first, and says truthfully whether the text was shown. At level 5, phones sleep, nurses
+ * overlook one message in four for good, and a page has held key parts for three people in four. Once the
+ * faults end, only the fallback and the last resort read what is left. With roles, six wards in ten are
+ * steady: people are seldom busy and keep their phones, so that many pages are opened. Three runs in ten have
+ * the policy reroute_unopened=all.
+ *
+ * The checks allow for the following:
+ *
+ * - A page is judged by the lowest feature level of any shard when it began. Below level 4, a stored text
+ *   counts as seen, a replacement ends a page, and I14 leaves out alert keys. So long as a shard is below
+ *   level 4, a notice that a former holder's new phone inherits counts as the text.
+ * - At level 4, a page below STAT counts as delivered once a recipient's phone has stored it. At level 5 that
+ *   holds only for a routine page, and under the default policy for a system's urgent page that corrects
+ *   nothing that somebody has seen. Delivery counts as opening for the nurse with old phones.
+ * - Shards hear of each other late. A warning is false only if the opening had passed through all outboxes by
+ *   then.
+ * - Following an address is checked for people whose phones have not changed meanwhile.
+ * - Forwards of people's pages, replies, later reports of an order and closing a page below STAT are left to
+ *   the real phones.
+ * - A system's message to a team that has never had a person may be meant for integrations, so it needs no
+ *   held text. A replacement keeps its text for a minute.
+ * - Held parts do not travel with the copies that a team's shard fans out. A member on another shard whose
+ *   copy is outdated may get only a notice.
+ * - A gateway's copies bring the text to the members' shards. A round that begins before the home has heard
+ *   from any of those may first give only a notice. From level 6, the fallback and the last resort must then
+ *   get the text.
+ * - An urgent deadline is missed once one leader of the home has applied entries for a further second. For a
+ *   team, it counts from when the home has a trace.
+ * - The ward submits to the shards as a gateway would, so a gateway's own refusals are left to unit tests.
+ *
+ * Receipts are read where a shard makes them, because the ward's senders have no connections.
  *
  * A signal between shards can cause another, so what is settled is counted in sweeps. A sweep ends when every
  * outbox has been empty at some moment since the sweep began. */

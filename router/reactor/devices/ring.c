@@ -1,6 +1,23 @@
 /* Bridges poll each shard's leader, which offers them the rings that are due. Nothing here is replicated: a
  * new leader learns of the bridges from their next polls, and times the claims afresh.
  *
+ * A ring takes four steps:
+ *
+ * a. Each bridge polls every shard twice a second, with its allow list and routes. The leader offers what is
+ *    due and what that bridge can serve. Polling needs no queue and no new frame, lets a bridge choose the
+ *    oldest ring of all shards, and shows the leader that the bridge is alive.
+ * b. The bridge looks up the senders' directory numbers, and claims the offer. Applying the claim decides
+ *    again. Only its answer has the target.
+ * c. The bridge rings, and reports every second. The answer stops a call that nobody needs any more.
+ * d. The result ends the claim, and lists the senders whom the ring did not get to. From feature level 5 they
+ *    stay due. After 10 s without a report, the leader records `ring-lost` instead.
+ *
+ * A double call thus needs a bridge that is cut off in mid-call. Calls and texts have separate claims, so a
+ * dead telephone system holds up no text. A cover's shard hears of a STAT's end from its home, and still
+ * rings until that signal arrives.
+ *
+ * Rules:
+ *
  * 1. A claim without a report for WP_RING_LOST_MS is recorded as lost, which makes its ring due again.
  * 2. If no bridge can serve a due ring, its senders hear that, and it stays due. */
 #include "router/reactor/devices/ring.h"

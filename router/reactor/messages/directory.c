@@ -1,5 +1,9 @@
 /* Answers directory searches in slices, so that a scan never holds up messages. All searches of one loop turn
- * share a budget; the answer says where the slice ended, and the gateway asks for the next one. */
+ * share a budget; the answer says where the slice ended, and the gateway asks for the next one.
+ *
+ * Each shard stores its users' profiles, so the gateway asks every shard and merges the best matches. A
+ * search scans every user, about 2,000 in each loop turn. After 2 s it returns what it has found, marked as
+ * partial. proto/search.h defines matching and ranking. */
 #include "router/reactor/messages/directory.h"
 
 #include "base/error.h"

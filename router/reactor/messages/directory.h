@@ -1,4 +1,4 @@
-/* The RPC "directory" at one shard (README.md). */
+/* The RPC "directory" at one shard. */
 #ifndef WP_ROUTER_REACTOR_DIRECTORY_H
 #define WP_ROUTER_REACTOR_DIRECTORY_H
 

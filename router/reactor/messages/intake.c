@@ -1,5 +1,10 @@
 /* The questions that a gateway asks about the pages of integrations (router/state/intake/README.md). All but
- * "target", "previous" and "refused" go to the asker's own shard. */
+ * "target", "previous" and "refused" go to the asker's own shard.
+ *
+ * The ledger hears of a page to a user shortly after its PUBACK. The leader therefore remembers recent
+ * lookups, and holds a second one for the same digest for up to a second. If the report takes longer and the
+ * alias has changed, both targets get the page. Claiming every page would close that window at the cost of a
+ * second commit. */
 #include <string.h>
 
 #include "base/assert.h"

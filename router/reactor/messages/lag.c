@@ -1,7 +1,15 @@
 /* Tells the throttle how far connected team members are behind, and logs devices that stay behind.
  *
+ * Accepting is cheaper than delivering, so the throttle slows routine team messages when members lag
+ * (router/delivery/lag.h). A member counts once, with the device that is least behind. Offline and stuck
+ * devices are left out, so a few slow phones never slow a team.
+ *
  * The shards of a reactor share its thread and its links, so their members are counted together. Each gateway
- * is judged alone: the members behind one that is overloaded may be a small part of all. */
+ * is judged alone: the members behind one that is overloaded may be a small part of all.
+ *
+ * The worst gateway's lag is wardpost_router_delivery_lag_percent. It slows all teams, because any of them
+ * may have members there. Urgent and STAT messages are exempt. A connected device that has had unsent
+ * messages for 30 s without a break raises the alarm `devices-behind`. */
 #include "router/delivery/lag.h"
 
 #include "base/log.h"

@@ -1,5 +1,15 @@
 /* Tells gateways how fast they may submit to the shards that are led here (node/throttle.h).
  *
+ * The rates follow from two backlogs:
+ *
+ * 1. On any voter, the write-back cache grows from 48 to 96 MiB, or RocksDB's level 0 from 36 to 60 files.
+ *    That slows routine bytes down to about 2 MiB/s, and urgent ones from halfway.
+ * 2. Connected members (lag.c), or another shard, fall behind with team messages. That slows routine team
+ *    messages down to 4 submits/s for each gateway and shard.
+ *
+ * A reactor sleeps, for up to 20 ms per commit, only at the end of the first range or while a server older
+ * than 0.3.0 is connected. That avoids a stall in RocksDB, which would block the reactor for 300 ms or more.
+ *
  * The storage lag of a shard is that of its slowest voter, even if a majority is faster: that router leads
  * other shards, and their STAT messages would wait if its store stalled. */
 #include "node/throttle.h"

@@ -1,5 +1,10 @@
 /* Proposes TIME_SET for a shard that has not applied the cluster's last correction of the time. At most one
- * is in flight. */
+ * is in flight.
+ *
+ * `cluster set-time` puts a numbered correction into the roster. A shard serves nobody until it has applied
+ * that correction, and takes outbox items only from shards with the same number. TIME_SET rewrites the
+ * shard's records (router/state/records/retime.c). Gateways then disconnect the devices, which learn the time
+ * when they connect. */
 #include "base/error.h"
 #include "router/reactor/reactor_state.h"
 #include "router/reactor/replicas/clock.h"

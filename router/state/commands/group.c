@@ -2,7 +2,17 @@
  *
  * 1. To anybody but a member, a group looks as if it did not exist.
  * 2. A group lives on its creator's shard, so that shard can count a person's groups.
- * 3. A repeated request changes nothing, even if somebody has undone it since. */
+ * 3. A repeated request changes nothing, even if somebody has undone it since.
+ *
+ * The RPC "group" becomes one command on the group's shard, whose nonce makes a repeat harmless. The shard
+ * enforces who may change the members (docs/clinician/app.md, "Groups"), and deletes a group without members.
+ * Elsewhere in the state machine, a group differs from a team as follows:
+ *
+ * - The shard accepts only a member's end-to-end encrypted message. Everybody else gets `unknown-recipient`.
+ * - A message goes to those who are members when it is accepted. An open STAT does not follow a new member.
+ * - Deactivated users, integrations and unknown names are dropped when their own shards report on them.
+ * - wp_machine_team and the listings skip groups, so administration, search and covers treat one as unknown.
+ *   Code that follows an accepted message uses wp_machine_team_or_group. */
 #include <stdio.h>
 
 #include "base/assert.h"

@@ -1,6 +1,17 @@
 /* MAILBOX_KEY and HISTORY_TRIM: a person's history begins, and its old end is cut off.
  *
- * A new device starts exactly at the policy's limit, so the trim only frees space and may be late. */
+ * A new device starts exactly at the policy's limit, so the trim only frees space and may be late.
+ *
+ * The leader proposes HISTORY_TRIM every 10 minutes, and every 5 s while a replica's space is short: its
+ * router uses three quarters of its memory bound, or has less than twice its disk reserve free. The command:
+ *
+ * 1. notes any absence that has begun without a change of devices;
+ * 2. deletes up to 20,000 rows that are too old and, if space is short, the oldest quarter of the remaining
+ *    period;
+ * 3. deletes the mailbox keys too if the policy is off.
+ *
+ * That a device is inactive is not stored, and a restarted replica finds it again. So only HISTORY_TRIM drops
+ * the rows that such a device has let go of. */
 #include "router/state/directory/history.h"
 
 #include <sys/param.h>

@@ -1,5 +1,8 @@
 /* GRANTS_VOID and ISSUERS_REVOKE: enrolment links and issuer keys are withdrawn.
  *
+ * Each shard stores a revocation as a point in time, and voids the grants of issuers that were created
+ * earlier. A void grant is refused as `link-expired`.
+ *
  * 1. A void grant keeps its row until it expires, so that it cannot be added again.
  * 2. The time before which issuers are revoked only grows, and no usable grant is of an earlier issuer.
  * 3. Enrolled devices are not affected. */

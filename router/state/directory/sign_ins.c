@@ -1,4 +1,8 @@
-/* Each change makes a new record from the old one, which is small: both of its lists are bounded. */
+/* Each change makes a new record from the old one, which is small: both of its lists are bounded.
+ *
+ * The bar from self-service is set by an operator's lock or a wipe, and not by wrong PINs
+ * (RecordDevice.pin_lock) or the staff directory. A lock from below feature level 5, or one that a restore
+ * repeats from the journal, counts as an operator's. */
 #include "router/state/directory/sign_ins.h"
 
 #include "base/error.h"

@@ -1,4 +1,5 @@
-/* A user's tombstones are one byte string, newest first. */
+/* A shard keeps tombstones of each user's last 64 removed devices, so that such a device is still refused as
+ * `removed` after a restore. They are one byte string, newest first. */
 #include "router/state/directory/tombstones.h"
 
 #include "base/error.h"

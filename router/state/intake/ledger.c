@@ -1,13 +1,17 @@
 /* The ledger: an entry for each page that a user of this shard has sent. It tells a repeat where the page
  * went, and folds the page's receipts and notices into its state.
  *
+ * Receipts and notices pass through the sender's shard whether or not anybody subscribes, so untraced lanes
+ * have a state too. An integration has no keys for read receipts, so devices report its messages with the RPC
+ * "read" (read_mark.c). Confirmations of events are replicated, but only the leader knows which events are
+ * reserved by hold_s.
+ *
  * 1. A page is entered by a claim before it is submitted, or by the news that a user's shard has accepted it.
  * 2. An id's digest leads to the newest entry, and `namesake` to older ones.
  * 3. Numbers ascend, and follow the time, so one that a sender may still confirm is not given out again.
  * 4. A sender's entries leave oldest first, so the indexes are the same after a restart.
  * 5. An entry is in its sender's `pending` list and in `by_number` exactly while it has unconfirmed events.
- * 6. From feature level 4, the repeat of a lost page gets an entry of its own, with the same digest.
- */
+ * 6. From feature level 4, the repeat of a lost page gets an entry of its own, with the same digest. */
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/queue.h>

@@ -1,6 +1,9 @@
 /* The command WATCH: integrations that must be heard from regularly, and when they last were.
  *
- * That time is replicated, so no gateway, change of leader or restart can hide a silence. */
+ * That time is replicated, so no gateway, change of leader or restart can hide a silence.
+ *
+ * A gateway proposes "heard" at most 16 times within the limit for each connection. The leader compares the
+ * replicated time with its own clock. */
 #include <stdio.h>
 #include <stdlib.h>
 

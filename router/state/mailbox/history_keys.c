@@ -1,5 +1,7 @@
 /* Each change makes a new record from the old one. A retired key stays while a new device may need it, and a
- * row has `has_mailbox_part` only while its key does. */
+ * row has `has_mailbox_part` only while its key does.
+ *
+ * After its key is deleted, a waiting message is sent again for the next device, as it is without history. */
 #include "router/state/mailbox/history_keys.h"
 
 #include <sys/param.h>

@@ -1,5 +1,9 @@
 /* A replay is no more than a cursor that starts in the past. The device is owed each row that the history
- * keeps, and each waiting one that it can read. */
+ * keeps, and each waiting one that it can read.
+ *
+ * A row that expires as history is prolonged, and the devices that have missed it no longer get it. An
+ * enrolment prolongs all of the history at once, so that none expires during the replay. A device that is
+ * still owed such a row may then get it late. */
 #include "router/state/mailbox/history_replay.h"
 
 #include "base/assert.h"

@@ -4,7 +4,10 @@
  *    therefore gets it before the sender's next message, which names the recalled one as its predecessor.
  * 2. A recalled message that no device had acknowledged ends with the receipt `refused`.
  * 3. Cursors are replicated lazily, so they cannot prove that a message was never sent. A leader can, if the
- *    message was queued in its own term and lies above the mailbox's `exposed` position. */
+ *    message was queued in its own term and lies above the mailbox's `exposed` position.
+ *
+ * `exposed` is the highest position of the mailbox that the leader has passed to a gateway. The leader
+ * reports a message above it with the command UNDELIVERED. */
 #include "router/state/mailbox/recall.h"
 
 #include "base/assert.h"

@@ -1,4 +1,25 @@
-/* 1. Rows join a pack only in the entry that creates it, and the pack goes with its last row.
+/* The store's cost follows the number of keys, and a queued message has up to three records under its mailbox
+ * position: the index, the text, and the key parts of its deferred page. From feature level 5, the routine
+ * messages of one entry instead share a pack of two records. One has their index, so that a start reads no
+ * texts, and one has the rest.
+ *
+ * For example, an entry brings results for Ann, Bob and Omar. Ann and Bob fetch theirs, and each
+ * acknowledgement rewrites the index. Omar stays offline. A minute after the first acknowledgement, EXPIRE
+ * rewrites the pack with only his result. The pack is deleted when he fetches it. A recalled text, and key
+ * parts that are no longer needed, go in the same way. No device can fetch them meanwhile.
+ *
+ * A pack has at most 5 messages and 32 KiB, because reading one message reads them all. These messages keep
+ * records of their own:
+ *
+ * - The only one of its entry, as is usual below saturation. A pack would save little.
+ * - An urgent or STAT message. They are few, and a pack then needs no lane.
+ * - One of over 16 KiB with its key parts. Its bytes cost more than its keys.
+ * - A deferred page with further choices of recipient. A correction of the time must rewrite those.
+ * - A team's message, which already shares a body and an index (shared_index.h).
+ *
+ * Invariants:
+ *
+ * 1. Rows join a pack only in the entry that creates it, and the pack goes with its last row.
  * 2. A waiting message never moves to another key, so readers on other threads always find it.
  * 3. After each entry, a RecordPackIndex lists exactly the pack's rows.
  * 4. A RecordPack that holds more than those rows need is stale, and its index says when it is rewritten.

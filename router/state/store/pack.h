@@ -1,6 +1,5 @@
-/* From feature level 5, the routine messages of one log entry are stored together in a pack: one record for
- * their texts and one for their index, under a number that only grows. The store's cost follows the number of
- * keys, and a message would otherwise have up to three.
+/* From feature level 5, the routine messages of one log entry are stored together in a pack, under a number
+ * that only grows. pack.c has the reasons and an example.
  *
  * It belongs to the state machine's thread. An int result is WP_OK, WP_E_NOMEM or an error of the store. */
 #ifndef WP_ROUTER_STATE_STORE_PACK_H

@@ -1,5 +1,8 @@
 /* Shared index records (RecordSharedIndex).
  *
+ * A record lists up to 256 positions. An entry rewrites it without the rows that have left. A row that
+ * changes, as when only one of two devices has acknowledged it, gets a record of its own.
+ *
  * 1. Every row is either in exactly one shared record or pack (pack.h), or has a RecordIndex of its own.
  * 2. A row in a shared record equals the record's common row, apart from its position and a receipt's person.
  * 3. Rows join a record only in the entry that creates it. Afterwards it only shrinks, and goes with its last

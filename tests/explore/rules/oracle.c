@@ -1,3 +1,26 @@
+/* The requirements on every page, by subject.
+ *
+ * Work:
+ *
+ * - Unfinished work and unseen texts are on the list of somebody who is present, or alert the other side.
+ * - Nobody is relieved before the new person has the page. Opening a person's page finishes nothing.
+ *
+ * Texts:
+ *
+ * - A text rings everybody else with an open part. A quiet text changes no part and rings nobody.
+ * - An Urgent text that is not seen in time alerts its side.
+ *
+ * Time:
+ *
+ * - A settled page leaves every list after 12 hours, and no other page does. No deadline is due twice.
+ *
+ * Acts:
+ *
+ * - An act that the screen offers is not overtaken. A STAT's repeated Take or Can't changes no part.
+ *
+ * Status:
+ *
+ * - Every status decodes to what was encoded. */
 #include "tests/explore/rules/oracle.h"
 
 #include <string.h>

@@ -1,6 +1,15 @@
-/* One day in four is calm: nothing fails, and after each turn everybody opens and takes what has come. On the
- * other days people overlook pages, and phones lose their signal or power, often in the middle of an action.
- */
+/* Five people and a laboratory page each other, a role, a team and a group, for two turns in each of
+ * `--seconds`. They take, decline and finish, with or without a text. They write normal, quiet and Urgent
+ * texts, thank, forward, hand over on both sides, add colleagues, correct and withdraw. The laboratory
+ * corrects, cancels and sends later reports, and the role changes hands. Some days have history, a shared
+ * phone or a second device.
+ *
+ * One day in four is calm: nothing fails, and after each turn everybody opens and takes what has come. On the
+ * other days people overlook pages, and phones lose their signal between two packets, or their power between
+ * two writes. Each day has its own mix of acts, so that rare ones meet.
+ *
+ * Of the cluster's faults, a day takes `kill`, `kill-all`, `pause`, `cut`, `slow`, `transfer` and
+ * `allocations`. With any of them it has three routers, and otherwise one. */
 #include "tests/sim/phones/day.h"
 
 #include <stdarg.h>

@@ -1,4 +1,7 @@
 // Keeps a list from moving under a finger, which would open another patient's page.
+//
+// A row moves only when new work arrives, or after 15 seconds without a touch, and then takes no tap for 0.4
+// seconds.
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 

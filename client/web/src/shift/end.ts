@@ -1,5 +1,14 @@
 // Ends a shift device's session, on request or by itself, and removes its user from the browser.
 //
+// The order is:
+//
+// 1. The request `sign-out` closes the store, and returns an MQTT packet that can only retire the device, and
+//    with it the user's earlier shift devices.
+// 2. The packet goes into localStorage, and is sent until a gateway confirms it, for at most a day.
+// 3. The push subscription, notifications, badge and clipboard are cleared.
+// 4. The store and its key are erased.
+// 5. The page reloads. A tab that has lost the device to another tab reloaded at that moment.
+//
 // The store is erased last, so an interrupted end is repeated at the next start. The page then reloads, because its memory holds
 // drafts, names and pictures that must not reach the next user.
 import { useEffect, useRef } from "preact/hooks";
