@@ -1,5 +1,5 @@
 wp_unit_tests(wp_support_clock wp_support_storage wp_sim_store wp_router dep_sodium dep_jansson)
-target_compile_definitions(test_lifecycle PRIVATE WP_PAGING_MANUAL="${CMAKE_SOURCE_DIR}/docs/operator/paging.md")
+target_compile_definitions(test_lifecycle PRIVATE WP_PAGING_MANUAL="${CMAKE_SOURCE_DIR}/docs/reference/page-states.md")
 wp_wrap(test_router_keepers wp_heads_write)
 wp_wrap(test_router_peer wp_store_fact_set wp_form_bar)
 wp_wrap(test_router_heads setsockopt)
