@@ -2,7 +2,7 @@
  *
  * The encoding is the first that applies:
  *   1. A byte order mark of UTF-8 or UTF-16.
- *   2. The `charset` of the Content Type, if docs/integrator/mqtt.md lists it. Valid UTF-8 overrides
+ *   2. The `charset` of the Content Type, if docs/reference/mqtt.md lists it. Valid UTF-8 overrides
  *      ISO-8859-1, ISO-8859-15 and Windows-1252.
  *   3. UTF-16, if no charset is declared and over two thirds of the code units have a zero high byte.
  *   4. UTF-8, with each invalid byte read as Windows-1252. If an unknown charset is declared and the body is

@@ -138,7 +138,7 @@ int wp_metric_render_markdown(struct wp_buffer *out)
     }
     if (!error) { /* proto/alarm.c renders this metric, which alone has a label. */
         error = markdown_row(&(struct metric_row){"gauge", "all", "wardpost_alarm",
-            "[severity](../operator/monitoring.md#severity) of the condition in the label `alarm`: 0 none or a notice, "
+            "[severity](../reference/health.md#severity) of the condition in the label `alarm`: 0 none or a notice, "
             "1 warning, 2 critical"}, out);
     }
     return error;

@@ -1,4 +1,4 @@
-/* Reads telephone numbers as people write them (docs/operator/people.md, "Telephone numbers"). Pure.
+/* Reads telephone numbers as people write them (docs/reference/telephone-numbers.md). Pure.
  *
  * Numbers are read where they enter, and again before they are announced, because earlier releases stored
  * texts such as "4100 / 4101". Replicas must not decide by these functions: their rule is in profile.h.

@@ -19,7 +19,7 @@ INTRODUCTION = """# Alerts
 
 Generated from `deploy/prometheus/alert-rules.yml` by `tools/alerts.py`. "In status" is the alarm or
 warning under which `wardpostctl cluster status --json` reports the same condition. The cluster
-decides its [severity and delay](../operator/monitoring.md#severity), except for unreachable servers.
+decides its [severity and delay](../reference/health.md#severity), except for unreachable servers.
 """
 HEADINGS = {"clinical": "Call the clinical desk", "page": "Page immediately",
             "ticket": "Investigate the same day"}

@@ -16,7 +16,7 @@ int main(void)
         "    wardpostctl policy set stat_deadline_s 90\n"
         "    wardpostctl policy list\n\n"
         "A policy can be set once the cluster has reached its\n"
-        "[feature level](../operator/upgrade.md#feature-levels). The default holds until a value is set.\n\n"
+        "[feature level](../reference/older-releases.md#feature-levels). The default holds until a value is set.\n\n"
         "A new cluster starts with some values already set. `stat_deadline_s` is 120, and\n"
         "`urgent_climbs` is `on`. `plain_integrations`,\n"
         "`direct_path` and the limits from `mailbox_messages_max` on come from the router's\n"

@@ -1,6 +1,6 @@
 /* Keeps a run's STAT messages from disturbing the hospital. An undelivered one would be passed to the default
  * cover, a real person, and would raise an alarm that lasts even after its recipient is deactivated
- * (docs/operator/paging.md). Errors are described in the deployment's text. */
+ * (docs/concepts/escalation.md). Errors are described in the deployment's text. */
 #ifndef WP_BENCH_CLUSTER_OVERDUE_H
 #define WP_BENCH_CLUSTER_OVERDUE_H
 

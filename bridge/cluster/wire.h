@@ -1,4 +1,4 @@
-/* A page as MQTT (docs/integrator/pages.md), and the gateway's answer as an outcome. No I/O. */
+/* A page as MQTT (docs/reference/mqtt-pages.md), and the gateway's answer as an outcome. No I/O. */
 #ifndef WP_BRIDGE_CLUSTER_WIRE_H
 #define WP_BRIDGE_CLUSTER_WIRE_H
 

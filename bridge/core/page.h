@@ -22,10 +22,10 @@ enum wp_bridge_action {
     WP_BRIDGE_SEND,
     WP_BRIDGE_CANCEL,  /* Ends the open page with `alert_key`. It succeeds if there is none. */
     WP_BRIDGE_RESOLVE, /* Has the outcome that a page to `to` would have, but sends nothing. */
-    WP_BRIDGE_ASK,     /* The RPC `method` (docs/integrator/pages.md), with `text` as its JSON. */
+    WP_BRIDGE_ASK,     /* The RPC `method` (docs/reference/mqtt-pages.md), with `text` as its JSON. */
 };
 
-/* What makes a page a later report of earlier pages (docs/integrator/pages.md, "Later reports"). */
+/* What makes a page a later report of earlier pages (docs/integrator/corrections.md, "Later reports"). */
 struct wp_bridge_link {
     struct wp_slice key;    /* Of any size. Without it, the others do not count. */
     struct wp_slice report; /* Of any size. The pages of one report share it. */

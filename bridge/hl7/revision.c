@@ -1,5 +1,5 @@
-/* A page that is dated before the open one replaces nothing (docs/integrator/pages.md). OBR-22 alone cannot
- * be that date, because senders omit it, round it, or leave it unchanged in a correction.
+/* A page that is dated before the open one replaces nothing (docs/integrator/corrections.md). OBR-22 alone
+ * cannot be that date, because senders omit it, round it, or leave it unchanged in a correction.
  *
  * 1. The minute of the report counts first, because a new result can follow the withdrawal of a wrong one.
  *    Within a minute, the stage counts.

@@ -1,4 +1,4 @@
-/* Turns a page's events (docs/integrator/pages.md) into WCTP statuses and replies. Pure. */
+/* Turns a page's events (docs/reference/mqtt-pages.md) into WCTP statuses and replies. Pure. */
 #ifndef WP_BRIDGE_WCTP_STATUS_H
 #define WP_BRIDGE_WCTP_STATUS_H
 

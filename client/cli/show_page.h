@@ -1,5 +1,5 @@
-/* Reads a page's `work` (docs/integrator/agent.md, "Pages"), and describes messages in one line. Pure. Every
- * text is clean, and is empty if there is nothing to say. */
+/* Reads a page's `work` (docs/reference/agent-pages.md, "Pages"), and describes messages in one line. Pure.
+ * Every text is clean, and is empty if there is nothing to say. */
 #ifndef WP_CLI_SHOW_PAGE_H
 #define WP_CLI_SHOW_PAGE_H
 

@@ -405,7 +405,7 @@ static int core_request(struct wp_service *service, struct wp_request *request)
     service->core->now_ms = wp_service_now_ms(service);
     int error = wp_request_do(service->core, request);
     return error == WP_E_VERSION
-               ? wp_request_refuse(request, WP_E_INVALID, "unknown request; see docs/integrator/agent.md")
+               ? wp_request_refuse(request, WP_E_INVALID, "unknown request; see docs/reference/agent.md")
                : error;
 }
 

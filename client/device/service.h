@@ -1,5 +1,5 @@
 /* A personal device as a state machine: enrolment, connection, PIN, lease and the messaging core, driven by
- * the JSON requests of docs/integrator/agent.md. Its only I/O is the store; the rest goes through host.h.
+ * the JSON requests of docs/reference/agent.md. Its only I/O is the store; the rest goes through host.h.
  *
  *     wp_service_create
  *     loop: any inputs (request, stream, hash, hurry), then wp_service_turn, which says when to call it again

@@ -1,5 +1,5 @@
 /* What each column of a staff list or a list of aliases means: what --layout states, or else what its heading
- * says (docs/operator/people.md). Single-threaded. */
+ * says (docs/reference/staff-list.md). Single-threaded. */
 #ifndef WP_CTL_IMPORT_COLUMNS_H
 #define WP_CTL_IMPORT_COLUMNS_H
 

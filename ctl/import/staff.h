@@ -1,5 +1,5 @@
 /* A staff list: CSV with the columns user, name, title, department, phone, teams, team phone, ring call and
- * ring text, of which only `user` is required (docs/operator/people.md). */
+ * ring text, of which only `user` is required (docs/reference/staff-list.md). */
 #ifndef WP_CTL_IMPORT_STAFF_H
 #define WP_CTL_IMPORT_STAFF_H
 

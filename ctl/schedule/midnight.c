@@ -1,7 +1,7 @@
 /* A ward lists Monday's shifts as 08:00-16:00, 16:00-00:00 and 00:00-08:00, and means that the last one is on
  * Tuesday. A scheduling program exports Monday 20:00-00:00 and Tuesday 00:00-08:00, and means the dates as
  * written. No single entry shows which kind a rota is, so it is first read as written, with a survey of its
- * entries. The reading is then chosen for the whole rota (docs/operator/on-call.md, "Hours from midnight").
+ * entries. The reading is then chosen for the whole rota (docs/reference/rotas.md, "Hours from midnight").
  *
  * The two kinds can be the same file, so the survey never moves an entry: only an option does. A night in
  * columns of times stays if its own neighbours show that its date is meant as written, and moves only with

@@ -1,5 +1,5 @@
 /* A rota as a table with one shift in each row, or as a grid with a column for each role, shift, person or
- * day (docs/operator/on-call.md, "Schedules"). */
+ * day (docs/operator/rota-import.md). */
 #ifndef WP_CTL_SCHEDULE_TABLE_H
 #define WP_CTL_SCHEDULE_TABLE_H
 

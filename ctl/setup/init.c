@@ -322,7 +322,7 @@ static void new_tls_ca_warn(struct init *init)
         memcmp(pin, way.tls_pin, sizeof pin) != 0) {
         ctl_fail(CTL_OK,
             "warning: enrolment links name another CA certificate than the one in \"%s\"; follow \"Renew a "
-            "gateway certificate\" in docs/operator/maintenance.md",
+            "gateway certificate\" in docs/operator/certificates.md",
             init->tls_chain.text);
     }
 }
@@ -495,7 +495,7 @@ static void summary_print(const struct init *init, const json_t *rows)
     }
     if (ctl_bootstrap_outgrown(&init->bootstrap, init->inventory)) {
         printf("This cluster began with one router. If it still keeps one copy of each message, see \"Grow a "
-               "pilot\" in docs/operator/maintenance.md before you install that router's bundle.\n");
+               "pilot\" in docs/operator/machines.md before you install that router's bundle.\n");
     } else if (init->bootstrap.router_count == 1) {
         printf("A cluster with one router keeps one copy of each message, until you add two routers.\n");
     }

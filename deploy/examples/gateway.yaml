@@ -28,7 +28,7 @@ tls:
   # The certificate chain and its private key. `systemctl reload wardpost-gateway` reloads both.
   certificate: /etc/wardpost/gateway-tls.pem
   key: /etc/wardpost/gateway-tls.key
-  # To accept integrations that use client certificates, set this to the CA's clients.pem (docs/operator/people.md).
+  # To accept integrations that use client certificates, set this to the CA's clients.pem (docs/operator/integrations.md).
   # client_ca: /etc/wardpost/clients.pem
   # For interface engines that lack TLS 1.3.
   # version_min: 1.2

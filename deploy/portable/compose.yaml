@@ -1,4 +1,4 @@
-# A trial on a laptop (docs/operator/portable.md). Load the image, run `docker compose up`, and open the two links.
+# A trial on a laptop (docs/operator/container.md). Load the image, run `docker compose up`, and open the two links.
 name: wardpost
 services:
   demo:

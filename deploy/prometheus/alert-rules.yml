@@ -30,7 +30,7 @@ groups:
         annotations:
           summary: All routers, all gateways or all bridges are unreachable.
           description: Tell the wards to telephone. Check power and network, then follow wardpostctl cluster status.
-          manual: operator/monitoring.md#cluster-status
+          manual: operator/cluster-status.md
           alarm: node-down gateway-down bridge-down
       # It likewise precedes what follows when the gateways run, but are cut off from the routers.
       - alert: WardpostNoGateway
@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: A gateway's or bridge's certificate has expired, so new connections fail.
           description: Renew it now. Check every certificate of the chain, and a bridge's client certificates.
-          manual: operator/maintenance.md#renew-a-gateway-certificate
+          manual: operator/certificates.md
           alarm: certificate-expired
       - alert: WardpostNotServing
         expr: wardpost_up == 0
@@ -92,7 +92,7 @@ groups:
         annotations:
           summary: A bridge lacks some or all of its logins, so hospital systems cannot page through it.
           description: Start it, or search its log for gateway_down. If it is retired, run wardpostctl bridge forget. Remove a retired sender's devices.
-          manual: operator/monitoring.md#bridges
+          manual: operator/cluster-status.md#bridges
           alarm: bridge-down
       - alert: WardpostPagesRefused
         expr: >-
@@ -103,7 +103,7 @@ groups:
           summary: Shards are refusing new pages.
           description: >-
             Remove the cause that wardpostctl cluster status names. For a full deduplication window, raise the policy seen_ids_max.
-          manual: operator/monitoring.md#refused-pages
+          manual: operator/cluster-status.md#refused-pages
           alarm: pages-refused
       - alert: WardpostGatewayIsolated
         expr: wardpost_gateway_router_links_up == 0
@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: Shards have too few copies, after a restore or recovery or while the cluster grows.
           description: One more failure can stop service or lose data. Add routers until wardpostctl cluster await-safe succeeds.
-          manual: operator/maintenance.md#add-and-remove-machines
+          manual: operator/machines.md
           alarm: under-replicated
       - alert: WardpostRouterEmptied
         expr: wardpost_node_emptied > 0 unless ignoring (alarm) wardpost_alarm{alarm="node-emptied"} < 2
@@ -138,7 +138,7 @@ groups:
         annotations:
           summary: A router lost its data and no rebuild has begun.
           description: A rebuild starts by itself if a majority of the routers has its data. Otherwise follow wardpostctl cluster status.
-          manual: operator/monitoring.md#cluster-status
+          manual: operator/cluster-status.md
           alarm: node-emptied
       - alert: WardpostForming
         expr: wardpost_router_forming > 0 unless ignoring (alarm) wardpost_alarm{alarm="forming"} < 2
@@ -146,7 +146,7 @@ groups:
         annotations:
           summary: A router has no data and is waiting for a new cluster to form.
           description: Start all routers of the cluster, and check that they reach each other.
-          manual: operator/monitoring.md#cluster-status
+          manual: operator/cluster-status.md
           alarm: forming
       - alert: WardpostDevicesHeld
         expr: wardpost_router_devices_held > 0 unless ignoring (alarm) wardpost_alarm{alarm="devices-held"} < 2
@@ -154,7 +154,7 @@ groups:
         annotations:
           summary: Devices cannot connect after a restore or recovery.
           description: Repeat the locks and wipes that may have been lost, then run wardpostctl device release.
-          manual: operator/monitoring.md#cluster-status
+          manual: operator/cluster-status.md
           alarm: devices-held
       - alert: WardpostSharesLost
         expr: wardpost_router_shares_lost > 0 unless ignoring (alarm) wardpost_alarm{alarm="shares-lost"} < 2
@@ -201,7 +201,7 @@ groups:
           description: >-
             The traces are full, or a STAT without a deadline outlived its trace. Ask the last resort to follow up its notices,
             and look for a flooding sender with wardpostctl message list.
-          manual: operator/paging.md#tracing-a-message
+          manual: operator/trace.md
           warning: stat-untracked
       - alert: WardpostLastResortLost
         expr: max without (alarm) (wardpost_alarm{alarm="last-resort-lost"}) == 2
@@ -307,7 +307,7 @@ groups:
         annotations:
           summary: A router's disk is full.
           description: Free space up to 1.5 times the reserve, but never in the data directory.
-          manual: operator/maintenance.md#full-disk
+          manual: operator/runbooks/full-disk.md
           alarm: disk-full
       - alert: WardpostMemoryFull
         expr: wardpost_router_memory_bound_reached == 1
@@ -340,7 +340,7 @@ groups:
         annotations:
           summary: A router found damaged data.
           description: Find the cause while the other routers rebuild it.
-          manual: operator/maintenance.md#damaged-disk
+          manual: operator/runbooks/damaged-disk.md
           warning: data-damaged data-set-aside
       - alert: WardpostDiskStalled
         expr: max without (alarm) (wardpost_alarm{alarm="disk-stalled"}) == 2
@@ -405,7 +405,7 @@ groups:
           summary: Some telephones or pagers cannot be rung about an unanswered STAT.
           description: Find them, and the reason, with wardpostctl ring list.
           alarm: ring-unavailable
-          manual: operator/ring.md#when-it-fails
+          manual: operator/runbooks/ring-unavailable.md
   - name: wardpost-ticket
     rules:
       # It holds back WardpostDown during a reboot. A bridge gets no such grace, because a hospital system may know only one.
@@ -427,7 +427,7 @@ groups:
           summary: Open pages fill half of a shard's traces. When they fill all, some are no longer tracked.
           description: >-
             Look for a flooding sender with wardpostctl message list, and close old overdue STAT messages with wardpostctl message close.
-          manual: operator/paging.md#tracing-a-message
+          manual: operator/trace.md
           alarm: traces-full
       - alert: WardpostReplicasBehind
         expr: wardpost_router_replicas_behind > 0 unless ignoring (alarm) wardpost_alarm{alarm="replicas-behind"} < 1
@@ -444,7 +444,7 @@ groups:
         annotations:
           summary: A router lost its data and is being rebuilt.
           description: Restart no other router until wardpostctl cluster await-safe succeeds.
-          manual: operator/maintenance.md#damaged-disk
+          manual: operator/runbooks/damaged-disk.md
           alarm: forgotten
       - alert: WardpostRoutersUnsaved
         expr: max without (alarm) (wardpost_alarm{alarm="routers-unsaved"}) == 1
@@ -452,7 +452,7 @@ groups:
         annotations:
           summary: A gateway cannot save the list of routers, and may not find them after a restart.
           description: The log event routers_not_saved gives the reason. Give it a writable state_dir.
-          manual: operator/maintenance.md#replace-a-router
+          manual: operator/machines.md#replace-a-router
           alarm: routers-unsaved
       - alert: WardpostContactsOutdated
         expr: >-
@@ -462,7 +462,7 @@ groups:
         annotations:
           summary: A router's configuration lists no other current router, so it could not rejoin with an empty disk.
           description: Install a new bundle on it, and restart it.
-          manual: operator/maintenance.md#replace-a-router
+          manual: operator/machines.md#replace-a-router
           warning: contacts-outdated
       - alert: WardpostPublishRefused
         expr: wardpost_gateway_publishes_dropped_total > 0 and on () wardpost_alarm{alarm="publish-refused"} == 1
@@ -486,7 +486,7 @@ groups:
         annotations:
           summary: Two replicas of a shard stored different data, so a change of leader may lose or repeat pages.
           description: Search the routers' logs for replicas_differ, and rebuild the router that differs from the others.
-          manual: operator/maintenance.md#replicas-that-differ
+          manual: operator/runbooks/replicas-differ.md
           warning: replicas-differ
       - alert: WardpostPreferredLeaderIdle
         expr: max without (alarm) (wardpost_alarm{alarm="leader-idle"}) == 1
@@ -622,7 +622,7 @@ groups:
         annotations:
           summary: Devices would reject a gateway's certificate files, and cannot connect once it has restarted.
           description: The log event certificate_kept or certificate_warning has the reason. Put the right files back, and reload.
-          manual: operator/maintenance.md#renew-a-gateway-certificate
+          manual: operator/certificates.md
           alarm: certificate-refused
       - alert: WardpostCertificateExpiring
         expr: >-
@@ -632,7 +632,7 @@ groups:
         annotations:
           summary: A gateway's certificate expires within 14 days.
           description: Renew it.
-          manual: operator/maintenance.md#renew-a-gateway-certificate
+          manual: operator/certificates.md
           alarm: certificate-expiring
       - alert: WardpostBridgeCertificateExpiring
         expr: >-
@@ -650,7 +650,7 @@ groups:
         annotations:
           summary: A CA that a gateway or bridge trusts expires within 30 days, or has expired.
           description: Add its successor to the file. Then reload a gateway, or restart a bridge.
-          manual: operator/maintenance.md#renew-a-gateway-certificate
+          manual: operator/certificates.md
           alarm: ca-expiring
       - alert: WardpostBridgeBadInput
         expr: max without (alarm) (wardpost_alarm{alarm="bridge-bad-input"}) == 1
@@ -666,7 +666,7 @@ groups:
         annotations:
           summary: A bridge's telephone system is down, or over 30 of its calls and texts failed in an hour.
           description: See wardpostctl ring list, and search the log for ring_failed and pbx_down.
-          manual: operator/ring.md#when-it-fails
+          manual: operator/runbooks/ring-unavailable.md
           warning: ring-failed pbx-down
       - alert: WardpostBridgeTestData
         expr: max without (alarm) (wardpost_alarm{alarm="bridge-test-data"}) == 1
@@ -706,7 +706,7 @@ groups:
         annotations:
           summary: A router's lock journal is not being collected, so a restore would hold devices.
           description: Run wardpost-journal status on the collector.
-          manual: operator/audit.md#collect-the-journal
+          manual: operator/lock-journal.md#collect-the-journal
           alarm: journal-silent
       - alert: WardpostArchiveSilent
         expr: max without (alarm) (wardpost_alarm{alarm="archive-silent"}) == 1
@@ -714,7 +714,7 @@ groups:
         annotations:
           summary: A router has not archived response times for 12 hours, so reports may get a gap.
           description: Enable wardpost-archive.timer on every router, or read its service's log.
-          manual: operator/report.md
+          manual: operator/report-archive.md
           alarm: archive-silent
       - alert: WardpostDirectorySync
         expr: max by (job) (wardpost_alarm{alarm="directory-sync"}) == 1
@@ -731,7 +731,7 @@ groups:
           summary: A schedule is not being imported from its feed, so a role may reach the wrong person.
           description: Run wardpostctl role sync with --dry-run to see why, and check wardpost-schedules.timer.
           alarm: schedule-sync
-          manual: operator/on-call.md#feeds
+          manual: operator/rota-feeds.md
       - alert: WardpostPeerRefused
         expr: max without (alarm) (wardpost_alarm{alarm="peer-refused"}) == 1
         labels: {severity: ticket}

@@ -1,4 +1,4 @@
-/* The user properties of a PUBLISH to `wp/v1/page` (docs/integrator/pages.md). Pure. */
+/* The user properties of a PUBLISH to `wp/v1/page` (docs/reference/mqtt-pages.md). Pure. */
 #ifndef WP_GATEWAY_MQTT_PAGE_H
 #define WP_GATEWAY_MQTT_PAGE_H
 

@@ -1,6 +1,6 @@
 /* The MQTT 5 user properties with which a sender takes a message back: `wp-recalls` for a person, and
  * `wp-alert` for an integration (docs/integrator/mqtt.md, "Cancel or replace a page"). An integration's
- * `wp-link` adds to a page instead (docs/integrator/pages.md, "Later reports").
+ * `wp-link` adds to a page instead (docs/integrator/corrections.md, "Later reports").
  *
  * Results are in turn->arena. Errors are WP_E_INVALID and WP_E_DENIED, with a Reason String, and WP_E_NOMEM.
  */

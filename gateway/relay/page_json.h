@@ -1,4 +1,4 @@
-/* The JSON of the RPCs "resolve", "previous", "state" and "changes" (docs/integrator/pages.md). Pure.
+/* The JSON of the RPCs "resolve", "previous", "state" and "changes" (docs/reference/mqtt-pages.md). Pure.
  *
  * A question is read into `arena`, and an answer is written there. The result is WP_OK, WP_E_INVALID or
  * WP_E_NOMEM. */

@@ -1,4 +1,4 @@
-/* The settings of one feed of `wardpostctl role sync` (docs/operator/on-call.md). */
+/* The settings of one feed of `wardpostctl role sync` (docs/operator/rota-feeds.md). */
 #ifndef WP_NODE_CONFIG_FEED_H
 #define WP_NODE_CONFIG_FEED_H
 

@@ -1,4 +1,4 @@
-/* An entry of a bridge's `mail_rules` (docs/integrator/mail.md, "Mail from a monitor"), and the syntax of its
+/* An entry of a bridge's `mail_rules` (docs/integrator/mail-monitors.md), and the syntax of its
  * subject pattern. Pure. */
 #ifndef WP_NODE_CONFIG_MAIL_RULE_H
 #define WP_NODE_CONFIG_MAIL_RULE_H

@@ -1,4 +1,4 @@
-/* The text of one file of the archive, as docs/operator/report.md describes it. Pure. */
+/* The text of one file of the archive, as docs/operator/report-archive.md describes it. Pure. */
 #ifndef WP_PROTO_REPORT_DAY_FILE_H
 #define WP_PROTO_REPORT_DAY_FILE_H
 

@@ -1,4 +1,4 @@
-/* A search of one shard's message traces, answered as JSON (docs/operator/paging.md). */
+/* A search of one shard's message traces, answered as JSON (docs/reference/page-traces.md). */
 #ifndef WP_ROUTER_ADMIN_TRACE_QUERY_H
 #define WP_ROUTER_ADMIN_TRACE_QUERY_H
 

@@ -1,5 +1,5 @@
 /* Reads the lock journal from collected logs and replays it on restored or recovered shards
- * (docs/operator/audit.md, "Lock journal"). For offline use, on one thread. */
+ * (docs/operator/lock-journal.md). For offline use, on one thread. */
 #ifndef WP_ROUTER_JOURNAL_JOURNAL_H
 #define WP_ROUTER_JOURNAL_JOURNAL_H
 

@@ -1,5 +1,5 @@
 /* The states of a page and the transitions between them. A state is never stored, but follows from the page's
- * steps. A test compares the transitions with the table in docs/operator/paging.md. */
+ * steps. A test compares the transitions with the table in docs/reference/page-states.md. */
 #ifndef WP_ROUTER_PAGE_LIFECYCLE_H
 #define WP_ROUTER_PAGE_LIFECYCLE_H
 

@@ -1,5 +1,5 @@
 """The two rules of feature level 5: a page reaches whoever has to see it, and its messages reach its people
-(docs/operator/paging.md). They do not hold across a restore.
+(docs/reference/page-rules.md). They do not hold across a restore.
 
 It verifies that:
 

@@ -1,4 +1,4 @@
-"""Who is telephoned about a STAT, when, and what its sender reads of that (docs/operator/ring.md).
+"""Who is telephoned about a STAT, when, and what its sender reads of that (docs/reference/ringing.md).
 
 It verifies that:
 

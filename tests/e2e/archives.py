@@ -1,4 +1,4 @@
-"""Writes files of the archive of response times, from the description in docs/operator/report.md."""
+"""Writes files of the archive of response times, from the description in docs/operator/report-archive.md."""
 import hashlib
 import secrets
 import time

@@ -1,4 +1,4 @@
-"""The renewal of the gateways' certificates, as docs/operator/maintenance.md describes it."""
+"""The renewal of the gateways' certificates, as docs/operator/certificates.md describes it."""
 import socket
 import ssl
 import time

@@ -1,7 +1,8 @@
 """The stories of docs/concepts say what their files in tests/stories play. test_stories runs those files.
 
-A story is a subsection of "Stories", and names its file in a comment: <!-- story: NAME -->. In a story, bold text
-is a button that somebody taps or a status that a screen shows, and text in quotation marks is part of a message.
+A story is a subsection of "Stories", and names its file in a comment: <!-- story: NAME -->. In a story,
+bold text is a button that somebody taps or a status that a screen shows, and text in quotation marks is part
+of a message.
 """
 import re
 
@@ -43,7 +44,9 @@ def unplayed(told: str, played: str) -> list[str]:
     texts = [text for line in lines for text in QUOTED.findall(line)]
 
     def happens(bold: str) -> bool:
-        return any(re.search(BUTTONS[bold], line) for line in actions) if bold in BUTTONS else bold in statuses
+        if bold in BUTTONS:
+            return any(re.search(BUTTONS[bold], line) for line in actions)
+        return bold in statuses
 
     return ([bold for bold in re.findall(r"\*\*(.+?)\*\*", told) if not happens(bold)]
             + [quote for quote in QUOTED.findall(told) if not any(quote in text for text in texts)])

@@ -58,7 +58,7 @@ def test_an_expired_certificate_is_an_alarm_until_it_is_renewed(make_playground,
     await_alarms(playground, {"certificate-expired": "gateway-1"})
     text = playground.ctl("cluster", "status").stdout
     assert "has expired (2021-01-01 00:00 UTC)" in text
-    assert "maintenance.md#renew-a-gateway-certificate" in text
+    assert "operator/certificates.md" in text
     playground.ctl("cluster", "await-safe")
     playground.ctl("cluster", "status", "--check", check=2)
     assert playground.metric("gateway-1", 'wardpost_alarm{alarm="certificate-expired"}') == 2

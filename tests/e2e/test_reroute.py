@@ -1,4 +1,4 @@
-"""What cannot reach its recipient reaches a person (docs/operator/paging.md, "The rules of a page")."""
+"""What cannot reach its recipient reaches a person (docs/reference/page-rules.md)."""
 import itertools
 import re
 from collections.abc import Callable

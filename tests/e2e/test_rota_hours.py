@@ -1,4 +1,4 @@
-"""Hours mean the same wherever a rota writes them (docs/operator/on-call.md, "Hours from midnight").
+"""Hours mean the same wherever a rota writes them (docs/reference/rotas.md, "Hours from midnight").
 
 One random schedule is written in every way that has hours: in columns, a shift's name, a heading, a cell,
 beside a name and in each option, as a table and as a calendar. Each must give the schedule's holders, at once

@@ -1,4 +1,4 @@
-"""`role schedule` and `role sync` against a cluster (docs/operator/on-call.md)."""
+"""`role schedule` and `role sync` against a cluster (docs/operator/rota-import.md)."""
 import contextlib
 import json
 import ssl

@@ -5,7 +5,7 @@
 
 #include "client/core/state/request.h"
 
-/* The request (docs/integrator/agent.md). Returns WP_E_BUSY, with request->waits set, until the cluster has
+/* The request (docs/reference/agent.md). Returns WP_E_BUSY, with request->waits set, until the cluster has
  * answered. */
 int wp_directory_request(struct wp_core *core, struct wp_request *request);
 /* Sends one RPC on behalf of a request. Returns WP_E_BUSY while it waits, WP_E_UNAVAILABLE without an answer,

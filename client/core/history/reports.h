@@ -1,5 +1,5 @@
-/* Relates an integration's reports that have the same link key (docs/integrator/pages.md, "Later reports").
- * Each report stays a message of its own. */
+/* Relates an integration's reports that have the same link key (docs/integrator/corrections.md, "Later
+ * reports"). Each report stays a message of its own. */
 #ifndef WP_CORE_REPORTS_H
 #define WP_CORE_REPORTS_H
 

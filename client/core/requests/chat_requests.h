@@ -1,4 +1,4 @@
-/* The requests `react` and `preference` (docs/integrator/agent.md). */
+/* The requests `react` and `preference` (docs/reference/agent.md). */
 #ifndef WP_CORE_CHAT_REQUESTS_H
 #define WP_CORE_CHAT_REQUESTS_H
 

@@ -1,5 +1,5 @@
-/* The sentences are chosen from the message's JSON (docs/integrator/agent.md), so that each fact which a
- * program can see is one row here. */
+/* The sentences are chosen from the message's JSON (docs/reference/agent-messages.md), so that each fact
+ * which a program can see is one row here. */
 #include "client/core/requests/details.h"
 
 #include <string.h>

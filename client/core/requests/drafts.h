@@ -1,4 +1,4 @@
-/* Unsent messages that a program keeps in the encrypted store (docs/integrator/agent.md). The core does not
+/* Unsent messages that a program keeps in the encrypted store (docs/reference/agent.md). The core does not
  * look into a draft. */
 #ifndef WP_CLIENT_CORE_DRAFTS_H
 #define WP_CLIENT_CORE_DRAFTS_H

@@ -1,4 +1,4 @@
-/* The requests about who is off duty (docs/integrator/agent.md). */
+/* The requests about who is off duty (docs/reference/agent.md). */
 #ifndef WP_CORE_DUTY_H
 #define WP_CORE_DUTY_H
 

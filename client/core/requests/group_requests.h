@@ -1,4 +1,4 @@
-/* The requests `group` and `groups` (docs/integrator/agent.md). */
+/* The requests `group` and `groups` (docs/reference/agent.md). */
 #ifndef WP_CORE_GROUP_REQUESTS_H
 #define WP_CORE_GROUP_REQUESTS_H
 

@@ -1,4 +1,4 @@
-/* The request `search` (docs/integrator/agent.md). */
+/* The request `search` (docs/reference/agent.md). */
 #ifndef WP_CORE_MESSAGE_SEARCH_H
 #define WP_CORE_MESSAGE_SEARCH_H
 

@@ -1,5 +1,5 @@
-/* The requests that begin a page in another way than by its lane or address (docs/integrator/agent.md). They
- * need feature level 6. */
+/* The requests that begin a page in another way than by its lane or address (docs/reference/agent-pages.md).
+ * They need feature level 6. */
 #ifndef WP_CORE_NEW_PAGE_H
 #define WP_CORE_NEW_PAGE_H
 

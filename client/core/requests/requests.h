@@ -1,4 +1,4 @@
-/* Requests about messages and contacts from local programs (docs/integrator/agent.md). */
+/* Requests about messages and contacts from local programs (docs/reference/agent.md). */
 #ifndef WP_CORE_REQUESTS_H
 #define WP_CORE_REQUESTS_H
 

@@ -1,4 +1,4 @@
-/* The requests `role`, `roles`, `reach`, `steps` and `plan` (docs/integrator/agent.md). They ask the cluster,
+/* The requests `role`, `roles`, `reach`, `steps` and `plan` (docs/reference/agent.md). They ask the cluster,
  * and return WP_E_BUSY with request->waits set until it has answered. */
 #ifndef WP_CORE_ROLE_REQUESTS_H
 #define WP_CORE_ROLE_REQUESTS_H

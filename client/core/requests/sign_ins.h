@@ -1,4 +1,4 @@
-/* The request `sign-ins` (docs/integrator/agent.md). */
+/* The request `sign-ins` (docs/reference/agent.md). */
 #ifndef WP_CORE_SIGN_INS_H
 #define WP_CORE_SIGN_INS_H
 

@@ -1,5 +1,5 @@
 /* What a text on a page's screen is meant to do: how it sounds, and which act carries it
- * (docs/integrator/agent.md, "Pages"). */
+ * (docs/reference/agent-pages.md, "Pages"). */
 #ifndef WP_CORE_TEXT_ACT_H
 #define WP_CORE_TEXT_ACT_H
 

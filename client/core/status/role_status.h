@@ -1,4 +1,4 @@
-/* What a stored message says about roles and held key parts, as JSON (docs/integrator/agent.md). */
+/* What a stored message says about roles and held key parts, as JSON (docs/reference/agent.md). */
 #ifndef WP_CORE_ROLE_STATUS_H
 #define WP_CORE_ROLE_STATUS_H
 

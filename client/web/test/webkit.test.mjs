@@ -84,7 +84,7 @@ function isRed(canvas) {
   return red > 240 && green < 15;
 }
 
-/** `wardpost send` takes no photo, so this asks the terminal's agent (docs/integrator/agent.md). */
+/** `wardpost send` takes no photo, so this asks the terminal's agent (docs/reference/agent.md). */
 async function sendPhoto(terminal, to, photo) {
   const socket = connect({ path: join(terminal.home, "agent.sock"), signal: AbortSignal.timeout(WAIT_MS) });
   socket.write(`${JSON.stringify({ n: 1, do: "send", to, photo })}\n`);

@@ -1,4 +1,4 @@
-/* When one device gets its next wake-up (docs/operator/push.md, "When a phone is woken"). Pure; times are
+/* When one device gets its next wake-up (docs/reference/notifications.md). Pure; times are
  * monotonic and above zero. A zeroed struct is a device that has never been woken. */
 #ifndef WP_ROUTER_REACTOR_WAKEUP_H
 #define WP_ROUTER_REACTOR_WAKEUP_H

@@ -1,5 +1,5 @@
-/* A shard's part of the lock journal (docs/operator/audit.md): a replicated, numbered list of the changes
- * that a restore must not undo. Routers copy it to places outside the cluster.
+/* A shard's part of the lock journal (docs/operator/lock-journal.md): a replicated, numbered list of the
+ * changes that a restore must not undo. Routers copy it to places outside the cluster.
  *
  * A series of entries begins when the shard reaches feature level 2, and again with each epoch. Its entries
  * are numbered from 1 without gaps, so a reader can tell when one is missing. */

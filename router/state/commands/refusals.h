@@ -1,4 +1,4 @@
-/* The refused MQTT 3.1.1 publishes that a shard remembers for its users (docs/integrator/mqtt.md), so that
+/* The refused MQTT 3.1.1 publishes that a shard remembers for its users (docs/reference/mqtt.md), so that
  * any gateway can recognise a repeat, and the count of those that were dropped. The machine's thread. Results
  * are borrowed until the next apply. */
 #ifndef WP_ROUTER_STATE_COMMANDS_REFUSALS_H

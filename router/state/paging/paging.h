@@ -1,6 +1,6 @@
 /* Paging in a shard's state machine: the calls through which commands give events to pages, and the reads of
- * their state (docs/operator/paging.md). The pages' own decisions are in router/page. This is the only header
- * of the folder that other code includes, and other code only reads its structs.
+ * their state (docs/reference/page-rules.md). The pages' own decisions are in router/page. This is the only
+ * header of the folder that other code includes, and other code only reads its structs.
  *
  * It belongs to the state machine's thread, and does nothing below feature level 2. Times are leader times.
  */

@@ -68,7 +68,7 @@ void sim_post_correct(struct sim_post *page, struct sim_post *correction);
 struct sim_post *sim_post_next(const struct sim_post *post);
 /* These return NULL if there is none. */
 struct sim_post *sim_post_labelled(const char *label);
-/* The post that a message of a device (docs/integrator/agent.md) is, or is a notice of. */
+/* The post that a message of a device (docs/reference/agent-messages.md) is, or is a notice of. */
 struct sim_post *sim_post_of(const json_t *message);
 /* The first page of the series of corrections that `post` belongs to. */
 const struct sim_post *sim_post_origin(const struct sim_post *post);

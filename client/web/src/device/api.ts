@@ -1,4 +1,4 @@
-// The requests that the screens use, with the shapes of docs/integrator/agent.md.
+// The requests that the screens use, with the shapes of docs/reference/agent.md.
 
 export type Lane = "routine" | "urgent" | "stat";
 export type Progress = "waiting" | "sent" | "delivered" | "read" | "expired" | "refused";

@@ -1,5 +1,5 @@
 // What the pages know of the device core, which runs in a worker. Requests, replies and events are the agent's
-// (docs/integrator/agent.md). open.ts implements this contract; the code of the workers is in worker/.
+// (docs/reference/agent.md). open.ts implements this contract; the code of the workers is in worker/.
 
 export type Request = { do: string } & Record<string, unknown>;
 
