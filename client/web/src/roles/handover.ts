@@ -51,9 +51,11 @@ export const unreadReply = ({ last_reply }: Page): Message | undefined => (last_
 export const leftBehind = (pages: Page[]): Page[] =>
   pages.filter((page) => page.work.open ?? (page.mine && !page.handed_on && unreadReply(page)));
 
-/** The roles to which these pages were sent, which the rota may already have passed on. */
+/** The roles for which the user answers these pages, which the rota may already have passed on. */
 export const rolesOf = (pages: Page[]): string[] =>
-  pages.flatMap(({ addressed, as_cover }) => (addressed && isRole(addressed.chat) && !as_cover ? [addressed.chat] : []));
+  pages.flatMap(({ addressed, as_cover, work }) =>
+    addressed && isRole(addressed.chat) && !as_cover && work.side !== "asker" ? [addressed.chat] : [],
+  );
 
 export function likelySuccessor(user: string, roles: Role[], covers: Peer[]): Colleague | undefined {
   for (const { mine, next, holder } of roles) {

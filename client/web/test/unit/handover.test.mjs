@@ -27,6 +27,11 @@ test("the likely successor is the rota's next holder, or whoever has the role no
   assert.equal(likely([], []), undefined);
 });
 
+test("a nurse who has taken over a question to a role did not hold that role", () => {
+  assert.deepEqual(app.rolesOf([forMed({ side: "answerer" })]), ["%med"]);
+  assert.deepEqual(app.rolesOf([forMed({ side: "asker" })]), []);
+});
+
 test("each role goes to its own next holder, unless the user names somebody who may hold it", () => {
   const holders = (choices, roles = [MED, ARREST]) => plan(roles, [], choices).roles.map(({ to }) => to?.chat);
   assert.deepEqual(holders({ successor: { ...TOM, why: "Next on the rota" } }), ["@tom", "@sam"]);
