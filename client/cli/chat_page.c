@@ -105,8 +105,8 @@ void wp_chat_commit(struct wp_chat *chat)
 static void finish(struct wp_chat *chat)
 {
     json_t *page = chat->subject;
-    bool mine = wp_json_true(page, "mine");
-    if (mine && wp_json_is(page, "lane", "stat") && wp_json_true(wp_show_work(page), "untaken")) {
+    bool is_asker = wp_json_true(page, "mine") || wp_json_is(wp_show_work(page), "side", "asker");
+    if (is_asker && wp_json_is(page, "lane", "stat") && wp_json_true(wp_show_work(page), "untaken")) {
         wp_chat_keep(&chat->proposal, request_make("finish", page));
         WP_CHAT_NOTICE(chat, "Nobody has taken this STAT.  Ctrl-Y end it and stop escalating  Esc cancel");
         return;

@@ -1410,6 +1410,15 @@ static void its_sender_confirms_before_ending_an_untaken_stat(void **state)
     assert_true(was_asked("{'do': 'dismiss', 'key': 1}"));
 }
 
+static void the_senders_successor_confirms_too(void **state)
+{
+    (void)state;
+    page_begin("bob", "{'lane': 'stat', 'work': {'open': true, 'untaken': true, 'side': 'asker', 'actions': ['finish']}}");
+    press(WP_KEY_DONE);
+    SHOWS("Nobody has taken this STAT.  Ctrl-Y end it");
+    assert_false(was_asked("{'do': 'finish', 'key': 1}"));
+}
+
 static void the_next_patient_gets_a_new_page_and_its_screen(void **state)
 {
     (void)state;
@@ -1955,6 +1964,7 @@ int main(void)
         TEST(a_key_and_not_a_word_decides_whether_a_reply_takes_the_page),
         TEST(done_waits_for_undo_and_names_the_version_that_was_shown),
         TEST(its_sender_confirms_before_ending_an_untaken_stat),
+        TEST(the_senders_successor_confirms_too),
         TEST(the_next_patient_gets_a_new_page_and_its_screen),
         TEST(the_list_has_what_needs_me_above_what_waits),
         TEST(a_username_is_shown_only_if_two_people_share_a_name),

@@ -11,6 +11,9 @@ export type Step = "take" | "cant" | "done" | "thank" | "choose" | "forward" | "
 /** Below feature level 6, only the sender asks. */
 export const isAsker = ({ mine, work }: Page): boolean => mine || work.side === "asker";
 
+/** An asker's Done can cancel a page that nobody has answered, so it is only in the menu, under another name. */
+export const mayEnd = (page: Page): boolean => isAsker(page) && offers(page, "finish") && (page.mine || page.work.alert !== "changed");
+
 /** Whether a text needs the choice to take the page or not. Otherwise "Busy" could stop a climb, or two pharmacists act. */
 export const needsChoice = (page: Page): boolean =>
   page.work.open === true && offers(page, "take") && !isAsker(page) && !page.work.take_optional;
@@ -25,7 +28,7 @@ export const isThanksDue = ({ work }: Page): boolean => work.can_thank === true 
 export function stepsOf(page: Page, answered: boolean): { shown: Step[]; more: Step[] } {
   const { work, mine } = page;
   const asker = isAsker(page);
-  const [take, finish, forward] = [offers(page, "take"), offers(page, "finish") && !mine, offers(page, "forward")];
+  const [take, finish, forward] = [offers(page, "take"), offers(page, "finish") && !mayEnd(page), offers(page, "forward")];
   const takeFirst = take && (!answered || needsChoice(page) || work.forwarded_by !== undefined);
   const waits = asker && work.open === true && !isThanksDue(page);
   const raises = canCarry(page) && page.lane !== "stat";

@@ -44,6 +44,13 @@ test("an asker's first step is Thanks for an answer, and somebody else after a C
   assert.deepEqual([declined, { ...declined, lane: "stat" }].map(app.needsSomebodyElse), [true, false]);
 });
 
+test("whoever has taken over from the sender has no Done that would cancel the page", () => {
+  const inherited = (work) => asked({ side: "asker", needs_me: undefined, actions: ["forward", "finish"], ...work });
+  assert.ok(!Object.values(app.stepsOf(inherited(), false)).flat().includes("done"));
+  assert.equal(app.mayEnd(inherited()), true);
+  assert.equal(shown(inherited({ alert: "changed" }))[0], "done", "it confirms a withdrawal");
+});
+
 test("a row shows trouble before an answer, and an answer before how far the page has come", () => {
   const last_reply = incoming({ key: 2, text: "Hold warfarin", state: "new", written: at(9, 5) });
   const by = { chat: "@marta", name: "Marta" };
