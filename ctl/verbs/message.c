@@ -15,7 +15,7 @@
 #define ROWS_MAX 1000 /* Of one request. */
 
 static const struct ctl_column message_columns[] = {{"time_ms", "TIME"}, {"id", "ID"}, {"sender", "FROM"},
-    {"to", "TO"}, {"lane", "LANE"}, {"state_text", "STATE"}, {"resends", "RESEND OF"}, {NULL, NULL}};
+    {"to_text", "TO"}, {"lane", "LANE"}, {"state_text", "STATE"}, {"resends", "RESEND OF"}, {NULL, NULL}};
 
 /* Text that is not UTF-8 becomes a name that the router refuses. */
 static json_t *filter_pack(const char *text)
@@ -37,6 +37,29 @@ static void rows_print(
         }
     }
     ctl_print_table(rows, columns);
+}
+
+/* The address in a row's member `key`, in words. With "unknown_address", that member names the sender. */
+static const char *address_text(const json_t *row, const char *key)
+{
+    if (wp_json_true(row, "unknown_address")) {
+        return "unknown address";
+    }
+    return wp_json_text(row, key);
+}
+
+static void messages_print(const json_t *rows)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        const char *to = address_text(row, "to"), *meant_for = wp_json_string(row, "meant_for");
+        if (meant_for) {
+            json_object_set_new(row, "to_text", json_sprintf("%s (meant for %s)", to, meant_for));
+        } else {
+            json_object_set_new(row, "to_text", json_string(to));
+        }
+    }
+    rows_print(rows, message_columns, "state_text", "state");
 }
 
 /* Says what the answer lacks, and takes it. */
@@ -119,16 +142,17 @@ static int message_list(const struct ctl_arguments *arguments)
     if (arguments->json) {
         ctl_print_json(json_object_get(answer, "messages"));
     } else {
-        rows_print(json_object_get(answer, "messages"), message_columns, "state_text", "state");
+        messages_print(json_object_get(answer, "messages"));
     }
     return answer_end(answer, "older messages are not shown; use --limit or --until");
 }
 
-/* The cause of a ring's outcome shares the column of errors. */
-static void causes_show(const json_t *steps)
+/* Fills the column of names. The cause of a ring's outcome shares the column of errors. */
+static void steps_describe(const json_t *steps)
 {
     for (size_t i = 0; i < json_array_size(steps); i++) {
         json_t *step = json_array_get(steps, i);
+        json_object_set_new(step, "name", json_string(address_text(step, "name")));
         if (json_object_get(step, "cause")) {
             json_object_set(step, "error", json_object_get(step, "cause"));
         }
@@ -152,9 +176,9 @@ static int message_trace(const struct ctl_arguments *arguments)
     if (found && arguments->json) {
         ctl_print_json(answer);
     } else if (found) {
-        rows_print(messages, message_columns, "state_text", "state");
+        messages_print(messages);
         printf("\n");
-        causes_show(steps);
+        steps_describe(steps);
         rows_print(steps, columns, "text", "step");
     }
     status = answer_end(answer, "the message has more steps than can be shown");
@@ -188,7 +212,8 @@ struct selection {
 };
 
 /* Adds the open messages of a search, whose complete answer the caller then owns. Takes `query`. A page that
- * was only passed on to --user is somebody else's, and is left out. */
+ * was only passed on to --user, or that skipped the address in a filter, is somebody else's and is left out.
+ */
 static int selection_search(struct selection *selection, json_t *query, json_t **ret_answer)
 {
     int status = ctl_call(selection->access, "POST", "/v1/messages", query, ret_answer);
@@ -321,7 +346,7 @@ static int selection_show(const struct selection *selection, const struct ctl_ar
     if (arguments->json) {
         ctl_print_json_new(json_pack("{s:i, s:O}", "closed", 0, "messages", selection->rows));
     } else if (count) {
-        ctl_print_table(selection->rows, message_columns);
+        messages_print(selection->rows);
     }
     fflush(stdout);
     if (!arguments->dry_run && count == 0) {

@@ -47,6 +47,7 @@ static json_t *search_here(struct wp_admin *admin, uint32_t shard, const struct 
         return NULL;
     }
     search->query = *query;
+    search->query.is_user_elsewhere = query->user[0] && admin_home_of(admin, query->user) != shard;
     search->shard = shard;
     json_t *found = NULL;
     if (admin_task_perform(task, UINT64_C(1) << admin_reactor_of(admin, shard)) == WP_OK) {
@@ -118,6 +119,34 @@ static json_t *by_time(json_t *rows, size_t limit)
     return sorted;
 }
 
+/* The row for the same page as `row`, or NULL. */
+static json_t *row_find(const json_t *rows, const json_t *row)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *other = json_array_get(rows, i);
+        if (wp_json_is(other, "id", wp_json_text(row, "id")) &&
+            wp_json_is(other, "sender", wp_json_text(row, "sender")) &&
+            wp_json_is(other, "to", wp_json_text(row, "to"))) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+/* Completes the rows of a user's shard with what another shard knows as the home of pages (trace_query.c). */
+static void home_rows_merge(json_t *messages, const json_t *home_rows, const char *user)
+{
+    for (size_t i = 0; i < json_array_size(home_rows); i++) {
+        json_t *row = json_array_get(home_rows, i);
+        json_t *own = row_find(messages, row);
+        if (!own && wp_json_is(row, "meant_for", user)) {
+            json_array_append(messages, row);
+        } else if (own && wp_json_is(own, "state", wp_json_text(row, "state"))) {
+            json_object_set(own, "state_text", json_object_get(row, "state_text"));
+        }
+    }
+}
+
 static struct admin_answer search_everywhere(struct wp_admin *admin, const json_t *body)
 {
     struct admin_trace_query query;
@@ -125,18 +154,24 @@ static struct admin_answer search_everywhere(struct wp_admin *admin, const json_
     if (problem) {
         return admin_refusal(WP_E_INVALID, "%s", problem);
     }
-    const char *name = query.user[0] ? query.user : query.team;
-    uint32_t only =
-        name[0] && !query.has_id ? wp_shard_of(admin->config.hash_key, admin->config.shard_count, name) : 0;
+    uint32_t first = 1;
+    if (query.user[0]) {
+        first = admin_home_of(admin, query.user);
+    }
     json_t *messages = json_array(), *steps = json_array(), *missing = json_array();
     bool more = false;
-    for (uint32_t shard = only ? only : 1; shard <= (only ? only : admin->config.shard_count); shard++) {
+    for (uint32_t i = 0; i < admin->config.shard_count; i++) {
+        uint32_t shard = (first - 1 + i) % admin->config.shard_count + 1;
         json_t *found = search_here(admin, shard, &query);
         found = found ? found : search_at_leader(admin, shard, body);
         if (!found) {
             json_array_append_new(missing, json_integer(shard));
         }
-        json_array_extend(messages, json_object_get(found, "messages"));
+        if (query.user[0] && shard != first) {
+            home_rows_merge(messages, json_object_get(found, "messages"), query.user);
+        } else {
+            json_array_extend(messages, json_object_get(found, "messages"));
+        }
         json_array_extend(steps, json_object_get(found, "steps"));
         more = more || wp_json_true(found, "more") || json_array_size(messages) > query.limit;
         messages = by_time(messages, query.limit);

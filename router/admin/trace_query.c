@@ -1,5 +1,8 @@
 /* Turns traces into the rows that operators see. A message is listed by its home, or in a search for a user
- * by that user's shard. Each step is shown by the one shard on which it happened. */
+ * by that user's shard. Each step is shown by the one shard on which it happened.
+ *
+ * A user's shard knows nothing of a page that the gateway sent elsewhere, nor who has taken a role's page.
+ * The homes of such pages therefore also answer a search for the user, and message.c merges the rows. */
 #include "router/admin/trace_query.h"
 
 #include <stdio.h>
@@ -9,6 +12,7 @@
 #include "base/try.h"
 #include "proto/ring.h"
 #include "router/page/codec.h"
+#include "router/page/decision.h"
 #include "router/state/paging/paging.h"
 
 #define LIMIT_DEFAULT 100
@@ -202,28 +206,100 @@ static const char *state_text(const struct wp_page *page, size_t state, const ch
     return states[state].text;
 }
 
+/* Who has taken a page below STAT, and has not been relieved of it; or NULL. Only the home knows. */
+static const char *taker_find(const struct wp_page *page)
+{
+    if (!wp_page_is_decided(page)) {
+        return NULL;
+    }
+    const char *finisher = NULL;
+    for (uint32_t i = 0; i < page->status.part_count; i++) {
+        const struct wp_page_part *part = &page->status.parts[i];
+        if (part->side != WP_SIDE_ANSWERER || !part->has_taken) {
+            continue;
+        }
+        if (part->state == WP_PART_TAKEN) {
+            return part->name;
+        }
+        if (part->state == WP_PART_DONE) {
+            finisher = part->name;
+        }
+    }
+    return finisher;
+}
+
+/* The first party whose device has reported opening the page, or NULL. */
+static const char *opener_find(const struct wp_page *page)
+{
+    for (uint32_t i = 0; i < page->parties.count; i++) {
+        if (page->parties.items[i].has_opened) {
+            return page->parties.items[i].name;
+        }
+    }
+    return NULL;
+}
+
+/* What a person has done with a page below STAT, such as "taken by", and who; NULL if nothing is known. */
+static const char *attention_text(const struct wp_page *page, const char **ret_person)
+{
+    if (wp_page_is_stat(page)) {
+        return NULL; /* Its state says whether it is acknowledged. */
+    }
+    const char *taker = taker_find(page);
+    if (taker) {
+        *ret_person = taker;
+        return "taken by";
+    }
+    const char *opener = opener_find(page);
+    if (opener) {
+        *ret_person = opener;
+        return "opened by";
+    }
+    return NULL;
+}
+
 /* The state is the addressee's, so its text adds where a page went that they did not get. */
 static json_t *state_text_pack(const struct wp_page *page, size_t state, const char *user)
 {
     const char *text = state_text(page, state, user), *cover = wp_page_chain_cover(&page->chain);
+    const char *person = NULL;
+    const char *attention = attention_text(page, &person);
+    if (attention && strcmp(states[state].name, "delivered") == 0) {
+        return json_sprintf("%s, %s %s", text, attention, person);
+    }
     bool is_missed = states[state].personal || states[state].kind == WP_STEP_ACCEPTED;
     if (!is_missed || !cover || wp_page_reached_nobody(page) || wp_page_has(page, WP_STEP_MERGED)) {
         return json_string(text);
     }
     int size = (int)strcspn(text, ",");
+    if (attention) {
+        return json_sprintf("%.*s, passed on, %s %s", size, text, attention, person);
+    }
     if (page->first_person_reached) {
         return json_sprintf("%.*s, passed on, on a device of %s", size, text, page->first_person_reached);
     }
     return json_sprintf("%.*s, passed on to %s", size, text, cover);
 }
 
+static bool address_matches(const char *address, const struct admin_trace_query *query)
+{
+    struct wp_address to = wp_address_parse(address);
+    return (!query->to[0] || strcmp(address, query->to) == 0) &&
+           (!query->team[0] || (to.kind == WP_ADDRESS_TEAM && strcmp(to.name, query->team) == 0));
+}
+
 static bool matches(const struct wp_page_head *head, const struct admin_trace_query *query)
 {
-    struct wp_address to = wp_address_parse(head->address);
     return head->time_ms >= query->since_ms && (!query->until_ms || head->time_ms <= query->until_ms) &&
            (!query->sender[0] || strcmp(head->sender, query->sender) == 0) &&
-           (!query->to[0] || strcmp(head->address, query->to) == 0) &&
-           (!query->team[0] || (to.kind == WP_ADDRESS_TEAM && strcmp(to.name, query->team) == 0));
+           (address_matches(head->address, query) ||
+               (head->meant_for && address_matches(head->meant_for, query)));
+}
+
+/* A page whose address the gateway could not route is stored under its sender's name. */
+static bool has_unknown_address(const struct wp_page_head *head)
+{
+    return head->is_unrouted && strcmp(head->address, head->sender) == 0;
 }
 
 /* Whether the policies let operators see it. */
@@ -253,16 +329,32 @@ static const char *recipient_of(const struct wp_trace *trace, const char *user)
     return user;
 }
 
-static bool is_listed(const struct wp_trace *trace, const char *user, const char *state)
+/* Whether this shard has a row for the page in a search for the user. */
+static bool concerns_user(const struct wp_trace *trace, const struct admin_trace_query *query)
 {
+    const char *user = query->user;
+    const struct wp_page *page = &trace->page;
+    if (page->is_home && page->head.meant_for && strcmp(page->head.meant_for, user) == 0) {
+        return true;
+    }
+    if (!query->is_user_elsewhere) {
+        return recipient_of(trace, user) || wp_party_find(&page->parties, user)->last_contact != 0;
+    }
+    const char *person = NULL;
+    return page->is_home && wp_page_list_find(&page->list, user)->name && attention_text(page, &person);
+}
+
+static bool is_listed(const struct wp_trace *trace, const struct admin_trace_query *query, const char *user)
+{
+    const char *state = query->state;
     const struct wp_page *page = &trace->page;
     if (!user && !page->is_home) {
         return false;
     }
-    const char *recipient = recipient_of(trace, user);
-    if (user && !recipient && wp_party_find(&page->parties, user)->last_contact == 0) {
+    if (user && !concerns_user(trace, query)) {
         return false;
     }
+    const char *recipient = recipient_of(trace, user);
     if (strcmp(state, "unacknowledged") == 0) {
         return wp_page_is_stat(page) && wp_page_open(page->state) &&
                (page->timer.started_ms || !page->is_home);
@@ -270,7 +362,8 @@ static bool is_listed(const struct wp_trace *trace, const char *user, const char
     return !state[0] || strcmp(state, states[state_of(trace, recipient)].name) == 0;
 }
 
-static json_t *message_pack(const struct wp_trace *trace, const char *user)
+static json_t *message_pack(
+    const struct wp_trace *trace, const struct admin_trace_query *query, const char *user)
 {
     static const char *const lanes[] = {"routine", "urgent", "stat"};
     const struct wp_page *page = &trace->page;
@@ -282,8 +375,12 @@ static json_t *message_pack(const struct wp_trace *trace, const char *user)
     json_t *row = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s, s:o}", "id", id, "time_ms",
         (json_int_t)head->time_ms, "sender", head->sender, "to", head->address, "lane", lanes[head->lane],
         "state", states[state].name, "state_text", state_text_pack(page, state, recipient));
-    if (user && !recipient) {
+    /* Closing by filters leaves out such a row, because somebody else has to answer the page. */
+    if ((user && !recipient) || !address_matches(head->address, query)) {
         json_object_set_new(row, "passed_on", json_true());
+    }
+    if (has_unknown_address(head)) {
+        json_object_set_new(row, "unknown_address", json_true());
     }
     if (wp_page_is_active(page) && (wp_page_is_stat(page) || wp_page_not_yet_queued(page))) {
         json_object_set_new(row, "open", json_true());
@@ -396,6 +493,9 @@ static json_t *step_pack(const struct wp_page *page, const struct wp_step *step)
     }
     json_t *row = json_pack("{s:I, s:s, s:s, s:s}", "time_ms", (json_int_t)step->time_ms, "step",
         steps_shown[step->kind].name, "text", step_text(step), "name", name);
+    if (!step->name[0] && has_unknown_address(&page->head)) {
+        json_object_set_new(row, "unknown_address", json_true());
+    }
     if (wp_step_has_forwarder(step)) {
         json_object_set_new(row, "forwarder", json_string(step->forwarder));
     } else if (step->device[0]) {
@@ -421,8 +521,8 @@ static bool trace_add(
     if (query->user[0]) {
         user = query->user;
     }
-    if (is_listed(trace, user, query->state)) {
-        json_array_append_new(messages, message_pack(trace, user));
+    if (is_listed(trace, query, user)) {
+        json_array_append_new(messages, message_pack(trace, query, user));
     }
     if (json_array_size(messages) > query->limit) {
         return false;
@@ -475,7 +575,7 @@ static int candidates_find(
         trace = trace_next(machine, query, trace)) {
         if (is_visible(machine, &trace->page) && matches(&trace->page.head, query)) {
             WP_TRY(wp_buffer_append(found, (const void *)&trace, sizeof(void *)));
-            in_order += trace->page.head.lane != WP__LANE__ROUTINE && is_listed(trace, user, query->state);
+            in_order += trace->page.head.lane != WP__LANE__ROUTINE && is_listed(trace, query, user);
         }
     }
     return WP_OK;

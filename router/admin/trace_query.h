@@ -16,6 +16,7 @@ struct admin_trace_query {
     uint8_t id[WP_UUID_SIZE];
     char user[WP_ADDRESS_SIZE], team[WP_ADDRESS_SIZE], sender[WP_ADDRESS_SIZE], state[WP_ADDRESS_SIZE];
     char to[WP_ADDRESS_SIZE]; /* The address, with its sigil. */
+    bool is_user_elsewhere;   /* The caller sets this if `user` is on another shard than the searched one. */
 };
 
 /* Returns NULL, or a sentence that says what is wrong with `body`. */

@@ -352,6 +352,23 @@ test("a STAT to a role shows whom to call", async () => {
   await page.reload();
   await shows(3, [`${MARKUP} (%stroke) 4200On call now: ${BOB}`]);
   await inspect("messages-role");
+
+  // A page that the gateway cannot route would raise warnings for the later tests, so the answers are edited.
+  await page.route("**/api/run", async (route) => {
+    const { verb } = route.request().postDataJSON();
+    if (verb !== "message list" && verb !== "message trace") return route.continue();
+    const json = await (await route.fetch()).json();
+    const { messages = json.output[0], steps = [] } = json.output[0];
+    Object.assign(messages[0], { to: "lab", unknown_address: true, meant_for: "bob" });
+    steps.splice(0, steps.length, { ...steps[0], name: "lab", unknown_address: true });
+    return route.fulfill({ json });
+  });
+  await admin.tap("Refresh");
+  await shows(3, [`Unknown addressMeant for ${BOB}`]);
+  await page.getByRole("table").getByRole("button").click();
+  await shows(3, ["Unknown address"]);
+  await close();
+  await page.unroute("**/api/run");
   await ward.ctl("message", "close", "--state", "unacknowledged", "--count", "1", "--reason", "telephoned");
   await ward.ctl("ring", "set", "%stroke", "--call", "none");
   await ward.ctl("role", "remove", "stroke");

@@ -1171,6 +1171,30 @@ TEST(an_operator_sees_the_acts)
     assert_string_equal(text, "accepted taken opened also-acknowledged delivered linked done thanked ");
 }
 
+static void listed_state_check(const struct sent *page, const char *text)
+{
+    struct admin_trace_query query = {.has_id = true, .limit = 1};
+    memcpy(query.id, page->id, WP_UUID_SIZE);
+    json_t *found = admin_trace_query_run(f.machine, &query);
+    const json_t *row = json_array_get(json_object_get(found, "messages"), 0);
+    assert_string_equal(json_string_value(json_object_get(row, "state")), "delivered");
+    assert_string_equal(json_string_value(json_object_get(row, "state_text")), text);
+    json_decref(found);
+}
+
+TEST(the_operators_list_says_who_has_opened_or_taken_an_urgent_page)
+{
+    const struct sent page = page_send(&ann, "bob", URGENT);
+    catch_up();
+    listed_state_check(&page, "on a device");
+    ACT("bob", &page, WP_ACT_OPEN);
+    listed_state_check(&page, "on a device, opened by bob");
+    ACT("bob", &page, WP_ACT_TAKE);
+    listed_state_check(&page, "on a device, taken by bob");
+    ACT("bob", &page, WP_ACT_DONE);
+    listed_state_check(&page, "on a device, taken by bob");
+}
+
 TEST(a_damaged_act_does_not_load)
 {
     const struct wp_step good = {WP_STEP_ACT, .name = "ann", .target = "bob", .seen = UINT64_MAX,

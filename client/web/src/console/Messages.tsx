@@ -16,6 +16,10 @@ interface Message {
   lane: Lane;
   sender: string;
   to: string;
+  /** The gateway could not route the page, and `to` is its sender. */
+  unknown_address?: boolean;
+  /** The sender's first choice, where nobody could be paged. */
+  meant_for?: string;
   state: string;
   /** The words that wardpostctl prints. A router of 0.2.0 sends none. */
   state_text?: string;
@@ -27,6 +31,8 @@ interface Step {
   step: string;
   text?: string;
   name: string;
+  /** As in a message, for `name`. */
+  unknown_address?: boolean;
   device?: string;
   by?: string;
   error?: string;
@@ -37,6 +43,21 @@ interface Step {
 function State({ state, state_text = state }: Message): VNode {
   if (state === "acknowledged") return <Tag health="good" text={state_text} />;
   return <Tag health={["overdue", "expired", "refused"].includes(state) ? "stat" : "plain"} text={state_text} />;
+}
+
+const UNKNOWN_ADDRESS = "Unknown address";
+
+function To({ to, unknown_address, meant_for }: Message): VNode {
+  return (
+    <>
+      {unknown_address ? UNKNOWN_ADDRESS : <Contact address={to} />}
+      {meant_for && (
+        <div>
+          Meant for <Contact address={meant_for} />
+        </div>
+      )}
+    </>
+  );
 }
 
 const closer =
@@ -63,7 +84,7 @@ function CloseStat({ id, closed }: { id: string; closed: () => void }): VNode {
 const COLUMNS = {
   Sent: (row: Message) => when(row.time_ms),
   From: (row: Message) => <Contact address={row.sender} />,
-  To: (row: Message) => <Contact address={row.to} />,
+  To,
 };
 const Priority = (row: Message): string => LANES[row.lane];
 const rowId = (row: Message): string => `${row.sender} ${row.id} ${row.to}`;
@@ -128,7 +149,7 @@ function Trace({ id, changed, onClose }: { id: string; changed: () => void; onCl
               columns={{
                 Time: (row) => when(row.time_ms),
                 Step: (row) => row.text ?? row.step,
-                Who: (row) => <Contact address={row.name} />,
+                Who: (row) => (row.unknown_address ? UNKNOWN_ADDRESS : <Contact address={row.name} />),
                 Device: (row) => row.device,
                 Detail: (row) => row.error ?? row.cause ?? (row.by && row.by !== "delivery" && `as ${row.by}`),
               }}
