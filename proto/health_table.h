@@ -68,10 +68,10 @@
         "a page reached nobody; search the log for page_returned") \
     X(PAGE_UNROUTED, "page-unrouted", WARNING, CRITICAL, 0, 300, 0, \
         M(PAGES_UNROUTED), \
-        "a page was refused for lack of a recipient; see wardpostctl alias list") \
+        "a page was refused for lack of a recipient; ask the last resort for the address in its last line") \
     X(PAGE_FALLBACK, "page-fallback", WARNING, WARNING, 0, 3600, 0, \
         M(PAGES_FALLBACK), \
-        "pages went to the fallback in the last hour; see wardpostctl alias list") \
+        "pages went to the fallback in the last hour; ask it for the address in their last line") \
     X(COMMIT_SLOW, "commit-slow", WARNING, CRITICAL, 0, 120, 60, \
         P99_OVER(COMMIT, 2000), \
         "the p99 commit time is over 2 s") \
@@ -141,7 +141,7 @@
         "many connections failed in the last 5 minutes; the log says why") \
     X(BRIDGE_REFUSED_PAGE, "bridge-refused-page", WARNING, CRITICAL, 0, 300, 0, \
         M(BRIDGE_REFUSED), \
-        "a hospital system's page was refused, and reached nobody; search the log for page_refused") \
+        "a hospital system's page was refused, but the last resort may have it; search the log for page_refused") \
     X(BRIDGE_DEFERRING, "bridge-deferring", WARNING, CRITICAL, 0, 120, 180, \
         M(BRIDGE_DEFERRED), \
         "hospital systems keep having to repeat their pages; search the log for page_deferred") \

@@ -290,7 +290,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: A page was refused because neither its recipient nor a fallback could take it.
-          description: Find aliases whose target is gone with wardpostctl alias list, and set a fallback.
+          description: The address is in the last line of the page, which the last resort gets, and in the sending system. Add or correct its alias, and set a fallback.
           manual: operator/aliases.md#the-fallback
           warning: page-unrouted
       - alert: WardpostPushFailing
@@ -384,8 +384,8 @@ groups:
         expr: max without (alarm) (wardpost_alarm{alarm="bridge-refused-page"}) == 2
         labels: {severity: page}
         annotations:
-          summary: A hospital system's page was refused, and reached nobody.
-          description: Search the log for page_refused. An unknown recipient needs an alias or a fallback.
+          summary: A hospital system's page was refused, but the last resort may have it.
+          description: Search the log for page_refused, and see with wardpostctl message list whether it was passed on. An unknown recipient needs an alias or a fallback.
           manual: operator/bridge.md
           warning: bridge-refused-page
       - alert: WardpostBridgeDeferring
@@ -477,7 +477,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: Pages went to the fallback, because their recipient was unknown or could not take them.
-          description: Add the missing aliases, and find those whose target is gone with wardpostctl alias list.
+          description: Ask the fallback for the address in each page's last line, and add its alias. Find aliases whose target is gone with wardpostctl alias list.
           manual: operator/aliases.md#the-fallback
           warning: page-fallback
       - alert: WardpostReplicasDiffer

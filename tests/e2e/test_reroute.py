@@ -9,6 +9,7 @@ from bridges import Bridge
 from conftest import Playground, wait_until
 from enrolled import Agent, found_in
 from paging import Pager, outcome
+from persons import Person
 from rawmqtt import Closed, Device
 
 People = Callable[..., Agent]
@@ -28,6 +29,60 @@ def reads(agent: Agent, sender: str, *texts: str) -> None:
 
 def meant(text: str, name: str) -> str:
     return f"{text}\n[Meant for {name}, who could not be paged]"
+
+
+def check_skipped_recipients_are_listed(playground: Playground, login: tuple[str, str]) -> None:
+    """There are several, so that some are on another shard than the fallback."""
+    searches = [("--user", name, name) for name in ("ben", "cem", "dee", "eli")]
+    for _, name, _ in searches:
+        playground.ctl("user", "add", name)
+    with Pager(playground, *login) as xray:
+        ids = {address: xray.page("skipped", address, lane="stat").user("wp-id")
+               for address in ("ben", "cem", "dee", "eli", "#empty")}
+    for option, name, address in *searches, ("--to", "ben", "ben"), ("--team", "empty", "#empty"):
+        search = option, name, "--sender", "xray", "--state", "unacknowledged"
+        rows = playground.ctl_json("message", "list", *search)
+        assert [(row["id"], row["to"], row["meant_for"]) for row in rows] == [(ids[address], "desk", address)]
+        # The fallback has yet to answer it, so closing what is open for the recipient leaves it alone.
+        assert playground.ctl_json("message", "close", *search, "--dry-run")["messages"] == []
+    assert "desk (meant for ben)" in playground.ctl("message", "trace", ids["ben"]).stdout
+
+
+def check_unknown_address_is_not_the_sender(playground: Playground, last_resort: Agent) -> None:
+    playground.ctl("alias", "remove", "*")
+    Bridge(playground).request("POST", "/v1/messages", {"to": "4W^412^A", "lane": "stat", "text": "apnoea"})
+    wait_until(lambda: meant("apnoea", "4w^412^a") in last_resort.texts("@hospital"), 30, "the page")
+    row, = playground.ctl_json("message", "list", "--sender", "hospital", "--state", "overdue")
+    assert (row["to"], row["unknown_address"]) == ("hospital", True)
+    trace = playground.ctl("message", "trace", row["id"]).stdout
+    assert re.search("no answer from +unknown address", trace) and trace.count("hospital") == 1
+    assert playground.ctl_json("message", "close", "--to", "hospital", "--count", "1", "--reason", "called")[
+        "messages"][0]["to"] == "hospital"
+
+    def warnings() -> str:
+        text = playground.ctl("cluster", "status", check=None).stdout
+        return text if "page_refused" in text and "lack of a recipient" in text else ""
+
+    status = wait_until(warnings, 30, "the warnings")
+    assert "refused, and reached nobody" not in status and "alias list" not in status
+
+
+def check_taken_pages_are_listed_as_taken(playground: Playground, sender: Agent, holder: Agent) -> None:
+    """Only a role's shard knows who took its page, and some of these are on another shard than the holder."""
+    roles = "icu", "renal", "stroke", "trauma"
+    for role in roles:
+        playground.ctl("role", "add", role)
+        playground.ctl("role", "assign", role, "desk", "--until", "1h")
+        Person(sender.home).wardpost("send", f"%{role}", role, "--lane", "urgent")
+    wait_until(lambda: len(holder.chat("@boss")) == len(roles), 30, "the pages")
+    for page in holder.chat("@boss"):
+        Person(holder.home).wardpost("ack", page["id"])
+
+    def states() -> list[tuple[str, str]]:
+        rows = playground.ctl_json("message", "list", "--user", "desk", "--sender", "boss")
+        return [(row["state"], row["state_text"]) for row in rows]
+
+    wait_until(lambda: states() == [("delivered", "on a device, taken by desk")] * len(roles), 30, "the list")
 
 
 @pytest.mark.slow
@@ -116,3 +171,7 @@ def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, 
 
     wait_until(lambda: (counted("pump"), counted("hospital")) == (40, 1), 30, "the counts")
     assert found_in(playground.dir, "CANARY") == []
+
+    check_skipped_recipients_are_listed(playground, logins["xray"])
+    check_unknown_address_is_not_the_sender(playground, boss)
+    check_taken_pages_are_listed_as_taken(playground, boss, desk)

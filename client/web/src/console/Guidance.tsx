@@ -20,6 +20,8 @@ const AT_RISK = "This alone does not stop paging, but another failure could.";
 const FULL = "If pages are refused, tell the wards to telephone instead.";
 const UPKEEP = "Paging is not affected.";
 const LOST = "The administrator can find the sender, who must telephone instead.";
+const REFUSED =
+  "Show “All traced messages” to see whether the last resort has the page. If nobody has it, its sender must telephone instead.";
 const CHASE = "Until it is fixed, watch the unanswered STATs and telephone their recipients.";
 
 // What the help desk settles without the administrator.
@@ -34,7 +36,7 @@ const OWN_STEPS = {
   "role-vacant": ["Ask the department who is on call, and add an override to the role.", "Roles"],
   "role-gap": ["Ask the department to extend its rota, or fill the gap with an override.", "Roles"],
   "role-unreachable": ["Unlock or replace the holder’s device, or name somebody else with an override.", "Roles", "People"],
-  "page-fallback": ["The fallback has these pages. Find whom they were meant for, and add or correct the alias.", "Messages"],
+  "page-fallback": ["The fallback has these pages. Ask it for the address in their last line, and add or correct the alias.", "Messages"],
   "messages-uncollected": ["Ask people whose phones have long been off to open the app, and remove devices that nobody uses.", "People"],
   "team-unstaffed": ["Ask the ward who should get the team’s messages, and add them as members.", "Teams"],
 } satisfies Record<string, Step>;
@@ -83,8 +85,8 @@ const STEPS: Record<string, Step> = {
   "last-resort-lost": [CHASE, "Messages"],
   "stat-untracked": [CHASE, "Messages"],
   "page-returned": [LOST],
-  "page-unrouted": [LOST],
-  "bridge-refused-page": [LOST],
+  "page-unrouted": [REFUSED, "Messages"],
+  "bridge-refused-page": [REFUSED, "Messages"],
   "single-copy": ["Switch no router off."],
   "no-gateway": [DOWNTIME],
 };
