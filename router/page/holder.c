@@ -135,6 +135,10 @@ int wp_page_on_message_offered(struct wp_page_run *run, const struct wp_page_eve
     WP_TRY(wp_page_receipt(run, head->sender, WP__RECEIPT_STATE__REFUSED, person, WP_E_STALE_DEVICES));
     if (head->resendable && wp_page_user_find(run, person).kind == WP_PAGE_USER_PERSON) {
         WP_TRY(wp_page_receipt(run, head->sender, WP__RECEIPT_STATE__RESEND, person, WP_OK));
+        if (head->rules->skips_bare_notice &&
+            wp_page_is_stat(run->page)) { /* The STAT waits for the resend. */
+            WP_TRY(wp_page_record_later(run, (struct wp_step){WP_STEP_RESEND_ASKED, .name = person}));
+        }
     }
     WP_TRY(wp_page_record_later(
         run, (struct wp_step){WP_STEP_NOTICE_QUEUED, .name = person, .round = event->turn.call.round}));

@@ -6,7 +6,10 @@
  * 1. A person with a usable device has or will get the STAT or a notice on the newest device. A person whose
  *    mailbox is full cannot answer until a later review has queued the notice.
  * 2. A shard reports to the home what the parties of the newest round can do, and reports each change.
- * 3. Reviews run at the end of an entry, and so never see a change that is half done. Only a new holder's
+ * 3. Only a reader can end a STAT, so a recipient who is left with a notice cannot answer. The STAT then goes
+ *    at once to Omar's cover, who has a key part. A cover with a notice keeps the whole turn: a STAT without
+ *    held parts would otherwise ring every cover at once.
+ * 4. Reviews run at the end of an entry, and so never see a change that is half done. Only a new holder's
  *    shard also reports at once (holder.c). */
 #include "router/page/review.h"
 
@@ -32,12 +35,34 @@ static enum wp_ability ability_of(const struct wp_page_user *user, const struct 
     return WP_CAN_RECEIVE;
 }
 
-/* Whether an integration's page below STAT has left the recipient only a notice, and cannot be resent. */
+/* Rule 3. The cluster cannot see a text that a colleague has passed on, so such a text does not count. */
+static bool lacks_stat_text(const struct wp_page_run *run, const struct wp_party_contact *turn)
+{
+    const struct wp_page_world *world = run->world;
+    const struct wp_parties *parties = &run->page->parties;
+    const char *person = wp_party_of(parties, turn)->name;
+    if (!run->page->head.rules->skips_bare_notice || turn->round > 0 ||
+        !wp_page_has_only_notice(run, person) || world->view->has_key_part(world->context, person)) {
+        return false;
+    }
+    if (wp_party_awaits_resend(parties, person) || world->view->is_resend_queued(world->context, person)) {
+        return false;
+    }
+    bool was_given_text =
+        wp_party_has_release(parties, person) || wp_party_contact_find(parties, person, WP_CONTACT_RECIPIENT);
+    return !(was_given_text && wp_page_user_find(run, person).has_other_device);
+}
+
+/* Whether the person has only a notice, and the page must not wait for the text. Below STAT, that holds for
+ * an integration's page, which cannot be resent. */
 static bool lacks_text(const struct wp_page_run *run, const struct wp_party_contact *turn)
 {
     const struct wp_page *page = run->page;
     const struct wp_party *party = wp_party_of(&page->parties, turn);
-    if (!page->head.from_system || wp_page_is_stat(page)) {
+    if (wp_page_is_stat(page)) {
+        return lacks_stat_text(run, turn);
+    }
+    if (!page->head.from_system) {
         return false;
     }
     if (page->head.awaits_opening && turn->kind == WP_CONTACT_ADDED && turn->round == 0) {
@@ -118,12 +143,20 @@ static bool has_returned(const struct wp_page *page, const struct wp_party_conta
            turn->kind == WP_CONTACT_ADDED && turn->round == 0 && (!notice || notice < turn);
 }
 
-/* Below STAT, only a new holder or member is served, and only once. */
-static bool is_newcomer(const struct wp_page *page, const struct wp_party_contact *turn)
+/* Below STAT, a person is served only once: as a new holder or member, or because the copy from another
+ * person was for a former device. An integration's copy reaches the new device by itself, without the text.
+ */
+static bool is_served_below_stat(const struct wp_page *page, const struct wp_party_contact *turn)
 {
-    const char *person = wp_party_of(&page->parties, turn)->name;
-    return page->head.awaits_opening && turn->kind == WP_CONTACT_ADDED && turn->round == 0 &&
-           !wp_party_contact_find(&page->parties, person, WP_CONTACT_NOTICE);
+    const struct wp_party *party = wp_party_of(&page->parties, turn);
+    if (!page->head.awaits_opening || turn->round > 0 ||
+        wp_party_contact_find(&page->parties, party->name, WP_CONTACT_NOTICE)) {
+        return false;
+    }
+    if (turn->kind == WP_CONTACT_ADDED) {
+        return true;
+    }
+    return wp_page_announces_stale_copy(page) && party->refusal == WP_E_STALE_DEVICES;
 }
 
 /* Returns the turn of a person who could answer the page, but whose newest device has neither text nor
@@ -132,7 +165,7 @@ static const struct wp_party_contact *turn_unserved(const struct wp_page_run *ru
 {
     const struct wp_page *page = run->page;
     const struct wp_party_contact *turn = wp_party_turn_find(&page->parties, person);
-    if (!turn || !(wp_page_is_stat(page) || is_newcomer(page, turn)) || !wp_page_open(page->state)) {
+    if (!turn || !(wp_page_is_stat(page) || is_served_below_stat(page, turn)) || !wp_page_open(page->state)) {
         return NULL;
     }
     const struct wp_page_user user = wp_page_user_find(run, person);

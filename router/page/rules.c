@@ -88,6 +88,8 @@ const struct wp_page_rules wp_page_rules_level_6 = {
     .versions_holder = true,
     .decides = true,
     .waits_for_holder = true,
+    .skips_bare_notice = true,
+    .announces_stale_copy = true,
     .alarm_ms = UINT64_MAX,
 };
 

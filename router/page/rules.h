@@ -56,6 +56,10 @@ struct wp_page_rules {
     bool decides;
     /* A role's page waits in the mailbox of a holder who has a history but no usable device (holder.c). */
     bool waits_for_holder;
+    /* A STAT does not wait for a recipient who has only a notice (review.c). */
+    bool skips_bare_notice;
+    /* Below STAT, a notice replaces a person's page that a new device cannot read, and that is not resent. */
+    bool announces_stale_copy;
     /* An overdue page counts for the alarm until this long after the start. */
     uint64_t alarm_ms;
 };

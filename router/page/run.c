@@ -95,8 +95,10 @@ int wp_page_receipt(
 
 int wp_page_review_later(struct wp_page_run *run, const char *person)
 {
-    if (!run->page->head.rules->follows_people || !wp_page_is_active(run->page) ||
-        !(wp_page_has_chain(run->page) || wp_page_follows_unopened(run->page))) {
+    const struct wp_page *page = run->page;
+    bool may_owe_notice = person && wp_page_announces_stale_copy(page);
+    if (!page->head.rules->follows_people || !wp_page_is_active(page) ||
+        !(wp_page_has_chain(page) || wp_page_follows_unopened(page) || may_owe_notice)) {
         return WP_OK;
     }
     struct wp_page_effect review = {.kind = WP_DO_REVIEW};

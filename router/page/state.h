@@ -193,6 +193,12 @@ static inline bool wp_page_follows_unopened(const struct wp_page *page)
            (page->addressing->has_holder || page->addressing->has_members);
 }
 
+/* Whether a recipient of this page below STAT gets a notice in place of a copy for a former device. */
+static inline bool wp_page_announces_stale_copy(const struct wp_page *page)
+{
+    return page->head.rules->announces_stale_copy && page->head.awaits_opening && page->head.resendable;
+}
+
 /* Whether the page still looks for a taker among the covers. Its only owners are those who have taken it. */
 static inline bool wp_page_is_climbing(const struct wp_page *page)
 {

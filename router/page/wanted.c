@@ -96,6 +96,14 @@ const struct wp_party_contact *wp_page_bare_notice_find(const struct wp_page_run
     return notice;
 }
 
+bool wp_page_has_only_notice(const struct wp_page_run *run, const char *person)
+{
+    const struct wp_parties *parties = &run->page->parties;
+    const struct wp_page_user user = wp_page_user_find(run, person);
+    return notice_find(parties, person) && is_person(&user) &&
+           has_only_notice(run, wp_party_find(parties, person), &user);
+}
+
 static bool is_within_limit(const struct wp_parties *parties, const struct wp_step *request)
 {
     if (request->device && request->device[0]) {

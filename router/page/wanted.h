@@ -7,6 +7,9 @@
 /* The notice of a party of this shard who still needs the page, and whose newest device has been given
  * neither the text nor a key part. Otherwise returns NULL. */
 const struct wp_party_contact *wp_page_bare_notice_find(const struct wp_page_run *run, const char *person);
+/* Whether a party of this shard has been given a notice, and the newest device has no other form of the page.
+ */
+bool wp_page_has_only_notice(const struct wp_page_run *run, const char *person);
 /* Requests the text for a party of this shard, if their newest device has only a notice. `answered_on` is the
  * device on which they have just acknowledged that notice, or NULL. */
 int wp_page_text_request(struct wp_page_run *run, const char *person, const char *answered_on);

@@ -92,6 +92,7 @@ struct wp_page_user {
     bool can_acknowledge;   /* On some usable device. */
     bool reports_pages;     /* Some usable device reports which pages are opened and taken. */
     bool has_older_device;  /* Some usable device has a prekey, and sends no acts. */
+    bool has_other_device;  /* A further device is usable besides `device`. */
     bool is_on_shift;       /* The newest usable device is a shift device. */
     bool awaits_device;     /* No device is usable, and the history keeps messages for the next one. */
     bool has_prekey;        /* A sender can start a session with some usable device. */
@@ -130,6 +131,8 @@ struct wp_page_view {
     /* Whether the page, a resend or a notice is queued for the newest usable device, which the person must
      * have. */
     bool (*is_queued)(void *context, const char *person);
+    /* The same for a resend alone. */
+    bool (*is_resend_queued)(void *context, const char *person);
     /* Whether the linked message has a key part for the newest usable device, which the person must have. */
     bool (*opens)(void *context, const Wp__RecordLink *message, const char *person);
     /* Whether this shard has lately passed on so many of the sender's pages that further ones are counted.

@@ -444,7 +444,7 @@ static uint32_t replace_where(const struct world *world, uint32_t person)
  */
 static void phone_replace(struct world *world, uint32_t person)
 {
-    if (scenario->head.from_system && scenario->head.awaits_opening) {
+    if (scenario->head.awaits_opening) {
         world->now_ms++; /* The cluster takes a key part of the same millisecond for the new phone's. */
     }
     world->phone_ms[person] = world->now_ms++;

@@ -57,6 +57,17 @@ static unsigned can_answer(const struct world *world, uint32_t round)
     return round_people(world, round) & ~(unsigned)(world->left | world->history.passed);
 }
 
+/* From feature level 6, a STAT does not wait in its first round for a holder who has only a notice. */
+static bool holder_cannot_read(const struct world *world)
+{
+    if (scenario->head.rules != &wp_page_rules_level_6 || world->history.rounds > 0 ||
+        world->holder == NOBODY || has_key_part(world, world->holder)) {
+        return false;
+    }
+    unsigned has = world->queued[world->holder] | world->stored[world->holder];
+    return has && !(has & HAS_TEXT);
+}
+
 /* Those whose phone has stored the text, as far as the home can know of their shard. */
 static unsigned text_holders(const struct world *world)
 {
@@ -73,6 +84,9 @@ static void lack_observe(struct world *world)
 {
     struct history *history = &world->history;
     unsigned able = 0;
+    if (holder_cannot_read(world)) {
+        history->steady = 0;
+    }
     for (uint32_t round = 0; round <= history->rounds; round++) {
         able |= can_answer(world, round);
     }
@@ -254,6 +268,8 @@ static void stat_at_rest(struct world *world, struct rest rest)
     require(alarm == history->sender_saw_overdue, "the sender and the alarm disagree");
     require(
         rest.waits || (alarm && history->rounds + 1U == ROUNDS), "it stands still before the last resort");
+    require(!holder_cannot_read(world) || rest.resends || rest.is_due,
+        "it waits for a holder who has only a notice");
     for (uint32_t round = 0; round <= history->rounds; round++) {
         reach_check(world, can_answer(world, round), rest.resends);
     }

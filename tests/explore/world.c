@@ -204,6 +204,14 @@ static bool view_is_queued(void *context, const char *person)
     return world->queued[person_named(person)];
 }
 
+/* In the model, the sender never resends. */
+static bool view_is_resend_queued(void *context, const char *person)
+{
+    (void)context;
+    (void)person;
+    return false;
+}
+
 /* In the model, a link's envelope is the set of people who have a key part for their first phone. */
 static bool view_opens(void *context, const Wp__RecordLink *message, const char *name)
 {
@@ -230,8 +238,8 @@ struct wp_page_world world_view(const struct world *world, uint32_t shard)
 {
     /* No page here has a team's epoch, so none asks for newcomers. */
     static const struct wp_page_view view = {view_shard_of, view_user, view_team, view_is_member, NULL,
-        view_role, view_covers, view_has_key_part, view_is_queued, view_opens, view_is_flooded,
-        view_presence};
+        view_role, view_covers, view_has_key_part, view_is_queued, view_is_resend_queued, view_opens,
+        view_is_flooded, view_presence};
     viewer = shard;
     return (struct wp_page_world){.now_ms = world->now_ms,
         .shard = shard + 1,

@@ -438,7 +438,8 @@ static bool is_same_role(const struct sent *sent, uint64_t created_ms, uint32_t 
 static void pass_over_check(const struct sent *sent, const char *holder)
 {
     sim_count(&i40_holder);
-    if (!is_able(sent, sim_ward_place(wp_text_slice(holder)))) {
+    int place = sim_ward_place(wp_text_slice(holder));
+    if (!is_able(sent, place) || (sent->level >= 6 && sim_screens_is_unreadable(sent->id, place))) {
         return;
     }
     if (sent->expires || sim_cluster.mailbox_messages_max < SIM_MAILBOX_ROOMY) {

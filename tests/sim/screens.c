@@ -164,6 +164,19 @@ static void content_read(
     }
 }
 
+static void keys_give(const struct content *content, int place)
+{
+    uint64_t *given = &content->sight->given[place];
+    if (content->is_plain) {
+        *given |= sim_ward_keys(place);
+    }
+    for (uint32_t i = 0; i < content->key_count; i++) {
+        if (content->key_ids[i] < 64) {
+            *given |= UINT64_C(1) << content->key_ids[i];
+        }
+    }
+}
+
 typedef int append_fn(
     struct wp_machine *, struct wp_mailbox *, uint32_t, struct wp_row *, uint64_t, struct wp_slice);
 append_fn __real_wp_mailbox_append, __wrap_wp_mailbox_append;
@@ -194,6 +207,7 @@ int __wrap_wp_mailbox_append(struct wp_machine *machine, struct wp_mailbox *mail
         /* An owner who arrives that late opens the page again, and its covers cannot have the text either. */
         content->is_late = content->is_late || (content->is_call && content->sight->lost_text);
         wp__envelope__free_unpacked(unpacked, NULL);
+        keys_give(content, place);
         content->sight->called |= (uint32_t)content->is_call << place;
         if (!content->sight->queued_us[place]) {
             content->sight->queued_us[place] = sim_now_us();
@@ -213,6 +227,12 @@ void sim_screens_seal(const uint8_t *id, const uint64_t held[SIM_WARD_USERS], ui
     }
     sight->is_sealed = true;
     sight->fanned_out = fanned_out;
+}
+
+bool sim_screens_is_unreadable(const uint8_t *id, int place)
+{
+    const struct sim_sight *sight = sight_get(id);
+    return place >= 0 && sight->queued_us[place] && !(sight->given[place] & sim_ward_keys(place));
 }
 
 void sim_screens_hold(const uint8_t *id, uint32_t shard)

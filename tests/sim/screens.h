@@ -24,14 +24,15 @@ struct sim_sight {
     char sender[WP_ADDRESS_SIZE];       /* of this sender. */
     uint64_t began_ms;                  /* At its home, in elapsed time (clocks.h); 0: not yet. */
     bool is_sealed;
-    uint64_t held[SIM_WARD_USERS]; /* A bit for the id of each key that its sender made a held part for. */
-    uint32_t fanned_out;           /* As members, they get a copy without the held parts. */
-    uint32_t text_shards;          /* A bit for each shard that has accepted it with held parts. */
-    bool lost_text;                /* A late reader found the text of this ended replacement erased. */
-    uint32_t level;                /* The lowest feature level of any shard when it was first sealed. */
-    bool has_early_round;          /* A round began before its home had heard from a shard with the text. */
-    uint32_t early;                /* Despite their key part, they got a mere notice of such a round. */
-    bool is_returned;              /* Its home has ended it for want of a successor. */
+    uint64_t held[SIM_WARD_USERS];  /* A bit for the id of each key that its sender made a held part for. */
+    uint64_t given[SIM_WARD_USERS]; /* Likewise, for each key that opens a text that entered their mailbox. */
+    uint32_t fanned_out;            /* As members, they get a copy without the held parts. */
+    uint32_t text_shards;           /* A bit for each shard that has accepted it with held parts. */
+    bool lost_text;                 /* A late reader found the text of this ended replacement erased. */
+    uint32_t level;                 /* The lowest feature level of any shard when it was first sealed. */
+    bool has_early_round;           /* A round began before its home had heard from a shard with the text. */
+    uint32_t early;                 /* Despite their key part, they got a mere notice of such a round. */
+    bool is_returned;               /* Its home has ended it for want of a successor. */
 };
 
 /* What a person knows of a page from one phone. */
@@ -63,6 +64,9 @@ struct sim_screen sim_screens_revisit(int place, uint64_t phones);
 
 /* Never NULL, and valid until the run ends. */
 const struct sim_sight *sim_screens_sight(const uint8_t *id);
+/* Whether the page has entered the person's mailbox, but in no form that a usable phone of theirs can read.
+ */
+bool sim_screens_is_unreadable(const uint8_t *id, int place);
 /* The number of this sender's pages that the notices of floods have counted, as far as people were shown
  * them. */
 uint32_t sim_screens_counted(const char *sender);

@@ -411,6 +411,9 @@ static bool may_be_vacant(const struct wp_machine *machine, const struct page *p
     }
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(page->to.name));
     int place = sim_ward_place(wp_text_slice(page->to.name));
+    if (machine->level >= 6 && sim_screens_is_unreadable(page->id, place)) {
+        return true;
+    }
     bool expired = page->ttl_ms && has_waited(machine, page, page->ttl_ms);
     return (place >= 0 && page->passers >> place & 1) || page->refused || expired || !mailbox ||
 

@@ -1132,6 +1132,16 @@ uint64_t sim_ward_phones(int place)
     return phones_usable(&ward.users[place].view);
 }
 
+uint64_t sim_ward_keys(int place)
+{
+    const struct view *view = &ward.users[place].view;
+    uint64_t keys = 0;
+    for (uint32_t i = 0; i < view->phone_count; i++) {
+        keys |= (uint64_t)view->phones[i].usable << view->phones[i].key_id % 64;
+    }
+    return keys;
+}
+
 bool sim_ward_is_steady(int place, uint64_t since_us)
 {
     return sim_ward_phones(place) && ward.users[place].changed_us < since_us;

@@ -46,6 +46,8 @@ bool sim_ward_on_duty(int place, uint64_t since_us);
 const char *sim_ward_fallback(void);
 /* A bit for the number of each usable phone; 0 if the name may have had another holder. */
 uint64_t sim_ward_phones(int place);
+/* A bit for the id of each usable phone's key. */
+uint64_t sim_ward_keys(int place);
 /* Whether the same phones of the user have been usable since this time, and their mailbox has had room. */
 bool sim_ward_is_steady(int place, uint64_t since_us);
 /* Whether the user has had usable phones at any time since then, of which none reports what was opened. */

@@ -305,6 +305,20 @@ static bool is_forwarded(const Wp__HomeMessage *text)
     return text->stat && text->stat->forwarded && !text->recall;
 }
 
+/* A system's STAT for a former device has left a placeholder, which cannot be answered. The notice says more,
+ * and the two together would pass for two emergencies. A placeholder stays if replies stand under it. */
+static void placeholder_remove(struct wp_core *core, const struct wp_row *row, Wp__HomeMessage *text)
+{
+    if (!text->lost || text->mine || text->stat || text->lane != WP__LANE__STAT) {
+        return;
+    }
+    struct wp_thread thread;
+    wp_thread_load(core, row->key, text, &thread);
+    if (thread.count == 0) {
+        wp_message_delete(core, row->key, text->chat);
+    }
+}
+
 bool wp_notice_absorb(struct wp_core *core, const Wp__HomeMessage *notice)
 {
     struct wp_row row;
@@ -318,6 +332,7 @@ bool wp_notice_absorb(struct wp_core *core, const Wp__HomeMessage *notice)
                         !wp_stat_is_set_aside(text->stat) &&
                         (text->passed_by[0] || !wp_message_unauthenticated(core, text));
     if (!is_forwarded(text) && !has_returned) {
+        placeholder_remove(core, &row, text);
         return false;
     }
     notice_inherit(core, &row, text, notice, false);

@@ -14,7 +14,8 @@ int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeSta
  * are deleted. A copy keeps their facts, and an unproven one leaves a notice that the user has answered. */
 void wp_notices_replace(struct wp_core *core, int64_t key);
 /* Returns true if a notice is not to be stored, because the text has been passed on to this device before,
- * or its role or team is this user's again. That text then rings in its place. */
+ * or its role or team is this user's again. That text then rings in its place. A notice that is to be
+ * stored replaces the placeholder of its STAT. */
 bool wp_notice_absorb(struct wp_core *core, const Wp__HomeMessage *notice);
 /* Records and applies a notice's facts in the copy that takes its place. The caller saves the copy. */
 void wp_announcement_keep(struct wp_core *core, Wp__HomeMessage *copy, char *addressed, uint64_t written_ms);

@@ -279,9 +279,15 @@ static bool review_plan(struct wp_core *core, const struct wp_row *entry, enum a
     return admission != LIST_AWAITED;
 }
 
+/* A new member does not get a STAT that has been taken meanwhile. Invariant 1 would hold back its follow-ups,
+ * so the member would read "Bed 1" without "I meant bed 11". */
 static bool resend_serve(struct wp_core *core, const struct wp_row *entry, struct wp_row *row,
     Wp__HomeMessage *page, const char *person)
 {
+    if (page->lane == WP__LANE__STAT && wp_stat_is_taken(wp_stat_of(page))) {
+        wp_wanted_delete(core, entry);
+        return true;
+    }
     size_t room = 0;
     uint64_t since_ms = wait_start_ms(core, entry);
     enum admission admission = member_admit(core, page->chat, person, since_ms, true);

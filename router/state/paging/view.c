@@ -32,6 +32,15 @@ static const struct wp_device *newest_device(const struct wp_mailbox *mailbox)
     return NULL;
 }
 
+static uint32_t usable_count(const struct wp_mailbox *mailbox)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < mailbox->device_count; i++) {
+        count += wp_device_usable(mailbox->devices[i]);
+    }
+    return count;
+}
+
 static bool can_acknowledge(const struct wp_mailbox *mailbox)
 {
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
@@ -90,6 +99,7 @@ static struct wp_page_user user_find(void *context, const char *name)
         .can_acknowledge = can_acknowledge(mailbox),
         .reports_pages = reports_pages(mailbox),
         .has_older_device = wp_paging_has_older_device(mailbox),
+        .has_other_device = usable_count(mailbox) > 1,
         .awaits_device = wp_history_awaits_device(view->machine, mailbox),
         .has_prekey = wp_mailbox_has_prekey(mailbox),
         .reused_ms = mailbox->reused_ms};
@@ -238,9 +248,9 @@ static bool row_carries(
            memcmp(resend->page.head.resends, page->head.id, WP_UUID_SIZE) == 0;
 }
 
-static bool is_queued(void *context, const char *person)
+/* The newest row that carries the page, and that the person's newest device has yet to fetch; or NULL. */
+static const struct wp_row *queued_find(const struct wp_paging_view *view, const char *person)
 {
-    const struct wp_paging_view *view = context;
     const struct wp_mailbox *mailbox = wp_machine_user(view->machine, wp_text_slice(person));
     WP_ASSERT(mailbox);
     const struct wp_device *device = newest_device(mailbox);
@@ -252,10 +262,23 @@ static bool is_queued(void *context, const char *person)
             row->acknowledged && wp_device_replays(device, lane, row) && !wp_row_outlives_devices(lane, row);
         if (!is_placeholder && row_carries(view->machine, &view->trace->page, row) &&
             wp_cursor_owing(&device->cursors[lane], row->sequence) != WP_SETTLED) {
-            return true;
+            return row;
         }
     }
-    return false;
+    return NULL;
+}
+
+static bool is_queued(void *context, const char *person)
+{
+    return queued_find(context, person) != NULL;
+}
+
+/* A resend has an ID of its own, and follows the notice that it makes up for. */
+static bool is_resend_queued(void *context, const char *person)
+{
+    const struct wp_paging_view *view = context;
+    const struct wp_row *row = queued_find(view, person);
+    return row && memcmp(row->id, view->trace->page.head.id, WP_UUID_SIZE) != 0;
 }
 
 static bool is_flooded(void *context, const char *sender, bool is_backlog)
@@ -319,6 +342,7 @@ struct wp_page_world wp_paging_world(struct wp_paging_view *view)
         .covers = covers_find,
         .has_key_part = has_key_part,
         .is_queued = is_queued,
+        .is_resend_queued = is_resend_queued,
         .opens = opens,
         .is_flooded = is_flooded,
         .presence = presence_of};

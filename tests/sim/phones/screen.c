@@ -74,6 +74,20 @@ static const char *chat_name(const json_t *object)
     return title ? title : wp_json_text(object, "chat");
 }
 
+/* As in the app, a notice that stands for a page is headed by that page's sender. */
+static const char *sender_name(const json_t *message)
+{
+    const json_t *about = json_object_get(message, "cover");
+    if (!about) {
+        about = json_object_get(message, "service");
+    }
+    const char *chat = wp_json_string(json_object_get(about, "sender"), "chat");
+    if (chat && json_object_get(message, "work")) {
+        return chat + 1;
+    }
+    return wp_json_text(message, "from");
+}
+
 static void parties_append(struct line *line, const json_t *message)
 {
     const char *chat = wp_json_text(message, "chat");
@@ -83,7 +97,7 @@ static void parties_append(struct line *line, const json_t *message)
     if (is_mine && is_page) {
         line_append(line, "to %s", chat_name(message) + (chat[0] == '@'));
     } else {
-        line_append(line, "from %s", is_mine ? "you" : wp_json_text(message, "from"));
+        line_append(line, "from %s", is_mine ? "you" : sender_name(message));
     }
     if (!is_mine && is_page && json_object_get(message, "addressed")) {
         line_append(line, " %s %s", wp_json_true(message, "as_cover") ? "as cover for" : "for",

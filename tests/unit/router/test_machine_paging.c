@@ -1,5 +1,5 @@
-/* The life of a STAT at feature level 3, on one shard and in fake time. The simulator covers several shards.
- */
+/* The life of a STAT at feature level 3, unless a test raises it, on one shard and in fake time. The
+ * simulator covers several shards. */
 #include <stdio.h>
 
 #include "base/error.h"
@@ -587,6 +587,62 @@ TEST(the_text_follows_if_the_sender_wakes_in_time)
     assert_int_equal(waiting_for("bob"), 0);
     pass(RESEND_WAIT_MS);
     assert_int_equal(waiting_for("bob"), 1);
+}
+
+TEST(from_level_6_a_systems_stat_does_not_wait_for_a_recipient_with_only_a_notice)
+{
+    APPLY(level, 5);
+    send_to("bob");
+    deliver("bob");
+    phone_replace("bob");
+    assert_string_equal(after(RESEND_WAIT_MS), "DELIVERED bob");
+
+    APPLY(level, 6);
+    send_to("cem");
+    deliver("cem");
+    phone_replace("cem");
+    assert_string_equal(after(0), "DELIVERED cem, OVERDUE cem, COVERED desk");
+    assert_int_equal(waiting_for("cem"), 1);
+}
+
+TEST(a_persons_stat_waits_only_for_the_resend_and_a_cover_with_a_notice_keeps_the_turn)
+{
+    APPLY(level, 6);
+    cover_set("bob", "cem");
+    page = (struct message){0};
+    send_with("bob", &page, WP__SEALING__DEVICE);
+    phone_replace("bob");
+    assert_string_equal(after(RESEND_WAIT_MS - 10), "REFUSED bob, RESEND bob");
+    assert_string_equal(after(10), "OVERDUE bob, WANTED cem, COVERED cem");
+    assert_string_equal(after(DEADLINE_MS - 10), "");
+    assert_string_equal(after(10), "WANTED desk, COVERED desk");
+}
+
+TEST(a_stat_that_is_resent_in_time_keeps_its_deadline)
+{
+    APPLY(level, 6);
+    page = (struct message){0};
+    send_with("bob", &page, WP__SEALING__DEVICE);
+    phone_replace("bob");
+    send_with("bob", &(struct message){.resends = page.id}, WP__SEALING__DEVICE);
+    pass(DEADLINE_MS / 2);
+    assert_int_equal(overdue_count(), 0);
+}
+
+TEST(a_stat_waits_while_an_earlier_device_has_its_text)
+{
+    APPLY(level, 6);
+    send_to("bob");
+    deliver("bob");
+    f.time_ms++;
+    assert_int_equal(fixture_enrol_now(&f, "bob", "tablet", ++keys)->error, WP_OK);
+    phone_start("bob", true);
+    pass(RESEND_WAIT_MS);
+    assert_int_equal(waiting_for("bob"), 1);
+    assert_int_equal(overdue_count(), 0);
+    assert_int_equal(APPLY(device_remove, "bob", "phone"), WP_OK);
+    pass(0);
+    assert_int_equal(overdue_count(), 1);
 }
 
 TEST(an_integrations_message_does_not_wait_for_a_locked_phone)
