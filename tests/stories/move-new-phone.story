@@ -22,13 +22,9 @@ lab reports to omar stat "Bed 5: sodium 118" with key k5 as sodium
 omar replaces the phone
   | ann's phone rings: "A colleague cannot read your message yet"
   | desk's phone rings: "STAT message"
-omar looks
-  | omar: STAT from lab: a notice without the text | Waiting for you | caution: Check with the sender | 1 unread | banner: answer
-  | omar: STAT from lab: a notice without the text | Waiting for you | caution: Check with the sender | 1 unread | banner: answer
-  | omar: urgent from ann: a notice without the text | Waiting for you | caution: Check with the sender | 1 unread
-  | omar: [anaemia] urgent from lab: a notice without the text | Waiting for you | caution: Check with the sender | 1 unread
   | ann's phone rings: "STAT not acknowledged"
   | desk's phone rings: "STAT message"
+  | omar's phone rings: "STAT message"
 10:00:17 lab reports to omar stat "Bed 5: sodium 138" with key k5 as correction
   | desk's phone rings: "STAT message"
   | omar's phone rings: "STAT message"

@@ -663,6 +663,11 @@ static void lost_take(struct wp_core *core, struct incoming *in)
     int64_t key;
     in->sealing = WP__SEALING__GATEWAY;
     Wp__HomeMessage message = message_of(core, in, in->team[0] ? in->team : in->sender, in->team[0] != '\0');
+    struct wp_row row;
+    Wp__HomeMessage *notice;
+    if (message.lane == WP__LANE__STAT && wp_stat_notice_find(core, &message, &row, &notice)) {
+        return; /* The copy has come again after its notice, which takes a placeholder's place (merge.h). */
+    }
     message.lost = true;
     if (core->is_replaying) { /* It may be long finished. The cluster announces a page that is still open. */
         message.lane = WP__LANE__ROUTINE;
