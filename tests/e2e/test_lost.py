@@ -62,9 +62,11 @@ def test_a_lost_phone_warns_senders_and_its_replacement_misses_nothing(shared, e
         terminal.close()
 
     new = enrol(noor, "phone", "--replace")
-    until(new, lab, "notice", ["lost", "lost"])
-    notices = sorted((each["from"], each["lane"]) for each in history(new, lab))
-    assert notices == [(lab, "routine"), (lab, "stat")]
+    wait_until(lambda: any("cover" in each for each in history(new, "wardpost")), 60, "the STAT's notice")
+    notices = [each for each in history(new, "wardpost") if "cover" in each]
+    assert [(each["cover"]["sender"]["chat"], each["lane"]) for each in notices] == [(f"@{lab}", "stat")]
+    until(new, lab, "notice", ["lost"])
+    assert [(each["from"], each["lane"]) for each in history(new, lab)] == [(lab, "routine")]
     until(new, ann, "text", ["bed 4"])
     assert history(new, ann)[0]["sealing"] == "device"
     until(sender, noor, "warning", [None])
