@@ -398,6 +398,15 @@ enum wp_side wp_forward_side(const struct wp_page_status *status, const struct w
     }
 }
 
+bool wp_forward_is_undone_by(const struct wp_page_part *reader, const struct wp_page_text *text)
+{
+    if (reader->turn != text->number || reader->due_ms == 0 || wp_manner_asks(text->manner)) {
+        return false;
+    }
+    /* Somebody who had a part before the forward keeps their Done or Can't. */
+    return wp_part_is_open(reader) || reader->prior_state == WP_PART_RELIEVED;
+}
+
 const struct wp_page_part *wp_forward_late_for(
     const struct wp_page_status *status, const struct wp_page_part *part)
 {

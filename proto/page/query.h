@@ -103,6 +103,8 @@ bool wp_page_status_passes_to(const struct wp_page_status *status, const char *h
 bool wp_forward_joins_sides(const struct wp_page_status *status, const struct wp_page_act *act);
 /* The side on which a forward puts its target. */
 enum wp_side wp_forward_side(const struct wp_page_status *status, const struct wp_page_act *act);
+/* Whether the text has forwarded the page to the part, so that its recall undoes that forward. */
+bool wp_forward_is_undone_by(const struct wp_page_part *reader, const struct wp_page_text *text);
 /* A forward that nobody has in time and that concerns the part, or NULL. */
 const struct wp_page_part *wp_forward_late_for(
     const struct wp_page_status *status, const struct wp_page_part *part);

@@ -670,7 +670,8 @@ static void overdue_apply(const struct change *change)
     change->status->is_overdue = true;
 }
 
-/* Whoever the forward's reader had relieved has the page again, and the reader has what they had before. */
+/* Whoever the forward's reader had relieved has the page again, and the reader has what they had before. What
+ * the reader has finished stays finished, and what a third person has taken over stays with that person. */
 static void forward_undo(const struct change *change, struct wp_page_part *reader)
 {
     struct wp_page_status *status = change->status;
@@ -678,8 +679,14 @@ static void forward_undo(const struct change *change, struct wp_page_part *reade
         if (part == reader || part->relieved_by != reader->turn) {
             continue;
         }
+        if (reader->state == WP_PART_RELIEVED) {
+            part->relieved_by = reader->relieved_by;
+            continue;
+        }
         part->side = reader->side;
-        if (part->has_taken || part->side == WP_SIDE_ASKER) {
+        if (reader->state == WP_PART_DONE) {
+            part_end(change, part, WP_PART_DONE);
+        } else if (part->has_taken || part->side == WP_SIDE_ASKER) {
             state_set(change, part, WP_PART_TAKEN);
         } else {
             state_set(change, part, WP_PART_ASKED);
@@ -741,8 +748,7 @@ static void recall_apply(const struct change *change)
     }
     joining_undo(change, text);
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
-        if (part->turn == text->number && wp_part_is_open(part) && !wp_manner_asks(text->manner) &&
-            part->due_ms != 0) {
+        if (wp_forward_is_undone_by(part, text)) {
             forward_undo(change, part);
         }
     }

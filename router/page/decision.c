@@ -129,8 +129,9 @@ static int listing_replay(struct wp_page *page, const struct wp_step *step)
         return fact_apply(page, WP_ACT_DECLINE, step);
     }
     page->status_revision++; /* The person lacks the status. */
+    const struct wp_listed *listed = wp_page_list_find(&page->list, step->name);
     if ((reason != WP_LISTED_GIVEN && reason != WP_LISTED_COVER) || (part && part->is_holder) ||
-        wp_page_list_find(&page->list, step->name)->is_given) {
+        listed->is_given || listed->has_taken) {
         return WP_OK;
     }
     return fact_apply(page, WP_ACT_ASK, step);

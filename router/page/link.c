@@ -218,13 +218,12 @@ int wp_page_on_link(struct wp_page_run *run, const struct wp_page_event *event)
 static const char *note_reader(const struct wp_page *page, uint32_t number)
 {
     const struct wp_page_text *text = wp_page_link_text(page, number);
-    if (!text || wp_manner_asks(text->manner) || !wp_page_is_decided(page)) {
+    if (!text || !wp_page_is_decided(page)) {
         return NULL;
     }
     for (uint32_t i = 0; i < page->status.part_count; i++) {
         const struct wp_page_part *part = &page->status.parts[i];
-        if (part->turn == text->number && part->due_ms && strcmp(part->name, text->writer) != 0 &&
-            wp_part_is_open(part)) {
+        if (wp_forward_is_undone_by(part, text) && strcmp(part->name, text->writer) != 0) {
             return part->name;
         }
     }

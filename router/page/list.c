@@ -67,7 +67,7 @@ static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
 {
     struct wp_listed *taker;
     WP_TRY(listed_get(list, step, &taker));
-    taker->is_given = taker->is_responsible = true;
+    taker->has_taken = taker->is_responsible = true;
     taker->is_relieved = false;
     for (uint32_t i = 0; i < list->forward_count; i++) {
         struct wp_forward *forward = &list->forwards[i];
@@ -109,6 +109,21 @@ static void forward_end_replay(struct wp_page_list *list, const struct wp_step *
             forward->is_owed = false;
             forward->is_undone = forward->is_undone || step->forward_end.reason == WP_FORWARD_UNDONE;
         }
+    }
+}
+
+void wp_page_list_take_undo(
+    struct wp_page_list *list, const struct wp_step *end, enum wp_part_state forwarder_state)
+{
+    struct wp_listed *reader = listed_find(list, end->name);
+    struct wp_listed *forwarder = listed_find(list, end->forwarder);
+    if (!reader || !reader->has_taken) {
+        return;
+    }
+    reader->has_taken = reader->is_responsible = false;
+    if (forwarder && forwarder_state != WP_PART_RELIEVED) {
+        forwarder->is_relieved = false;
+        forwarder->is_responsible = forwarder->has_taken;
     }
 }
 

@@ -2,7 +2,7 @@
  * it, which forwards are owed, and which messages are linked. The shard of a forward's reader also records
  * that forward. Pages from below feature level 5 have an empty list.
  *
- * Only wp_page_list_replay changes the list, so loading the steps again gives the same list. */
+ * Only replaying steps changes the list, so loading the steps again gives the same list. */
 #ifndef WP_ROUTER_PAGE_LIST_H
 #define WP_ROUTER_PAGE_LIST_H
 
@@ -17,6 +17,7 @@ struct wp_listed {
     uint64_t since_ms;     /* Whoever took over the name later is not meant. */
     uint64_t opened_links; /* A bit for each link that the person has opened. */
     bool is_given;         /* The person stays on the list. */
+    bool has_taken;        /* The person is on the list for having taken the page. */
     bool is_member;        /* The person is on the list while in the addressed team. */
     bool has_earlier;      /* The person is on the list for having an earlier report. */
     bool is_relieved;      /* Somebody has taken this person's forward. */
@@ -57,6 +58,10 @@ struct wp_page_list {
 
 /* Applies a recorded step. `is_escalating`: the page is an open STAT. Returns WP_OK or WP_E_NOMEM. */
 int wp_page_list_replay(struct wp_page_list *list, const struct wp_step *step, bool is_escalating);
+/* Applies the recorded end of a forward whose recall has left the reader without a part in the status. The
+ * reader's Take no longer counts. `forwarder_state` is that of the forwarder's part. */
+void wp_page_list_take_undo(
+    struct wp_page_list *list, const struct wp_step *end, enum wp_part_state forwarder_state);
 void wp_page_list_fini(struct wp_page_list *list);
 
 /* What the following return is valid until the next step. */

@@ -3,6 +3,7 @@
  * replies.
  *
  * 1. A member counts while in the team, and a forward's reader until the forward is undone.
+ *    On a decided page, that also holds for a reader who has taken the forward.
  * 2. Everybody else stays on the list as long as the page is kept. */
 #include "router/page/people.h"
 
@@ -50,7 +51,7 @@ bool wp_page_is_listed_directly(
     if (!listed->name) {
         return false;
     }
-    return listed->is_given || wp_page_list_forward(&page->list, listed->name) ||
+    return listed->is_given || listed->has_taken || wp_page_list_forward(&page->list, listed->name) ||
            (listed->is_member && wp_page_is_at_address(page, world, listed->name));
 }
 

@@ -285,6 +285,14 @@ static int list_replay(struct wp_page *page, const struct wp_step *step)
         page->list.forwards[page->list.forward_count - 1].is_silent =
             reader && (reader->side == WP_SIDE_ASKER || (reader->is_hand_over && page->status.was_taken));
     }
+    if (step->kind == WP_STEP_FORWARD_ENDED && step->forward_end.reason == WP_FORWARD_UNDONE &&
+        wp_page_is_decided(page)) {
+        const struct wp_page_part *reader = wp_part_find(&page->status, step->name);
+        const struct wp_page_part *forwarder = wp_part_find(&page->status, step->forwarder);
+        if (reader && forwarder && reader->state == WP_PART_RELIEVED) {
+            wp_page_list_take_undo(&page->list, step, forwarder->state);
+        }
+    }
     return WP_OK;
 }
 

@@ -126,7 +126,8 @@ static uint64_t list_hash(const struct wp_page_list *list, bool has_links)
     for (uint32_t i = 0; i < list->count; i++) {
         const struct wp_listed *listed = &list->people[i];
         hash += HASH(7, (uint64_t)i * has_links, NAME(listed->name), listed->opened_links, listed->is_given,
-            listed->is_member, listed->is_responsible, listed->cannot_report, listed->is_excused);
+            listed->has_taken, listed->is_member, listed->is_responsible, listed->cannot_report,
+            listed->is_excused);
     }
     for (uint32_t i = 0; i < list->forward_count; i++) {
         const struct wp_forward *forward = &list->forwards[i];

@@ -587,6 +587,10 @@ STORY(a_recalled_urgent_text_has_no_deadline, "ana routine marta",
 STORY(a_recalled_forward_gives_the_page_back, "ana urgent marta",
     "marta takes; marta forwards ben; ben takes; marta recalls > marta needs taken marta; ben off taken marta")
 
+STORY(a_forward_that_is_recalled_after_done_leaves_the_page_finished, "ana routine marta",
+    "marta forwards ben; ben finishes; marta recalls > ana off done; marta off done",
+    "ana writes > rings marta; ben off waiting marta")
+
 STORY(a_recalled_forward_leaves_its_reader_what_she_had, "ana routine marta",
     "ana asks-instead marta; ana recalls > marta needs waiting marta")
 
