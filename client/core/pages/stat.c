@@ -237,6 +237,22 @@ void wp_stat_corrected_note(struct wp_row *row, const Wp__HomeMessage *message)
     }
 }
 
+/* Whether this user has only opened an integration's page, and may be acting on it. Below STAT, opening is
+ * all that an integration asks for. A STAT counts while it still rings here, so that the end of an alarm does
+ * not disturb whoever has declined it or has left it to its taker. */
+static bool may_act_on_opening(
+    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+{
+    if (!wp_row_was_opened(row, message) || message->has_moved_on) {
+        return false;
+    }
+    if (message->lane != WP__LANE__STAT) {
+        return core->policy.is_level_5 && message->n_events == 0;
+    }
+    return core->policy.is_level_6 && wp_page_has_text(row, message) && wp_stat_can_acknowledge(message) &&
+           !wp_stat_is_taken(message->stat) && !wp_stat_is_declined(message->stat);
+}
+
 /* Takes a notice that the sender has taken the message back. That can happen in any lane. */
 static void withdrawal_apply(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, Wp__HomeNotice *notice)
@@ -252,14 +268,12 @@ static void withdrawal_apply(
         }
         message->stat->withdrawn = NULL;
     }
+    bool may_be_acting = may_act_on_opening(core, row, message); /* The withdrawal ends the ringing. */
     if (!withdrawn_set(message->stat, notice)) {
         return;
     }
-    /* Below STAT, opening is all that an integration asks for, so its reader may be acting on it. */
     if (notice->kind == WP__HOME_NOTICE__KIND__CANCELLED) {
-        message->stat->was_opened = core->policy.is_level_5 && message->lane != WP__LANE__STAT &&
-                                    wp_row_was_opened(row, message) && message->n_events == 0 &&
-                                    !message->has_moved_on;
+        message->stat->was_opened = may_be_acting;
     }
     wp_stat_corrected_note(row, message);
     /* A member of a covering team, or a link's reader, gets no recall from the sender. */
