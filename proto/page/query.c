@@ -126,13 +126,29 @@ static const struct wp_page_part *addressed_find(
     return NULL;
 }
 
+/* An answer may be an order, which an asker who has gone cannot carry out. */
+static bool is_opened_by_present_asker(const struct wp_page_status *status, uint32_t index)
+{
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        if (part->side == WP_SIDE_ASKER && is_addressed(status, part) && part->seen >> index & 1 &&
+            !part->has_gone) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool wp_text_is_opened(const struct wp_page_status *status, uint32_t index)
 {
+    if (status->texts[index].side == WP_SIDE_ANSWERER) {
+        return is_opened_by_present_asker(status, index);
+    }
     const struct wp_page_part *reader = addressed_find(status, index, true);
     if (!reader) {
         return false;
     }
-    bool needs_all = reader->side == WP_SIDE_ANSWERER && reader->state == WP_PART_TAKEN;
+    bool needs_all = reader->state == WP_PART_TAKEN;
     return !needs_all || !addressed_find(status, index, false);
 }
 

@@ -18,7 +18,8 @@
  *    finishing it or, where Take is optional, by writing on it. A forward that nobody has in time comes back.
  *    An asker who hands over to the answerer who has the page is relieved at once, and nobody waits any more.
  * 4. Work does not rest with somebody who has gone: the other side gets it back. A role's page follows the
- *    role until it is taken or answered, and asking again asks the present holder.
+ *    role until it is taken or answered, and asking again asks the present holder. An answer that an asker
+ *    opens after going is not seen until that asker thanks for it, replies to it or is back.
  * 5. A person's urgent page is overdue unless it is taken in time. Without the policy that makes it climb,
  *    opening it is enough. The cluster chooses the covers. A page that has once been taken or ended is never
  *    overdue again.
@@ -610,6 +611,20 @@ static void leavers_relieve(const struct change *change, const struct wp_page_pa
     }
 }
 
+/* An asker who has gone can still accept the answers that they have opened, by more than a glance. */
+static void answers_accept(const struct change *change, const struct wp_page_part *asker)
+{
+    struct wp_page_status *status = change->status;
+    if (change->act->kind != WP_ACT_THANK && !wp_manner_asks(change->act->manner)) {
+        return;
+    }
+    for (uint32_t i = 0; i < status->text_count; i++) {
+        if (status->texts[i].side == WP_SIDE_ANSWERER && asker->seen >> i & 1) {
+            status->texts[i].is_seen = true;
+        }
+    }
+}
+
 /* A member's opening is the team's, so that a large team needs no part for each reader. */
 static void opening_note(const struct change *change)
 {
@@ -628,6 +643,9 @@ static void opening_note(const struct change *change)
     }
     if (wp_part_is_pending(part) && part->passing == WP_PASS_ADD && part->side == WP_SIDE_ASKER) {
         state_set(change, part, WP_PART_TAKEN); /* Nobody waits to be relieved by this person. */
+    }
+    if (part->has_gone && part->side == WP_SIDE_ASKER && wp_part_is_open(part)) {
+        answers_accept(change, part);
     }
     texts_review(status);
     if (change->act->kind == WP_ACT_OPEN && part->state == WP_PART_ASKED &&

@@ -233,8 +233,11 @@ static struct wp_warning warning_of(
     }
     if (summary->part->alerts & WP_PAGE_ALERT_UNSEEN && summary->unseen) {
         const char *awaited = status->address;
+        const struct wp_page_part *asker = wp_part_first(status, WP_SIDE_ASKER, WP_PART_TAKEN);
         if (summary->unseen_by) {
             awaited = summary->unseen_by;
+        } else if (asker && summary->unseen->side == WP_SIDE_ANSWERER) {
+            awaited = asker->name; /* The asker has opened the answer after going. */
         }
         return (struct wp_warning){WP_WARNING_FOLLOW_UP, awaited, awaited, summary->unseen->due_ms,
             follow_up_key(page, summary->unseen->tag)};

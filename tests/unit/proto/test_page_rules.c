@@ -451,7 +451,8 @@ STORY(an_answered_page_that_nobody_takes_over_alarms_nobody, "ana routine %medic
 STORY(the_successor_waits_for_an_unseen_order, "ana routine %medicine",
     "marta finishes-with-text; marta hands-over ben; ben takes > marta off answered marta",
     "ben finishes; ana leaves > ben needs gone ana unseen !gone",
-    "ana opens > ben off done ben")
+    "ana opens > ben needs gone ana unseen !gone",
+    "ana thanks > ben off done ben")
 
 STORY(the_next_nurse_gets_the_answer, "ana routine marta", /* Week: 11. */
     "ana hands-over cal; ana leaves; cal takes > ana off waiting marta; cal waits waiting marta",
@@ -489,6 +490,22 @@ STORY(the_doctor_goes_home_before_the_answer, "ana routine marta", /* Week: 23. 
 STORY(thanks_from_home_does_not_bring_the_nurse_back, "ana routine marta",
     "marta writes; ana opens; ana leaves; ana thanks",
     "marta writes > marta needs gone ana unseen !gone")
+
+STORY(an_order_that_is_opened_at_home_is_not_seen, "ana routine marta",
+    "ana leaves; marta finishes-with-text; ana opens > marta needs gone ana unseen !gone",
+    "ana writes-quietly > marta needs gone ana unseen !gone",
+    "ana returns > marta off done marta; ana needs done marta")
+
+STORY(a_nurse_at_home_can_accept_an_order, "ana routine marta",
+    "ana leaves; marta finishes-with-text; ana thanks > marta off done marta; ana off done marta",
+    "marta writes; ana writes > marta needs waiting marta")
+
+STORY(an_order_that_is_handed_over_from_home_waits_for_the_colleague, "ana routine marta",
+    "ana leaves; marta finishes-with-text; ana hands-over cal > marta waits done marta unseen",
+    "cal opens > marta off done marta")
+
+STORY(an_order_that_was_opened_on_duty_stays_seen, "ana routine marta",
+    "marta finishes-with-text; ana opens; ana leaves > marta off done marta")
 
 STORY(a_doctor_who_is_off_duty_can_take_a_page, "ana urgent marta",
     "marta leaves; marta takes > ana waits taken marta")
