@@ -298,11 +298,26 @@ static bool was_warned(const struct wp_page *page, const char *person)
            (wp_page_is_stat(page) || (has_warning && !wp_page_is_attended(page)));
 }
 
+/* Whether the part's own forward has come back, and everybody with an open part has gone. */
+static bool is_left_with_forward(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        if (wp_part_is_open(&status->parts[i]) && !status->parts[i].has_gone) {
+            return false;
+        }
+    }
+    const struct wp_page_part *reader = wp_forward_late_for(status, part);
+    return reader && strcmp(reader->forwarder, part->name) == 0;
+}
+
 bool wp_page_status_wakes(const struct wp_page *page, const char *person, uint32_t previous)
 {
     const struct wp_page_part *part = wp_part_find(&page->status, person);
-    if (!part || part->alerted_at <= previous || part->has_gone || page->status.is_homeless) {
+    if (!part || part->alerted_at <= previous || page->status.is_homeless) {
         return false;
+    }
+    if (part->has_gone) {
+        return is_left_with_forward(&page->status, part);
     }
     if (part->alerts == WP_PAGE_ALERT_OVERDUE) {
         return !was_warned(page, person);
