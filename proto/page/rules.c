@@ -765,6 +765,10 @@ static void recall_apply(const struct change *change)
         answer_undo(status);
     }
     joining_undo(change, text);
+    struct wp_page_part *asked_again = wp_part_find(status, change->act->target);
+    if (asked_again) {
+        asked_again->turn = text->number; /* The later turn has only continued the forward's. */
+    }
     for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
         if (wp_forward_is_undone_by(part, text)) {
             forward_undo(change, part);

@@ -89,7 +89,7 @@ struct wp_page_act {
     bool is_last;      /* With this DECLINE, every member of the addressed team has declined. */
     const char *person;
     /* The reader of a forward. For any other act with a text, the present holder of the page's role, or NULL.
-     */
+     * For the RECALL of a forward, its reader if they have been asked again since. */
     const char *target;
     uint64_t seen; /* A bit for each text that the person has opened, by its index. */
     uint64_t time_ms;

@@ -172,6 +172,29 @@ static int taking_replay(struct wp_page *page, const struct wp_step *step)
     return fact_apply(page, WP_ACT_TAKE, step);
 }
 
+const char *wp_page_reader_asked_again(const struct wp_page *page, uint32_t tag)
+{
+    uint32_t index = wp_text_index(&page->status, tag);
+    if (index == page->status.text_count || wp_manner_asks(page->status.texts[index].manner)) {
+        return NULL;
+    }
+    const struct wp_page_text *text = &page->status.texts[index];
+    for (uint32_t i = 0; i < page->list.forward_count; i++) {
+        const struct wp_forward *forward = &page->list.forwards[i];
+        if (forward->time_ms != text->time_ms || strcmp(forward->forwarder, text->writer) != 0 ||
+            wp_page_list_forward(&page->list, forward->reader) != forward ||
+            wp_page_list_find(&page->list, forward->reader)->is_given) {
+            continue;
+        }
+        const struct wp_page_part *part = wp_part_find(&page->status, forward->reader);
+        if (part && part->turn > text->number && part->prior_state == WP_PART_RELIEVED &&
+            !wp_part_is_pending(part)) {
+            return part->name;
+        }
+    }
+    return NULL;
+}
+
 int wp_page_decision_replay(struct wp_page *page, const struct wp_step *step)
 {
     if (step->kind == WP_STEP_STARTED && page->status.number == 0 && wp_page_can_be_decided(page)) {
@@ -217,8 +240,9 @@ int wp_page_decision_replay(struct wp_page *page, const struct wp_step *step)
         }
         return fact_apply(page, WP_ACT_CLOSE, step);
     case WP_STEP_LINK_RECALLED:
-        return act_apply(
-            page, &(struct wp_page_act){WP_ACT_RECALL, .time_ms = step->time_ms, .tag = step->link.tag});
+        return act_apply(page,
+            &(struct wp_page_act){WP_ACT_RECALL, .target = wp_page_reader_asked_again(page, step->link.tag),
+                .time_ms = step->time_ms, .tag = step->link.tag});
     case WP_STEP_FOLLOW_ENDED:
         page->timer.asked_ms = 0;
         return WP_OK;

@@ -38,5 +38,8 @@ bool wp_page_forward_is_pending(const struct wp_page *page, const struct wp_forw
 uint64_t wp_page_decision_due_ms(const struct wp_page *page);
 /* Whether the status wakes the person, who has had the status with the number `previous`. */
 bool wp_page_status_wakes(const struct wp_page *page, const char *person, uint32_t previous);
+/* Who has the page only by the forward with this tag, and has been asked again since finishing it; or NULL.
+ * The status alone cannot tell, because asking again gives a part a new turn. */
+const char *wp_page_reader_asked_again(const struct wp_page *page, uint32_t tag);
 
 #endif

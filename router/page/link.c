@@ -227,7 +227,7 @@ static const char *note_reader(const struct wp_page *page, uint32_t number)
             return part->name;
         }
     }
-    return NULL;
+    return wp_page_reader_asked_again(page, text->tag);
 }
 
 static int recall_record(struct wp_page_run *run, uint32_t number)
