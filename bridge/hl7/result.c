@@ -12,6 +12,8 @@
  *    leaves out therefore make one more page, which is sent only if the order has an earlier page. A test
  *    that a rule silences by name stays out, because some laboratories give several orders one number.
  * 6. Links last a day and need feature level 5, so every correction warns that it may miss its readers.
+ * 7. A note or a finding elsewhere in the order may explain an essential result, so its page ends with copies
+ *    of those that it would lack. Copies change no route or key, and use only the room that is left.
  *
  * The page of rule 5 is called conditional. The bridge asks the RPC "previous" whether to send it, and
  * acknowledges the message only after that answer. A conditional page that is not sent uses none of the
@@ -36,6 +38,8 @@
 #define NO_RESULTS "O I S N X Y Z W D" /* Of an order. */
 #define CONTROL_ROLES "Q E C V F O"    /* HL7 table 0369: controls, calibrators and proficiency tests. */
 #define SUSCEPTIBILITIES "S I R MS VS NS SDD SYN-R SYN-S"
+#define COMMENTS "comment comments note notes remark remarks interpretation 48767-8 8251-1"
+#define GAP_MARK "[results left out here]"
 #define COMPARISONS_MAX 500000u /* For one message. Beyond it, a result has only its isolate's number. */
 #define GROUP_RESULTS_MAX 64u
 #define SHORT_SIZE 600u /* About one screen of a phone. */
@@ -62,6 +66,7 @@ struct result {
     struct wp_slice time;       /* OBX-14 of its device's header, for lack of its own. */
     struct wp_slice shown;      /* Its text, if its page has room for it. */
     struct wp_slice long_notes; /* Those that `shown` leaves for the end of the results. */
+    struct wp_slice copy;       /* Its text, if the page that is being written has it only by rule 7. */
     struct wp_hl7_route route;
     enum rank rank;
     bool critical, corrected, flagged, has_unclear_flag, placed;
@@ -507,6 +512,11 @@ static bool belongs(const struct result *result, const char *to)
     return result->route.pages && strcmp(result->route.to, to) == 0;
 }
 
+static bool is_shown(const struct result *result, const char *to)
+{
+    return result->shown.size > 0 && belongs(result, to);
+}
+
 /* Writes the shown results again in the sender's order. A gap is marked, because a group may begin in it. */
 static void order_restore(const struct results *results, const char *to, struct wp_buffer *out)
 {
@@ -514,21 +524,25 @@ static void order_restore(const struct results *results, const char *to, struct 
     bool after_gap = false;
     out->size = 0;
     for (const struct result *at = results->items; at < results->items + results->count; at++) {
-        if (at->shown.size == 0 || !belongs(at, to)) {
+        struct wp_slice text = at->copy;
+        if (is_shown(at, to)) {
+            text = at->shown;
+        }
+        if (text.size == 0) {
             after_gap = out->size > 0;
             continue;
         }
         if (after_gap) {
-            wp_hl7_put(message, out, "\n", wp_text_slice("[results left out here]"));
+            wp_hl7_put(message, out, "\n", wp_text_slice(GAP_MARK));
         }
-        wp_hl7_put(message, out, "\n", at->shown);
+        wp_hl7_put(message, out, "\n", text);
         after_gap = false;
     }
 }
 
 /* Each begins with its result's first line. Several share the room equally, and pass on what they do not use.
- */
-static void long_notes_put(const struct results *results, const char *to, struct wp_buffer *out)
+ * The page has `size` bytes before `out`. */
+static void long_notes_put(const struct results *results, const char *to, size_t size, struct wp_buffer *out)
 {
     struct wp_hl7_message *message = results->order->message;
     const struct result *end = results->items + results->count;
@@ -544,7 +558,7 @@ static void long_notes_put(const struct results *results, const char *to, struct
             continue;
         }
         WP_ASSERT(left > 0);
-        size_t room = notes_room(out->size);
+        size_t room = notes_room(size + out->size);
         if (needed > room) {
             room = MAX(room / left, WP_HL7_NOTES_SIZE_MAX);
         }
@@ -559,14 +573,112 @@ static void long_notes_put(const struct results *results, const char *to, struct
     }
 }
 
+/* Whether the result has a note, or is itself a comment. */
+static bool has_comment(const struct wp_hl7_order *order, const struct result *result)
+{
+    if (result->is_text) {
+        return true;
+    }
+    for (uint32_t i = result->begin; i < result->end; i++) {
+        struct wp_slice segment = order->message->segments[i];
+        if (wp_hl7_is_named(segment, "NTE") && field(order, segment, 3).size > 0) {
+            return true;
+        }
+    }
+    if (result->is_number || result->begin == result->end) {
+        return false;
+    }
+    struct wp_slice test = field(order, order->message->segments[result->begin], 3);
+    for (struct wp_slice rest = wp_text_slice(COMMENTS); rest.size > 0;) {
+        if (wp_hl7_mentions(test, wp_hl7_take(&rest, ' '))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether rule 7 copies the result to the page for `to`. With `has_finding`, that page has an essential
+ * result in words, such as "Positive", whose organism need not have a flag. */
+static bool explains(
+    const struct wp_hl7_order *order, const struct result *result, const char *to, bool has_finding)
+{
+    bool is_kept_away = result->route.is_named && !belongs(result, to) && !belongs(result, USUAL_TO);
+    if (result->rank == ESSENTIAL || is_kept_away || is_shown(result, to)) {
+        return false;
+    }
+    if (has_comment(order, result)) {
+        return true;
+    }
+    if (result->is_number || result->begin == result->end) {
+        return false;
+    }
+    struct wp_slice obx = order->message->segments[result->begin];
+    return result->flagged || (has_finding && wp_hl7_names_subject(&order->message->delimiters, obx));
+}
+
+/* Adds the copies of rule 7 to the results in `out`, which `size` more bytes will follow. A note stays under
+ * the result that it was sent with, because nothing says whether it is about that result or the whole order.
+ */
+static void copies_put(struct results *results, const char *to, size_t size, struct wp_buffer *out)
+{
+    struct wp_hl7_message *message = results->order->message;
+    const struct result *end = results->items + results->count;
+    bool has_finding = false;
+    for (const struct result *at = results->items; at < end; at++) {
+        has_finding = has_finding || (at->rank == ESSENTIAL && belongs(at, to) && !at->is_number);
+    }
+    size += out->size;
+    for (struct result *at = results->items; at < end; at++) {
+        if (!explains(results->order, at, to, has_finding)) {
+            continue;
+        }
+        struct wp_slice text = wp_hl7_shorten_middle(message, result_show(results, at, false), SECTION_SIZE);
+        size += text.size + sizeof GAP_MARK;
+        if (size > REPORT_SIZE) {
+            break;
+        }
+        at->copy = text;
+        wp_hl7_put(message, out, "\n", text);
+    }
+    if (results->keeps_order) {
+        order_restore(results, to, out);
+    }
+}
+
+/* Counts the results that the page for `to` lacks. */
+static void omissions_put(
+    const struct results *results, const char *to, bool counts_comments, struct wp_buffer *out)
+{
+    unsigned omitted = 0, flagged = 0, comments = 0;
+    for (const struct result *at = results->items; at < results->items + results->count; at++) {
+        if (!is_shown(at, to) && at->copy.size == 0) {
+            omitted++;
+            flagged += at->flagged;
+            comments += counts_comments && has_comment(results->order, at);
+        }
+    }
+    if (omitted == 0) {
+        return;
+    }
+    const char *noun = "results";
+    if (omitted == 1) {
+        noun = "result";
+    }
+    char mark[100], commented[40] = "";
+    if (comments > 0) {
+        snprintf(commented, sizeof commented, ", %u with a note or text", comments);
+    }
+    snprintf(mark, sizeof mark, "[%u more %s not shown, %u flagged%s]", omitted, noun, flagged, commented);
+    wp_hl7_put(results->order->message, out, "\n", wp_text_slice(mark));
+}
+
 static struct wp_slice body_show(struct results *results, const char *to)
 {
     struct wp_hl7_message *message = results->order->message;
     struct wp_buffer out = WP_BUFFER_INIT;
-    unsigned omitted = results->count, flagged = 0;
     size_t reserved = 0; /* For the essential results that are still to come. */
     for (uint32_t i = 0; i < results->count; i++) {
-        flagged += results->items[i].flagged;
+        results->items[i].copy = wp_text_slice("");
         reserved += results->items[i].rank == ESSENTIAL && belongs(&results->items[i], to) ? FLAGGED_SIZE : 0;
     }
     bool shortened = false, has_impression = false, has_essential = reserved > 0;
@@ -598,21 +710,23 @@ static struct wp_slice body_show(struct results *results, const char *to)
             if (!full || out.size == 0) {
                 at->shown = full ? wp_hl7_shorten_middle(message, text, limit) : text;
                 wp_hl7_put(message, &out, "\n", at->shown);
-                omitted--;
-                flagged -= at->flagged;
             }
         }
     }
-    WP_ASSERT(reserved == 0 && flagged <= omitted);
+    WP_ASSERT(reserved == 0);
     if (results->keeps_order) {
         order_restore(results, to, &out);
     }
-    char rest[80];
-    snprintf(rest, sizeof rest, "[%u more result%s not shown, %u flagged]", omitted, omitted == 1 ? "" : "s",
-        flagged);
-    wp_hl7_put(message, &out, "\n", wp_text_slice(omitted > 0 ? rest : ""));
-    long_notes_put(results, to, &out);
-    wp_hl7_put(message, &out, "\n", footer_show(results, has_essential || is_remainder, out.size));
+    struct wp_buffer tail = WP_BUFFER_INIT;
+    long_notes_put(results, to, out.size, &tail);
+    wp_hl7_put(
+        message, &tail, "\n", footer_show(results, has_essential || is_remainder, out.size + tail.size));
+    const bool needs_copies = has_essential && !is_remainder;
+    if (needs_copies) {
+        copies_put(results, to, tail.size, &out);
+    }
+    omissions_put(results, to, needs_copies, &out);
+    wp_hl7_put(message, &out, "\n", wp_hl7_keep(message, &tail));
     wp_metric_add(WP_M_BRIDGE_SHORTENED, shortened && !is_remainder);
     return wp_hl7_keep(message, &out);
 }

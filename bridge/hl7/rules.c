@@ -139,7 +139,8 @@ struct wp_hl7_route wp_hl7_route(
         }
         struct wp_hl7_route route = usual;
         route.pages = wp_bridge_lane_parse(wp_text_slice(rule->lane), &route.lane);
-        route.is_withheld = !route.pages && rule->code[0] && !rule->flags[0];
+        route.is_named = rule->code[0] && !rule->flags[0];
+        route.is_withheld = route.is_named && !route.pages;
         if (rule->to[0]) {
             route.to = rule->to;
         }

@@ -36,7 +36,8 @@ struct wp_hl7_subject {
 
 struct wp_hl7_route {
     bool pages;
-    bool is_withheld; /* A rule silences this test by name and whatever its flags. */
+    bool is_named;    /* The rule applies to this test by name and whatever its flags. */
+    bool is_withheld; /* Such a rule silences the test. */
     Wp__Lane lane;
     const char *to;               /* In the syntax of a rule. */
     struct wp_slice unknown_flag; /* The first that neither HL7's table nor a matching rule has. */

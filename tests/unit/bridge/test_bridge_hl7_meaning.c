@@ -247,7 +247,8 @@ TEST(a_susceptibility_names_its_organism)
     transmit_many(CULTURE, MIC("2", "1", "S"), 800, "");
     assert_has(page(0, "text"), "CIP: 1 [S] (#2)\n");
     rig_start("", "{lane: none}");
-    assert_has(body_of(CULTURE MIC("2", ">4", "R~AA")), "(#2, Organism: S. aureus)\n[2 more results");
+    assert_has(body_of(CULTURE MIC("2", ">4", "R~AA")),
+        "(#2, Organism: S. aureus)\nOrganism: E. coli (#1)\nOrganism: S. aureus (#2)\n");
 }
 
 TEST(a_control_pages_nobody)

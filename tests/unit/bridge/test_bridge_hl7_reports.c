@@ -1,4 +1,5 @@
-/* Narrative reports and device alarms, in the layouts that radiology systems and pumps send. */
+/* Narrative reports, the notes that explain a result, and device alarms, in the layouts that systems send. */
+#include "base/json.h"
 #include "tests/support/test.h"
 #include "tests/unit/bridge/hl7_rig.h"
 
@@ -254,4 +255,69 @@ TEST(the_legal_name_is_shown_and_changes_no_key)
 #define NAMED(names) R01("1") "PID|1||||" names "\r" OBR("F1", "12") OBX("K", "6.8", "HH", "F")
     expect(NAMED("Smith^Tess^^^^^M~Quill^Tess^^^^^L"), "stat", "\nQuill, Tess");
     assert_true(share_key(NAMED("Smith^Tess^^^^^M~Quill^Tess^^^^^L"), NAMED("Smith^Tess"), 0));
+}
+
+#define CRITICAL_K R01("1") POTASSIUM
+#define NOTED_NA OBX("NA^Sodium", "138", "N", "F") "NTE|1||Haemolysed, K falsely raised\r"
+
+TEST(a_critical_page_has_the_notes_and_comments_of_silenced_results)
+{
+    rig_start("", "{lane: none}");
+    transmit(CRITICAL_K OBX("CL^Chloride", "99", "N", "F") NOTED_NA);
+    assert_int_equal(page_count(), 1);
+    assert_has(page(0, "text"), "Sodium: 138 mmol/L [N]\nNote: Haemolysed, K falsely raised\n"
+                                "[1 more result not shown, 0 flagged]");
+    transmit(CRITICAL_K "OBX|2|TX|X1||Haemolysed\rOBX|3|ST|X2^Specimen comment||Lipaemic\r"
+                        "OBX|4|ST|X3^Colour||Yellow\r");
+    assert_has(page(0, "text"), "X1: Haemolysed\nSpecimen comment: Lipaemic\n[1 more result not shown");
+}
+
+TEST(a_long_panel_does_not_hide_its_last_note)
+{
+    transmit_many(CRITICAL_K, OBX("T%u", "1", "N", "F"), 60, NOTED_NA);
+    assert_has(page(0, "text"), "Sodium: 138 mmol/L [N]\nNote: Haemolysed");
+}
+
+TEST(a_positive_culture_has_its_coded_organism)
+{
+#define POSITIVE_CULTURE R01("1") DOE OBR("F1", "12") "OBX|1|ST|BC^Blood culture||Positive|||AA|||F\r"
+    rig_start("", "{lane: none}");
+    transmit(POSITIVE_CULTURE "OBX|2|CWE|ORG||^S. aureus||||||F\rOBX|3|ST|MEC^mecA||Detected|||A|||F\r");
+    assert_has(page(0, "text"), "ORG: S. aureus\nmecA: Detected [A]\nOrder:");
+}
+
+TEST(a_note_for_another_recipient_is_copied_and_not_moved)
+{
+    rig_start("", "{code: K, to: '%renal', lane: stat}");
+    transmit(CRITICAL_K NOTED_NA);
+    assert_int_equal(page_count(), 2);
+    assert_has(page(0, "text"), "Haemolysed");
+    assert_has(page(1, "text"), "Haemolysed");
+    assert_null(strstr(page(1, "text"), "Potassium"));
+}
+
+TEST(a_test_that_a_rule_keeps_away_by_name_is_only_counted)
+{
+    const char *const rules[] = {"{code: HIV, lane: none}", "{code: HIV, to: '%infection', lane: routine}"};
+    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
+        rig_start("", rules[i]);
+        transmit(CRITICAL_K "OBX|2|ST|HIV||Reactive|||A|||F\rNTE|1||Confirmed\r");
+        assert_has(page(0, "text"), "[HH]\n[1 more result not shown, 1 flagged, 1 with a note or text]");
+    }
+}
+
+TEST(copied_notes_make_no_second_page_and_change_no_key)
+{
+    rig_start("", "{lane: none}");
+    transmit(R01("1") DOE OBR("F1", "12") OBX("NA", "138", "N", "F") OBX("K", "6.8", "HH", "F"));
+    json_t *plain = json_incref(json_array_get(rig.pages, 0));
+    transmit(R01("1") DOE OBR("F1", "12") "OBX|1|TX|X1||Haemolysed||||||B\r" OBX("K", "6.8", "HH", "F"));
+    assert_has(page(0, "text"), "Haemolysed");
+    assert_string_equal(page(0, "repeat_key"), wp_json_text(plain, "repeat_key"));
+    assert_string_equal(page(0, "alert_key"), wp_json_text(plain, "alert_key"));
+    json_decref(plain);
+
+    transmit_many(CRITICAL_K, OBX("T%u", "1", "N", "F") "NTE|1||Checked by a second method\r", 900, "");
+    assert_int_equal(page_count(), 1);
+    assert_has(page(0, "text"), "with a note or text]");
 }
