@@ -104,12 +104,24 @@ static bool has_moved_on(const struct wp_page *page, const char *person)
            !wp_party_turn_find(&page->parties, person);
 }
 
+static bool is_urgent_from_system(const struct wp_page *page)
+{
+    return page->head.awaits_opening && page->head.from_system && page->head.lane == WP__LANE__URGENT;
+}
+
 /* A sign-out would erase a system's urgent page unseen, so on a shift device it counts only once it is
  * opened. */
 static bool must_be_opened(const struct wp_page *page, const struct wp_page_user *user)
 {
-    return user->is_on_shift && page->head.awaits_opening && page->head.from_system &&
-           page->head.lane == WP__LANE__URGENT;
+    return user->is_on_shift && is_urgent_from_system(page);
+}
+
+/* The same holds, in every round, for somebody who is off duty. */
+static bool must_open_off_duty(const struct wp_page_run *run, const char *person)
+{
+    const struct wp_page_world *world = run->world;
+    return run->page->head.rules->leaves_off_duty && is_urgent_from_system(run->page) &&
+           world->urgent_deadline_s > 0 && world->view->presence(world->context, person) == WP_OFF_DUTY;
 }
 
 /* Lets the home know that the text is on a device. `is_known`: the home has seen the delivery itself. */
@@ -124,7 +136,8 @@ static int delivery_count(struct wp_page_run *run, const struct wp_page_event *e
     WP_TRY(older_client_count(run, person));
     const struct wp_page_user user = wp_page_user_find(run, person);
     if (page->head.rules->needs_reader && !wp_page_has(page, WP_STEP_CAPABLE) &&
-        !has_moved_on(page, person) && user.kind == WP_PAGE_USER_PERSON && !must_be_opened(page, &user)) {
+        !has_moved_on(page, person) && user.kind == WP_PAGE_USER_PERSON && !must_be_opened(page, &user) &&
+        !must_open_off_duty(run, person)) {
         WP_TRY(wp_page_share_once(run, delivery_step(WP_STEP_REACHED_PERSON, event)));
     }
     if (page->addressing->settles_at_once && wp_page_settled_by(page)) {
@@ -191,6 +204,9 @@ static int notice_delivery_handle(struct wp_page_run *run, const struct wp_page_
     }
     if (turn && turn->round > 0 && wp_page_tracks_opening(page) && !wp_page_has_text(run, person)) {
         WP_TRY(wp_page_opening_assume(run, person)); /* Devices report no opening of a mere notice. */
+    }
+    if (must_open_off_duty(run, person)) {
+        return WP_OK;
     }
     if (turn && turn->round > 0 && !page->was_passed_on) {
         reached.round = turn->round;

@@ -84,6 +84,7 @@ const struct wp_page_rules wp_page_rules_level_6 = {
     .passes_backlog = true,
     .outlasts_chain = true,
     .binds_roles = true,
+    .leaves_off_duty = true,
     .serves_late_text = true,
     .versions_holder = true,
     .decides = true,

@@ -47,6 +47,8 @@ struct wp_page_rules {
     bool outlasts_chain;
     /* A generation tells a role from an earlier role of the same name. Otherwise, a time does. */
     bool binds_roles;
+    /* A system's urgent page does not stay unopened on the phone of somebody who is off duty (delivery.c). */
+    bool leaves_off_duty;
     /* A system's text that arrives after a notice is released to the people who have only that notice. */
     bool serves_late_text;
     /* The version of the list also covers the role's new holder, who gets the links that are newer than it.

@@ -59,6 +59,7 @@ static struct {
         uint64_t index, receipts_index, elapsed_ms;
         bool has_deadline, reroutes_unopened, urgent_climbs;
     } shards[SIM_SHARDS + 1];
+    uint32_t off_duty;              /* A bit for each nurse. */
     uint32_t sending, unswept;      /* A bit for each shard whose outbox is not empty, and has not been. */
     uint64_t sweeps_us[SWEEPS + 1]; /* When the last sweeps began, oldest first. */
 } all;
@@ -84,6 +85,25 @@ static void outbox_look(const struct wp_machine *machine)
     }
 }
 
+static void duty_look(const struct wp_machine *machine)
+{
+    for (int place = 0; place < SIM_WARD_NURSES; place++) {
+        const char *nurse = sim_ward_user(place);
+        uint32_t bit = 1U << place;
+        if (wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, nurse) != machine->shard) {
+            continue;
+        }
+        if (wp_machine_duty(machine, nurse).off_duty) {
+            all.off_duty |= bit;
+        } else if (all.off_duty & bit) {
+            all.off_duty &= ~bit;
+            for (struct sim_page *page = sim_pages; page < sim_pages + sim_page_count; page++) {
+                page->off_duty &= ~bit;
+            }
+        }
+    }
+}
+
 void sim_pages_look(const struct wp_machine *machine)
 {
     if (machine->applied_index <= all.shards[machine->shard].index) {
@@ -95,6 +115,7 @@ void sim_pages_look(const struct wp_machine *machine)
     all.shards[machine->shard].reroutes_unopened = machine->limits.reroute_unopened != 0;
     all.shards[machine->shard].urgent_climbs = machine->limits.urgent_climbs != 0;
     outbox_look(machine);
+    duty_look(machine);
 }
 
 uint64_t sim_pages_settled_us(void)
@@ -138,6 +159,7 @@ void sim_pages_send(const Wp__Header *header, uint32_t planned)
         .expires = header->ttl_ms > 0,
         .level = sim_stat_level(),
         .home = wp_shard_of(sim_cluster.hash_key, SIM_SHARDS, header->recipient),
+        .off_duty = all.off_duty,
         .planned = planned,
         .sent_us = sim_now_us()};
     page->sent_ms = sim_page_home_ms(page);

@@ -29,6 +29,7 @@ struct sim_page {
     bool has_stayed;                      /* It was counted for not following its address. */
     uint32_t level, home, sealed_for;
     uint32_t first_holder; /* Who held its role when it was sent. */
+    uint32_t off_duty;     /* The nurses who have been off duty ever since before it was sent. */
     uint32_t planned;      /* For whom its sender makes held key parts. */
     uint64_t sent_us;
     uint64_t sent_ms;                 /* In the home's elapsed time (clocks.h). */

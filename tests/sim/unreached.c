@@ -27,6 +27,8 @@ SIM_CHECK(i45_receipts, "I45-receipts",
     "a page that a shard has accepted or passed on has the right final receipts");
 SIM_CHECK(i45_passed_on, "I45-passed-on",
     "a page that has not reached its recipient is shown to the fallback or last resort");
+SIM_CHECK(i45_off_duty, "I45-off-duty",
+    "a system's urgent page does not stay unopened with somebody who is off duty");
 SIM_CHECK(i45_missed_taker, "I45-missed-taker",
     "the last resort is told of a taker who has not opened a correction");
 SIM_HAZARD(page_reaches_nobody, "page-reaches-nobody",
@@ -153,8 +155,23 @@ static uint32_t owners_missed(const struct sim_page *page)
     return owners_of(page) & ~sight->holders;
 }
 
+/* The nurses who are off duty, and have not opened this urgent page. The holder of its role counts as on
+ * duty.
+ */
+static uint32_t off_duty_missed(const struct sim_page *page)
+{
+    if (page->level < 6 || page->lane != WP__LANE__URGENT || page->is_plain || !page->has_deadline) {
+        return 0;
+    }
+    uint32_t nurses = page->off_duty & ~sim_openings_possible(page);
+    if (page->to_role) {
+        return nurses & ~sim_staff_ever(page->address, page->sent_us);
+    }
+    return nurses;
+}
+
 /* The nurses with whom the page may stay. Storing is enough only for a page that corrects nothing that
- * somebody has seen, and only under the default policy. */
+ * somebody has seen, only under the default policy, and only with a nurse who is on duty. */
 static uint32_t keepers_of(const struct sim_page *page)
 {
     bool must_be_opened = page->level >= 5 && page->lane == WP__LANE__URGENT && !page->is_plain &&
@@ -162,7 +179,7 @@ static uint32_t keepers_of(const struct sim_page *page)
     if (must_be_opened) {
         return sim_openings_possible(page) & SIM_NURSES;
     }
-    return SIM_NURSES;
+    return SIM_NURSES & ~off_duty_missed(page);
 }
 
 /* Whether a recipient has its text. If that came late, the page must also have been rerouted, unless there
@@ -200,6 +217,9 @@ static bool is_missed(const struct sim_page *page)
         return false;
     }
     const struct sim_sight *sight = sim_screens_sight(page->id);
+    if ((sight->addressees | sight->deputies) & off_duty_missed(page)) {
+        sim_tally(&i45_off_duty, page->id);
+    }
     if (has_arrived(page) || sight->deputies & keepers_of(page)) {
         if (page->lane == WP__LANE__URGENT && !sight->readers && !page->is_recalled) {
             sim_tally(&urgent_page_unread, page->id);
