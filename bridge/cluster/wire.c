@@ -137,6 +137,9 @@ static void link_add(struct wp_bridge_wire *wire, const struct wp_bridge_link *l
     property_add(wire, "wp-link", wp_text_slice(wire->link_key));
     property_add(wire, "wp-link-report", wp_text_slice(wire->link_report));
     property_add(wire, "wp-link-time", wp_text_slice(wire->link_time));
+    if (link->corrects) {
+        property_add(wire, "wp-link-corrects", wp_text_slice("1"));
+    }
     if (link->is_conditional) {
         WP_ASSERT(!wire->inquiry[0]);
         wire->is_conditional = true;

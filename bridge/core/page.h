@@ -30,6 +30,7 @@ struct wp_bridge_link {
     struct wp_slice key;    /* Of any size. Without it, the others do not count. */
     struct wp_slice report; /* Of any size. The pages of one report share it. */
     uint64_t time_s;        /* When the report was issued; 0: unknown. */
+    bool corrects;          /* The page corrects or withdraws something in the earlier reports. */
     /* The page is sent only if its key has an earlier page in `earlier_lane` or above, and first to that
      * page's address. Otherwise it is accepted without an ID. */
     bool is_conditional;

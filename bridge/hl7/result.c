@@ -7,7 +7,9 @@
  * 3. The alert key covers all essential results, so a page replaces only one whose every such value it
  *    restates. A page without them has no key, and cannot displace a critical one. Nor has an addendum.
  *    A finding in words may add to the earlier one, so only a correction replaces a page with other words.
- * 4. Every page has the order's link key, and so also reaches the readers of the order's earlier pages.
+ * 4. Every page has the order's link key, and so also reaches the readers of the order's earlier pages. A
+ *    correction or cancellation is marked as such, so that it is owed to a STAT's taker whatever its alert
+ * key.
  * 5. The bridge does not know which value was critical before. The results that a rule silences or a page
  *    leaves out therefore make one more page, which is sent only if the order has an earlier page. A test
  *    that a rule silences by name stays out, because some laboratories give several orders one number.
@@ -79,6 +81,7 @@ struct results {
     struct wp_slice time;   /* The one that all values have, as it is shown. Empty if they differ. */
     struct wp_slice report; /* The notes of an order that has its report in them. */
     bool amended;           /* The order or one of its results says that it has changed. */
+    bool is_cancelled;      /* The order says so, or all of its results do. */
     bool keeps_order;
     struct wp_bridge_link link;
     struct result *items;
@@ -735,7 +738,7 @@ static struct wp_slice body_show(struct results *results, const char *to)
 static enum wp_hl7_stage stage_of(const struct results *results, const char *to)
 {
     const struct wp_hl7_order *order = results->order;
-    if (results->amended || wp_hl7_is_any(results->status, CORRECTIONS " B X")) {
+    if (results->amended || results->is_cancelled || wp_hl7_is_any(results->status, CORRECTIONS " B")) {
         return WP_HL7_CORRECTED;
     }
     for (const struct result *at = results->items; at < results->items + results->count; at++) {
@@ -808,6 +811,7 @@ static void group_page(struct results *results, struct result *first)
         draft.route.lane = at->route.lane > draft.route.lane ? at->route.lane : draft.route.lane;
     }
     WP_ASSERT(first->placed);
+    draft.link.corrects = corrected || results->is_cancelled;
     draft.title = critical ? (corrected ? "CRITICAL RESULT, CORRECTED" : "CRITICAL RESULT")
                            : (corrected ? "CORRECTED RESULT" : "Result");
     if (unknown && !critical && !corrected) {
@@ -862,6 +866,21 @@ static bool is_control(const struct wp_hl7_order *order)
     return wp_hl7_is_any(role, CONTROL_ROLES);
 }
 
+/* One X among other results is usually a test that could not be done, in an otherwise normal report. */
+static bool is_cancelled(const struct results *results)
+{
+    if (wp_hl7_is_any(results->status, "X")) {
+        return true;
+    }
+    for (const struct result *at = results->items; at < results->items + results->count; at++) {
+        if (at->begin == at->end ||
+            !wp_hl7_is_any(status_of(results->order, results->order->message->segments[at->begin]), "X")) {
+            return false;
+        }
+    }
+    return results->count > 0;
+}
+
 const char *wp_hl7_results_page(struct wp_hl7_order *order)
 {
     if (is_control(order)) {
@@ -895,6 +914,7 @@ const char *wp_hl7_results_page(struct wp_hl7_order *order)
         results.status = wp_text_slice("X");
         result_add(&results, order->end, wp_text_slice(""));
     }
+    results.is_cancelled = is_cancelled(&results);
     for (uint32_t i = 0; i < results.count && !order->pages->overflowed; i++) {
         if (results.items[i].route.pages && !results.items[i].placed) {
             group_page(&results, &results.items[i]);

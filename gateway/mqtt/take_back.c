@@ -174,6 +174,13 @@ static int link_read(const struct wp_session *session, struct wp_arena *arena,
     } else if (count == 1) {
         WP_TRY(wp_link_report_hash(arena, session->user, report, &header->link_report));
     }
+    struct wp_slice value;
+    bool corrects = false;
+    count = property_find(properties, "wp-link-corrects", &value);
+    if (count > 1 || (count == 1 && !wp_value_boolean(value, &corrects))) {
+        *ret_detail = "wp-link-corrects must be 0 or 1";
+    }
+    header->link_corrects = corrects;
     return wp_page_key_hash(arena, session->user, key, &header->link_key);
 }
 

@@ -10,7 +10,8 @@
  *    The answer then reflects every earlier announcement and cancel of the connection.
  * 4. A connection's publishes in one lane, or with one alert key, leave in their order.
  * 5. A later report gets held key parts for the readers and the plans of its link key's earlier pages. The
- *    first report of a key costs one question, which commits nothing. */
+ *    first report of a key costs one question, which commits nothing.
+ * 6. A routine report that corrects an order with a STAT is raised to urgent, and so gets a deadline. */
 #include "gateway/relay/previous.h"
 
 #include <sodium.h>
@@ -51,7 +52,7 @@ struct publish {
     /* From the answers. */
     uint8_t id[WP_UUID_SIZE];      /* The id of the key's newest page. */
     char address[WP_ADDRESS_SIZE]; /* The address of that page; empty: no page is known. */
-    bool replaces_nothing, is_same, has_changed, stands, open_stat;
+    bool replaces_nothing, is_same, has_changed, stands, open_stat, has_earlier_stat;
     uint32_t reader_count, earlier_count;
     char *readers[WP_PREVIOUS_READERS_MAX];
     char *earlier[WP_LINKED_PAGES_MAX]; /* The addresses of the link key's pages. */
@@ -246,7 +247,10 @@ bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *
 {
     Wp__Header *header = effect->submit.envelope->header;
     uint32_t level = wp_routing_level(client->gateway->routing);
-    if (level < 5) { /* An older router refuses unknown fields. */
+    if (level < 6) { /* An older router refuses unknown fields. */
+        header->link_corrects = false;
+    }
+    if (level < 5) {
         header->link_key.len = header->link_report = header->link_time_s = 0;
         header->is_update = false;
     }
@@ -338,6 +342,7 @@ static void keys_handle(struct wp_client *client, struct publish *publish, const
         if (home_ask(client, publish, OF_EARLIER_PAGE, previous->earlier[i])) {
             name_add(publish->earlier, &publish->earlier_count, WP_LINKED_PAGES_MAX,
                 previous->earlier[i]->address);
+            publish->has_earlier_stat |= previous->earlier[i]->lane == WP__LANE__STAT;
         }
     }
 }
@@ -394,6 +399,26 @@ static void repeat_answer(
     wp_session_submitted(&client->session, turn, publish->number, WP_OK, 0);
 }
 
+/* The lane in which the page leaves, by rules 1 and 6. */
+static Wp__Lane lane_choose(const struct wp_client *client, const struct publish *publish, uint64_t now_ms)
+{
+    const Wp__Header *header = publish->envelope->header;
+    if (replaces(publish) && publish->open_stat) {
+        return WP__LANE__STAT;
+    }
+    if (!header->link_corrects || header->lane != WP__LANE__ROUTINE) {
+        return header->lane;
+    }
+    Wp__PreviousAsk question = link_question_of(header);
+    question.lane_min = WP__LANE__STAT;
+    uint32_t cursor = 0;
+    if (publish->has_earlier_stat ||
+        wp_recent_links_next(client->gateway->recent_links, &question, now_ms, &cursor)) {
+        return WP__LANE__URGENT;
+    }
+    return header->lane;
+}
+
 static void publish_submit(struct wp_client *client, struct wp_session_turn *turn, struct publish *publish,
     wp_previous_submit *submit)
 {
@@ -412,10 +437,11 @@ static void publish_submit(struct wp_client *client, struct wp_session_turn *tur
     envelope.n_readers = publish->reader_count;
     envelope.earlier = publish->earlier;
     envelope.n_earlier = publish->earlier_count;
-    if (replaces(publish) && publish->open_stat) {
-        header.lanes_raised = WP__LANE__STAT - header.lane;
-        header.lane = WP__LANE__STAT;
-        client->has_raised = client->has_raised || header.lanes_raised > 0;
+    Wp__Lane lane = lane_choose(client, publish, turn->now_ms);
+    if (lane > header.lane) {
+        header.lanes_raised = lane - header.lane;
+        header.lane = lane;
+        client->has_raised = true;
     }
     /* A condition can get better and worse again, and is then no repeat of the first time. */
     uint8_t content[crypto_generichash_BYTES_MIN];

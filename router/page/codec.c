@@ -162,6 +162,7 @@ Wp__TraceHead wp_page_head_encode(const struct wp_page_head *head)
     stored.warns_sender = head->warns_sender;
     stored.climbs = head->climbs;
     stored.is_update = head->is_update;
+    stored.link_corrects = head->link_corrects;
     stored.team_epoch = head->team_epoch;
     if (head->has_link_key) {
         stored.link_key = wp_lend_bytes(head->link_key, WP_ALERT_SIZE);
@@ -222,6 +223,7 @@ bool wp_page_head_decode(const Wp__TraceHead *stored, struct wp_page_head *ret_h
         if (stored->level_6_rules) {
             ret_head->rules = &wp_page_rules_level_6;
             ret_head->climbs = stored->climbs && ret_head->warns_sender;
+            ret_head->link_corrects = stored->link_corrects && ret_head->has_link_key;
         }
     }
     if (ret_head->has_link_key) {

@@ -12,7 +12,8 @@
  *    finished, and then names the role's new holder.
  * 5. One later report earns nobody the next. That comes from the earlier page, while they are on its list.
  * 6. On a decided page, acts bring the links (act.c), and the status has their deadlines. A person's link
- * that is no act makes the page homeless. */
+ * that is no act makes the page homeless.
+ * 7. A later report that corrects a STAT gets that STAT's owners, as a replacement would. */
 #include "router/page/link.h"
 
 #include <sys/param.h>
@@ -25,6 +26,7 @@
 #include "router/page/home.h"
 #include "router/page/inform.h"
 #include "router/page/people.h"
+#include "router/page/replacement.h"
 
 static bool is_report(const struct wp_page *page, const char *writer)
 {
@@ -54,6 +56,23 @@ static bool is_woken(const struct wp_page *page, uint32_t number, const char *pe
            wp_page_list_find(list, person)->is_responsible;
 }
 
+/* Says whether the person would be owed a correction of this page. A superseded page has passed its owners on
+ * to its replacement, which knows who has been relieved since. */
+static enum wp_call_reason report_reason(const struct wp_page_run *run, const char *person)
+{
+    const struct wp_page *page = run->page;
+    const struct wp_party *party = wp_party_find(&page->parties, person);
+    if (!page->head.rules->owes_linked_corrections || !(wp_page_is_stat(page) || page->head.link_corrects) ||
+        page->state == WP_PAGE_RECALLED || wp_page_has(page, WP_STEP_SUPERSEDED) || !party->name ||
+        !wp_page_owner_since(page, party, run->world->now_ms)) {
+        return WP_CALL_TURN;
+    }
+    if (wp_page_owner_only_opened(party)) {
+        return WP_CALL_EARLIER_OPENER;
+    }
+    return WP_CALL_EARLIER_TAKER;
+}
+
 static int copy_send(struct wp_page_run *run, uint32_t number, const char *person, struct wp_page_call call)
 {
     const struct wp_page *page = run->page;
@@ -67,6 +86,7 @@ static int copy_send(struct wp_page_run *run, uint32_t number, const char *perso
             return WP_OK;
         }
         event.kind = WP_ON_LATER_READERS;
+        event.people.call.reason = (uint8_t)report_reason(run, person);
         event.people.call.wakes = false;
         event.people.call.keeps_text = wp_page_open(page->state);
     }
@@ -485,6 +505,12 @@ int wp_page_on_later_readers(struct wp_page_run *run, const struct wp_page_event
     }
     if (event->people.call.keeps_text && !wp_page_has(page, WP_STEP_TEXT_KEPT)) {
         WP_TRY(wp_page_record(run, (struct wp_step){.kind = WP_STEP_TEXT_KEPT}));
+    }
+    struct wp_page_event owners = {WP_ON_OWNERS, .people = event->people};
+    owners.people.only_opened = event->people.call.reason == WP_CALL_EARLIER_OPENER;
+    bool has_owners = owners.people.only_opened || event->people.call.reason == WP_CALL_EARLIER_TAKER;
+    if (has_owners && page->head.link_corrects && wp_page_tracks_opening(page)) {
+        WP_TRY(wp_page_on_owners(run, &owners));
     }
     const struct wp_page_call call = {.address = page->head.address,
         .named_ms = event->people.call.named_ms,

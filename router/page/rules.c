@@ -86,6 +86,7 @@ const struct wp_page_rules wp_page_rules_level_6 = {
     .binds_roles = true,
     .leaves_off_duty = true,
     .serves_late_text = true,
+    .owes_linked_corrections = true,
     .versions_holder = true,
     .decides = true,
     .waits_for_holder = true,

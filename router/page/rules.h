@@ -51,6 +51,8 @@ struct wp_page_rules {
     bool leaves_off_duty;
     /* A system's text that arrives after a notice is released to the people who have only that notice. */
     bool serves_late_text;
+    /* A later report that corrects a STAT without replacing it is owed to that STAT's owners (link.c). */
+    bool owes_linked_corrections;
     /* The version of the list also covers the role's new holder, who gets the links that are newer than it.
      */
     bool versions_holder;

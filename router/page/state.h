@@ -47,6 +47,8 @@ struct wp_page_head {
     bool is_update;      /* The page corrects nothing in the page that it replaces. */
     bool climbs;         /* A person's urgent page began under the policy urgent_climbs (climb.c). */
     bool has_link_key;
+    bool link_corrects; /* The page corrects the earlier reports with its link key, even if it replaces none.
+                         */
     uint8_t link_key[WP_ALERT_SIZE]; /* All reports of one order have the same. */
     uint64_t team_epoch; /* If not 0, only the members of this epoch of the team were sent a copy. */
     /* These are only reported. */

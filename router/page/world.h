@@ -52,6 +52,8 @@ enum wp_call_reason {
     WP_CALL_SENDER_CHECK,     /* Only to the sender, who is being warned. Nobody is told of this call. */
     WP_CALL_SENDER_GONE,      /* The sender has no usable device on which to read that warning. */
     WP_CALL_AFTER_END,        /* The page has ended, and its status asks the role's new holder. */
+    WP_CALL_EARLIER_TAKER,    /* As WP_CALL_LATER_REPORT, and a correction is owed to them as takers. */
+    WP_CALL_EARLIER_OPENER,   /* The same for people who have only opened the earlier report. */
     WP_CALL_REASONS
 };
 

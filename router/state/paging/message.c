@@ -217,6 +217,8 @@ static bool head_of(const struct wp_machine *machine, const Wp__Header *header, 
         ret_head->is_update =
             header->is_update || (header->alert_condition != 0 && header->link_key.len == 0);
         ret_head->has_link_key = ret_head->from_system && header->link_key.len == WP_ALERT_SIZE;
+        ret_head->link_corrects =
+            rules->owes_linked_corrections && ret_head->has_link_key && header->link_corrects;
         if (header->team[0] && header->sealing != WP__SEALING__DEVICE) {
             ret_head->team_epoch = header->team_epoch;
         }

@@ -135,7 +135,8 @@ const char *sim_system_send(
     char repeat_key[16];
     (void)snprintf(repeat_key, sizeof repeat_key, "page-%u", ++page_count);
     const char *given[][2] = {{"wp-to", page->to}, {"wp-repeat-key", page->to ? repeat_key : NULL},
-        {"wp-alert", page->alert_key}, {"wp-link", page->link_key}};
+        {"wp-alert", page->alert_key}, {"wp-link", page->link_key},
+        {"wp-link-corrects", page->link_corrects}};
     struct wp_mqtt_user_property properties[sizeof given / sizeof given[0]];
     struct attempt attempt = {.error = WP_E_UNAVAILABLE,
         .publish = {.topic = page->topic, .body = wp_text_slice(page->text), .properties = properties}};

@@ -11,7 +11,7 @@
 struct sim_system_page {
     const char *topic; /* Such as "wp/v1/page/urgent" or "wp/v1/cancel". */
     const char *text;
-    const char *to, *alert_key, *link_key;
+    const char *to, *alert_key, *link_key, *link_corrects;
 };
 
 /* Returns NULL, or why it failed. */

@@ -263,8 +263,14 @@ static void system_report(const struct sim_step *step)
     sim_transcript_about(sim_post_origin(post));
     char topic[32];
     (void)snprintf(topic, sizeof topic, "wp/v1/page/%s", post->lane);
-    const struct sim_system_page page = {
-        topic, step->text, to, sim_step_word(step, "KEY"), sim_step_word(step, "ORDER")};
+    struct sim_system_page page = {.topic = topic,
+        .text = step->text,
+        .to = to,
+        .alert_key = sim_step_word(step, "KEY"),
+        .link_key = sim_step_word(step, "ORDER")};
+    if (sim_step_has(step, "correcting")) {
+        page.link_corrects = "1";
+    }
     system_send(post->writer, &page, post->id);
 }
 
@@ -303,7 +309,7 @@ const struct sim_verb sim_setup_verbs[] = {
     {"operator locks|unlocks PHONE", phone_lock},
     {"operator ends the session of PHONE", session_end},
     {"operator deactivates USER", user_deactivate},
-    {"SYSTEM reports to ADDRESS [routine|urgent|stat] TEXT [with key KEY] [of order ORDER] as NAME",
+    {"SYSTEM reports to ADDRESS [routine|urgent|stat] TEXT [with key KEY] [of|correcting order ORDER] as NAME",
         system_report},
     {"SYSTEM cancels POST", system_cancel},
     {"time passes", time_pass},

@@ -34,6 +34,7 @@ static void page_record(struct bridge_rig *rig, const struct wp_bridge_page *pag
             "is_update", page->is_update, "link_key", string_of(page->link.key), "link_report",
             string_of(page->link.report), "link_time_s", (json_int_t)page->link.time_s, "earlier_lane",
             wp_bridge_lane_name(page->link.earlier_lane)));
+    json_object_set_new(record, "link_corrects", json_boolean(page->link.corrects));
     json_array_append_new(page->link.is_conditional ? rig->conditional_pages : rig->pages, record);
 }
 

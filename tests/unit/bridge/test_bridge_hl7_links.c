@@ -82,6 +82,36 @@ TEST(only_a_correction_or_cancellation_is_no_update)
     assert_false(wp_json_true(json_array_get(rig.pages, 0), "is_update"));
 }
 
+static bool corrects(const json_t *pages)
+{
+    assert_int_equal(json_array_size(pages), 1);
+    return wp_json_true(json_array_get(pages, 0), "link_corrects");
+}
+
+TEST(only_a_correction_or_cancellation_corrects_the_earlier_reports)
+{
+    transmit(ORDER("2") K("4.1", "N", "C") NA("138", "N", "C"));
+    assert_true(corrects(rig.pages));
+    transmit(R01("2") DOE "ORC|OC\r" OBR("F1", "12") K("6.9", "", "F"));
+    assert_true(corrects(rig.pages));
+    transmit(ORDER("2") K("", "", "X") "NTE|1||Wrong patient\r");
+    assert_true(corrects(rig.pages));
+    transmit(ORDER("2") K("6.9", "HH", "X"));
+    assert_true(corrects(rig.pages));
+    assert_false(wp_json_true(json_array_get(rig.pages, 0), "is_update"));
+    transmit(R01("2") DOE "ORC|OC\r" OBR("F1", "12"));
+    assert_true(corrects(rig.conditional_pages));
+
+    transmit(ORDER("2") K("4.1", "N", "F"));
+    assert_false(corrects(rig.pages));
+    transmit(ORDER("2") K("6.9", "HH", "F") NA("", "", "X"));
+    assert_false(corrects(rig.pages));
+    rig_start("", "{lane: none}");
+    transmit(ORDER("2") K("4.1", "N", "C") NA("138", "N", "F"));
+    assert_true(corrects(rig.pages));
+    assert_false(corrects(rig.conditional_pages));
+}
+
 TEST(only_a_correction_replaces_a_finding_with_other_words)
 {
 #define STAIN(finding, status) "OBX|1|ST|GS^Gram stain||" finding "|||AA|||" status "\r"

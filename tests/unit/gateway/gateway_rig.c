@@ -210,6 +210,7 @@ static void submit_take(struct rig_router *router, const Wp__Submit *submit)
     row->gateway_made_id = envelope->header->gateway_made_id;
     row->sealing = envelope->header->sealing;
     row->key_parts = envelope->n_key_parts;
+    row->link_corrects = envelope->header->link_corrects;
     row->team_epoch = envelope->header->team_epoch;
     bool plain = row->sealing == WP__SEALING__PLAIN && router->devices.size > 0;
     if (!router->silent) {

@@ -32,6 +32,7 @@ struct rig_submit {
     Wp__Sealing sealing;
     size_t key_parts;
     uint64_t team_epoch;
+    bool link_corrects;
 };
 
 struct rig_attached {

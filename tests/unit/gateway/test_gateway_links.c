@@ -66,16 +66,19 @@ TEST(the_properties_are_checked_like_an_alert_key)
         {{"wp-alert", "a", "wp-alert-time", "1790000000000"}, false},
         {{"wp-alert", "a", "wp-alert-seen", "now"}, false},
         {{"wp-alert", "a", "wp-alert-severity", "high"}, true},
+        {{"wp-link", "a", "wp-link-corrects", "maybe"}, true},
         {{"wp-alert", "a", "wp-alert-update", "maybe"}, true}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const char *const *words = rows[i].words;
         assert_int_equal(properties_read(words[0], words[1], words[2], words[3]), WP_OK);
         assert_non_null(detail);
         assert_int_equal(header.link_key.len + header.alert.len > 0, rows[i].has_key);
-        assert_false(header.is_update || header.link_time_s || header.alert_severity);
+        assert_false(header.is_update || header.link_corrects || header.link_time_s || header.alert_severity);
     }
     assert_int_equal(properties_read("wp-alert", "a", "wp-alert-update", "True"), WP_OK);
     assert_true(header.is_update);
+    assert_int_equal(properties_read("wp-link", "a", "wp-link-corrects", "1"), WP_OK);
+    assert_true(header.link_corrects);
     session.person = true;
     assert_int_equal(properties_read("wp-link", "a", "", ""), WP_E_DENIED);
 }
