@@ -433,6 +433,7 @@ static void ask_again(const struct change *change)
     finishers_ask(change);
     if (!wp_part_is_open(change->actor)) {
         state_set(change, change->actor, WP_PART_TAKEN);
+        change->actor->has_gone = false; /* Somebody who is off duty can still ask. */
     }
     change->actor->owes_thanks = change->actor->owes_thanks && wp_text_unseen(status, WP_SIDE_ANSWERER);
     status->is_ended = false;

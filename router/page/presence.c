@@ -15,13 +15,21 @@
 #include "base/try.h"
 #include "router/page/decision.h"
 
+/* Whether the person is an asker who has opened their own part by asking again. */
+static bool has_asked_again(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    const struct wp_page_text *last = wp_text_last(status);
+    return last && last->side == WP_SIDE_ASKER && last->time_ms == part->time_ms &&
+           strcmp(last->writer, part->name) == 0;
+}
+
 enum wp_page_work wp_page_work_of(const struct wp_page *page, const char *person)
 {
     const struct wp_page_part *part = wp_part_find(&page->status, person);
     if (!wp_page_is_decided(page) || !part || !wp_part_is_open(part)) {
         return WP_WORK_NONE;
     }
-    if (part->has_taken) {
+    if (part->has_taken || has_asked_again(&page->status, part)) {
         return WP_WORK_TAKEN;
     }
     return WP_WORK_OPEN;

@@ -162,7 +162,7 @@ enum wp_listed_reason {
 /* Whether somebody is there to do their part of a page. */
 enum wp_presence {
     WP_PRESENT,
-    WP_OFF_DUTY, /* The person is off duty, and does not hold the page's role. */
+    WP_OFF_DUTY, /* The person is off duty, has not sent the page since, and does not hold its role. */
     WP_ABSENT,   /* The person has no usable device, or has left. */
     WP_PRESENCES
 };

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
+#include "router/state/directory/cover.h"
 #include "router/state/directory/history.h"
 #include "router/state/directory/roles.h"
 #include "router/state/directory/sign_ins.h"
@@ -322,6 +323,11 @@ static enum wp_presence presence_of(void *context, const char *person)
     }
     if (!wp_machine_duty(view->machine, person).off_duty) {
         return WP_PRESENT;
+    }
+    const struct wp_page *page = &view->trace->page;
+    uint64_t off_duty_ms = wp_machine_covers(view->machine, person)->chosen.named_ms;
+    if (strcmp(page->head.sender, person) == 0 && off_duty_ms < page->head.time_ms) {
+        return WP_PRESENT; /* Whoever sends a page while off duty is waiting for its answer. */
     }
     const struct wp_address to = wp_address_parse(view->trace->address);
     const Wp__RecordHolding *holding = wp_machine_holding(view->machine, to.name);

@@ -507,6 +507,14 @@ STORY(an_order_that_is_handed_over_from_home_waits_for_the_colleague, "ana routi
 STORY(an_order_that_was_opened_on_duty_stays_seen, "ana routine marta",
     "marta finishes-with-text; ana opens; ana leaves > marta off done marta")
 
+STORY(a_typed_thanks_from_home_does_not_bring_her_back_either, "ana routine marta",
+    "marta writes; ana leaves; ana writes",
+    "marta writes > marta needs gone ana unseen !gone")
+
+STORY(a_nurse_who_is_off_duty_can_ask_again, "ana routine marta",
+    "ana leaves; marta finishes; ana writes",
+    "marta finishes-with-text > rings ana; marta waits done marta unseen")
+
 STORY(a_doctor_who_is_off_duty_can_take_a_page, "ana urgent marta",
     "marta leaves; marta takes > ana waits taken marta")
 
