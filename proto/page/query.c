@@ -374,8 +374,11 @@ bool wp_page_status_passes_to(const struct wp_page_status *status, const char *h
         if (part->state == WP_PART_TAKEN || wp_part_is_pending(part)) {
             return false;
         }
-        is_roles = is_roles || (part->is_holder && part->state != WP_PART_RELIEVED &&
-                                   (part->state == WP_PART_ASKED || !is_open));
+        /* A cover keeps the page from the holder who did not answer it, but not from a new holder. */
+        bool is_for_role = part->is_holder || (wp_part_has_covered(part) && !(own && own->is_holder));
+        if (is_for_role && part->state != WP_PART_RELIEVED && (part->state == WP_PART_ASKED || !is_open)) {
+            is_roles = true;
+        }
     }
     return is_roles || (!is_open && !wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_DONE));
 }

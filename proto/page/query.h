@@ -23,6 +23,14 @@ static inline bool wp_part_may_decline(const struct wp_page_part *part)
            (part->state == WP_PART_TAKEN && !part->has_taken && part->passing == WP_PASS_ADD);
 }
 
+/* Whether the person has finished the page as a cover, and may have been asked again since. Nobody has
+ * forwarded it to them by name. */
+static inline bool wp_part_has_covered(const struct wp_page_part *part)
+{
+    bool has_finished = part->state == WP_PART_DONE || (part->state == WP_PART_ASKED && part->turn > 0);
+    return part->side == WP_SIDE_ANSWERER && has_finished && !part->is_holder && part->due_ms == 0;
+}
+
 /* Whether the act gives its person a part of their own, if they have none. */
 static inline bool wp_act_needs_part(enum wp_act_kind kind)
 {

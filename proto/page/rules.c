@@ -372,6 +372,15 @@ static void holder_ask(const struct change *change, const char *holder, uint32_t
     }
 }
 
+static void covers_relieve(const struct change *change)
+{
+    for (struct wp_page_part *part = change->status->parts; part < parts_end(change->status); part++) {
+        if (wp_part_has_covered(part)) {
+            part_end(change, part, WP_PART_RELIEVED);
+        }
+    }
+}
+
 /* Rules 1 and 2. */
 
 /* If no answerer has an open part, asks those who had finished. */
@@ -429,6 +438,7 @@ static void ask_again(const struct change *change)
     struct wp_page_status *status = change->status;
     if (wp_page_status_passes_to(status, change->act->target)) {
         holder_ask(change, change->act->target, status->number);
+        covers_relieve(change);
     }
     finishers_ask(change);
     if (!wp_part_is_open(change->actor)) {

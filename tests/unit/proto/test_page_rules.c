@@ -487,6 +487,14 @@ STORY(the_doctor_goes_home_before_the_answer, "ana routine marta", /* Week: 23. 
     "marta opens; marta leaves > ana needs gone marta !gone",
     "marta returns > ana waits waiting marta")
 
+STORY(asking_again_asks_the_cover_until_the_role_has_a_new_holder, "ana urgent %medicine",
+    "ines covers; ines finishes-with-text; ana writes > rings ines",
+    "ines opens; ben holds; ana urges > rings ben; ines off waiting ben",
+    "ben finishes; ana writes > rings ben")
+
+STORY(asking_again_stays_with_a_doctor_who_was_asked_by_name, "ana urgent %medicine",
+    "marta forwards ines; ines finishes; ben holds; ana urges > rings ines")
+
 STORY(thanks_from_home_does_not_bring_the_nurse_back, "ana routine marta",
     "marta writes; ana opens; ana leaves; ana thanks",
     "marta writes > marta needs gone ana unseen !gone")
