@@ -8,7 +8,8 @@
  *    with Thanks. An answerer's text opens the askers' parts again. Done finishes their parts too, unless
  *    there is an answer that they have neither thanked for nor replied to. A page that has had an answer and
  *    waits for nobody is settled: Thanks ends it for both sides, and so do 12 hours in that state. Only a
- *    system's page below STAT is finished by opening it.
+ *    system's page below STAT is finished by opening it. Recalling an answer undoes the finish that rested on
+ *    it, and opens the askers' parts again if one of them had opened it.
  * 2. A text sounds like its page, whoever writes it, and rings everybody else with an open part. After Done,
  *    an asker's text asks again. A text is seen once any asker has opened it or, if an asker wrote it, each
  *    taker or else anybody who is asked. Until then it is on its writer's list, or on that of whoever has
@@ -730,6 +731,54 @@ static void forward_undo(const struct change *change, struct wp_page_part *reade
     }
 }
 
+/* Whether the person's part was ended by an answer that is now recalled, with no later answer in its place:
+ * by the Done that carried it, or by a Thanks for the page's only answer. */
+static bool finish_is_void(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    if (!part || part->side != WP_SIDE_ANSWERER || part->state != WP_PART_DONE || status->from_system) {
+        return false;
+    }
+    for (uint32_t i = status->text_count; i-- > 0;) {
+        const struct wp_page_text *text = &status->texts[i];
+        if (text->is_answer && !text->is_recalled) {
+            return false;
+        }
+        if (text->is_answer && text->number == status->finished_at && strcmp(text->writer, part->name) == 0) {
+            return true;
+        }
+    }
+    return part->ended_at != 0 && !status->was_ended;
+}
+
+static void finish_undo(const struct change *change, const struct wp_page_text *answer)
+{
+    struct wp_page_status *status = change->status;
+    if (finish_is_void(status, wp_part_find(status, answer->writer))) {
+        answerer_ask(change, answer->writer, status->number);
+        status->has_answer = false;
+    }
+}
+
+/* A recalled answer that an asker has opened may be an order that is being carried out. The page therefore
+ * needs the askers again, as after a new answer. */
+static void askers_warn(const struct change *change, uint32_t index)
+{
+    struct wp_page_status *status = change->status;
+    bool was_opened = false;
+    for (const struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        was_opened = was_opened || (part->side == WP_SIDE_ASKER && (part->seen >> index & 1));
+    }
+    if (!was_opened) {
+        return;
+    }
+    page_resume(status);
+    askers_reopen(change);
+    for (struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        part->owes_thanks = part->owes_thanks || part->side == WP_SIDE_ASKER;
+    }
+    status->changed_ms = change->act->time_ms;
+}
+
 /* Without any other answer, the page is unanswered again. */
 static void answer_undo(struct wp_page_status *status)
 {
@@ -773,7 +822,9 @@ static void recall_apply(const struct change *change)
     struct wp_page_text *text = &status->texts[index];
     text->is_recalled = text->is_seen = true;
     if (text->is_answer) {
+        finish_undo(change, text);
         answer_undo(status);
+        askers_warn(change, index);
     }
     joining_undo(change, text);
     struct wp_page_part *asked_again = wp_part_find(status, change->act->target);

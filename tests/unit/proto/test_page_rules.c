@@ -614,6 +614,26 @@ STORY(a_recalled_answer_is_no_answer, "ana routine %medicine", /* Week: 16. */
     "marta writes; marta recalls > ana waits waiting marta; unsettled",
     "ben holds > ben needs waiting ben")
 
+STORY(a_recalled_answer_takes_its_done_along, "ana routine %medicine",
+    "marta writes; ana writes; marta finishes-with-text; marta recalls > marta needs waiting marta; unsettled",
+    "ben holds > ben needs waiting ben")
+
+STORY(a_done_of_its_own_outlasts_a_recall, "ana routine marta",
+    "marta writes; marta finishes; marta recalls > marta off done marta")
+
+STORY(a_recalled_order_needs_the_nurse_who_has_thanked_for_it, "ana routine marta",
+    "marta writes; ana thanks; marta recalls > ana needs waiting marta; marta needs waiting marta",
+    "ana opens; marta finishes > ana needs done marta",
+    "ana thanks > ana off done marta")
+
+STORY(a_recalled_second_order_asks_the_doctor_nothing, "ana routine marta",
+    "marta finishes-with-text; marta writes; ana opens; 13 hours > ana off done marta",
+    "marta recalls; 11 hours > ana needs done marta; marta off done marta",
+    "ana thanks > ana off done marta")
+
+STORY(a_recall_does_not_undo_never_mind, "ana routine marta",
+    "marta writes; ana finishes; marta recalls > ana needs done; marta off done")
+
 STORY(a_recalled_urgent_text_has_no_deadline, "ana routine marta",
     "marta writes; ana urges; ana recalls; 10 minutes > ana waits answered marta; settled")
 
