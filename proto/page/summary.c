@@ -92,11 +92,30 @@ static void forward_describe(
     }
 }
 
+/* The answerer who was still asked when the page ended, 12 hours or more after an asker's last word; or NULL.
+ * That word may be a typed "Thanks", but it may also be a question, so the page must not read "Done". */
+static const struct wp_page_part *silent_find(const struct wp_page_status *status)
+{
+    const struct wp_page_text *last = wp_text_last(status);
+    if (!status->is_ended || !last || last->side != WP_SIDE_ASKER) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *part = &status->parts[i];
+        if (part->side == WP_SIDE_ANSWERER && part->state == WP_PART_DONE && !part->has_taken &&
+            part->ended_at == status->finished_at && part->time_ms >= last->time_ms + WP_PAGE_SETTLE_MS) {
+            return part;
+        }
+    }
+    return NULL;
+}
+
 static void headline_choose(const struct wp_page_status *status, struct wp_page_summary *summary)
 {
     const struct wp_page_part *pending = pending_find(status, summary->part);
     const struct wp_page_part *taker = answerer_find(status, WP_PART_TAKEN, summary->part);
     const struct wp_page_part *asked = answerer_find(status, WP_PART_ASKED, summary->part);
+    const struct wp_page_part *silent = silent_find(status);
     const struct wp_page_text *last = wp_text_last(status);
     if (alert_choose(status, summary)) {
         return;
@@ -113,6 +132,8 @@ static void headline_choose(const struct wp_page_status *status, struct wp_page_
             asked = team;
         }
         headline_set(summary, WP_HEADLINE_WAITING, asked);
+    } else if (silent) {
+        headline_set(summary, WP_HEADLINE_CLOSED, silent);
     } else if (status->has_answer || (status->is_ended && status->was_taken)) {
         headline_set(summary, WP_HEADLINE_DONE, answerer_find(status, WP_PART_DONE, summary->part));
     } else if (status->is_ended) {

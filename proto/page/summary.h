@@ -10,7 +10,7 @@ enum wp_headline {
     WP_HEADLINE_TAKEN,          /* By `about`. */
     WP_HEADLINE_ANSWERED,       /* By `about`. */
     WP_HEADLINE_DONE,           /* By `about`, if that is not NULL. */
-    WP_HEADLINE_CLOSED,         /* The page has ended without an answer. */
+    WP_HEADLINE_CLOSED,         /* The page has ended without an answer, or a last reply from `about`. */
     WP_HEADLINE_OVERDUE,        /* Nobody has the page in time. */
     WP_HEADLINE_DECLINED,       /* By `about`, and nobody else is asked. */
     WP_HEADLINE_GONE,           /* `about` has gone, and has left work. */

@@ -332,12 +332,15 @@ STORY(an_order_that_is_read_next_day_stays_on_the_list, "ana routine marta",
 STORY(a_typed_thanks_rings_once_and_ends_by_itself, "ana routine %medicine",
     "marta finishes-with-text; ana writes > rings marta; marta needs waiting marta",
     "marta opens; ben holds; marta leaves > ana waits waiting marta; ben off waiting marta; settled",
-    "12 hours > ana off done; marta off done")
+    "12 hours > ana off closed marta; marta off closed marta")
+
+STORY(a_page_that_the_nurse_ends_after_a_typed_thanks_is_done, "ana routine marta",
+    "marta writes; ana writes; marta opens; ana finishes > ana off done; marta off done")
 
 STORY(a_typed_thanks_after_the_change_of_shift_ends_too, "ana routine %medicine",
     "marta writes; ben holds; marta leaves; ana writes > rings ben; marta off waiting ben",
     "ben opens; ines holds > ines off waiting ben; settled",
-    "12 hours > ana off done; ben off done")
+    "12 hours > ana off closed ben; ben off closed ben")
 
 STORY(an_order_after_thanks, "ana routine marta",
     "marta finishes-with-text; ana thanks",
