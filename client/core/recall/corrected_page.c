@@ -47,6 +47,15 @@ static bool may_act(const struct wp_row *row, const Wp__HomeMessage *old,
     return !wp_message_had(old, person) || wp_outcome_of(row, old, person) == WP__HOME_STATE__HOME_READ;
 }
 
+/* An urgent copy has a deadline of its own, which would warn the sender about a routine page. */
+static Wp__Lane copy_lane(const Wp__HomeMessage *page, const Wp__HomeMessage *old)
+{
+    if (page->lane == WP__LANE__ROUTINE && old->lane == WP__LANE__ROUTINE) {
+        return WP__LANE__ROUTINE;
+    }
+    return WP__LANE__URGENT;
+}
+
 /* The cluster hears of each copy, and asks that person as it does a cover. It then counts that person's Take,
  * gives them the replies, and tells them of a further correction. */
 static void readers_serve(
@@ -64,8 +73,9 @@ static void readers_serve(
         }
     }
     wp_assignment_get(core, old, &assignment);
+    Wp__Lane lane = copy_lane(correction->page, old);
     for (size_t i = 0; i < people.count; i++) {
-        struct wp_copy_order order = {.person = people.names[i], .lane = WP__LANE__URGENT, .lacks_all = true};
+        struct wp_copy_order order = {.person = people.names[i], .lane = lane, .lacks_all = true};
         if (is_addressee(correction->page, order.person) || !may_act(row, old, &assignment, order.person)) {
             continue;
         }
