@@ -33,7 +33,7 @@ struct wp_page_status *wp_page_status_buffer_init(struct wp_page_status_buffer *
 #define PART_MEMBERS(X) \
     X(time_ms) X(turn) X(ended_at) X(relieved_by) X(due_ms) X(seen) X(alerts) X(alerted_at) X(is_hand_over) \
     X(is_late) X(is_holder) X(is_hidden) X(has_opened) X(has_taken) X(has_gone) X(owes_thanks) \
-    X(opened_ms) X(asks_too)
+    X(opened_ms) X(asks_too) X(is_desk)
 #define TEXT_MEMBERS(X) \
     X(tag) X(number) X(time_ms) X(due_ms) X(is_answer) X(is_seen) X(is_late) X(is_recalled)
 /* clang-format on */

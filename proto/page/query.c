@@ -96,6 +96,22 @@ const struct wp_page_text *wp_text_last(const struct wp_page_status *status)
     return NULL;
 }
 
+/* Whether the part is the desk's, and the desk has found an answerer who is present. */
+static bool has_found_answerer(const struct wp_page_status *status, const struct wp_page_part *part)
+{
+    if (!part->is_desk || !status->was_taken) {
+        return false;
+    }
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *other = &status->parts[i];
+        if (other->side == WP_SIDE_ANSWERER && !other->is_desk && wp_part_is_open(other) &&
+            !wp_part_is_pending(other) && !other->has_gone) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether the part is one of those for whom the other side's texts are meant. If nobody else is left, a
  * question to somebody who has said Can't must still ring. */
 static bool is_addressed(const struct wp_page_status *status, const struct wp_page_part *part)
@@ -103,8 +119,15 @@ static bool is_addressed(const struct wp_page_status *status, const struct wp_pa
     if (part->side == WP_SIDE_ASKER) {
         return wp_part_is_open(part);
     }
-    if (wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_TAKEN)) {
-        return part->state == WP_PART_TAKEN;
+    if (has_found_answerer(status, part)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < status->part_count; i++) {
+        const struct wp_page_part *taker = &status->parts[i];
+        if (taker->side == WP_SIDE_ANSWERER && taker->state == WP_PART_TAKEN &&
+            !has_found_answerer(status, taker)) {
+            return part->state == WP_PART_TAKEN;
+        }
     }
     if (wp_part_first(status, WP_SIDE_ANSWERER, WP_PART_ASKED)) {
         return part->state == WP_PART_ASKED;

@@ -15,6 +15,8 @@
  *    taker or else anybody who is asked. Until then it is on its writer's list, or on that of whoever has
  *    relieved the writer. Only an Urgent text has a deadline. A quiet text changes nothing. Somebody who has
  *    gone is not rung for a routine text, or if they were only asked and a colleague has the page.
+ *    The desk, which is a STAT's fallback or last resort, only finds somebody. While no other person has
+ *    taken the page, a relieved answerer who writes is asked again, and has to see texts in the desk's place.
  * 3. Either side can be handed over, and nobody is relieved until the new person has the page: by taking or
  *    finishing it or, where Take is optional, by writing on it. A forward that nobody has in time comes back.
  *    An asker who hands over to the answerer who has the page is relieved at once, and nobody waits any more.
@@ -321,6 +323,7 @@ static void forward_apply(const struct change *change)
     target->asks_too = is_own && actor->asks_too;
     target->is_hand_over = is_hand_over;
     target->is_holder = is_hand_over && actor->is_holder;
+    target->is_desk = is_hand_over && actor->is_desk;
     target->owes_thanks = actor->owes_thanks || act->passing == WP_PASS_FOR_ASKER;
     if (side == WP_SIDE_ANSWERER && !is_hand_over) {
         askers_reopen(change);
@@ -450,6 +453,33 @@ static void ask_again(const struct change *change)
     status->is_ended = false;
 }
 
+/* Whether the page was taken, and everybody who took it and was not relieved is at the desk. */
+static bool rests_with_desk(const struct wp_page_status *status)
+{
+    bool has_taker = false;
+    for (const struct wp_page_part *part = status->parts; part < parts_end(status); part++) {
+        if (part->side != WP_SIDE_ANSWERER || !part->has_taken || part->state == WP_PART_RELIEVED) {
+            continue;
+        }
+        if (!part->is_desk) {
+            return false;
+        }
+        has_taker = true;
+    }
+    return has_taker;
+}
+
+/* The desk telephones a doctor whom its Take has relieved. If that doctor writes, the reply is meant for her.
+ * She takes nothing, and her new turn outlasts the desk's Done. */
+static void writer_rejoin(const struct change *change)
+{
+    struct wp_page_part *writer = change->actor;
+    if (change->act->kind == WP_ACT_WRITE && writer->side == WP_SIDE_ANSWERER &&
+        writer->state == WP_PART_RELIEVED && !writer->is_desk && rests_with_desk(change->status)) {
+        answerer_ask(change, writer->name, change->status->number);
+    }
+}
+
 static void text_add(const struct change *change)
 {
     struct wp_page_status *status = change->status;
@@ -468,6 +498,7 @@ static void text_add(const struct change *change)
     if (!wp_manner_asks(act->manner)) {
         return;
     }
+    writer_rejoin(change);
     bool has_only_taken_over =
         writer->side == WP_SIDE_ANSWERER && writer->state == WP_PART_TAKEN && writer->is_hand_over;
     if (act->kind == WP_ACT_WRITE && (writer->state == WP_PART_ASKED || has_only_taken_over) &&
@@ -675,8 +706,12 @@ static void ask_apply(const struct change *change)
     struct wp_page_status *status = change->status;
     const struct wp_page_part *part = wp_part_find(status, change->act->person);
     bool has_answered = part && part->side == WP_SIDE_ANSWERER && part->state != WP_PART_RELIEVED;
-    if (!status->was_taken && !status->was_ended && !has_answered && status->part_count < ASKED_PARTS_MAX) {
-        answerer_ask(change, change->act->person, 0);
+    if (status->was_taken || status->was_ended || has_answered || status->part_count >= ASKED_PARTS_MAX) {
+        return;
+    }
+    struct wp_page_part *asked = answerer_ask(change, change->act->person, 0);
+    if (asked) {
+        asked->is_desk = change->act->is_desk;
     }
 }
 

@@ -87,6 +87,7 @@ struct wp_page_act {
     enum wp_passing passing;
     bool is_hand_over; /* The forward is part of a change of shift. */
     bool is_last;      /* With this DECLINE, every member of the addressed team has declined. */
+    bool is_desk;      /* This ASK is a STAT's turn at the fallback or the last resort. */
     const char *person;
     /* The reader of a forward. For any other act with a text, the present holder of the page's role, or NULL.
      * For the RECALL of a forward, its reader if they have been asked again since. */
@@ -119,6 +120,7 @@ struct wp_page_part {
     bool is_holder; /* The person has the part for the page's role, and not by name. */
     bool is_hidden, has_opened, has_taken, has_gone;
     bool asks_too;    /* An asker has passed their own part to this answerer, who had the page already. */
+    bool is_desk;     /* The person has a STAT for the fallback or last resort, which finds somebody else. */
     bool owes_thanks; /* An answerer has written since this asker last wrote or thanked. */
 };
 

@@ -134,7 +134,9 @@ static int listing_replay(struct wp_page *page, const struct wp_step *step)
         listed->is_given || listed->has_taken) {
         return WP_OK;
     }
-    return fact_apply(page, WP_ACT_ASK, step);
+    const struct wp_page_act ask = {WP_ACT_ASK, .person = step->name, .time_ms = step->time_ms,
+        .is_desk = wp_page_is_stat(page) && page->chain.stage >= WP_COVER_FALLBACK};
+    return act_apply(page, &ask);
 }
 
 static int opening_replay(struct wp_page *page, const struct wp_step *step)

@@ -153,7 +153,8 @@ static uint64_t status_hash(const struct wp_page *page, bool has_acts)
         const struct wp_page_part *part = &status->parts[i];
         hash += HASH(9, NAME(part->name), NAME(part->forwarder), part->due_ms, part->seen, part->turn,
             part->ended_at != 0, part->alerts, part->side, part->state, part->passing, part->is_late,
-            part->is_holder, part->has_opened, part->has_taken, part->owes_thanks, part->asks_too);
+            part->is_holder, part->has_opened, part->has_taken, part->owes_thanks, part->asks_too,
+            part->is_desk);
     }
     for (uint32_t i = 0; i < status->text_count; i++) {
         const struct wp_page_text *text = &status->texts[i];

@@ -57,7 +57,7 @@ uint64_t page_status_hash(const struct wp_page_status *status)
             rank(used, part->ended_at), rank(used, part->relieved_by), part->alerts, part->side, part->state,
             part->prior_state, part->passing, part->is_hand_over, part->is_late, part->is_holder,
             part->is_hidden, part->has_opened, part->has_taken, part->has_gone, part->owes_thanks,
-            part->asks_too};
+            part->asks_too, part->is_desk};
         hash = hash_name(hash_name(hash_all(hash, values, sizeof values), part->name), part->forwarder);
     }
     for (uint32_t i = 0; i < status->text_count; i++) {

@@ -201,6 +201,11 @@ static void person_try(unsigned depth, const char *person)
     if (status->lane != WP__LANE__ROUTINE && person != people[0] && !own) {
         unjudged_try(depth, person, "covers", WP_ACT_ASK, 0);
     }
+    if (status->lane == WP__LANE__STAT && person != people[0] && !own) {
+        const struct wp_page_act ask = {WP_ACT_ASK, .person = person, .is_desk = true};
+        page_home_apply(step_begin(depth, person, "is the last resort"), ask);
+        step_end(depth, &ask);
+    }
     if (home->holder && home->holder != person) {
         page_home_role_pass(step_begin(depth, person, "holds"), person);
         explore(depth + 1);

@@ -142,6 +142,9 @@ static void cluster_step_play(struct play *play, size_t person, const char *verb
     }
     if (strcmp(verb, "holds") == 0) {
         page_home_role_pass(&play->home, people[person]);
+    } else if (strcmp(verb, "is-last-resort") == 0) {
+        const struct wp_page_act ask = {WP_ACT_ASK, .person = people[person], .is_desk = true};
+        page_home_apply(&play->home, ask);
     } else if (strcmp(verb, "recalls") == 0) {
         recall_play(play, people[person]);
     } else if (strcmp(verb, "offline") == 0) {
@@ -411,6 +414,22 @@ STORY(three_people_on_a_page, "ana routine marta", /* Week: 24. */
     "ana adds cal; cal opens; marta finishes-with-text > rings ana cal",
     "cal thanks > cal off done marta; marta off done marta; ana needs done marta",
     "ana writes > rings marta; cal off waiting marta")
+
+STORY(a_doctor_who_writes_after_the_desk_has_to_see_the_reply, "ana stat marta",
+    "ines is-last-resort; ines takes; marta writes; ana urges > rings marta ines",
+    "ines opens > ana waits taken ines unseen",
+    "marta opens > ana waits taken ines")
+
+STORY(the_desk_has_to_see_a_text_when_the_doctor_cannot, "ana stat marta",
+    "ines is-last-resort; ines takes; marta writes; marta declines; ana urges > rings ines",
+    "ines opens > ana waits taken ines")
+
+STORY(a_remark_after_a_doctors_take_asks_nobody, "ana stat marta",
+    "ben covers; ines is-last-resort; ben takes; marta writes; ana urges > rings ben")
+
+STORY(the_next_operator_is_the_desk_too, "ana stat marta",
+    "ines is-last-resort; ines takes; ines hands-over ben; ben takes",
+    "marta writes; ana urges > rings marta ben")
 
 STORY(each_taker_has_to_see_a_text, "ana stat marta",
     "ben covers; ben offline; marta takes; ben takes; ben online",
