@@ -583,11 +583,24 @@ static void texts_review(struct wp_page_status *status)
     }
 }
 
+/* The desk has nobody left to find once another answerer has finished the page. */
+static void desk_relieve(const struct change *change)
+{
+    for (struct wp_page_part *part = change->status->parts; part < parts_end(change->status); part++) {
+        if (part->is_desk && part->side == WP_SIDE_ANSWERER && wp_part_is_open(part)) {
+            part_end(change, part, WP_PART_RELIEVED);
+        }
+    }
+}
+
 static void answerer_finish(const struct change *change)
 {
     struct wp_page_status *status = change->status;
     texts_review(status);
     state_set(change, change->actor, WP_PART_DONE);
+    if (!change->actor->is_desk) {
+        desk_relieve(change);
+    }
     forwards_lapse(change);
     status->has_answer = true;
     status->finished_at = status->number;
