@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/try.h"
+#include "router/page/decision.h"
 
 int wp_page_inform(
     struct wp_page_run *run, const char *address, enum wp_call_reason reason, const char *about)
@@ -39,8 +40,24 @@ static int unreached_pass_on(struct wp_page_run *run, const struct wp_page_call 
     return wp_page_inform(run, "", WP_CALL_FORWARD_STRANDED, call->missed);
 }
 
+/* Whether the status warns a colleague who waits in the sender's place or beside her, and who is present. */
+static bool has_other_asker(const struct wp_page *page)
+{
+    for (uint32_t i = 0; wp_page_is_decided(page) && i < page->status.part_count; i++) {
+        const struct wp_page_part *part = &page->status.parts[i];
+        if (part->side == WP_SIDE_ASKER && part->state == WP_PART_TAKEN && !part->has_gone &&
+            !wp_page_is_sender(page, part->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int wp_page_sender_check(struct wp_page_run *run, const char *awaited)
 {
+    if (has_other_asker(run->page)) {
+        return WP_OK;
+    }
     const struct wp_page_head *head = &run->page->head;
     const struct wp_page_call call = {.address = head->sender,
         .named_ms = head->time_ms,
