@@ -120,6 +120,10 @@ static void headline_choose(const struct wp_page_status *status, struct wp_page_
     if (alert_choose(status, summary)) {
         return;
     }
+    if (asked && wp_opening_finishes(status, asked) && summary->part->state == WP_PART_DONE &&
+        wp_opening_finishes(status, summary->part)) {
+        asked = NULL; /* Whoever has opened a system's page waits for no other reader. */
+    }
     if (asked && last && last->is_answer && !wp_side_owes(status, WP_SIDE_ANSWERER)) {
         headline_set(summary, WP_HEADLINE_ANSWERED, wp_part_find(status, last->writer));
     } else if (pending) {

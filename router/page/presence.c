@@ -8,7 +8,7 @@
  *    report, and the status that follows from that report causes none.
  * 3. A return is reported even after the part has ended, because the part may open again.
  * 4. An untouched page of a system has nobody to go back to, and is not watched. The exception is a holder
- *    for whose next device it waits, because a colleague's opening must then relieve the holder. */
+ *    or cover for whose next device it waits, because a colleague's opening must then relieve that person. */
 #include "router/page/presence.h"
 
 #include "base/error.h"
@@ -74,11 +74,14 @@ static bool is_watched(const struct wp_page_run *run, const char *person)
 int wp_page_contacts_check(struct wp_page_run *run, uint32_t first)
 {
     const struct wp_page *page = run->page;
-    for (uint32_t i = first; i < page->parties.contact_count && wp_page_minds_presence(page); i++) {
+    for (uint32_t i = first; i < page->parties.contact_count; i++) {
         const struct wp_party_contact *contact = &page->parties.contacts[i];
         const char *person = wp_party_of(&page->parties, contact)->name;
-        if (gives_part(page, contact) &&
-            run->world->view->presence(run->world->context, person) != WP_PRESENT) {
+        if (contact->kind == WP_CONTACT_COVER_NOTICE && wp_page_waits_at_desk(page) &&
+            wp_page_user_find(run, person).awaits_device) {
+            WP_TRY(wp_page_holder_watch(run, person));
+        } else if (wp_page_minds_presence(page) && gives_part(page, contact) &&
+                   run->world->view->presence(run->world->context, person) != WP_PRESENT) {
             WP_TRY(wp_page_raise(run, (struct wp_page_event){WP_ON_PRESENCE, .presence.person = person}));
         }
     }

@@ -255,13 +255,15 @@ static int resend_ask(struct wp_page_run *run, const char *person)
     return wp_page_receipt(run, page->head.sender, WP__RECEIPT_STATE__RESEND, person, WP_OK);
 }
 
-/* The key part that has waited for a holder is released to the device that has come. */
+/* The key part that has waited for a holder or a cover is released to the device that has come. */
 static int kept_part_release(struct wp_page_run *run, const char *person)
 {
     const struct wp_page_world *world = run->world;
     const struct wp_parties *parties = &run->page->parties;
     const struct wp_page_user user = wp_page_user_find(run, person);
-    if (!wp_party_find(parties, person)->is_kept_for || !user.device ||
+    bool is_at_desk =
+        wp_page_waits_at_desk(run->page) && wp_party_contact_find(parties, person, WP_CONTACT_COVER_NOTICE);
+    if (!(wp_party_find(parties, person)->is_kept_for || is_at_desk) || !user.device ||
         wp_party_device_find(parties, person, user.device)->released_ms >= user.device_created_ms) {
         return WP_OK;
     }

@@ -88,6 +88,7 @@ const struct wp_page_rules wp_page_rules_level_6 = {
     .serves_late_text = true,
     .owes_linked_corrections = true,
     .versions_holder = true,
+    .waits_at_desk = true,
     .decides = true,
     .waits_for_holder = true,
     .skips_bare_notice = true,

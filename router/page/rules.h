@@ -56,6 +56,8 @@ struct wp_page_rules {
     /* The version of the list also covers the role's new holder, who gets the links that are newer than it.
      */
     bool versions_holder;
+    /* A system's urgent page waits for the people of the fallback or last resort who have signed out. */
+    bool waits_at_desk;
     /* The home applies the acts of the page's people, and publishes a status (decision.h). */
     bool decides;
     /* A role's page waits in the mailbox of a holder who has a history but no usable device (holder.c). */

@@ -208,6 +208,15 @@ static inline bool wp_page_is_climbing(const struct wp_page *page)
            !page->list.has_older_reader;
 }
 
+/* Whether the page waits for signed-out people of the fallback or last resort. The first of them to open it
+ * must relieve the others, so it has to be a page whose opening is reported. */
+static inline bool wp_page_waits_at_desk(const struct wp_page *page)
+{
+    const struct wp_page_head *head = &page->head;
+    return head->rules->waits_at_desk && head->from_system && head->lane == WP__LANE__URGENT &&
+           head->awaits_opening && !head->merged;
+}
+
 /* Whether the text may arrive after a notice, and is then released. Only a system cannot resend a text. */
 static inline bool wp_page_serves_late_text(const struct wp_page *page)
 {

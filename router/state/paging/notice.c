@@ -338,13 +338,23 @@ static bool waits_for_holder(const struct wp_machine *machine, const struct wp_p
     return page->head.rules->waits_for_holder && mailbox && wp_history_awaits_device(machine, mailbox);
 }
 
+/* Whether a cover's notice is to wait for the next devices of the people at the address `to`. */
+static bool waits_at_desk(const struct wp_machine *machine, const struct wp_page *page, const char *to)
+{
+    bool is_desk =
+        strcmp(to, machine->limits.default_cover) == 0 || strcmp(to, machine->fallback.address) == 0;
+    return is_desk && wp_page_waits_at_desk(page);
+}
+
 int wp_notice_open(struct wp_machine *machine, struct wp_trace *trace, enum wp_notice_reason reason,
     const char *to, const char *missed, char *const *people, size_t count, struct wp_notice *ret_notice)
 {
     struct release release;
     size_t size;
     bool is_sequel = reason == WP_NOTICE_REPLACED || reason == WP_NOTICE_LATER;
-    release.may_wait = is_sequel || (reason == WP_NOTICE_ROLE && waits_for_holder(machine, &trace->page, to));
+    release.may_wait = is_sequel ||
+                       (reason == WP_NOTICE_ROLE && waits_for_holder(machine, &trace->page, to)) ||
+                       (reason == WP_NOTICE_OVERDUE && waits_at_desk(machine, &trace->page, to));
     release_choose(machine, wp_held_read(machine, trace, &release.held), people, count, &release);
     uint8_t *packed = notice_pack(machine, trace, reason, to, missed, release.size, &size);
     if (!packed) {
