@@ -69,6 +69,25 @@ static bool is_only_noticed(const struct sim_views *views, uint32_t people)
     return views->page->is_from_system && sim_faults_count() > 0 && noticed && !(people & ~noticed);
 }
 
+/* Whose copy disproves that the reply was not delivered. If somebody on the page has lost their phone, the
+ * reply may be meant for them, and the people who only read along do not count. */
+static uint32_t reply_readers(const struct sim_views *views, const struct sim_post *reply)
+{
+    const struct sim_post *page = reply->page;
+    if ((page->named & ~sim_views_steady(views, page)) == 0) {
+        return ~0U;
+    }
+    uint32_t people = 0;
+    for (size_t i = 0; i < views->count; i++) {
+        const json_t *shown = json_object_get(views->of[i].found, "page");
+        bool is_other_side = sim_work_is(shown, "open") && sim_work_is_askers(shown) != reply->is_askers;
+        if (is_other_side || !json_object_get(shown, "work")) {
+            people |= sim_person_bit(views->of[i].phone->user);
+        }
+    }
+    return people;
+}
+
 static void arrival_judge(const struct sim_views *views, const struct sim_post *post, const json_t *own)
 {
     const struct sim_post *page = post->page;
@@ -91,9 +110,11 @@ static void arrival_judge(const struct sim_views *views, const struct sim_post *
     }
     if (sim_status_is(own, "undelivered")) {
         sim_count(&undelivered);
-        /* A recall ends a delivery. */
-        bool is_for_all = post->kind == SIM_POST_REPLY && !post->is_withdrawn;
-        if (holders & (is_for_all ? ~0U : sim_person_bit(post->to))) {
+        uint32_t readers = sim_person_bit(post->to);
+        if (post->kind == SIM_POST_REPLY && !post->is_withdrawn) { /* A recall ends a delivery. */
+            readers = reply_readers(views, post);
+        }
+        if (holders & readers) {
             sim_verdict_unless_stranger(&undelivered, post,
                 sim_text("%s reads \"%s\", but it has arrived", post->writer, sim_status_text(own)));
         }
