@@ -256,27 +256,28 @@ test("a hand-over offers exactly the unfinished pages, rings once and not as a S
   await reply(noor, HURD, "Her pulse is 58 now");
 });
 
-test("a reopened page is forwarded to the new holder, and everybody ends with the same pages", async () => {
+test("a reopened page goes to the new holder, who forwards it, and everybody ends with the same pages", async () => {
   await reply(lena, EYRE, "He is worse again", "Send and ask again");
-  await reads(cover, EYRE);
-  await cover.tap("Forward");
-  await cover.page.getByRole("searchbox").fill(ROLE);
-  await cover.page.locator('dialog [aria-busy="false"] .row', { hasText: ROLE }).click();
-  await cover.page.getByLabel("Note").fill("Please repeat the gas");
-  await cover.audit();
-  await cover.tap("Forward to Sam Berg");
+  await reads(successor, EYRE);
+  await successor.tap("Forward");
+  await successor.page.getByRole("searchbox").fill("Otto");
+  await successor.page.locator('dialog [aria-busy="false"] .row', { hasText: "Otto Brandt" }).click();
+  await successor.page.getByLabel("Note").fill("Please repeat the gas");
+  await successor.audit();
+  await successor.tap("Forward to Otto Brandt");
   threads[EYRE].push("Please repeat the gas");
+  await reads(cover, EYRE);
+  await reply(cover, EYRE, "Coming up", TAKE);
+  await lena.status(EYRE, "Taken by Otto Brandt");
+  await all([lena, cover], (phone) => phone.shows(threads[EYRE]));
 
   // At a desk, the list stands beside the page.
   await successor.layout(DESKTOP);
+  await successor.pageRow(HURD).click();
   await reply(successor, HURD, "Good, no more atropine");
-  await successor.pageRow(EYRE).click();
   await picture(successor, "10");
-  await reply(successor, EYRE, "Coming up", TAKE);
-  await successor.lists([HURD, EYRE, NEXT]);
+  await successor.lists([HURD, NEXT]);
   await successor.audit();
-  await all([lena, cover], (phone) => phone.status(EYRE, "Taken by Sam Berg"));
-  await all([lena, cover], (phone) => phone.shows(threads[EYRE]));
   for (const page of [HURD, NEXT]) await all([noor, successor], (phone) => reads(phone, page));
   await all([noor, holder], (phone) => reads(phone, GALE, { finished: true }));
   for (const phone of [noor, lena, holder, cover, successor]) {
