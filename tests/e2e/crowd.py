@@ -35,9 +35,9 @@ def granted(playground, issuer, user):
     return Enrolled(link, "phone", playground.endpoint())
 
 
-def _enrol(playground, issuer, user):
+def _enrol(playground, issuer, user, opens_held):
     device = granted(playground, issuer, user)
-    prekey = pack((1, 1), (2, device.agree_public), (3, now_ms()))
+    prekey = pack((1, 1), (2, device.agree_public), (3, now_ms()), *[(4, 1)] * opens_held)
     with device.connect(device.enrolment()) as connection:
         assert connection.connack.code == 0, connection.connack.user("wp-error")
         _, answer = ask(connection, "prekeys", pack((1, signed(device.sign_secret, "wardpost/prekey/v1", prekey)),
@@ -47,14 +47,14 @@ def _enrol(playground, issuer, user):
     return user, device
 
 
-def crowd(playground, users, at_once=8):
-    """{user: its device, not connected}."""
+def crowd(playground, users, at_once=8, opens_held=False):
+    """{user: its device, not connected}. Without `opens_held`, a role's holder gets only notices, as with a client of 0.2.0."""
     issuer = json.loads((playground.dir / "authority" / "issuer.key").read_text())
     users = list(users)
     for i in range(0, len(users), 500):
         playground.provision({user: [] for user in users[i:i + 500]})
     with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
-        return dict(pool.map(lambda user: _enrol(playground, issuer, user), users))
+        return dict(pool.map(lambda user: _enrol(playground, issuer, user, opens_held), users))
 
 
 def team_of(playground, name, members):
