@@ -1,4 +1,5 @@
 """A person in front of an enrolled device: programs, terminal, and its agent, real or with a fixed story (fakeagent.py)."""
+import itertools
 import json
 import os
 import socket
@@ -14,10 +15,13 @@ from conftest import BIN, ROOT, SLOW, TimedOut, need_program, run, wait_until
 class Terminal:
     """A tmux server of its own with one window in which a shell line runs."""
 
+    # A server outlives kill-server for a moment, and would take the next terminal down with it.
+    numbers = itertools.count()
+
     def __init__(self, folder, environment, columns, rows, line):
         # A program whose terminal goes while LeakSanitizer looks at it spins for ever.
         environment = {**environment, "ASAN_OPTIONS": "detect_leaks=0"}
-        self.command = [need_program("tmux"), "-S", str(folder / "tmux"), "-f", "/dev/null"]
+        self.command = [need_program("tmux"), "-S", str(folder / f"tmux{next(self.numbers)}"), "-f", "/dev/null"]
         self.tmux("new-session", "-d", "-x", str(columns), "-y", str(rows), line + "; echo ended $?; exec sleep 600", env=environment)
 
     def tmux(self, *words, **options):
