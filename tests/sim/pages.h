@@ -27,6 +27,7 @@ struct sim_page {
     bool has_deadline, reroutes_unopened; /* The policies of its home when it was sent. */
     bool may_climb, climbs;               /* These differ if it was sent around an upgrade. */
     bool has_stayed;                      /* It was counted for not following its address. */
+    bool had_reader_as_holder;            /* A holder of its role had its text as a correction. */
     uint32_t level, home, sealed_for;
     uint32_t first_holder; /* Who held its role when it was sent. */
     uint32_t off_duty;     /* The nurses who have been off duty ever since before it was sent. */

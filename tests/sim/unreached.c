@@ -56,9 +56,21 @@ static bool is_untaken(const struct sim_page *page)
     return !((sight->addressees | sight->deputies) & ~(1U << SIM_WARD_DISPLAY));
 }
 
+/* From level 5, a text that somebody has stored as a reader of an earlier page counts once they hold the
+ * page's role. They get no second copy. */
+static bool has_reader_as_holder(const struct sim_page *page)
+{
+    const struct sim_sight *sight = sim_screens_sight(page->id);
+    return page->level >= 5 && page->to_role &&
+           sight->holders & sight->called & sim_staff_present(page->address, page->sent_us);
+}
+
 static void deadline_check(const struct wp_machine *machine, struct sim_page *page, uint64_t gap_ms)
 {
     uint64_t now_ms = all.elapsed_ms[machine->shard];
+    if (has_reader_as_holder(page)) {
+        page->had_reader_as_holder = true;
+    }
     if (!page->due_ms) {
         /* A team's copies go to the members' shards, so the home may hear of it much later. */
         if (!page->to_team || wp_trace_newest(machine, page->id)) {
@@ -66,7 +78,7 @@ static void deadline_check(const struct wp_machine *machine, struct sim_page *pa
         }
         return;
     }
-    if (now_ms < page->due_ms || !is_untaken(page)) {
+    if (now_ms < page->due_ms || !is_untaken(page) || page->had_reader_as_holder) {
         return;
     }
     if (page->term != machine->entry_term) {
