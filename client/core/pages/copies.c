@@ -125,7 +125,9 @@ bool wp_copy_is_enclosable(struct wp_core *core, const Wp__HomeMessage *page, co
     const Wp__HomeMessage *message)
 {
     bool is_teams = message->page_key != 0 && wp_message_address(message).kind == WP_ADDRESS_TEAM;
-    return can_pass(row, message) && (message->page_key == 0 || row->state != WP__HOME_STATE__HOME_REFUSED) &&
+    /* A reply that a system cannot read is refused, but is still for its page's people. */
+    bool has_failed = row->state == WP__HOME_STATE__HOME_REFUSED && !wp_reply_is_to_system(message);
+    return can_pass(row, message) && (message->page_key == 0 || !has_failed) &&
            (!is_teams || may_leave_team(core, page, message));
 }
 
