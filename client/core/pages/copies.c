@@ -322,6 +322,17 @@ static char *address_of(struct wp_core *core, const Wp__HomeMessage *message)
     return wp_lend_text(core->identity.user);
 }
 
+/* A page that was queued for long has got another ID since this user's reply named it. */
+static void page_id_update(struct wp_core *core, const Wp__HomeMessage *reply, Wp__Letter *letter)
+{
+    struct wp_row row;
+    Wp__HomeMessage *page;
+    if (reply->mine && letter->thread && letter->thread->page &&
+        wp_reference_find(core, letter->thread->page, &row, &page) == WP_OK && page->mine) {
+        letter->thread->page->id = wp_message_reference(page).id;
+    }
+}
+
 /* Makes the letter of a message that has no original. This user's own is signed now. */
 static int letter_remake(
     struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, Wp__Passed *passed)
@@ -329,6 +340,7 @@ static int letter_remake(
     Wp__HomeOutgoing source;
     Wp__Letter letter;
     WP_TRY(wp_message_letter(core, row, message, &source, &letter));
+    page_id_update(core, message, &letter);
     WP_TRY(wp_photo_fill(core, &source, &letter));
     letter.lane = message->lane;
     letter.reply = NULL;
