@@ -143,9 +143,18 @@ static bool lacks(struct wp_core *core, const struct wp_copy_order *order, const
     if (message->mine && is_unsent && wp_page_has_home(core, page)) {
         return false; /* A text leaves only inside its act, which the home may refuse. */
     }
-    bool has_part =
-        link && link->state == WP_LINK(LINKED) && wp_names_have(link->readers, link->n_readers, person);
-    return written_ms <= request->enrolled_ms || !(has_part || wp_copies_was_given(message, person));
+    if (written_ms <= request->enrolled_ms) {
+        return true;
+    }
+    bool is_linked = link && link->state == WP_LINK(LINKED);
+    bool has_part = is_linked && wp_names_have(link->readers, link->n_readers, person);
+    bool was_given = wp_copies_was_given(message, person);
+    if (is_linked && wp_page_has_home(core, page)) {
+        /* An act's recipient gets no letter, and so needs a key part. A key part alone proves nothing either,
+         * because the home erases the text when the page ends. */
+        return !has_part || !was_given;
+    }
+    return !has_part && !was_given;
 }
 
 /* Takes the place of `lacks` to find out whether anything would be passed on. */

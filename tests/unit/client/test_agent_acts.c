@@ -12,13 +12,40 @@
 
 static struct {
     int (*others)(struct rig *rig, const char *method, struct wp_slice question, struct wp_buffer *out);
-    int error;        /* The answer to every act. */
-    unsigned asked;   /* How many acts have come. */
-    Wp__ActAsk *last; /* The last one. */
+    int error;             /* The answer to every act. */
+    unsigned asked;        /* How many acts have come. */
+    Wp__ActAsk *last;      /* The last one. */
+    const char *reader;    /* If set, the page's list has Bob and this person. */
+    const char *recipient; /* If set, every act is applied, and its text is for this person. */
 } home;
+
+static int list_answer(struct wp_buffer *out)
+{
+    Wp__PageState state = WP__PAGE_STATE__INIT;
+    Wp__PagePerson addressee = WP__PAGE_PERSON__INIT, reader = WP__PAGE_PERSON__INIT;
+    Wp__PagePerson *people[] = {&addressee, &reader};
+    addressee.name = state.address = wp_lend_text("bob");
+    reader.name = wp_lend_text(home.reader);
+    state.is_complete = state.is_open = true;
+    state.people = people;
+    state.n_people = 2;
+    return wp_pack(&state.base, out);
+}
+
+static int act_apply(struct wp_buffer *out)
+{
+    Wp__ActReply reply = WP__ACT_REPLY__INIT;
+    char *recipient = wp_lend_text(home.recipient);
+    reply.recipients = &recipient;
+    reply.n_recipients = 1;
+    return wp_pack(&reply.base, out);
+}
 
 static int home_answer(struct rig *asked, const char *method, struct wp_slice question, struct wp_buffer *out)
 {
+    if (strcmp(method, "page") == 0 && home.reader) {
+        return list_answer(out);
+    }
     if (strcmp(method, "act") != 0) {
         return home.others(asked, method, question, out);
     }
@@ -26,6 +53,9 @@ static int home_answer(struct rig *asked, const char *method, struct wp_slice qu
     home.last = wp__act_ask__unpack(NULL, question.size, question.data);
     assert_non_null(home.last);
     home.asked++;
+    if (home.recipient) {
+        return act_apply(out);
+    }
     return home.error;
 }
 
@@ -95,6 +125,14 @@ static void page_send(const char *text)
     rig->accept = NULL;
     status_publish(ann, 1, WP_PART_ASKED, NULL);
     status_publish(bob, 1, WP_PART_ASKED, NULL);
+}
+
+static void text_request(struct rig_device *device, const char *person)
+{
+    rig->now_ms++;
+    wp_uuid_format(cluster.id, page_id);
+    notify(device, "wanted", person, "");
+    agent_settle();
 }
 
 static const char *caution_later(const char *about)
@@ -178,6 +216,49 @@ TEST(queued_acts_become_letters_if_the_home_has_forgotten_the_page)
     SHOWS(bob, "bed 4", "Taken by you");
     SHOWS(ann, "bed 4", "Taken by bob");
     assert_string_equal(joined(at(screen(ann, "bed 4"), "replies"), "text"), "give furosemide");
+}
+
+TEST(a_text_follows_once_if_its_recipients_keys_came_too_late)
+{
+    home.reader = home.recipient = "dan";
+    page_send("bed 4 is short of breath");
+    cluster.silent = "dan";
+    type(ann, "bed 4", "I meant 14");
+    rig->now_ms += 1500;
+    wp_core_tick(ann->core, rig->now_ms);
+    assert_int_equal(wp_core_turn(ann->core), WP_OK);
+    rig_run(rig);
+    assert_non_null(home.last);
+    const Wp__Sealed *sealed = home.last->text->sealed;
+    for (size_t i = 0; i < sealed->n_held; i++) {
+        assert_string_not_equal(sealed->held[i]->device, "dan/phone");
+    }
+
+    cluster.silent = NULL;
+    text_request(ann, "dan");
+    assert_non_null(found(dan, "I meant 14"));
+    text_request(ann, "dan");
+    assert_int_equal(json_array_size(at(found(ann, "I meant 14"), "passed_to")), 1);
+}
+
+TEST(a_text_follows_if_the_home_has_erased_it_before_releasing_a_key_part)
+{
+    home.reader = "dan";
+    home.recipient = "bob";
+    page_send("bed 4 is short of breath");
+    type(ann, "bed 4", "I meant 14");
+    text_request(ann, "dan");
+    assert_non_null(found(dan, "I meant 14"));
+}
+
+TEST(a_text_does_not_follow_to_a_recipient_with_a_key_part_or_to_a_stranger)
+{
+    home.reader = home.recipient = "dan";
+    page_send("bed 4 is short of breath");
+    type(ann, "bed 4", "I meant 14");
+    text_request(ann, "dan");
+    text_request(ann, "cat");
+    assert_null(at(found(ann, "I meant 14"), "passed_to"));
 }
 
 TEST(an_unknown_manner_or_purpose_is_refused)
