@@ -233,5 +233,11 @@ def test_a_silent_shard_and_hidden_traces_are_reported(make_playground: Any) -> 
     other = next(nodes for nodes in others if nodes != first)
     for node in max(other - first), max(other & first):  # Shard 1 still takes the audit record.
         playground.ctl("playground", "kill", "--node", node)
-    done = wait_until(lambda: (run := playground.ctl("report", check=None)).stdout and run, 60, "figures")
+
+    def incomplete() -> Any:
+        """A leader that has survived answers until it notices the loss of its majority."""
+        run = playground.ctl("report", check=None)
+        return run.stdout and run.returncode != 0 and run
+
+    done = wait_until(incomplete, 60, "incomplete figures")
     assert done.returncode == 75 and "(INCOMPLETE)" in done.stdout and "did not answer" in done.stderr
