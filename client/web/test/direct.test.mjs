@@ -147,6 +147,8 @@ test("the conversation outlives the cluster, and is then recorded once", needs, 
   await ann.attach(await noise(ann.page));
   await ann.button("Remove photo").waitFor();
   await ann.send("a photo");
+  // A photo is drawn only on screen, and the conversation stops scrolling at the first unread message.
+  await bob.message("a photo").scrollIntoViewIfNeeded();
   await bob.message("a photo").locator("canvas[data-drawn]").waitFor();
   // This banner comes after a delay, and Take ignores a tap if it has just been moved.
   for (const phone of [ann, bob]) await phone.sees("Direct connection only");
