@@ -1,7 +1,7 @@
 # Developer commands. Each target calls a script in tools/ or tests/, or CMake.
 .DEFAULT_GOAL := help
 BENCH_ALIASES = $(addprefix bench-,web console report direct deadlines backup bridge history signing)
-.PHONY: demo test build check lint deb portable image demo-stop demo-sign-in install optimized manual setup format test-web screenshots coverage clean help soak chaos ward-day asan tsan fuzz test-superseded test-install test-packages test-portable test-image test-samba fresh-machine bench goals $(BENCH_ALIASES)
+.PHONY: demo test build check lint deb portable image demo-stop demo-sign-in install optimized manual setup format test-web screenshots coverage clean help soak chaos ward-day asan tsan fuzz test-cuts test-superseded test-install test-packages test-portable test-image test-samba fresh-machine bench goals $(BENCH_ALIASES)
 
 EFFORT ?= short
 AREA ?=
@@ -138,6 +138,11 @@ tsan: ## routers and gateways under ThreadSanitizer, about a minute once built
 fuzz: ## run each fuzz target for MINUTES=10, two at a time
 	@tools/setup develop
 	@tools/fuzz $(MINUTES)
+
+test-cuts: ## play every story with a cut after each packet, of which CI plays a third (an hour of CPU time)
+	@tools/setup build
+	@tools/build release wardpost-sim
+	@ls tests/stories/*.story | grep -v /hour- | xargs -P "$$(nproc)" -n 1 build/release/tests/wardpost-sim story --cuts --quick
 
 test-superseded: build ## the programs of 0.1.0 to 0.4.0 beside the current ones; CI only opens recordings of what they stored
 	@tools/setup test

@@ -233,7 +233,8 @@ if(WP_BUG_TESTS)
     "S-returned at.*\n[a-z/]+ (forwards|hands) .*The screens at rest.*Waiting for.*story of page.*FORWARDED")
 endif()
 
-# Stories (stories/README.md). Their variants with a cut after each packet take minutes, so only CI runs them, in the release build.
+# Stories (stories/README.md). Their variants with a cut after each packet take an hour of CPU time, so CI runs a third of
+# them, in the release build, and `make test-cuts` runs all.
 file(GLOB stories CONFIGURE_DEPENDS stories/*.story)
 wp_test(test_stories COMMAND wardpost-sim story ${stories})
 list(FILTER stories EXCLUDE REGEX "/hour-[^/]*$") # These are too long to cut.
@@ -242,7 +243,7 @@ if(sim_seeds EQUAL 100)
     set(members ${stories})
     list(FILTER members INCLUDE REGEX "/${series}-[^/]*$")
     list(REMOVE_ITEM stories ${members})
-    wp_test(test_stories_cut_${series} COMMAND wardpost-sim story --cuts --quick ${members})
+    wp_test(test_stories_cut_${series} COMMAND wardpost-sim story --cuts --quick --sample ${members})
     set_property(TEST test_stories_cut_${series} APPEND PROPERTY LABELS slow)
   endforeach()
   if(stories)

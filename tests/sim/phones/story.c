@@ -31,17 +31,18 @@
 #define STORY_SIZE_MAX 65536U
 #define LONG_WAIT_US UINT64_C(1200000000)
 #define ENDS_MAX 16U
+#define SAMPLE_STRIDE 3U /* It is odd, so that a sample has both requests and their answers. */
 
 static struct {
     uint64_t seed;
     uint32_t level;
-    bool rewrites, cuts, is_quick, counts;
+    bool rewrites, cuts, is_quick, samples, counts;
 } options = {.seed = 1, .level = WP_FEATURE_LEVEL_MAX};
 
 /* Shared between the processes. */
 static struct {
     char screens[ENDS_MAX][STORY_SIZE_MAX]; /* Of the play without a cut, wherever a variant can end. */
-    uint64_t cuts, differing_cuts, breached_cuts;
+    uint64_t packets, cuts, differing_cuts, breached_cuts;
 } *shared;
 
 static struct {
@@ -81,13 +82,17 @@ static void on_packet(struct sim_phone *phone)
     if (!story.forks || !phone->has_signal) {
         return;
     }
+    shared->packets++;
+    if (options.samples && !story.may_differ && shared->packets % SAMPLE_STRIDE != 1) {
+        return;
+    }
     shared->cuts++;
     (void)fflush(stdout);
     pid_t child = fork();
     if (child == 0) {
         story.forks = false;
         (void)snprintf(story.cut, sizeof story.cut, "%s is cut off in line %u, after packet %llu",
-            phone->name, story.line_number, (unsigned long long)shared->cuts);
+            phone->name, story.line_number, (unsigned long long)shared->packets);
         sim_phone_interrupt(phone);
     } else if (!child_succeeded(child)) {
         shared->breached_cuts++;
@@ -267,7 +272,7 @@ static bool play_apart(bool forks)
 
 static bool cuts_check(void)
 {
-    shared->cuts = shared->differing_cuts = shared->breached_cuts = 0;
+    shared->packets = shared->cuts = shared->differing_cuts = shared->breached_cuts = 0;
     if (!play_apart(true) || shared->breached_cuts > 0) {
         return false;
     }
@@ -305,12 +310,13 @@ static bool story_check(const char *path, unsigned *known_faults)
 }
 
 static const char usage[] =
-    "usage: wardpost-sim story [--rewrite] [--cuts] [--quick] [--seed N] [--level N] [--counts] [--trace] [--log] FILE...\n"
+    "usage: wardpost-sim story [--rewrite] [--cuts] [--quick] [--sample] [--seed N] [--level N] [--counts] [--trace] [--log] FILE...\n"
     "\n"
     "Plays each story on real phones, and fails if its output differs from that in the file.\n"
     "  --rewrite   write the output into the file\n"
     "  --cuts      also play it with the connection cut after each packet in turn\n"
     "  --quick     with --cuts: compare the screens before the next wait of over 20 minutes, and end there\n"
+    "  --sample    with --cuts: cut only after every third packet\n"
     "  --seed N    for keys and small delays, on which no story may depend (1)\n"
     "  --level N   the cluster's feature level (the highest)\n"
     "  --counts    print how often each check applied and each known hazard occurred\n"
@@ -327,6 +333,8 @@ static bool option_take(int choice)
         return options.cuts = true;
     case 'q':
         return options.is_quick = true;
+    case 'p':
+        return options.samples = true;
     case 'n':
         return options.counts = true;
     case 'v':
@@ -347,8 +355,8 @@ static bool option_take(int choice)
 int sim_story_main(int argc, char **argv)
 {
     static const struct option rows[] = {{"rewrite", 0, 0, 'r'}, {"cuts", 0, 0, 'c'}, {"seed", 1, 0, 's'},
-        {"quick", 0, 0, 'q'}, {"level", 1, 0, 'e'}, {"counts", 0, 0, 'n'}, {"trace", 0, 0, 'v'},
-        {"log", 0, 0, 'l'}, {"help", 0, 0, 'h'}, {0}};
+        {"quick", 0, 0, 'q'}, {"sample", 0, 0, 'p'}, {"level", 1, 0, 'e'}, {"counts", 0, 0, 'n'},
+        {"trace", 0, 0, 'v'}, {"log", 0, 0, 'l'}, {"help", 0, 0, 'h'}, {0}};
     int choice;
     do {
         choice = getopt_long(argc, argv, "", rows, NULL);
