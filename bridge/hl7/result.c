@@ -872,7 +872,8 @@ static bool is_cancelled(const struct results *results)
     if (wp_hl7_is_any(results->status, "X")) {
         return true;
     }
-    for (const struct result *at = results->items; at < results->items + results->count; at++) {
+    for (uint32_t i = 0; i < results->count; i++) {
+        const struct result *at = &results->items[i];
         if (at->begin == at->end ||
             !wp_hl7_is_any(status_of(results->order, results->order->message->segments[at->begin]), "X")) {
             return false;
