@@ -139,7 +139,7 @@ fuzz: ## run each fuzz target for MINUTES=10, two at a time
 	@tools/setup develop
 	@tools/fuzz $(MINUTES)
 
-test-cuts: ## play every story with a cut after each packet, of which CI plays a third (an hour of CPU time)
+test-cuts: ## play every story with a cut after each packet, of which CI plays a sample (an hour of CPU time)
 	@tools/setup build
 	@tools/build release wardpost-sim
 	@ls tests/stories/*.story | grep -v /hour- | xargs -P "$$(nproc)" -n 1 build/release/tests/wardpost-sim story --cuts --quick

@@ -233,8 +233,8 @@ if(WP_BUG_TESTS)
     "S-returned at.*\n[a-z/]+ (forwards|hands) .*The screens at rest.*Waiting for.*story of page.*FORWARDED")
 endif()
 
-# Stories (stories/README.md). Their variants with a cut after each packet take an hour of CPU time, so CI runs a third of
-# them, in the release build, and `make test-cuts` runs all.
+# Stories (stories/README.md). Their variants with a cut after each packet take an hour of CPU time, so CI runs a sample
+# of them, in the release build, and `make test-cuts` runs all.
 file(GLOB stories CONFIGURE_DEPENDS stories/*.story)
 wp_test(test_stories COMMAND wardpost-sim story ${stories})
 list(FILTER stories EXCLUDE REGEX "/hour-[^/]*$") # These are too long to cut.

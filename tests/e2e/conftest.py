@@ -39,9 +39,9 @@ BREACHES = re.compile(
 _numbers = itertools.count(1)
 
 
-# What CI runs under AddressSanitizer: modules, or single tests. Other efforts run everything.
+# What CI runs under AddressSanitizer: modules without their slow tests, or single tests. Other efforts run everything.
 UNDER_ASAN = {
-    "test_agent", "test_audit", "test_backup", "test_bad_input", "test_certificate", "test_cluster", "test_crash", "test_ctl_directory",
+    "test_agent", "test_audit", "test_backup", "test_bad_input", "test_certificate", "test_cluster", "test_ctl_directory",
     "test_ctl_enrol", "test_delivery", "test_device_protocol", "test_interop", "test_management", "test_push", "test_restore", "test_rolling",
     "test_call", "test_ring", "test_ring_peers", "test_rules", "test_stat", "test_team_sealing", "test_a_router_with_a_bad_disk_is_rebuilt_under_load[emptied]"}
 # Modules with the longest tests. They begin first, then the other slow tests, so that at the end no worker has long to do while the rest wait.
@@ -57,7 +57,9 @@ def selected(item):
     module = item.module.__name__
     if module == "test_races":
         return "tsan" in BUILD.name
-    return EFFORT != "ci" or "asan" not in BUILD.name or module in UNDER_ASAN or item.name in UNDER_ASAN
+    if EFFORT != "ci" or "asan" not in BUILD.name or item.name in UNDER_ASAN:
+        return True
+    return module in UNDER_ASAN and not item.get_closest_marker("slow")
 
 
 def starting_order(item):

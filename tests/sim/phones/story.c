@@ -31,7 +31,7 @@
 #define STORY_SIZE_MAX 65536U
 #define LONG_WAIT_US UINT64_C(1200000000)
 #define ENDS_MAX 16U
-#define SAMPLE_STRIDE 3U /* It is odd, so that a sample has both requests and their answers. */
+#define SAMPLE_STRIDE 15U /* It is odd, so that a sample has both requests and their answers. */
 
 static struct {
     uint64_t seed;
@@ -316,7 +316,7 @@ static const char usage[] =
     "  --rewrite   write the output into the file\n"
     "  --cuts      also play it with the connection cut after each packet in turn\n"
     "  --quick     with --cuts: compare the screens before the next wait of over 20 minutes, and end there\n"
-    "  --sample    with --cuts: cut only after every third packet\n"
+    "  --sample    with --cuts: cut only after every 15th packet\n"
     "  --seed N    for keys and small delays, on which no story may depend (1)\n"
     "  --level N   the cluster's feature level (the highest)\n"
     "  --counts    print how often each check applied and each known hazard occurred\n"
