@@ -97,10 +97,10 @@ def test_replies_and_forwards_make_sense_on_a_released_device(
     arrived(ann, "@ben", "please take over")
     ann.wardpost("recall", page)
     wait_until(lambda: "recalled" in old.ask("message", id=copy["id"])["message"], 60, "the copy's recall")
-    shows(ann, page, "copies may remain")
+    shows(ann, page, "others may still read it")
     note = arrived(old, "@ben", "please take over")["id"]
     ben.wardpost("recall", note)
-    shows(ben, note, "copies may remain")
+    shows(ben, note, "others may still read it")
 
     cluster.ctl("team", "add", "icu")
     cluster.ctl("team", "member", "add", "icu", "ann", "ben")
