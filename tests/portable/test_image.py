@@ -147,7 +147,7 @@ def test_the_demo_works_from_outside_and_stops_cleanly(machine, tmp_path, reques
     proxy = subprocess.Popen([ROOTFS / "usr/sbin/rinetd", "-f", "-c", tmp_path / "rinetd.conf"])
     request.addfinalizer(proxy.kill)
     wait_until((tmp_path / "pid").exists)
-    curl = re.search(r"curl .*", demo.log(), re.DOTALL)[0].replace("curl", "curl -fsS --noproxy '*'")
+    curl = re.search(r"curl (.*\\\n)*.*", demo.log())[0].replace("curl", "curl -fsS --noproxy '*'")
     run("node", ROOT / "client/web/test/image-demo.mjs", tmp_path, maya, omar, curl, check=0, timeout_s=300)
 
     demo.stop()
