@@ -571,6 +571,9 @@ def requests_of_0_2(cluster, make_home, command, as_integration, ask):
     command(dee, "photo", str(key), dee.home / "saved.jpg")
     ask(dee, "acknowledge", key=key)
     wait_until(lambda: "acknowledged" in cem.ask("message", id=stat["id"])["message"], 30, "the answer")
+    if cluster.version.level >= V0_4.level:  # The cluster's notice can precede the signed answer.
+        wait_until(lambda: "verified" in cem.ask("message", id=stat["id"])["message"]["acknowledged"], 30,
+                   "the signed answer")
     ask(cem, "message", id=stat["id"])
 
     as_integration("pump", "notices")
