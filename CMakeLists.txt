@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(wardpost VERSION 0.6.0 LANGUAGES C)
+project(wardpost VERSION 0.7.0 LANGUAGES C)
 
 # Clang builds only the fuzz targets.
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_LESS 16)
