@@ -179,7 +179,7 @@ static struct wp_slice segment_make(
         const uint8_t *found = memchr(special, *text, sizeof special);
         if (found) {
             const uint8_t escape[] = {
-                delimiters->escape, (uint8_t)"FSRE"[found - special], delimiters -> escape};
+                delimiters->escape, (uint8_t)"FSRE"[found - special], delimiters->escape};
             wp_hl7_put(message, &out, "", wp_slice(escape, sizeof escape));
         } else {
             wp_hl7_put(message, &out, "", wp_slice(text, 1));

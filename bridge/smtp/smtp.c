@@ -429,7 +429,7 @@ static void pages_submit(struct wp_exchange *exchange, const struct mail_work *w
     const uint32_t recipient_count = state->recipient_count;
     size_t count = recipient_count;
     struct wp_bridge_page *pages = calloc(2 * count, sizeof *pages);
-    char(*keys)[WP_MAIL_ALERT_KEY_SIZE] = malloc(count * sizeof *keys);
+    char (*keys)[WP_MAIL_ALERT_KEY_SIZE] = malloc(count * sizeof *keys);
     if (!pages || !keys) {
         free(pages);
         free(keys);

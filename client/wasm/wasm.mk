@@ -4,7 +4,8 @@ out := build/wasm
 src := $(out)/sources
 gen := $(out)/generated
 sodium := $(src)/libsodium/src/libsodium
-cc := $(shell command -v ccache) clang-19 --target=wasm32-wasi
+# Clang calls this target's name deprecated, but Debian's wasi-libc is installed under it.
+cc := $(shell command -v ccache) clang-22 --target=wasm32-wasi -Wno-deprecated
 
 # The linker drops code that the device does not call, so the globs may match more than it needs. These files do not
 # compile here; platform.c replaces the first two.

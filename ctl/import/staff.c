@@ -44,8 +44,8 @@ static const struct ctl_column_meaning meanings[COLUMN_COUNT] = {
     [COLUMN_DISABLED] = {.word = "disabled", .says = "yes or true skips the row"},
     [COLUMN_STATUS] = {.word = "status", .says = "a word such as terminated skips the row"},
     [COLUMN_RING + WP_RING_CALL] = {.word = "ring call", .says = "the number that Wardpost may call"},
-    [COLUMN_RING +
-        WP_RING_TEXT] = {.word = "ring text", .says = "the number or pager that Wardpost may text"},
+    [COLUMN_RING + WP_RING_TEXT] = {.word = "ring text",
+        .says = "the number or pager that Wardpost may text"},
 };
 
 static const struct ctl_csv_column headings[COLUMN_COUNT] = {

@@ -87,7 +87,7 @@ static void time_update(const char *line, json_int_t *time_ms)
 static int tail_write(FILE *out, FILE *file, off_t size, struct ctl_log_period period)
 {
     char line[CTL_REDACT_SIZE_MAX];
-    char(*ring)[CTL_REDACT_SIZE_MAX] = calloc(CTL_LOG_LINES_MAX, sizeof *ring);
+    char (*ring)[CTL_REDACT_SIZE_MAX] = calloc(CTL_LOG_LINES_MAX, sizeof *ring);
     if (!ring) {
         return WP_E_NOMEM;
     }

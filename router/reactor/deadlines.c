@@ -119,11 +119,14 @@ static int shifts_propose(struct shard *shard, const struct waiter *waiter)
 }
 
 static const struct deadline deadlines[] = {
-    {level_propose, .at_election = true}, {limits_propose, .at_election = true},
-    {idle_propose, .interval_ms = 3600u * 1000}, {groups_propose, .settle_ms = 3000, .interval_ms = 60000},
+    {level_propose, .at_election = true},
+    {limits_propose, .at_election = true},
+    {idle_propose, .interval_ms = 3600u * 1000},
+    {groups_propose, .settle_ms = 3000, .interval_ms = 60000},
     {stat_propose, .settle_ms = 600, .interval_ms = 100}, /* Acknowledgements that were held up go first. */
     {time_lost_propose, .settle_ms = 600, .interval_ms = 100},
-    {history_propose, .settle_ms = 3000, .interval_ms = 5000}, {shifts_propose, .interval_ms = 1000},
+    {history_propose, .settle_ms = 3000, .interval_ms = 5000},
+    {shifts_propose, .interval_ms = 1000},
     {expire_propose,
         .settle_ms = 3000}, /* Devices first repeat what they acknowledged to the previous leader. */
 };

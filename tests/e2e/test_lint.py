@@ -58,7 +58,7 @@ def project(tmp_path, tmp_path_factory, monkeypatch):
     # With one cache for all tests, mypy reads the standard library's stubs only once.
     monkeypatch.setenv("MYPY_CACHE_DIR", str(tmp_path_factory.getbasetemp() / "mypy"))
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
-    for name in ("git", "clang-19", "clang-format-19", "clang-tidy-19", "flake8", "mypy", "shellcheck"):
+    for name in ("git", "clang-22", "clang-format-22", "clang-tidy-22", "flake8", "mypy", "shellcheck"):
         need_program(name)
     return Project(tmp_path / "project")
 

@@ -106,7 +106,7 @@ static struct {
     struct team_view teams[TEAMS];
     struct copies copies;
     struct user users[SIM_WARD_USERS];
-    struct sim_order *operator, * sender;
+    struct sim_order *operator, *sender;
     uint32_t turns; /* Of the operator, whose first ones set up the teams. */
     uint64_t sent;
     uint8_t key_pages[2][UINT8_MAX + 1]; /* By the first two bytes of the alert key. */
@@ -698,8 +698,8 @@ static void members_change(char *team, char **users, size_t count, bool join)
     add.team = remove.team = team;
     add.users = remove.users = users;
     add.n_users = remove.n_users = count;
-    ward.operator= join ? sim_ward_order(team, WP_COMMAND_TEAM_MEMBER_ADD, &add.base)
-                        : sim_ward_order(team, WP_COMMAND_TEAM_MEMBER_REMOVE, &remove.base);
+    ward.operator = join ? sim_ward_order(team, WP_COMMAND_TEAM_MEMBER_ADD, &add.base)
+                         : sim_ward_order(team, WP_COMMAND_TEAM_MEMBER_REMOVE, &remove.base);
 }
 
 static void cover_change(void)
@@ -717,8 +717,8 @@ static void cover_change(void)
     duty.cover = standing.cover = wp_lend_text(strcmp(address, other) == 0 ? "" : other);
     duty.off_duty = sim_chance(700);
     chosen.duty = &duty;
-    ward.operator= place >= 0 && sim_chance(300) ? sim_ward_order(name, WP_COMMAND_DUTY, &chosen.base)
-                                                 : sim_ward_order(name, WP_COMMAND_COVER, &standing.base);
+    ward.operator = place >= 0 && sim_chance(300) ? sim_ward_order(name, WP_COMMAND_DUTY, &chosen.base)
+                                                  : sim_ward_order(name, WP_COMMAND_COVER, &standing.base);
 }
 
 static void stat_close(void)
@@ -731,7 +731,7 @@ static void stat_close(void)
     Wp__CommandClose command = WP__COMMAND_CLOSE__INIT;
     command.id = wp_lend_bytes(id, WP_UUID_SIZE);
     command.actor = command.reason = wp_lend_text("phoned");
-    ward.operator= sim_ward_order(wp_address_parse(address).name, WP_COMMAND_CLOSE, &command.base);
+    ward.operator = sim_ward_order(wp_address_parse(address).name, WP_COMMAND_CLOSE, &command.base);
     sim_stat_end(id, WP__RECEIPT_STATE__CLOSED, ward.operator);
 }
 
@@ -748,9 +748,9 @@ static void stat_take_back(const uint8_t *id, const char *address, Wp__ReceiptSt
     recall.message = close.message = &ask;
     const char *name = wp_address_parse(address).name;
     if (state == WP__RECEIPT_STATE__CLOSED) {
-        ward.operator= sim_ward_order(name, WP_COMMAND_SENDER_CLOSE, &close.base);
+        ward.operator = sim_ward_order(name, WP_COMMAND_SENDER_CLOSE, &close.base);
     } else {
-        ward.operator= sim_ward_order(name, WP_COMMAND_RECALL, &recall.base);
+        ward.operator = sim_ward_order(name, WP_COMMAND_RECALL, &recall.base);
     }
     sim_stat_end(id, state, ward.operator);
 }
@@ -779,7 +779,7 @@ static void fallback_name(void)
     command.changes = &changes;
     command.n_changes = 1;
     ward.fallback_order = sim_ward_order(WP_ALIAS_FALLBACK, WP_COMMAND_ALIASES, &command.base);
-    ward.operator= ward.fallback_order;
+    ward.operator = ward.fallback_order;
 }
 
 static void operator_step(void)
@@ -791,13 +791,13 @@ static void operator_step(void)
     if (turn < 2 * TEAMS && turn % 2 == 0) {
         Wp__CommandTeamAdd command = WP__COMMAND_TEAM_ADD__INIT;
         command.team = team;
-        ward.operator= sim_ward_order(team, WP_COMMAND_TEAM_ADD, &command.base);
+        ward.operator = sim_ward_order(team, WP_COMMAND_TEAM_ADD, &command.base);
     } else if (turn < 2 * TEAMS) {
         members_change(team, users, 3, true);
     } else if (turn == 2 * TEAMS) {
         Wp__CommandTeamAdd command = WP__COMMAND_TEAM_ADD__INIT;
         command.team = wp_lend_text(&ANNEX[1]);
-        ward.operator= sim_ward_order(command.team, WP_COMMAND_TEAM_ADD, &command.base);
+        ward.operator = sim_ward_order(command.team, WP_COMMAND_TEAM_ADD, &command.base);
     } else if (turn == 2 * TEAMS + 1) {
         users[0] = ward.users[SIM_WARD_PORTER].name;
         members_change(wp_lend_text(&ANNEX[1]), users, 1, true);
@@ -974,7 +974,7 @@ static void lab_send(void)
     page_send(as_copies);
     /* The copies and the closing go to different shards, so either may reach the team's first. */
     if (as_copies && header->lane == WP__LANE__STAT && !header->alert.len && sim_rota_present() &&
-        sim_stat_level() >= 4 && !ward.operator&& sim_chance(300)) {
+        sim_stat_level() >= 4 && !ward.operator && sim_chance(300)) {
         stat_take_back(page->id, page->address, WP__RECEIPT_STATE__CLOSED);
     }
 }
