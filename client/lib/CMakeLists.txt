@@ -6,7 +6,7 @@ set_target_properties(wardpost_shared PROPERTIES OUTPUT_NAME wardpost VERSION ${
   C_VISIBILITY_PRESET hidden POSITION_INDEPENDENT_CODE ON LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
 target_include_directories(wardpost_shared PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_definitions(wardpost_shared PRIVATE _GNU_SOURCE WP_BUG=0)
-target_compile_options(wardpost_shared PRIVATE -Wall -Wextra -Werror -O2 -g -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+target_compile_options(wardpost_shared PRIVATE -Wall -Wextra -Werror -O2 -g $<$<C_COMPILER_ID:GNU>:-fhardened>)
 target_link_options(wardpost_shared PRIVATE -Wl,-z,relro,-z,now -Wl,--no-undefined)
 target_link_libraries(wardpost_shared PRIVATE dep_jansson)
 

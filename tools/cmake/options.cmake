@@ -16,7 +16,7 @@ target_include_directories(wp_flags INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY
 target_compile_definitions(wp_flags INTERFACE _GNU_SOURCE WP_BUG=0 WP_VERSION="${PROJECT_VERSION}")
 target_compile_options(wp_flags INTERFACE
   -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wundef -Wvla
-  -Wwrite-strings -Wcast-qual -Wformat=2 -pipe -fno-common -fstack-protector-strong -fno-omit-frame-pointer)
+  -Wwrite-strings -Wcast-qual -Wformat=2 -pipe -fno-common -fno-omit-frame-pointer)
 # From GCC 15, an initializer would otherwise leave padding, and the rest of a union, undefined.
 target_compile_options(wp_flags INTERFACE $<$<C_COMPILER_ID:GNU>:-fzero-init-padding-bits=all>)
 
@@ -49,11 +49,11 @@ if(WP_COVERAGE)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   # Line numbers are all that a backtrace or a sanitizer's report needs, and full debug information is slow to write.
-  target_compile_options(wp_flags INTERFACE -fPIE -U_FORTIFY_SOURCE -g1)
-  if(WP_ASAN OR WP_TSAN)
-    target_compile_options(wp_flags INTERFACE -O1)
+  target_compile_options(wp_flags INTERFACE -fPIE -g1)
+  if(WP_ASAN OR WP_TSAN) # Hardening would hide faults from the sanitizers.
+    target_compile_options(wp_flags INTERFACE -O1 -U_FORTIFY_SOURCE)
   else()
-    target_compile_options(wp_flags INTERFACE ${WP_OPTIMIZATION} -D_FORTIFY_SOURCE=2) # as a definition it would stand before -U
+    target_compile_options(wp_flags INTERFACE ${WP_OPTIMIZATION} -fhardened)
   endif()
   if(WP_OPTIMIZATION STREQUAL "-Og") # GCC then refuses xxHash's forced inlining through function pointers.
     target_compile_definitions(wp_flags INTERFACE XXH_NO_INLINE_HINTS=1)

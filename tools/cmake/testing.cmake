@@ -13,7 +13,7 @@ endif()
 add_library(wp_test_flags INTERFACE)
 target_compile_options(wp_test_flags INTERFACE -fno-lto)
 add_library(wp_case_flags INTERFACE)
-target_compile_options(wp_case_flags INTERFACE -O0 "SHELL:-U _FORTIFY_SOURCE")
+target_compile_options(wp_case_flags INTERFACE -O0 $<$<C_COMPILER_ID:GNU>:-fno-hardened>)
 
 # wp_area(AREA): includes tests/AREA.cmake, adds its targets to check_AREA and labels its tests.
 function(wp_area area)
