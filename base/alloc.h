@@ -17,6 +17,6 @@ uint64_t wp_alloc_failures(void);
 
 /* Returns WP_E_NOMEM if an allocation has failed on this thread since wp_alloc_failures returned `failures`,
  * or else `error`. */
-int wp_alloc_check(uint64_t failures, int error);
+[[nodiscard]] int wp_alloc_check(uint64_t failures, int error);
 
 #endif

@@ -22,7 +22,8 @@
 /* Replaces the body in *text by its UTF-8 text, without a byte order mark or trailing NULs. `content_type`
  * may be empty. Returns 0 if the text is part of the body, and 1 if it was converted into `arena`, where it
  * takes at most three times the size. On WP_E_NOT_TEXT or WP_E_NOMEM, *text is unchanged. */
-int wp_charset_decode(struct wp_slice *text, struct wp_slice content_type, struct wp_arena *arena);
+[[nodiscard]] int wp_charset_decode(
+    struct wp_slice *text, struct wp_slice content_type, struct wp_arena *arena);
 
 /* Returns whether `content_type` declares a supported charset other than UTF-8 and ASCII. */
 bool wp_charset_overrides_utf8(struct wp_slice content_type);

@@ -103,7 +103,7 @@ int wp_input_decode(const void *data, size_t size, struct wp_input *ret_input)
     return WP_OK;
 }
 
-static int read_all(int fd, size_t size_max, struct wp_buffer *raw)
+[[nodiscard]] static int read_all(int fd, size_t size_max, struct wp_buffer *raw)
 {
     /* Secrets fit into the first allocation, so that growing leaves no copy of one behind. */
     while (raw->size < raw->capacity || wp_buffer_reserve(raw, READ_SIZE)) {
@@ -126,7 +126,7 @@ static int read_all(int fd, size_t size_max, struct wp_buffer *raw)
 
 #ifndef __wasi__
 /* Text with a byte order mark says itself what it is. */
-static int transcode(const char *encoding, struct wp_buffer *raw)
+[[nodiscard]] static int transcode(const char *encoding, struct wp_buffer *raw)
 {
     iconv_t converter = iconv_open("UTF-8", encoding);
     if ((intptr_t)converter == -1) {
@@ -161,7 +161,7 @@ static int transcode(const char *encoding, struct wp_buffer *raw)
     return error;
 }
 #else
-static int transcode(const char *encoding, struct wp_buffer *raw)
+[[nodiscard]] static int transcode(const char *encoding, struct wp_buffer *raw)
 {
     (void)encoding;
     (void)raw;

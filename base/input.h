@@ -26,15 +26,16 @@ size_t wp_input_tidy(char *text, size_t size);
 /* Copies `data`, converts it to UTF-8 if it is UTF-16 with a byte order mark or Windows-1252 (charset.h), and
  * tidies it. Other data that is not text is not converted. WP_OK, WP_E_MALFORMED (invalid UTF-16) or
  * WP_E_NOMEM. */
-int wp_input_decode(const void *data, size_t size, struct wp_input *ret_input);
+[[nodiscard]] int wp_input_decode(const void *data, size_t size, struct wp_input *ret_input);
 
 /* Reads a file or pipe to its end and decodes it. Also WP_E_NOT_FOUND, WP_E_TOO_LARGE (more than `size_max`
  * bytes) or WP_E_IO. After any error, errno describes it. */
-int wp_input_read(const char *path, size_t size_max, struct wp_input *ret_input);
+[[nodiscard]] int wp_input_read(const char *path, size_t size_max, struct wp_input *ret_input);
 
 /* The same for a file in a known encoding, named as for iconv; NULL detects it. WP_E_INVALID: there is no
  * such encoding. WP_E_MALFORMED: the file is not in it. */
-int wp_input_read_as(const char *path, size_t size_max, const char *encoding, struct wp_input *ret_input);
+[[nodiscard]] int wp_input_read_as(
+    const char *path, size_t size_max, const char *encoding, struct wp_input *ret_input);
 
 /* Accepts an input that is zero-initialised or already freed. */
 void wp_input_free(struct wp_input *input);

@@ -45,7 +45,8 @@ struct device {
     struct slot slots[]; /* A sender has SLOTS of them, and a receiver has none. */
 };
 
-static int device_create(const struct wp_dialect_config *config, bool jetstream, void **ret_device)
+[[nodiscard]] static int device_create(
+    const struct wp_dialect_config *config, bool jetstream, void **ret_device)
 {
     struct device *device = calloc(1, sizeof *device + (config->receiver ? 0 : SLOTS * sizeof(struct slot)));
     if (!device) {
@@ -65,12 +66,12 @@ static int device_create(const struct wp_dialect_config *config, bool jetstream,
     return WP_OK;
 }
 
-static int core_create(const struct wp_dialect_config *config, void **ret_device)
+[[nodiscard]] static int core_create(const struct wp_dialect_config *config, void **ret_device)
 {
     return device_create(config, false, ret_device);
 }
 
-static int jetstream_create(const struct wp_dialect_config *config, void **ret_device)
+[[nodiscard]] static int jetstream_create(const struct wp_dialect_config *config, void **ret_device)
 {
     return device_create(config, true, ret_device);
 }
@@ -97,7 +98,7 @@ __attribute__((format(printf, 2, 3))) static int put(struct device *device, cons
                                       : WP_E_TOO_LARGE;
 }
 
-static int open_stream(void *context, uint64_t now_ms)
+[[nodiscard]] static int open_stream(void *context, uint64_t now_ms)
 {
     struct device *device = context;
     (void)now_ms;
@@ -118,7 +119,7 @@ static void lost(void *context)
     }
 }
 
-static int receive(void *context, struct wp_slice bytes, uint64_t now_ms)
+[[nodiscard]] static int receive(void *context, struct wp_slice bytes, uint64_t now_ms)
 {
     struct device *device = context;
     (void)now_ms;
@@ -140,7 +141,7 @@ static bool end_with(struct wp_connection_event *event, struct wp_slice text)
     return true;
 }
 
-static int connect_put(struct device *device)
+[[nodiscard]] static int connect_put(struct device *device)
 {
     json_t *options = json_pack("{s:b,s:b,s:b,s:b,s:s,s:s,s:s*,s:s*}", "verbose", false, "pedantic", false,
         "headers", true, "no_responders", true, "lang", "c", "version", WP_VERSION, "user", device->login,
@@ -271,7 +272,7 @@ static struct wp_buffer *output(void *context)
 }
 
 /* The server sends the keep-alive requests. */
-static int tick(void *context, uint64_t now_ms)
+[[nodiscard]] static int tick(void *context, uint64_t now_ms)
 {
     (void)context;
     (void)now_ms;
@@ -279,7 +280,7 @@ static int tick(void *context, uint64_t now_ms)
 }
 
 /* Creating a durable consumer again with the same configuration keeps its position. */
-static int subscribe(void *context)
+[[nodiscard]] static int subscribe(void *context)
 {
     struct device *device = context;
     const char *name = device->name;
@@ -299,7 +300,7 @@ static int subscribe(void *context)
         name, name, name, size, request);
 }
 
-static int publish(void *context, const struct wp_connection_publish *message)
+[[nodiscard]] static int publish(void *context, const struct wp_connection_publish *message)
 {
     struct device *device = context;
     if (device->phase != PHASE_UP) {
@@ -330,7 +331,7 @@ static int publish(void *context, const struct wp_connection_publish *message)
     return WP_OK;
 }
 
-static int acknowledge(void *context, uint16_t packet_id)
+[[nodiscard]] static int acknowledge(void *context, uint16_t packet_id)
 {
     struct device *device = context;
     (void)packet_id;
@@ -340,7 +341,7 @@ static int acknowledge(void *context, uint16_t packet_id)
     return put(device, "PUB %.*s 4\r\n+ACK\r\n", (int)device->reply.size, (const char *)device->reply.data);
 }
 
-static int close_stream(void *context)
+[[nodiscard]] static int close_stream(void *context)
 {
     struct device *device = context;
     device->phase = PHASE_DOWN;

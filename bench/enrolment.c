@@ -64,7 +64,7 @@ static json_t *base64_json(const uint8_t *data, size_t size)
 }
 
 /* `route` lies below the current user. Takes `body`. */
-static int user_call(struct worker *worker, const char *method, const char *route, json_t *body)
+[[nodiscard]] static int user_call(struct worker *worker, const char *method, const char *route, json_t *body)
 {
     char path[256];
     snprintf(path, sizeof path, "/v1/users/%s/%s", worker->name.user, route);
@@ -73,7 +73,7 @@ static int user_call(struct worker *worker, const char *method, const char *rout
     return error;
 }
 
-static int grant_add(struct worker *worker, const struct wp_sign_key *key)
+[[nodiscard]] static int grant_add(struct worker *worker, const struct wp_sign_key *key)
 {
     const struct ctl_authority *authority = &worker->job->authority;
     struct wp_buffer grant = WP_BUFFER_INIT;
@@ -91,7 +91,7 @@ static int grant_add(struct worker *worker, const struct wp_sign_key *key)
     return error;
 }
 
-static int device_remove(struct worker *worker)
+[[nodiscard]] static int device_remove(struct worker *worker)
 {
     char route[WP_NAME_SIZE_MAX + 16];
     snprintf(route, sizeof route, "devices/%s", worker->name.device);
@@ -100,7 +100,7 @@ static int device_remove(struct worker *worker)
 }
 
 /* Generates the device's keys, and the connection that presents their certificate. */
-static int connection_create(struct worker *worker, const struct wp_sign_key *grant)
+[[nodiscard]] static int connection_create(struct worker *worker, const struct wp_sign_key *grant)
 {
     const struct ctl_authority *authority = &worker->job->authority;
     struct wp_bench_keys *keys = &worker->identity->keys;
@@ -129,7 +129,7 @@ static int connection_create(struct worker *worker, const struct wp_sign_key *gr
 
 /* The cluster stores as many prekeys as for a phone. Nobody starts a session with them, so the one-time keys
  * are random public halves. */
-static int prekeys_upload(struct worker *worker)
+[[nodiscard]] static int prekeys_upload(struct worker *worker)
 {
     uint8_t secret[WP_KEY_SIZE], halves[WP_ONE_TIME_COUNT][WP_KEY_SIZE];
     Wp__OneTimeKey keys[WP_ONE_TIME_COUNT], *list[WP_ONE_TIME_COUNT];
@@ -158,7 +158,7 @@ static int prekeys_upload(struct worker *worker)
         worker->connection, "prekeys", 1, wp_slice(packed, wp__prekeys_put__pack(&put, packed)));
 }
 
-static int request_next(struct worker *worker)
+[[nodiscard]] static int request_next(struct worker *worker)
 {
     const struct wp_enrolment_requests *requests = worker->job->requests;
     int error = requests
@@ -224,7 +224,7 @@ static void deadline_passed(uv_timer_t *timer)
     wp_stream_drop(worker->stream, "the gateway did not respond in time");
 }
 
-static int attempt_run(struct worker *worker)
+[[nodiscard]] static int attempt_run(struct worker *worker)
 {
     const struct wp_stream_callbacks callbacks = {worker, stream_ready, stream_data, stream_closed};
     struct wp_way way = {.host = gateway_of(worker)->host, .port = gateway_of(worker)->port};
@@ -253,7 +253,7 @@ static int attempt_run(struct worker *worker)
     return error;
 }
 
-static int device_enrol(struct worker *worker, uint32_t index)
+[[nodiscard]] static int device_enrol(struct worker *worker, uint32_t index)
 {
     worker->identity = &worker->job->identities[index];
     worker->name = wp_bench_name_of(worker->identity);
@@ -298,7 +298,7 @@ static void worker_fini(struct worker *worker)
     wp_operator_destroy(&worker->op);
 }
 
-static int worker_start(
+[[nodiscard]] static int worker_start(
     struct worker *worker, struct job *job, uint32_t turn, char *ret_text, size_t text_size)
 {
     const struct wp_profile *gateways = job->site->gateways;

@@ -17,7 +17,7 @@ struct wp_enrolment_requests {
 /* Enrols each identity that is not yet `enrolled`, replacing any device of the same name. The users must
  * exist. `requests` may be NULL. Blocks. Returns WP_OK or an error with a sentence; some may be enrolled even
  * then. */
-int wp_enrolment_run(const struct wp_bench_site *site, struct wp_bench_identity *identities, uint32_t count,
-    const struct wp_enrolment_requests *requests, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_enrolment_run(const struct wp_bench_site *site, struct wp_bench_identity *identities,
+    uint32_t count, const struct wp_enrolment_requests *requests, char *ret_text, size_t text_size);
 
 #endif

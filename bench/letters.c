@@ -57,7 +57,7 @@ struct wp_slice wp_letters_text(const struct wp_letters *letters)
     return wp_slice(letters->content, letters->config->body_bytes);
 }
 
-static int body_seal(struct wp_letters *letters, const struct wp_traffic_message *message,
+[[nodiscard]] static int body_seal(struct wp_letters *letters, const struct wp_traffic_message *message,
     const struct wp_letter_bound *bound, uint8_t ret_key[WP_CONTENT_KEY_SIZE])
 {
     Wp__Letter letter = WP__LETTER__INIT;
@@ -84,7 +84,7 @@ static int body_seal(struct wp_letters *letters, const struct wp_traffic_message
     return wp_letter_seal(bound, &letter, ret_key, &letters->body);
 }
 
-static int part_add(struct wp_letters *letters, const struct wp_letter_bound *bound,
+[[nodiscard]] static int part_add(struct wp_letters *letters, const struct wp_letter_bound *bound,
     const struct wp_bench_identity *device, const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed)
 {
     Wp__KeyPart *part = wp_arena_alloc(&letters->arena, sizeof *part);
@@ -155,7 +155,7 @@ static void name_copy(struct wp_slice name, char ret_name[WP_NAME_SIZE_MAX + 1])
         ret_name, WP_NAME_SIZE_MAX + 1, "%.*s", (int)name.size, name.size ? (const char *)name.data : "");
 }
 
-static int keep(
+[[nodiscard]] static int keep(
     struct kept *kept, const struct wp_bench_identity *receiver, const struct wp_connection_message *delivery)
 {
     kept->receiver = receiver;

@@ -17,7 +17,7 @@ struct wp_letters_counts {
 };
 
 /* Borrows `config` and `counts`. WP_OK or WP_E_NOMEM. */
-int wp_letters_create(
+[[nodiscard]] int wp_letters_create(
     const struct wp_load_config *config, struct wp_letters_counts *counts, struct wp_letters **ret_letters);
 /* Opens the sample first. */
 void wp_letters_finish(struct wp_letters **letters);
@@ -27,7 +27,7 @@ struct wp_slice wp_letters_text(const struct wp_letters *letters);
 
 /* Encrypts the message for up to WP_KEY_PARTS_MAX of its devices, skipping the first `done`. The packed
  * Sealed is valid until the next call. WP_OK or WP_E_NOMEM. */
-int wp_letters_seal(struct wp_letters *letters, const struct wp_bench_identity *sender,
+[[nodiscard]] int wp_letters_seal(struct wp_letters *letters, const struct wp_bench_identity *sender,
     const struct wp_traffic_message *message, uint32_t done, struct wp_slice *ret_packed);
 
 /* Decrypts and counts a delivery. Returns whether it holds what was sent. */
@@ -35,7 +35,7 @@ bool wp_letters_open(struct wp_letters *letters, const struct wp_bench_identity 
     const struct wp_connection_message *delivery);
 
 /* Offers a delivery to a uniform sample of bounded size. WP_OK or WP_E_NOMEM. */
-int wp_letters_sample(struct wp_letters *letters, const struct wp_bench_identity *receiver,
+[[nodiscard]] int wp_letters_sample(struct wp_letters *letters, const struct wp_bench_identity *receiver,
     const struct wp_connection_message *delivery);
 
 #endif

@@ -51,8 +51,8 @@ static struct wp_slice field_next(struct wp_slice *line)
 }
 
 /* Returns as wp_nats_parse. The payload begins at offset `start` of the input. */
-static int message_parse(struct wp_slice input, size_t start, struct wp_slice line, unsigned sizes,
-    struct wp_nats_operation *ret_operation)
+[[nodiscard]] static int message_parse(struct wp_slice input, size_t start, struct wp_slice line,
+    unsigned sizes, struct wp_nats_operation *ret_operation)
 {
     struct wp_slice fields[FIELDS_MAX] = {{0}};
     unsigned count = 0;

@@ -19,7 +19,7 @@ struct wp_nats_operation {
 
 /* Parses the first operation. Returns its size in bytes, 0 if it is incomplete, or -1 if it is malformed or
  * exceeds a limit. */
-int wp_nats_parse(struct wp_slice input, struct wp_nats_operation *ret_operation);
+[[nodiscard]] int wp_nats_parse(struct wp_slice input, struct wp_nats_operation *ret_operation);
 
 /* Reads a decimal number. Returns false if `text` is anything else or the number exceeds `max`. */
 bool wp_nats_number(struct wp_slice text, uint32_t max, uint32_t *ret_number);

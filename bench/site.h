@@ -14,7 +14,8 @@ struct wp_bench_site {
     const struct wp_profile *gateways;
 };
 
-static inline int wp_bench_site_operator(const struct wp_bench_site *site, struct wp_operator **ret_operator)
+[[nodiscard]] static inline int wp_bench_site_operator(
+    const struct wp_bench_site *site, struct wp_operator **ret_operator)
 {
     return site->socket ? wp_operator_create_at(site->socket, ret_operator)
                         : wp_operator_create(site->playground, ret_operator);

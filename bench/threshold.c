@@ -107,7 +107,7 @@ static bool number_take(struct parser *parser, double *ret_number)
     return true;
 }
 
-static int metric_parse(struct parser *parser)
+[[nodiscard]] static int metric_parse(struct parser *parser)
 {
     for (unsigned i = 0; i < WP_THRESHOLD_METRICS; i++) {
         if (name_take(parser, metrics[i].name)) {
@@ -124,7 +124,7 @@ static int metric_parse(struct parser *parser)
         "'end_to_end:p(99)<200'");
 }
 
-static int aggregation_parse(struct parser *parser)
+[[nodiscard]] static int aggregation_parse(struct parser *parser)
 {
     struct wp_threshold *threshold = &parser->threshold;
     const struct aggregations *allowed = metrics[threshold->metric].aggregations;
@@ -146,7 +146,7 @@ static int aggregation_parse(struct parser *parser)
     return WP_OK;
 }
 
-static int operator_parse(struct parser *parser)
+[[nodiscard]] static int operator_parse(struct parser *parser)
 {
     for (size_t i = 0; i < sizeof operators / sizeof operators[0]; i++) {
         if (symbol_take(parser, operators[i].symbol)) {
@@ -164,7 +164,7 @@ static bool is_fraction(const struct wp_threshold *threshold)
     return threshold->metric == WP_THRESHOLD_FAILED && threshold->aggregation == WP_AGGREGATE_RATE;
 }
 
-static int limit_parse(struct parser *parser)
+[[nodiscard]] static int limit_parse(struct parser *parser)
 {
     struct wp_threshold *threshold = &parser->threshold;
     bool valid = number_take(parser, &threshold->limit) && *parser->at == '\0';
@@ -178,7 +178,7 @@ static int limit_parse(struct parser *parser)
     return WP_OK;
 }
 
-static int threshold_parse(struct parser *parser)
+[[nodiscard]] static int threshold_parse(struct parser *parser)
 {
     advance(parser, 0);
     WP_TRY(metric_parse(parser));

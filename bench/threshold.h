@@ -42,7 +42,8 @@ struct wp_threshold {
 };
 
 /* Returns WP_OK, or WP_E_INVALID with advice in `ret_why`. */
-int wp_threshold_parse(const char *text, struct wp_threshold *ret_threshold, char *ret_why, size_t why_size);
+[[nodiscard]] int wp_threshold_parse(
+    const char *text, struct wp_threshold *ret_threshold, char *ret_why, size_t why_size);
 
 /* NAN stands for a metric without data, and meets no threshold. */
 bool wp_threshold_met(const struct wp_threshold *threshold, double value);

@@ -31,7 +31,7 @@ struct wp_bridge_edges {
 };
 
 /* Replaces *context only if both TLS libraries accept the files. */
-static int certificate_load(
+[[nodiscard]] static int certificate_load(
     const struct wp_bridge_config *config, struct wp_tls_context **context, char *ret_text, size_t text_size)
 {
     const struct wp_tls_files files = {.certificate = config->tls.certificate,
@@ -51,7 +51,8 @@ static int certificate_load(
 }
 
 /* A start has no working certificate to keep, so it does not ask this. */
-static int certificate_dates_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size)
+[[nodiscard]] static int certificate_dates_check(
+    const struct wp_bridge_config *config, char *ret_text, size_t text_size)
 {
     const char *path = config->tls.certificate;
     STACK_OF(X509) *chain = path[0] ? wp_x509_read(path, ret_text, text_size) : NULL;
@@ -90,7 +91,7 @@ static const char *listener_address(const struct wp_bridge_config *config, size_
     return index - count < config->senders_count ? config->senders[index - count].mllp : NULL;
 }
 
-static int ports_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size)
+[[nodiscard]] static int ports_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size)
 {
     const char *address;
     for (size_t i = 0; (address = listener_address(config, i)); i++) {
@@ -106,7 +107,7 @@ static int ports_check(const struct wp_bridge_config *config, char *ret_text, si
 }
 
 /* A start does not ask this, so that the other senders are still served. */
-static int protocols_check(const struct wp_bridge_config *config,
+[[nodiscard]] static int protocols_check(const struct wp_bridge_config *config,
     const struct wp_bridge_sender_config *sender, char *ret_text, size_t text_size)
 {
     bool listed = sender->addresses[0];
@@ -147,7 +148,7 @@ int wp_bridge_edges_check(const struct wp_bridge_config *config, char *ret_text,
     return error;
 }
 
-static int web_start(struct wp_bridge_edges *edges, bool tls, char *ret_text, size_t text_size)
+[[nodiscard]] static int web_start(struct wp_bridge_edges *edges, bool tls, char *ret_text, size_t text_size)
 {
     const struct wp_bridge_web_config web = {.loop = edges->loop,
         .host = &edges->host,
@@ -162,7 +163,7 @@ static int web_start(struct wp_bridge_edges *edges, bool tls, char *ret_text, si
 }
 
 /* `tcp` has its name, address, `tls` and `only`. */
-static int tcp_start(struct wp_bridge_edges *edges, enum wp_bridge_protocol protocol,
+[[nodiscard]] static int tcp_start(struct wp_bridge_edges *edges, enum wp_bridge_protocol protocol,
     struct wp_bridge_tcp_config tcp, struct wp_bridge_tcp **ret_tcp, char *ret_text, size_t text_size)
 {
     const struct wp_adapter *const *adapter = wp_bridge_adapters;
@@ -181,7 +182,8 @@ static int tcp_start(struct wp_bridge_edges *edges, enum wp_bridge_protocol prot
     return wp_bridge_tcp_create(&tcp, ret_tcp, ret_text, text_size);
 }
 
-static int sender_start(struct wp_bridge_edges *edges, unsigned index, char *ret_text, size_t text_size)
+[[nodiscard]] static int sender_start(
+    struct wp_bridge_edges *edges, unsigned index, char *ret_text, size_t text_size)
 {
     struct wp_bridge_sender *sender = &edges->host.senders->items[index];
     const struct wp_bridge_sender_config *config = sender->config;

@@ -11,13 +11,14 @@ struct wp_bridge_edges;
 
 /* Whether the files that they need are usable, their ports differ, and each sender can reach a listener.
  * WP_E_CONFIG with a sentence. Not while any are running. */
-int wp_bridge_edges_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_bridge_edges_check(
+    const struct wp_bridge_config *config, char *ret_text, size_t text_size);
 
 /* Borrows `host`. Errors come with a sentence, and *ret_edges must be stopped and destroyed even then. */
-int wp_bridge_edges_start(uv_loop_t *loop, const struct wp_bridge_host *host,
+[[nodiscard]] int wp_bridge_edges_start(uv_loop_t *loop, const struct wp_bridge_host *host,
     struct wp_bridge_edges **ret_edges, char *ret_text, size_t text_size);
 /* Reads the certificate again. After WP_E_CONFIG, with a sentence, the previous one stays in use. */
-int wp_bridge_edges_reload(struct wp_bridge_edges *edges, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_bridge_edges_reload(struct wp_bridge_edges *edges, char *ret_text, size_t text_size);
 /* When the certificate expires, or 0. */
 uint64_t wp_bridge_edges_expires_s(const struct wp_bridge_edges *edges);
 

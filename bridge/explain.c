@@ -136,7 +136,7 @@ static void exchange_run(
     text_print("answer:", answer->size > 0 ? wp_slice(answer->data, answer->size) : wp_text_slice("none"));
 }
 
-static int file_explain(
+[[nodiscard]] static int file_explain(
     struct wp_bridge_senders *senders, struct wp_bridge_sender *sender, struct wp_slice file)
 {
     const struct wp_adapter *const *adapter = wp_bridge_adapters;
@@ -176,7 +176,8 @@ static int file_explain(
 
 /* The bytes as they are, because line ends and character sets are what is to be explained. It reads
  * slightly more than the sender may send, which the adapter then refuses. */
-static int path_explain(struct wp_bridge_senders *senders, struct wp_bridge_sender *sender, const char *path)
+[[nodiscard]] static int path_explain(
+    struct wp_bridge_senders *senders, struct wp_bridge_sender *sender, const char *path)
 {
     size_t size = (size_t)sender->config->message_bytes_max * WP_HL7_EXCERPT_FACTOR + 2;
     uint8_t *bytes = malloc(size);
@@ -195,7 +196,8 @@ static int path_explain(struct wp_bridge_senders *senders, struct wp_bridge_send
     return status;
 }
 
-static int sender_explain(const struct wp_bridge_config *config, const char *name, const char *path)
+[[nodiscard]] static int sender_explain(
+    const struct wp_bridge_config *config, const char *name, const char *path)
 {
     unsigned index = 0;
     while (name && index < config->senders_count && strcmp(config->senders[index].name, name) != 0) {

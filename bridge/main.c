@@ -38,7 +38,7 @@ struct bridge_program {
     bool stopping;
 };
 
-static int config_check(void *context, const char *path, char *ret_text, size_t text_size)
+[[nodiscard]] static int config_check(void *context, const char *path, char *ret_text, size_t text_size)
 {
     struct wp_bridge_config *config = NULL;
     (void)context;
@@ -151,7 +151,7 @@ static void on_reload(void *context)
     expiries_read(program);
 }
 
-static int program_start(struct bridge_program *program, char *ret_text, size_t text_size)
+[[nodiscard]] static int program_start(struct bridge_program *program, char *ret_text, size_t text_size)
 {
     const struct wp_bridge_config *config = program->config;
     const struct wp_signals_callbacks signals = {.context = program, .stop = on_stop, .reload = on_reload};
@@ -210,7 +210,7 @@ static void rule_warning_log(const char *text)
     wp_log(WP_LOG_WARN, "hl7_rule_never_matches", "reason=%s", wp_log_quote(text, quoted, sizeof quoted));
 }
 
-static int program_run(struct bridge_program *program)
+[[nodiscard]] static int program_run(struct bridge_program *program)
 {
     char text[TEXT_SIZE] = "", quoted[TEXT_SIZE];
     uv_loop_init(&program->loop);

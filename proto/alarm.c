@@ -74,7 +74,7 @@ void wp_alarm_metric_set(enum wp_alarm_kind kind, enum wp_severity severity)
     __atomic_store_n(&exported[kind], severity + 1U, __ATOMIC_RELAXED);
 }
 
-static int sample_render(const char *word, unsigned value, struct wp_buffer *out)
+[[nodiscard]] static int sample_render(const char *word, unsigned value, struct wp_buffer *out)
 {
     char text[128];
     int size = snprintf(text, sizeof text, "wardpost_alarm{alarm=\"%s\"} %u\n", word, value);

@@ -81,6 +81,6 @@ const char *wp_severity_word(enum wp_severity severity);
 void wp_alarm_metric_set(enum wp_alarm_kind kind, enum wp_severity severity);
 /* Appends wardpost_alarm in the Prometheus text format: this process's own checks, and every kind that has
  * been set. Any thread. WP_OK or WP_E_NOMEM. */
-int wp_alarm_metric_render(struct wp_buffer *out);
+[[nodiscard]] int wp_alarm_metric_render(struct wp_buffer *out);
 
 #endif

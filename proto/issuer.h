@@ -12,6 +12,6 @@ struct wp_issuer_claim {
 };
 
 /* Reads a packed Signed that holds an IssuerCertificate. WP_OK, WP_E_MALFORMED or WP_E_NOMEM. */
-int wp_issuer_claim_read(struct wp_slice packed, struct wp_issuer_claim *ret_claim);
+[[nodiscard]] int wp_issuer_claim_read(struct wp_slice packed, struct wp_issuer_claim *ret_claim);
 
 #endif

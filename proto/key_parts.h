@@ -30,7 +30,7 @@ struct wp_key_parts {
 
 /* Indexes `envelope`. Returns WP_OK, or WP_E_MALFORMED if it is truncated, has too many parts or has one that
  * names no device; the index then holds the parts that could be read. */
-int wp_key_parts_read(struct wp_key_parts *parts, struct wp_slice envelope);
+[[nodiscard]] int wp_key_parts_read(struct wp_key_parts *parts, struct wp_slice envelope);
 
 /* Iterates over the parts for the devices of `user`, starting from NULL. Returns NULL at the end. */
 const struct wp_key_part *wp_key_parts_of(

@@ -77,7 +77,7 @@ bool wp_plan_has_chain(const Wp__Header *header);
 uint32_t wp_plan_wait_ms(uint32_t wait_ms, uint32_t round_trip_ms);
 
 /* The cache is emptied when a walk finds more than `capacity` answers in it. WP_OK or WP_E_NOMEM. */
-int wp_plans_create(uint32_t capacity, struct wp_plans **ret_plans);
+[[nodiscard]] int wp_plans_create(uint32_t capacity, struct wp_plans **ret_plans);
 void wp_plans_destroy(struct wp_plans **plans);
 /* Forgets all answers and open questions. */
 void wp_plans_clear(struct wp_plans *plans);

@@ -25,9 +25,9 @@ struct wp_batched_receipt {
 };
 
 /* Appends a receipt, whose person must be a valid name. WP_OK or WP_E_NOMEM. */
-int wp_receipt_batch_add(struct wp_buffer *batch, const struct wp_batched_receipt *receipt);
+[[nodiscard]] int wp_receipt_batch_add(struct wp_buffer *batch, const struct wp_batched_receipt *receipt);
 
 /* Takes the next receipt off the front of `rest`. Returns 1, 0 at the end, or WP_E_MALFORMED. */
-int wp_receipt_batch_next(struct wp_slice *rest, struct wp_batched_receipt *ret_receipt);
+[[nodiscard]] int wp_receipt_batch_next(struct wp_slice *rest, struct wp_batched_receipt *ret_receipt);
 
 #endif

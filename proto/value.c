@@ -2,8 +2,7 @@
 #include "proto/value.h"
 
 #include <ctype.h>
-
-#include "base/assert.h"
+#include <stdckdint.h>
 
 struct wp_slice wp_value_trim(struct wp_slice text)
 {
@@ -28,12 +27,13 @@ bool wp_value_is(struct wp_slice text, const char *word)
 
 bool wp_value_number(struct wp_slice text, uint64_t max, uint64_t *ret_number)
 {
-    WP_ASSERT(max < UINT64_MAX / 10);
     text = wp_value_trim(text);
     uint64_t number = 0;
     size_t at = 0;
-    while (at < text.size && isdigit(text.data[at]) && number <= max) {
-        number = number * 10 + (uint64_t)(text.data[at++] - '0');
+    for (; at < text.size && isdigit(text.data[at]); at++) {
+        if (ckd_mul(&number, number, 10) || ckd_add(&number, number, text.data[at] - '0')) {
+            return false;
+        }
     }
     if (at == 0 || number > max) {
         return false;

@@ -10,6 +10,6 @@ struct wp_state_batch;
  * of the keys does not count, an insert equals a put, and a run equals its single deletes. An empty batch
  * gives 0. The function may change between program versions, so never store a digest. Returns WP_OK or
  * WP_E_NOMEM. */
-int wp_state_batch_digest(const struct wp_state_batch *batch, uint64_t *ret_digest);
+[[nodiscard]] int wp_state_batch_digest(const struct wp_state_batch *batch, uint64_t *ret_digest);
 
 #endif

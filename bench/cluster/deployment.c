@@ -47,7 +47,7 @@ int wp_deployment_call(struct wp_deployment *deployment, json_t *body, json_t **
     return error;
 }
 
-static int authority_read(struct wp_deployment *deployment, const char *dir)
+[[nodiscard]] static int authority_read(struct wp_deployment *deployment, const char *dir)
 {
     struct ctl_authority authority;
     struct wp_enrol_link link = {0};
@@ -69,7 +69,7 @@ static int authority_read(struct wp_deployment *deployment, const char *dir)
     return error;
 }
 
-static int status_parse(struct wp_deployment *deployment, const json_t *status)
+[[nodiscard]] static int status_parse(struct wp_deployment *deployment, const json_t *status)
 {
     const char *id = wp_json_string(status, "cluster_id");
     if (!id || strcmp(id, deployment->cluster_id) != 0) {
@@ -110,7 +110,7 @@ int wp_deployment_open(struct wp_deployment *deployment, const char *socket, con
 }
 
 /* Deactivates the users that exist, and leaves the others in the array. */
-static int users_deactivate(struct wp_deployment *deployment, json_t *users)
+[[nodiscard]] static int users_deactivate(struct wp_deployment *deployment, json_t *users)
 {
     for (size_t left = json_array_size(users); left > 0; left--) {
         if (left % 100 == 0) {
@@ -127,7 +127,7 @@ static int users_deactivate(struct wp_deployment *deployment, json_t *users)
     return WP_OK;
 }
 
-static int users_list(const struct wp_manifest *manifest, json_t *users)
+[[nodiscard]] static int users_list(const struct wp_manifest *manifest, json_t *users)
 {
     const char *group;
     json_t *count;

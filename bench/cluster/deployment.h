@@ -20,7 +20,8 @@ struct wp_deployment {
 
 /* Checks that the CA belongs to the cluster and that the cluster can deactivate users. Changes nothing. The
  * paths are borrowed. */
-int wp_deployment_open(struct wp_deployment *deployment, const char *socket, const char *authority_dir);
+[[nodiscard]] int wp_deployment_open(
+    struct wp_deployment *deployment, const char *socket, const char *authority_dir);
 
 /* Sends an idempotent admin request, and repeats it during a change of leader. Takes `body`. `ret_answer` may
  * be NULL. Errors are those of wp_operator_call. */
@@ -32,6 +33,6 @@ __attribute__((format(printf, 3, 4))) int wp_deployment_fail(
     struct wp_deployment *deployment, int error, const char *format, ...);
 
 /* Removes the manifest's teams and deactivates its users. It can be repeated. */
-int wp_deployment_vacate(struct wp_deployment *deployment);
+[[nodiscard]] int wp_deployment_vacate(struct wp_deployment *deployment);
 
 #endif

@@ -60,15 +60,15 @@ void wp_guard_read(struct wp_guard *guard, struct wp_alarms *ret_alarms)
     shared_copy(guard->shared, ret_alarms, &guard->shared->alarms);
 }
 
-static int request(struct wp_guard *guard, struct wp_operator *op, const char *method, const char *path,
-    const json_t *body, json_t **ret_answer)
+[[nodiscard]] static int request(struct wp_guard *guard, struct wp_operator *op, const char *method,
+    const char *path, const json_t *body, json_t **ret_answer)
 {
     struct wp_deployment *deployment = guard->deployment;
     return wp_operator_call(op, method, path, body, ret_answer, deployment->text, sizeof deployment->text);
 }
 
 /* Lists the overdue STATs if their alarm has changed. Otherwise `ret_messages` is not written. */
-static int overdue_search(struct wp_guard *guard, struct wp_operator *op, json_t **ret_messages)
+[[nodiscard]] static int overdue_search(struct wp_guard *guard, struct wp_operator *op, json_t **ret_messages)
 {
     const char *text = wp_alarms_text(&guard->alarms, OVERDUE_ALARM);
     if (!text[0]) {
@@ -91,7 +91,7 @@ static int overdue_search(struct wp_guard *guard, struct wp_operator *op, json_t
 }
 
 /* Waits out a harmful alarm, which may be only a change of leader. */
-static int baseline_take(struct wp_guard *guard, struct wp_operator *op)
+[[nodiscard]] static int baseline_take(struct wp_guard *guard, struct wp_operator *op)
 {
     for (;;) {
         json_t *status = NULL;

@@ -12,7 +12,8 @@
 
 /* Prints the alarms that are on, and fails if pages are already being refused. Without `protect`, the guard
  * only reports. The deployment is borrowed, and its text describes an error. */
-int wp_guard_create(struct wp_deployment *deployment, bool protect, struct wp_guard **ret_guard);
+[[nodiscard]] int wp_guard_create(
+    struct wp_deployment *deployment, bool protect, struct wp_guard **ret_guard);
 
 /* Forks the guard's process. Returns false and sets errno if that fails. */
 bool wp_guard_start(struct wp_guard *guard);

@@ -57,7 +57,7 @@ static bool root_take(struct wp_manifest *manifest, json_t *root)
     return valid;
 }
 
-static int manifest_save(const struct wp_manifest *manifest, char *text, size_t text_size)
+[[nodiscard]] static int manifest_save(const struct wp_manifest *manifest, char *text, size_t text_size)
 {
     char path[sizeof manifest->dir + sizeof FILE_NAME];
     snprintf(path, sizeof path, "%s/" FILE_NAME, manifest->dir);
@@ -67,7 +67,8 @@ static int manifest_save(const struct wp_manifest *manifest, char *text, size_t 
     return error;
 }
 
-static int directory_lock(struct wp_manifest *manifest, const char *dir, char *text, size_t text_size)
+[[nodiscard]] static int directory_lock(
+    struct wp_manifest *manifest, const char *dir, char *text, size_t text_size)
 {
     snprintf(manifest->dir, sizeof manifest->dir, "%s", dir);
     manifest->lock = open(manifest->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

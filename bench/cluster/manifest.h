@@ -24,20 +24,22 @@ struct wp_manifest {
 };
 
 /* Creates a new run in the current directory. The caller closes the manifest, also after an error. */
-int wp_manifest_create(struct wp_manifest *manifest, const char *prefix, const char *cluster_id, bool stat,
-    char *text, size_t text_size);
+[[nodiscard]] int wp_manifest_create(struct wp_manifest *manifest, const char *prefix, const char *cluster_id,
+    bool stat, char *text, size_t text_size);
 /* Opens the directory of a run that has ended. The caller closes the manifest, also after an error. */
-int wp_manifest_open(struct wp_manifest *manifest, const char *dir, char *text, size_t text_size);
+[[nodiscard]] int wp_manifest_open(
+    struct wp_manifest *manifest, const char *dir, char *text, size_t text_size);
 /* Reads what another process of the run has recorded. */
-int wp_manifest_reload(struct wp_manifest *manifest, char *text, size_t text_size);
+[[nodiscard]] int wp_manifest_reload(struct wp_manifest *manifest, char *text, size_t text_size);
 /* Accepts a zeroed manifest. */
 void wp_manifest_close(struct wp_manifest *manifest);
 /* Deletes the run's files, and its directory unless somebody put other files there. */
 void wp_manifest_delete(const struct wp_manifest *manifest);
 
-int wp_manifest_group_add(
+[[nodiscard]] int wp_manifest_group_add(
     struct wp_manifest *manifest, const char *group, uint32_t count, char *text, size_t text_size);
-int wp_manifest_team_add(struct wp_manifest *manifest, const char *team, char *text, size_t text_size);
+[[nodiscard]] int wp_manifest_team_add(
+    struct wp_manifest *manifest, const char *team, char *text, size_t text_size);
 
 /* Whether the name, which may be NULL, starts with the run's. */
 bool wp_manifest_owns(const struct wp_manifest *manifest, const char *name);

@@ -33,14 +33,15 @@ int wp_overdue_policies_check(struct wp_deployment *deployment)
     return error;
 }
 
-static int cover_set(struct wp_deployment *deployment, const char *kind, const char *name, const char *cover)
+[[nodiscard]] static int cover_set(
+    struct wp_deployment *deployment, const char *kind, const char *name, const char *cover)
 {
     return wp_deployment_call(
         deployment, json_pack("{s:s}", "cover", cover), NULL, "POST", "/v1/%s/%s/cover", kind, name);
 }
 
 /* Each user of the group is covered by the one before it, and the first one ends the chain. */
-static int chain_create(
+[[nodiscard]] static int chain_create(
     struct wp_deployment *deployment, const char *group, char ret_head[WP_NAME_SIZE_MAX + 1])
 {
     int error = wp_manifest_group_add(
@@ -81,7 +82,7 @@ int wp_overdue_covers_set(struct wp_deployment *deployment)
 }
 
 /* Takes `query`. The caller releases the answer, also after an error. */
-static int traces_search(struct wp_deployment *deployment, json_t *query, json_t **ret_answer)
+[[nodiscard]] static int traces_search(struct wp_deployment *deployment, json_t *query, json_t **ret_answer)
 {
     int error = wp_deployment_call(deployment, query, ret_answer, "POST", "/v1/messages");
     if (!error && wp_json_count(*ret_answer, "missing_shards") > 0) {
@@ -92,7 +93,8 @@ static int traces_search(struct wp_deployment *deployment, json_t *query, json_t
 }
 
 /* `open` maps each user to the messages that it will acknowledge. WP_E_NOT_FOUND: this user cannot. */
-static int user_assign(struct wp_deployment *deployment, json_t *open, const char *user, json_t *message)
+[[nodiscard]] static int user_assign(
+    struct wp_deployment *deployment, json_t *open, const char *user, json_t *message)
 {
     if (!wp_manifest_owns(&deployment->manifest, user)) {
         return WP_E_NOT_FOUND;
@@ -111,7 +113,7 @@ static int user_assign(struct wp_deployment *deployment, json_t *open, const cha
 }
 
 /* Any member for whom a team's message was accepted can acknowledge it. */
-static int member_assign(struct wp_deployment *deployment, json_t *open, json_t *message)
+[[nodiscard]] static int member_assign(struct wp_deployment *deployment, json_t *open, json_t *message)
 {
     json_t *answer = NULL, *step;
     size_t i;
@@ -127,7 +129,7 @@ static int member_assign(struct wp_deployment *deployment, json_t *open, json_t 
     return error;
 }
 
-static int message_assign(struct wp_deployment *deployment, json_t *open, json_t *message)
+[[nodiscard]] static int message_assign(struct wp_deployment *deployment, json_t *open, json_t *message)
 {
     const struct wp_address to = wp_address_parse(wp_json_text(message, "to"));
     if (!wp_manifest_owns(&deployment->manifest, wp_json_text(message, "sender"))) {
@@ -148,7 +150,7 @@ static int message_assign(struct wp_deployment *deployment, json_t *open, json_t
 }
 
 /* Pages backwards in time. Pages overlap by a millisecond, and a repeated acknowledgement is harmless. */
-static int open_find(struct wp_deployment *deployment, json_t *open)
+[[nodiscard]] static int open_find(struct wp_deployment *deployment, json_t *open)
 {
     int error = WP_OK;
     for (json_int_t until_ms = INT64_MAX; until_ms > 0 && !error;) {
@@ -170,7 +172,7 @@ static int open_find(struct wp_deployment *deployment, json_t *open)
     return error;
 }
 
-static int acknowledgement_ask(
+[[nodiscard]] static int acknowledgement_ask(
     const void *context, const char *user, uint32_t step, struct wp_connection *connection)
 {
     const json_t *message = json_array_get(json_object_get(context, user), step);
@@ -190,7 +192,7 @@ static int acknowledgement_ask(
         connection, "acknowledge", step + 1, wp_slice(packed, wp__acknowledge_ask__pack(&ask, packed)));
 }
 
-static int open_acknowledge(struct wp_deployment *deployment, json_t *open)
+[[nodiscard]] static int open_acknowledge(struct wp_deployment *deployment, json_t *open)
 {
     struct wp_bench_identity *identities = calloc(json_object_size(open), sizeof *identities);
     const struct wp_enrolment_requests requests = {acknowledgement_ask, open};

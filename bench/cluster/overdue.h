@@ -7,13 +7,13 @@
 #include "bench/cluster/deployment.h"
 
 /* Fails if the cluster's policies would hide unacknowledged messages from wp_overdue_acknowledge. */
-int wp_overdue_policies_check(struct wp_deployment *deployment);
+[[nodiscard]] int wp_overdue_policies_check(struct wp_deployment *deployment);
 
 /* Gives the manifest's users and teams a chain of covers that have no device. It ends an escalation
  * before the default cover is reached. */
-int wp_overdue_covers_set(struct wp_deployment *deployment);
+[[nodiscard]] int wp_overdue_covers_set(struct wp_deployment *deployment);
 
 /* Acknowledges the open STAT messages that are both from and to the run's users, as their recipients. */
-int wp_overdue_acknowledge(struct wp_deployment *deployment);
+[[nodiscard]] int wp_overdue_acknowledge(struct wp_deployment *deployment);
 
 #endif

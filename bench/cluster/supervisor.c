@@ -35,7 +35,7 @@ static void advice_print(const struct wp_deployment *deployment, const char *whe
 }
 
 /* Returns an exit status. Only an active user can acknowledge a STAT message, so that comes first. */
-static int clean_up(struct wp_deployment *deployment)
+[[nodiscard]] static int clean_up(struct wp_deployment *deployment)
 {
     int error = wp_manifest_reload(&deployment->manifest, deployment->text, sizeof deployment->text);
     if (!error && deployment->manifest.stat) {
@@ -51,7 +51,7 @@ static int clean_up(struct wp_deployment *deployment)
     return EX_OK;
 }
 
-static int earlier_run_clean(struct wp_deployment *deployment, const char *dir)
+[[nodiscard]] static int earlier_run_clean(struct wp_deployment *deployment, const char *dir)
 {
     int error = wp_manifest_open(&deployment->manifest, dir, deployment->text, sizeof deployment->text);
     if (!error && strcmp(deployment->manifest.cluster_id, deployment->cluster_id) != 0) {
@@ -78,7 +78,7 @@ static void signals_block(sigset_t *ret_blocked, sigset_t *ret_before)
 
 /* Returns the child's exit status. The first interruption sends it `stop`, and the second kills it. The
  * guard's order to stop counts as a first interruption. */
-static int child_await(pid_t child, struct wp_guard *guard, const sigset_t *signals, int stop)
+[[nodiscard]] static int child_await(pid_t child, struct wp_guard *guard, const sigset_t *signals, int stop)
 {
     int status = 0;
     bool interrupted = false;
@@ -105,7 +105,7 @@ static int child_await(pid_t child, struct wp_guard *guard, const sigset_t *sign
     return EX_UNAVAILABLE;
 }
 
-static int scenario_run(struct wp_bench *bench, int (*measure)(struct wp_bench *bench))
+[[nodiscard]] static int scenario_run(struct wp_bench *bench, int (*measure)(struct wp_bench *bench))
 {
     struct wp_deployment *deployment = bench->deployment;
     struct wp_bench_arguments *arguments = &bench->arguments;

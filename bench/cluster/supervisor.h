@@ -6,6 +6,6 @@
 
 /* Carries out --cluster, with a scenario or with `clean`. `measure` runs in the child. Both processes return,
  * each with its exit status. No thread may run yet. */
-int wp_supervisor_run(struct wp_bench *bench, int (*measure)(struct wp_bench *bench));
+[[nodiscard]] int wp_supervisor_run(struct wp_bench *bench, int (*measure)(struct wp_bench *bench));
 
 #endif

@@ -16,7 +16,7 @@
 #include "bridge/call/user_agent.h"
 
 /* Reads single bytes, so that a stop which follows the order stays in the pipe. */
-static int order_read(struct wp_call_order *ret_order)
+[[nodiscard]] static int order_read(struct wp_call_order *ret_order)
 {
     char text[WP_CALL_ORDER_SIZE_MAX];
     size_t size = 0;
@@ -30,7 +30,7 @@ static int order_read(struct wp_call_order *ret_order)
 }
 
 /* The installed recordings are in the folder "audio" beside the program. */
-static int notices_make(const struct wp_call_order *order, struct wp_call_notice *notices)
+[[nodiscard]] static int notices_make(const struct wp_call_order *order, struct wp_call_notice *notices)
 {
     char installed[PATH_MAX] = "";
     const char *folder = order->audio;

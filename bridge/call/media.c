@@ -59,7 +59,8 @@ static void on_rtp(const struct sa *source, const struct rtp_header *header, str
     }
 }
 
-static int format_add(struct wp_media *media, const char *payload, const char *name, const char *parameters)
+[[nodiscard]] static int format_add(
+    struct wp_media *media, const char *payload, const char *name, const char *parameters)
 {
     return sdp_format_add(
         NULL, media->audio, false, payload, name, 8000, 1, NULL, NULL, NULL, false, parameters);

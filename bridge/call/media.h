@@ -18,11 +18,11 @@ struct wp_media *wp_media_create(const struct wp_call_order *order, const struct
     void *context);
 
 /* Takes the peer's offer or answer. If it has no G.711, this fails and the stream continues as it was. */
-int wp_media_decode(struct wp_media *media, struct mbuf *sdp, bool is_offer);
+[[nodiscard]] int wp_media_decode(struct wp_media *media, struct mbuf *sdp, bool is_offer);
 /* Whether wp_media_decode has succeeded. */
 bool wp_media_is_negotiated(const struct wp_media *media);
 /* Makes our offer or answer. The caller releases it with mem_deref. */
-int wp_media_encode(struct wp_media *media, bool is_offer, struct mbuf **ret_sdp);
+[[nodiscard]] int wp_media_encode(struct wp_media *media, bool is_offer, struct mbuf **ret_sdp);
 
 /* Repeats the notice until wp_media_stop. The stream must be negotiated. */
 void wp_media_play(struct wp_media *media);

@@ -24,7 +24,8 @@ static const struct {
     uint8_t silence;
 } laws[] = {[WP_CALL_A_LAW] = {"al", 0xd5}, [WP_CALL_MU_LAW] = {"ul", 0xff}};
 
-static int recording_read(const char *folder, const char *name, const char *suffix, struct wp_buffer *samples)
+[[nodiscard]] static int recording_read(
+    const char *folder, const char *name, const char *suffix, struct wp_buffer *samples)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/%s.%s", folder, name, suffix);

@@ -19,7 +19,7 @@ struct wp_call_notice {
 /* Fills a zeroed notice, with pauses around it so that it can be repeated. It reads every recording
  * in `folder`, so that a probe finds one that is missing. WP_OK, WP_E_NOT_FOUND (also for an empty, long or
  * WAV file) or WP_E_NOMEM. The caller frees the samples in any case. */
-int wp_call_notice_make(const char *folder, enum wp_call_law law, enum wp_call_kind kind,
+[[nodiscard]] int wp_call_notice_make(const char *folder, enum wp_call_law law, enum wp_call_kind kind,
     const struct wp_call_senders *senders, struct wp_call_notice *notice);
 
 #endif

@@ -58,6 +58,6 @@ const char *wp_call_order_problem(const struct wp_call_order *order);
 size_t wp_call_order_format(const struct wp_call_order *order, char ret_text[WP_CALL_ORDER_SIZE_MAX]);
 
 /* Parses exactly one valid order. WP_OK or WP_E_MALFORMED. */
-int wp_call_order_parse(struct wp_slice text, struct wp_call_order *ret_order);
+[[nodiscard]] int wp_call_order_parse(struct wp_slice text, struct wp_call_order *ret_order);
 
 #endif

@@ -157,7 +157,8 @@ static void on_announced(void *context)
     }
 }
 
-static int on_challenge(char **ret_username, char **ret_password, const char *realm, void *context)
+[[nodiscard]] static int on_challenge(
+    char **ret_username, char **ret_password, const char *realm, void *context)
 {
     (void)context;
     if (!agent.order->realm[0]) {
@@ -204,7 +205,7 @@ static bool has_sdp(const struct sip_msg *message)
 }
 
 /* A re-INVITE without an offer asks for ours. Its ACK then has the answer. */
-static int on_offer(struct mbuf **ret_sdp, const struct sip_msg *request, void *context)
+[[nodiscard]] static int on_offer(struct mbuf **ret_sdp, const struct sip_msg *request, void *context)
 {
     (void)context;
     bool is_offered = has_sdp(request);
@@ -219,7 +220,7 @@ struct uri *sip_dialog_route(struct sip_dialog *dialog);
 
 /* There is no resolver, so the PBX gets the requests for a host name in Contact or Record-Route. Their URI
  * and Route headers keep that name. */
-static int next_hop_choose(void)
+[[nodiscard]] static int next_hop_choose(void)
 {
     struct uri *hop = sip_dialog_route(sipsess_dialog(agent.session));
     struct sa address;
@@ -232,7 +233,7 @@ static int next_hop_choose(void)
 }
 
 /* libre calls this before it sends the ACK. Some PBXs do not repeat the SDP of a provisional response. */
-static int on_answer(const struct sip_msg *message, void *context)
+[[nodiscard]] static int on_answer(const struct sip_msg *message, void *context)
 {
     (void)context;
     int error = next_hop_choose();
@@ -381,7 +382,7 @@ static bool on_request(const struct sip_msg *request, void *context)
 
 static void on_probe_response(int error, const struct sip_msg *response, void *context);
 
-static int probe_send(void)
+[[nodiscard]] static int probe_send(void)
 {
     return sip_drequestf(NULL, agent.sip, true, "OPTIONS", agent.dialog, 0, agent.auth, NULL,
         on_probe_response, NULL, "Accept: application/sdp\r\n" NO_BODY);
@@ -433,7 +434,7 @@ static bool local_find(const struct sa *pbx, struct sa *ret_local)
     return is_found;
 }
 
-static int request_send(const struct sa *pbx, enum sip_transp transport)
+[[nodiscard]] static int request_send(const struct sa *pbx, enum sip_transp transport)
 {
     const struct wp_call_order *order = agent.order;
     char domain[sizeof order->domain], from[URI_SIZE], to[URI_SIZE];

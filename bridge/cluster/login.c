@@ -38,7 +38,7 @@ static struct identity identity_of(const struct wp_bridge_login *login)
     return identity;
 }
 
-static int profile_make(const struct wp_bridge_config *config, const struct identity *identity,
+[[nodiscard]] static int profile_make(const struct wp_bridge_config *config, const struct identity *identity,
     struct wp_profile *profile, char *ret_text, size_t text_size)
 {
     *profile = (struct wp_profile){.tls = config->gateways.tls};
@@ -170,7 +170,7 @@ static void on_ended(void *context)
     }
 }
 
-static int certificate_load(
+[[nodiscard]] static int certificate_load(
     struct wp_bridge_login *login, const struct identity *identity, char *ret_text, size_t text_size)
 {
     int error = wp_device_identify(login->device, identity->certificate, identity->key, ret_text, text_size);

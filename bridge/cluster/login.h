@@ -26,7 +26,8 @@ struct wp_bridge_login {
 };
 
 /* Whether the credentials are usable. WP_E_CONFIG or WP_E_NOT_FOUND, with a sentence. */
-int wp_bridge_login_check(const struct wp_bridge_login *login, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_bridge_login_check(
+    const struct wp_bridge_login *login, char *ret_text, size_t text_size);
 
 void wp_bridge_login_start(struct wp_bridge_login *login, uv_loop_t *loop);
 /* Reads a renewed certificate for the next connection. On failure it logs, and keeps the previous one. */

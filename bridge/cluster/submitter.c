@@ -400,8 +400,8 @@ static bool has_credit(struct account *account, uint64_t now_ms)
     return rate == 0 || account->credit >= MINUTE_MS;
 }
 
-static int item_add(struct channel *channel, const struct wp_bridge_page *page, struct wp_bridge_batch *batch,
-    struct wp_bridge_outcome *outcome)
+[[nodiscard]] static int item_add(struct channel *channel, const struct wp_bridge_page *page,
+    struct wp_bridge_batch *batch, struct wp_bridge_outcome *outcome)
 {
     struct wp_submitter *submitter = channel->account->submitter;
     struct wp_bridge_wire *wire = wp_bridge_wire_create(channel->account->config, page);

@@ -20,7 +20,7 @@ struct wp_submitter_status {
 };
 
 /* Whether all credentials for the cluster are usable. WP_E_CONFIG or WP_E_NOT_FOUND, with a sentence. */
-int wp_submitter_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_submitter_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size);
 
 /* Starts to connect. Borrows `senders`. NULL when out of memory. */
 struct wp_submitter *wp_submitter_create(uv_loop_t *loop, struct wp_bridge_senders *senders);

@@ -221,7 +221,8 @@ static void property_set(struct wp_bridge_wire *wire, const char *name, const ch
 }
 
 /* Returns the answer's address, which is empty if there is no such page, or the error. */
-static int previous_read(const struct wp_connection_event *event, char ret_address[WP_ADDRESS_SIZE + 1])
+[[nodiscard]] static int previous_read(
+    const struct wp_connection_event *event, char ret_address[WP_ADDRESS_SIZE + 1])
 {
     if (event->error) {
         return event->error;

@@ -73,7 +73,7 @@ static bool needs_token(const struct wp_bridge_sender_config *config)
            (!listed && !config->certificate_name[0]);
 }
 
-static int tokens_load(
+[[nodiscard]] static int tokens_load(
     const struct wp_bridge_config *config, struct wp_bridge_sender *sender, char *ret_text, size_t text_size)
 {
     struct wp_input file;
@@ -100,8 +100,8 @@ static int tokens_load(
 }
 
 /* A bearer token comes without a name, so it must say whose it is. */
-static int uniqueness_check(const struct wp_bridge_sender *first, const struct wp_bridge_sender *sender,
-    char *ret_text, size_t text_size)
+[[nodiscard]] static int uniqueness_check(const struct wp_bridge_sender *first,
+    const struct wp_bridge_sender *sender, char *ret_text, size_t text_size)
 {
     for (const struct wp_bridge_sender *other = first; other < sender; other++) {
         for (unsigned i = 0; i < sender->token_count; i++) {

@@ -48,14 +48,14 @@ struct wp_bridge_senders *wp_bridge_senders_create(const struct wp_bridge_config
 
 /* Reads NAME.token of each sender from the credentials directory: one token on each line. After
  * WP_E_CONFIG, with a sentence, or WP_E_NOMEM, all previous tokens stay valid. */
-int wp_bridge_senders_load(struct wp_bridge_senders *senders, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_bridge_senders_load(struct wp_bridge_senders *senders, char *ret_text, size_t text_size);
 /* Adds a token to a sender that has room for it. */
 void wp_bridge_sender_token_add(struct wp_bridge_sender *sender, struct wp_slice token);
 
 /* Reads the file NAME + SUFFIX of the credentials directory, which others may not read. WP_E_NOT_FOUND or
  * WP_E_CONFIG, with a sentence. */
-int wp_bridge_secret_read(const struct wp_bridge_config *config, const char *name, const char *suffix,
-    struct wp_input *ret_secret, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_bridge_secret_read(const struct wp_bridge_config *config, const char *name,
+    const char *suffix, struct wp_input *ret_secret, char *ret_text, size_t text_size);
 
 /* The first sender that the peer proves to be, or NULL. `name` and `secret` are empty if it gave none. */
 struct wp_bridge_sender *wp_bridge_senders_identify(struct wp_bridge_senders *senders,

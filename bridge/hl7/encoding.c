@@ -77,7 +77,8 @@ static size_t shifts_restore(struct wp_slice bytes, uint8_t escape, uint8_t *out
     return size;
 }
 
-static int convert(struct wp_hl7_encoding *encoding, struct wp_slice *bytes, struct wp_arena *arena)
+[[nodiscard]] static int convert(
+    struct wp_hl7_encoding *encoding, struct wp_slice *bytes, struct wp_arena *arena)
 {
     if (!encoding->opened) {
         encoding->converter = iconv_open(utf_8, encoding->name);

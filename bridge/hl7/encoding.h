@@ -27,7 +27,8 @@ void wp_hl7_encoding_init(struct wp_hl7_encoding *encoding, const struct wp_hl7_
 void wp_hl7_encoding_fini(struct wp_hl7_encoding *encoding);
 
 /* Replaces *bytes by UTF-8, which may be in `arena`. WP_OK, WP_E_NOT_TEXT or WP_E_NOMEM. */
-int wp_hl7_decode(struct wp_hl7_encoding *encoding, struct wp_slice *bytes, struct wp_arena *arena);
+[[nodiscard]] int wp_hl7_decode(
+    struct wp_hl7_encoding *encoding, struct wp_slice *bytes, struct wp_arena *arena);
 
 /* Writes the bytes that pairs of hexadecimal digits stand for. Returns false if it is anything else. */
 bool wp_hl7_hex_read(struct wp_slice digits, uint8_t *ret_bytes);

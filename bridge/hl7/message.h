@@ -16,8 +16,9 @@ struct wp_hl7_message {
     struct wp_hl7_delimiters delimiters;
     struct wp_hl7_encoding encoding;
     struct wp_arena *arena;
-    struct wp_slice *segments; /* The first is MSH. An ADD remains only if it continues another message. */
     uint32_t count, capacity;
+    /* The first is MSH. An ADD remains only if it continues another message. */
+    struct wp_slice *segments __attribute__((counted_by(capacity)));
     struct wp_slice time; /* MSH-7, if its zone is that of the other times. */
     bool is_fragment;     /* By MSH-14, it continues another message. */
     bool warnings[WP_HL7_WARNINGS];
@@ -26,8 +27,8 @@ struct wp_hl7_message {
 
 /* `bytes` begin with a valid MSH. `charset` and `marked` are for encoding.h. WP_OK, WP_E_NOT_TEXT,
  * WP_E_TOO_LARGE for too many segments, or WP_E_NOMEM. Call wp_hl7_message_fini in any case. */
-int wp_hl7_message_init(struct wp_hl7_message *message, struct wp_slice bytes, const char *charset,
-    bool marked, struct wp_arena *arena);
+[[nodiscard]] int wp_hl7_message_init(struct wp_hl7_message *message, struct wp_slice bytes,
+    const char *charset, bool marked, struct wp_arena *arena);
 void wp_hl7_message_fini(struct wp_hl7_message *message);
 
 /* Appends a part without its escapes. What is not a known escape is kept. */

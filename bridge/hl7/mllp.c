@@ -500,7 +500,7 @@ static bool recognise(struct wp_slice file)
     return !other_format && start.size > 0 && memmem(start.data, start.size, "|^~\\", 4);
 }
 
-static int wrap(struct wp_slice file, struct wp_buffer *out)
+[[nodiscard]] static int wrap(struct wp_slice file, struct wp_buffer *out)
 {
     size_t lead = file.size - wp_hl7_skip_blanks(file).size;
     bool started = memchr(file.data, START, lead) != NULL;

@@ -6,8 +6,8 @@
 
 /* The pages of one frame. Release `items` with free. */
 struct wp_hl7_pages {
-    struct wp_bridge_page *items;
     uint32_t count, capacity;
+    struct wp_bridge_page *items __attribute__((counted_by(capacity)));
     bool overflowed; /* There were more than WP_BRIDGE_BATCH_MAX. */
 };
 

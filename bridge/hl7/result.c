@@ -84,8 +84,8 @@ struct results {
     bool is_cancelled;      /* The order says so, or all of its results do. */
     bool keeps_order;
     struct wp_bridge_link link;
-    struct result *items;
     uint32_t count, capacity;
+    struct result *items __attribute__((counted_by(capacity)));
 };
 
 /* HL7 tables 0085 and 0123, with the words that some senders write instead. */

@@ -17,7 +17,7 @@
 
 #define MARK "\xef\xbb\xbf"
 
-static int decode(struct wp_slice text, struct wp_buffer *out)
+[[nodiscard]] static int decode(struct wp_slice text, struct wp_buffer *out)
 {
     struct wp_arena arena;
     wp_arena_init(&arena, 4 * text.size + 4096);

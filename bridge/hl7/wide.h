@@ -15,7 +15,7 @@ enum wp_hl7_framing {
  * with a byte order mark, and returns WP_OK. Returns WP_E_NOT_FOUND until the frame has ended, and then keeps
  * its progress in *searched, which starts at 0. WP_E_NOT_TEXT is for another encoding; otherwise WP_E_NOMEM.
  */
-int wp_hl7_wide_take(struct wp_slice bytes, size_t *searched, enum wp_hl7_framing *ret_framing,
+[[nodiscard]] int wp_hl7_wide_take(struct wp_slice bytes, size_t *searched, enum wp_hl7_framing *ret_framing,
     size_t *ret_size, struct wp_buffer *out);
 
 /* Converts a whole frame from UTF-8. Returns false when out of memory. */

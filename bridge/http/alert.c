@@ -26,7 +26,7 @@ static struct wp_slice member(const json_t *alert, const char *section, const ch
 }
 
 /* Appends nothing if the value is empty. */
-static int part_add(struct wp_buffer *out, const char *separator, struct wp_slice value)
+[[nodiscard]] static int part_add(struct wp_buffer *out, const char *separator, struct wp_slice value)
 {
     if (value.size > 0 && out->size > 0) {
         WP_TRY(wp_buffer_append(out, separator, strlen(separator)));
@@ -34,7 +34,8 @@ static int part_add(struct wp_buffer *out, const char *separator, struct wp_slic
     return wp_buffer_append(out, value.data, value.size);
 }
 
-static int json_add(struct wp_buffer *out, const char *separator, const json_t *value, size_t flags)
+[[nodiscard]] static int json_add(
+    struct wp_buffer *out, const char *separator, const json_t *value, size_t flags)
 {
     char *text = json_dumps(value, flags | JSON_SORT_KEYS | JSON_ENCODE_ANY);
     int error = text ? part_add(out, separator, wp_text_slice(text)) : WP_E_NOMEM;
@@ -54,7 +55,7 @@ static struct wp_bridge_time time_of(const json_t *alert, const char *name)
 }
 
 /* Appends a line for each member, except the strings with the `shown` names, which end with NULL. */
-static int members_add(struct wp_buffer *text, json_t *members, const char *const *shown)
+[[nodiscard]] static int members_add(struct wp_buffer *text, json_t *members, const char *const *shown)
 {
     const char *name;
     json_t *value;
@@ -81,7 +82,7 @@ static int members_add(struct wp_buffer *text, json_t *members, const char *cons
     return WP_OK;
 }
 
-static int annotations_add(const json_t *alert, struct wp_buffer *text)
+[[nodiscard]] static int annotations_add(const json_t *alert, struct wp_buffer *text)
 {
     static const char *const shown[] = {"summary", "description", "message", NULL};
     const json_t *values = json_object_get(alert, "values"); /* Grafana's readings. */
@@ -95,7 +96,7 @@ static int annotations_add(const json_t *alert, struct wp_buffer *text)
     return members_add(text, json_object_get(alert, "annotations"), shown);
 }
 
-static int labels_and_start_add(const json_t *alert, struct wp_buffer *text)
+[[nodiscard]] static int labels_and_start_add(const json_t *alert, struct wp_buffer *text)
 {
     static const char *const shown[] = {"alertname", "instance", "wardpost_to", "wardpost_lane", NULL};
     WP_TRY(members_add(text, json_object_get(alert, "labels"), shown));
@@ -128,7 +129,7 @@ static bool has_label_values(const struct wp_buffer *text, const char *list, siz
 
 /* Grafana's valueString reads "[ var='B0' metric='Fridge 2' labels={room=B12} value=9.1 ]". With a classic
  * condition, nothing else names the series. */
-static int series_add(const json_t *alert, struct wp_buffer *text)
+[[nodiscard]] static int series_add(const json_t *alert, struct wp_buffer *text)
 {
     const char *series = json_string_value(json_object_get(alert, "valueString"));
     if (!series || json_object_size(json_object_get(alert, "values")) == 0) {
@@ -152,7 +153,7 @@ static int series_add(const json_t *alert, struct wp_buffer *text)
 }
 
 /* A script that imitates the webhook may put its words beside the labels. */
-static int other_members_add(json_t *alert, struct wp_buffer *text)
+[[nodiscard]] static int other_members_add(json_t *alert, struct wp_buffer *text)
 {
     static const char *const known[] = {"status", "startsAt", "endsAt", "updatedAt", "fingerprint",
         "generatorURL", "silenceURL", "dashboardURL", "panelURL", "imageURL", "embeddedImage", "ruleUID",
@@ -174,7 +175,7 @@ static int other_members_add(json_t *alert, struct wp_buffer *text)
     return error;
 }
 
-static int text_make(
+[[nodiscard]] static int text_make(
     json_t *alert, const struct wp_webhook_notification *notification, struct wp_buffer *text)
 {
     struct wp_slice name = member(alert, "labels", "alertname");
@@ -197,7 +198,8 @@ static int text_make(
     return WP_OK;
 }
 
-static int key_make(const json_t *labels, struct wp_slice start, struct wp_slice to, struct wp_buffer *key)
+[[nodiscard]] static int key_make(
+    const json_t *labels, struct wp_slice start, struct wp_slice to, struct wp_buffer *key)
 {
     WP_TRY(json_add(key, "", labels, JSON_COMPACT));
     WP_TRY(part_add(key, "\n", start));

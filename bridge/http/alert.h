@@ -22,7 +22,7 @@ struct wp_webhook_bytes {
 
 /* Returns the number of pages, of which the first speaks for the alert; WP_E_INVALID if it has neither labels
  * nor a text; or WP_E_NOMEM. Always call wp_webhook_bytes_free afterwards. */
-int wp_webhook_alert_read(json_t *alert, const struct wp_webhook_defaults *defaults,
+[[nodiscard]] int wp_webhook_alert_read(json_t *alert, const struct wp_webhook_defaults *defaults,
     struct wp_webhook_bytes *bytes, struct wp_bridge_page ret_pages[WP_WEBHOOK_PAGES_MAX]);
 void wp_webhook_bytes_free(struct wp_webhook_bytes *bytes);
 /* An alert for `count` that were left out, to the recipient of `last`, if any. NULL when out of memory. */

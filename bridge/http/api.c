@@ -100,7 +100,8 @@ static bool recognise(struct wp_slice file)
     return at < file.size && (file.data[at] == '{' || wp_multipart_is_form(file));
 }
 
-static int callback_make(const struct wp_bridge_sender_config *sender, json_t *change, struct wp_buffer *out)
+[[nodiscard]] static int callback_make(
+    const struct wp_bridge_sender_config *sender, json_t *change, struct wp_buffer *out)
 {
     (void)sender;
     char *text = json_dumps(change, JSON_COMPACT);

@@ -31,7 +31,7 @@ static size_t values_count(struct wp_slice text)
     return count;
 }
 
-static int json_read(struct wp_slice text, struct wp_request_body *body)
+[[nodiscard]] static int json_read(struct wp_slice text, struct wp_request_body *body)
 {
     if (values_count(text) > VALUES_MAX) {
         (void)snprintf(body->problem, sizeof body->problem, "the body has more than %u values", VALUES_MAX);
@@ -76,7 +76,8 @@ static int json_read(struct wp_slice text, struct wp_request_body *body)
 }
 
 /* Windows tools add a byte order mark, or do not send UTF-8 unless they are told to. */
-static int text_decode(const struct wp_bridge_request *request, struct wp_slice *text, struct wp_arena *arena)
+[[nodiscard]] static int text_decode(
+    const struct wp_bridge_request *request, struct wp_slice *text, struct wp_arena *arena)
 {
     const char *type = request->header(request->context, "Content-Type");
     int result = wp_charset_decode(text, wp_text_slice(type ? type : ""), arena);
@@ -108,7 +109,7 @@ static json_t *form_read(struct wp_slice text)
     return NULL;
 }
 
-static int other_read(
+[[nodiscard]] static int other_read(
     const struct wp_bridge_request *request, struct wp_slice text, struct wp_request_body *body)
 {
     body->object = form_read(text);
@@ -129,7 +130,7 @@ static int other_read(
     return WP_OK;
 }
 
-static int body_read(
+[[nodiscard]] static int body_read(
     const struct wp_bridge_request *request, struct wp_slice text, bool is_json, struct wp_request_body *body)
 {
     *body = (struct wp_request_body){.problem = "the body must be a JSON object"};

@@ -14,9 +14,9 @@ struct wp_request_body {
 };
 
 /* Reads `text`, which is all or part of the body. Returns WP_OK, WP_E_INVALID or WP_E_NOMEM. */
-int wp_request_json_read(
+[[nodiscard]] int wp_request_json_read(
     const struct wp_bridge_request *request, struct wp_slice text, struct wp_request_body *body);
 /* The same for the whole body, which may also be a form or, if the URL names the recipient, any text. */
-int wp_request_body_read(const struct wp_bridge_request *request, struct wp_request_body *body);
+[[nodiscard]] int wp_request_body_read(const struct wp_bridge_request *request, struct wp_request_body *body);
 
 #endif

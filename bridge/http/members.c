@@ -76,7 +76,8 @@ static size_t word_find(struct wp_slice text, const char *const *words)
 }
 
 /* The text is terminated. */
-static int text_of(struct wp_json_pages *members, const json_t *value, struct wp_slice *ret_text)
+[[nodiscard]] static int text_of(
+    struct wp_json_pages *members, const json_t *value, struct wp_slice *ret_text)
 {
     if (json_array_size(value) == 1) {
         value = json_array_get(value, 0);
@@ -104,7 +105,7 @@ static bool is_withheld(const char *name, struct wp_slice value)
 }
 
 /* Replaces the withheld members at any depth, which Jansson limits. */
-static int nested_withhold(json_t *value)
+[[nodiscard]] static int nested_withhold(json_t *value)
 {
     for (size_t i = 0; i < json_array_size(value); i++) {
         WP_TRY(nested_withhold(json_array_get(value, i)));
@@ -124,7 +125,7 @@ static int nested_withhold(json_t *value)
     return WP_OK;
 }
 
-static int line_add(struct wp_buffer *text, struct wp_slice line)
+[[nodiscard]] static int line_add(struct wp_buffer *text, struct wp_slice line)
 {
     if (line.size == 0) {
         return WP_OK;
@@ -173,7 +174,7 @@ static bool says_nothing(const char *name, struct wp_slice text)
            (strcmp(name, "type") == 0 && wp_value_is(text, "info"));
 }
 
-static int extra_add(struct members_reader *reader, const char *name, struct wp_slice text)
+[[nodiscard]] static int extra_add(struct members_reader *reader, const char *name, struct wp_slice text)
 {
     if (says_nothing(name, text)) {
         return WP_OK;
@@ -201,13 +202,13 @@ static int extra_add(struct members_reader *reader, const char *name, struct wp_
     return wp_buffer_append(&reader->members->extras, text.data, text.size);
 }
 
-static int refuse(struct wp_json_pages *members, const char *problem)
+[[nodiscard]] static int refuse(struct wp_json_pages *members, const char *problem)
 {
     members->problem = problem;
     return WP_E_INVALID;
 }
 
-static int member_take(struct members_reader *reader, const char *name, const json_t *value)
+[[nodiscard]] static int member_take(struct members_reader *reader, const char *name, const json_t *value)
 {
     struct wp_slice text;
     WP_TRY(text_of(reader->members, value, &text));
@@ -235,7 +236,8 @@ static int member_take(struct members_reader *reader, const char *name, const js
 
 /* If the text is in the URL, an unescaped "&" turns its rest into further arguments. So those are shown then.
  * Otherwise an unknown argument may be meant for a proxy. */
-static int arguments_show(struct members_reader *reader, const struct wp_bridge_request *request)
+[[nodiscard]] static int arguments_show(
+    struct members_reader *reader, const struct wp_bridge_request *request)
 {
     struct wp_buffer *extras = &reader->members->extras;
     const char *name;
@@ -260,7 +262,7 @@ static int arguments_show(struct members_reader *reader, const struct wp_bridge_
 }
 
 /* An argument of the URL stands for a member that the body lacks. */
-static int values_collect(
+[[nodiscard]] static int values_collect(
     struct members_reader *reader, const struct wp_bridge_request *request, json_t *object)
 {
     const char *name;
@@ -330,7 +332,7 @@ static void options_read(const struct members_reader *reader, struct wp_bridge_p
     page->link.key = values[LINK];
 }
 
-static int text_make(struct members_reader *reader, struct wp_bridge_page *page)
+[[nodiscard]] static int text_make(struct members_reader *reader, struct wp_bridge_page *page)
 {
     static const enum member parts[] = {TITLE, SUBJECT, TEXT, MESSAGE, BODY};
     struct wp_buffer *text = &reader->members->text;
@@ -352,7 +354,7 @@ static int text_make(struct members_reader *reader, struct wp_bridge_page *page)
     return WP_OK;
 }
 
-static int pages_make(const struct members_reader *reader, struct wp_bridge_page page)
+[[nodiscard]] static int pages_make(const struct members_reader *reader, struct wp_bridge_page page)
 {
     struct wp_json_pages *members = reader->members;
     size_t listed = json_array_size(reader->recipients);

@@ -17,7 +17,7 @@ struct wp_json_pages {
 
 /* `lane` applies if the request names none. Returns WP_OK, WP_E_INVALID or WP_E_NOMEM. Always free `members`
  * afterwards. */
-int wp_json_pages_read(struct wp_exchange *exchange, const struct wp_bridge_request *request,
+[[nodiscard]] int wp_json_pages_read(struct wp_exchange *exchange, const struct wp_bridge_request *request,
     const struct wp_request_body *body, Wp__Lane lane, struct wp_json_pages *members);
 void wp_json_pages_free(struct wp_json_pages *members);
 

@@ -31,12 +31,12 @@ static bool begins_with(struct wp_slice text, const char *start)
     return text.size >= strlen(start) && memcmp(text.data, start, strlen(start)) == 0;
 }
 
-static int text_append(struct wp_buffer *out, const char *text)
+[[nodiscard]] static int text_append(struct wp_buffer *out, const char *text)
 {
     return wp_buffer_append(out, text, strlen(text));
 }
 
-static int line_append(struct wp_buffer *out, struct wp_slice line)
+[[nodiscard]] static int line_append(struct wp_buffer *out, struct wp_slice line)
 {
     if (line.size == 0) {
         return WP_OK;
@@ -54,7 +54,7 @@ static bool is_link(struct wp_slice line)
 }
 
 /* An annotation can have several lines, so everything from "Annotations:" up to a link is the default. */
-static int own_lines_append(struct wp_slice rest, struct wp_buffer *out)
+[[nodiscard]] static int own_lines_append(struct wp_slice rest, struct wp_buffer *out)
 {
     bool in_list = false;
     size_t before_annotations = SIZE_MAX;
@@ -78,7 +78,7 @@ static int own_lines_append(struct wp_slice rest, struct wp_buffer *out)
     return WP_OK;
 }
 
-static int shorten(struct wp_buffer *text, size_t size_max)
+[[nodiscard]] static int shorten(struct wp_buffer *text, size_t size_max)
 {
     if (text->size <= size_max) {
         return WP_OK;
@@ -154,7 +154,7 @@ bool wp_webhook_has_words(const struct wp_buffer *page, struct wp_slice words)
 }
 
 /* The default title has the values of labels, also of those that the page hides. */
-static int title_show(struct wp_slice title, json_t *labels, struct wp_buffer *page)
+[[nodiscard]] static int title_show(struct wp_slice title, json_t *labels, struct wp_buffer *page)
 {
     struct wp_slice words = title;
     const uint8_t *count_end = begins_with(title, "[FIRING:") ? memchr(title.data, ']', title.size) : NULL;

@@ -18,10 +18,10 @@ struct wp_webhook_notification {
 /* Whether a member of the group with this name has such words. The others repeat what the alerts say. */
 bool wp_webhook_notification_has(const char *name);
 /* Takes such a member. `value` is NULL if it could not be read. Returns WP_OK or WP_E_NOMEM. */
-int wp_webhook_notification_read(
+[[nodiscard]] int wp_webhook_notification_read(
     struct wp_webhook_notification *notification, const char *name, const json_t *value);
 /* Appends what the page of an alert with `labels` does not say yet. Returns WP_OK or WP_E_NOMEM. */
-int wp_webhook_notification_show(
+[[nodiscard]] int wp_webhook_notification_show(
     const struct wp_webhook_notification *notification, json_t *labels, struct wp_buffer *page);
 void wp_webhook_notification_free(struct wp_webhook_notification *notification);
 

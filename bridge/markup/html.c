@@ -119,7 +119,7 @@ struct html_reader {
 };
 
 /* The position of a name in a list, or -1. */
-static int name_find(const char *list, const char *name, size_t size)
+[[nodiscard]] static int name_find(const char *list, const char *name, size_t size)
 {
     char word[NAME_SIZE_MAX + 3] = " ";
     WP_ASSERT(size <= NAME_SIZE_MAX);

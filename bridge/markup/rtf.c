@@ -135,7 +135,7 @@ static const struct word *word_find(const char *name, size_t size)
     return NULL;
 }
 
-static int font_page(const struct rtf_reader *reader)
+[[nodiscard]] static int font_page(const struct rtf_reader *reader)
 {
     const int *page = g_hash_table_lookup(reader->fonts, &reader->group->font);
     return page ? *page : 0;
@@ -147,7 +147,7 @@ static void font_page_set(struct rtf_reader *reader, int page)
         reader->fonts, g_memdup2(&reader->group->font, sizeof(int)), g_memdup2(&page, sizeof page));
 }
 
-static int charset_page(int charset)
+[[nodiscard]] static int charset_page(int charset)
 {
     static const int pages[][2] = {{0, 1252}, {2, DINGBAT_FONT}, {77, 10000}, {128, 932}, {129, 949},
         {134, 936}, {136, 950}, {161, 1253}, {162, 1254}, {163, 1258}, {177, 1255}, {178, 1256}, {186, 1257},
@@ -393,7 +393,7 @@ static const struct word *name_take(struct rtf_reader *reader)
 }
 
 /* Returns 1 if there is none. Digits after a seam, as in "\fs2" and "0", may also begin the text. */
-static int parameter_take(struct rtf_reader *reader, enum action action)
+[[nodiscard]] static int parameter_take(struct rtf_reader *reader, enum action action)
 {
     const char *start = reader->at, *at = seam_skip(start);
     bool is_negative = *at == '-';

@@ -5,7 +5,7 @@
 #include <glib.h>
 
 /* The number of elements that `text` begins and that need an end tag, less the number that it ends. */
-int wp_tagged_depth(const char *text);
+[[nodiscard]] int wp_tagged_depth(const char *text);
 
 /* If `text` is HTML, appends its text and returns true. */
 bool wp_tagged_text(const char *text, GString *out);

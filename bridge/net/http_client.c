@@ -75,8 +75,9 @@ struct wp_http_client {
 };
 
 /* Reads the token again for each attempt, so that a new one needs no reload. */
-static int headers_make(const struct wp_bridge_config *config, const struct wp_bridge_sender_config *sender,
-    const char *type, struct curl_slist **headers, char *ret_text, size_t text_size)
+[[nodiscard]] static int headers_make(const struct wp_bridge_config *config,
+    const struct wp_bridge_sender_config *sender, const char *type, struct curl_slist **headers,
+    char *ret_text, size_t text_size)
 {
     struct wp_input token = {0};
     int error = wp_bridge_secret_read(config, sender->name, ".callback", &token, ret_text, text_size);

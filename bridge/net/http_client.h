@@ -33,8 +33,8 @@ bool wp_http_client_url_valid(const char *url);
 
 /* Whether the sender's CA and NAME.callback, its optional bearer token, are usable. WP_E_CONFIG with a
  * sentence. */
-int wp_http_client_check(const struct wp_bridge_config *config, const struct wp_bridge_sender_config *sender,
-    char *ret_text, size_t text_size);
+[[nodiscard]] int wp_http_client_check(const struct wp_bridge_config *config,
+    const struct wp_bridge_sender_config *sender, char *ret_text, size_t text_size);
 
 /* `done` follows each wp_http_client_flush as soon as there is room for more, which is before slow posts end.
  * NULL when out of memory. An HTTP client for wp_http_client_send takes only `loop`, and NULL for the rest.
@@ -44,7 +44,7 @@ struct wp_http_client *wp_http_client_create(uv_loop_t *loop, const struct wp_br
     void (*done)(void *context), void *context);
 /* Takes `body`, also on WP_E_NOMEM. An empty one is not sent, and counts as accepted. A post waits for the
  * earlier ones with its subject, and is given up with them. */
-int wp_http_client_add(
+[[nodiscard]] int wp_http_client_add(
     struct wp_http_client *client, const char *subject, json_int_t sequence, struct wp_buffer *body);
 /* Starts on the posts that were added. */
 void wp_http_client_flush(struct wp_http_client *client);
@@ -52,7 +52,7 @@ void wp_http_client_flush(struct wp_http_client *client);
  * Logs the last failure since the previous call, and returns whether there was one. */
 bool wp_http_client_collect(struct wp_http_client *client, json_t *sequences, size_t max);
 /* Borrows `request` until its `done` is called, or else until wp_http_client_destroy. WP_OK or WP_E_NOMEM. */
-int wp_http_client_send(struct wp_http_client *client, struct wp_http_client_request *request);
+[[nodiscard]] int wp_http_client_send(struct wp_http_client *client, struct wp_http_client_request *request);
 /* Ends the thread. `done` is not called any more. */
 void wp_http_client_stop(struct wp_http_client *client);
 /* After wp_http_client_stop, once the loop has ended. */

@@ -21,7 +21,7 @@ bool wp_socket_proxy_accept(
     struct wp_socket_proxy *proxy, uv_stream_t *listener, struct sockaddr_storage *ret_address);
 /* Returns the library's socket, which the caller owns, or -1. The proxy closes once that socket is closed and
  * the peer has been sent all that was written to it. */
-int wp_socket_proxy_start(struct wp_socket_proxy *proxy);
+[[nodiscard]] int wp_socket_proxy_start(struct wp_socket_proxy *proxy);
 
 /* While it is paused, the peer is not read. */
 void wp_socket_proxy_pause(struct wp_socket_proxy *proxy, bool is_paused);

@@ -24,8 +24,8 @@ struct wp_bridge_tcp_config {
 };
 
 /* Errors are those of wp_http_listen, with a sentence. */
-int wp_bridge_tcp_create(const struct wp_bridge_tcp_config *config, struct wp_bridge_tcp **ret_tcp,
-    char *ret_text, size_t text_size);
+[[nodiscard]] int wp_bridge_tcp_create(const struct wp_bridge_tcp_config *config,
+    struct wp_bridge_tcp **ret_tcp, char *ret_text, size_t text_size);
 /* Closes all connections. The loop must run to free them. */
 void wp_bridge_tcp_destroy(struct wp_bridge_tcp **tcp);
 

@@ -22,8 +22,8 @@ struct wp_bridge_web_config {
 };
 
 /* Errors are those of wp_http_listen, with a sentence. */
-int wp_bridge_web_create(const struct wp_bridge_web_config *config, struct wp_bridge_web **ret_web,
-    char *ret_text, size_t text_size);
+[[nodiscard]] int wp_bridge_web_create(const struct wp_bridge_web_config *config,
+    struct wp_bridge_web **ret_web, char *ret_text, size_t text_size);
 /* No request may be waiting for the host. The loop must run to free it. */
 void wp_bridge_web_destroy(struct wp_bridge_web **web);
 

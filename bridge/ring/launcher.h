@@ -24,7 +24,7 @@ struct wp_launcher_call;
 
 /* Sets the defaults. The program is ../lib/wardpost/wardpost-call from the folder of the running one. A
  * launcher holds no resources. WP_OK or WP_E_NOT_FOUND. */
-int wp_launcher_init(struct wp_launcher *launcher, uv_loop_t *loop);
+[[nodiscard]] int wp_launcher_init(struct wp_launcher *launcher, uv_loop_t *loop);
 
 /* Starts a call or probe with a valid order. `on_event` gets every event but the heartbeat, and never during
  * a call of this module. The last is exactly one outcome, also if the program is missing, crashes or hangs;

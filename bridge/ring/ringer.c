@@ -254,7 +254,7 @@ static void port_stop(void *context, uint32_t index)
     }
 }
 
-static int port_ask(void *context, const Wp__RingAsk *ask, uint64_t correlation)
+[[nodiscard]] static int port_ask(void *context, const Wp__RingAsk *ask, uint64_t correlation)
 {
     struct wp_ringer *ringer = context;
     uint8_t packed[2 * ALLOW_SIZE];
@@ -327,7 +327,8 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-static int settings_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size)
+[[nodiscard]] static int settings_check(
+    const struct wp_bridge_config *config, char *ret_text, size_t text_size)
 {
     struct wp_launcher launcher;
     WP_TRY(wp_ring_settings_check(config, ret_text, text_size));

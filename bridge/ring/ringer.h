@@ -18,11 +18,11 @@ struct wp_ringer_status {
 };
 
 /* Whether the section, its files and its login are usable. WP_E_CONFIG or WP_E_NOT_FOUND, with a sentence. */
-int wp_ringer_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_ringer_check(const struct wp_bridge_config *config, char *ret_text, size_t text_size);
 
 /* Starts to connect, and borrows `config`. WP_E_CONFIG with a sentence, or WP_E_NOMEM. */
-int wp_ringer_start(uv_loop_t *loop, const struct wp_bridge_config *config, struct wp_ringer **ret_ringer,
-    char *ret_text, size_t text_size);
+[[nodiscard]] int wp_ringer_start(uv_loop_t *loop, const struct wp_bridge_config *config,
+    struct wp_ringer **ret_ringer, char *ret_text, size_t text_size);
 struct wp_ringer_status wp_ringer_status(const struct wp_ringer *ringer);
 /* Reads a renewed certificate, and probes the telephone system. */
 void wp_ringer_reload(struct wp_ringer *ringer);

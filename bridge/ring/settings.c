@@ -89,7 +89,8 @@ int wp_ring_order_make(const struct wp_bridge_config *settings, enum wp_call_kin
     return WP_OK;
 }
 
-static int calls_check(const struct wp_bridge_config *settings, char *ret_text, size_t text_size)
+[[nodiscard]] static int calls_check(
+    const struct wp_bridge_config *settings, char *ret_text, size_t text_size)
 {
     const char *list = settings->ring.allow;
     struct wp_slice invalid = wp_ring_allow_find_invalid(list);
@@ -118,8 +119,8 @@ static bool route_uses(const struct wp_ring_route_config *route, const char *pla
            strstr(route->body, placeholder);
 }
 
-static int route_check(const struct wp_bridge_config *settings, const struct wp_ring_route_config *route,
-    char *ret_text, size_t text_size)
+[[nodiscard]] static int route_check(const struct wp_bridge_config *settings,
+    const struct wp_ring_route_config *route, char *ret_text, size_t text_size)
 {
     const char *problem = wp_template_problem(route);
     if (!problem && !wp_http_client_url_valid(route->url)) {

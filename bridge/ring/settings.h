@@ -15,15 +15,17 @@ struct wp_ring_credentials {
 
 /* Checks the allow list, the SIP settings, each route and the files that they name. Only a probe checks the
  * recordings. WP_OK or WP_E_CONFIG. */
-int wp_ring_settings_check(const struct wp_bridge_config *settings, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_ring_settings_check(
+    const struct wp_bridge_config *settings, char *ret_text, size_t text_size);
 
 /* An empty `file` gives empty credentials. Wipe them after use. WP_OK or WP_E_CONFIG. */
-int wp_ring_credentials_read(const struct wp_bridge_config *settings, const char *file,
+[[nodiscard]] int wp_ring_credentials_read(const struct wp_bridge_config *settings, const char *file,
     struct wp_ring_credentials *ret_credentials, char *ret_text, size_t text_size);
 
 /* Makes a valid order with the standard times. A probe has "" for `to`. Wipe `order` after use, whatever the
  * result: WP_OK, WP_E_DENIED (ring.allow does not match `to`) or WP_E_CONFIG. */
-int wp_ring_order_make(const struct wp_bridge_config *settings, enum wp_call_kind kind, const char *to,
-    const struct wp_call_senders *senders, struct wp_call_order *order, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_ring_order_make(const struct wp_bridge_config *settings, enum wp_call_kind kind,
+    const char *to, const struct wp_call_senders *senders, struct wp_call_order *order, char *ret_text,
+    size_t text_size);
 
 #endif

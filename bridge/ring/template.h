@@ -38,7 +38,7 @@ const char *wp_template_problem(const struct wp_ring_route_config *route);
 
 /* `values` has one for each placeholder. WP_OK, WP_E_TOO_LARGE, WP_E_INVALID (a value cannot stand in its
  * position) or WP_E_CONFIG (the route has a problem). After an error, `request` is unusable. */
-int wp_template_render(
+[[nodiscard]] int wp_template_render(
     const struct wp_ring_route_config *route, const char *const *values, struct wp_template_request *request);
 
 #endif

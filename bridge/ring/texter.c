@@ -73,7 +73,7 @@ void wp_ring_sentence_write(const struct wp_ring_text *text, char ret_sentence[W
     }
 }
 
-static int text_render(const struct wp_texter *texter, const struct wp_ring_route_config *route,
+[[nodiscard]] static int text_render(const struct wp_texter *texter, const struct wp_ring_route_config *route,
     const struct wp_ring_text *text, struct wp_template_request *request, char *ret_text, size_t text_size)
 {
     struct {
@@ -125,7 +125,7 @@ static void pending_free(struct pending *pending)
 static bool is_temporary(struct wp_slice response)
 {
     struct wp_xml_document document;
-    wp_xml_read(response, wp_slice(NULL, 0), &document);
+    (void)wp_xml_read(response, wp_slice(NULL, 0), &document);
     const struct wp_xml_element *failure = document.root;
     if (failure && strcasecmp(failure->name, "wctp-Failure") != 0) {
         failure = wp_xml_find(failure, "wctp-Failure");

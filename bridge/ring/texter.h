@@ -40,7 +40,7 @@ struct wp_texter *wp_texter_create(uv_loop_t *loop, const struct wp_bridge_confi
  * last. Otherwise it is not called, and there is a sentence that can be logged: WP_E_NOT_FOUND (no such
  * route), WP_E_FULL, WP_E_INVALID or WP_E_TOO_LARGE (the target), WP_E_CONFIG (the credentials) or
  * WP_E_NOMEM. */
-int wp_texter_send(
+[[nodiscard]] int wp_texter_send(
     struct wp_texter *texter, const struct wp_ring_text *text, char *ret_text, size_t text_size);
 
 /* How many of a text's numbers this route shows. A numeric pager shows only the first. */

@@ -105,7 +105,7 @@ static void date_add(GString *notes, const char *date)
     }
 }
 
-static int page_compose(GMimeObject *root, struct wp_mail *mail)
+[[nodiscard]] static int page_compose(GMimeObject *root, struct wp_mail *mail)
 {
     GString *text = wp_mail_header_decode(root, "Subject"), *body = g_string_new(NULL),
             *notes = g_string_new(NULL);
@@ -171,7 +171,7 @@ void wp_mail_free(struct wp_mail *mail)
 }
 
 /* wp_mail_addresses_bounded bounds the depth of groups. NOLINTNEXTLINE(misc-no-recursion) */
-static int addresses_append(InternetAddressList *list, struct wp_buffer *out)
+[[nodiscard]] static int addresses_append(InternetAddressList *list, struct wp_buffer *out)
 {
     int error = WP_OK;
     for (int i = 0; !error && i < internet_address_list_length(list); i++) {

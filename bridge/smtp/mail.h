@@ -18,10 +18,10 @@ struct wp_mail {
 };
 
 /* WP_OK, WP_E_MALFORMED or WP_E_NOMEM. Always call wp_mail_free afterwards. */
-int wp_mail_read(struct wp_slice bytes, struct wp_mail *mail);
+[[nodiscard]] int wp_mail_read(struct wp_slice bytes, struct wp_mail *mail);
 void wp_mail_free(struct wp_mail *mail);
 
 /* Appends each address of To, Cc and Bcc, with a NUL after it. WP_OK or WP_E_NOMEM. */
-int wp_mail_recipients(struct wp_slice bytes, struct wp_buffer *out);
+[[nodiscard]] int wp_mail_recipients(struct wp_slice bytes, struct wp_buffer *out);
 
 #endif

@@ -14,7 +14,7 @@ static GString *file_normalise(struct wp_slice file)
     struct wp_arena arena;
     wp_arena_init(&arena, 4 * file.size + 4096);
     if (file.size >= 2 && (file.data[0] >= 0xef || file.data[0] == 0 || file.data[1] == 0)) {
-        wp_charset_decode(&file, wp_slice(NULL, 0), &arena);
+        (void)wp_charset_decode(&file, wp_slice(NULL, 0), &arena);
     }
     char line_end = file.size > 0 && memchr(file.data, '\n', file.size) ? '\n' : '\r';
     for (size_t at = 0; at < file.size; at++) {

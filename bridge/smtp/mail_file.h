@@ -7,6 +7,6 @@
 
 bool wp_mail_file_recognise(struct wp_slice file);
 /* The envelope's recipients are those of the header. WP_OK or WP_E_NOMEM. */
-int wp_mail_file_wrap(struct wp_slice file, struct wp_buffer *out);
+[[nodiscard]] int wp_mail_file_wrap(struct wp_slice file, struct wp_buffer *out);
 
 #endif

@@ -36,8 +36,9 @@ struct smtp_state {
     unsigned mistakes;
     size_t searched; /* Bytes of the data that hold no start of its end. */
     char login_name[256];
-    struct wp_smtp_recipient *recipients; /* One more than the count while RCPT waits for the cluster. */
     uint32_t recipient_count, recipient_capacity;
+    /* One more than the count while RCPT waits for the cluster. */
+    struct wp_smtp_recipient *recipients __attribute__((counted_by(recipient_capacity)));
 };
 
 __attribute__((format(printf, 2, 3))) static void reply(struct wp_exchange *exchange, const char *format, ...)

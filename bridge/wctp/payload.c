@@ -25,7 +25,7 @@ static bool is_reference(const uint8_t *at, const uint8_t *end)
     return at[1] == '#';
 }
 
-static int text_escape(const uint8_t *at, const uint8_t *end, struct wp_buffer *out)
+[[nodiscard]] static int text_escape(const uint8_t *at, const uint8_t *end, struct wp_buffer *out)
 {
     for (; at < end; at++) {
         struct wp_slice written = wp_slice(at, 1);

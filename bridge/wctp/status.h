@@ -25,7 +25,7 @@ struct wp_wctp_reference {
 };
 
 /* Leaves out the last members if they do not fit. WP_OK, WP_E_TOO_LARGE or WP_E_NOMEM. */
-int wp_wctp_reference_pack(const struct wp_wctp_reference *reference, struct wp_buffer *out);
+[[nodiscard]] int wp_wctp_reference_pack(const struct wp_wctp_reference *reference, struct wp_buffer *out);
 
 /* Whether the sender asked to be told of an item of the RPC `changes`, and if so in which version; else 0. */
 unsigned wp_wctp_change_version(const json_t *change);

@@ -93,7 +93,7 @@ static void unreadable_drop(struct wp_exchange *exchange, struct wp_slice start)
     if (start.size > HEADER_SIZE_MAX) {
         start.size = HEADER_SIZE_MAX;
     }
-    wp_xml_read(start, wp_slice(NULL, 0), &document);
+    (void)wp_xml_read(start, wp_slice(NULL, 0), &document);
     page_drop(exchange, wp_wctp_originator(document.partial));
     wp_xml_free(&document);
 }
@@ -361,7 +361,7 @@ static void on_head(struct wp_exchange *exchange, const struct wp_bridge_request
 
 /* Reads the request again with its ampersands and then its text escaped, if that makes it well-formed or
  * keeps tags as text. */
-static int document_read(
+[[nodiscard]] static int document_read(
     struct wctp_state *state, struct wp_slice body, struct wp_slice type, struct wp_xml_document *document)
 {
     struct wp_buffer ampersands = WP_BUFFER_INIT, escaped = WP_BUFFER_INIT;
@@ -469,7 +469,8 @@ static bool recognise(struct wp_slice file)
     return at < file.size && file.data[at] == '<';
 }
 
-static int callback_make(const struct wp_bridge_sender_config *sender, json_t *change, struct wp_buffer *out)
+[[nodiscard]] static int callback_make(
+    const struct wp_bridge_sender_config *sender, json_t *change, struct wp_buffer *out)
 {
     unsigned version = wp_wctp_change_version(change);
     struct wp_wctp_writer writer;
@@ -485,7 +486,7 @@ static int callback_make(const struct wp_bridge_sender_config *sender, json_t *c
 static enum wp_bridge_verdict callback_judge(struct wp_slice response)
 {
     struct wp_xml_document document;
-    wp_xml_read(response, wp_slice(NULL, 0), &document);
+    (void)wp_xml_read(response, wp_slice(NULL, 0), &document);
     enum wp_bridge_verdict verdict = wp_wctp_confirmation_judge(document.root);
     wp_xml_free(&document);
     return verdict;

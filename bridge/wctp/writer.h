@@ -18,7 +18,7 @@ struct wp_wctp_writer {
 const char *wp_wctp_version_name(unsigned version);
 void wp_wctp_begin(struct wp_wctp_writer *writer, struct wp_buffer *out, unsigned version);
 /* Closes all open elements. WP_OK or WP_E_NOMEM. */
-int wp_wctp_end(struct wp_wctp_writer *writer);
+[[nodiscard]] int wp_wctp_end(struct wp_wctp_writer *writer);
 
 /* Names are literals, and values are UTF-8. An attribute with an empty value is left out. */
 void wp_wctp_open(struct wp_wctp_writer *writer, const char *name);

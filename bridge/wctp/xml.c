@@ -163,7 +163,7 @@ static struct wp_slice type_choose(struct wp_slice bytes, struct wp_slice given,
     return wp_text_slice(out);
 }
 
-static int source_parse(struct xml_reader *reader)
+[[nodiscard]] static int source_parse(struct xml_reader *reader)
 {
     XML_Parser parser = reader->parser;
     XML_SetUserData(parser, reader);

@@ -29,7 +29,8 @@ struct wp_xml_document {
 };
 
 /* WP_OK, WP_E_MALFORMED or WP_E_NOMEM. `content_type` may be empty. Always call wp_xml_free afterwards. */
-int wp_xml_read(struct wp_slice bytes, struct wp_slice content_type, struct wp_xml_document *document);
+[[nodiscard]] int wp_xml_read(
+    struct wp_slice bytes, struct wp_slice content_type, struct wp_xml_document *document);
 void wp_xml_free(struct wp_xml_document *document);
 
 /* These ignore the case of names, and take NULL for an element that is absent. */

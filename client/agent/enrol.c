@@ -32,7 +32,7 @@ static void name_make(char name[WP_NAME_SIZE_MAX + 1])
 }
 
 /* Bad arguments are refused before a folder is made. `identity` is scratch memory. */
-static int home_take(const struct wp_agent_enrolment *wanted, struct wp_homedir *home,
+[[nodiscard]] static int home_take(const struct wp_agent_enrolment *wanted, struct wp_homedir *home,
     struct wp_identity *identity, char *text, size_t text_size)
 {
     if (wp_enrol_link_read(wanted->link, &identity->link) != WP_OK) {
@@ -54,7 +54,8 @@ static int home_take(const struct wp_agent_enrolment *wanted, struct wp_homedir 
     return error;
 }
 
-static int home_check(struct wp_homedir *home, struct wp_identity *identity, char *text, size_t text_size)
+[[nodiscard]] static int home_check(
+    struct wp_homedir *home, struct wp_identity *identity, char *text, size_t text_size)
 {
     struct wp_files files = wp_homedir_files(home);
     if (wp_identity_read(&files, identity) != WP_OK || !identity->enrolled) {
@@ -89,7 +90,7 @@ static json_t *link_json(const char *pasted)
     return link;
 }
 
-static int enrol_ask(
+[[nodiscard]] static int enrol_ask(
     struct wp_agent_host *host, const struct wp_agent_enrolment *wanted, char *text, size_t text_size)
 {
     json_t *reply = NULL;
@@ -115,7 +116,7 @@ static int enrol_ask(
     return error;
 }
 
-static int enrol_run(
+[[nodiscard]] static int enrol_run(
     struct wp_agent_host *host, const struct wp_agent_enrolment *wanted, char *text, size_t text_size)
 {
     char name[WP_NAME_SIZE_MAX + 1];

@@ -33,13 +33,13 @@ struct wp_agent_host {
 };
 
 /* Creates the service and the loop. The errors of wp_service_create. */
-int wp_agent_host_start(
+[[nodiscard]] int wp_agent_host_start(
     struct wp_agent_host *host, struct wp_service_options options, char *ret_text, size_t text_size);
 
 /* Sends `request` (taken) as WP_PROGRAM_HOST and runs the loop until the reply comes. WP_OK with a new
  * reference in ret_reply, unless that is NULL; the reply's error with its sentence; WP_E_CLOSED if the
  * service has stopped; or WP_E_INVALID if `request` is NULL. */
-int wp_agent_host_ask(
+[[nodiscard]] int wp_agent_host_ask(
     struct wp_agent_host *host, json_t *request, json_t **ret_reply, char *ret_text, size_t text_size);
 
 /* Runs the loop until the service has stopped and all handles are closed, then destroys the service. The

@@ -70,7 +70,8 @@ static bool stage_empty(const char *stage, int to)
 }
 
 /* Takes the home's lock, stopping the old device's agent if it runs. */
-static int home_seize(const char *path, struct wp_homedir *ret_home, char *ret_text, size_t text_size)
+[[nodiscard]] static int home_seize(
+    const char *path, struct wp_homedir *ret_home, char *ret_text, size_t text_size)
 {
     struct wp_talk *talk;
     int error = wp_homedir_open(path, false, ret_home, ret_text, text_size);
@@ -86,7 +87,7 @@ static int home_seize(const char *path, struct wp_homedir *ret_home, char *ret_t
     return error;
 }
 
-static int stage_move(const char *path, const char *stage, char *ret_text, size_t text_size)
+[[nodiscard]] static int stage_move(const char *path, const char *stage, char *ret_text, size_t text_size)
 {
     struct wp_homedir home;
     int error = home_seize(path, &home, ret_text, text_size);
@@ -113,7 +114,7 @@ static int stage_move(const char *path, const char *stage, char *ret_text, size_
     return done ? WP_OK : WP_E_IO;
 }
 
-static int replace(const struct wp_agent_enrolment *enrolment, const struct wp_enrol_link *link,
+[[nodiscard]] static int replace(const struct wp_agent_enrolment *enrolment, const struct wp_enrol_link *link,
     const char *device, char *ret_text, size_t text_size)
 {
     char stage[WP_HOME_SIZE_MAX + sizeof STAGE], name[WP_NAME_SIZE_MAX + 1], why[WP_HOME_SIZE_MAX] = "";

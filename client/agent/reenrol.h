@@ -7,6 +7,7 @@
 /* Like wp_agent_enrol, but a home that holds a device of the link's user and cluster is taken over if the
  * cluster has removed that device, or removes it for this link. Its messages are deleted and its settings
  * kept. Otherwise the home is unchanged and the link stays valid. */
-int wp_agent_reenrol(const struct wp_agent_enrolment *enrolment, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_agent_reenrol(
+    const struct wp_agent_enrolment *enrolment, char *ret_text, size_t text_size);
 
 #endif

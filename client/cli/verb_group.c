@@ -51,7 +51,7 @@ static void group_print(const struct wp_command *command, const json_t *group)
     }
 }
 
-static int groups_list(const struct wp_command *command, struct wp_talk *talk)
+[[nodiscard]] static int groups_list(const struct wp_command *command, struct wp_talk *talk)
 {
     json_t *answer = NULL;
     int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "groups"), &answer);
@@ -67,7 +67,7 @@ static int groups_list(const struct wp_command *command, struct wp_talk *talk)
 }
 
 /* Finds the group that `word` names by its id, or by its whole name if no other group has that. */
-static int id_find(struct wp_talk *talk, const char *word, char ret_id[WP_GROUP_ID_SIZE])
+[[nodiscard]] static int id_find(struct wp_talk *talk, const char *word, char ret_id[WP_GROUP_ID_SIZE])
 {
     const char *id = wp_address_skip_sigil(word, WP_ADDRESS_TEAM);
     if (wp_group_id_valid(id)) {
@@ -106,7 +106,8 @@ static json_t *users_json(const struct wp_command *command)
     return users;
 }
 
-static int action_run(const struct wp_command *command, struct wp_talk *talk, const struct action *action)
+[[nodiscard]] static int action_run(
+    const struct wp_command *command, struct wp_talk *talk, const struct action *action)
 {
     char id[WP_GROUP_ID_SIZE] = "";
     bool creates = strcmp(action->word, "create") == 0;

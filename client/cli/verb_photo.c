@@ -11,7 +11,7 @@
 #include "client/cli/show.h"
 
 /* Leaves no partial file behind. Returns an exit code. */
-static int file_create(const char *path, const uint8_t *data, size_t size)
+[[nodiscard]] static int file_create(const char *path, const uint8_t *data, size_t size)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0 && errno == EEXIST) {
@@ -31,7 +31,7 @@ static int file_create(const char *path, const uint8_t *data, size_t size)
     return failure ? WP_EXIT_IO : WP_EXIT_OK;
 }
 
-static int photo_write(const struct wp_command *command, const char *path, const char *base64)
+[[nodiscard]] static int photo_write(const struct wp_command *command, const char *path, const char *base64)
 {
     size_t capacity = strlen(base64) + 1, size = 0;
     uint8_t *data = malloc(capacity);

@@ -33,7 +33,7 @@ static unsigned chat_list(const struct wp_command *command, struct wp_talk *talk
     return count;
 }
 
-static int recent_list(const struct wp_command *command, struct wp_talk *talk)
+[[nodiscard]] static int recent_list(const struct wp_command *command, struct wp_talk *talk)
 {
     json_t *answer = NULL;
     unsigned count = 0;
@@ -88,7 +88,7 @@ static void unconfirmed_explain(struct wp_talk *talk, const json_t *message)
     json_decref(state);
 }
 
-static int recall(const struct wp_command *command, struct wp_talk *talk)
+[[nodiscard]] static int recall(const struct wp_command *command, struct wp_talk *talk)
 {
     json_t *line = NULL;
     int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", "watch"), NULL);

@@ -63,7 +63,8 @@ static void role_print(const json_t *role)
 }
 
 /* Warns of a new holder who cannot be reached. Only somebody at a terminal is asked, so scripts run on. */
-static int hand_over_confirm(const struct wp_command *command, struct wp_talk *talk, const char *user)
+[[nodiscard]] static int hand_over_confirm(
+    const struct wp_command *command, struct wp_talk *talk, const char *user)
 {
     char obstacle[WP_ROLE_TEXT_SIZE];
     char line[16];
@@ -89,7 +90,7 @@ static int hand_over_confirm(const struct wp_command *command, struct wp_talk *t
 }
 
 /* Appends the further pages of a list of roles. Returns an exit code. */
-static int pages_append(struct wp_talk *talk, json_t *answer)
+[[nodiscard]] static int pages_append(struct wp_talk *talk, json_t *answer)
 {
     int exit_code = WP_EXIT_OK;
     while (!exit_code && json_is_string(json_object_get(answer, "next"))) {

@@ -31,7 +31,8 @@ static bool is_offered(const json_t *page, const struct stat_answer *kind)
            (!kind->request || wp_json_true(page, "mine") == kind->by_sender);
 }
 
-static int open_list(const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
+[[nodiscard]] static int open_list(
+    const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
     json_t *answer = NULL;
     bool lists_pages = (!command->json || !kind->request) && !wp_home_is_old(talk), is_empty = true;
@@ -131,7 +132,7 @@ static bool thanks_review(struct wp_talk *talk, json_t *line)
 }
 
 /* Sends the answer, with the words after the ID as its text. Returns an exit code. */
-static int answer_ask(
+[[nodiscard]] static int answer_ask(
     const struct wp_command *command, struct wp_talk *talk, const char *verb, json_t **ret_line)
 {
     json_t *text = NULL;
@@ -157,7 +158,8 @@ static int answer_ask(
 }
 
 /* Waits briefly for the cluster, and prints the message with its text. The answer is stored either way. */
-static int answer_give(const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
+[[nodiscard]] static int answer_give(
+    const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
     json_t *line = NULL;
     bool is_action = !kind->request || takes_action(command, talk, kind);
@@ -199,7 +201,7 @@ static int answer_give(const struct wp_command *command, struct wp_talk *talk, c
     return exit_code;
 }
 
-static int answer_run(const struct wp_command *command, const struct stat_answer *kind)
+[[nodiscard]] static int answer_run(const struct wp_command *command, const struct stat_answer *kind)
 {
     struct wp_talk *talk;
     int exit_code = wp_home_open(command, true, &talk);

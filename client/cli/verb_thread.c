@@ -27,7 +27,7 @@ int wp_person_nudge(const struct wp_command *command)
 }
 
 /* Sets `to` of the request to the role's holder. Returns an exit code. */
-static int holder_resolve(struct wp_talk *talk, const char *chat, json_t *request)
+[[nodiscard]] static int holder_resolve(struct wp_talk *talk, const char *chat, json_t *request)
 {
     json_t *role = NULL;
     wp_directory_await(talk);

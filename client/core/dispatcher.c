@@ -69,7 +69,7 @@ static void questions_turn(struct wp_core *core)
     }
     if (core->now_ms >= core->prekeys_due_ms || core->one_time_used >= WP_ONE_TIME_LOW) {
         wp_arena_reset(&core->arena);
-        wp_prekeys_tell(core, 0);
+        (void)wp_prekeys_tell(core, 0);
     }
     if (core->now_ms >= core->own_due_ms && wp_question_devices(core, core->identity.user, NULL) == WP_OK) {
         core->own_due_ms = core->now_ms + WP_OWN_DEVICES_MS;
@@ -147,7 +147,7 @@ int wp_core_turn(struct wp_core *core)
     return WP_OK;
 }
 
-static int keys_read(struct wp_core *core)
+[[nodiscard]] static int keys_read(struct wp_core *core)
 {
     struct wp_slice value;
     int error = wp_store_value_read(core->store, "keys", &value);

@@ -22,7 +22,7 @@ struct wp_core_config {
 };
 
 /* WP_OK or an error of wp_store_open. */
-int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core);
+[[nodiscard]] int wp_core_open(const struct wp_core_config *config, struct wp_core **ret_core);
 /* Discards what was not committed, as a crash would. Wipes all keys. */
 void wp_core_close(struct wp_core **core);
 
@@ -39,6 +39,6 @@ void wp_core_tick(struct wp_core *core, uint64_t now_ms);
 
 /* Ends a turn of the loop. If the commit fails, drops the effects, tells the programs that wait, and returns
  * the error; the caller must then replace the connection. */
-int wp_core_turn(struct wp_core *core);
+[[nodiscard]] int wp_core_turn(struct wp_core *core);
 
 #endif

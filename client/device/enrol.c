@@ -48,7 +48,7 @@ static bool is_shared(const struct wp_request *request)
     return json_is_true(json_object_get(request->in, "shared"));
 }
 
-static int link_read(struct wp_request *request, struct wp_enrol_link *ret_link)
+[[nodiscard]] static int link_read(struct wp_request *request, struct wp_enrol_link *ret_link)
 {
     const char *text = wp_request_text(request, "link");
     if (!text || wp_enrol_link_read(text, ret_link) != WP_OK) {
@@ -277,7 +277,8 @@ static void show_begin(struct wp_service *service)
     enrolment->end_ms = wp_service_boot_ms(service) + SHOW_MS;
 }
 
-static int refusal_explain(const struct wp_identity *identity, struct wp_request *request, int error)
+[[nodiscard]] static int refusal_explain(
+    const struct wp_identity *identity, struct wp_request *request, int error)
 {
     if (error == WP_E_DENIED && is_shared(request)) { /* The link has not been used up. */
         return wp_request_refuse(request, error,
@@ -356,7 +357,7 @@ static void show_offline(void *context, const char *why)
     }
 }
 
-static int show_password(void *context, uint64_t time_ms, struct wp_buffer *out)
+[[nodiscard]] static int show_password(void *context, uint64_t time_ms, struct wp_buffer *out)
 {
     const struct wp_service *service = context;
     const struct wp_identity *identity = service->identity;
@@ -423,7 +424,7 @@ uint64_t wp_enrol_turn(struct wp_service *service)
 }
 
 /* Makes new keys and an empty store, in place of any that an abandoned enrolment has left. */
-static int home_fill(struct wp_service *service)
+[[nodiscard]] static int home_fill(struct wp_service *service)
 {
     static const char *const leftovers[] = {
         WP_FILE_IDENTITY, WP_FILE_REFUSED, "store.db", "store.db-wal", "store.db-shm"};
@@ -454,7 +455,7 @@ static int home_fill(struct wp_service *service)
 }
 
 /* The link may have been shown already. Only the same keys may show it again, under any name. */
-static int home_resume(struct wp_service *service)
+[[nodiscard]] static int home_resume(struct wp_service *service)
 {
     struct wp_enrolment *enrolment = service->enrolment;
     const struct wp_identity *identity = service->identity;
@@ -500,7 +501,7 @@ static void pin_hashed(struct wp_service *service, const uint8_t *hash)
 }
 
 /* Checks everything that can be checked before the link is used up. */
-static int request_check(const struct wp_service *service, struct wp_request *request)
+[[nodiscard]] static int request_check(const struct wp_service *service, struct wp_request *request)
 {
     const struct wp_identity *identity = service->identity;
     const char *name = wp_request_text(request, "device");

@@ -61,6 +61,7 @@ struct wp_host {
 };
 
 /* Argon2id with 64 MiB, which takes up to a second. Any thread. WP_OK or WP_E_NOMEM. */
-int wp_pin_hash(const char *pin, const uint8_t salt[WP_PIN_SALT_SIZE], uint8_t ret_hash[WP_PIN_HASH_SIZE]);
+[[nodiscard]] int wp_pin_hash(
+    const char *pin, const uint8_t salt[WP_PIN_SALT_SIZE], uint8_t ret_hash[WP_PIN_HASH_SIZE]);
 
 #endif

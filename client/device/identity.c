@@ -33,7 +33,7 @@ static void biometric_decode(const Wp__HomeBiometric *from, struct wp_biometric 
     }
 }
 
-static int identity_decode(const Wp__HomeIdentity *from, struct wp_identity *to)
+[[nodiscard]] static int identity_decode(const Wp__HomeIdentity *from, struct wp_identity *to)
 {
     const Wp__HomeLock *lock = from->lock;
     struct wp_enrol_link *link = &to->link;

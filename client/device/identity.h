@@ -31,16 +31,16 @@ static inline struct wp_core_identity wp_identity_core(const struct wp_identity 
 }
 
 /* WP_OK, WP_E_NOT_FOUND, WP_E_CORRUPT, WP_E_DENIED or WP_E_IO. After an error, ret_identity is undefined. */
-int wp_identity_read(const struct wp_files *files, struct wp_identity *ret_identity);
+[[nodiscard]] int wp_identity_read(const struct wp_files *files, struct wp_identity *ret_identity);
 /* Atomic and durable. */
-int wp_identity_write(const struct wp_files *files, const struct wp_identity *identity);
+[[nodiscard]] int wp_identity_write(const struct wp_files *files, const struct wp_identity *identity);
 /* Seals the store's key with a new lock and share, and writes the identity. An error changes nothing. */
-int wp_identity_reseal(const struct wp_files *files, struct wp_identity *identity,
+[[nodiscard]] int wp_identity_reseal(const struct wp_files *files, struct wp_identity *identity,
     const struct wp_unlock *unlock, const uint8_t *hash, const uint8_t share[WP_SHARE_SIZE],
     const uint8_t key[WP_STORE_KEY_SIZE]);
 
 /* Turns biometric unlock on or off, and writes the identity. An error changes nothing. */
-int wp_identity_biometric_set(
+[[nodiscard]] int wp_identity_biometric_set(
     const struct wp_files *files, struct wp_identity *identity, const struct wp_biometric *biometric);
 
 /* Remembers the proof of a PIN that is known to be right. */
@@ -54,7 +54,7 @@ void wp_identity_profile(const struct wp_identity *identity, struct wp_profile *
  * device and refuses any other with WP_E_REMOVED, whereas a token may also be refused for its time. `heard`
  * is WP_E_LOCKED or WP_E_WIPED to confirm that the store is closed for that reason, WP_E_REMOVED to sign a
  * shift device out, and otherwise WP_OK. */
-int wp_identity_password(
+[[nodiscard]] int wp_identity_password(
     const struct wp_identity *identity, bool doubts, int heard, uint64_t time_ms, struct wp_buffer *out);
 
 /* The time in the last password; the cluster accepts only later ones. 0 if there is none. Losing it costs a
@@ -69,7 +69,7 @@ static inline bool wp_refusal_bars(int error)
 }
 
 /* WP_E_LOCKED, WP_E_WIPED or WP_E_REMOVED; WP_OK if the cluster accepts this device as far as is known. */
-int wp_refusal_read(const struct wp_files *files);
+[[nodiscard]] int wp_refusal_read(const struct wp_files *files);
 void wp_refusal_write(const struct wp_files *files, int refused);
 
 #endif

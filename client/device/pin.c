@@ -264,7 +264,7 @@ static bool secret_read(const struct wp_request *request, uint8_t ret_secret[WP_
            size == WP_BIOMETRIC_SECRET_SIZE;
 }
 
-static int work_add(
+[[nodiscard]] static int work_add(
     struct wp_service *service, uint64_t program, struct wp_request *request, enum purpose purpose)
 {
     const char *old_pin = wp_request_text(request, purpose == CHANGE ? "old" : "pin");

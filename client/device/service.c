@@ -100,7 +100,7 @@ void wp_service_close(struct wp_service *service)
     }
     if (service->core) {
         service->policy = service->core->policy;
-        wp_core_turn(service->core);
+        (void)wp_core_turn(service->core);
         wp_core_close(&service->core);
         sodium_memzero(service->identity->proof, sizeof service->identity->proof);
         service->identity->proof_known = false;
@@ -262,7 +262,7 @@ static void event_tell(struct wp_service *service, const char *name, json_t *mem
     json_decref(members);
 }
 
-static int do_state(struct wp_service *service, uint64_t program, struct wp_request *request)
+[[nodiscard]] static int do_state(struct wp_service *service, uint64_t program, struct wp_request *request)
 {
     (void)program;
     const struct wp_host *host = &service->host;
@@ -276,7 +276,7 @@ static int do_state(struct wp_service *service, uint64_t program, struct wp_requ
     return WP_OK;
 }
 
-static int do_watch(struct wp_service *service, uint64_t program, struct wp_request *request)
+[[nodiscard]] static int do_watch(struct wp_service *service, uint64_t program, struct wp_request *request)
 {
     (void)request;
     if (service->host.watch) {
@@ -285,7 +285,7 @@ static int do_watch(struct wp_service *service, uint64_t program, struct wp_requ
     return WP_OK;
 }
 
-static int do_lock(struct wp_service *service, uint64_t program, struct wp_request *request)
+[[nodiscard]] static int do_lock(struct wp_service *service, uint64_t program, struct wp_request *request)
 {
     (void)program;
     if (!service->identity->unlock.pin) {
@@ -327,7 +327,7 @@ static uint64_t shift_turn(struct wp_service *service)
     return wp_service_boot_ms(service) + (wp_sooner_ms(warning_ms, identity->until_ms) - now_ms);
 }
 
-static int do_sign_out(struct wp_service *service, uint64_t program, struct wp_request *request)
+[[nodiscard]] static int do_sign_out(struct wp_service *service, uint64_t program, struct wp_request *request)
 {
     (void)program;
     if (service->identity->until_ms == 0) {
@@ -362,7 +362,7 @@ static int do_sign_out(struct wp_service *service, uint64_t program, struct wp_r
     return WP_OK;
 }
 
-static int do_stop(struct wp_service *service, uint64_t program, struct wp_request *request)
+[[nodiscard]] static int do_stop(struct wp_service *service, uint64_t program, struct wp_request *request)
 {
     (void)program;
     (void)request;
@@ -390,7 +390,7 @@ void wp_service_answer(struct wp_service *service, uint64_t program, struct wp_r
     }
 }
 
-static int core_request(struct wp_service *service, struct wp_request *request)
+[[nodiscard]] static int core_request(struct wp_service *service, struct wp_request *request)
 {
     if (!service->core) {
         wp_service_retry(service);
@@ -410,7 +410,8 @@ static int core_request(struct wp_service *service, struct wp_request *request)
 }
 
 /* An unfinished request goes on in later turns. */
-static int request_park(struct wp_service *service, uint64_t program, const struct wp_request *request)
+[[nodiscard]] static int request_park(
+    struct wp_service *service, uint64_t program, const struct wp_request *request)
 {
     for (unsigned i = 0; i < WP_RUNNING_MAX; i++) {
         if (service->running[i].program == 0) {
@@ -421,7 +422,7 @@ static int request_park(struct wp_service *service, uint64_t program, const stru
     return WP_E_BUSY;
 }
 
-static int request_run(struct wp_service *service, uint64_t program, struct wp_request *request)
+[[nodiscard]] static int request_run(struct wp_service *service, uint64_t program, struct wp_request *request)
 {
     static const struct {
         const char *name;
@@ -623,7 +624,7 @@ bool wp_service_stopped(const struct wp_service *service)
 }
 
 /* A device without a PIN opens at once, unless the administrator is known to have barred it. */
-static int home_load(struct wp_service *service, char *ret_text, size_t text_size)
+[[nodiscard]] static int home_load(struct wp_service *service, char *ret_text, size_t text_size)
 {
     const char *folder = service->options.folder;
     int error = wp_identity_read(&service->host.files, service->identity);

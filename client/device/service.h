@@ -34,7 +34,7 @@ struct wp_service_options {
 /* Reads the identity and, if there is no PIN, opens the store. An empty home is not an error. Copies both
  * structs. WP_OK, or with a sentence in ret_text: WP_E_CORRUPT, WP_E_VERSION, WP_E_DENIED, WP_E_IO,
  * WP_E_NO_SPACE, WP_E_NOMEM. */
-int wp_service_create(const struct wp_host *host, const struct wp_service_options *options,
+[[nodiscard]] int wp_service_create(const struct wp_host *host, const struct wp_service_options *options,
     struct wp_service **ret_service, char *ret_text, size_t text_size);
 /* Wipes all keys, without calling the host. As in a crash, what the last turn has not committed is lost. */
 void wp_service_destroy(struct wp_service **service);

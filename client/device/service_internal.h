@@ -113,8 +113,8 @@ static inline uint64_t wp_sooner_ms(uint64_t a_ms, uint64_t b_ms)
 /* service.c */
 
 /* Opens the store with its key, or as a device without a PIN. The errors of wp_core_open. */
-int wp_service_open_with(struct wp_service *service, const uint8_t key[WP_STORE_KEY_SIZE]);
-int wp_service_open(struct wp_service *service);
+[[nodiscard]] int wp_service_open_with(struct wp_service *service, const uint8_t key[WP_STORE_KEY_SIZE]);
+[[nodiscard]] int wp_service_open(struct wp_service *service);
 /* Commits and replies, refuses unfinished requests, closes the store and wipes its keys. */
 void wp_service_close(struct wp_service *service);
 /* Sends the reply, or the error with request->text. */
@@ -141,7 +141,8 @@ void wp_running_end(struct wp_running *running);
 struct wp_port wp_service_port(struct wp_service *service);
 /* Creates the dialer, of which there must be none. `callbacks` needs only event, offline and password; they
  * get the service as their context. */
-int wp_service_dial(struct wp_service *service, enum wp_dialer_use use, struct wp_dialer_config callbacks);
+[[nodiscard]] int wp_service_dial(
+    struct wp_service *service, enum wp_dialer_use use, struct wp_dialer_config callbacks);
 /* Connects for messages, unless the store is closed or the dialer is needed for something else. */
 void wp_service_connect(struct wp_service *service);
 /* Ends the connection for messages; the next one knows nothing of it. */
@@ -174,14 +175,14 @@ void wp_share_keep(struct wp_service *service);
 
 /* pin.c and enrol.c: requests, which return WP_OK, WP_REPLY_LATER or an error. */
 
-int wp_pin_unlock(struct wp_service *service, uint64_t program, struct wp_request *request);
-int wp_pin_change(struct wp_service *service, uint64_t program, struct wp_request *request);
-int wp_pin_biometric(struct wp_service *service, uint64_t program, struct wp_request *request);
+[[nodiscard]] int wp_pin_unlock(struct wp_service *service, uint64_t program, struct wp_request *request);
+[[nodiscard]] int wp_pin_change(struct wp_service *service, uint64_t program, struct wp_request *request);
+[[nodiscard]] int wp_pin_biometric(struct wp_service *service, uint64_t program, struct wp_request *request);
 /* Drops all of them without a reply. */
 void wp_pins_free(struct wp_service *service);
 
-int wp_enrol_link(struct wp_service *service, uint64_t program, struct wp_request *request);
-int wp_enrol_begin(struct wp_service *service, uint64_t program, struct wp_request *request);
+[[nodiscard]] int wp_enrol_link(struct wp_service *service, uint64_t program, struct wp_request *request);
+[[nodiscard]] int wp_enrol_begin(struct wp_service *service, uint64_t program, struct wp_request *request);
 /* Call it after the core's turn. Returns when it is due again. */
 uint64_t wp_enrol_turn(struct wp_service *service);
 void wp_enrol_free(struct wp_service *service);

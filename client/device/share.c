@@ -72,7 +72,7 @@ static void fetch_offline(void *context, const char *why)
     (void)why;
 }
 
-static int fetch_password(void *context, uint64_t time_ms, struct wp_buffer *out)
+[[nodiscard]] static int fetch_password(void *context, uint64_t time_ms, struct wp_buffer *out)
 {
     const struct wp_service *service = context;
     wp_token_time_write(&service->host.files, time_ms);

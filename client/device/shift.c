@@ -58,7 +58,7 @@ int wp_pending_count(const struct wp_core *core, const char *folder, struct wp_p
     return WP_OK;
 }
 
-static int base64_set(json_t *out, const char *member, const struct wp_buffer *bytes)
+[[nodiscard]] static int base64_set(json_t *out, const char *member, const struct wp_buffer *bytes)
 {
     size_t size = sodium_base64_ENCODED_LEN(bytes->size, sodium_base64_VARIANT_ORIGINAL);
     char *text = malloc(size);
@@ -72,7 +72,7 @@ static int base64_set(json_t *out, const char *member, const struct wp_buffer *b
 }
 
 /* Frees `password`. `error` is that of writing it. */
-static int packet_add(const char *username, struct wp_buffer *password, int error, json_t *out)
+[[nodiscard]] static int packet_add(const char *username, struct wp_buffer *password, int error, json_t *out)
 {
     struct wp_connection *connection = NULL;
     if (!error) {

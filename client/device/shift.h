@@ -16,12 +16,13 @@ struct wp_pending {
 };
 
 /* `core` is NULL while the store in `folder` is closed. The errors of wp_store_open. */
-int wp_pending_count(const struct wp_core *core, const char *folder, struct wp_pending *ret_pending);
+[[nodiscard]] int wp_pending_count(
+    const struct wp_core *core, const char *folder, struct wp_pending *ret_pending);
 
 /* Sets the member `connect` to the packet that reports the sign-out. That can do nothing else, so it may
  * outlast the home. WP_OK or WP_E_NOMEM. */
-int wp_sign_out_packet_add(const struct wp_identity *identity, uint64_t now_ms, json_t *out);
+[[nodiscard]] int wp_sign_out_packet_add(const struct wp_identity *identity, uint64_t now_ms, json_t *out);
 /* The same for a packet that voids the link, unless it has been used. */
-int wp_link_cancel_packet_add(const struct wp_enrol_link *link, json_t *out);
+[[nodiscard]] int wp_link_cancel_packet_add(const struct wp_enrol_link *link, json_t *out);
 
 #endif

@@ -22,7 +22,7 @@ static struct enrolment_id enrolment_of(const struct wp_enrol_link *link)
     return id;
 }
 
-static int offer_handle(struct wp_trust *trust, struct wp_slice packed)
+[[nodiscard]] static int offer_handle(struct wp_trust *trust, struct wp_slice packed)
 {
     struct wp_gateway_list list;
     int error = wp_gateway_list_open(packed, trust->link->root_key, trust->link->cluster_id, &list);

@@ -31,6 +31,6 @@ bool wp_trust_reached(
 
 /* Takes a packed SignedGatewayList. WP_OK; WP_E_EXISTS: it is not newer than the last one; WP_E_MALFORMED or
  * WP_E_UNTRUSTED. */
-int wp_trust_offer(struct wp_trust *trust, struct wp_slice packed);
+[[nodiscard]] int wp_trust_offer(struct wp_trust *trust, struct wp_slice packed);
 
 #endif

@@ -18,12 +18,12 @@ struct wp_device_callbacks {
 };
 
 /* Starts to connect. WP_OK, WP_E_NOMEM, WP_E_INVALID, or WP_E_CONFIG with a sentence. */
-int wp_device_start(uv_loop_t *loop, const struct wp_profile *profile,
+[[nodiscard]] int wp_device_start(uv_loop_t *loop, const struct wp_profile *profile,
     const struct wp_device_callbacks *callbacks, struct wp_device **ret_device, char *ret_text,
     size_t text_size);
 
 /* wp_tls_client_identify, for a device that uses TLS. Its profile's secret must be empty. */
-int wp_device_identify(
+[[nodiscard]] int wp_device_identify(
     struct wp_device *device, const char *certificate, const char *key, char *ret_text, size_t text_size);
 
 struct wp_connection *wp_device_connection(struct wp_device *device);

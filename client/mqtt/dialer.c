@@ -108,7 +108,7 @@ static void events_drain(struct wp_dialer *dialer)
 }
 
 /* Only the connection keeps the password. */
-static int password_renew(struct wp_dialer *dialer)
+[[nodiscard]] static int password_renew(struct wp_dialer *dialer)
 {
     if (!dialer->config.password) {
         return WP_OK;

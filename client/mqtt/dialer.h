@@ -34,7 +34,7 @@ struct wp_dialer_config {
 };
 
 /* Copies both structs. The first tick starts to connect. WP_OK, WP_E_NOMEM or WP_E_INVALID. */
-int wp_dialer_create(
+[[nodiscard]] int wp_dialer_create(
     const struct wp_profile *profile, const struct wp_dialer_config *config, struct wp_dialer **ret_dialer);
 /* Does not close the stream. */
 void wp_dialer_destroy(struct wp_dialer **dialer);

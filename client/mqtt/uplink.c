@@ -71,7 +71,7 @@ static bool gateways_same(const struct wp_uplink *uplink, const struct wp_profil
     return same;
 }
 
-static int transport_open(
+[[nodiscard]] static int transport_open(
     void *context, const struct wp_profile *profile, unsigned gateway, unsigned patience_ms)
 {
     struct wp_uplink *uplink = context;

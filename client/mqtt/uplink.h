@@ -24,7 +24,7 @@ struct wp_uplink {
 
 /* Takes the gateways and the trusted certificates; otherwise the first stream does this. WP_OK, WP_E_NOMEM,
  * or WP_E_CONFIG with a sentence. */
-int wp_uplink_prepare(
+[[nodiscard]] int wp_uplink_prepare(
     struct wp_uplink *uplink, const struct wp_profile *profile, char *ret_text, size_t text_size);
 /* The stream must have ended. */
 void wp_uplink_fini(struct wp_uplink *uplink);
@@ -32,7 +32,7 @@ void wp_uplink_fini(struct wp_uplink *uplink);
 struct wp_transport wp_uplink_transport(struct wp_uplink *uplink);
 
 /* TLS settings that trust the profile's pin, its CA file or the system's roots. Errors as in stream.h. */
-int wp_uplink_tls_create(
+[[nodiscard]] int wp_uplink_tls_create(
     const struct wp_profile *profile, struct wp_tls_client **ret_tls, char *ret_text, size_t text_size);
 
 #endif

@@ -21,7 +21,7 @@
 static struct wp_service *service;
 static uint64_t boot_id;
 
-static int transport_open(
+[[nodiscard]] static int transport_open(
     void *context, const struct wp_profile *profile, unsigned gateway, unsigned patience_ms)
 {
     (void)context;

@@ -14,7 +14,7 @@
  * one counts as absent.
  *
  * An I/O error throws an exception through the module. Like a crash, that ends the instance. */
-int WP_IMPORT(file_open)(const char *name);
+[[nodiscard]] int WP_IMPORT(file_open)(const char *name);
 double WP_IMPORT(file_size)(int file);
 /* Returns the number of bytes read, which is less than `size` only at the end of the file. */
 size_t WP_IMPORT(file_read)(int file, void *ret_bytes, size_t size, double offset);

@@ -28,7 +28,7 @@ struct record { /* WebAssembly is little endian. */
 };
 static_assert(NONCE_SIZE + sizeof(struct record) + TAG_SIZE <= SLOT_SIZE, "a record fits a slot");
 
-static int host_file_open(const struct wp_slots *slots, const char *name)
+[[nodiscard]] static int host_file_open(const struct wp_slots *slots, const char *name)
 {
     char path[256];
     snprintf(path, sizeof path, "%s/%s", slots->folder, name);
@@ -36,7 +36,7 @@ static int host_file_open(const struct wp_slots *slots, const char *name)
 }
 
 /* Returns the first of the name's two slots, or -1. */
-static int slot_first(const char *name)
+[[nodiscard]] static int slot_first(const char *name)
 {
     for (unsigned i = 0; i < NAME_COUNT; i++) {
         if (strcmp(names[i], name) == 0) {
@@ -71,7 +71,7 @@ static bool slot_write(const struct wp_slots *slots, int slot, const struct reco
 }
 
 /* Returns the current slot of the pair. If there is none, returns the first, with generation 0. */
-static int current_read(const struct wp_slots *slots, int first, struct record *ret_record)
+[[nodiscard]] static int current_read(const struct wp_slots *slots, int first, struct record *ret_record)
 {
     uint32_t second_generation = slot_read(slots, first + 1, ret_record) ? ret_record->generation : 0;
     if (slot_read(slots, first, ret_record) && ret_record->generation > second_generation) {
@@ -84,7 +84,8 @@ static int current_read(const struct wp_slots *slots, int first, struct record *
     return first;
 }
 
-static int files_read(void *context, const char *name, uint8_t *ret_bytes, size_t capacity, size_t *ret_size)
+[[nodiscard]] static int files_read(
+    void *context, const char *name, uint8_t *ret_bytes, size_t capacity, size_t *ret_size)
 {
     struct record record = {0};
     int first = slot_first(name);
@@ -100,7 +101,7 @@ static int files_read(void *context, const char *name, uint8_t *ret_bytes, size_
     return WP_OK;
 }
 
-static int files_write(void *context, const char *name, struct wp_slice bytes, bool durable)
+[[nodiscard]] static int files_write(void *context, const char *name, struct wp_slice bytes, bool durable)
 {
     struct record record;
     int first = slot_first(name);

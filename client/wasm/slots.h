@@ -15,6 +15,6 @@ struct wp_slots {
 
 /* Opens the host file and reserves all its space, so that full storage never prevents a later write. The
  * caller has set `folder` and `key`, and keeps `slots` alive. WP_OK, WP_E_NO_SPACE or WP_E_IO. */
-int wp_slots_open(struct wp_slots *slots, struct wp_files *ret_files);
+[[nodiscard]] int wp_slots_open(struct wp_slots *slots, struct wp_files *ret_files);
 
 #endif

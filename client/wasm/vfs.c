@@ -37,18 +37,18 @@ static int file_read(sqlite3_file *file, void *ret_bytes, int size, sqlite3_int6
     return got == (size_t)size ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
 }
 
-static int file_write(sqlite3_file *file, const void *bytes, int size, sqlite3_int64 offset)
+[[nodiscard]] static int file_write(sqlite3_file *file, const void *bytes, int size, sqlite3_int64 offset)
 {
     return wp_import_file_write(handle_of(file), bytes, (size_t)size, (double)offset) ? SQLITE_OK
                                                                                       : SQLITE_FULL;
 }
 
-static int file_truncate(sqlite3_file *file, sqlite3_int64 size)
+[[nodiscard]] static int file_truncate(sqlite3_file *file, sqlite3_int64 size)
 {
     return wp_import_file_truncate(handle_of(file), (double)size) ? SQLITE_OK : SQLITE_FULL;
 }
 
-static int file_sync(sqlite3_file *file, int flags)
+[[nodiscard]] static int file_sync(sqlite3_file *file, int flags)
 {
     (void)flags;
     return wp_import_file_flush(handle_of(file)) ? SQLITE_OK : SQLITE_FULL;

@@ -6,6 +6,7 @@
 #include "cluster/raft/library_check.h"
 
 #include <raft.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -64,7 +65,11 @@ static void *heap_malloc(void *context, size_t size)
 
 static void *heap_calloc(void *context, size_t count, size_t size)
 {
-    return heap_malloc(context, count * size);
+    size_t total;
+    if (ckd_mul(&total, count, size)) {
+        return nullptr;
+    }
+    return heap_malloc(context, total);
 }
 
 /* Returns the size of the block, or 0 if `data` is not allocated. */
@@ -117,7 +122,7 @@ static bool heap_release(struct heap *heap)
 }
 
 /* Queues the messages of a replica's update, and reports its writes as synced. */
-static int update_handle(struct trial *trial, uint64_t id, struct wp_replica_update *update)
+[[nodiscard]] static int update_handle(struct trial *trial, uint64_t id, struct wp_replica_update *update)
 {
     for (;;) {
         for (uint32_t i = 0; i < update->message_count; i++) {
@@ -138,7 +143,7 @@ static int update_handle(struct trial *trial, uint64_t id, struct wp_replica_upd
     }
 }
 
-static int message_deliver(struct trial *trial, unsigned number)
+[[nodiscard]] static int message_deliver(struct trial *trial, unsigned number)
 {
     uint64_t to = trial->messages[number].to;
     const struct wp_bytes *bytes = trial->messages[number].bytes;
@@ -150,7 +155,7 @@ static int message_deliver(struct trial *trial, unsigned number)
 
 /* Handles an update of the leader and all that follows from it. The follower gets each message twice, because
  * entries that the library already has are freed by a different party. */
-static int group_settle(struct trial *trial, struct wp_replica_update *update)
+[[nodiscard]] static int group_settle(struct trial *trial, struct wp_replica_update *update)
 {
     WP_TRY(update_handle(trial, LEADER, update));
     for (; trial->delivered < trial->sent; trial->delivered++) {
@@ -162,7 +167,7 @@ static int group_settle(struct trial *trial, struct wp_replica_update *update)
     return WP_OK;
 }
 
-static int time_advance(struct trial *trial, unsigned duration_ms)
+[[nodiscard]] static int time_advance(struct trial *trial, unsigned duration_ms)
 {
     struct wp_replica_update update;
     trial->now_ms += duration_ms;
@@ -170,7 +175,7 @@ static int time_advance(struct trial *trial, unsigned duration_ms)
     return group_settle(trial, &update);
 }
 
-static int replica_start(struct trial *trial, uint64_t id, const struct wp_replica_start *start)
+[[nodiscard]] static int replica_start(struct trial *trial, uint64_t id, const struct wp_replica_start *start)
 {
     const struct wp_replica_config config = {
         .id = id, .election_ms = ELECTION_MS, .heartbeat_ms = HEARTBEAT_MS, .inflight_entries = 8};
@@ -181,7 +186,8 @@ static int replica_start(struct trial *trial, uint64_t id, const struct wp_repli
 }
 
 /* The entry above the snapshot is not known to be committed, so the library appends a barrier of its own. */
-static int group_start(struct trial *trial, const struct wp_membership *membership, struct wp_bytes *command)
+[[nodiscard]] static int group_start(
+    struct trial *trial, const struct wp_membership *membership, struct wp_bytes *command)
 {
     const struct wp_replica_start start = {.hard.term = 1,
         .snapshot_index = 1,
@@ -197,7 +203,7 @@ static int group_start(struct trial *trial, const struct wp_membership *membersh
 }
 
 /* Takes `*command` once it is proposed. */
-static int trial_run(struct trial *trial, struct wp_bytes **command)
+[[nodiscard]] static int trial_run(struct trial *trial, struct wp_bytes **command)
 {
     struct wp_membership membership = {
         .count = REPLICAS, .members = {{LEADER, WP_MEMBER_VOTER}, {FOLLOWER, WP_MEMBER_VOTER}}};
@@ -218,7 +224,7 @@ static int trial_run(struct trial *trial, struct wp_bytes **command)
     return wp_replica_compacted(trial->replicas[FOLLOWER], trial->now_ms, index, index, &update);
 }
 
-static int trial_perform(void)
+[[nodiscard]] static int trial_perform(void)
 {
     struct wp_bytes *command = wp_bytes_copy("trial", sizeof "trial");
     if (!command) {

@@ -7,10 +7,11 @@
 
 /* --since and --until in Unix milliseconds, both inclusive; 0 if absent. A date alone in --until means
  * the end of that day with `includes_day`, and otherwise its start. */
-int ctl_period_read(const struct ctl_arguments *arguments, bool includes_day, json_int_t *ret_since_ms,
-    json_int_t *ret_until_ms);
+[[nodiscard]] int ctl_period_read(const struct ctl_arguments *arguments, bool includes_day,
+    json_int_t *ret_since_ms, json_int_t *ret_until_ms);
 /* --limit, from 1 to 1,000; `otherwise` if absent. */
-int ctl_limit_read(const struct ctl_arguments *arguments, unsigned otherwise, unsigned *ret_limit);
+[[nodiscard]] int ctl_limit_read(
+    const struct ctl_arguments *arguments, unsigned otherwise, unsigned *ret_limit);
 
 /* A date or time of ISO 8601 in Unix milliseconds; without an offset it is in UTC. 0 for anything else. */
 json_int_t ctl_time_parse_ms(const char *text);

@@ -12,8 +12,8 @@ struct ctl_poll {
 };
 
 /* Both return an exit status, print only the final failure, and give a new reference on success. */
-int ctl_poll_get(struct ctl_poll *poll, const char *path, json_t **ret_answer);
+[[nodiscard]] int ctl_poll_get(struct ctl_poll *poll, const char *path, json_t **ret_answer);
 /* The answers of all routers that give one: an array that is never empty. */
-int ctl_poll_all(struct ctl_poll *poll, const char *path, json_t **ret_answers);
+[[nodiscard]] int ctl_poll_all(struct ctl_poll *poll, const char *path, json_t **ret_answers);
 
 #endif

@@ -6,7 +6,7 @@
 #include "base/json.h"
 #include "ctl/api/discovery.h"
 
-static int list_refuse(const char *list)
+[[nodiscard]] static int list_refuse(const char *list)
 {
     return ctl_fail(CTL_USAGE, "invalid --ssh \"%s\": expected up to %u [LOGIN@]HOST, separated by commas",
         list, WP_SSH_HOSTS_MAX);
@@ -57,7 +57,7 @@ static json_t *status_ask(const struct wp_ssh_host *host)
     return answer;
 }
 
-static int statuses_collect(const struct wp_ssh_hosts *hosts, const char *node, json_t *all)
+[[nodiscard]] static int statuses_collect(const struct wp_ssh_hosts *hosts, const char *node, json_t *all)
 {
     json_t *answers = json_object_get(all, "answers");
     json_t *silent = json_object_get(all, "silent");

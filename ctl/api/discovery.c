@@ -15,7 +15,7 @@ static bool exists(const char *path)
     return access(path, F_OK) == 0;
 }
 
-static int inventory_read(struct wp_discovery *discovery)
+[[nodiscard]] static int inventory_read(struct wp_discovery *discovery)
 {
     json_error_t problem;
     const char *list = "";

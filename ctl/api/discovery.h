@@ -19,6 +19,6 @@ struct wp_discovery {
 
 /* `playground` is a directory, or NULL to skip step 1. Step 3 needs `remote`. Returns WP_OK, or WP_E_CONFIG
  * with a sentence in `problem` if the inventory's routers cannot be read. */
-int wp_discovery_run(struct wp_discovery *discovery, const char *playground, bool remote);
+[[nodiscard]] int wp_discovery_run(struct wp_discovery *discovery, const char *playground, bool remote);
 
 #endif

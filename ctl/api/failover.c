@@ -72,7 +72,7 @@ static void control_dir_provide(struct wp_failover *failover)
 }
 
 /* The file is only a hint, so concurrent writers need no lock. */
-static int winner_open(const struct wp_failover *failover, int flags)
+[[nodiscard]] static int winner_open(const struct wp_failover *failover, int flags)
 {
     if (!failover->control_dir[0] || failover->hosts.count == 1) {
         return -1;
@@ -245,7 +245,8 @@ static struct wp_ssh_session *race(struct wp_failover *failover, const char *nod
 }
 
 /* Returns the length, as snprintf does. */
-static int attempt_describe(const struct attempt *attempt, const char *destination, char *text, size_t size)
+[[nodiscard]] static int attempt_describe(
+    const struct attempt *attempt, const char *destination, char *text, size_t size)
 {
     const struct wp_ssh_session *session = &attempt->session;
     const char *failure = session->failure;

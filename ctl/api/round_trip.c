@@ -17,7 +17,7 @@
 #define LENGTH "\r\nContent-Length: "
 #define HEAD_END "\r\n\r\n"
 
-static int socket_await(int fd, short events, uint64_t deadline_ms)
+[[nodiscard]] static int socket_await(int fd, short events, uint64_t deadline_ms)
 {
     for (uint64_t now_ms = wp_clock_boot_ms(); now_ms < deadline_ms; now_ms = wp_clock_boot_ms()) {
         if (poll(&(struct pollfd){.fd = fd, .events = events}, 1, (int)(deadline_ms - now_ms)) > 0) {
@@ -27,7 +27,7 @@ static int socket_await(int fd, short events, uint64_t deadline_ms)
     return WP_E_TIMEOUT;
 }
 
-static int text_send(int fd, const char *text, uint64_t deadline_ms)
+[[nodiscard]] static int text_send(int fd, const char *text, uint64_t deadline_ms)
 {
     for (size_t sent = 0, total = strlen(text); sent < total;) {
         WP_TRY(socket_await(fd, POLLOUT, deadline_ms));
@@ -42,7 +42,7 @@ static int text_send(int fd, const char *text, uint64_t deadline_ms)
 }
 
 /* Head and body are written together, because ssh may delay a second small packet. */
-static int request_send(int fd, const struct wp_round_trip *request, uint64_t deadline_ms)
+[[nodiscard]] static int request_send(int fd, const struct wp_round_trip *request, uint64_t deadline_ms)
 {
     if (strpbrk(request->path, " \t\r\n")) {
         return WP_E_INVALID;
@@ -58,7 +58,7 @@ static int request_send(int fd, const struct wp_round_trip *request, uint64_t de
     return error;
 }
 
-static int block_receive(int fd, struct wp_buffer *out, uint64_t deadline_ms)
+[[nodiscard]] static int block_receive(int fd, struct wp_buffer *out, uint64_t deadline_ms)
 {
     char block[16384];
     WP_TRY(socket_await(fd, POLLIN, deadline_ms));
@@ -70,7 +70,8 @@ static int block_receive(int fd, struct wp_buffer *out, uint64_t deadline_ms)
 }
 
 /* Leaves in `out` what has arrived of the body. */
-static int head_receive(int fd, struct wp_buffer *out, char ret_head[HEAD_SIZE_MAX], uint64_t deadline_ms)
+[[nodiscard]] static int head_receive(
+    int fd, struct wp_buffer *out, char ret_head[HEAD_SIZE_MAX], uint64_t deadline_ms)
 {
     while (out->size < HEAD_SIZE_MAX) {
         WP_TRY(block_receive(fd, out, deadline_ms));

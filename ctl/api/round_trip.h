@@ -19,10 +19,10 @@ struct wp_round_trip {
 /* Puts the answer's body into the empty buffer `out`, which the caller frees. The socket is unusable after an
  * error: WP_E_TIMEOUT, WP_E_UNAVAILABLE (closed), WP_E_INVALID, WP_E_MALFORMED, WP_E_TOO_LARGE, WP_E_NOMEM.
  */
-int wp_round_trip_perform(
+[[nodiscard]] int wp_round_trip_perform(
     int fd, const struct wp_round_trip *request, struct wp_buffer *out, long *ret_status);
 
 /* Parses an answer's status line and headers. WP_E_MALFORMED, WP_E_TOO_LARGE. */
-int wp_round_trip_head_parse(const char *head, long *ret_status, size_t *ret_body_size);
+[[nodiscard]] int wp_round_trip_head_parse(const char *head, long *ret_status, size_t *ret_body_size);
 
 #endif

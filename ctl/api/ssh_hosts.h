@@ -24,9 +24,9 @@ struct wp_ssh_hosts {
 const char *wp_ssh_list_of(const char *socket);
 
 /* Parses one or more [NODE=][LOGIN@]HOST, separated by commas or white space. WP_E_INVALID. */
-int wp_ssh_hosts_parse(const char *list, struct wp_ssh_hosts *hosts);
+[[nodiscard]] int wp_ssh_hosts_parse(const char *list, struct wp_ssh_hosts *hosts);
 
 /* Writes WP_SSH_PREFIX and the list. WP_E_INVALID if the list does not parse or fit. */
-int wp_ssh_socket_format(const char *list, char *ret_socket, size_t size);
+[[nodiscard]] int wp_ssh_socket_format(const char *list, char *ret_socket, size_t size);
 
 #endif

@@ -23,7 +23,8 @@
 #define LOGIN_SCRIPT "printf l; exec ssh \"$@\""
 
 /* Returns an errno value. Logins, keys, ports and jump hosts are left to the user's ssh configuration. */
-static int ssh_spawn(struct wp_ssh_session *session, int fd, const char *destination, const char *control_dir)
+[[nodiscard]] static int ssh_spawn(
+    struct wp_ssh_session *session, int fd, const char *destination, const char *control_dir)
 {
     char control[128] = "-oControlPath=none";
     const char *script = control_dir ? SHARING_SCRIPT : LOGIN_SCRIPT;
@@ -51,7 +52,8 @@ static int ssh_spawn(struct wp_ssh_session *session, int fd, const char *destina
 }
 
 /* Returns an errno value. */
-static int process_start(struct wp_ssh_session *session, const char *destination, const char *control_dir)
+[[nodiscard]] static int process_start(
+    struct wp_ssh_session *session, const char *destination, const char *control_dir)
 {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {

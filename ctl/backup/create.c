@@ -44,7 +44,8 @@ static bool retry(struct backup_run *run, int error)
     return wp_clock_boot_ms() < run->give_up_ms;
 }
 
-static int post(struct backup_run *run, const char *path, const json_t *body, json_t **ret_answer)
+[[nodiscard]] static int post(
+    struct backup_run *run, const char *path, const json_t *body, json_t **ret_answer)
 {
     struct ctl_access *access = run->access;
     int error;
@@ -55,7 +56,7 @@ static int post(struct backup_run *run, const char *path, const json_t *body, js
     return error;
 }
 
-static int begin(struct backup_run *run)
+[[nodiscard]] static int begin(struct backup_run *run)
 {
     int error = post(run, "/v1/backups", NULL, &run->begun);
     if (error == WP_E_NOT_FOUND) { /* The router is of a version without this route. */
@@ -74,7 +75,7 @@ static int begin(struct backup_run *run)
     return CTL_OK;
 }
 
-static int chunk_decode(const json_t *text, struct wp_buffer *out)
+[[nodiscard]] static int chunk_decode(const json_t *text, struct wp_buffer *out)
 {
     size_t size = json_string_length(text);
     out->size = 0;
@@ -85,7 +86,7 @@ static int chunk_decode(const json_t *text, struct wp_buffer *out)
                : WP_E_CORRUPT;
 }
 
-static int chunk_copy(struct backup_run *run, const struct wp_backup_scan *scan)
+[[nodiscard]] static int chunk_copy(struct backup_run *run, const struct wp_backup_scan *scan)
 {
     struct ctl_access *access = run->access;
     char path[512];
@@ -98,7 +99,7 @@ static int chunk_copy(struct backup_run *run, const struct wp_backup_scan *scan)
 }
 
 /* Copies every chunk. The pause after each leaves most of the processor time to messages. */
-static int chunks_copy(struct backup_run *run)
+[[nodiscard]] static int chunks_copy(struct backup_run *run)
 {
     const struct wp_backup_scan *scan = wp_backup_writer_scan(run->writer);
     bool terminal = isatty(STDERR_FILENO);
@@ -120,7 +121,7 @@ static int chunks_copy(struct backup_run *run)
 }
 
 /* A lost view cannot be resumed, so each attempt starts the file again. */
-static int download(struct backup_run *run)
+[[nodiscard]] static int download(struct backup_run *run)
 {
     int fd = run->destination.fd, error;
     do {
@@ -142,7 +143,7 @@ static int download(struct backup_run *run)
         error == WP_E_CORRUPT ? "the router sent an invalid chunk" : run->access->text);
 }
 
-static int commit(struct backup_run *run)
+[[nodiscard]] static int commit(struct backup_run *run)
 {
     char path[PATH_MAX];
     const struct wp_backup_scan *scan = wp_backup_writer_scan(run->writer);
@@ -153,7 +154,7 @@ static int commit(struct backup_run *run)
     return status ? status : ctl_destination_commit(&run->destination, &run->manifest);
 }
 
-static int complete(struct backup_run *run)
+[[nodiscard]] static int complete(struct backup_run *run)
 {
     run->give_up_ms = 0;
     int error = post(run, "/v1/backups/complete", run->begun, NULL);
@@ -171,7 +172,7 @@ static int complete(struct backup_run *run)
                                           : CTL_OK;
 }
 
-static int backup_create(const struct ctl_arguments *arguments)
+[[nodiscard]] static int backup_create(const struct ctl_arguments *arguments)
 {
     uint8_t recipient[WP_BACKUP_KEY_SIZE];
     struct backup_run run = {.arguments = arguments};

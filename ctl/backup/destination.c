@@ -30,7 +30,7 @@ int ctl_destination_fail(const struct ctl_destination *destination)
 }
 
 /* A mistyped command must not destroy a key, a link or a device node. */
-static int replacement_check(const char *path)
+[[nodiscard]] static int replacement_check(const char *path)
 {
     struct stat info;
     struct wp_backup_reader *reader = NULL;

@@ -16,18 +16,19 @@ struct ctl_destination {
 };
 
 /* `path` is a directory, a new or empty file, or an earlier backup. Close the destination even on failure. */
-int ctl_destination_open(struct ctl_destination *destination, const char *path);
+[[nodiscard]] int ctl_destination_open(struct ctl_destination *destination, const char *path);
 /* Discards a file that was not committed. */
 void ctl_destination_close(struct ctl_destination *destination);
 
 /* Reports errno as a failure to write. */
-int ctl_destination_fail(const struct ctl_destination *destination);
+[[nodiscard]] int ctl_destination_fail(const struct ctl_destination *destination);
 /* Before the commit: finds the backup that this one takes the place of, which in a directory is the newest of
  * the same cluster. */
 bool ctl_destination_predecessor(const struct ctl_destination *destination,
     const struct wp_backup_manifest *manifest, char ret_path[PATH_MAX]);
-int ctl_destination_commit(struct ctl_destination *destination, const struct wp_backup_manifest *manifest);
+[[nodiscard]] int ctl_destination_commit(
+    struct ctl_destination *destination, const struct wp_backup_manifest *manifest);
 /* After the commit of a dated file: keeps it and the newest `keep` - 1 others of the same cluster. */
-int ctl_destination_prune(const struct ctl_destination *destination, unsigned keep);
+[[nodiscard]] int ctl_destination_prune(const struct ctl_destination *destination, unsigned keep);
 
 #endif

@@ -28,7 +28,7 @@ void ctl_backup_counts_note(int fd, const struct wp_backup_scan *scan)
     (void)fsetxattr(fd, ATTRIBUTE, counts, sizeof counts, 0);
 }
 
-static int refuse(const char *path, const char *label, uint64_t now, uint64_t before)
+[[nodiscard]] static int refuse(const char *path, const char *label, uint64_t now, uint64_t before)
 {
     return ctl_fail(CTL_REFUSED,
         "no backup was written: it would displace \"%s\", which is much larger (%s: %" PRIu64

@@ -12,6 +12,6 @@ void ctl_backup_counts_note(int fd, const struct wp_backup_scan *scan);
 
 /* Compares the complete backup in `fd` with the one at `path`. Returns CTL_OK, or CTL_REFUSED and prints why.
  */
-int ctl_backup_predecessor_check(int fd, const struct wp_backup_scan *scan, const char *path);
+[[nodiscard]] int ctl_backup_predecessor_check(int fd, const struct wp_backup_scan *scan, const char *path);
 
 #endif

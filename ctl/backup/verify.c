@@ -3,7 +3,7 @@
 #include "ctl/command.h"
 #include "proto/backup/reader.h"
 
-static int contents_verify(struct wp_backup_reader *reader, char *ret_text, size_t text_size)
+[[nodiscard]] static int contents_verify(struct wp_backup_reader *reader, char *ret_text, size_t text_size)
 {
     struct wp_backup_chunk chunk;
     int more;
@@ -13,7 +13,7 @@ static int contents_verify(struct wp_backup_reader *reader, char *ret_text, size
     return more;
 }
 
-static int backup_verify(const struct ctl_arguments *arguments)
+[[nodiscard]] static int backup_verify(const struct ctl_arguments *arguments)
 {
     char text[1024];
     struct wp_backup_reader *reader = NULL;

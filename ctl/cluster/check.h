@@ -9,7 +9,7 @@
 #include "proto/alarm.h"
 
 /* Checks the option --audience, and returns an exit status. */
-int ctl_audience_check(const struct ctl_arguments *arguments);
+[[nodiscard]] int ctl_audience_check(const struct ctl_arguments *arguments);
 /* Removes the alarms and warnings of other audiences from the view. */
 void ctl_audience_select(json_t *view, const char *audience);
 
@@ -22,6 +22,6 @@ void ctl_check_print(const json_t *view, bool json);
 /* Whether the command line asks for the check. It need not be valid. */
 bool ctl_check_is_asked(int argc, char **argv);
 /* Runs the whole program, and turns any failure, with its messages, into the result UNKNOWN. */
-int ctl_check_run(int (*program)(int argc, char **argv), int argc, char **argv);
+[[nodiscard]] int ctl_check_run(int (*program)(int argc, char **argv), int argc, char **argv);
 
 #endif

@@ -16,7 +16,7 @@ struct check {
     json_t *answer; /* Of the last request. */
 };
 
-static int fetch(struct check *check, const char *path)
+[[nodiscard]] static int fetch(struct check *check, const char *path)
 {
     struct ctl_access *access = check->access;
     json_decref(check->answer);

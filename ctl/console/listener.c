@@ -56,7 +56,7 @@ bool ctl_listener_is_same_origin(const char *origin, struct MHD_Connection *conn
 }
 
 /* Binds a socket that only this process's user and group can use. It replaces one that nobody listens on. */
-static int socket_listen(const char *path, int *ret_fd)
+[[nodiscard]] static int socket_listen(const char *path, int *ret_fd)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct stat info;

@@ -10,7 +10,7 @@
 #define CTL_ORIGIN_SIZE 320U
 
 /* Converts the value of --url to the origin that a browser sends. */
-int ctl_listener_origin_read(const char *url, char ret_origin[CTL_ORIGIN_SIZE]);
+[[nodiscard]] int ctl_listener_origin_read(const char *url, char ret_origin[CTL_ORIGIN_SIZE]);
 
 /* Whether Host and Origin name `origin`, or the loopback listener if that is empty. Behind a web server, a
  * POST must have the Origin header. Any thread. */
@@ -18,7 +18,7 @@ bool ctl_listener_is_same_origin(const char *origin, struct MHD_Connection *conn
 
 /* Serves the Unix socket at `path`, or a free loopback port if that is NULL, with a thread for each
  * connection. `on_request_end` may be NULL. From then on, SIGINT and SIGTERM end the process. */
-int ctl_listener_start(const char *path, MHD_AccessHandlerCallback on_request,
+[[nodiscard]] int ctl_listener_start(const char *path, MHD_AccessHandlerCallback on_request,
     MHD_RequestCompletedCallback on_request_end, void *context, unsigned *ret_port);
 
 /* Prints that the socket of --listen is served. */

@@ -130,7 +130,7 @@ static bool line_build(const struct ctl_arguments *console, json_t *request, str
 }
 
 /* Returns the exit status, or -1. */
-static int child_run(struct command_line *line, int out, int errors)
+[[nodiscard]] static int child_run(struct command_line *line, int out, int errors)
 {
     posix_spawn_file_actions_t actions;
     pid_t child;

@@ -12,6 +12,7 @@
  * On success, the caller owns *ret_fd, a memory file with {"output": [the verb's JSON, if any], "status": its
  * exit status, "message": its standard error}. WP_E_INVALID: the request is malformed, or the console does
  * not offer that verb or option. WP_E_IO: the child could not run, or was killed. */
-int ctl_console_run(const struct ctl_arguments *console, const char *person, json_t *request, int *ret_fd);
+[[nodiscard]] int ctl_console_run(
+    const struct ctl_arguments *console, const char *person, json_t *request, int *ret_fd);
 
 #endif

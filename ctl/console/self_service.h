@@ -5,6 +5,6 @@
 #include "ctl/command.h"
 
 /* Serves until a signal ends the process. Returns an exit status only if it cannot start. */
-int ctl_self_service_run(const struct ctl_arguments *arguments);
+[[nodiscard]] int ctl_self_service_run(const struct ctl_arguments *arguments);
 
 #endif

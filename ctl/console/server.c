@@ -78,7 +78,7 @@ static enum MHD_Result fd_respond(struct MHD_Connection *connection, const char 
     return respond(connection, MHD_HTTP_OK, type, response);
 }
 
-static int file_open(const struct console *console, const struct console_file *file)
+[[nodiscard]] static int file_open(const struct console *console, const struct console_file *file)
 {
     char path[PATH_MAX + 16];
     snprintf(path, sizeof path, "%s/%.14s", console->folder, file->name);
@@ -211,7 +211,7 @@ static void on_request_end(
     }
 }
 
-static int folder_find(struct console *console)
+[[nodiscard]] static int folder_find(struct console *console)
 {
     static const char *const places[] = {"../share/wardpost/console", "../../console"};
     for (size_t i = 0; i < COUNT(places); i++) {
@@ -234,7 +234,7 @@ static void secret_draw(char ret_text[SECRET_SIZE])
 }
 
 /* A shared console starts even while the cluster is down, and its page says so. */
-static int console_prepare(struct console *console)
+[[nodiscard]] static int console_prepare(struct console *console)
 {
     const struct ctl_arguments *arguments = console->arguments;
     if (arguments->url) {
@@ -249,7 +249,7 @@ static int console_prepare(struct console *console)
     return folder_find(console);
 }
 
-static int ctl_console(const struct ctl_arguments *arguments)
+[[nodiscard]] static int ctl_console(const struct ctl_arguments *arguments)
 {
     if (!arguments->listen != !arguments->url) {
         return ctl_fail(CTL_USAGE, "--listen and --url must be given together");

@@ -50,7 +50,7 @@ int ctl_sign_in_key_parse(const char *claim, uint8_t ret_key[WP_UUID_SIZE])
     return WP_E_INVALID;
 }
 
-static int seconds_parse(const char *text, uint64_t *ret_s)
+[[nodiscard]] static int seconds_parse(const char *text, uint64_t *ret_s)
 {
     if (!text || strlen(text) > SECONDS_DIGITS_MAX || strspn(text, "0123456789") != strlen(text)) {
         return WP_E_INVALID;

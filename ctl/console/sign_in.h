@@ -21,11 +21,11 @@ struct ctl_sign_in {
 
 /* Reads a claim that holds objectGUID or entryUUID: a UUID in either case, with or without braces, or the 16
  * bytes of objectGUID in base64 or base64url. `claim` may be NULL. WP_OK or WP_E_INVALID. */
-int ctl_sign_in_key_parse(const char *claim, uint8_t ret_key[WP_UUID_SIZE]);
+[[nodiscard]] int ctl_sign_in_key_parse(const char *claim, uint8_t ret_key[WP_UUID_SIZE]);
 
 /* Sets `authenticated_s` and `is_stale` from the claims auth_time and iat (OpenID Connect Core section 2),
  * either of which may be NULL. WP_OK, or WP_E_INVALID if one is not a number of seconds. */
-int ctl_sign_in_time_parse(const char *auth_time, const char *iat, struct ctl_sign_in *sign_in);
+[[nodiscard]] int ctl_sign_in_time_parse(const char *auth_time, const char *iat, struct ctl_sign_in *sign_in);
 
 /* The latest sign-ins that have been used. Zero it and initialise `guard`. Any thread. */
 struct ctl_sign_ins_used {

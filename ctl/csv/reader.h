@@ -64,16 +64,17 @@ struct ctl_csv_format {
 
 /* Reads a file in `encoding`, or with NULL in any of base/input.h. Returns an exit status, and prints what is
  * wrong. */
-int ctl_csv_load(const char *path, const char *encoding, struct wp_input *ret_input);
+[[nodiscard]] int ctl_csv_load(const char *path, const char *encoding, struct wp_input *ret_input);
 /* The same for a file that messages call `name`. */
-int ctl_csv_load_as(const char *path, const char *name, const char *encoding, struct wp_input *ret_input);
+[[nodiscard]] int ctl_csv_load_as(
+    const char *path, const char *name, const char *encoding, struct wp_input *ret_input);
 
 /* Parses UTF-8 text whose lines end with LF. */
 void ctl_csv_parse(
     struct ctl_csv *csv, const struct ctl_csv_format *format, const char *text, size_t size, void *context);
 
 /* Prints the warnings and problems, unless `path` is NULL, and frees them. Returns CTL_OK or CTL_REFUSED. */
-int ctl_csv_finish(struct ctl_csv *csv, const char *path);
+[[nodiscard]] int ctl_csv_finish(struct ctl_csv *csv, const char *path);
 
 /* These are about the current line. */
 void ctl_csv_problem(struct ctl_csv *csv, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -62,7 +62,7 @@ static bool is_down(int code)
            code == LDAP_BUSY || code == LDAP_UNAVAILABLE;
 }
 
-static int fail(const struct ctl_ldap *ldap, int code, const char *action, const char *object)
+[[nodiscard]] static int fail(const struct ctl_ldap *ldap, int code, const char *action, const char *object)
 {
     char *diagnostic = NULL;
     char detail[CTL_ENTRY_TEXT_SIZE];
@@ -86,7 +86,7 @@ static bool tls_is_current(LDAP *handle)
     return current;
 }
 
-static int tls_configure(const struct ctl_ldap *ldap)
+[[nodiscard]] static int tls_configure(const struct ctl_ldap *ldap)
 {
     const int verify = LDAP_OPT_X_TLS_HARD;
     const int version = LDAP_OPT_X_TLS_PROTOCOL_TLS1_2;
@@ -117,8 +117,8 @@ static void handshake_abort(int number)
     shutdown(handshake_fd, SHUT_RDWR);
 }
 
-static int connected(LDAP *handle, Sockbuf *buffer, LDAPURLDesc *server, struct sockaddr *address,
-    struct ldap_conncb *callback)
+[[nodiscard]] static int connected(LDAP *handle, Sockbuf *buffer, LDAPURLDesc *server,
+    struct sockaddr *address, struct ldap_conncb *callback)
 {
     const struct ctl_ldap *ldap = callback->lc_arg;
     ber_socket_t fd;
@@ -138,7 +138,8 @@ static void disconnected(LDAP *handle, Sockbuf *buffer, struct ldap_conncb *call
     (void)callback;
 }
 
-static int session_begin(struct ctl_ldap *ldap, const char *url, const struct wp_input *password)
+[[nodiscard]] static int session_begin(
+    struct ctl_ldap *ldap, const char *url, const struct wp_input *password)
 {
     const struct wp_directory_config *config = ldap->config;
     const int version = LDAP_VERSION3;
@@ -242,7 +243,7 @@ static json_t *entry_convert(const struct ctl_ldap *ldap, LDAPMessage *message)
     return complete ? entry : NULL;
 }
 
-static int request(struct ctl_ldap *ldap, const char *base, int scope, const char *filter,
+[[nodiscard]] static int request(struct ctl_ldap *ldap, const char *base, int scope, const char *filter,
     const char *const *attributes, LDAPControl *control, int limit, LDAPMessage **ret_result)
 {
     char **names; /* libldap only reads them. */
@@ -303,7 +304,7 @@ static bool is_system_partition(const char *url)
            strcasestr(url, "/CN=Configuration,");
 }
 
-static int references_check(const struct ctl_ldap *ldap, LDAPMessage *result)
+[[nodiscard]] static int references_check(const struct ctl_ldap *ldap, LDAPMessage *result)
 {
     int status = CTL_OK;
     LDAPMessage *at =
@@ -324,7 +325,7 @@ static int references_check(const struct ctl_ldap *ldap, LDAPMessage *result)
 }
 
 /* A server that does not page omits the control from its only answer. */
-static int cookie_parse(const struct ctl_ldap *ldap, struct search *search, LDAPMessage *result)
+[[nodiscard]] static int cookie_parse(const struct ctl_ldap *ldap, struct search *search, LDAPMessage *result)
 {
     LDAPControl **controls = NULL;
     ber_int_t estimate;
@@ -340,7 +341,7 @@ static int cookie_parse(const struct ctl_ldap *ldap, struct search *search, LDAP
     return code || paging || first ? code : LDAP_CONTROL_NOT_FOUND;
 }
 
-static int page_read(struct ctl_ldap *ldap, struct search *search)
+[[nodiscard]] static int page_read(struct ctl_ldap *ldap, struct search *search)
 {
     LDAPControl *paging = NULL;
     LDAPMessage *result = NULL;

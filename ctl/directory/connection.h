@@ -12,30 +12,31 @@
 struct ctl_ldap;
 
 /* Connects to the one server at `url`, and binds. It borrows `config`. */
-int ctl_ldap_open(const struct wp_directory_config *config, const char *url, const struct wp_input *password,
-    struct ctl_ldap **ret_ldap);
+[[nodiscard]] int ctl_ldap_open(const struct wp_directory_config *config, const char *url,
+    const struct wp_input *password, struct ctl_ldap **ret_ldap);
 void ctl_ldap_close(struct ctl_ldap **ldap);
 
 /* Gets an entry (entry.h), which it may keep a reference to. Any status but CTL_OK ends the search. */
 typedef int ctl_entry_fn(json_t *entry, void *context);
 
 /* Searches the subtree of `base` in pages (RFC 2696). `attributes` ends with NULL. */
-int ctl_ldap_search(struct ctl_ldap *ldap, const char *base, const char *filter,
+[[nodiscard]] int ctl_ldap_search(struct ctl_ldap *ldap, const char *base, const char *filter,
     const char *const *attributes, ctl_entry_fn *each, void *context);
 
 /* Reads one entry as a new reference. It is NULL if the entry does not exist, may not be read or is on
  * another server, but empty in the last case if referrals are ignored. */
-int ctl_ldap_read(struct ctl_ldap *ldap, const char *dn, const char *const *attributes, json_t **ret_entry);
+[[nodiscard]] int ctl_ldap_read(
+    struct ctl_ldap *ldap, const char *dn, const char *const *attributes, json_t **ret_entry);
 
 /* Returns the filter "(attribute=value)" as a new string, with the value escaped. */
 json_t *ctl_ldap_term(const char *attribute, const char *value);
 
 /* Looks for up to `limit` entries (0: all) in the subtree of `base`, and returns them with one attribute as a
  * new array. It omits what the server refers to and, with a limit, what it refuses. It takes `filter`. */
-int ctl_ldap_find(struct ctl_ldap *ldap, const char *base, json_t *filter, const char *attribute, int limit,
-    json_t **ret_entries);
+[[nodiscard]] int ctl_ldap_find(struct ctl_ldap *ldap, const char *base, json_t *filter,
+    const char *attribute, int limit, json_t **ret_entries);
 
 /* If the server sent only the first range of a group's "member", reads the others. */
-int ctl_ldap_members_complete(struct ctl_ldap *ldap, json_t *group);
+[[nodiscard]] int ctl_ldap_members_complete(struct ctl_ldap *ldap, json_t *group);
 
 #endif

@@ -85,7 +85,7 @@ static int64_t number_of(const json_t *entry, const char *attribute, int64_t abs
 }
 
 /* Reads `count` digits, or nothing if they are not there. */
-static int digits_parse(const char **at, size_t count)
+[[nodiscard]] static int digits_parse(const char **at, size_t count)
 {
     int value = 0;
     for (size_t i = 0; i < count && strspn(*at, "0123456789") >= count - i; i++) {

@@ -51,7 +51,7 @@ void ctl_plan_problem(struct ctl_plan *plan, const char *format, ...)
 }
 
 /* One may always go, or a small site could lose nobody. */
-static int share_check(size_t part, size_t whole, unsigned percent, const char *what)
+[[nodiscard]] static int share_check(size_t part, size_t whole, unsigned percent, const char *what)
 {
     if (part <= 1 || part * 100 <= whole * percent) {
         return CTL_OK;
@@ -78,7 +78,8 @@ int ctl_plan_check(const struct ctl_plan *plan, unsigned percent)
 }
 
 /* Posts the key of each of `names` to /v1/`collection`/NAME/`action`. */
-static int each_post(const struct ctl_plan *plan, const char *collection, json_t *names, const char *action)
+[[nodiscard]] static int each_post(
+    const struct ctl_plan *plan, const char *collection, json_t *names, const char *action)
 {
     int status = CTL_OK;
     unsigned failures = 0;
@@ -103,7 +104,7 @@ static int each_post(const struct ctl_plan *plan, const char *collection, json_t
 }
 
 /* "Not found" means that somebody else has removed the members or the team. */
-static int members_remove(struct ctl_access *access, json_t *leaving)
+[[nodiscard]] static int members_remove(struct ctl_access *access, json_t *leaving)
 {
     const char *team;
     json_t *users;
@@ -121,7 +122,7 @@ static int members_remove(struct ctl_access *access, json_t *leaving)
     return CTL_OK;
 }
 
-static int users_link(const struct ctl_plan *plan)
+[[nodiscard]] static int users_link(const struct ctl_plan *plan)
 {
     json_t *rows = json_array();
     const char *user;

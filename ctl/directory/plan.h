@@ -35,16 +35,16 @@ struct ctl_plan {
 };
 
 /* Set the first three members of `import` before. Reads the cluster. Call ctl_plan_free after any outcome. */
-int ctl_plan_begin(struct ctl_plan *plan);
+[[nodiscard]] int ctl_plan_begin(struct ctl_plan *plan);
 void ctl_plan_free(struct ctl_plan *plan);
 
 void ctl_plan_problem(struct ctl_plan *plan, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Refuses a plan in which more than `percent` of the people leave, or of the teams empty. */
-int ctl_plan_check(const struct ctl_plan *plan, unsigned percent);
+[[nodiscard]] int ctl_plan_check(const struct ctl_plan *plan, unsigned percent);
 
 /* Makes the changes, in an order that is safe to interrupt. */
-int ctl_plan_apply(const struct ctl_plan *plan);
+[[nodiscard]] int ctl_plan_apply(const struct ctl_plan *plan);
 
 static inline bool ctl_person_enabled(const json_t *person)
 {

@@ -12,7 +12,7 @@
 #define PASSWORD_SIZE_MAX 4096U
 #define URLS_SIZE 1024U
 
-static int password_read(const char *path, struct wp_input *ret_password)
+[[nodiscard]] static int password_read(const char *path, struct wp_input *ret_password)
 {
     if (wp_input_read(path, PASSWORD_SIZE_MAX, ret_password)) {
         return ctl_fail(CTL_IO, "cannot read the password file %s: %s", path, strerror(errno));
@@ -68,8 +68,8 @@ static void replica_ask(const struct wp_directory_config *config, const char *ur
     ctl_snapshot_free(&other);
 }
 
-static int servers_try(const struct wp_directory_config *config, char *urls, const struct wp_input *password,
-    struct ctl_plan *plan)
+[[nodiscard]] static int servers_try(const struct wp_directory_config *config, char *urls,
+    const struct wp_input *password, struct ctl_plan *plan)
 {
     char *rest;
     const char *url = strtok_r(urls, " ,", &rest);

@@ -6,6 +6,6 @@
 
 /* Sets the plan's snapshot to the first complete answer. If a leaver is enabled in it, the servers after that
  * one are asked too, which sets `unconfirmed` and `outdated`. Returns an exit status. */
-int ctl_servers_read(const struct wp_directory_config *config, struct ctl_plan *plan);
+[[nodiscard]] int ctl_servers_read(const struct wp_directory_config *config, struct ctl_plan *plan);
 
 #endif

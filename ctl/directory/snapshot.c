@@ -70,7 +70,7 @@ static char *dn_fold(const char *dn)
 }
 
 /* Takes `value`. */
-static int dn_note(struct reader *reader, const char *dn, json_t *value)
+[[nodiscard]] static int dn_note(struct reader *reader, const char *dn, json_t *value)
 {
     char *folded = dn_fold(dn);
     int failed = json_object_set_new_nocheck(reader->by_dn, folded, value);
@@ -89,7 +89,7 @@ static void set_add(json_t *sets, const char *name, const char *key)
     json_object_set_new(json_object_get(sets, folded), key, json_true());
 }
 
-static int unreadable(const json_t *entry, const char *attribute)
+[[nodiscard]] static int unreadable(const json_t *entry, const char *attribute)
 {
     char dn[CTL_ENTRY_TEXT_SIZE];
     return ctl_fail(CTL_REFUSED,
@@ -136,7 +136,7 @@ static void ring_parse(
     json_object_set_new(person, wp_ring_channel_word(channel), shown);
 }
 
-static int person_add(json_t *entry, void *context)
+[[nodiscard]] static int person_add(json_t *entry, void *context)
 {
     struct reader *reader = context;
     char key[WP_UUID_TEXT_SIZE];
@@ -171,7 +171,7 @@ static int person_add(json_t *entry, void *context)
     return dn_note(reader, ctl_entry_first(entry, "dn"), json_string(key));
 }
 
-static int group_add(json_t *entry, void *context)
+[[nodiscard]] static int group_add(json_t *entry, void *context)
 {
     struct reader *reader = context;
     char key[WP_UUID_TEXT_SIZE];
@@ -201,7 +201,7 @@ static bool hides_members(const struct reader *reader, const json_t *entry)
     return !lists_members(entry) && (dynamic || (listing && reader->strict));
 }
 
-static int member_look_up(struct reader *reader, const char *dn)
+[[nodiscard]] static int member_look_up(struct reader *reader, const char *dn)
 {
     json_t *entry = NULL;
     char key[WP_UUID_TEXT_SIZE];
@@ -254,7 +254,7 @@ static void group_queue(struct expansion *expansion, json_t *group)
     }
 }
 
-static int names_expand(struct reader *reader, const json_t *names, struct expansion *expansion)
+[[nodiscard]] static int names_expand(struct reader *reader, const json_t *names, struct expansion *expansion)
 {
     int status = CTL_OK;
     for (size_t i = 0; i < json_array_size(names) && !status; i++) {
@@ -276,7 +276,7 @@ static int names_expand(struct reader *reader, const json_t *names, struct expan
     return status;
 }
 
-static int group_expand(struct reader *reader, const json_t *group, struct expansion *expansion)
+[[nodiscard]] static int group_expand(struct reader *reader, const json_t *group, struct expansion *expansion)
 {
     char text[CTL_ENTRY_TEXT_SIZE];
     const json_t *uids = ctl_entry_values(group, "memberUid");
@@ -332,7 +332,7 @@ static json_t *group_phone(const struct reader *reader, const json_t *group)
     return problem ? NULL : json_string(number.written);
 }
 
-static int team_expand(struct reader *reader, const char *key, json_t *root)
+[[nodiscard]] static int team_expand(struct reader *reader, const char *key, json_t *root)
 {
     struct expansion expansion = {json_object(), json_object(), json_array(), json_object()};
     int status = CTL_OK;
@@ -354,7 +354,7 @@ static int team_expand(struct reader *reader, const char *key, json_t *root)
     return status;
 }
 
-static int groups_read(struct reader *reader, bool ranges)
+[[nodiscard]] static int groups_read(struct reader *reader, bool ranges)
 {
     const struct wp_directory_config *config = reader->config;
     char filter[FILTER_SIZE];
@@ -385,7 +385,7 @@ static void filter_change_note(struct ctl_snapshot *snapshot, const json_t *grou
 
 /* Notes when the group of a memberOf term has changed, or that it is missing. One that has members exists,
  * even if it may not be read. */
-static int filter_group_read(struct reader *reader, const char *term, int size)
+[[nodiscard]] static int filter_group_read(struct reader *reader, const char *term, int size)
 {
     char dn[FILTER_SIZE];
     json_t *group = NULL;
@@ -408,7 +408,7 @@ static int filter_group_read(struct reader *reader, const char *term, int size)
 
 /* memberOf names only the groups that list an entry directly. This writes the term, or any of those for the
  * groups nested in its group. Each term is queued once, so cycles end. */
-static int term_widen(struct reader *reader, const char *term, int size, FILE *out)
+[[nodiscard]] static int term_widen(struct reader *reader, const char *term, int size, FILE *out)
 {
     int status = filter_group_read(reader, term, size);
     json_t *terms = json_object();
@@ -433,7 +433,7 @@ static int term_widen(struct reader *reader, const char *term, int size, FILE *o
     return status;
 }
 
-static int filter_write(struct reader *reader, FILE *out)
+[[nodiscard]] static int filter_write(struct reader *reader, FILE *out)
 {
     const char *rest = reader->config->people_filter;
     int size;
@@ -446,7 +446,7 @@ static int filter_write(struct reader *reader, FILE *out)
     return fflush(out) ? ctl_fail(CTL_TEMPORARY, "out of memory") : CTL_OK;
 }
 
-static int people_read(struct reader *reader)
+[[nodiscard]] static int people_read(struct reader *reader)
 {
     const struct dialect *dialect = &reader->dialect;
     const char *const attributes[] = {dialect->key, dialect->user, dialect->primary_group, "cn", "uid",
@@ -472,7 +472,7 @@ static int people_read(struct reader *reader)
 
 /* Replaces the default `attribute` with the configured one. A server answers with an attribute's first name,
  * also when it is asked for an alias or the OID. `buffer` keeps that name. */
-static int attribute_choose(
+[[nodiscard]] static int attribute_choose(
     struct reader *reader, const char *configured, char buffer[CTL_ENTRY_TEXT_SIZE], const char **attribute)
 {
     json_t *found;
@@ -509,7 +509,7 @@ static const char *suffix_of(const json_t *root, const char *base)
     return base;
 }
 
-static int directory_read(struct reader *reader)
+[[nodiscard]] static int directory_read(struct reader *reader)
 {
     const struct wp_directory_config *config = reader->config;
     const char *const fields[WP_PROFILE_FIELDS] = {config->attributes.name, config->attributes.title,

@@ -23,7 +23,7 @@ struct ctl_snapshot {
 
 /* Reads the server at `url`. Returns an exit status, and prints what is wrong. Call ctl_snapshot_free after
  * any outcome. */
-int ctl_snapshot_read(const struct wp_directory_config *config, const char *url,
+[[nodiscard]] int ctl_snapshot_read(const struct wp_directory_config *config, const char *url,
     const struct wp_input *password, struct ctl_snapshot *snapshot);
 void ctl_snapshot_free(struct ctl_snapshot *snapshot);
 

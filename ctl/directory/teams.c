@@ -171,7 +171,7 @@ static void group_follow(
 }
 
 /* `key` is that of the team's group, or NULL. */
-static int team_plan(struct ctl_plan *plan, const char *team, const char *key)
+[[nodiscard]] static int team_plan(struct ctl_plan *plan, const char *team, const char *key)
 {
     json_t *members = NULL;
     bool linked = key || wp_json_string(json_object_get(plan->import.teams, team), "directory_key");

@@ -5,6 +5,6 @@
 #include "ctl/directory/plan.h"
 
 /* Call it after ctl_people_plan. Returns an exit status. */
-int ctl_teams_plan(struct ctl_plan *plan);
+[[nodiscard]] int ctl_teams_plan(struct ctl_plan *plan);
 
 #endif

@@ -10,6 +10,7 @@
 json_t *ctl_alias_file_parse(struct ctl_csv *csv, struct ctl_columns *columns, const char *text, size_t size);
 
 /* Reads and parses the file that is the verb's first word, as ctl_staff_read does. */
-int ctl_alias_file_read(const struct ctl_arguments *arguments, json_t **ret_rows, json_t **ret_columns);
+[[nodiscard]] int ctl_alias_file_read(
+    const struct ctl_arguments *arguments, json_t **ret_rows, json_t **ret_columns);
 
 #endif

@@ -49,7 +49,7 @@ struct ctl_columns {
 };
 
 /* Returns CTL_USAGE after printing what is wrong with the statements, or else CTL_OK. */
-int ctl_columns_layout_check(const struct ctl_list_kind *kind, const char *layout);
+[[nodiscard]] int ctl_columns_layout_check(const struct ctl_list_kind *kind, const char *layout);
 
 /* Parses UTF-8 text whose lines end with LF, and passes `context` to the kind's function for a row. */
 void ctl_columns_parse(struct ctl_columns *columns, const struct ctl_list_kind *kind, struct ctl_csv *csv,
@@ -67,6 +67,6 @@ void ctl_columns_ask(struct ctl_columns *columns, struct ctl_csv *csv, json_t *q
 json_t *ctl_columns_describe(const struct ctl_columns *columns);
 
 /* As ctl_csv_finish, and then prints the answers to the question. */
-int ctl_columns_finish(struct ctl_columns *columns, struct ctl_csv *csv, const char *path);
+[[nodiscard]] int ctl_columns_finish(struct ctl_columns *columns, struct ctl_csv *csv, const char *path);
 
 #endif

@@ -141,7 +141,7 @@ int ctl_import_post(struct ctl_access *access, const char *path, const char *mem
 }
 
 /* A sync has added its teams already, together with their keys. */
-static int team_join(const struct ctl_import *import, const char *team, json_t *users)
+[[nodiscard]] static int team_join(const struct ctl_import *import, const char *team, json_t *users)
 {
     int status = json_object_get(import->new_teams, team) && !import->synced
                      ? ctl_call(import->access, "POST", "/v1/teams", json_pack("{s:s}", "team", team), NULL)

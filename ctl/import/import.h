@@ -25,7 +25,7 @@ struct ctl_import {
 
 /* Reads the cluster's users and teams. Set the first three members before, and call ctl_import_free after any
  * outcome. */
-int ctl_import_begin(struct ctl_import *import);
+[[nodiscard]] int ctl_import_begin(struct ctl_import *import);
 void ctl_import_free(struct ctl_import *import);
 
 /* Plans to give `user` the profile fields that `fields` has; an empty one clears. With `is_new`, the
@@ -33,7 +33,7 @@ void ctl_import_free(struct ctl_import *import);
 void ctl_import_user(struct ctl_import *import, const char *user, const json_t *fields, bool is_new);
 
 /* Reads a team's members as a new object: by user, whether the staff directory listed it. */
-int ctl_import_members(struct ctl_import *import, const char *team, json_t **ret_members);
+[[nodiscard]] int ctl_import_members(struct ctl_import *import, const char *team, json_t **ret_members);
 
 /* Plans to add those keys of `wanted` that `members` lacks, and the team if it is new. */
 void ctl_import_team(struct ctl_import *import, const char *team, json_t *members, json_t *wanted);
@@ -41,7 +41,7 @@ void ctl_import_team(struct ctl_import *import, const char *team, json_t *member
 /* Plans to give a team that exists or is planned this number. NULL keeps the present one. */
 void ctl_import_team_phone(struct ctl_import *import, const char *team, json_t *phone);
 
-int ctl_import_apply(const struct ctl_import *import);
+[[nodiscard]] int ctl_import_apply(const struct ctl_import *import);
 
 /* Prints a line about the teams' numbers, if any changes. */
 void ctl_import_phones_print(const struct ctl_import *import);
@@ -50,6 +50,7 @@ void ctl_import_phones_print(const struct ctl_import *import);
 json_t *ctl_import_counts(const struct ctl_import *import);
 
 /* Posts `rows` to `path` as {`member`: [...]}, in batches. */
-int ctl_import_post(struct ctl_access *access, const char *path, const char *member, const json_t *rows);
+[[nodiscard]] int ctl_import_post(
+    struct ctl_access *access, const char *path, const char *member, const json_t *rows);
 
 #endif

@@ -14,7 +14,8 @@ struct ctl_ring_import {
 };
 
 /* Reads the cluster's targets. Call ctl_ring_import_free after any outcome. */
-int ctl_ring_import_begin(struct ctl_ring_import *rings, struct ctl_access *access, bool verbose);
+[[nodiscard]] int ctl_ring_import_begin(
+    struct ctl_ring_import *rings, struct ctl_access *access, bool verbose);
 void ctl_ring_import_free(struct ctl_ring_import *rings);
 
 /* Plans to give `user` a valid target. An empty one removes the present one. */
@@ -22,7 +23,7 @@ void ctl_ring_import_plan(
     struct ctl_ring_import *rings, const char *user, Wp__RingChannel channel, const char *target);
 
 /* The users must exist by now. */
-int ctl_ring_import_apply(const struct ctl_ring_import *rings, struct ctl_access *access);
+[[nodiscard]] int ctl_ring_import_apply(const struct ctl_ring_import *rings, struct ctl_access *access);
 
 /* If there are changes, these print their counts, and add them to a verb's JSON output. */
 void ctl_ring_import_print(const struct ctl_ring_import *rings);

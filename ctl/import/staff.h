@@ -17,6 +17,7 @@ json_t *ctl_staff_parse(struct ctl_csv *csv, struct ctl_columns *columns, const 
 /* Reads and parses the file that is the verb's first word, with --layout, --encoding and --literal. Returns
  * an exit status, and prints the warnings and problems. The results are new references. `ret_columns`, which
  * may be NULL, gets those of ctl_columns_describe. */
-int ctl_staff_read(const struct ctl_arguments *arguments, json_t **ret_people, json_t **ret_columns);
+[[nodiscard]] int ctl_staff_read(
+    const struct ctl_arguments *arguments, json_t **ret_people, json_t **ret_columns);
 
 #endif

@@ -4,6 +4,6 @@
 
 /* Prints `warning`, and returns CTL_OK if `word` is then typed. Otherwise it prints the refusal, which names
  * --yes, and returns CTL_REFUSED. */
-int ctl_confirm(const char *warning, const char *word);
+[[nodiscard]] int ctl_confirm(const char *warning, const char *word);
 
 #endif

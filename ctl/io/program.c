@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static int program_run(
+[[nodiscard]] static int program_run(
     const char *const *words, unsigned timeout_s, bool with_errors, struct wp_buffer *output)
 {
     int ends[2], status;

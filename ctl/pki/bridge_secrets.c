@@ -41,8 +41,8 @@ static bool has_credentials(const char *dir, const char *sender, const char *dev
     return access(secret, F_OK) == 0 || access(certificate, F_OK) == 0;
 }
 
-static int device_provide(struct wp_operator *op, const char *dir, const char *sender, const char *device,
-    json_t *written, char *ret_text, size_t text_size)
+[[nodiscard]] static int device_provide(struct wp_operator *op, const char *dir, const char *sender,
+    const char *device, json_t *written, char *ret_text, size_t text_size)
 {
     char path[PATH_MAX], route[128];
     if (has_credentials(dir, sender, device)) {

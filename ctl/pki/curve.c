@@ -9,7 +9,8 @@
 #include "base/io.h"
 #include "ctl/io/file.h"
 
-static int half_save(zcert_t *certificate, bool secret, const char *path, char *ret_text, size_t text_size)
+[[nodiscard]] static int half_save(
+    zcert_t *certificate, bool secret, const char *path, char *ret_text, size_t text_size)
 {
     char memory[32], content[1024];
     int fd = memfd_create("zcert", MFD_CLOEXEC);

@@ -6,6 +6,6 @@
 
 /* Writes the public certificate PATH and the secret one PATH_secret (mode 0600). If either exists, nothing is
  * changed: WP_E_EXISTS. Also WP_E_IO. Each with a sentence. */
-int ctl_zcert_make(const char *path, char *ret_text, size_t text_size);
+[[nodiscard]] int ctl_zcert_make(const char *path, char *ret_text, size_t text_size);
 
 #endif

@@ -26,8 +26,9 @@ json_t *ctl_base64_json(const void *data, size_t size)
     return json_string(sodium_bin2base64(text, sizeof text, data, size, BASE64));
 }
 
-static int key_make(const struct ctl_authority *authority, const uint8_t history_key[WP_HISTORY_KEY_SIZE],
-    const char *user, uint64_t created_ms, struct wp_buffer *out)
+[[nodiscard]] static int key_make(const struct ctl_authority *authority,
+    const uint8_t history_key[WP_HISTORY_KEY_SIZE], const char *user, uint64_t created_ms,
+    struct wp_buffer *out)
 {
     const struct wp_mailbox_issuer issuer = {.key = &authority->issuer,
         .certificate = wp_slice(authority->certificate.data, authority->certificate.size),
@@ -81,7 +82,7 @@ bool ctl_history_key_fits(const struct ctl_authority *authority,
 }
 
 /* Appends GrantTerms.secrets and GrantTerms.current_id. */
-static int secrets_append(const struct ctl_authority *authority,
+[[nodiscard]] static int secrets_append(const struct ctl_authority *authority,
     const uint8_t history_key[WP_HISTORY_KEY_SIZE], const struct wp_enrol_link *link, const json_t *keys,
     struct wp_buffer *out)
 {
@@ -108,7 +109,7 @@ static int secrets_append(const struct ctl_authority *authority,
 }
 
 /* Appends GrantTerms.next_key. */
-static int next_key_append(const struct ctl_authority *authority,
+[[nodiscard]] static int next_key_append(const struct ctl_authority *authority,
     const uint8_t history_key[WP_HISTORY_KEY_SIZE], const char *user, uint64_t created_ms,
     struct wp_buffer *out)
 {
@@ -125,7 +126,7 @@ static int next_key_append(const struct ctl_authority *authority,
 }
 
 /* Packed messages merge, so each step appends its own fields. */
-static int history_append(const struct ctl_authority *authority,
+[[nodiscard]] static int history_append(const struct ctl_authority *authority,
     const uint8_t history_key[WP_HISTORY_KEY_SIZE], const struct wp_enrol_link *link, const json_t *history,
     struct ctl_grant_terms *terms)
 {
@@ -142,7 +143,7 @@ static int history_append(const struct ctl_authority *authority,
     return secrets_append(authority, history_key, link, keys, &terms->terms);
 }
 
-static int history_add(const struct ctl_arguments *arguments, const char *dir,
+[[nodiscard]] static int history_add(const struct ctl_arguments *arguments, const char *dir,
     const struct ctl_authority *authority, const struct wp_enrol_link *link, const json_t *history,
     struct ctl_grant_terms *terms)
 {
@@ -169,7 +170,7 @@ static int history_add(const struct ctl_arguments *arguments, const char *dir,
     return status;
 }
 
-static int shift_read(const json_t *history, struct ctl_grant_terms *terms)
+[[nodiscard]] static int shift_read(const json_t *history, struct ctl_grant_terms *terms)
 {
     terms->shift_ms = (uint64_t)wp_json_number(history, "shift_hours") * 3600 * 1000;
     if (terms->shift_ms == 0) {

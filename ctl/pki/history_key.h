@@ -18,8 +18,9 @@ struct ctl_grant_terms {
 
 /* Prepares the terms for the user and code of `link`. `dir` holds `authority`. A personal link is made
  * without history, and with a warning, if history.key is missing or is another cluster's. */
-int ctl_grant_terms_make(const struct ctl_arguments *arguments, struct ctl_access *access, const char *dir,
-    const struct ctl_authority *authority, const struct wp_enrol_link *link, struct ctl_grant_terms *terms);
+[[nodiscard]] int ctl_grant_terms_make(const struct ctl_arguments *arguments, struct ctl_access *access,
+    const char *dir, const struct ctl_authority *authority, const struct wp_enrol_link *link,
+    struct ctl_grant_terms *terms);
 
 /* Makes a new key for `user`, packed and in base64url. Returns NULL if memory runs out. */
 json_t *ctl_mailbox_key_json(

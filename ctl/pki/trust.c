@@ -35,7 +35,7 @@ static size_t bytes_load(const char *dir, const char *name, uint8_t *ret_bytes, 
     return size;
 }
 
-static int bytes_save(
+[[nodiscard]] static int bytes_save(
     const char *dir, const char *name, struct wp_slice bytes, char *ret_text, size_t text_size)
 {
     char path[PATH_SIZE];
@@ -152,7 +152,7 @@ int ctl_trust_record(const char *dir, const struct wp_enrol_link *way, const cha
 }
 
 /* The recorded addresses and CA, and the CA of the chain `next` unless that is NULL. */
-static int list_make(
+[[nodiscard]] static int list_make(
     const char *dir, const char *next, struct wp_gateway_list *ret_list, char *ret_text, size_t text_size)
 {
     struct wp_enrol_link way;
@@ -178,8 +178,8 @@ static int list_make(
     return WP_OK;
 }
 
-static int list_publish(struct ctl_access *access, const char *dir, const struct ctl_authority *authority,
-    struct wp_gateway_list *list)
+[[nodiscard]] static int list_publish(struct ctl_access *access, const char *dir,
+    const struct ctl_authority *authority, struct wp_gateway_list *list)
 {
     char text[sodium_base64_ENCODED_LEN(WP_GATEWAY_LIST_SIZE_MAX, VARIANT)];
     struct wp_buffer packed = WP_BUFFER_INIT;
@@ -231,7 +231,7 @@ int ctl_trust_republish(struct ctl_access *access, const char *dir, const struct
     return list_publish(access, dir, authority, &list);
 }
 
-static int ctl_ca_publish(const struct ctl_arguments *arguments)
+[[nodiscard]] static int ctl_ca_publish(const struct ctl_arguments *arguments)
 {
     char text[TEXT_SIZE];
     char room[TEXT_SIZE];

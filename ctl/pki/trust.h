@@ -13,11 +13,12 @@
 
 /* Records the CA of the chain, and warns on stderr if devices would reject the chain or not find the gateways
  * of `way`. Call it before the way is saved. WP_E_INVALID (expired) or WP_E_IO with a sentence. */
-int ctl_trust_record(const char *dir, const struct wp_enrol_link *way, const char *certificate,
+[[nodiscard]] int ctl_trust_record(const char *dir, const struct wp_enrol_link *way, const char *certificate,
     char *ret_text, size_t text_size);
 
 /* Publishes the last published list again, or else the recorded one, signed by the present issuer. Returns an
  * exit status, and prints what is wrong. */
-int ctl_trust_republish(struct ctl_access *access, const char *dir, const struct ctl_authority *authority);
+[[nodiscard]] int ctl_trust_republish(
+    struct ctl_access *access, const char *dir, const struct ctl_authority *authority);
 
 #endif

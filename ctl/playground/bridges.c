@@ -18,7 +18,7 @@
 
 #define PATH_SIZE (WP_PLAYGROUND_PATH_SIZE + 64u)
 
-static int token_provide(struct wp_playground *playground, char *ret_text, size_t text_size)
+[[nodiscard]] static int token_provide(struct wp_playground *playground, char *ret_text, size_t text_size)
 {
     char folder[PATH_SIZE], path[PATH_SIZE];
     if (playground->bridge_token[0]) {
@@ -34,7 +34,7 @@ static int token_provide(struct wp_playground *playground, char *ret_text, size_
 }
 
 /* For commands in the manual, which cannot know the port. */
-static int url_write(
+[[nodiscard]] static int url_write(
     const struct wp_playground_node *node, const char *folder, char *ret_text, size_t text_size)
 {
     char path[PATH_SIZE + 8], url[48];
@@ -43,7 +43,7 @@ static int url_write(
     return ctl_file_write(path, 0644, url, strlen(url), ret_text, text_size);
 }
 
-static int bridge_add(
+[[nodiscard]] static int bridge_add(
     struct wp_playground *playground, unsigned number, unsigned port_base, char *ret_text, size_t text_size)
 {
     char folder[PATH_SIZE];
@@ -77,7 +77,7 @@ int ctl_playground_bridges_add(
 }
 
 /* The policy is set only with a new bridge, so a later change by the operator stays. */
-static int ringer_admit(
+[[nodiscard]] static int ringer_admit(
     struct wp_operator *op, const struct wp_bridge_config *config, char *ret_text, size_t text_size)
 {
     json_t *written = json_array(), *body = json_pack("{s:s}", "value", config->ring.account);

@@ -7,11 +7,11 @@
 
 /* Adds bridges until there are `count`, and saves the playground. `port_base` is that of the command line, or
  * 0. WP_E_UNAVAILABLE (no free port), WP_E_IO or WP_E_NOMEM, with a sentence. */
-int ctl_playground_bridges_add(
+[[nodiscard]] int ctl_playground_bridges_add(
     struct wp_playground *playground, unsigned count, unsigned port_base, char *ret_text, size_t text_size);
 
 /* Before a bridge starts: gives it its devices, for which the cluster must be running the first time. */
-int ctl_playground_bridge_admit(const struct wp_playground *playground, struct wp_operator *op,
+[[nodiscard]] int ctl_playground_bridge_admit(const struct wp_playground *playground, struct wp_operator *op,
     const struct wp_playground_node *node, char *ret_text, size_t text_size);
 
 /* Whether the cluster answers that it lacks the bridge's device, as after the loss of all data. */

@@ -34,7 +34,7 @@ static bool app_find_beside_program(char ret_path[PATH_MAX])
     return false;
 }
 
-static int link_point(
+[[nodiscard]] static int link_point(
     const struct wp_playground *playground, const char *app, char *ret_text, size_t text_size)
 {
     char link[WP_PLAYGROUND_PATH_SIZE + 16], fresh[WP_PLAYGROUND_PATH_SIZE + 16], target[PATH_MAX];
@@ -51,7 +51,7 @@ static int link_point(
     return WP_OK;
 }
 
-static int gateway_provide(struct wp_playground *playground, struct wp_playground_node *node,
+[[nodiscard]] static int gateway_provide(struct wp_playground *playground, struct wp_playground_node *node,
     unsigned port_base, char *ret_text, size_t text_size)
 {
     char path[WP_PLAYGROUND_PATH_SIZE];

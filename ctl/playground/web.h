@@ -12,7 +12,7 @@
  *
  * WP_E_NOT_FOUND ($WARDPOST_WEB does not contain the app), WP_E_UNAVAILABLE (no free port), WP_E_IO or
  * WP_E_NOMEM, with a sentence in ret_text. */
-int ctl_playground_web_provide(
+[[nodiscard]] int ctl_playground_web_provide(
     struct wp_playground *playground, unsigned port_base, char *ret_text, size_t text_size);
 
 #endif

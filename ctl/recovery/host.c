@@ -26,7 +26,7 @@ static bool listed(const char *list, const char *name)
     return false;
 }
 
-static int playground_open(struct ctl_host *host, bool restore)
+[[nodiscard]] static int playground_open(struct ctl_host *host, bool restore)
 {
     int status = ctl_work_open(host->arguments, true, &host->work);
     if (status) {
@@ -82,7 +82,7 @@ static const json_t *router_row(const json_t *report, const struct wp_playground
     return row;
 }
 
-static int service_do(const char *action)
+[[nodiscard]] static int service_do(const char *action)
 {
     return ctl_program_run((const char *[]){"systemctl", action, SERVICE, NULL}, NULL) == 0
                ? CTL_OK

@@ -17,13 +17,13 @@ struct ctl_host {
 };
 
 /* Close it also after an error. */
-int ctl_host_open(struct ctl_host *host, const struct ctl_arguments *arguments, bool restore);
+[[nodiscard]] int ctl_host_open(struct ctl_host *host, const struct ctl_arguments *arguments, bool restore);
 void ctl_host_close(struct ctl_host *host);
 
 /* Stops the router, and in a playground the others that have data in `plan`. */
-int ctl_host_stop(struct ctl_host *host, const json_t *plan);
+[[nodiscard]] int ctl_host_stop(struct ctl_host *host, const json_t *plan);
 /* Starts the routers of `report`; with NULL, those that were stopped. Does nothing to a router that is
  * neither in a playground nor under systemd. */
-int ctl_host_start(struct ctl_host *host, const json_t *report);
+[[nodiscard]] int ctl_host_start(struct ctl_host *host, const json_t *report);
 
 #endif

@@ -12,7 +12,7 @@
 
 #define JOURNAL_FRESH_MS (UINT64_C(30) * 60 * 1000) /* Two checkpoint intervals. */
 
-static int report_parse(int status, const struct wp_buffer *output, json_t **ret_report)
+[[nodiscard]] static int report_parse(int status, const struct wp_buffer *output, json_t **ret_report)
 {
     const char *text = (const char *)output->data;
     *ret_report = status == 0 ? json_loadb(text, output->size, 0, NULL) : NULL;
@@ -28,7 +28,8 @@ static int report_parse(int status, const struct wp_buffer *output, json_t **ret
 }
 
 /* Applies `plan`, or with NULL makes one. */
-static int rebuild_run(const struct ctl_host *host, bool restore, const json_t *plan, json_t **ret_report)
+[[nodiscard]] static int rebuild_run(
+    const struct ctl_host *host, bool restore, const json_t *plan, json_t **ret_report)
 {
     char answering[16];
     snprintf(answering, sizeof answering, "%u", ctl_plan_routers(plan, "rejoins", "empty"));
@@ -61,7 +62,7 @@ static int rebuild_run(const struct ctl_host *host, bool restore, const json_t *
     return status;
 }
 
-static int plan_confirm(const struct ctl_host *host, bool restore, const json_t *plan)
+[[nodiscard]] static int plan_confirm(const struct ctl_host *host, bool restore, const json_t *plan)
 {
     if (host->arguments->yes) {
         return CTL_OK;
@@ -85,7 +86,7 @@ static int plan_confirm(const struct ctl_host *host, bool restore, const json_t 
 }
 
 /* Replaces *report with the result. */
-static int plan_apply(struct ctl_host *host, bool restore, json_t **report)
+[[nodiscard]] static int plan_apply(struct ctl_host *host, bool restore, json_t **report)
 {
     if (!wp_json_true(*report, "applied")) { /* Otherwise only the start was interrupted. */
         int status = plan_confirm(host, restore, *report);
@@ -106,7 +107,7 @@ static int plan_apply(struct ctl_host *host, bool restore, json_t **report)
     return ctl_host_start(host, *report);
 }
 
-static int epoch_begin(const struct ctl_arguments *arguments, bool restore, bool apply)
+[[nodiscard]] static int epoch_begin(const struct ctl_arguments *arguments, bool restore, bool apply)
 {
     struct ctl_host host;
     json_t *report = NULL;
@@ -129,12 +130,12 @@ static int epoch_begin(const struct ctl_arguments *arguments, bool restore, bool
     return status;
 }
 
-static int backup_restore(const struct ctl_arguments *arguments)
+[[nodiscard]] static int backup_restore(const struct ctl_arguments *arguments)
 {
     return epoch_begin(arguments, true, !arguments->dry_run);
 }
 
-static int cluster_recover(const struct ctl_arguments *arguments)
+[[nodiscard]] static int cluster_recover(const struct ctl_arguments *arguments)
 {
     if (!arguments->lost) {
         return ctl_fail(CTL_USAGE, "cluster recover needs --lost NAMES; see wardpostctl cluster status");

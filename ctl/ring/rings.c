@@ -33,7 +33,8 @@ static void address_append(char path[PATH_SIZE], const char *address)
     }
 }
 
-static int shard_read(struct ctl_access *access, json_int_t shard, json_t *rows, json_int_t *ret_shard_count)
+[[nodiscard]] static int shard_read(
+    struct ctl_access *access, json_int_t shard, json_t *rows, json_int_t *ret_shard_count)
 {
     char after[WP_ADDRESS_SIZE] = "";
     do {

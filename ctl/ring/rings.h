@@ -10,14 +10,14 @@
 #define CTL_RING_ONLY "is rung for a STAT but cannot read or acknowledge it"
 
 /* Refuses a cluster below feature level 4. */
-int ctl_rings_level_check(struct ctl_access *access);
+[[nodiscard]] int ctl_rings_level_check(struct ctl_access *access);
 
 /* Reads all rows as a new object, by address. After a failure it has those of the shards that answered. */
-int ctl_rings_get(struct ctl_access *access, json_t **ret_rows);
+[[nodiscard]] int ctl_rings_get(struct ctl_access *access, json_t **ret_rows);
 
 /* Reads one row as a new reference. Both channels are null for an address without targets. Returns a WP_E_*
  * code, with its sentence in access->text. */
-int ctl_ring_get(struct ctl_access *access, const char *address, json_t **ret_row);
+[[nodiscard]] int ctl_ring_get(struct ctl_access *access, const char *address, json_t **ret_row);
 
 /* The target of a channel in a row, which may be NULL. Returns "" if there is none. */
 const char *ctl_ring_target_of(const json_t *row, Wp__RingChannel channel);

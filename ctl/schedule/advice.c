@@ -72,7 +72,7 @@ json_t *ctl_question_handover(const char *problem)
 }
 
 /* Prints the key for the option at the start of the text, and returns its length. */
-static int key_print(FILE *out, const char *option)
+[[nodiscard]] static int key_print(FILE *out, const char *option)
 {
     int size = (int)strspn(option, "abcdefghijklmnopqrstuvwxyz-");
     for (int i = 0; i < size; i++) {
@@ -120,7 +120,7 @@ void ctl_advice_reword(struct ctl_csv *remarks)
 }
 
 /* Prints text for use between single quotes, with `quote` for each of its own. Returns the bytes printed. */
-static int escaped_print(const char *text, const char *quote)
+[[nodiscard]] static int escaped_print(const char *text, const char *quote)
 {
     int size = 0;
     for (; *text; text++) {

@@ -28,8 +28,8 @@ static const char *const zone_properties[] = {
 struct calendar {
     struct ctl_expansion expansion;
     struct ctl_csv *remarks;
-    struct ctl_event *events;
     uint32_t count, capacity;
+    struct ctl_event *events __attribute__((counted_by(capacity)));
     unsigned depth;          /* Of BEGIN lines. The calendar itself has 1. */
     const char *kind;        /* Of the event or zone that is being collected, or NULL. */
     struct ctl_event event;  /* What is known of that without libical. */

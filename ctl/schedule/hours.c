@@ -16,7 +16,7 @@ static bool range_parse(const char *text, struct ctl_range *ret_range)
 }
 
 /* Reads "-Fri", or returns -1. */
-static int last_weekday_read(const char **text)
+[[nodiscard]] static int last_weekday_read(const char **text)
 {
     static const char *const dashes[] = {CTL_DASHES, "to "};
     for (size_t i = 0; i < sizeof dashes / sizeof dashes[0]; i++) {

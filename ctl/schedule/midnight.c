@@ -42,10 +42,10 @@ struct span {
 };
 
 struct ctl_midnight_survey {
-    struct entry *entries;
     uint32_t count, capacity;
-    struct span *spans;
+    struct entry *entries __attribute__((counted_by(capacity)));
     uint32_t span_count, span_capacity;
+    struct span *spans __attribute__((counted_by(span_capacity)));
 };
 
 /* What the entries around a night say about its date. */

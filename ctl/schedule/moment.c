@@ -25,7 +25,7 @@ struct number {
 };
 
 /* Returns the index of the name that the word abbreviates, or -1. */
-static int name_read(const char **at, const char *const *names, int count, size_t size_min)
+[[nodiscard]] static int name_read(const char **at, const char *const *names, int count, size_t size_min)
 {
     size_t size = 0;
     while (isalpha((unsigned char)(*at)[size]) || (unsigned char)(*at)[size] >= 0x80) {

@@ -38,7 +38,7 @@ bool ctl_moment_parse(const char *text, struct ctl_moment *ret_moment);
 bool ctl_range_find(const char *text, struct ctl_range *ret_range);
 
 /* Reads a weekday and advances `*at`, or returns -1. Thursday, that of 1970-01-01, is 0. */
-int ctl_weekday_read(const char **at);
+[[nodiscard]] int ctl_weekday_read(const char **at);
 
 /* Whether the text is the weekday of the moment's date. */
 bool ctl_moment_is_on(const struct ctl_moment *moment, const char *text);

@@ -33,7 +33,7 @@ static bool has_numbered_day(const struct icalrecurrencetype *rule)
 }
 
 /* The value of a part of the time of day, or else that of the start. */
-static int time_part(const short *list, int otherwise)
+[[nodiscard]] static int time_part(const short *list, int otherwise)
 {
     return list[0] == ICAL_RECURRENCE_ARRAY_MAX ? otherwise : list[0];
 }

@@ -119,6 +119,6 @@ void ctl_schedule_end(struct ctl_schedule *schedule);
 void ctl_schedule_check(struct ctl_schedule *schedule);
 
 /* Prints the remarks under `name`, unless that is NULL, and frees everything. CTL_OK or CTL_REFUSED. */
-int ctl_schedule_free(struct ctl_schedule *schedule, const char *name);
+[[nodiscard]] int ctl_schedule_free(struct ctl_schedule *schedule, const char *name);
 
 #endif

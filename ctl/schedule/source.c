@@ -33,12 +33,12 @@ static size_t bytes_append(char *data, size_t size, size_t count, void *context)
     return fits && !wp_buffer_append(bytes, data, size * count) ? size * count : 0;
 }
 
-static int too_large(const struct ctl_source *source)
+[[nodiscard]] static int too_large(const struct ctl_source *source)
 {
     return ctl_fail(CTL_REFUSED, "%s is larger than %u MiB", source->name, SIZE_MAX_MIB);
 }
 
-static int file_read(const struct ctl_source *source, struct wp_buffer *bytes)
+[[nodiscard]] static int file_read(const struct ctl_source *source, struct wp_buffer *bytes)
 {
     FILE *file = fopen(source->location, "re");
     char block[16384];
@@ -107,7 +107,7 @@ static bool body_has_length(CURL *curl)
 }
 
 /* libcurl's detailed messages may quote the URL, so only its general ones are shown. */
-static int transfer_run(const struct ctl_source *source, CURL *curl, struct wp_buffer *bytes)
+[[nodiscard]] static int transfer_run(const struct ctl_source *source, CURL *curl, struct wp_buffer *bytes)
 {
     long code = 0;
     curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L);
@@ -150,7 +150,8 @@ static int transfer_run(const struct ctl_source *source, CURL *curl, struct wp_b
     return CTL_OK;
 }
 
-static int url_read(const struct ctl_source *source, struct wp_buffer *bytes, bool *ret_may_be_cut)
+[[nodiscard]] static int url_read(
+    const struct ctl_source *source, struct wp_buffer *bytes, bool *ret_may_be_cut)
 {
     CURL *curl = curl_easy_init();
     CURLU *url = curl_url();
@@ -178,7 +179,7 @@ static int url_read(const struct ctl_source *source, struct wp_buffer *bytes, bo
 }
 
 /* The decoder reads files, so the bytes go through one in memory. */
-static int bytes_decode(
+[[nodiscard]] static int bytes_decode(
     const struct ctl_source *source, const struct wp_buffer *bytes, struct wp_input *ret_text)
 {
     char path[32];

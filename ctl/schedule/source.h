@@ -16,6 +16,6 @@ bool ctl_source_is_url(const char *location);
 
 /* Fills the schedule and ends it. An exit status other than CTL_OK, with its reason printed, means that the
  * source could not be read. What is wrong with its content is in the schedule's remarks. */
-int ctl_source_read(const struct ctl_source *source, struct ctl_schedule *schedule);
+[[nodiscard]] int ctl_source_read(const struct ctl_source *source, struct ctl_schedule *schedule);
 
 #endif

@@ -63,7 +63,7 @@ static bool limit_parse(
 }
 
 /* Reads the settings that say what a table's columns, shifts and times mean. */
-static int statements_read(const struct ctl_arguments *arguments, struct ctl_schedule *schedule)
+[[nodiscard]] static int statements_read(const struct ctl_arguments *arguments, struct ctl_schedule *schedule)
 {
     struct ctl_statement statement;
     for (const char *at = arguments->layout; at && *at;) {
@@ -105,7 +105,8 @@ static int statements_read(const struct ctl_arguments *arguments, struct ctl_sch
     return CTL_OK;
 }
 
-static int settings_read(const struct ctl_arguments *arguments, struct ctl_schedule *ret_schedule)
+[[nodiscard]] static int settings_read(
+    const struct ctl_arguments *arguments, struct ctl_schedule *ret_schedule)
 {
     static const char *const orders[] = {[CTL_DMY] = "dmy", [CTL_MDY] = "mdy", [CTL_YMD] = "ymd"};
     struct ctl_schedule schedule = {.from_s = (int64_t)(wp_clock_wall_ms() / 60000 * 60),
@@ -352,7 +353,7 @@ static bool has_changed(const struct ctl_schedule *schedule, const json_t *reque
 }
 
 /* Imports one rota. Prints the report, or with --json appends it to `reports`. */
-static int import_run(const struct import *import, const char *name, json_t *reports)
+[[nodiscard]] static int import_run(const struct import *import, const char *name, json_t *reports)
 {
     const struct ctl_arguments *arguments = &import->arguments;
     struct ctl_schedule schedule = {0};
@@ -434,7 +435,7 @@ static struct ctl_source source_of(const struct ctl_arguments *arguments, const 
         .encoding = arguments->encoding};
 }
 
-static int import_open(struct import *import)
+[[nodiscard]] static int import_open(struct import *import)
 {
     int status = ctl_access_open(&import->arguments, &import->access);
     return status ? status : ctl_list_by_name(import->access, CTL_LIST_USERS, &import->users);
@@ -452,7 +453,7 @@ static void import_close(struct import *import)
     }
 }
 
-static int role_schedule(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_schedule(const struct ctl_arguments *arguments)
 {
     struct import import = {.arguments = *arguments, .source = source_of(arguments, arguments->words[1])};
     json_t *reports = json_array();
@@ -467,7 +468,7 @@ static int role_schedule(const struct ctl_arguments *arguments)
     return status;
 }
 
-static int role_preview(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_preview(const struct ctl_arguments *arguments)
 {
     struct ctl_source source = source_of(arguments, arguments->name);
     struct ctl_schedule schedule = {0};
@@ -500,7 +501,7 @@ static const char *setting_of(const char *text)
 }
 
 /* `path` ends in /ROLE.yaml, or in /ROLE@OWNER.yaml for one of several personal feeds. */
-static int feed_run(struct import import, const char *path, json_t *reports)
+[[nodiscard]] static int feed_run(struct import import, const char *path, json_t *reports)
 {
     struct wp_feed_config *config = NULL;
     struct stat info;
@@ -546,13 +547,13 @@ static int feed_run(struct import import, const char *path, json_t *reports)
     return status;
 }
 
-static int outcome_report(const struct ctl_arguments *arguments, const char *result)
+[[nodiscard]] static int outcome_report(const struct ctl_arguments *arguments, const char *result)
 {
     return ctl_call_once(arguments, "POST", STATUS_PATH, json_pack("{s:s}", "result", result), NULL);
 }
 
 /* One feed's failure does not hold back the others. */
-static int role_sync(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_sync(const struct ctl_arguments *arguments)
 {
     const char *folder = arguments->config ? arguments->config : FEEDS_PATH;
     struct import import = {.arguments = *arguments, .is_feed = true, .begun = json_object()};
@@ -582,7 +583,7 @@ static int role_sync(const struct ctl_arguments *arguments)
     return status ? status : reported;
 }
 
-static int role_stop_sync(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_stop_sync(const struct ctl_arguments *arguments)
 {
     int status = outcome_report(arguments, "stopped");
     if (!status && arguments->json) {

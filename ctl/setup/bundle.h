@@ -31,7 +31,7 @@ enum ctl_file_kind {
 enum ctl_file_kind ctl_bundle_file_kind(const struct ctl_bundle *bundle, const char *name);
 
 /* A loaded bundle has every file of its role, and none of an unknown kind. */
-int ctl_bundle_load(const char *path, struct ctl_bundle *ret_bundle);
-int ctl_bundle_save(const char *path, const struct ctl_bundle *bundle);
+[[nodiscard]] int ctl_bundle_load(const char *path, struct ctl_bundle *ret_bundle);
+[[nodiscard]] int ctl_bundle_save(const char *path, const struct ctl_bundle *bundle);
 
 #endif

@@ -15,6 +15,6 @@ bool ctl_file_equals(const char *path, const char *content);
 const char *ctl_changes_find(const struct ctl_bundle *bundle, json_t *names);
 
 /* Records a result of ctl_changes_find. Returns an exit status. */
-int ctl_changes_mark(const struct ctl_bundle *bundle, const char *requirement);
+[[nodiscard]] int ctl_changes_mark(const struct ctl_bundle *bundle, const char *requirement);
 
 #endif

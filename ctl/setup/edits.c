@@ -62,7 +62,7 @@ static struct item item_find(const char *list, struct item item)
 }
 
 /* Sets `*lost` if the bundle overrides an edit. */
-static int peers_merge(struct merge *merge, size_t row, bool *lost)
+[[nodiscard]] static int peers_merge(struct merge *merge, size_t row, bool *lost)
 {
     const char *base = merge->base.texts[row], *local = merge->local.texts[row];
     const char *bundled = merge->bundled.texts[row];
@@ -91,7 +91,7 @@ static bool defines_cluster(const struct wp_config_row *row)
 }
 
 /* The result has the bundle's value so far. Values are never reported, because one may be a password. */
-static int key_merge(struct merge *merge, size_t index, const char *key)
+[[nodiscard]] static int key_merge(struct merge *merge, size_t index, const char *key)
 {
     const struct wp_config_row *row = &merge->local.rows[index];
     if (wp_config_values_equal(&merge->local, &merge->base, index) ||

@@ -52,7 +52,7 @@ struct init {
 };
 
 /* Prints the sentence of a failed call, and returns its exit status. */
-static int status_of(const struct init *init, int error)
+[[nodiscard]] static int status_of(const struct init *init, int error)
 {
     return error ? ctl_fail(ctl_exit_of(error), "%s", init->text) : CTL_OK;
 }
@@ -85,7 +85,7 @@ static struct ctl_path bundle_path(const struct init *init, const char *name)
 }
 
 /* Frees `content`. */
-static int output_write(struct init *init, const char *name, char *content)
+[[nodiscard]] static int output_write(struct init *init, const char *name, char *content)
 {
     if (!content) {
         return ctl_fail(CTL_TEMPORARY, "out of memory");
@@ -124,7 +124,7 @@ static bool routers_unpack(json_t *routers, struct ctl_bootstrap *bootstrap)
     return good;
 }
 
-static int change_refuse(const struct init *init, const char *what, const char *name)
+[[nodiscard]] static int change_refuse(const struct init *init, const char *what, const char *name)
 {
     return ctl_fail(CTL_REFUSED,
         "%s: %s \"%s\" cannot change once the cluster is created; use another directory for a new cluster",
@@ -143,7 +143,7 @@ static bool cluster_exists(const struct init *init)
 }
 
 /* The reactors that an earlier run gave a router, or 0 if it is new. */
-static int reactors_given(
+[[nodiscard]] static int reactors_given(
     const struct init *init, const struct wp_inventory_machine *router, uint32_t *ret_reactors)
 {
     const struct ctl_initial_router *initial = ctl_bootstrap_find(&init->bootstrap, router->name);
@@ -172,7 +172,7 @@ static int reactors_given(
 
 /* Peers find a shard's port by a router's number of reactors, so a change of its cores must not change that.
  */
-static int reactors_keep(const struct init *init, struct wp_inventory_machine *router)
+[[nodiscard]] static int reactors_keep(const struct init *init, struct wp_inventory_machine *router)
 {
     uint32_t given = 0;
     WP_TRY(reactors_given(init, router, &given));
@@ -194,7 +194,7 @@ static int reactors_keep(const struct init *init, struct wp_inventory_machine *r
 }
 
 /* Reads cluster.json or prepares a new one, and checks that the inventory agrees with it. */
-static int record_open(struct init *init)
+[[nodiscard]] static int record_open(struct init *init)
 {
     const struct wp_inventory *inventory = init->inventory;
     struct ctl_path path = ctl_path("%s/cluster.json", init->out.text);
@@ -248,7 +248,7 @@ static int record_open(struct init *init)
     return CTL_OK;
 }
 
-static int tls_check(struct init *init)
+[[nodiscard]] static int tls_check(struct init *init)
 {
     const struct wp_inventory *inventory = init->inventory;
     if (!inventory->tls.certificate[0]) {
@@ -269,7 +269,7 @@ static int tls_check(struct init *init)
                                inventory->public_name, init->text, sizeof init->text));
 }
 
-static int keys_provide(struct init *init)
+[[nodiscard]] static int keys_provide(struct init *init)
 {
     const struct wp_inventory *inventory = init->inventory;
     struct ctl_path path = key_path(init, "cluster", ".key");
@@ -297,7 +297,7 @@ static int keys_provide(struct init *init)
 }
 
 /* Does the work of `ca init` and `ca gateways`. */
-static int authority_create(struct init *init)
+[[nodiscard]] static int authority_create(struct init *init)
 {
     struct wp_enrol_link way = {0};
     struct ctl_url_host host = ctl_url_host(init->inventory->public_name);
@@ -327,7 +327,7 @@ static void new_tls_ca_warn(struct init *init)
     }
 }
 
-static int file_add(json_t *files, const char *name, const char *source)
+[[nodiscard]] static int file_add(json_t *files, const char *name, const char *source)
 {
     struct wp_input input;
     if (wp_input_read(source, WP_INPUT_SIZE_MAX, &input) != WP_OK) {
@@ -338,12 +338,13 @@ static int file_add(json_t *files, const char *name, const char *source)
     return failed ? ctl_fail(CTL_IO, "\"%s\" is not a text file", source) : CTL_OK;
 }
 
-static int peer_add(const struct init *init, json_t *files, const char *name)
+[[nodiscard]] static int peer_add(const struct init *init, json_t *files, const char *name)
 {
     return file_add(files, ctl_path("peers/%s.cert", name).text, key_path(init, name, ".cert").text);
 }
 
-static int keys_add(const struct init *init, const struct wp_inventory_machine *machine, json_t *files)
+[[nodiscard]] static int keys_add(
+    const struct init *init, const struct wp_inventory_machine *machine, json_t *files)
 {
     int status = file_add(
         files, ctl_path("%s.key", machine->role).text, key_path(init, machine->name, ".cert_secret").text);
@@ -367,7 +368,7 @@ static int keys_add(const struct init *init, const struct wp_inventory_machine *
 }
 
 /* What a bridge trusts: only the certificates of the gateways' chain, whose file may also hold their key. */
-static int gateway_ca_add(const struct init *init, json_t *files)
+[[nodiscard]] static int gateway_ca_add(const struct init *init, json_t *files)
 {
     static const char begin[] = "-----BEGIN CERTIFICATE-----", end[] = "-----END CERTIFICATE-----\n";
     int status = file_add(files, "gateway-ca.pem", init->tls_chain.text);
@@ -386,7 +387,8 @@ static int gateway_ca_add(const struct init *init, json_t *files)
     return status;
 }
 
-static int bundle_write(struct init *init, const struct wp_inventory_machine *machine, json_t *rows)
+[[nodiscard]] static int bundle_write(
+    struct init *init, const struct wp_inventory_machine *machine, json_t *rows)
 {
     char key[WP_KEY_TEXT_SIZE] = "";
     struct ctl_path path = bundle_path(init, machine->name);
@@ -419,7 +421,7 @@ static int bundle_write(struct init *init, const struct wp_inventory_machine *ma
     return status;
 }
 
-static int everything_write(struct init *init, json_t *rows)
+[[nodiscard]] static int everything_write(struct init *init, json_t *rows)
 {
     const struct wp_inventory *inventory = init->inventory;
     int status = keys_provide(init);
@@ -501,7 +503,7 @@ static void summary_print(const struct init *init, const json_t *rows)
     }
 }
 
-static int cluster_init(const struct ctl_arguments *arguments)
+[[nodiscard]] static int cluster_init(const struct ctl_arguments *arguments)
 {
     struct init init = {.file = arguments->name, .for_restore = arguments->for_restore};
     init.out = beside_inventory(&init, CTL_CLUSTER_DIR);

@@ -130,7 +130,7 @@ static void conflicts_check(struct install *install)
     }
 }
 
-static int file_put(
+[[nodiscard]] static int file_put(
     const struct install *install, const char *path, const json_t *content, enum ctl_file_kind kind)
 {
     bool secret = kind == CTL_FILE_PERMANENT_KEY || kind == CTL_FILE_RENEWABLE_KEY;
@@ -146,7 +146,7 @@ static int file_put(
     return CTL_OK;
 }
 
-static int backup_make(const char *path)
+[[nodiscard]] static int backup_make(const char *path)
 {
     struct ctl_path old = ctl_path("%s.old", path);
     if (access(path, F_OK) != 0) {
@@ -158,7 +158,7 @@ static int backup_make(const char *path)
                : ctl_fail(CTL_IO, "cannot create \"%s\": %s", old.text, strerror(errno));
 }
 
-static int files_write(const struct install *install, json_t *files, const char *dir)
+[[nodiscard]] static int files_write(const struct install *install, json_t *files, const char *dir)
 {
     if ((mkdir(dir, 0755) != 0 && errno != EEXIST) ||
         (mkdir(ctl_path("%s/peers", dir).text, 0755) != 0 && errno != EEXIST)) {
@@ -179,7 +179,7 @@ static int files_write(const struct install *install, json_t *files, const char 
     return CTL_OK;
 }
 
-static int configuration_check(struct install *install, const char *program)
+[[nodiscard]] static int configuration_check(struct install *install, const char *program)
 {
     char dir[] = "/run/wardpost-install-XXXXXX";
     if (!mkdtemp(dir)) {
@@ -214,7 +214,7 @@ static int configuration_check(struct install *install, const char *program)
     return status;
 }
 
-static int checks_run(struct install *install)
+[[nodiscard]] static int checks_run(struct install *install)
 {
     char program[PATH_MAX];
     ctl_preflight_machine(install->report, &install->bundle);
@@ -235,7 +235,7 @@ static int checks_run(struct install *install)
 }
 
 /* Unlike NAME.old, this copy is never replaced. It has the comments, and any edit that was overridden. */
-static int edited_keep(const struct install *install, const struct ctl_arguments *arguments)
+[[nodiscard]] static int edited_keep(const struct install *install, const struct ctl_arguments *arguments)
 {
     struct ctl_path path = ctl_path(CTL_ETC_DIR "/%s", install->config);
     for (unsigned number = 1;; number++) {
@@ -252,7 +252,7 @@ static int edited_keep(const struct install *install, const struct ctl_arguments
     }
 }
 
-static int commit(struct install *install, const struct ctl_arguments *arguments)
+[[nodiscard]] static int commit(struct install *install, const struct ctl_arguments *arguments)
 {
     json_t *files = install->bundle.files;
     if (install->edits == EDITS_KEPT) {
@@ -264,7 +264,7 @@ static int commit(struct install *install, const struct ctl_arguments *arguments
                   : file_put(install, pristine_path(install).text, install->pristine, CTL_FILE_CONFIG);
 }
 
-static int service_start(
+[[nodiscard]] static int service_start(
     const struct install *install, const struct ctl_arguments *arguments, bool *ret_started)
 {
     const char *service = install->service, *state = "is started and enabled";
@@ -287,7 +287,7 @@ static int service_start(
     return CTL_OK;
 }
 
-static int cluster_install(const struct ctl_arguments *arguments)
+[[nodiscard]] static int cluster_install(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {
         {"check", "CHECK"}, {"result", "RESULT"}, {"detail", "DETAIL"}, {NULL, NULL}};
@@ -337,7 +337,7 @@ static int cluster_install(const struct ctl_arguments *arguments)
     return status;
 }
 
-static int cluster_admit(const struct ctl_arguments *arguments)
+[[nodiscard]] static int cluster_admit(const struct ctl_arguments *arguments)
 {
     char done[128];
     struct ctl_bundle bundle;
@@ -362,7 +362,7 @@ static int cluster_admit(const struct ctl_arguments *arguments)
     return status;
 }
 
-static int clock_wait(const struct ctl_arguments *arguments)
+[[nodiscard]] static int clock_wait(const struct ctl_arguments *arguments)
 {
     for (unsigned waited_s = 0; !ctl_clock_synchronized(); waited_s++) {
         if (waited_s == arguments->timeout_s) {

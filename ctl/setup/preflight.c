@@ -45,7 +45,7 @@ bool ctl_report_failed(const json_t *report)
 
 /* Returns 0 if one of the host's addresses can be bound, ENOENT if it has none, or else the errno of the
  * last. */
-static int bind_try(const char *host, unsigned port)
+[[nodiscard]] static int bind_try(const char *host, unsigned port)
 {
     char service[16];
     struct addrinfo *list;

@@ -31,7 +31,7 @@ bool ctl_key_from_inventory(const struct wp_config_row *row)
 }
 
 /* The caller frees the values, also after a failure. */
-static int file_load(const char *path, const char *role, struct wp_config_values *values)
+[[nodiscard]] static int file_load(const char *path, const char *role, struct wp_config_values *values)
 {
     char text[1024] = "out of memory";
     int error = wp_config_values_load(role, path, values, text, sizeof text);
@@ -63,7 +63,8 @@ static const struct wp_inventory_machine *machine_find(const struct wp_inventory
 }
 
 /* The router's own rule, applied before any bundle is written. */
-static int replication_check(const char *path, const struct wp_config_values *values, unsigned routers)
+[[nodiscard]] static int replication_check(
+    const char *path, const struct wp_config_values *values, unsigned routers)
 {
     for (size_t i = 0; i < values->row_count; i++) {
         if (!values->texts[i] || strcmp(values->rows[i].name, "replication") != 0) {
@@ -80,7 +81,7 @@ static int replication_check(const char *path, const struct wp_config_values *va
     return CTL_OK;
 }
 
-static int entry_add(
+[[nodiscard]] static int entry_add(
     json_t *files, const struct wp_inventory *inventory, unsigned routers, const char *dir, const char *name)
 {
     struct ctl_path path = ctl_path("%s/%s", dir, name), stem = ctl_path("%s", name);
@@ -137,7 +138,7 @@ int ctl_site_settings_find(
     return CTL_OK;
 }
 
-static int file_apply(const char *path, const char *role, struct wp_config_values *config)
+[[nodiscard]] static int file_apply(const char *path, const char *role, struct wp_config_values *config)
 {
     struct wp_config_values values = {0};
     int status = path ? file_load(path, role, &values) : CTL_OK;

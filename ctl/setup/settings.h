@@ -15,11 +15,12 @@ bool ctl_key_from_inventory(const struct wp_config_row *row);
 /* Finds the files in `dir`, which need not exist, and warns of those that apply to no machine. Returns an
  * exit status. With CTL_OK, `ret_files` is a new object {ROLE or NAME: PATH}, and every file in it is valid.
  * `routers` is the number of initial routers. */
-int ctl_site_settings_find(
+[[nodiscard]] int ctl_site_settings_find(
     const char *dir, const struct wp_inventory *inventory, unsigned routers, json_t **ret_files);
 
 /* Replaces `*config`, the generated configuration of a machine, if any file applies to it. Returns an exit
  * status. */
-int ctl_site_settings_apply(const json_t *files, const struct wp_inventory_machine *machine, char **config);
+[[nodiscard]] int ctl_site_settings_apply(
+    const json_t *files, const struct wp_inventory_machine *machine, char **config);
 
 #endif

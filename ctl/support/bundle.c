@@ -304,7 +304,7 @@ static void introduction_write(FILE *out, const json_t *missing, const struct tm
 }
 
 /* O_EXCL also refuses a symbolic link, even one that leads nowhere. */
-static int file_create(
+[[nodiscard]] static int file_create(
     const char *path, const json_t *missing, const struct tm *now, const char *body, size_t size)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -344,7 +344,7 @@ static void result_print(const struct ctl_arguments *arguments, const char *path
     missing_print(stdout, missing);
 }
 
-static int support_bundle(const struct ctl_arguments *arguments)
+[[nodiscard]] static int support_bundle(const struct ctl_arguments *arguments)
 {
     struct bundle bundle = {};
     WP_TRY(ctl_period_read(arguments, true, &bundle.period.since_ms, &bundle.period.until_ms));

@@ -53,7 +53,7 @@ static void line_write(struct writer *writer, const char *stamp, const char *lin
     }
 }
 
-static int empty_refuse(char *ret_text, size_t text_size)
+[[nodiscard]] static int empty_refuse(char *ret_text, size_t text_size)
 {
     (void)snprintf(ret_text, text_size, "there are no lines from this period");
     return WP_E_NOT_FOUND;
@@ -84,7 +84,7 @@ static void time_update(const char *line, json_int_t *time_ms)
     }
 }
 
-static int tail_write(FILE *out, FILE *file, off_t size, struct ctl_log_period period)
+[[nodiscard]] static int tail_write(FILE *out, FILE *file, off_t size, struct ctl_log_period period)
 {
     char line[CTL_REDACT_SIZE_MAX];
     char (*ring)[CTL_REDACT_SIZE_MAX] = calloc(CTL_LOG_LINES_MAX, sizeof *ring);
@@ -153,7 +153,8 @@ static void entry_write(struct writer *writer, const json_t *entry)
 
 /* The newest entries come first, so that they are what remains after a timeout. Without --system, a user who
  * may not read the journal would get an empty answer instead of an error. */
-static int journalctl_run(const char *const *units, struct ctl_log_period period, struct wp_buffer *output)
+[[nodiscard]] static int journalctl_run(
+    const char *const *units, struct ctl_log_period period, struct wp_buffer *output)
 {
     char lines[32];
     char since[48];

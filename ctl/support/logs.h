@@ -18,11 +18,11 @@ struct ctl_log_period {
 };
 
 /* Reads the last 64 MiB of a playground's log file. */
-int ctl_log_file_write(
+[[nodiscard]] int ctl_log_file_write(
     FILE *out, const char *path, struct ctl_log_period period, char *ret_text, size_t text_size);
 
 /* Reads the systemd journal of the units, which end with NULL, for up to 15 seconds. */
-int ctl_log_journal_write(
+[[nodiscard]] int ctl_log_journal_write(
     FILE *out, const char *const *units, struct ctl_log_period period, char *ret_text, size_t text_size);
 
 #endif

@@ -13,7 +13,7 @@ struct ctl_management {
 
 /* Writes the configuration file of a "router", "gateway" or "bridge". Errors are those of
  * wp_config_values_load, whose sentence may quote the file. */
-int ctl_support_settings_write(FILE *out, const char *role, const char *path,
+[[nodiscard]] int ctl_support_settings_write(FILE *out, const char *role, const char *path,
     struct ctl_management *ret_management, char *ret_text, size_t text_size);
 
 /* Writes the answer to GET /v1/policies. */

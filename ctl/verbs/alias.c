@@ -27,7 +27,8 @@ struct targets {
 };
 
 /* Users are many, so for one alias they are asked about one by one. */
-static int targets_open(const struct ctl_arguments *arguments, bool list_users, struct targets *targets)
+[[nodiscard]] static int targets_open(
+    const struct ctl_arguments *arguments, bool list_users, struct targets *targets)
 {
     *targets = (struct targets){.listed = {[WP_ADDRESS_USER] = list_users, [WP_ADDRESS_TEAM] = true}};
     int status = ctl_access_open(arguments, &targets->access);
@@ -136,7 +137,7 @@ int ctl_aliases_get(struct ctl_access *access, json_t **ret_aliases)
 }
 
 /* Copies the alias of the command line without its stray blanks. */
-static int alias_parse(const char *typed, char ret_alias[WP_ALIAS_SIZE])
+[[nodiscard]] static int alias_parse(const char *typed, char ret_alias[WP_ALIAS_SIZE])
 {
     const char *problem = wp_alias_problem(typed);
     if (problem) {
@@ -153,7 +154,7 @@ static json_t *change_pack(const char *alias, const char *target)
     return json_pack("{s:s, s:s?}", "alias", alias, "target", target);
 }
 
-static int change_send(
+[[nodiscard]] static int change_send(
     const struct ctl_arguments *arguments, struct ctl_access *access, const char *alias, const char *target)
 {
     int status = ctl_call(
@@ -166,7 +167,7 @@ static int change_send(
     return status;
 }
 
-static int alias_add(const struct ctl_arguments *arguments)
+[[nodiscard]] static int alias_add(const struct ctl_arguments *arguments)
 {
     char alias[WP_ALIAS_SIZE];
     char typed[WP_ADDRESS_SIZE + 1];
@@ -196,7 +197,7 @@ static int alias_add(const struct ctl_arguments *arguments)
     return status;
 }
 
-static int alias_remove(const struct ctl_arguments *arguments)
+[[nodiscard]] static int alias_remove(const struct ctl_arguments *arguments)
 {
     char alias[WP_ALIAS_SIZE];
     struct targets targets = {0};
@@ -207,7 +208,7 @@ static int alias_remove(const struct ctl_arguments *arguments)
     return status;
 }
 
-static int alias_list(const struct ctl_arguments *arguments)
+[[nodiscard]] static int alias_list(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {
         {"alias", "ALIAS"}, {"target", "TARGET"}, {"fault", "FAULT"}, {"named_ms", "SINCE"}, {NULL, NULL}};
@@ -285,8 +286,8 @@ static void row_compare(struct difference *difference, struct targets *targets, 
     }
 }
 
-static int difference_find(const struct ctl_arguments *arguments, struct targets *targets, json_t *rows,
-    json_t *aliases, struct difference *difference)
+[[nodiscard]] static int difference_find(const struct ctl_arguments *arguments, struct targets *targets,
+    json_t *rows, json_t *aliases, struct difference *difference)
 {
     struct ctl_csv csv = {.literal = arguments->literal};
     for (void *at = json_object_iter(rows); at; at = json_object_iter_next(rows, at)) {
@@ -340,7 +341,7 @@ static void difference_print(
         arguments->dry_run ? "This was a dry run; nothing was changed.\n" : "");
 }
 
-static int alias_import(const struct ctl_arguments *arguments)
+[[nodiscard]] static int alias_import(const struct ctl_arguments *arguments)
 {
     json_t *rows;
     json_t *columns;

@@ -6,6 +6,6 @@
 
 /* Reads all aliases into a new object, by their canonical form. CTL_OK, or an exit status after printing the
  * reason; the caller frees the object in both cases. */
-int ctl_aliases_get(struct ctl_access *access, json_t **ret_aliases);
+[[nodiscard]] int ctl_aliases_get(struct ctl_access *access, json_t **ret_aliases);
 
 #endif

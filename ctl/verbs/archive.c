@@ -21,7 +21,7 @@ static json_t *router_get(void *access, const char *path)
     return answer;
 }
 
-static int copy_update(struct ctl_access *access, const char *directory, json_t *result)
+[[nodiscard]] static int copy_update(struct ctl_access *access, const char *directory, json_t *result)
 {
     struct wp_archive copy = {.directory = directory};
     struct wp_archive_source source = {.get = router_get, .context = access};
@@ -111,8 +111,8 @@ static struct wp_period period_widen(struct wp_period period, const json_t *name
     return period;
 }
 
-static int report_make(struct wp_archive *archive, struct wp_report_query query, struct wp_stat_set *set,
-    json_t *damaged, json_t **ret_report)
+[[nodiscard]] static int report_make(struct wp_archive *archive, struct wp_report_query query,
+    struct wp_stat_set *set, json_t *damaged, json_t **ret_report)
 {
     uint64_t now_ms = wp_clock_wall_ms();
     query.until_ms = MIN(query.until_ms, now_ms);

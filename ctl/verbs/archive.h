@@ -5,10 +5,10 @@
 #include "ctl/command.h"
 
 /* The verb `report archive`. */
-int ctl_archive_run(const struct ctl_arguments *arguments);
+[[nodiscard]] int ctl_archive_run(const struct ctl_arguments *arguments);
 
 /* Answers a valid `body` of POST /v1/report from a directory alone. The new report has no members about the
  * live traces. */
-int ctl_archive_report(const char *directory, const json_t *body, json_t **ret_report);
+[[nodiscard]] int ctl_archive_report(const char *directory, const json_t *body, json_t **ret_report);
 
 #endif

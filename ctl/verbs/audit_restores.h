@@ -11,7 +11,7 @@
 bool ctl_audit_is_restore(const json_t *record);
 
 /* Appends to `restores`. Refuses a restore that only some chains record. Returns an exit status. */
-int ctl_restores_find(const json_t *all, json_t *restores);
+[[nodiscard]] int ctl_restores_find(const json_t *all, json_t *restores);
 
 /* Whether a restore explains why the chain lacks a record that was signed or exported; if so, it is counted.
  * `since_ms` is the start of the cluster or epoch that had the record, or 0. */

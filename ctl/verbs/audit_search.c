@@ -45,8 +45,8 @@ struct search {
     json_int_t since_ms, until_ms;
 };
 
-static int records_get(struct search *search, const struct reader *reader, uint64_t after, const char *query,
-    json_t **ret_answer)
+[[nodiscard]] static int records_get(struct search *search, const struct reader *reader, uint64_t after,
+    const char *query, json_t **ret_answer)
 {
     char path[96];
     (void)snprintf(path, sizeof path, "/v1/audit/%u/%" PRIu64 "%s", reader->shard, after, query);
@@ -94,7 +94,7 @@ static bool is_answered(struct reader *reader, const Wp__AuditRecord *record)
 }
 
 /* Handles the record `unread`. */
-static int record_handle(struct search *search, struct reader *reader, const json_t *packed)
+[[nodiscard]] static int record_handle(struct search *search, struct reader *reader, const json_t *packed)
 {
     uint8_t hash[WP_AUDIT_HASH_SIZE];
     const Wp__AuditRecord *record = record_decode(search, reader->shard, packed, hash);
@@ -118,7 +118,7 @@ static int record_handle(struct search *search, struct reader *reader, const jso
     return CTL_OK;
 }
 
-static int chunk_read(struct search *search, struct reader *reader)
+[[nodiscard]] static int chunk_read(struct search *search, struct reader *reader)
 {
     json_t *answer = NULL;
     uint64_t after = reader->unread > reader->chunk ? reader->unread - reader->chunk : 0;
@@ -142,7 +142,7 @@ static int chunk_read(struct search *search, struct reader *reader)
 }
 
 /* Makes rows[at] the reader's newest row, and `cursor` its number. */
-static int reader_fill(struct search *search, struct reader *reader)
+[[nodiscard]] static int reader_fill(struct search *search, struct reader *reader)
 {
     int status = CTL_OK;
     while (!status && reader->at == json_array_size(reader->rows) && reader->unread > 0 &&
@@ -154,7 +154,7 @@ static int reader_fill(struct search *search, struct reader *reader)
 }
 
 /* Lowers the cursor to the last record up to --until. Times never decrease along a chain. */
-static int until_seek(struct search *search, struct reader *reader)
+[[nodiscard]] static int until_seek(struct search *search, struct reader *reader)
 {
     uint64_t low = reader->first > 0 ? reader->first - 1 : 0;
     int status = CTL_OK;
@@ -176,7 +176,7 @@ static int until_seek(struct search *search, struct reader *reader)
 }
 
 /* `cursor` is set, and may lie beyond the chain's end. */
-static int reader_open(struct search *search, struct reader *reader)
+[[nodiscard]] static int reader_open(struct search *search, struct reader *reader)
 {
     json_t *head = NULL;
     size_t size = 0;
@@ -196,7 +196,7 @@ static int reader_open(struct search *search, struct reader *reader)
     return status ? status : reader_fill(search, reader);
 }
 
-static int readers_open(struct search *search)
+[[nodiscard]] static int readers_open(struct search *search)
 {
     const char *text = search->arguments->after;
     int status = CTL_OK;
@@ -246,7 +246,7 @@ static bool row_matches(const struct search *search, json_t *row)
 }
 
 /* Stops before the first match that does not fit, so the next page is empty only after a time-out. */
-static int page_fill(struct search *search, json_t *page)
+[[nodiscard]] static int page_fill(struct search *search, json_t *page)
 {
     uint64_t end_ms = wp_clock_boot_ms() + (search->arguments->timeout_s * UINT64_C(1000));
     int status = CTL_OK;
@@ -291,7 +291,7 @@ static void page_print(const struct search *search, json_t *page)
     json_decref(next);
 }
 
-static int audit_search(const struct ctl_arguments *arguments)
+[[nodiscard]] static int audit_search(const struct ctl_arguments *arguments)
 {
     struct search search = {.arguments = arguments};
     int status = ctl_limit_read(arguments, LIMIT_DEFAULT, &search.limit);

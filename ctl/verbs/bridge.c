@@ -25,7 +25,7 @@ int ctl_bridge_ringer_get(struct ctl_access *cluster, char *ret_name, size_t nam
     return status;
 }
 
-static int files_provide(
+[[nodiscard]] static int files_provide(
     const struct ctl_arguments *arguments, struct ctl_access *cluster, bool is_ringer, json_t *written)
 {
     char path[PATH_MAX], token[CTL_BRIDGE_TOKEN_SIZE];
@@ -42,7 +42,7 @@ static int files_provide(
     return error ? ctl_fail(ctl_exit_of(error), "%s", cluster->text) : CTL_OK;
 }
 
-static int bridge_secrets(const struct ctl_arguments *arguments)
+[[nodiscard]] static int bridge_secrets(const struct ctl_arguments *arguments)
 {
     int status = ctl_user_check(arguments->name);
     for (unsigned i = 1; i < arguments->word_count && !status; i++) {

@@ -5,6 +5,6 @@
 #include "ctl/access/access.h"
 
 /* The account that the policy ringer names, or "". Returns an exit status. */
-int ctl_bridge_ringer_get(struct ctl_access *cluster, char *ret_name, size_t name_size);
+[[nodiscard]] int ctl_bridge_ringer_get(struct ctl_access *cluster, char *ret_name, size_t name_size);
 
 #endif

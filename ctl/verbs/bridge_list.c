@@ -57,7 +57,7 @@ static void logins_add(json_t *logins, const char *sender, bool is_ringer, const
 }
 
 /* Fails unless every shard answers. */
-static int logins_read(struct ctl_access *access, json_t *logins)
+[[nodiscard]] static int logins_read(struct ctl_access *access, json_t *logins)
 {
     json_t *users = NULL;
     char ringer[WP_NAME_SIZE_MAX + 1];
@@ -82,7 +82,8 @@ static int logins_read(struct ctl_access *access, json_t *logins)
     return status;
 }
 
-static int list_print(const struct ctl_arguments *arguments, struct ctl_access *access, const json_t *logins)
+[[nodiscard]] static int list_print(
+    const struct ctl_arguments *arguments, struct ctl_access *access, const json_t *logins)
 {
     static const struct ctl_column columns[] = {{"name", "BRIDGE"}, {"sender", "SENDER"},
         {"stat", "STAT LOGIN"}, {"other", "OTHER LOGIN"}, {NULL, NULL}};
@@ -121,7 +122,8 @@ static int list_print(const struct ctl_arguments *arguments, struct ctl_access *
     return CTL_OK;
 }
 
-static int device_remove(struct ctl_access *access, const json_t *login, const char *suffix, json_t *removed)
+[[nodiscard]] static int device_remove(
+    struct ctl_access *access, const json_t *login, const char *suffix, json_t *removed)
 {
     char path[256];
     const char *sender = wp_json_text(login, "sender");
@@ -132,7 +134,7 @@ static int device_remove(struct ctl_access *access, const json_t *login, const c
 }
 
 /* The STAT device goes last, so that a second run finds what an interrupted one left. */
-static int devices_remove(
+[[nodiscard]] static int devices_remove(
     const struct ctl_arguments *arguments, struct ctl_access *access, const json_t *logins)
 {
     const char *name = arguments->name;
@@ -169,7 +171,7 @@ static int devices_remove(
     return status;
 }
 
-static int with_logins(const struct ctl_arguments *arguments,
+[[nodiscard]] static int with_logins(const struct ctl_arguments *arguments,
     int (*use)(const struct ctl_arguments *arguments, struct ctl_access *access, const json_t *logins))
 {
     struct ctl_access *access;
@@ -187,12 +189,12 @@ static int with_logins(const struct ctl_arguments *arguments,
     return status;
 }
 
-static int bridge_list(const struct ctl_arguments *arguments)
+[[nodiscard]] static int bridge_list(const struct ctl_arguments *arguments)
 {
     return with_logins(arguments, list_print);
 }
 
-static int bridge_forget(const struct ctl_arguments *arguments)
+[[nodiscard]] static int bridge_forget(const struct ctl_arguments *arguments)
 {
     if (!wp_address_valid(arguments->name)) {
         return ctl_fail(

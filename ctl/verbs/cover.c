@@ -11,7 +11,7 @@
 #include "ctl/cluster/goal.h"
 #include "ctl/ring/rings.h"
 
-static int role_look_up(struct ctl_access *access, const char *role)
+[[nodiscard]] static int role_look_up(struct ctl_access *access, const char *role)
 {
     char path[128];
     json_t *answer = NULL;
@@ -32,7 +32,7 @@ static void vacancy_warn(struct ctl_access *access, struct wp_address cover, con
     }
 }
 
-static int look_up(struct ctl_access *access, struct wp_address cover)
+[[nodiscard]] static int look_up(struct ctl_access *access, struct wp_address cover)
 {
     if (cover.kind == WP_ADDRESS_ROLE) {
         return role_look_up(access, cover.name);
@@ -89,7 +89,7 @@ int ctl_cover_resolve(
     return status;
 }
 
-static int cover_set(const struct ctl_arguments *arguments, const char *kind, const char *name)
+[[nodiscard]] static int cover_set(const struct ctl_arguments *arguments, const char *kind, const char *name)
 {
     char path[128], cover[WP_ADDRESS_SIZE];
     json_t *answer = NULL;
@@ -110,12 +110,12 @@ static int cover_set(const struct ctl_arguments *arguments, const char *kind, co
     return status;
 }
 
-static int user_cover(const struct ctl_arguments *arguments)
+[[nodiscard]] static int user_cover(const struct ctl_arguments *arguments)
 {
     return cover_set(arguments, "user", arguments->name);
 }
 
-static int team_cover(const struct ctl_arguments *arguments)
+[[nodiscard]] static int team_cover(const struct ctl_arguments *arguments)
 {
     return cover_set(arguments, "team", wp_address_skip_sigil(arguments->name, WP_ADDRESS_TEAM));
 }

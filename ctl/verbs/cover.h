@@ -6,7 +6,7 @@
 
 /* Checks that `typed` is "none", an active user or a team, and gives a team its "#". A user takes precedence
  * over a team of the same name. Returns CTL_OK, or an exit status after printing the reason. */
-int ctl_cover_resolve(
+[[nodiscard]] int ctl_cover_resolve(
     const struct ctl_arguments *arguments, const char *typed, char ret_address[WP_ADDRESS_SIZE]);
 
 #endif

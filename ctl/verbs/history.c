@@ -26,7 +26,7 @@ struct publisher {
 };
 
 /* Loads history.key, or creates it while nobody has a key from another. */
-static int history_key_open(struct publisher *publisher, const char *dir)
+[[nodiscard]] static int history_key_open(struct publisher *publisher, const char *dir)
 {
     struct ctl_access *access = publisher->access;
     json_t *users = NULL;
@@ -62,7 +62,7 @@ static int history_key_open(struct publisher *publisher, const char *dir)
     return status;
 }
 
-static int key_publish(struct publisher *publisher, const char *user)
+[[nodiscard]] static int key_publish(struct publisher *publisher, const char *user)
 {
     struct ctl_access *access = publisher->access;
     char path[128];
@@ -84,7 +84,7 @@ static int key_publish(struct publisher *publisher, const char *user)
     return CTL_OK;
 }
 
-static int keys_publish(struct publisher *publisher, const char *dir)
+[[nodiscard]] static int keys_publish(struct publisher *publisher, const char *dir)
 {
     json_t *users = NULL;
     int status = history_key_open(publisher, dir);
@@ -98,7 +98,7 @@ static int keys_publish(struct publisher *publisher, const char *dir)
     return status;
 }
 
-static int history_is_on(struct ctl_access *access, bool *ret_is_on)
+[[nodiscard]] static int history_is_on(struct ctl_access *access, bool *ret_is_on)
 {
     json_t *answer = NULL;
     int status = ctl_call(access, "GET", "/v1/policies", NULL, &answer);
@@ -115,7 +115,7 @@ static int history_is_on(struct ctl_access *access, bool *ret_is_on)
 }
 
 /* After "policy set", a missing authority is no failure, and the outcome goes to standard error. */
-static int publish(const struct ctl_arguments *arguments, bool follows_policy)
+[[nodiscard]] static int publish(const struct ctl_arguments *arguments, bool follows_policy)
 {
     char room[1024];
     const char *dir = ctl_ca_dir(arguments, room, sizeof room);
@@ -183,12 +183,12 @@ int ctl_history_policy_follow(const struct ctl_arguments *arguments, const char 
     return publish(arguments, true);
 }
 
-static int user_publish_keys(const struct ctl_arguments *arguments)
+[[nodiscard]] static int user_publish_keys(const struct ctl_arguments *arguments)
 {
     return publish(arguments, false);
 }
 
-static int user_unbar(const struct ctl_arguments *arguments)
+[[nodiscard]] static int user_unbar(const struct ctl_arguments *arguments)
 {
     char path[128];
     char done[160];
@@ -201,7 +201,7 @@ static int user_unbar(const struct ctl_arguments *arguments)
     return ctl_change(arguments, path, json_object(), NULL, done);
 }
 
-static int device_end_session(const struct ctl_arguments *arguments)
+[[nodiscard]] static int device_end_session(const struct ctl_arguments *arguments)
 {
     char user[WP_NAME_SIZE_MAX + 1];
     char device[WP_NAME_SIZE_MAX + 1];

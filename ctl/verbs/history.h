@@ -6,6 +6,7 @@
 
 /* Does nothing for any other policy. Says what the new value costs, and gives people their mailbox keys if
  * the authority is at hand. Returns an exit status. */
-int ctl_history_policy_follow(const struct ctl_arguments *arguments, const char *policy, const char *value);
+[[nodiscard]] int ctl_history_policy_follow(
+    const struct ctl_arguments *arguments, const char *policy, const char *value);
 
 #endif

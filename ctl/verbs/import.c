@@ -15,7 +15,7 @@
 #include "ctl/verbs/profile.h"
 
 /* Below feature level 3 the column is ignored, as it was by earlier releases. */
-static int phones_check(struct ctl_access *access, json_t *people)
+[[nodiscard]] static int phones_check(struct ctl_access *access, json_t *people)
 {
     bool some = false;
     unsigned level = 3;
@@ -66,7 +66,7 @@ static void team_phones_plan(struct ctl_import *import, const json_t *person)
     }
 }
 
-static int team_plan(struct ctl_import *import, const char *team, json_t *wanted)
+[[nodiscard]] static int team_plan(struct ctl_import *import, const char *team, json_t *wanted)
 {
     json_t *members = NULL;
     int status = ctl_import_members(import, team, &members);
@@ -109,7 +109,7 @@ static json_t *joiners_find(const struct ctl_import *import)
 
 /* Somebody who joins a team may have moved, and would still get the pages of the former one. Other people's
  * unlisted teams are usually kept by hand, and naming them in every import would hide these. */
-static int former_teams_warn(struct ctl_import *import, const json_t *wanted)
+[[nodiscard]] static int former_teams_warn(struct ctl_import *import, const json_t *wanted)
 {
     int status = CTL_OK;
     json_t *joiners = joiners_find(import);
@@ -150,7 +150,7 @@ static void strangers_skip(const struct ctl_import *import, json_t *people, json
     }
 }
 
-static int plan_make(
+[[nodiscard]] static int plan_make(
     const struct ctl_arguments *arguments, struct ctl_import *import, json_t *people, json_t *skipped)
 {
     if (!arguments->rename) {
@@ -197,7 +197,7 @@ static void person_rings_plan(struct ctl_ring_import *rings, const json_t *perso
 }
 
 /* A file without targets makes no request about them, so it needs no feature level. */
-static int rings_plan(
+[[nodiscard]] static int rings_plan(
     const struct ctl_import *import, struct ctl_ring_import *rings, const json_t *people, bool literal)
 {
     for (size_t i = 0; i < json_array_size(people); i++) {
@@ -216,7 +216,7 @@ static int rings_plan(
     return CTL_OK;
 }
 
-static int plan_apply(const struct ctl_import *import, const struct ctl_ring_import *rings)
+[[nodiscard]] static int plan_apply(const struct ctl_import *import, const struct ctl_ring_import *rings)
 {
     WP_TRY(ctl_import_apply(import));
     return ctl_ring_import_apply(rings, import->access);
@@ -257,7 +257,7 @@ static void plan_print(const struct ctl_arguments *arguments, const struct ctl_i
         arguments->dry_run ? "This was a dry run; nothing was changed.\n" : "");
 }
 
-static int user_import(const struct ctl_arguments *arguments)
+[[nodiscard]] static int user_import(const struct ctl_arguments *arguments)
 {
     json_t *people = NULL;
     json_t *columns = NULL;

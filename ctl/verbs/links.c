@@ -6,7 +6,7 @@
 
 /* The devices are listed after the links are void, so that one that was enrolled a moment ago is among them.
  */
-static int user_void_links(const struct ctl_arguments *arguments)
+[[nodiscard]] static int user_void_links(const struct ctl_arguments *arguments)
 {
     char grants[128];
     char devices[128];

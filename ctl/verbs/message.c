@@ -63,7 +63,7 @@ static void messages_print(const json_t *rows)
 }
 
 /* Says what the answer lacks, and takes it. */
-static int answer_end(json_t *answer, const char *if_more)
+[[nodiscard]] static int answer_end(json_t *answer, const char *if_more)
 {
     size_t missing = wp_json_count(answer, "missing_shards");
     fflush(stdout);
@@ -77,7 +77,7 @@ static int answer_end(json_t *answer, const char *if_more)
 }
 
 /* Makes the body of a search from the filters. */
-static int query_make(
+[[nodiscard]] static int query_make(
     const struct ctl_arguments *arguments, bool includes_day, json_int_t limit, json_t **ret_query)
 {
     json_int_t since;
@@ -117,7 +117,7 @@ static void names_check(struct ctl_access *access, const struct ctl_arguments *a
     ctl_warnings_report(warnings, NULL);
 }
 
-static int message_list(const struct ctl_arguments *arguments)
+[[nodiscard]] static int message_list(const struct ctl_arguments *arguments)
 {
     char *end;
     long limit = strtol(arguments->limit ? arguments->limit : "100", &end, 10);
@@ -159,7 +159,7 @@ static void steps_describe(const json_t *steps)
     }
 }
 
-static int message_trace(const struct ctl_arguments *arguments)
+[[nodiscard]] static int message_trace(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {{"time_ms", "TIME"}, {"text", "STEP"}, {"name", "WHO"},
         {"device", "DEVICE"}, {"by", "AS"}, {"error", "REASON"}, {NULL, NULL}};
@@ -188,7 +188,7 @@ static int message_trace(const struct ctl_arguments *arguments)
                                          "policies trace_lanes and trace_keep_days exclude it");
 }
 
-static int one_close(const struct ctl_arguments *arguments)
+[[nodiscard]] static int one_close(const struct ctl_arguments *arguments)
 {
     char path[128];
     json_t *answer = NULL;
@@ -214,7 +214,7 @@ struct selection {
 /* Adds the open messages of a search, whose complete answer the caller then owns. Takes `query`. A page that
  * was only passed on to --user, or that skipped the address in a filter, is somebody else's and is left out.
  */
-static int selection_search(struct selection *selection, json_t *query, json_t **ret_answer)
+[[nodiscard]] static int selection_search(struct selection *selection, json_t *query, json_t **ret_answer)
 {
     int status = ctl_call(selection->access, "POST", "/v1/messages", query, ret_answer);
     if (!status && wp_json_count(*ret_answer, "missing_shards")) {
@@ -238,7 +238,7 @@ static int selection_search(struct selection *selection, json_t *query, json_t *
     return CTL_OK;
 }
 
-static int ids_select(struct selection *selection, const struct ctl_arguments *arguments)
+[[nodiscard]] static int ids_select(struct selection *selection, const struct ctl_arguments *arguments)
 {
     for (unsigned i = 0; i < arguments->word_count; i++) {
         const char *id = arguments->all_words[i];
@@ -259,7 +259,7 @@ static int ids_select(struct selection *selection, const struct ctl_arguments *a
 }
 
 /* Searches back in time, from the oldest row of each answer. */
-static int filters_select(struct selection *selection, const struct ctl_arguments *arguments)
+[[nodiscard]] static int filters_select(struct selection *selection, const struct ctl_arguments *arguments)
 {
     json_t *query;
     /* Closing cannot be undone, so a date alone selects only what was sent before that day. */
@@ -288,7 +288,7 @@ static int filters_select(struct selection *selection, const struct ctl_argument
 }
 
 /* Closes the rows from `first` on that fit into a request, and gives each its "result". */
-static int batch_close(struct selection *selection, size_t first, const char *reason)
+[[nodiscard]] static int batch_close(struct selection *selection, size_t first, const char *reason)
 {
     json_t *batch = json_array();
     for (size_t i = first; i < first + ROWS_MAX && i < json_array_size(selection->rows); i++) {
@@ -307,7 +307,7 @@ static int batch_close(struct selection *selection, size_t first, const char *re
     return status;
 }
 
-static int selection_close(struct selection *selection, const struct ctl_arguments *arguments)
+[[nodiscard]] static int selection_close(struct selection *selection, const struct ctl_arguments *arguments)
 {
     size_t count = json_array_size(selection->rows);
     int status = CTL_OK;
@@ -340,7 +340,8 @@ static int selection_close(struct selection *selection, const struct ctl_argumen
     return status;
 }
 
-static int selection_show(const struct selection *selection, const struct ctl_arguments *arguments)
+[[nodiscard]] static int selection_show(
+    const struct selection *selection, const struct ctl_arguments *arguments)
 {
     size_t count = json_array_size(selection->rows);
     if (arguments->json) {
@@ -363,7 +364,7 @@ static int selection_show(const struct selection *selection, const struct ctl_ar
     return CTL_OK;
 }
 
-static int many_close(struct selection *selection, const struct ctl_arguments *arguments)
+[[nodiscard]] static int many_close(struct selection *selection, const struct ctl_arguments *arguments)
 {
     if (arguments->word_count) {
         WP_TRY(ids_select(selection, arguments));
@@ -378,7 +379,7 @@ static int many_close(struct selection *selection, const struct ctl_arguments *a
     return selection_close(selection, arguments);
 }
 
-static int close_check(const struct ctl_arguments *arguments)
+[[nodiscard]] static int close_check(const struct ctl_arguments *arguments)
 {
     for (unsigned i = 0; i < arguments->word_count; i++) {
         uint8_t id[WP_UUID_SIZE];
@@ -407,7 +408,7 @@ static int close_check(const struct ctl_arguments *arguments)
     return CTL_OK;
 }
 
-static int message_close(const struct ctl_arguments *arguments)
+[[nodiscard]] static int message_close(const struct ctl_arguments *arguments)
 {
     WP_TRY(close_check(arguments));
     if (arguments->word_count == 1 && !arguments->dry_run) {

@@ -38,7 +38,7 @@ json_t *ctl_profile_read(const struct ctl_arguments *arguments)
     return profile;
 }
 
-static int fields_send(const struct ctl_arguments *arguments, const char *path, json_t *profile)
+[[nodiscard]] static int fields_send(const struct ctl_arguments *arguments, const char *path, json_t *profile)
 {
     struct ctl_access *access;
     unsigned level = 3;
@@ -64,7 +64,7 @@ int ctl_profile_send(const struct ctl_arguments *arguments, json_t *profile)
     return json_object_size(profile) == 0 ? CTL_OK : fields_send(arguments, path, profile);
 }
 
-static int user_set(const struct ctl_arguments *arguments)
+[[nodiscard]] static int user_set(const struct ctl_arguments *arguments)
 {
     json_t *profile = ctl_user_check(arguments->name) ? NULL : ctl_profile_read(arguments);
     if (!profile) {
@@ -83,7 +83,7 @@ static int user_set(const struct ctl_arguments *arguments)
     return status;
 }
 
-static int team_field_set(const struct ctl_arguments *arguments, enum wp_profile_field field)
+[[nodiscard]] static int team_field_set(const struct ctl_arguments *arguments, enum wp_profile_field field)
 {
     const char *member = wp_profile_fields[field];
     const char *team = wp_address_skip_sigil(arguments->name, WP_ADDRESS_TEAM);

@@ -9,10 +9,10 @@
 /* Returns the options that were given as a new JSON object, or prints what is wrong and returns NULL. */
 json_t *ctl_profile_read(const struct ctl_arguments *arguments);
 /* Sends `profile` for the user of the command line, unless it is empty. Returns an exit status. */
-int ctl_profile_send(const struct ctl_arguments *arguments, json_t *profile);
+[[nodiscard]] int ctl_profile_send(const struct ctl_arguments *arguments, json_t *profile);
 
 /* The verbs `team name` and `team phone`. */
-int ctl_team_name(const struct ctl_arguments *arguments);
-int ctl_team_phone(const struct ctl_arguments *arguments);
+[[nodiscard]] int ctl_team_name(const struct ctl_arguments *arguments);
+[[nodiscard]] int ctl_team_phone(const struct ctl_arguments *arguments);
 
 #endif

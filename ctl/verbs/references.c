@@ -373,7 +373,7 @@ int ctl_warnings_dry_run(const struct ctl_arguments *arguments, json_t *warnings
     return CTL_OK;
 }
 
-static int address_remove(const struct ctl_arguments *arguments, struct ctl_access *access,
+[[nodiscard]] static int address_remove(const struct ctl_arguments *arguments, struct ctl_access *access,
     enum wp_address_kind kind, const char *name)
 {
     char path[PATH_SIZE];

@@ -31,9 +31,10 @@ bool ctl_has_usable_device(const json_t *answer, bool awake);
  * be NULL. */
 void ctl_warnings_report(json_t *warnings, json_t *output);
 /* Ends a verb with --dry-run, whose output is only the warnings. Returns CTL_OK. */
-int ctl_warnings_dry_run(const struct ctl_arguments *arguments, json_t *warnings);
+[[nodiscard]] int ctl_warnings_dry_run(const struct ctl_arguments *arguments, json_t *warnings);
 
 /* The verbs `team remove` and `role remove`. Returns an exit status. */
-int ctl_address_remove(const struct ctl_arguments *arguments, enum wp_address_kind kind, const char *name);
+[[nodiscard]] int ctl_address_remove(
+    const struct ctl_arguments *arguments, enum wp_address_kind kind, const char *name);
 
 #endif

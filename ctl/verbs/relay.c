@@ -23,7 +23,7 @@
 #define STATUS_TIMEOUT_MS 8000
 #define SEND_TIMEOUT_S 60 /* A frozen router must not keep relays alive. */
 
-static int router_connect(int fd, const char *path)
+[[nodiscard]] static int router_connect(int fd, const char *path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct timeval timeout = {.tv_sec = SEND_TIMEOUT_S};
@@ -40,7 +40,7 @@ static int router_connect(int fd, const char *path)
     return ctl_fail(CTL_UNAVAILABLE, "cannot connect to \"%s\": %s", path, strerror(errno));
 }
 
-static int unserved_count(const json_t *status)
+[[nodiscard]] static int unserved_count(const json_t *status)
 {
     const json_t *shards = json_object_get(status, "shards");
     int count = !wp_json_true(status, "ready");
@@ -50,7 +50,7 @@ static int unserved_count(const json_t *status)
     return count;
 }
 
-static int greet(int fd)
+[[nodiscard]] static int greet(int fd)
 {
     const struct wp_round_trip request = {"GET", "/v1/status", "", "", STATUS_TIMEOUT_MS};
     struct wp_buffer body = WP_BUFFER_INIT;
@@ -79,7 +79,7 @@ static bool block_copy(int from, int to)
 }
 
 /* Ends when either side closes. Requests and answers alternate, so blocking writes cannot deadlock. */
-static int relay_serve(int fd, const char *path)
+[[nodiscard]] static int relay_serve(int fd, const char *path)
 {
     WP_TRY(router_connect(fd, path));
     WP_TRY(greet(fd));
@@ -95,7 +95,7 @@ static int relay_serve(int fd, const char *path)
     return CTL_OK;
 }
 
-static int relay_run(const struct ctl_arguments *arguments)
+[[nodiscard]] static int relay_run(const struct ctl_arguments *arguments)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) {

@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "ctl/access/access.h"
 
-static int device_release(const struct ctl_arguments *arguments)
+[[nodiscard]] static int device_release(const struct ctl_arguments *arguments)
 {
     char user[WP_NAME_SIZE_MAX + 1], device[WP_NAME_SIZE_MAX + 1], path[256] = "/v1/devices/release";
     struct ctl_access *access;

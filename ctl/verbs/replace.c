@@ -6,7 +6,8 @@
 
 #include "base/json.h"
 
-static int device_choose(const char *user, const json_t *devices, char ret_device[WP_NAME_SIZE_MAX + 1])
+[[nodiscard]] static int device_choose(
+    const char *user, const json_t *devices, char ret_device[WP_NAME_SIZE_MAX + 1])
 {
     char names[1200] = "";
     for (size_t i = 0; i < json_array_size(devices); i++) {

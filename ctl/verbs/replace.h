@@ -7,7 +7,7 @@
 
 /* The device is the one named by --device, or the user's only one. `ret_device` is empty without --replace.
  * Prints what is wrong and returns an exit status. */
-int ctl_replaced_find(
+[[nodiscard]] int ctl_replaced_find(
     const struct ctl_arguments *arguments, struct ctl_access *access, char ret_device[WP_NAME_SIZE_MAX + 1]);
 
 /* The devices for which a person gets cards, given the answer of GET /v1/users/U/devices. With --replace they

@@ -25,7 +25,7 @@ static const struct ctl_column columns[] = {{"group", "GROUP"}, {"stats", "STATS
 #define LATER_SHARE (&columns[11])
 
 /* A date alone stands for the start of that day on the local clock, `days_later` days on. */
-static int time_read(const char *option, const char *text, int days_later, json_int_t *ret_ms)
+[[nodiscard]] static int time_read(const char *option, const char *text, int days_later, json_int_t *ret_ms)
 {
     if (!text) {
         return CTL_OK;
@@ -51,7 +51,7 @@ static int time_read(const char *option, const char *text, int days_later, json_
     return CTL_OK;
 }
 
-static int query_read(const struct ctl_arguments *arguments, json_t **ret_query)
+[[nodiscard]] static int query_read(const struct ctl_arguments *arguments, json_t **ret_query)
 {
     const char *by = arguments->by ? arguments->by : "recipient";
     json_int_t since = 0, until = 0;
@@ -270,7 +270,7 @@ static void table_print(const json_t *report)
     }
 }
 
-static int report_print(const struct ctl_arguments *arguments, json_t *report)
+[[nodiscard]] static int report_print(const struct ctl_arguments *arguments, json_t *report)
 {
     size_t missing = wp_json_count(report, "missing_shards");
     bool is_covered = wp_json_count(report, "gaps") == 0;
@@ -315,7 +315,8 @@ static void gaps_derive(json_t *report)
     json_object_set_new(report, "gaps", gaps);
 }
 
-static int report_fetch(const struct ctl_arguments *arguments, json_t *query, json_t **ret_report)
+[[nodiscard]] static int report_fetch(
+    const struct ctl_arguments *arguments, json_t *query, json_t **ret_report)
 {
     if (arguments->archive) {
         return ctl_archive_report(arguments->archive, query, ret_report);
@@ -333,7 +334,7 @@ static int report_fetch(const struct ctl_arguments *arguments, json_t *query, js
     return status;
 }
 
-static int ctl_report(const struct ctl_arguments *arguments)
+[[nodiscard]] static int ctl_report(const struct ctl_arguments *arguments)
 {
     json_t *query = NULL, *report = NULL;
     WP_TRY(query_read(arguments, &query));

@@ -16,7 +16,7 @@
 #define REVOKE_LEVEL 3
 
 /* Refuses what would replace the issuer without revoking it. A damaged or lost issuer.key is no obstacle. */
-static int conditions_check(struct ctl_access *access, const char *dir)
+[[nodiscard]] static int conditions_check(struct ctl_access *access, const char *dir)
 {
     char ignored[TEXT_SIZE];
     struct ctl_authority old;
@@ -41,7 +41,7 @@ static int conditions_check(struct ctl_access *access, const char *dir)
     return status;
 }
 
-static int successor_make(
+[[nodiscard]] static int successor_make(
     const struct ctl_arguments *arguments, const char *dir, struct ctl_authority *ret_authority)
 {
     char text[TEXT_SIZE];
@@ -55,7 +55,7 @@ static int successor_make(
     return error ? ctl_fail(ctl_exit_of(error), "%s", text) : CTL_OK;
 }
 
-static int predecessors_revoke(
+[[nodiscard]] static int predecessors_revoke(
     struct ctl_access *access, const char *dir, const struct ctl_authority *authority)
 {
     char text[2 * TEXT_SIZE];
@@ -69,7 +69,7 @@ static int predecessors_revoke(
                : CTL_OK;
 }
 
-static int ca_revoke(const struct ctl_arguments *arguments)
+[[nodiscard]] static int ca_revoke(const struct ctl_arguments *arguments)
 {
     char room[TEXT_SIZE];
     struct ctl_access *access;

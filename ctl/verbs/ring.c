@@ -22,7 +22,7 @@ static json_t *channel_of(const json_t *row, Wp__RingChannel channel)
     return json_object_get(row, wp_ring_channel_word(channel));
 }
 
-static int look_up(struct ctl_access *access, struct wp_address address)
+[[nodiscard]] static int look_up(struct ctl_access *access, struct wp_address address)
 {
     static const char *const parts[] = {
         [WP_ADDRESS_USER] = "/devices", [WP_ADDRESS_TEAM] = "/members", [WP_ADDRESS_ROLE] = ""};
@@ -33,7 +33,7 @@ static int look_up(struct ctl_access *access, struct wp_address address)
 }
 
 /* Reads the row of an address as it was typed. As for a cover, a name that no user has may be a team's. */
-static int row_find(struct ctl_access *access, char *typed, json_t **ret_row)
+[[nodiscard]] static int row_find(struct ctl_access *access, char *typed, json_t **ret_row)
 {
     wp_address_lower(typed);
     struct wp_address parsed = wp_address_parse(wp_address_of_chat(typed));
@@ -62,7 +62,7 @@ static int row_find(struct ctl_access *access, char *typed, json_t **ret_row)
 }
 
 /* Replaces *row with its present state. Returns a WP_E_* code. */
-static int row_refresh(struct ctl_access *access, json_t **row)
+[[nodiscard]] static int row_refresh(struct ctl_access *access, json_t **row)
 {
     json_t *fresh = NULL;
     WP_TRY(ctl_ring_get(access, wp_json_text(*row, "address"), &fresh));
@@ -144,7 +144,7 @@ static void warnings_report(struct ctl_access *access, const json_t *rows, const
     ctl_warnings_report(warnings, output);
 }
 
-static int change_read(const struct ctl_arguments *arguments, json_t *change)
+[[nodiscard]] static int change_read(const struct ctl_arguments *arguments, json_t *change)
 {
     const char *const typed[WP_RING_CHANNELS] = {
         [WP_RING_CALL] = arguments->call, [WP_RING_TEXT] = arguments->text};
@@ -172,7 +172,8 @@ static int change_read(const struct ctl_arguments *arguments, json_t *change)
     return CTL_OK;
 }
 
-static int targets_set(const struct ctl_arguments *arguments, struct ctl_access *access, json_t **row)
+[[nodiscard]] static int targets_set(
+    const struct ctl_arguments *arguments, struct ctl_access *access, json_t **row)
 {
     json_t *change = json_object();
     int status = change_read(arguments, change);
@@ -211,7 +212,7 @@ static bool is_pending(const json_t *row)
 }
 
 /* A shard that changes its leader meanwhile keeps the test, so a failed request is repeated. */
-static int test_wait(struct ctl_access *access, json_t **row)
+[[nodiscard]] static int test_wait(struct ctl_access *access, json_t **row)
 {
     uint64_t end_us = wp_clock_mono_us() + TEST_WAIT_S * UINT64_C(1000000);
     while (row_refresh(access, row) || is_pending(*row)) {
@@ -255,7 +256,7 @@ static void result_print(Wp__RingChannel channel, const json_t *target)
 }
 
 /* A fault outranks a telephone that was only not answered. */
-static int test_report(const struct ctl_arguments *arguments, json_t *row, const json_t *before)
+[[nodiscard]] static int test_report(const struct ctl_arguments *arguments, json_t *row, const json_t *before)
 {
     enum ctl_exit worst = CTL_OK;
     outcomes_explain(row);
@@ -275,7 +276,8 @@ static int test_report(const struct ctl_arguments *arguments, json_t *row, const
     return (int)worst;
 }
 
-static int targets_test(const struct ctl_arguments *arguments, struct ctl_access *access, json_t **row)
+[[nodiscard]] static int targets_test(
+    const struct ctl_arguments *arguments, struct ctl_access *access, json_t **row)
 {
     WP_TRY(row_find(access, arguments->all_words[0], row));
     const char *address = wp_json_text(*row, "address");
@@ -335,7 +337,8 @@ static void rows_print(const json_t *rows)
     json_decref(lines);
 }
 
-static int targets_list(const struct ctl_arguments *arguments, struct ctl_access *access, json_t **found)
+[[nodiscard]] static int targets_list(
+    const struct ctl_arguments *arguments, struct ctl_access *access, json_t **found)
 {
     if (arguments->word_count == 0) {
         WP_TRY(ctl_rings_get(access, found));
@@ -366,7 +369,7 @@ static int targets_list(const struct ctl_arguments *arguments, struct ctl_access
 }
 
 /* Runs a verb with the cluster. What the verb has read into its last argument is freed here. */
-static int verb_run(const struct ctl_arguments *arguments,
+[[nodiscard]] static int verb_run(const struct ctl_arguments *arguments,
     int (*run)(const struct ctl_arguments *arguments, struct ctl_access *access, json_t **read))
 {
     struct ctl_access *access;
@@ -381,17 +384,17 @@ static int verb_run(const struct ctl_arguments *arguments,
     return status;
 }
 
-static int ring_set(const struct ctl_arguments *arguments)
+[[nodiscard]] static int ring_set(const struct ctl_arguments *arguments)
 {
     return verb_run(arguments, targets_set);
 }
 
-static int ring_test(const struct ctl_arguments *arguments)
+[[nodiscard]] static int ring_test(const struct ctl_arguments *arguments)
 {
     return verb_run(arguments, targets_test);
 }
 
-static int ring_list(const struct ctl_arguments *arguments)
+[[nodiscard]] static int ring_list(const struct ctl_arguments *arguments)
 {
     return verb_run(arguments, targets_list);
 }

@@ -24,7 +24,7 @@ static const char *role_of(const struct ctl_arguments *arguments)
     return wp_address_skip_sigil(arguments->name, WP_ADDRESS_ROLE);
 }
 
-static int role_check(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_check(const struct ctl_arguments *arguments)
 {
     return wp_address_valid(role_of(arguments))
                ? CTL_OK
@@ -34,8 +34,8 @@ static int role_check(const struct ctl_arguments *arguments)
 }
 
 /* It takes `body`. `part` follows the role in the path; with NULL, the path is that of all roles. */
-static int role_call(const struct ctl_arguments *arguments, const char *method, const char *part,
-    json_t *body, json_t **ret_answer)
+[[nodiscard]] static int role_call(const struct ctl_arguments *arguments, const char *method,
+    const char *part, json_t *body, json_t **ret_answer)
 {
     char path[PATH_SIZE] = "/v1/roles";
     if (part) {
@@ -54,8 +54,8 @@ static void change_print(const struct ctl_arguments *arguments, const json_t *an
 }
 
 /* One request about the role and its output, unless `status` is a failure already. */
-static int change(const struct ctl_arguments *arguments, int status, const char *method, const char *part,
-    json_t *body, const char *done)
+[[nodiscard]] static int change(const struct ctl_arguments *arguments, int status, const char *method,
+    const char *part, json_t *body, const char *done)
 {
     status = status ? status : role_check(arguments);
     if (status) {
@@ -71,7 +71,7 @@ static int change(const struct ctl_arguments *arguments, int status, const char 
     return status;
 }
 
-static int text_add(json_t *body, enum wp_profile_field field, const char *typed)
+[[nodiscard]] static int text_add(json_t *body, enum wp_profile_field field, const char *typed)
 {
     char *text = typed ? strdup(typed) : NULL;
     if (!text) {
@@ -86,7 +86,7 @@ static int text_add(json_t *body, enum wp_profile_field field, const char *typed
     return problem ? ctl_fail(CTL_USAGE, "--%s %s", wp_profile_fields[field], problem) : CTL_OK;
 }
 
-static int fields_add(const struct ctl_arguments *arguments, json_t *body)
+[[nodiscard]] static int fields_add(const struct ctl_arguments *arguments, json_t *body)
 {
     if (arguments->warn) {
         char *end;
@@ -101,7 +101,7 @@ static int fields_add(const struct ctl_arguments *arguments, json_t *body)
     return status ? status : text_add(body, WP_PROFILE_PHONE, arguments->phone);
 }
 
-static int role_add(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_add(const struct ctl_arguments *arguments)
 {
     json_t *body = json_object();
     json_object_set_new(body, "role", json_string(role_of(arguments)));
@@ -109,7 +109,7 @@ static int role_add(const struct ctl_arguments *arguments)
         "added; name its holder with wardpostctl role assign");
 }
 
-static int role_set(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_set(const struct ctl_arguments *arguments)
 {
     json_t *body = json_object();
     int status = fields_add(arguments, body);
@@ -119,7 +119,7 @@ static int role_set(const struct ctl_arguments *arguments)
     return change(arguments, status, "POST", "/profile", body, "updated");
 }
 
-static int role_remove(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_remove(const struct ctl_arguments *arguments)
 {
     WP_TRY(role_check(arguments));
     return ctl_address_remove(arguments, WP_ADDRESS_ROLE, role_of(arguments));
@@ -149,7 +149,7 @@ static void reach_check(
 }
 
 /* Only an active person can hold a role. */
-static int holder_check(
+[[nodiscard]] static int holder_check(
     const struct ctl_arguments *arguments, const char *user, bool at_once, json_t *warnings)
 {
     char path[PATH_SIZE];
@@ -172,7 +172,7 @@ static int holder_check(
     return status;
 }
 
-static int role_eligible(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_eligible(const struct ctl_arguments *arguments)
 {
     json_t *users = json_array(), *warnings = json_array();
     int status = role_check(arguments);
@@ -185,7 +185,8 @@ static int role_eligible(const struct ctl_arguments *arguments)
 }
 
 /* Reads TARGET or TARGET:DELAY. */
-static int step_add(const struct ctl_arguments *arguments, const char *typed, json_t *targets, json_t *delays)
+[[nodiscard]] static int step_add(
+    const struct ctl_arguments *arguments, const char *typed, json_t *targets, json_t *delays)
 {
     char target[2 * WP_ADDRESS_SIZE], address[WP_ADDRESS_SIZE] = "";
     const char *colon = strchr(typed, ':');
@@ -201,7 +202,7 @@ static int step_add(const struct ctl_arguments *arguments, const char *typed, js
     return status;
 }
 
-static int role_escalate(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_escalate(const struct ctl_arguments *arguments)
 {
     json_t *targets = json_array(), *delays = json_array();
     int status = arguments->word_count - 1 > WP_ROLE_STEPS_MAX
@@ -215,7 +216,7 @@ static int role_escalate(const struct ctl_arguments *arguments)
 }
 
 /* Reads a time, or a duration after `start_ms`. */
-static int moment_read(const char *text, bool is_end, json_int_t start_ms, json_int_t *ret_ms)
+[[nodiscard]] static int moment_read(const char *text, bool is_end, json_int_t start_ms, json_int_t *ret_ms)
 {
     uint64_t duration_ms = wp_duration_parse_ms(text + (text[0] == '+'));
     *ret_ms = start_ms + (json_int_t)duration_ms;
@@ -225,7 +226,7 @@ static int moment_read(const char *text, bool is_end, json_int_t start_ms, json_
 }
 
 /* Only somebody at a terminal is asked, so scripts run on. */
-static int assignment_confirm(const struct ctl_arguments *arguments)
+[[nodiscard]] static int assignment_confirm(const struct ctl_arguments *arguments)
 {
     char line[16];
     if (arguments->yes || arguments->json || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
@@ -238,7 +239,7 @@ static int assignment_confirm(const struct ctl_arguments *arguments)
     return ctl_fail(CTL_REFUSED, "not confirmed, so nothing was changed");
 }
 
-static int override_add(
+[[nodiscard]] static int override_add(
     const struct ctl_arguments *arguments, json_t *override, bool at_once, const char *done)
 {
     if (arguments->dry_run) { /* No other request of a dry run names the role. */
@@ -267,7 +268,7 @@ static int override_add(
     return status;
 }
 
-static int role_assign(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_assign(const struct ctl_arguments *arguments)
 {
     if (!arguments->until) {
         return ctl_fail(CTL_USAGE, "role assign requires --until, for example --until 8h");
@@ -322,7 +323,7 @@ static void holder_review(const struct ctl_arguments *arguments, json_t *warning
     ctl_access_close(&access);
 }
 
-static int role_unassign(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_unassign(const struct ctl_arguments *arguments)
 {
     const char *id = arguments->words[1];
     if (!id[0] || strlen(id) >= 20 || strspn(id, "0123456789") != strlen(id)) {
@@ -392,7 +393,7 @@ static void roles_print(json_t *roles)
     local_table_print(roles, columns);
 }
 
-static int role_list(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_list(const struct ctl_arguments *arguments)
 {
     json_t *answer = NULL;
     int status = ctl_call_once(arguments, "GET", "/v1/roles", NULL, &answer);
@@ -464,7 +465,7 @@ static void removed_steps_mark(struct ctl_access *access, const json_t *steps)
     }
 }
 
-static int role_show(const struct ctl_arguments *arguments)
+[[nodiscard]] static int role_show(const struct ctl_arguments *arguments)
 {
     char path[PATH_SIZE];
     json_t *role = NULL;

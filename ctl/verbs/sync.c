@@ -80,7 +80,7 @@ static void plan_print(const struct ctl_arguments *arguments, const struct ctl_p
         arguments->dry_run ? "This was a dry run; nothing was changed.\n" : "");
 }
 
-static int plan_make(const struct ctl_arguments *arguments, struct ctl_plan *plan)
+[[nodiscard]] static int plan_make(const struct ctl_arguments *arguments, struct ctl_plan *plan)
 {
     struct wp_directory_config *config = NULL;
     char text[1024];
@@ -133,7 +133,7 @@ static void locks_warn(const struct ctl_plan *plan)
     }
 }
 
-static int sync_run(const struct ctl_arguments *arguments, struct ctl_plan *plan)
+[[nodiscard]] static int sync_run(const struct ctl_arguments *arguments, struct ctl_plan *plan)
 {
     int status = plan_make(arguments, plan);
     if (status) {
@@ -157,7 +157,7 @@ static int sync_run(const struct ctl_arguments *arguments, struct ctl_plan *plan
     return CTL_OK;
 }
 
-static int directory_sync(const struct ctl_arguments *arguments)
+[[nodiscard]] static int directory_sync(const struct ctl_arguments *arguments)
 {
     const char *percent = arguments->leave_percent;
     if (percent && (percent[strspn(percent, "0123456789")] || strtoul(percent, NULL, 10) > 100)) {
@@ -190,7 +190,8 @@ static int directory_sync(const struct ctl_arguments *arguments)
 }
 
 /* No shard can tell whether a user or team of another shard has the key. */
-static int key_check(struct ctl_access *access, enum ctl_list which, const char *name, const char *key)
+[[nodiscard]] static int key_check(
+    struct ctl_access *access, enum ctl_list which, const char *name, const char *key)
 {
     json_t *rows = NULL;
     const char *other;
@@ -209,7 +210,7 @@ static int key_check(struct ctl_access *access, enum ctl_list which, const char 
 }
 
 /* An empty key unlinks. */
-static int link_set(const struct ctl_arguments *arguments, const char *key)
+[[nodiscard]] static int link_set(const struct ctl_arguments *arguments, const char *key)
 {
     char typed[WP_ADDRESS_SIZE + 1];
     char path[128];
@@ -240,18 +241,18 @@ static int link_set(const struct ctl_arguments *arguments, const char *key)
     return status;
 }
 
-static int directory_link(const struct ctl_arguments *arguments)
+[[nodiscard]] static int directory_link(const struct ctl_arguments *arguments)
 {
     return arguments->words[1][0] ? link_set(arguments, arguments->words[1])
                                   : ctl_fail(CTL_USAGE, "the key must not be empty");
 }
 
-static int directory_unlink(const struct ctl_arguments *arguments)
+[[nodiscard]] static int directory_unlink(const struct ctl_arguments *arguments)
 {
     return link_set(arguments, "");
 }
 
-static int directory_stop(const struct ctl_arguments *arguments)
+[[nodiscard]] static int directory_stop(const struct ctl_arguments *arguments)
 {
     int status = ctl_call_once(arguments, "POST", STATUS_PATH, json_pack("{s:s}", "result", "stopped"), NULL);
     if (!status && arguments->json) {

@@ -6,7 +6,7 @@
 #include "ctl/cluster/goal.h"
 
 /* Appends the counters of the shard's leader, unless `routers` has them. */
-static int leader_add(struct ctl_access *access, const json_t *shard, json_t *routers)
+[[nodiscard]] static int leader_add(struct ctl_access *access, const json_t *shard, json_t *routers)
 {
     long long number = wp_json_number(shard, "shard");
     const json_t *leader = json_object_get(shard, "leader");
@@ -27,7 +27,7 @@ static int leader_add(struct ctl_access *access, const json_t *shard, json_t *ro
     return status;
 }
 
-static int ctl_cluster_traffic(const struct ctl_arguments *arguments)
+[[nodiscard]] static int ctl_cluster_traffic(const struct ctl_arguments *arguments)
 {
     static const struct ctl_column columns[] = {{"node", "ROUTER"}, {"accepted", "ACCEPTED"},
         {"delivered", "DELIVERED"}, {"queued", "QUEUED"}, {NULL, NULL}};

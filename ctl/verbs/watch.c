@@ -6,7 +6,7 @@
 #include "ctl/access/access.h"
 #include "proto/intake.h"
 
-static int user_watch(const struct ctl_arguments *arguments)
+[[nodiscard]] static int user_watch(const struct ctl_arguments *arguments)
 {
     const char *limit = arguments->words[1];
     uint64_t limit_s = wp_duration_parse_ms(limit) / 1000;

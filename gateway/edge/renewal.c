@@ -44,7 +44,7 @@ bool wp_renewal_save(const char *certificate, const char *path)
 }
 
 /* One address suffices, because the others may be those of other gateways. */
-static int devices_verdict(const struct wp_gateway_list *list, STACK_OF(X509) * chain)
+[[nodiscard]] static int devices_verdict(const struct wp_gateway_list *list, STACK_OF(X509) * chain)
 {
     int result = wp_x509_verify_any(chain, &list->anchors, NULL, NULL);
     if (result != X509_V_OK) {
@@ -61,8 +61,8 @@ static int devices_verdict(const struct wp_gateway_list *list, STACK_OF(X509) * 
     return result;
 }
 
-static int devices_check(const struct wp_renewal_trust *trust, STACK_OF(X509) * chain, const char *path,
-    char *ret_text, size_t text_size)
+[[nodiscard]] static int devices_check(const struct wp_renewal_trust *trust, STACK_OF(X509) * chain,
+    const char *path, char *ret_text, size_t text_size)
 {
     bool known = trust->list.anchors.count > 0;
     int result = known ? devices_verdict(&trust->list, chain) : X509_V_OK;

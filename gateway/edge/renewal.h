@@ -21,7 +21,7 @@ bool wp_renewal_save(const char *certificate, const char *path);
 
 /* WP_E_CONFIG with a sentence if a certificate is not valid now, or devices would reject the chain. With
  * WP_OK, ret_text is a warning or empty. `trust` is NULL if no device connects with this chain. */
-int wp_renewal_check(
+[[nodiscard]] int wp_renewal_check(
     const struct wp_renewal_trust *trust, const char *certificate, char *ret_text, size_t text_size);
 
 /* The management page /trust, which holds nothing secret. A new reference, or NULL. */

@@ -16,7 +16,7 @@ struct batch {
     struct wp_slice packed[WP_RECEIPT_BATCH_MAX];
 };
 
-static int batch_read(const Wp__Deliver *deliver, struct batch *batch)
+[[nodiscard]] static int batch_read(const Wp__Deliver *deliver, struct batch *batch)
 {
     struct wp_slice rest = wp_slice(deliver->envelope.data, deliver->envelope.len);
     uint64_t last = 0;
@@ -50,7 +50,7 @@ static bool batch_reduce(struct batch *batch, struct wp_positions *positions, ui
 }
 
 /* Replaces the payload of `deliver` by the receipts of `batch` from `first` on. */
-static int payload_reduce(
+[[nodiscard]] static int payload_reduce(
     Wp__Deliver *deliver, const struct batch *batch, uint32_t first, struct wp_arena *arena)
 {
     WP_ASSERT(first < batch->count);

@@ -23,11 +23,11 @@ static inline bool wp_session_batches_asked(
 
 /* wp_session_deliver_admit for a Deliver with `batch`. *ret_new has the receipts that are new here; it
  * borrows from `deliver` and `arena`. Also fails with WP_E_MALFORMED. */
-int wp_session_batch_admit(struct wp_session *session, uint64_t now_ms, const Wp__Deliver *deliver,
-    bool resumed, struct wp_arena *arena, Wp__Deliver *ret_new);
+[[nodiscard]] int wp_session_batch_admit(struct wp_session *session, uint64_t now_ms,
+    const Wp__Deliver *deliver, bool resumed, struct wp_arena *arena, Wp__Deliver *ret_new);
 
 /* Appends the PUBLISH of what was admitted. WP_OK, WP_E_CLOSED or WP_E_NOMEM. */
-int wp_session_deliver_batch(
+[[nodiscard]] int wp_session_deliver_batch(
     struct wp_session *session, struct wp_session_turn *turn, const Wp__Deliver *deliver);
 
 #endif

@@ -83,7 +83,8 @@ static void own_property_read(struct message_reader *reader, const struct wp_mqt
     }
 }
 
-static int property_carry(struct message_reader *reader, const struct wp_mqtt_user_property *property)
+[[nodiscard]] static int property_carry(
+    struct message_reader *reader, const struct wp_mqtt_user_property *property)
 {
     Wp__Header *header = &reader->header;
     size_t bytes = reader->property_bytes + property->name.size + property->value.size;
@@ -109,7 +110,8 @@ static int property_carry(struct message_reader *reader, const struct wp_mqtt_us
     return WP_OK;
 }
 
-static int properties_read(struct message_reader *reader, const struct wp_mqtt_properties *properties)
+[[nodiscard]] static int properties_read(
+    struct message_reader *reader, const struct wp_mqtt_properties *properties)
 {
     Wp__Header *header = &reader->header;
     if (wp_mqtt_has(properties, WP_MQTT_P_RESPONSE_TOPIC) ||
@@ -140,7 +142,7 @@ static int properties_read(struct message_reader *reader, const struct wp_mqtt_p
     return WP_OK;
 }
 
-static int expiry_read(struct message_reader *reader, uint32_t expiry_s, bool is_strict)
+[[nodiscard]] static int expiry_read(struct message_reader *reader, uint32_t expiry_s, bool is_strict)
 {
     if (expiry_s == 0 && is_strict) {
         return WP_E_EXPIRED;
@@ -153,7 +155,7 @@ static int expiry_read(struct message_reader *reader, uint32_t expiry_s, bool is
     return WP_OK;
 }
 
-static int page_read(struct message_reader *reader, const struct wp_mqtt_properties *properties)
+[[nodiscard]] static int page_read(struct message_reader *reader, const struct wp_mqtt_properties *properties)
 {
     struct wp_published *message = reader->message;
     message->page = wp_arena_alloc(reader->arena, sizeof *message->page);
@@ -164,14 +166,14 @@ static int page_read(struct message_reader *reader, const struct wp_mqtt_propert
     return WP_OK;
 }
 
-static int refuse(struct wp_published *message, int error, const char *detail)
+[[nodiscard]] static int refuse(struct wp_published *message, int error, const char *detail)
 {
     message->detail = detail;
     return error;
 }
 
-static int topic_check(const struct wp_session *session, const struct wp_mqtt_packet *packet, bool is_sealed,
-    const struct message_reader *reader)
+[[nodiscard]] static int topic_check(const struct wp_session *session, const struct wp_mqtt_packet *packet,
+    bool is_sealed, const struct message_reader *reader)
 {
     if (reader->to.page && (session->version != WP_MQTT_5 || is_sealed)) {
         return refuse(

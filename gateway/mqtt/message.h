@@ -13,7 +13,7 @@ struct wp_published {
 };
 
 /* Returns WP_OK or the refusal. `message` is zeroed. */
-int wp_published_read(struct wp_session *session, struct wp_session_turn *turn,
+[[nodiscard]] int wp_published_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_packet *packet, struct wp_published *message);
 
 #endif

@@ -36,6 +36,7 @@ enum wp_refused_fate wp_refused_fate(const struct wp_session_publish *publish, i
 /* Ends the body with a line that says whom it was meant for: "Please call 4455" does not tell whoever has to
  * pass it on. Only short plain text gets the line, which would corrupt anything else or take it over the size
  * limit. `intended` is UTF-8. WP_OK or WP_E_NOMEM. */
-int wp_intended_append(struct wp_slice intended, struct wp_arena *arena, Wp__Envelope *envelope);
+[[nodiscard]] int wp_intended_append(
+    struct wp_slice intended, struct wp_arena *arena, Wp__Envelope *envelope);
 
 #endif

@@ -24,7 +24,7 @@ struct wp_attempt {
 
 /* `client_id` is a hash of the Client Identifier, 0 if that is empty. Returns WP_OK, WP_E_NOMEM, or
  * WP_E_FEATURE_LEVEL if the reply shows that the cluster does not record refusals. free() the result. */
-int wp_repeats_create(
+[[nodiscard]] int wp_repeats_create(
     const Wp__AttachReply *reply, const char *device, uint64_t client_id, struct wp_repeats **ret_repeats);
 
 /* `ids_used` counts the packets with an identifier on this connection, including this one. Each remembered

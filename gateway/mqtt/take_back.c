@@ -27,7 +27,7 @@ static uint32_t property_find(
     return count;
 }
 
-static int hash_make(
+[[nodiscard]] static int hash_make(
     struct wp_arena *arena, struct wp_slice first, struct wp_slice second, ProtobufCBinaryData *ret_hash)
 {
     crypto_generichash_state state;
@@ -74,7 +74,7 @@ static bool number_read(
 }
 
 /* Leaves `ask` alone if there is no key. */
-static int alert_read(struct wp_session *session, struct wp_session_turn *turn,
+[[nodiscard]] static int alert_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_properties *properties, Wp__AlertAsk *ask, const char **ret_detail)
 {
     struct wp_slice key;
@@ -100,7 +100,7 @@ static int alert_read(struct wp_session *session, struct wp_session_turn *turn,
 }
 
 /* Reads what a page says about the course of its condition. */
-static int condition_read(const struct wp_session *session, struct wp_arena *arena,
+[[nodiscard]] static int condition_read(const struct wp_session *session, struct wp_arena *arena,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
 {
     struct wp_slice condition, key;
@@ -129,7 +129,7 @@ static int condition_read(const struct wp_session *session, struct wp_arena *are
 }
 
 /* A page whose key or time is unreadable gets no key, so that it cannot replace a newer page. */
-static int replacement_read(struct wp_session *session, struct wp_session_turn *turn,
+[[nodiscard]] static int replacement_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
 {
     Wp__AlertAsk ask = WP__ALERT_ASK__INIT;
@@ -149,7 +149,7 @@ static int replacement_read(struct wp_session *session, struct wp_session_turn *
     return condition_read(session, turn->arena, properties, header, ret_detail);
 }
 
-static int link_read(const struct wp_session *session, struct wp_arena *arena,
+[[nodiscard]] static int link_read(const struct wp_session *session, struct wp_arena *arena,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
 {
     struct wp_slice key, report;
@@ -185,7 +185,7 @@ static int link_read(const struct wp_session *session, struct wp_arena *arena,
 }
 
 /* The value is a list of UUIDs with commas between them. */
-static int recalls_read(const struct wp_session *session, struct wp_arena *arena,
+[[nodiscard]] static int recalls_read(const struct wp_session *session, struct wp_arena *arena,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail)
 {
     struct wp_slice list;

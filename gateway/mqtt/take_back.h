@@ -11,17 +11,17 @@
 
 /* Sets the header's `recalls` and its members for an alert and a link. Its lane must be set. A malformed
  * alert or link is no error: it is left out, and named in *ret_detail. */
-int wp_take_back_read(struct wp_session *session, struct wp_session_turn *turn,
+[[nodiscard]] int wp_take_back_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_properties *properties, Wp__Header *header, const char **ret_detail);
 /* Hashes an alert key or a link key as in Header. WP_E_INVALID, without a Reason String: it has a wrong size.
  */
-int wp_page_key_hash(
+[[nodiscard]] int wp_page_key_hash(
     struct wp_arena *arena, const char *sender, struct wp_slice key, ProtobufCBinaryData *ret_hash);
 /* Likewise for Header.link_report. */
-int wp_link_report_hash(
+[[nodiscard]] int wp_link_report_hash(
     struct wp_arena *arena, const char *sender, struct wp_slice report, uint64_t *ret_hash);
 /* Reads a PUBLISH to WP_TOPIC_CANCEL. */
-int wp_cancel_read(struct wp_session *session, struct wp_session_turn *turn,
+[[nodiscard]] int wp_cancel_read(struct wp_session *session, struct wp_session_turn *turn,
     const struct wp_mqtt_properties *properties, Wp__AlertAsk **ret_ask, const char **ret_detail);
 
 #endif

@@ -190,7 +190,7 @@ static void port_send(void *context, struct wp_gateway *gateway, const Wp__Push 
     job_report(sender, &job);
 }
 
-static int port_check(void *context, const Wp__PushSubscription *subscription)
+[[nodiscard]] static int port_check(void *context, const Wp__PushSubscription *subscription)
 {
     const struct wp_push_sender *sender = context;
     struct wp_push_endpoint endpoint;
@@ -212,7 +212,7 @@ struct wp_push_port wp_push_sender_port(struct wp_push_sender *sender)
     return port;
 }
 
-static int files_load(struct wp_push_sender *sender, char *ret_text, size_t text_size)
+[[nodiscard]] static int files_load(struct wp_push_sender *sender, char *ret_text, size_t text_size)
 {
     const char *path = sender->config->push.ca_file;
     if (path[0] && (wp_input_read(path, WP_INPUT_SIZE_MAX, &sender->authorities) ||
@@ -225,7 +225,7 @@ static int files_load(struct wp_push_sender *sender, char *ret_text, size_t text
         sender->config->push.key_file, sender->config->push.contact, &sender->vapid, ret_text, text_size);
 }
 
-static int thread_start(struct wp_push_sender *sender, uv_loop_t *loop)
+[[nodiscard]] static int thread_start(struct wp_push_sender *sender, uv_loop_t *loop)
 {
     sender->multi = curl_global_init(CURL_GLOBAL_DEFAULT) ? NULL : curl_multi_init();
     uv_async_t *async = sender->multi ? malloc(sizeof *async) : NULL;
@@ -244,7 +244,7 @@ static int thread_start(struct wp_push_sender *sender, uv_loop_t *loop)
 }
 
 /* A start only warns: the gateway is needed for messages, and other push services accept such a contact. */
-static int contact_check(const char *contact, bool starting, char *ret_text, size_t text_size)
+[[nodiscard]] static int contact_check(const char *contact, bool starting, char *ret_text, size_t text_size)
 {
     if (wp_push_contact_valid(contact)) {
         return WP_OK;

@@ -13,7 +13,7 @@ struct wp_push_sender;
 
 /* Borrows `config`. Leaves *ret_sender alone if push is off. Without `loop` it only checks the settings and
  * files. WP_OK, WP_E_NOMEM, or WP_E_CONFIG with a sentence. */
-int wp_push_sender_create(const struct wp_gateway_config *config, uv_loop_t *loop,
+[[nodiscard]] int wp_push_sender_create(const struct wp_gateway_config *config, uv_loop_t *loop,
     struct wp_push_sender **ret_sender, char *ret_text, size_t text_size);
 /* Abandons open requests. The loop must run once more. */
 void wp_push_sender_destroy(struct wp_push_sender **sender);

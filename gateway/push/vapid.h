@@ -7,7 +7,7 @@
 struct wp_vapid;
 
 /* Loads a P-256 key in PEM and borrows `contact`. WP_OK, WP_E_NOMEM, or WP_E_CONFIG with a sentence. */
-int wp_vapid_create(
+[[nodiscard]] int wp_vapid_create(
     const char *path, const char *contact, struct wp_vapid **ret_vapid, char *ret_text, size_t text_size);
 void wp_vapid_destroy(struct wp_vapid **vapid);
 

@@ -28,7 +28,7 @@ struct wp_backlog {
 /* Whether a frame belongs in the queue. A malformed one may. */
 bool wp_backlog_wants(enum wp_frame_type type, struct wp_slice payload);
 /* Copies the frame. Returns WP_OK or WP_E_NOMEM. */
-int wp_backlog_push(struct wp_backlog *backlog, const struct wp_backlog_frame *frame);
+[[nodiscard]] int wp_backlog_push(struct wp_backlog *backlog, const struct wp_backlog_frame *frame);
 /* Takes the oldest frame, whose payload is borrowed until the next call. Returns false if there is none. */
 bool wp_backlog_take(struct wp_backlog *backlog, struct wp_backlog_frame *ret_frame);
 bool wp_backlog_empty(const struct wp_backlog *backlog);

@@ -127,7 +127,7 @@ void wp_intake_attached(struct wp_client *client, const Wp__AttachReply *reply)
 }
 
 /* Asks the shard of `name`. */
-static int ask(struct wp_client *client, const char *name, const char *method,
+[[nodiscard]] static int ask(struct wp_client *client, const char *name, const char *method,
     const ProtobufCMessage *question, struct wp_slice correlation, uint64_t now_ms)
 {
     uint8_t packed[WP_ASK_QUESTION_MAX];
@@ -239,7 +239,7 @@ static void page_advance(struct wp_client *client, struct page *page, uint64_t n
     }
 }
 
-static int level_check(const struct wp_client *client)
+[[nodiscard]] static int level_check(const struct wp_client *client)
 {
     return client->session.person                           ? WP_E_DENIED
            : wp_routing_level(client->gateway->routing) < 3 ? WP_E_FEATURE_LEVEL
@@ -367,7 +367,7 @@ static void resolve_answer(struct wp_client *client, struct wp_session_turn *tur
     client->intake->questions--;
 }
 
-static int resolve_handle(
+[[nodiscard]] static int resolve_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     struct wp_page_request request;
@@ -391,7 +391,7 @@ static int resolve_handle(
     return error;
 }
 
-static int previous_handle(
+[[nodiscard]] static int previous_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     if (wp_routing_level(client->gateway->routing) < 5) {
@@ -413,7 +413,7 @@ static int previous_handle(
     return WP_OK;
 }
 
-static int state_handle(
+[[nodiscard]] static int state_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     Wp__LedgerEntry question;
@@ -423,7 +423,7 @@ static int state_handle(
                        turn->now_ms);
 }
 
-static int changes_handle(
+[[nodiscard]] static int changes_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     Wp__ChangesAsk question;
@@ -434,7 +434,7 @@ static int changes_handle(
 }
 
 /* The device has itself refused pages of the system behind it. */
-static int refused_handle(
+[[nodiscard]] static int refused_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     uint32_t count;
@@ -624,7 +624,8 @@ static bool is_decided(const struct wp_intake *intake, const struct page *page, 
            (page->route.error || !page->publish || !must_follow(intake, page));
 }
 
-static int reroute_fill(const struct wp_page_route *route, struct wp_arena *arena, Wp__Header *header)
+[[nodiscard]] static int reroute_fill(
+    const struct wp_page_route *route, struct wp_arena *arena, Wp__Header *header)
 {
     header->skips_fallback = route->own_fallback || route->choice.fallback;
     if (route->reroute_count == 0) {
@@ -649,7 +650,7 @@ static int reroute_fill(const struct wp_page_route *route, struct wp_arena *aren
 }
 
 /* Makes the page's envelope for `to`. `is_diverted`: it goes to somebody whom the sender did not mean. */
-static int envelope_open(const struct page *page, struct wp_address to, bool is_diverted,
+[[nodiscard]] static int envelope_open(const struct page *page, struct wp_address to, bool is_diverted,
     struct wp_arena *arena, Wp__Envelope **ret_envelope)
 {
     char *name = wp_arena_alloc(arena, strlen(to.name) + 1);
@@ -680,7 +681,8 @@ static int envelope_open(const struct page *page, struct wp_address to, bool is_
     return WP_OK;
 }
 
-static int envelope_address(const struct page *page, struct wp_arena *arena, Wp__Envelope **ret_envelope)
+[[nodiscard]] static int envelope_address(
+    const struct page *page, struct wp_arena *arena, Wp__Envelope **ret_envelope)
 {
     const struct wp_address to = wp_address_parse(page->route.choice.address);
     const Wp__LedgerEntry entry = entry_of(page);

@@ -18,11 +18,11 @@ void wp_intake_free(struct wp_client *client);
 bool wp_intake_heard(struct wp_client *client, uint64_t now_ms);
 
 /* Takes a submit that has `page` set. Returns WP_OK or its refusal. */
-int wp_intake_page(
+[[nodiscard]] int wp_intake_page(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect);
 
 /* Takes a question of the device. Returns WP_OK or its refusal; WP_E_NOT_FOUND: it is not one of ours. */
-int wp_intake_question(
+[[nodiscard]] int wp_intake_question(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect);
 
 /* Takes the answer of a shard. Returns false if it is not one of ours. Call wp_intake_next afterwards. */

@@ -73,7 +73,7 @@ static json_t *question_load(struct wp_slice json)
 }
 
 /* Takes `answer`. */
-static int answer_dump(json_t *answer, struct wp_arena *arena, struct wp_slice *ret_json)
+[[nodiscard]] static int answer_dump(json_t *answer, struct wp_arena *arena, struct wp_slice *ret_json)
 {
     size_t size = answer ? json_dumpb(answer, NULL, 0, JSON_COMPACT) : 0;
     char *text = size ? wp_arena_alloc(arena, size) : NULL;
@@ -84,7 +84,7 @@ static int answer_dump(json_t *answer, struct wp_arena *arena, struct wp_slice *
     return text ? WP_OK : WP_E_NOMEM;
 }
 
-static int string_copy(const json_t *string, struct wp_arena *arena, struct wp_slice *ret_text)
+[[nodiscard]] static int string_copy(const json_t *string, struct wp_arena *arena, struct wp_slice *ret_text)
 {
     if (!json_is_string(string)) {
         return WP_E_INVALID;
@@ -129,7 +129,7 @@ int wp_resolve_answer_write(
         json_pack("{s:s, s:b}", "to", choice->address, "fallback", choice->fallback), arena, ret_json);
 }
 
-static int previous_question_take(
+[[nodiscard]] static int previous_question_take(
     json_t *question, const char *sender, struct wp_arena *arena, Wp__PreviousAsk *ask)
 {
     const char *key = "", *report = "", *lane = "routine";

@@ -9,26 +9,32 @@
 #include "gateway/relay/page_route.h"
 #include "proto/schema.h"
 
-int wp_resolve_question_read(
+[[nodiscard]] int wp_resolve_question_read(
     struct wp_slice json, struct wp_arena *arena, struct wp_page_request *ret_request, bool *ret_stat);
-int wp_resolve_answer_write(
+[[nodiscard]] int wp_resolve_answer_write(
     const struct wp_page_choice *choice, struct wp_arena *arena, struct wp_slice *ret_json);
 
 /* The keys are hashed for `sender`. */
-int wp_previous_question_read(
+[[nodiscard]] int wp_previous_question_read(
     struct wp_slice json, const char *sender, struct wp_arena *arena, Wp__PreviousAsk *ret_ask);
 /* `packed` is a Previous. */
-int wp_previous_answer_write(struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
+[[nodiscard]] int wp_previous_answer_write(
+    struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
 /* The same for a page's address. */
-int wp_previous_address_write(const char *address, struct wp_arena *arena, struct wp_slice *ret_json);
+[[nodiscard]] int wp_previous_address_write(
+    const char *address, struct wp_arena *arena, struct wp_slice *ret_json);
 
-int wp_state_question_read(struct wp_slice json, struct wp_arena *arena, Wp__LedgerEntry *ret_page);
+[[nodiscard]] int wp_state_question_read(
+    struct wp_slice json, struct wp_arena *arena, Wp__LedgerEntry *ret_page);
 /* `packed` is a LedgerEntry. */
-int wp_state_answer_write(struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
+[[nodiscard]] int wp_state_answer_write(
+    struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
 
-int wp_refused_question_read(struct wp_slice json, uint32_t *ret_count);
-int wp_changes_question_read(struct wp_slice json, struct wp_arena *arena, Wp__ChangesAsk *ret_ask);
+[[nodiscard]] int wp_refused_question_read(struct wp_slice json, uint32_t *ret_count);
+[[nodiscard]] int wp_changes_question_read(
+    struct wp_slice json, struct wp_arena *arena, Wp__ChangesAsk *ret_ask);
 /* `packed` is a Changes. */
-int wp_changes_answer_write(struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
+[[nodiscard]] int wp_changes_answer_write(
+    struct wp_slice packed, struct wp_arena *arena, struct wp_slice *ret_json);
 
 #endif

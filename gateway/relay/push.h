@@ -21,8 +21,9 @@ void wp_gateway_on_push(struct wp_gateway *gateway, const Wp__Push *push);
 void wp_gateway_push_done(struct wp_gateway *gateway, const Wp__PushReply *reply);
 
 /* Whether the RPC may go to the device's shard: as `check`, or WP_E_NOT_FOUND if push is off. */
-int wp_gateway_push_check(const struct wp_gateway *gateway, const Wp__PushAsk *ask);
+[[nodiscard]] int wp_gateway_push_check(const struct wp_gateway *gateway, const Wp__PushAsk *ask);
 /* Adds the server key to a packed PushStatus. WP_OK or WP_E_UNAVAILABLE. */
-int wp_gateway_push_status(struct wp_gateway *gateway, struct wp_arena *arena, struct wp_slice *status);
+[[nodiscard]] int wp_gateway_push_status(
+    struct wp_gateway *gateway, struct wp_arena *arena, struct wp_slice *status);
 
 #endif

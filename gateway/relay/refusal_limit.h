@@ -17,7 +17,7 @@
 struct wp_refusal_limit;
 
 /* WP_OK or WP_E_NOMEM. */
-int wp_refusal_limit_create(struct wp_refusal_limit **ret_limit);
+[[nodiscard]] int wp_refusal_limit_create(struct wp_refusal_limit **ret_limit);
 void wp_refusal_limit_destroy(struct wp_refusal_limit **limit);
 
 /* Remembers a message by a hash, as long as there is room. Remembering it again does not extend the time. */

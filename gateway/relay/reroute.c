@@ -63,7 +63,7 @@ static const char *user_of(const Wp__Header *header)
 }
 
 /* The error with which the shard is to answer. A submit stream would act on the ones that are replaced. */
-static int shard_refusal(int error)
+[[nodiscard]] static int shard_refusal(int error)
 {
     bool is_special = error == WP_E_PLAIN_REFUSED || error == WP_E_NOT_SEALED || error == WP_E_STALE_DEVICES;
     return is_special ? WP_E_INVALID : error;
@@ -147,7 +147,7 @@ void wp_reroute_answered(struct wp_client *client, uint64_t publish, int error)
     }
 }
 
-static int report_send(void *context, const struct wp_refusal_report *report)
+[[nodiscard]] static int report_send(void *context, const struct wp_refusal_report *report)
 {
     struct wp_gateway *gateway = context;
     uint8_t packed[2 * WP_ADDRESS_SIZE];

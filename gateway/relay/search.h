@@ -7,7 +7,8 @@
 #define WP_SEARCH_METHOD "directory"
 
 /* Starts a search; the caller then pumps the gateway's RPCs. WP_OK, WP_E_INVALID, WP_E_FULL or WP_E_NOMEM. */
-int wp_search_begin(struct wp_client *client, struct wp_slice question, struct wp_slice correlation);
+[[nodiscard]] int wp_search_begin(
+    struct wp_client *client, struct wp_slice question, struct wp_slice correlation);
 /* Takes a shard's answer to an RPC with WP_SEARCH_METHOD. */
 void wp_search_answered(struct wp_gateway *gateway, const struct wp_answer *answer);
 /* Answers the searches that have run out of time with what they have found. */

@@ -228,7 +228,7 @@ static bool members_select(struct wp_queued_message *message, struct member_rang
     return complete || selection->parts >= EARLY_PARTS_MIN;
 }
 
-static int batch_pack(struct wp_copy_queue *queue, const struct wp_queued_message *message,
+[[nodiscard]] static int batch_pack(struct wp_copy_queue *queue, const struct wp_queued_message *message,
     const struct selection *selection, struct wp_sealing *sealing)
 {
     queue->members.size = queue->envelope.size = 0;

@@ -58,7 +58,7 @@ struct wp_taken_copies {
 void wp_copy_queue_fini(struct wp_copy_queue *queue);
 
 /* Queues a copy of the packed team message for each member; nothing is borrowed. WP_OK or WP_E_NOMEM. */
-int wp_copy_queue_add(struct wp_copy_queue *queue, uint64_t publish, struct wp_slice envelope,
+[[nodiscard]] int wp_copy_queue_add(struct wp_copy_queue *queue, uint64_t publish, struct wp_slice envelope,
     const struct wp_copy_members *members, uint64_t now_ms);
 
 /* The highest lane of any message; routine if there is none. */

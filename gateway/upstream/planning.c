@@ -122,7 +122,7 @@ static bool must_follow(const struct wp_planning *planning, const struct wp_plan
     return false;
 }
 
-static int question_pass(void *context, const struct wp_plan_question *question)
+[[nodiscard]] static int question_pass(void *context, const struct wp_plan_question *question)
 {
     const struct wp_planning *planning = context;
     return planning->ask(planning->context, planning->asking, question);

@@ -17,7 +17,7 @@ typedef int wp_planning_asker(void *context, uint64_t owner, const struct wp_pla
 struct wp_planning;
 
 /* `sealing` keeps the plans and keys, and must outlive it. WP_OK or WP_E_NOMEM. */
-int wp_planning_create(
+[[nodiscard]] int wp_planning_create(
     struct wp_sealing *sealing, wp_planning_asker *ask, void *context, struct wp_planning **ret_planning);
 void wp_planning_destroy(struct wp_planning **planning);
 

@@ -45,7 +45,7 @@ void wp_router_file_open(struct wp_router_file *file, uv_loop_t *loop, const cha
 }
 
 /* Returns 0 or an errno. */
-static int text_replace(int dir, const char *text)
+[[nodiscard]] static int text_replace(int dir, const char *text)
 {
     (void)unlinkat(dir, NEW_NAME, 0); /* A crash may have left one. */
     int fd = openat(dir, NEW_NAME, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);

@@ -63,7 +63,7 @@ char *wp_router_list_format(const struct wp_router_list *list, uint64_t cluster_
     return text;
 }
 
-static int root_read(json_t *root, uint64_t cluster_id, struct wp_router_list *list)
+[[nodiscard]] static int root_read(json_t *root, uint64_t cluster_id, struct wp_router_list *list)
 {
     char own_id[ID_TEXT_SIZE];
     const char *id;

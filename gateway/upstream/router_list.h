@@ -30,6 +30,7 @@ bool wp_router_list_same(const struct wp_router_list *a, const struct wp_router_
 /* Returns text that the caller frees, or NULL when out of memory. */
 char *wp_router_list_format(const struct wp_router_list *list, uint64_t cluster_id);
 /* WP_OK, WP_E_MALFORMED, or WP_E_DENIED if the text is about another cluster. */
-int wp_router_list_parse(struct wp_slice text, uint64_t cluster_id, struct wp_router_list *ret_list);
+[[nodiscard]] int wp_router_list_parse(
+    struct wp_slice text, uint64_t cluster_id, struct wp_router_list *ret_list);
 
 #endif

@@ -108,7 +108,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     return file_respond(web, connection, path);
 }
 
-static int listener_open(struct wp_web *web, bool tls, char *ret_text, size_t text_size)
+[[nodiscard]] static int listener_open(struct wp_web *web, bool tls, char *ret_text, size_t text_size)
 {
     const struct wp_gateway_config *config = web->config;
     const char *protocol = tls ? "https" : "http", *address = tls ? config->web.https : config->web.http;
@@ -141,7 +141,7 @@ static int listener_open(struct wp_web *web, bool tls, char *ret_text, size_t te
     return WP_OK;
 }
 
-static int root_check(const struct wp_gateway_config *config, char *ret_text, size_t text_size)
+[[nodiscard]] static int root_check(const struct wp_gateway_config *config, char *ret_text, size_t text_size)
 {
     struct wp_site_file file;
     if (!config->web.http[0] && !config->web.https[0]) {
@@ -155,7 +155,8 @@ static int root_check(const struct wp_gateway_config *config, char *ret_text, si
     return WP_OK;
 }
 
-static int credentials_load(const struct wp_gateway_config *config, char *ret_text, size_t text_size)
+[[nodiscard]] static int credentials_load(
+    const struct wp_gateway_config *config, char *ret_text, size_t text_size)
 {
     return config->web.https[0]
                ? wp_https_credentials_load(config->tls.certificate, config->tls.key, ret_text, text_size)

@@ -48,7 +48,8 @@ static bool is_hashed(const char *name)
                                         strspn(dash + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == size);
 }
 
-static int regular_open(const char *root, const char *name, bool gzip, int *ret_fd, struct stat *ret_info)
+[[nodiscard]] static int regular_open(
+    const char *root, const char *name, bool gzip, int *ret_fd, struct stat *ret_info)
 {
     char path[PATH_MAX];
     if ((size_t)snprintf(path, sizeof path, "%s/%s%s", root, name, gzip ? ".gz" : "") >= sizeof path) {

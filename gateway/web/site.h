@@ -19,7 +19,7 @@ struct wp_site_file {
 /* Opens the file for a decoded request path, where "/" means index.html. With `gzip`, prefers NAME.gz unless
  * it predates NAME. WP_E_NOT_FOUND: anything but a regular file directly in `root`, including symbolic
  * links and names that begin with a dot. WP_E_IO: it exists but cannot be opened. */
-int wp_site_open(const char *root, const char *path, bool gzip, struct wp_site_file *ret_file);
+[[nodiscard]] int wp_site_open(const char *root, const char *path, bool gzip, struct wp_site_file *ret_file);
 
 /* Whether an Accept-Encoding header, which may be NULL, admits gzip (RFC 9110 section 12.5.3). */
 bool wp_site_accepts_gzip(const char *header);

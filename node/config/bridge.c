@@ -195,7 +195,7 @@ static const struct wp_config_row rows[] = {
 static_assert(WP_CONFIG_COUNT(rows) <= WP_CONFIG_ROWS_MAX, "the guard keeps a line per row");
 
 /* The position of `word` among `words`, which end with NULL; -1 if it is not there. */
-static int word_find(struct wp_slice word, const char *const *words)
+[[nodiscard]] static int word_find(struct wp_slice word, const char *const *words)
 {
     for (int i = 0; words[i]; i++) {
         if (strlen(words[i]) == word.size && strncasecmp(words[i], (const char *)word.data, word.size) == 0) {
@@ -205,7 +205,8 @@ static int word_find(struct wp_slice word, const char *const *words)
     return -1;
 }
 
-static int address_check(struct wp_config_guard *guard, unsigned line, const char *key, const char *address)
+[[nodiscard]] static int address_check(
+    struct wp_config_guard *guard, unsigned line, const char *key, const char *address)
 {
     char host[256];
     uint32_t port;
@@ -215,7 +216,7 @@ static int address_check(struct wp_config_guard *guard, unsigned line, const cha
                : wp_config_guard_fail(guard, line, "\"%s\" must be HOST:PORT, not \"%s\"", key, address);
 }
 
-static int gateways_check(struct wp_config_guard *guard, const CONFIG *config)
+[[nodiscard]] static int gateways_check(struct wp_config_guard *guard, const CONFIG *config)
 {
     unsigned line = wp_config_guard_line(guard, "gateways", "addresses");
     unsigned count = 0;
@@ -242,7 +243,7 @@ static int gateways_check(struct wp_config_guard *guard, const CONFIG *config)
                : wp_config_guard_fail(guard, line, "\"addresses\" must list 1 to %u gateways", GATEWAYS_MAX);
 }
 
-static int listeners_check(struct wp_config_guard *guard, const CONFIG *config)
+[[nodiscard]] static int listeners_check(struct wp_config_guard *guard, const CONFIG *config)
 {
     const struct {
         const char *key, *address;
@@ -276,7 +277,7 @@ static int listeners_check(struct wp_config_guard *guard, const CONFIG *config)
     return error;
 }
 
-static int protocols_parse(struct wp_config_guard *guard, unsigned line, SENDER *sender)
+[[nodiscard]] static int protocols_parse(struct wp_config_guard *guard, unsigned line, SENDER *sender)
 {
     static const char *const names[] = {[WP_BRIDGE_JSON] = "json",
         [WP_BRIDGE_WCTP] = "wctp",
@@ -296,7 +297,7 @@ static int protocols_parse(struct wp_config_guard *guard, unsigned line, SENDER 
     return WP_OK;
 }
 
-static int callback_check(struct wp_config_guard *guard, unsigned line, const SENDER *sender)
+[[nodiscard]] static int callback_check(struct wp_config_guard *guard, unsigned line, const SENDER *sender)
 {
     const char *url = sender->callback_url;
     bool plain = strncasecmp(url, "http://", strlen("http://")) == 0;
@@ -315,7 +316,7 @@ static int callback_check(struct wp_config_guard *guard, unsigned line, const SE
                : wp_config_guard_fail(guard, line, "\"callback_format\" must be json or wctp");
 }
 
-static int hl7_check(struct wp_config_guard *guard, unsigned line, const SENDER *sender)
+[[nodiscard]] static int hl7_check(struct wp_config_guard *guard, unsigned line, const SENDER *sender)
 {
     if ((sender->protocol_set & 1u << WP_BRIDGE_HL7) && !sender->addresses[0] &&
         (sender->mllp[0] || !sender->certificate_name[0])) {
@@ -345,7 +346,7 @@ static bool indistinguishable(const SENDER *one, const SENDER *other)
            wp_networks_overlap(one->addresses, other->addresses);
 }
 
-static int sender_check(struct wp_config_guard *guard, const CONFIG *config, uint32_t index)
+[[nodiscard]] static int sender_check(struct wp_config_guard *guard, const CONFIG *config, uint32_t index)
 {
     SENDER *sender = &config->senders[index];
     unsigned line = wp_config_guard_item_line(guard, "", "senders", index);
@@ -415,7 +416,7 @@ bool wp_bridge_hl7_recipient_parse(struct wp_slice entry, struct wp_bridge_hl7_r
     return party >= 0;
 }
 
-static int rule_lists_check(struct wp_config_guard *guard, unsigned line, const RULE *rule)
+[[nodiscard]] static int rule_lists_check(struct wp_config_guard *guard, unsigned line, const RULE *rule)
 {
     const char *list = rule->type;
     for (struct wp_slice type;
@@ -444,7 +445,7 @@ static int rule_lists_check(struct wp_config_guard *guard, unsigned line, const 
                      guard, line, "\"to\" may list at most %u recipients", WP_BRIDGE_HL7_RECIPIENTS_MAX);
 }
 
-static int rule_check(struct wp_config_guard *guard, const CONFIG *config, uint32_t index)
+[[nodiscard]] static int rule_check(struct wp_config_guard *guard, const CONFIG *config, uint32_t index)
 {
     RULE *rule = &config->hl7_rules[index];
     unsigned line = wp_config_guard_item_line(guard, "", "hl7_rules", index);
@@ -506,7 +507,7 @@ static const char *mail_rule_conflict(const CONFIG *config, const MAIL_RULE *rul
     return NULL;
 }
 
-static int mail_rules_check(struct wp_config_guard *guard, const CONFIG *config)
+[[nodiscard]] static int mail_rules_check(struct wp_config_guard *guard, const CONFIG *config)
 {
     for (uint32_t i = 0; i < config->mail_rules_count; i++) {
         MAIL_RULE *rule = &config->mail_rules[i];
@@ -530,7 +531,7 @@ static int mail_rules_check(struct wp_config_guard *guard, const CONFIG *config)
     return WP_OK;
 }
 
-static int ring_check(struct wp_config_guard *guard, const CONFIG *config)
+[[nodiscard]] static int ring_check(struct wp_config_guard *guard, const CONFIG *config)
 {
     const RING *ring = &config->ring;
     for (uint32_t i = 0; i < ring->routes_count; i++) {
@@ -546,7 +547,7 @@ static int ring_check(struct wp_config_guard *guard, const CONFIG *config)
 }
 
 /* A name such as EST is in the database, but has no summer time. */
-static int time_zone_check(struct wp_config_guard *guard, const char *name)
+[[nodiscard]] static int time_zone_check(struct wp_config_guard *guard, const char *name)
 {
     char found[WP_TIME_ZONE_NAME_SIZE];
     if (!name[0] || ((strchr(name, '/') || strcmp(name, "UTC") == 0) && wp_time_zone_find(name, found))) {
@@ -557,7 +558,7 @@ static int time_zone_check(struct wp_config_guard *guard, const char *name)
         name);
 }
 
-static int bridge_check(struct wp_config_guard *guard, const void *loaded)
+[[nodiscard]] static int bridge_check(struct wp_config_guard *guard, const void *loaded)
 {
     const CONFIG *config = loaded;
     int error = wp_config_check_name(guard, wp_config_guard_line(guard, "", "node"), "node", config->node);

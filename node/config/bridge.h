@@ -91,9 +91,9 @@ struct wp_bridge_config {
 };
 
 /* Load and check. WP_E_NOT_FOUND or WP_E_CONFIG, with a sentence that names the file and line. */
-int wp_bridge_config_load(
+[[nodiscard]] int wp_bridge_config_load(
     const char *path, struct wp_bridge_config **ret_config, char *ret_text, size_t text_size);
-int wp_bridge_config_parse(
+[[nodiscard]] int wp_bridge_config_parse(
     const char *content, struct wp_bridge_config **ret_config, char *ret_text, size_t text_size);
 void wp_bridge_config_free(struct wp_bridge_config **config);
 

@@ -53,7 +53,7 @@ static const cyaml_schema_value_t schema = {
 static const struct wp_config_row rows[] = {
     ROOT_KEYS(ROW, struct wp_directory_config) ATTRIBUTE_KEYS(ATTRIBUTE_ROW, struct wp_directory_config)};
 
-static int key_fail(struct wp_config_guard *guard, const char *key, const char *rule)
+[[nodiscard]] static int key_fail(struct wp_config_guard *guard, const char *key, const char *rule)
 {
     return wp_config_guard_fail(guard, wp_config_guard_line(guard, "", key), "\"%s\" must be %s", key, rule);
 }
@@ -85,7 +85,7 @@ static bool filter_valid(const char *filter)
     return !filter[0] || filter[0] == '(';
 }
 
-static int directory_check(struct wp_config_guard *guard, const void *loaded)
+[[nodiscard]] static int directory_check(struct wp_config_guard *guard, const void *loaded)
 {
     static const char filter[] = "an LDAP filter in parentheses, such as (employeeType=clinical)";
     const struct wp_directory_config *config = loaded;

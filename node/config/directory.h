@@ -21,7 +21,7 @@ struct wp_directory_config {
 };
 
 /* Loads and checks a file. WP_E_NOT_FOUND or WP_E_CONFIG, with a sentence that names the file and line. */
-int wp_directory_config_load(
+[[nodiscard]] int wp_directory_config_load(
     const char *path, struct wp_directory_config **ret_config, char *ret_text, size_t text_size);
 void wp_directory_config_free(struct wp_directory_config **config);
 

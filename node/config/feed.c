@@ -35,7 +35,7 @@ static const cyaml_schema_field_t fields[] = {KEYS(WP_CONFIG_FIELD, struct wp_fe
 static const cyaml_schema_value_t schema = {
     CYAML_VALUE_MAPPING(CYAML_FLAG_POINTER, struct wp_feed_config, fields)};
 
-static int feed_check(struct wp_config_guard *guard, const void *loaded)
+[[nodiscard]] static int feed_check(struct wp_config_guard *guard, const void *loaded)
 {
     const struct wp_feed_config *config = loaded;
     const char *url = config->url;

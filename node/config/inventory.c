@@ -108,7 +108,8 @@ static void case_lower(char *text, const char *stop)
     }
 }
 
-static int host_check(struct wp_config_guard *guard, unsigned line, const char *key, const char *host)
+[[nodiscard]] static int host_check(
+    struct wp_config_guard *guard, unsigned line, const char *key, const char *host)
 {
     if (wp_config_host_valid(host) && strcmp(host, "0.0.0.0") != 0 && strcmp(host, "::") != 0) {
         return WP_OK;
@@ -118,7 +119,8 @@ static int host_check(struct wp_config_guard *guard, unsigned line, const char *
 }
 
 /* Also fills in the members that the file does not give. */
-static int machine_check(struct wp_config_guard *guard, const struct wp_inventory *inventory, uint32_t index)
+[[nodiscard]] static int machine_check(
+    struct wp_config_guard *guard, const struct wp_inventory *inventory, uint32_t index)
 {
     struct wp_inventory_machine *machine = &inventory->machines[index];
     unsigned line = machine->line = wp_config_guard_item_line(guard, "", "machines", index);
@@ -171,7 +173,7 @@ static uint32_t reactors_derive(
     return MAX(1, MIN(reactors, MIN(inventory->shards, DERIVED_REACTORS_MAX)));
 }
 
-static int machines_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
+[[nodiscard]] static int machines_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
 {
     uint32_t routers = 0, gateways = 0;
     for (uint32_t i = 0; i < inventory->machines_count; i++) {
@@ -201,7 +203,7 @@ static int machines_check(struct wp_config_guard *guard, const struct wp_invento
     return WP_OK;
 }
 
-static int balancers_check(struct wp_config_guard *guard, const char *list)
+[[nodiscard]] static int balancers_check(struct wp_config_guard *guard, const char *list)
 {
     for (struct wp_slice item; (item = wp_origin_list_next(&list)).size > 0;) {
         char address[64];
@@ -232,7 +234,8 @@ bool wp_inventory_alertmanager_next(const char **list, struct wp_inventory_alert
     return true;
 }
 
-static int alertmanagers_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
+[[nodiscard]] static int alertmanagers_check(
+    struct wp_config_guard *guard, const struct wp_inventory *inventory)
 {
     unsigned line = wp_config_guard_line(guard, "", "alertmanager");
     const char *list = inventory->alertmanager;
@@ -253,7 +256,8 @@ static int alertmanagers_check(struct wp_config_guard *guard, const struct wp_in
 }
 
 /* The URL may be empty, or use `scheme` or https. */
-static int url_check(struct wp_config_guard *guard, const char *key, const char *url, const char *scheme)
+[[nodiscard]] static int url_check(
+    struct wp_config_guard *guard, const char *key, const char *url, const char *scheme)
 {
     bool known =
         strncmp(url, scheme, strlen(scheme)) == 0 || strncmp(url, "https://", strlen("https://")) == 0;
@@ -264,7 +268,8 @@ static int url_check(struct wp_config_guard *guard, const char *key, const char 
         "\"%s\" must start with %s or https://, with any quote written as %%27", key, scheme);
 }
 
-static int playbook_keys_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
+[[nodiscard]] static int playbook_keys_check(
+    struct wp_config_guard *guard, const struct wp_inventory *inventory)
 {
     case_lower(inventory->last_resort, "");
     case_lower(inventory->journal_collector, "");
@@ -282,8 +287,8 @@ static int playbook_keys_check(struct wp_config_guard *guard, const struct wp_in
 }
 
 /* The value goes into a web server's configuration and through Ansible's templates. */
-static int console_text_check(struct wp_config_guard *guard, const char *section, const char *key,
-    const char *text, const char *punctuation)
+[[nodiscard]] static int console_text_check(struct wp_config_guard *guard, const char *section,
+    const char *key, const char *text, const char *punctuation)
 {
     for (; *text; text++) {
         if (!isalnum((unsigned char)*text) && !strchr(punctuation, *text)) {
@@ -295,8 +300,8 @@ static int console_text_check(struct wp_config_guard *guard, const char *section
 }
 
 /* Checks the name or the address of the help desk or of the self-service page. */
-static int console_host_check(struct wp_config_guard *guard, const struct wp_inventory *inventory,
-    const char *section, const char *key, char *host)
+[[nodiscard]] static int console_host_check(struct wp_config_guard *guard,
+    const struct wp_inventory *inventory, const char *section, const char *key, char *host)
 {
     if (!host[0]) {
         return WP_OK;
@@ -320,7 +325,7 @@ static int console_host_check(struct wp_config_guard *guard, const struct wp_inv
     return WP_OK;
 }
 
-static int helpdesk_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
+[[nodiscard]] static int helpdesk_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
 {
     const typeof(inventory->helpdesk) *helpdesk = &inventory->helpdesk;
     if (helpdesk->address[0] && !helpdesk->name[0]) {
@@ -332,7 +337,7 @@ static int helpdesk_check(struct wp_config_guard *guard, const struct wp_invento
     return console_host_check(guard, inventory, "helpdesk", "address", helpdesk->address);
 }
 
-static int sign_in_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
+[[nodiscard]] static int sign_in_check(struct wp_config_guard *guard, const struct wp_inventory *inventory)
 {
     const typeof(inventory->sign_in) *sign_in = &inventory->sign_in;
     if (!sign_in->name[0] && !sign_in->provider[0] && !sign_in->address[0]) {
@@ -352,7 +357,7 @@ static int sign_in_check(struct wp_config_guard *guard, const struct wp_inventor
     return console_text_check(guard, "sign_in", "scope", sign_in->scope, ".-_:/ ");
 }
 
-static int inventory_check(struct wp_config_guard *guard, const void *loaded)
+[[nodiscard]] static int inventory_check(struct wp_config_guard *guard, const void *loaded)
 {
     const struct wp_inventory *inventory = loaded;
     if ((inventory->shards & (inventory->shards - 1)) != 0) {

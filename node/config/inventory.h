@@ -51,10 +51,11 @@ struct wp_inventory_alertmanager {
 bool wp_inventory_alertmanager_next(const char **list, struct wp_inventory_alertmanager *ret_entry);
 
 /* Loads and checks a file. WP_E_NOT_FOUND or WP_E_CONFIG, with a sentence that names the file and line. */
-int wp_inventory_load(
+[[nodiscard]] int wp_inventory_load(
     const char *path, struct wp_inventory **ret_inventory, char *ret_text, size_t text_size);
 /* Checks that every name resolves, which blocks. WP_E_CONFIG with such a sentence. */
-int wp_inventory_resolve(struct wp_inventory *inventory, const char *path, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_inventory_resolve(
+    struct wp_inventory *inventory, const char *path, char *ret_text, size_t text_size);
 void wp_inventory_free(struct wp_inventory **inventory);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include "node/config/load.h"
 
-static int content_parse(const char *role, const char *content, size_t size, const char *name,
+[[nodiscard]] static int content_parse(const char *role, const char *content, size_t size, const char *name,
     wp_config_filter *filter, struct wp_config_values *values, char *ret_text, size_t text_size)
 {
     const struct wp_config_kind *kind = strcmp(role, "router") == 0    ? &wp_config_router_kind

@@ -8,13 +8,13 @@
 
 #include "node/config/values.h"
 
-int wp_config_values_load(
+[[nodiscard]] int wp_config_values_load(
     const char *role, const char *path, struct wp_config_values *values, char *ret_text, size_t text_size);
 /* The same, but `filter` may replace each value. */
-int wp_config_values_load_filtered(const char *role, const char *path, wp_config_filter *filter,
+[[nodiscard]] int wp_config_values_load_filtered(const char *role, const char *path, wp_config_filter *filter,
     struct wp_config_values *values, char *ret_text, size_t text_size);
 /* Messages call the content `name`. */
-int wp_config_values_parse(const char *role, const char *content, const char *name,
+[[nodiscard]] int wp_config_values_parse(const char *role, const char *content, const char *name,
     struct wp_config_values *values, char *ret_text, size_t text_size);
 
 /* Whether a server has a section or key of this name, which may be written as SECTION.KEY. */

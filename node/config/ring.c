@@ -12,7 +12,7 @@
 #define RING struct wp_ring_config
 #define ROUTE struct wp_ring_route_config
 
-static int pbx_check(struct wp_config_guard *guard, unsigned line, const RING *ring)
+[[nodiscard]] static int pbx_check(struct wp_config_guard *guard, unsigned line, const RING *ring)
 {
     char host[64];
     uint32_t port;
@@ -24,7 +24,7 @@ static int pbx_check(struct wp_config_guard *guard, unsigned line, const RING *r
         guard, line, "\"pbx\" must be IPV4:PORT or [IPV6]:PORT, not \"%s\"", ring->pbx);
 }
 
-static int calls_check(struct wp_config_guard *guard, const RING *ring)
+[[nodiscard]] static int calls_check(struct wp_config_guard *guard, const RING *ring)
 {
     unsigned line = wp_config_guard_line(guard, "ring", "pbx");
     WP_TRY(pbx_check(guard, line, ring));
@@ -46,7 +46,7 @@ static int calls_check(struct wp_config_guard *guard, const RING *ring)
     return WP_OK;
 }
 
-static int route_check(struct wp_config_guard *guard, const RING *ring, uint32_t index)
+[[nodiscard]] static int route_check(struct wp_config_guard *guard, const RING *ring, uint32_t index)
 {
     const ROUTE *route = &ring->routes[index];
     unsigned line = wp_config_guard_item_line(guard, "ring", "routes", index);

@@ -26,6 +26,6 @@ bool wp_ring_config_enabled(const struct wp_ring_config *ring);
 bool wp_ring_config_simulates(const struct wp_ring_config *ring);
 
 /* WP_OK or wp_config_guard_fail. The files and templates are checked in bridge/ring/settings.h. */
-int wp_ring_config_check(struct wp_config_guard *guard, const struct wp_ring_config *ring);
+[[nodiscard]] int wp_ring_config_check(struct wp_config_guard *guard, const struct wp_ring_config *ring);
 
 #endif

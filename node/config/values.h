@@ -16,12 +16,13 @@ struct wp_config_values {
 /* These return WP_OK or WP_E_NOMEM. */
 
 /* Appends literal text to a row's value. */
-int wp_config_values_append(struct wp_config_values *values, size_t row, const char *text, size_t size);
+[[nodiscard]] int wp_config_values_append(
+    struct wp_config_values *values, size_t row, const char *text, size_t size);
 /* Appends the canonical form of `scalar`, which is valid UTF-8 and a valid value of `type`. */
-int wp_config_values_append_scalar(
+[[nodiscard]] int wp_config_values_append_scalar(
     struct wp_config_values *values, size_t row, enum wp_config_type type, const char *scalar);
 /* Replaces a row's value with a copy of `text`, or unsets it if that is NULL. */
-int wp_config_values_set(struct wp_config_values *values, size_t row, const char *text);
+[[nodiscard]] int wp_config_values_set(struct wp_config_values *values, size_t row, const char *text);
 
 /* Whether a row has the same effect in both. A key that is not set has its default. */
 bool wp_config_values_equal(const struct wp_config_values *a, const struct wp_config_values *b, size_t row);

@@ -9,6 +9,7 @@
 bool wp_zcert_parse(const struct wp_input *file, struct wp_keypair *ret_keys);
 
 /* Reads a public certificate, and refuses a secret one. WP_E_CONFIG with a sentence. */
-int wp_zcert_load_public(const char *path, char ret_key[WP_KEY_TEXT_SIZE], char *ret_text, size_t text_size);
+[[nodiscard]] int wp_zcert_load_public(
+    const char *path, char ret_key[WP_KEY_TEXT_SIZE], char *ret_text, size_t text_size);
 
 #endif

@@ -9,6 +9,6 @@ bool wp_http_library_is_v1(void);
 /* The value of MHD_OPTION_STRICT_FOR_CLIENT for a server whose clients write requests by hand, as embedded
  * devices and load balancers' health checks do. With it, every version accepts a request without Host, spaces
  * in the target, and a space before a header's colon. */
-int wp_http_lenient_strictness(void);
+[[nodiscard]] int wp_http_lenient_strictness(void);
 
 #endif

@@ -9,7 +9,8 @@
 
 /* Reads a PEM chain and its key for all later handshakes. On WP_E_CONFIG, with a sentence in ret_text, the
  * previous ones stay in use. */
-int wp_https_credentials_load(const char *certificate, const char *key, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_https_credentials_load(
+    const char *certificate, const char *key, char *ret_text, size_t text_size);
 void wp_https_credentials_free(void);
 
 /* The value for MHD_OPTION_HTTPS_PRIORITIES. TLS 1.2 is limited to ECDHE with AEAD suites. */

@@ -35,7 +35,7 @@ struct wp_backup_chunk {
 };
 
 /* Returns WP_OK or WP_E_NOMEM. */
-int wp_backup_row_append(struct wp_buffer *rows, struct wp_slice key, struct wp_slice value);
+[[nodiscard]] int wp_backup_row_append(struct wp_buffer *rows, struct wp_slice key, struct wp_slice value);
 /* Removes the first row from `rows`. Returns false if no whole row is left. */
 bool wp_backup_row_next(struct wp_slice *rows, struct wp_slice *ret_key, struct wp_slice *ret_value);
 
@@ -43,8 +43,8 @@ bool wp_backup_row_next(struct wp_slice *rows, struct wp_slice *ret_key, struct 
 void wp_backup_mac(const uint8_t key[WP_BACKUP_KEY_SIZE], const struct wp_backup_manifest *manifest,
     struct wp_slice data, uint8_t out[WP_BACKUP_MAC_SIZE]);
 /* Appends the chunk with its MAC. Returns WP_OK, WP_E_TOO_LARGE or WP_E_NOMEM. */
-int wp_backup_chunk_encode(const uint8_t key[WP_BACKUP_KEY_SIZE], const struct wp_backup_manifest *manifest,
-    const struct wp_backup_chunk *chunk, struct wp_buffer *out);
+[[nodiscard]] int wp_backup_chunk_encode(const uint8_t key[WP_BACKUP_KEY_SIZE],
+    const struct wp_backup_manifest *manifest, const struct wp_backup_chunk *chunk, struct wp_buffer *out);
 
 /* The tags whose rows are counted for people. */
 enum wp_backup_tag {
@@ -66,7 +66,7 @@ struct wp_backup_scan {
 
 /* Decodes the next chunk, whose rows are borrowed from `data`, belong to its group and ascend strictly. The
  * MAC is checked unless `key` is NULL. Returns WP_OK, WP_E_UNTRUSTED or WP_E_CORRUPT; errors are final. */
-int wp_backup_scan_next(
+[[nodiscard]] int wp_backup_scan_next(
     struct wp_backup_scan *scan, const uint8_t *key, struct wp_slice data, struct wp_backup_chunk *ret_chunk);
 
 static inline bool wp_backup_scan_done(const struct wp_backup_scan *scan)

@@ -13,7 +13,7 @@ void wp_backup_key_format(
     enum wp_backup_key_kind kind, const uint8_t key[WP_BACKUP_KEY_SIZE], char out[WP_BACKUP_KEY_TEXT_SIZE]);
 
 /* Returns WP_OK, or WP_E_IO or WP_E_INVALID with a sentence. */
-int wp_backup_key_read(enum wp_backup_key_kind kind, const char *path, uint8_t ret_key[WP_BACKUP_KEY_SIZE],
-    char *ret_text, size_t text_size);
+[[nodiscard]] int wp_backup_key_read(enum wp_backup_key_kind kind, const char *path,
+    uint8_t ret_key[WP_BACKUP_KEY_SIZE], char *ret_text, size_t text_size);
 
 #endif

@@ -29,7 +29,7 @@ struct wp_backup_reader {
 };
 
 /* Writes the sentence for `error` and returns it. */
-static int explain(const struct wp_backup_reader *reader, int error, char *text, size_t size)
+[[nodiscard]] static int explain(const struct wp_backup_reader *reader, int error, char *text, size_t size)
 {
     const char *path = reader->path;
     char recipient[17];
@@ -65,7 +65,7 @@ static int explain(const struct wp_backup_reader *reader, int error, char *text,
     return error;
 }
 
-static int bytes_read(struct wp_backup_reader *reader, void *data, size_t size)
+[[nodiscard]] static int bytes_read(struct wp_backup_reader *reader, void *data, size_t size)
 {
     ssize_t count = wp_read_all(reader->fd, data, size);
     if (count < 0) {
@@ -76,7 +76,7 @@ static int bytes_read(struct wp_backup_reader *reader, void *data, size_t size)
 }
 
 /* Reads the checksum that follows `data`. */
-static int checksum_read(struct wp_backup_reader *reader, const void *data, size_t size)
+[[nodiscard]] static int checksum_read(struct wp_backup_reader *reader, const void *data, size_t size)
 {
     uint8_t stored[BACKUP_CHECKSUM_SIZE];
     backup_checksum_advance(reader->checksum, data, size);
@@ -84,7 +84,7 @@ static int checksum_read(struct wp_backup_reader *reader, const void *data, size
     return !error && memcmp(stored, reader->checksum, sizeof stored) != 0 ? WP_E_CORRUPT : error;
 }
 
-static int header_read(struct wp_backup_reader *reader)
+[[nodiscard]] static int header_read(struct wp_backup_reader *reader)
 {
     struct backup_header *header = &reader->header;
     int error = bytes_read(reader, header, sizeof *header);
@@ -100,7 +100,8 @@ static int header_read(struct wp_backup_reader *reader)
     return !error && reader->scan.manifest.level > WP_FEATURE_LEVEL_MAX ? WP_E_VERSION : error;
 }
 
-static int secret_use(struct wp_backup_reader *reader, const char *path, char *ret_text, size_t text_size)
+[[nodiscard]] static int secret_use(
+    struct wp_backup_reader *reader, const char *path, char *ret_text, size_t text_size)
 {
     const struct backup_header *header = &reader->header;
     uint8_t secret[WP_BACKUP_KEY_SIZE], key[crypto_secretstream_xchacha20poly1305_KEYBYTES];
@@ -166,7 +167,7 @@ const uint8_t *wp_backup_reader_recipient(const struct wp_backup_reader *reader)
 }
 
 /* Nothing may follow the empty frame. */
-static int frame_read(struct wp_backup_reader *reader)
+[[nodiscard]] static int frame_read(struct wp_backup_reader *reader)
 {
     uint8_t head[BACKUP_FRAME_HEAD_SIZE];
     int error = bytes_read(reader, head, sizeof head);
@@ -186,7 +187,7 @@ static int frame_read(struct wp_backup_reader *reader)
     return extra < 0 ? WP_E_IO : extra > 0 ? WP_E_CORRUPT : WP_OK;
 }
 
-static int frame_decode(
+[[nodiscard]] static int frame_decode(
     struct wp_backup_reader *reader, const uint8_t *key, struct wp_backup_chunk *ret_chunk)
 {
     struct wp_slice data = wp_slice(reader->frame, reader->frame_size);

@@ -17,8 +17,8 @@
 struct wp_backup_reader;
 
 /* Reads the header. `path` must outlive the reader. `secret_key_path` may be NULL. */
-int wp_backup_reader_open(const char *path, const char *secret_key_path, struct wp_backup_reader **ret_reader,
-    char *ret_text, size_t text_size);
+[[nodiscard]] int wp_backup_reader_open(const char *path, const char *secret_key_path,
+    struct wp_backup_reader **ret_reader, char *ret_text, size_t text_size);
 /* *reader may be NULL. */
 void wp_backup_reader_close(struct wp_backup_reader **reader);
 
@@ -31,10 +31,10 @@ const uint8_t *wp_backup_reader_recipient(const struct wp_backup_reader *reader)
 
 /* Returns 1 with a verified chunk that is valid until the next call, 0 at the end of a complete file, or an
  * error. `key` is the cluster's backup key; with NULL, chunks are not authenticated. */
-int wp_backup_reader_next(struct wp_backup_reader *reader, const uint8_t *key,
+[[nodiscard]] int wp_backup_reader_next(struct wp_backup_reader *reader, const uint8_t *key,
     struct wp_backup_chunk *ret_chunk, char *ret_text, size_t text_size);
 
 /* Reads to the end and verifies only the checksums, which needs no key. */
-int wp_backup_reader_skim(struct wp_backup_reader *reader, char *ret_text, size_t text_size);
+[[nodiscard]] int wp_backup_reader_skim(struct wp_backup_reader *reader, char *ret_text, size_t text_size);
 
 #endif

@@ -15,7 +15,7 @@ struct wp_backup_writer {
     uint8_t frame[BACKUP_FRAME_SIZE_MAX];
 };
 
-static int checksummed_write(struct wp_backup_writer *writer, const void *data, size_t size)
+[[nodiscard]] static int checksummed_write(struct wp_backup_writer *writer, const void *data, size_t size)
 {
     backup_checksum_advance(writer->checksum, data, size);
     bool written = wp_write_all(writer->fd, data, size) &&
@@ -23,7 +23,7 @@ static int checksummed_write(struct wp_backup_writer *writer, const void *data, 
     return written ? WP_OK : WP_E_IO;
 }
 
-static int frame_write(struct wp_backup_writer *writer, const void *data, size_t size)
+[[nodiscard]] static int frame_write(struct wp_backup_writer *writer, const void *data, size_t size)
 {
     uint8_t head[BACKUP_FRAME_HEAD_SIZE];
     wp_put_u32le(head, (uint32_t)size);
@@ -31,7 +31,7 @@ static int frame_write(struct wp_backup_writer *writer, const void *data, size_t
     return wp_write_all(writer->fd, head, sizeof head) ? checksummed_write(writer, data, size) : WP_E_IO;
 }
 
-static int encryption_begin(
+[[nodiscard]] static int encryption_begin(
     struct wp_backup_writer *writer, const uint8_t *recipient, struct backup_header *header)
 {
     uint8_t key[crypto_secretstream_xchacha20poly1305_KEYBYTES];

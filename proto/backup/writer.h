@@ -9,14 +9,14 @@ struct wp_backup_writer;
 
 /* Writes the header. `recipient` is the public key to encrypt to, or NULL. Returns WP_OK, WP_E_INVALID (an
  * unusable key), WP_E_IO or WP_E_NOMEM. */
-int wp_backup_writer_create(int fd, const struct wp_backup_manifest *manifest, const uint8_t *recipient,
-    struct wp_backup_writer **ret_writer);
+[[nodiscard]] int wp_backup_writer_create(int fd, const struct wp_backup_manifest *manifest,
+    const uint8_t *recipient, struct wp_backup_writer **ret_writer);
 /* *writer may be NULL. */
 void wp_backup_writer_destroy(struct wp_backup_writer **writer);
 
 /* Appends an encoded chunk, and ends the file after the last one. Returns WP_OK, WP_E_IO, or WP_E_CORRUPT for
  * a chunk that a reader would refuse. */
-int wp_backup_writer_add(struct wp_backup_writer *writer, struct wp_slice chunk);
+[[nodiscard]] int wp_backup_writer_add(struct wp_backup_writer *writer, struct wp_slice chunk);
 /* What has been written, and which chunk comes next. */
 const struct wp_backup_scan *wp_backup_writer_scan(const struct wp_backup_writer *writer);
 

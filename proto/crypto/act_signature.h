@@ -8,7 +8,7 @@
 #include "proto/crypto/certificate.h"
 
 /* Appends a packed Signed. The act has passed wp_act_is_valid. WP_OK or WP_E_NOMEM. */
-int wp_act_sign(const struct wp_sign_key *key, const Wp__Act *act, struct wp_buffer *out);
+[[nodiscard]] int wp_act_sign(const struct wp_sign_key *key, const Wp__Act *act, struct wp_buffer *out);
 /* Returns the act, in `arena`, if it is valid, is for this cluster, and a device of `person` has signed it.
  * Otherwise NULL. */
 const Wp__Act *wp_act_verify(const Wp__SignedAct *item, const uint8_t root_key[WP_KEY_SIZE],

@@ -17,14 +17,14 @@ struct wp_direct_keys {
 };
 
 /* WP_OK, or WP_E_UNTRUSTED if the peer's key is weak or our own. */
-int wp_direct_keys_agree(
+[[nodiscard]] int wp_direct_keys_agree(
     const struct wp_device_keys *own, const uint8_t peer[WP_KEY_SIZE], struct wp_direct_keys *ret_keys);
 /* The result is in `arena`. WP_OK, WP_E_TOO_LARGE or WP_E_NOMEM. */
-int wp_direct_frame_seal(const struct wp_direct_keys *keys, const Wp__DirectFrame *frame,
+[[nodiscard]] int wp_direct_frame_seal(const struct wp_direct_keys *keys, const Wp__DirectFrame *frame,
     struct wp_arena *arena, struct wp_slice *ret_bytes);
 /* The result is in `arena`, and has a known kind, a message's lane and whole ids. WP_OK, WP_E_TOO_LARGE,
  * WP_E_AUTH, WP_E_MALFORMED or WP_E_NOMEM. */
-int wp_direct_frame_open(const struct wp_direct_keys *keys, struct wp_slice bytes, struct wp_arena *arena,
-    Wp__DirectFrame **ret_frame);
+[[nodiscard]] int wp_direct_frame_open(const struct wp_direct_keys *keys, struct wp_slice bytes,
+    struct wp_arena *arena, Wp__DirectFrame **ret_frame);
 
 #endif

@@ -16,12 +16,12 @@ struct wp_gateway_list {
 };
 
 /* Appends a packed SignedGatewayList. `certificate` is the issuer's packed Signed. WP_OK or WP_E_NOMEM. */
-int wp_gateway_list_sign(const struct wp_gateway_list *list, uint64_t cluster_id,
+[[nodiscard]] int wp_gateway_list_sign(const struct wp_gateway_list *list, uint64_t cluster_id,
     const struct wp_sign_key *issuer, struct wp_slice certificate, struct wp_buffer *out);
 
 /* Decodes a list, which must have an address and an anchor. With `root_key`, verifies it up to that key and
  * checks the cluster. Servers, which lack the key, pass NULL. WP_OK, WP_E_MALFORMED or WP_E_UNTRUSTED. */
-int wp_gateway_list_open(
+[[nodiscard]] int wp_gateway_list_open(
     struct wp_slice packed, const uint8_t *root_key, uint64_t cluster_id, struct wp_gateway_list *ret_list);
 
 /* Any list of a newer issuer supersedes all lists of an older one, so that a stolen issuer key can be
@@ -29,8 +29,10 @@ int wp_gateway_list_open(
 bool wp_gateway_list_supersedes(const struct wp_gateway_list *list, const struct wp_gateway_list *old);
 
 /* Appends a packed GatewayList, and decodes one. Either part may be empty. Errors as above. */
-int wp_gateway_list_pack(const struct wp_gateway_list *list, uint64_t cluster_id, struct wp_buffer *out);
-int wp_gateway_list_unpack(struct wp_slice body, uint64_t *ret_cluster_id, struct wp_gateway_list *ret_list);
+[[nodiscard]] int wp_gateway_list_pack(
+    const struct wp_gateway_list *list, uint64_t cluster_id, struct wp_buffer *out);
+[[nodiscard]] int wp_gateway_list_unpack(
+    struct wp_slice body, uint64_t *ret_cluster_id, struct wp_gateway_list *ret_list);
 
 bool wp_gateway_list_names(const struct wp_gateway_list *list, const char *address);
 

@@ -13,8 +13,8 @@
 #define BOX_SIZE (crypto_box_MACBYTES + WP_CONTENT_KEY_SIZE)
 
 /* The bound data ends with a terminator and the key has a fixed size, so the three parts are unambiguous. */
-static int digest_make(const struct wp_letter_bound *bound, const uint8_t ephemeral[WP_KEY_SIZE],
-    struct wp_slice body, uint8_t ret_digest[DIGEST_SIZE])
+[[nodiscard]] static int digest_make(const struct wp_letter_bound *bound,
+    const uint8_t ephemeral[WP_KEY_SIZE], struct wp_slice body, uint8_t ret_digest[DIGEST_SIZE])
 {
     struct wp_buffer data = WP_BUFFER_INIT;
     int error = wp_letter_bind(bound, NULL, &data);
@@ -30,7 +30,7 @@ static int digest_make(const struct wp_letter_bound *bound, const uint8_t epheme
     return error;
 }
 
-static int nonce_make(
+[[nodiscard]] static int nonce_make(
     const struct wp_letter_bound *bound, const char *device, uint8_t ret_nonce[crypto_box_NONCEBYTES])
 {
     struct wp_buffer data = WP_BUFFER_INIT;
@@ -49,7 +49,7 @@ void wp_held_begin(
     crypto_box_keypair(ret_sealer->ephemeral, ret_sealer->secret);
 }
 
-static int signature_ensure(struct wp_held_sealer *sealer)
+[[nodiscard]] static int signature_ensure(struct wp_held_sealer *sealer)
 {
     static_assert(sizeof sealer->signature == WP_SIGNATURE_SIZE, "an Ed25519 signature");
     uint8_t digest[DIGEST_SIZE];

@@ -32,7 +32,7 @@ void wp_held_begin(
     const struct wp_sign_key *sender, const struct wp_letter_bound *bound, struct wp_held_sealer *ret_sealer);
 /* Appends the packed SealedKey for `device` ("user/device"), whose prekey the caller has verified. WP_OK,
  * WP_E_NOMEM, or WP_E_UNTRUSTED for a weak key. */
-int wp_held_seal(struct wp_held_sealer *sealer, const char *device, const Wp__Prekey *prekey,
+[[nodiscard]] int wp_held_seal(struct wp_held_sealer *sealer, const char *device, const Wp__Prekey *prekey,
     const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out);
 
 /* Who opens a part. */
@@ -44,7 +44,7 @@ struct wp_held_opener {
 
 /* Verifies the part's own signature, if it has one. Anybody can make a part without one, which therefore
  * counts only if the letter is signed and names its key. WP_OK, WP_E_NOMEM or WP_E_UNREADABLE. */
-int wp_held_open(const struct wp_held_opener *opener, const struct wp_letter_bound *bound,
+[[nodiscard]] int wp_held_open(const struct wp_held_opener *opener, const struct wp_letter_bound *bound,
     struct wp_slice body, const Wp__HeldKey *held, uint8_t ret_key[WP_CONTENT_KEY_SIZE]);
 
 #endif

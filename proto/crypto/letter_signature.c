@@ -17,7 +17,7 @@ static const uint8_t field_head[] = {0xfa, 0x7f, WP_SIGNATURE_SIZE};
 #define FIELD_SIZE (sizeof field_head + WP_SIGNATURE_SIZE)
 
 /* The bound data has a fixed number of terminated names, so it cannot run into the content. */
-static int digest_make(
+[[nodiscard]] static int digest_make(
     const struct wp_letter_bound *bound, struct wp_slice content, uint8_t ret_digest[DIGEST_SIZE])
 {
     struct wp_buffer data = WP_BUFFER_INIT;

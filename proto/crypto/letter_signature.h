@@ -19,10 +19,10 @@ struct wp_signature_cache {
 
 /* Appends the packed and signed letter to `out`, which the caller wipes. The letter has no signature yet.
  * WP_OK or WP_E_NOMEM. */
-int wp_letter_sign(const struct wp_sign_key *key, const struct wp_letter_bound *bound,
+[[nodiscard]] int wp_letter_sign(const struct wp_sign_key *key, const struct wp_letter_bound *bound,
     const Wp__Letter *letter, struct wp_signature_cache *cache, struct wp_buffer *out);
 /* WP_OK; WP_E_AUTH: `packed` does not end with this key's signature for these names; WP_E_NOMEM. */
-int wp_letter_verify(
+[[nodiscard]] int wp_letter_verify(
     const uint8_t sign_key[WP_KEY_SIZE], const struct wp_letter_bound *bound, struct wp_slice packed);
 
 /* Draws the content key for a signed letter. Its last 8 bytes are a hash of the first 24. A reader gets the

@@ -34,7 +34,7 @@ void wp_mailbox_pair_derive(const uint8_t history_key[WP_HISTORY_KEY_SIZE], uint
     crypto_scalarmult_base(ret_pair->public_key, ret_pair->secret);
 }
 
-static int field_append(uint32_t number, struct wp_slice bytes, struct wp_buffer *out)
+[[nodiscard]] static int field_append(uint32_t number, struct wp_slice bytes, struct wp_buffer *out)
 {
     uint8_t *to = wp_buffer_reserve(out, WP_WIRE_FIELD_SIZE_MAX + bytes.size);
     if (!to) {

@@ -26,18 +26,19 @@ struct wp_mailbox_issuer {
 };
 
 /* Draws a salt, and appends the packed SignedMailboxKey. WP_OK or WP_E_NOMEM. */
-int wp_mailbox_key_make(
+[[nodiscard]] int wp_mailbox_key_make(
     const struct wp_mailbox_issuer *issuer, const char *user, uint64_t created_ms, struct wp_buffer *out);
 /* Checks the key against the root key and the cluster of `link`. It lives in `arena`. WP_OK, WP_E_MALFORMED
  * or WP_E_UNTRUSTED. */
-int wp_mailbox_key_check(const Wp__SignedMailboxKey *item, const struct wp_enrol_link *link, const char *user,
-    struct wp_arena *arena, const Wp__MailboxKey **ret_key);
+[[nodiscard]] int wp_mailbox_key_check(const Wp__SignedMailboxKey *item, const struct wp_enrol_link *link,
+    const char *user, struct wp_arena *arena, const Wp__MailboxKey **ret_key);
 
 /* Encrypts up to WP_MAILBOX_KEYS_MAX secrets, one after the other, for the code, cluster and user of `link`,
  * and appends the result. WP_OK or WP_E_NOMEM. */
-int wp_mailbox_secrets_seal(const struct wp_enrol_link *link, struct wp_slice secrets, struct wp_buffer *out);
+[[nodiscard]] int wp_mailbox_secrets_seal(
+    const struct wp_enrol_link *link, struct wp_slice secrets, struct wp_buffer *out);
 /* The reverse. WP_OK or WP_E_UNREADABLE. */
-int wp_mailbox_secrets_open(const struct wp_enrol_link *link, struct wp_slice sealed,
+[[nodiscard]] int wp_mailbox_secrets_open(const struct wp_enrol_link *link, struct wp_slice sealed,
     uint8_t ret_secrets[WP_MAILBOX_KEYS_MAX * WP_KEY_SIZE], size_t *ret_count);
 
 #endif

@@ -56,7 +56,7 @@ static void name_format(uint64_t time_ms, char ret_name[NAME_SIZE])
     strftime(ret_name, NAME_SIZE, "%F.csv", &day);
 }
 
-static int is_day_file(const struct dirent *entry)
+[[nodiscard]] static int is_day_file(const struct dirent *entry)
 {
     return wp_archive_name_valid(entry->d_name);
 }
@@ -83,7 +83,7 @@ int wp_archive_list(struct wp_archive *archive, struct wp_period period, json_t 
     return error;
 }
 
-static int range_read(int fd, size_t offset, size_t limit, struct wp_buffer *out)
+[[nodiscard]] static int range_read(int fd, size_t offset, size_t limit, struct wp_buffer *out)
 {
     struct stat status;
     if (fstat(fd, &status) != 0 || lseek(fd, (off_t)offset, SEEK_SET) < 0) {
@@ -124,7 +124,7 @@ int wp_archive_read(
 }
 
 /* Leaves the file's content in `bytes`. */
-static int day_load(
+[[nodiscard]] static int day_load(
     struct wp_archive *archive, const char *name, struct wp_buffer *bytes, struct wp_stat_set *set)
 {
     bytes->size = 0;
@@ -158,7 +158,7 @@ struct writer {
     struct wp_buffer before, after;
 };
 
-static int file_replace(struct writer *writer, const char *name)
+[[nodiscard]] static int file_replace(struct writer *writer, const char *name)
 {
     unlinkat(writer->directory, PARTIAL, 0);
     int fd = openat(writer->directory, PARTIAL, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640);
@@ -177,7 +177,7 @@ static int file_replace(struct writer *writer, const char *name)
     return error;
 }
 
-static int file_set_aside(struct writer *writer, const char *name)
+[[nodiscard]] static int file_set_aside(struct writer *writer, const char *name)
 {
     char aside[2 * NAME_SIZE];
     snprintf(aside, sizeof aside, "%s.damaged-%08" PRIx32, name,
@@ -190,7 +190,7 @@ static int file_set_aside(struct writer *writer, const char *name)
 }
 
 /* Merges writer->day into the file. */
-static int day_store(struct writer *writer, uint64_t day_ms)
+[[nodiscard]] static int day_store(struct writer *writer, uint64_t day_ms)
 {
     char name[NAME_SIZE];
     struct wp_buffer *before = &writer->before, *after = &writer->after;
@@ -223,7 +223,7 @@ static uint64_t next_time_ms(const struct wp_stat_set *set, uint32_t next, uint6
 }
 
 /* The set's records and periods are in the order of time. */
-static int days_store(struct writer *writer, const struct wp_stat_set *set)
+[[nodiscard]] static int days_store(struct writer *writer, const struct wp_stat_set *set)
 {
     uint32_t next = 0;
     uint64_t time_ms = next_time_ms(set, next, 0);
@@ -243,13 +243,13 @@ static int days_store(struct writer *writer, const struct wp_stat_set *set)
     return WP_OK;
 }
 
-static int by_acceptance(const void *left, const void *right)
+[[nodiscard]] static int by_acceptance(const void *left, const void *right)
 {
     const struct wp_stat_record *a = left, *b = right;
     return wp_number_compare(a->accepted_ms, b->accepted_ms);
 }
 
-static int directory_open(struct wp_archive *archive, int *ret_fd)
+[[nodiscard]] static int directory_open(struct wp_archive *archive, int *ret_fd)
 {
     if (mkdir(archive->directory, 0750) != 0 && errno != EEXIST) {
         return io_fail(archive, "create", "");

@@ -32,21 +32,21 @@ bool wp_archive_name_valid(const char *name);
 
 /* Appends the files' names to the array `names`, oldest first: those that a report of `period` needs, which
  * include the days around it, and the oldest, which says when the archive begins. */
-int wp_archive_list(struct wp_archive *archive, struct wp_period period, json_t *names);
+[[nodiscard]] int wp_archive_list(struct wp_archive *archive, struct wp_period period, json_t *names);
 
 /* Appends at most `limit` bytes of a file, from `offset` on. Also WP_E_NOT_FOUND. */
-int wp_archive_read(
+[[nodiscard]] int wp_archive_read(
     struct wp_archive *archive, const char *name, size_t offset, size_t limit, struct wp_buffer *out);
 
 /* Adds the listed files to `set`. Those that are damaged or unreadable are named in the array `damaged`. */
-int wp_archive_load(
+[[nodiscard]] int wp_archive_load(
     struct wp_archive *archive, struct wp_period period, struct wp_stat_set *set, json_t *damaged);
 
 /* Merges the set into the files of its days, durably. Reorders the set. */
-int wp_archive_store(struct wp_archive *archive, struct wp_stat_set *set);
+[[nodiscard]] int wp_archive_store(struct wp_archive *archive, struct wp_stat_set *set);
 
 /* Records that the archive is up to date now. */
-int wp_archive_run_note(struct wp_archive *archive);
+[[nodiscard]] int wp_archive_run_note(struct wp_archive *archive);
 /* The Unix time of the last such record, or 0. */
 uint64_t wp_archive_run_time_s(const char *directory);
 

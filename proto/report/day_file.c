@@ -40,7 +40,7 @@ static void checksum_format(const void *data, size_t size, char ret_line[LINE_SI
     snprintf(ret_line, LINE_SIZE, "# checksum,%s", sodium_bin2hex(text, sizeof text, hash, sizeof hash));
 }
 
-static int record_format(const struct wp_stat_record *record, struct wp_buffer *out)
+[[nodiscard]] static int record_format(const struct wp_stat_record *record, struct wp_buffer *out)
 {
     char line[LINE_SIZE], key[2 * WP_STAT_KEY_SIZE + 1], series[sizeof key];
     sodium_bin2hex(key, sizeof key, record->key, WP_STAT_KEY_SIZE);
@@ -117,7 +117,7 @@ static void key_next(struct fields *fields, uint8_t ret_key[WP_STAT_KEY_SIZE])
     fields->is_bad |= failed || size != WP_STAT_KEY_SIZE;
 }
 
-static int record_parse(struct fields fields, struct wp_stat_set *set)
+[[nodiscard]] static int record_parse(struct fields fields, struct wp_stat_set *set)
 {
     struct wp_stat_record record = {.kind = word_next(&fields, kinds, WP_STAT_KINDS)};
     const char *system = field_next(&fields);
@@ -142,7 +142,7 @@ static int record_parse(struct fields fields, struct wp_stat_set *set)
     return wp_stat_set_add(set, &record);
 }
 
-static int period_parse(struct fields fields, struct wp_stat_set *set)
+[[nodiscard]] static int period_parse(struct fields fields, struct wp_stat_set *set)
 {
     uint64_t since_ms = number_next(&fields, TIME_MAX_MS);
     uint64_t until_ms = number_next(&fields, TIME_MAX_MS);
@@ -153,7 +153,7 @@ static int period_parse(struct fields fields, struct wp_stat_set *set)
 }
 
 /* Overwrites the separators in the text, which has no line end after its checksum. */
-static int text_parse(char *text, size_t size, struct wp_stat_set *set)
+[[nodiscard]] static int text_parse(char *text, size_t size, struct wp_stat_set *set)
 {
     char *last = strrchr(text, '\n'), checksum[LINE_SIZE];
     if (!last || strlen(text) != size) {

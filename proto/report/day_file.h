@@ -6,10 +6,10 @@
 #include "proto/report/stat_set.h"
 
 /* Appends the text. WP_OK or WP_E_NOMEM. */
-int wp_day_file_format(const struct wp_stat_set *set, struct wp_buffer *out);
+[[nodiscard]] int wp_day_file_format(const struct wp_stat_set *set, struct wp_buffer *out);
 
 /* Adds the file's records and periods to `set`: all of them, or none after an error. Other line ends and
  * encodings (base/input.h) are accepted. WP_E_CORRUPT, or an error of wp_stat_set_add. */
-int wp_day_file_parse(struct wp_slice bytes, struct wp_stat_set *set);
+[[nodiscard]] int wp_day_file_parse(struct wp_slice bytes, struct wp_stat_set *set);
 
 #endif

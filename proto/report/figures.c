@@ -49,7 +49,7 @@ static int by_series(const void *left, const void *right)
     return order;
 }
 
-static int by_wait(const void *left, const void *right)
+[[nodiscard]] static int by_wait(const void *left, const void *right)
 {
     return wp_number_compare(((const struct sample *)left)->wait_ms, ((const struct sample *)right)->wait_ms);
 }

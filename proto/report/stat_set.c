@@ -92,7 +92,7 @@ static void series_hash(const Wp__StatSummary *stat, uint8_t ret_series[WP_STAT_
     key_hash(stat->sender, stat->address, (ProtobufCBinaryData){sizeof bytes, bytes}, ret_series);
 }
 
-static int summary_add(struct wp_stat_set *set, const Wp__StatSummary *stat)
+[[nodiscard]] static int summary_add(struct wp_stat_set *set, const Wp__StatSummary *stat)
 {
     const char *address = stat->meant_for[0] ? stat->meant_for : stat->address;
     if (!wp_address_valid(stat->sender) || !wp_address_well_formed(address) || stat->id.len != WP_UUID_SIZE ||
@@ -180,7 +180,7 @@ static void records_normalise(struct wp_stat_set *set)
     set->count = last + 1;
 }
 
-static int by_start(const void *left, const void *right)
+[[nodiscard]] static int by_start(const void *left, const void *right)
 {
     const struct wp_period *a = left, *b = right;
     return wp_number_compare(a->since_ms, b->since_ms);

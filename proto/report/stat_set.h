@@ -52,11 +52,11 @@ struct wp_stat_set {
 void wp_stat_set_free(struct wp_stat_set *set);
 
 /* WP_OK, WP_E_NOMEM, or WP_E_TOO_LARGE beyond WP_STAT_SET_MAX records. */
-int wp_stat_set_add(struct wp_stat_set *set, const struct wp_stat_record *record);
+[[nodiscard]] int wp_stat_set_add(struct wp_stat_set *set, const struct wp_stat_record *record);
 /* Adds a shard's live traces. Also WP_E_MALFORMED. */
-int wp_stat_set_add_batch(struct wp_stat_set *set, const Wp__StatBatch *batch);
+[[nodiscard]] int wp_stat_set_add_batch(struct wp_stat_set *set, const Wp__StatBatch *batch);
 /* Ignores an empty period. WP_OK or WP_E_NOMEM. */
-int wp_stat_set_cover(struct wp_stat_set *set, uint64_t since_ms, uint64_t until_ms);
+[[nodiscard]] int wp_stat_set_cover(struct wp_stat_set *set, uint64_t since_ms, uint64_t until_ms);
 
 /* From the start of the first period to the end of the last; zeroes if there is none. */
 struct wp_period wp_stat_set_extent(const struct wp_stat_set *set);
@@ -67,7 +67,7 @@ void wp_stat_set_normalise(struct wp_stat_set *set);
 /* Combines two records of one page: whatever either has seen did happen, at the earlier of their times. */
 void wp_stat_record_merge(struct wp_stat_record *record, const struct wp_stat_record *other);
 
-static inline int wp_number_compare(uint64_t a, uint64_t b)
+[[nodiscard]] static inline int wp_number_compare(uint64_t a, uint64_t b)
 {
     return (a > b) - (a < b);
 }

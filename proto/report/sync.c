@@ -63,7 +63,8 @@ int wp_archive_chunk(struct wp_archive *archive, const char *name, size_t offset
     return error;
 }
 
-static int file_fetch(const struct wp_archive_source *source, const char *name, struct wp_buffer *out)
+[[nodiscard]] static int file_fetch(
+    const struct wp_archive_source *source, const char *name, struct wp_buffer *out)
 {
     for (bool has_more = true; has_more && out->size < WP_ARCHIVE_FILE_MAX;) {
         uint8_t *room = wp_buffer_reserve(out, CHUNK_SIZE);
@@ -87,7 +88,8 @@ static int file_fetch(const struct wp_archive_source *source, const char *name, 
     return WP_OK;
 }
 
-static int file_merge(struct wp_archive *archive, const char *name, const struct wp_archive_source *source)
+[[nodiscard]] static int file_merge(
+    struct wp_archive *archive, const char *name, const struct wp_archive_source *source)
 {
     struct wp_buffer bytes = WP_BUFFER_INIT;
     struct wp_stat_set set = {0};
@@ -103,7 +105,8 @@ static int file_merge(struct wp_archive *archive, const char *name, const struct
     return error;
 }
 
-static int files_pull(struct wp_archive *archive, json_t *files, struct wp_archive_source *source)
+[[nodiscard]] static int files_pull(
+    struct wp_archive *archive, json_t *files, struct wp_archive_source *source)
 {
     if (!json_is_object(files)) {
         return WP_E_UNAVAILABLE;

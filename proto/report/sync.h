@@ -8,9 +8,10 @@
 #include "proto/report/archive.h"
 
 /* The answer to GET /v1/archive/index/SINCE_MS/UNTIL_MS: a new {"files": {NAME: HASH}}. */
-int wp_archive_index(struct wp_archive *archive, struct wp_period period, json_t **ret_answer);
+[[nodiscard]] int wp_archive_index(struct wp_archive *archive, struct wp_period period, json_t **ret_answer);
 /* The answer to GET /v1/archive/files/NAME/OFFSET: a new {"chunk": BASE64, "more"}. Also WP_E_NOT_FOUND. */
-int wp_archive_chunk(struct wp_archive *archive, const char *name, size_t offset, json_t **ret_answer);
+[[nodiscard]] int wp_archive_chunk(
+    struct wp_archive *archive, const char *name, size_t offset, json_t **ret_answer);
 
 struct wp_archive_source {
     json_t *(*get)(void *context, const char *path); /* Returns a new reference, or NULL on failure. */
@@ -19,6 +20,7 @@ struct wp_archive_source {
 };
 
 /* Also WP_E_UNAVAILABLE if the source fails. The files that were merged until then stay. */
-int wp_archive_pull(struct wp_archive *archive, struct wp_period period, struct wp_archive_source *source);
+[[nodiscard]] int wp_archive_pull(
+    struct wp_archive *archive, struct wp_period period, struct wp_archive_source *source);
 
 #endif

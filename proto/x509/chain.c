@@ -111,7 +111,8 @@ bool wp_x509_vouches(const struct wp_anchor *anchor, X509 *certificate)
     return vouches;
 }
 
-static int path_validate(X509 *leaf, STACK_OF(X509) * trusted, STACK_OF(X509) * others, const char *host)
+[[nodiscard]] static int path_validate(
+    X509 *leaf, STACK_OF(X509) * trusted, STACK_OF(X509) * others, const char *host)
 {
     int result = X509_V_ERR_OUT_OF_MEM;
     X509_STORE_CTX *check = X509_STORE_CTX_new();

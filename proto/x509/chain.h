@@ -23,10 +23,10 @@ bool wp_x509_anchor(const X509 *certificate, struct wp_anchor *ret_anchor);
 /* Verifies a server's chain under one anchor, whose own certificate need not be in it and is ignored if it
  * is. `host` is a name or IP address, or NULL for any; it is not checked for a leaf that is itself the
  * anchor. Returns X509_V_OK or an X509_V_ERR_* code. */
-int wp_x509_verify(STACK_OF(X509) * chain, const struct wp_anchor *anchor, const char *host);
+[[nodiscard]] int wp_x509_verify(STACK_OF(X509) * chain, const struct wp_anchor *anchor, const char *host);
 /* The same under any of the anchors. ret_anchor may be NULL. */
-int wp_x509_verify_any(STACK_OF(X509) * chain, const struct wp_anchors *anchors, const char *host,
-    const struct wp_anchor **ret_anchor);
+[[nodiscard]] int wp_x509_verify_any(STACK_OF(X509) * chain, const struct wp_anchors *anchors,
+    const char *host, const struct wp_anchor **ret_anchor);
 /* A phrase for the result of a verification. */
 const char *wp_x509_reason(int result);
 /* Whether the anchor is the certificate's own name and key, or signed it. */

@@ -21,7 +21,7 @@ struct admin_alarms {
 
 /* Starts the thread. The reactors must be running. `marker_prefix` is as for wp_user_marker_open. WP_OK or
  * WP_E_NOMEM. */
-int wp_admin_alarms_start(struct wp_admin *admin, const char *marker_prefix);
+[[nodiscard]] int wp_admin_alarms_start(struct wp_admin *admin, const char *marker_prefix);
 /* Call it before the reactors stop. */
 void wp_admin_alarms_stop(struct wp_admin *admin);
 /* Whether this router knows that the cluster has had users. Any thread. */

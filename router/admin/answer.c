@@ -25,7 +25,7 @@ json_t *admin_base64_pack(struct wp_slice bytes)
     return value;
 }
 
-static int status_of(int error)
+[[nodiscard]] static int status_of(int error)
 {
     static const struct {
         int error;

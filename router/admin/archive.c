@@ -69,7 +69,7 @@ static struct admin_answer archive_refusal(const struct wp_archive *archive, int
 
 /* Without all shards, the records are stored, but no period counts as covered. Nor does an empty cluster
  * cover any: it may have lost its data and await a restore. */
-static int live_store(struct wp_archive *archive, struct admin_stats *all)
+[[nodiscard]] static int live_store(struct wp_archive *archive, struct admin_stats *all)
 {
     if (all->is_in_use && json_array_size(all->missing_shards) == 0) {
         WP_TRY(wp_stat_set_cover(&all->set, all->covered_from_ms, all->began_ms));

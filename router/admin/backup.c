@@ -69,7 +69,7 @@ static bool number_parse(const char *text, uint32_t max, uint32_t *number)
     return !*end && value <= max;
 }
 
-static int leading_check(struct wp_reactor *reactor, uint32_t group, void *unused)
+[[nodiscard]] static int leading_check(struct wp_reactor *reactor, uint32_t group, void *unused)
 {
     (void)unused;
     const struct shard *shard = wp_reactor_group_of(reactor, group);
@@ -77,7 +77,7 @@ static int leading_check(struct wp_reactor *reactor, uint32_t group, void *unuse
 }
 
 /* A view is opened only at the leader, but stays usable there when the leadership moves. */
-static int chunk_read(struct wp_admin *admin, const struct wp_backup_manifest *manifest,
+[[nodiscard]] static int chunk_read(struct wp_admin *admin, const struct wp_backup_manifest *manifest,
     struct wp_backup_chunk chunk, struct wp_buffer *out)
 {
     struct wp_buffer rows = WP_BUFFER_INIT;

@@ -103,7 +103,7 @@ struct links {
 };
 
 /* Proposes one command for each shard that has rows. */
-static int links_propose(struct wp_admin *admin, const json_t *rows, struct links *links)
+[[nodiscard]] static int links_propose(struct wp_admin *admin, const json_t *rows, struct links *links)
 {
     size_t count = json_array_size(rows);
     WP_ASSERT(count <= ROWS_MAX);

@@ -182,7 +182,7 @@ static bool view_skip(const struct export_view *view)
 
 /* A ring in progress, a test and a rest all concern the moment, and a claim names pages and their senders.
  * Only the target and the outcome of a finished ring are exported. */
-static int ring_append(struct wp_buffer *rows, struct wp_slice key, struct wp_slice value)
+[[nodiscard]] static int ring_append(struct wp_buffer *rows, struct wp_slice key, struct wp_slice value)
 {
     Wp__RecordRing *stored = wp__record_ring__unpack(NULL, value.size, value.data);
     if (!stored) {
@@ -208,7 +208,7 @@ static int ring_append(struct wp_buffer *rows, struct wp_slice key, struct wp_sl
     return error;
 }
 
-static int row_append(const struct export_view *view, struct wp_buffer *rows)
+[[nodiscard]] static int row_append(const struct export_view *view, struct wp_buffer *rows)
 {
     struct wp_slice key = wp_state_iter_key(view->iter);
     if (view->group != WP_META_GROUP && key.data[WP_BACKUP_TAG_OFFSET] == WP_KEY_RING) {
@@ -217,7 +217,8 @@ static int row_append(const struct export_view *view, struct wp_buffer *rows)
     return wp_backup_row_append(rows, key, wp_state_iter_value(view->iter));
 }
 
-static int view_read(struct export_view *view, struct wp_backup_chunk *chunk, struct wp_buffer *rows)
+[[nodiscard]] static int view_read(
+    struct export_view *view, struct wp_backup_chunk *chunk, struct wp_buffer *rows)
 {
     int error = WP_OK;
     rows->size = 0;

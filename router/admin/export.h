@@ -20,8 +20,8 @@ void wp_exports_destroy(struct wp_exports **exports);
 /* Completes `chunk`, whose group and number the caller sets; its rows replace the contents of `rows`. Chunk 0
  * opens a view and the last one closes it. Returns WP_OK, WP_E_NOT_FOUND (no view of this backup is at that
  * chunk), WP_E_NOMEM or an error of the store. */
-int wp_exports_read(struct wp_exports *exports, const struct wp_backup_manifest *backup, uint64_t now_ms,
-    struct wp_backup_chunk *chunk, struct wp_buffer *rows);
+[[nodiscard]] int wp_exports_read(struct wp_exports *exports, const struct wp_backup_manifest *backup,
+    uint64_t now_ms, struct wp_backup_chunk *chunk, struct wp_buffer *rows);
 
 /* Closes the views that have been idle for too long. */
 void wp_exports_expire(struct wp_exports *exports, uint64_t now_ms);

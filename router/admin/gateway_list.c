@@ -29,7 +29,7 @@ static struct admin_answer list_get(struct wp_admin *admin, const struct admin_r
 }
 
 /* Devices that have not yet seen a list of the new issuer would believe one of a revoked issuer. */
-static int signer_check(struct wp_admin *admin, const struct wp_roster_gateway_list *list)
+[[nodiscard]] static int signer_check(struct wp_admin *admin, const struct wp_roster_gateway_list *list)
 {
     Wp__SignedGatewayList *item = wp__signed_gateway_list__unpack(NULL, list->size, list->packed);
     int error = item ? admin_issuer_check(admin, wp_slice(item->issuer.data, item->issuer.len)) : WP_E_NOMEM;

@@ -46,8 +46,8 @@ json_t *admin_history_pack(struct wp_admin *admin, const struct wp_history_view 
 }
 
 /* Decodes a member that holds a packed message in base64url. WP_OK or WP_E_INVALID. */
-static int member_decode(const json_t *body, const char *member, const ProtobufCMessageDescriptor *type,
-    struct wp_arena *arena, ProtobufCMessage **ret_message)
+[[nodiscard]] static int member_decode(const json_t *body, const char *member,
+    const ProtobufCMessageDescriptor *type, struct wp_arena *arena, ProtobufCMessage **ret_message)
 {
     uint8_t packed[PACKED_SIZE_MAX];
     size_t size = 0;
@@ -60,7 +60,7 @@ static int member_decode(const json_t *body, const char *member, const ProtobufC
     return WP_OK;
 }
 
-static int terms_propose(struct wp_admin *admin, const struct admin_request *request,
+[[nodiscard]] static int terms_propose(struct wp_admin *admin, const struct admin_request *request,
     const Wp__CommandGrantReplace *grant, uint64_t shift_ms, struct wp_arena *arena)
 {
     Wp__CommandGrantTerms command = WP__COMMAND_GRANT_TERMS__INIT;

@@ -10,7 +10,7 @@ json_t *admin_history_pack(struct wp_admin *admin, const struct wp_history_view 
 
 /* Proposes the grant with the request's member `terms`. `shift_ms` is the grant's own. Returns the command's
  * result, WP_E_INVALID or an error of admin_propose. */
-int admin_grant_terms_propose(struct wp_admin *admin, const struct admin_request *request,
+[[nodiscard]] int admin_grant_terms_propose(struct wp_admin *admin, const struct admin_request *request,
     const Wp__CommandGrantReplace *grant, uint64_t shift_ms);
 
 extern const struct admin_route admin_history_routes[];

@@ -18,7 +18,7 @@ struct changes {
 };
 
 /* Proposes one command for each shard that has changes. WP_E_NOT_FOUND: there was nothing to remove. */
-static int changes_propose(struct wp_admin *admin, struct changes *changes, size_t count)
+[[nodiscard]] static int changes_propose(struct wp_admin *admin, struct changes *changes, size_t count)
 {
     int outcome = WP_E_NOT_FOUND;
     for (size_t first = 0; first < count; first++) {
@@ -87,7 +87,7 @@ static struct admin_answer aliases_change(struct wp_admin *admin, const struct a
     return answer;
 }
 
-static int row_append(json_t *rows, struct wp_slice packed)
+[[nodiscard]] static int row_append(json_t *rows, struct wp_slice packed)
 {
     Wp__Alias *alias = wp__alias__unpack(NULL, packed.size, packed.data);
     json_t *row = alias ? json_pack("{s:s, s:s, s:I}", "alias", alias->alias, "target", alias->target,
@@ -98,8 +98,8 @@ static int row_append(json_t *rows, struct wp_slice packed)
 }
 
 /* The store has them in order, so a page costs the reactor nothing. `ret_next` stays empty after the last. */
-static int page_read(const struct wp_admin *admin, uint32_t shard, struct wp_slice first, json_t *rows,
-    char ret_next[2 * WP_ALIAS_SIZE])
+[[nodiscard]] static int page_read(const struct wp_admin *admin, uint32_t shard, struct wp_slice first,
+    json_t *rows, char ret_next[2 * WP_ALIAS_SIZE])
 {
     struct wp_key head;
     struct wp_key from;

@@ -21,7 +21,7 @@ struct journal_state {
     uint64_t held;
 };
 
-static int state_read(struct wp_reactor *reactor, uint32_t shard, void *ret_state)
+[[nodiscard]] static int state_read(struct wp_reactor *reactor, uint32_t shard, void *ret_state)
 {
     const struct wp_machine *machine = wp_reactor_machine(reactor, shard);
     struct wp_machine_totals totals;

@@ -25,7 +25,7 @@ struct wp_last_resort_watch {
     struct wp_last_resort_log log;
 };
 
-static int limits_read(struct wp_reactor *reactor, uint32_t shard, void *ret_limits)
+[[nodiscard]] static int limits_read(struct wp_reactor *reactor, uint32_t shard, void *ret_limits)
 {
     (void)shard;
     if (!wp_reactor_leads_meta(reactor)) {

@@ -18,7 +18,7 @@ struct wp_last_resort_log {
 void wp_last_resort_note(struct wp_last_resort_log *log, const char *address, enum admin_reach reach);
 
 /* Starts its thread. The reactors must be running. WP_OK or WP_E_NOMEM. */
-int wp_last_resort_watch_start(struct wp_admin *admin, struct wp_last_resort_watch **ret_watch);
+[[nodiscard]] int wp_last_resort_watch_start(struct wp_admin *admin, struct wp_last_resort_watch **ret_watch);
 /* Call it before the reactors stop. It waits for a check that is under way. *watch may be NULL. */
 void wp_last_resort_watch_stop(struct wp_last_resort_watch **watch);
 

@@ -273,8 +273,8 @@ static bool item_read(const struct wp_admin *admin, const json_t *row, struct cl
 
 /* Closes at most CLOSE_MAX rows of a search. With WP_OK, `ret_errors` has the result of each. WP_E_INVALID:
  * a row lacks its "id" or "to", and nothing was done. */
-static int rows_close(struct wp_admin *admin, const struct admin_request *request, const json_t *rows,
-    int ret_errors[CLOSE_MAX])
+[[nodiscard]] static int rows_close(struct wp_admin *admin, const struct admin_request *request,
+    const json_t *rows, int ret_errors[CLOSE_MAX])
 {
     uint32_t count = (uint32_t)json_array_size(rows);
     if (count > CLOSE_MAX) {
@@ -312,7 +312,8 @@ static int rows_close(struct wp_admin *admin, const struct admin_request *reques
 
 /* Closes what the search for one id has found. A shard's failure is reported even if another has closed its
  * part. */
-static int found_close(struct wp_admin *admin, const struct admin_request *request, const json_t *found)
+[[nodiscard]] static int found_close(
+    struct wp_admin *admin, const struct admin_request *request, const json_t *found)
 {
     const json_t *rows = json_object_get(found, "messages");
     int errors[CLOSE_MAX] = {0};

@@ -17,7 +17,7 @@ struct admin_periodic {
 };
 
 /* The first call comes after one interval. WP_OK or WP_E_NOMEM. */
-int admin_periodic_start(struct admin_periodic *periodic);
+[[nodiscard]] int admin_periodic_start(struct admin_periodic *periodic);
 /* Waits for a call that is under way. It does nothing if the thread was not started. */
 void admin_periodic_stop(struct admin_periodic *periodic);
 

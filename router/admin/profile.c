@@ -42,7 +42,8 @@ static bool change_read(const char *user, const json_t *row, struct wp_phone *ph
 }
 
 /* A replica of an earlier release would ignore a telephone number, and so differ from the others. */
-static int profiles_propose(struct wp_admin *admin, uint32_t shard, const Wp__CommandProfiles *command)
+[[nodiscard]] static int profiles_propose(
+    struct wp_admin *admin, uint32_t shard, const Wp__CommandProfiles *command)
 {
     bool phones = false;
     for (size_t i = 0; i < command->n_changes; i++) {
@@ -82,7 +83,7 @@ struct profile_rows {
 };
 
 /* Proposes one command for each shard that has rows. */
-static int rows_propose(struct wp_admin *admin, struct profile_rows *rows, size_t count)
+[[nodiscard]] static int rows_propose(struct wp_admin *admin, struct profile_rows *rows, size_t count)
 {
     int error = WP_OK;
     for (size_t first = 0; first < count && !error; first++) {

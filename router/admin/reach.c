@@ -36,7 +36,7 @@ static void person_add(void *context, const char *user)
     lookup->count++;
 }
 
-static int lookup_here(struct wp_reactor *reactor, uint32_t shard, void *context)
+[[nodiscard]] static int lookup_here(struct wp_reactor *reactor, uint32_t shard, void *context)
 {
     const struct wp_machine *machine = wp_reactor_machine(reactor, shard);
     if (!machine || !wp_group_leading(wp_reactor_group(reactor, shard))) {

@@ -8,8 +8,8 @@
 
 /* Adds the archive's records to `set`, and its state to `report`. A disk that fails costs only the periods
  * that are then missing, and those are reported as gaps. */
-static int archive_add(struct wp_admin *admin, struct wp_archive *archive, struct wp_period period,
-    struct wp_stat_set *set, json_t *report)
+[[nodiscard]] static int archive_add(struct wp_admin *admin, struct wp_archive *archive,
+    struct wp_period period, struct wp_stat_set *set, json_t *report)
 {
     int problem = admin_archive_sync(admin, archive, period, json_object_get(report, "silent_routers"));
     int error = wp_archive_load(archive, period, set, json_object_get(report, "damaged_files"));
@@ -40,8 +40,8 @@ static bool has_just_aged(const struct admin_stats *all, uint64_t since_ms)
            all->covered_from_ms - since_ms <= ADMIN_STATS_PATIENCE_MS;
 }
 
-static int figures_add(struct wp_admin *admin, struct wp_archive *archive, struct wp_report_query query,
-    struct admin_stats *all, json_t *report)
+[[nodiscard]] static int figures_add(struct wp_admin *admin, struct wp_archive *archive,
+    struct wp_report_query query, struct admin_stats *all, json_t *report)
 {
     if (!query.until_ms || query.until_ms > all->now_ms) {
         query.until_ms = MAX(all->now_ms + 1, query.since_ms);

@@ -63,7 +63,7 @@ static bool row_read(
 }
 
 /* Proposes one command for each shard that has changes. */
-static int changes_propose(struct wp_admin *admin, struct changes *changes)
+[[nodiscard]] static int changes_propose(struct wp_admin *admin, struct changes *changes)
 {
     int error = WP_OK;
     for (size_t first = 0; first < changes->count && !error; first++) {
@@ -172,7 +172,8 @@ static int address_compare(const void *a, const void *b)
 }
 
 /* Appends the addresses that the reading asks for, once for each of their targets, as pointers. */
-static int addresses_find(const struct shard *shard, const struct reading *reading, struct wp_buffer *found)
+[[nodiscard]] static int addresses_find(
+    const struct shard *shard, const struct reading *reading, struct wp_buffer *found)
 {
     uint32_t cursor = 0;
     for (const Wp__RecordRing *ring; (ring = wp_machine_ring_next(shard->machine, &cursor));) {

@@ -12,7 +12,7 @@ struct search {
     struct wp_linked_users users;
 };
 
-static int search_run(struct wp_reactor *reactor, uint32_t shard, void *data)
+[[nodiscard]] static int search_run(struct wp_reactor *reactor, uint32_t shard, void *data)
 {
     struct search *search = data;
     const struct wp_machine *machine = wp_reactor_machine(reactor, shard);

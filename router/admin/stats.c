@@ -41,7 +41,7 @@ static void scan_run(struct admin_task *task, struct wp_reactor *reactor, uint32
     admin_job_finish(task);
 }
 
-static int scan_here(
+[[nodiscard]] static int scan_here(
     struct wp_admin *admin, uint32_t shard, const struct wp_scan_cursor *cursor, struct wp_buffer *out)
 {
     struct scan_job *job = calloc(1, sizeof *job);
@@ -84,7 +84,7 @@ static struct admin_answer batch_get(struct wp_admin *admin, const struct admin_
 }
 
 /* `out` is empty. WP_E_VERSION: the leader's release has no report. */
-static int scan_at_leader(
+[[nodiscard]] static int scan_at_leader(
     struct wp_admin *admin, uint32_t shard, const struct wp_scan_cursor *cursor, struct wp_buffer *out)
 {
     char path[ADMIN_PATH_SIZE], id[WP_UUID_TEXT_SIZE];
@@ -107,7 +107,8 @@ static int scan_at_leader(
 }
 
 /* Moves the cursor past the batch. WP_E_DENIED: the policy hides traces. */
-static int batch_add(struct admin_stats *all, const Wp__StatBatch *batch, struct wp_scan_cursor *cursor)
+[[nodiscard]] static int batch_add(
+    struct admin_stats *all, const Wp__StatBatch *batch, struct wp_scan_cursor *cursor)
 {
     if ((unsigned)batch->limit >= WP__STAT_BATCH__LIMIT__OFF) {
         return WP_E_DENIED;
@@ -129,7 +130,8 @@ static int batch_add(struct admin_stats *all, const Wp__StatBatch *batch, struct
     return wp_stat_set_add_batch(&all->set, batch);
 }
 
-static int packed_add(struct admin_stats *all, const struct wp_buffer *packed, struct wp_scan_cursor *cursor)
+[[nodiscard]] static int packed_add(
+    struct admin_stats *all, const struct wp_buffer *packed, struct wp_scan_cursor *cursor)
 {
     Wp__StatBatch *batch = wp__stat_batch__unpack(NULL, packed->size, packed->data);
     if (!batch) {
@@ -140,7 +142,7 @@ static int packed_add(struct admin_stats *all, const struct wp_buffer *packed, s
     return error;
 }
 
-static int shard_collect(
+[[nodiscard]] static int shard_collect(
     struct wp_admin *admin, uint32_t shard, uint64_t deadline_ms, struct admin_stats *all)
 {
     struct wp_scan_cursor cursor = {0};

@@ -20,12 +20,13 @@ struct admin_stats {
 
 /* Fetches the live traces. WP_OK if any shard answered; otherwise *ret_refusal is set, and WP_E_DENIED means
  * that the policy hides traces. Free `all` in either case. */
-int admin_stats_collect(struct wp_admin *admin, struct admin_stats *all, struct admin_answer *ret_refusal);
+[[nodiscard]] int admin_stats_collect(
+    struct wp_admin *admin, struct admin_stats *all, struct admin_answer *ret_refusal);
 void admin_stats_free(struct admin_stats *all);
 
 /* archive.c: merges what the other routers have for `period` into this router's archive. Appends the names of
  * those that did not answer to the array `silent`. Errors of wp_archive_store and admin_overview. */
-int admin_archive_sync(
+[[nodiscard]] int admin_archive_sync(
     struct wp_admin *admin, struct wp_archive *archive, struct wp_period period, json_t *silent);
 
 #endif

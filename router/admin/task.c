@@ -68,7 +68,7 @@ static void task_job_run(struct wp_reactor_job *base, struct wp_reactor *reactor
     free(job);
 }
 
-static int task_post(struct admin_task *task, uint32_t reactor_index)
+[[nodiscard]] static int task_post(struct admin_task *task, uint32_t reactor_index)
 {
     struct task_job *job = calloc(1, sizeof(*job));
     if (!job) {

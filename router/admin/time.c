@@ -12,7 +12,7 @@ struct time_plan {
     int64_t step_ms;
 };
 
-static int time_plan(struct wp_reactor *reactor, uint32_t shard, void *data)
+[[nodiscard]] static int time_plan(struct wp_reactor *reactor, uint32_t shard, void *data)
 {
     struct time_plan *plan = data;
     Wp__CommandTimeSet correction;

@@ -566,7 +566,7 @@ static int newest_first(const void *left, const void *right)
 
 /* Appends pointers to the traces that can be in the answer. A routine page may have started long after its
  * acceptance, so only the other lanes show that no newer page lies further back. */
-static int candidates_find(
+[[nodiscard]] static int candidates_find(
     const struct wp_machine *machine, const struct admin_trace_query *query, struct wp_buffer *found)
 {
     const char *user = query->user[0] ? query->user : NULL;

@@ -6,7 +6,7 @@
 #include "router/admin/admin_state.h"
 
 /* Counts only the shards that the reactor leads, so the sum over all routers counts each message once. */
-static int queued_add(struct wp_reactor *reactor, uint32_t shard, void *sum)
+[[nodiscard]] static int queued_add(struct wp_reactor *reactor, uint32_t shard, void *sum)
 {
     for (shard = wp_reactor_shard_first(reactor); shard; shard = wp_reactor_shard_next(reactor, shard)) {
         if (admin_leading_check(reactor, shard, NULL) == WP_OK) {

@@ -26,7 +26,7 @@ static struct admin_answer links_void(struct wp_admin *admin, const struct admin
     return error ? admin_failure(error) : admin_ok(200, json_pack("{s:s}", "user", request->name));
 }
 
-static int revocation_read(struct wp_reactor *reactor, uint32_t shard, void *ret_ms)
+[[nodiscard]] static int revocation_read(struct wp_reactor *reactor, uint32_t shard, void *ret_ms)
 {
     const struct wp_machine *machine = wp_reactor_machine(reactor, shard);
     if (!machine || !wp_group_leading(wp_reactor_group(reactor, shard))) {

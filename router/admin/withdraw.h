@@ -7,6 +7,6 @@
 #define ADMIN_ISSUER_REVOKED "this issuer.key is revoked; use the one that wardpostctl ca revoke created"
 
 /* WP_OK, WP_E_UNTRUSTED if the issuer with this packed certificate is revoked, or a temporary error. */
-int admin_issuer_check(struct wp_admin *admin, struct wp_slice certificate);
+[[nodiscard]] int admin_issuer_check(struct wp_admin *admin, struct wp_slice certificate);
 
 #endif

@@ -15,7 +15,7 @@ static struct wp_receipt_view view_of(
     return view;
 }
 
-static int single_pack(struct wp_buffer *out, const struct wp_receipt_view *view)
+[[nodiscard]] static int single_pack(struct wp_buffer *out, const struct wp_receipt_view *view)
 {
     Wp__Receipt receipt = WP__RECEIPT__INIT;
     receipt.message_id =
@@ -32,7 +32,8 @@ static int single_pack(struct wp_buffer *out, const struct wp_receipt_view *view
     return WP_OK;
 }
 
-static int batch_add(struct wp_buffer *out, uint64_t sequence, const struct wp_receipt_view *view)
+[[nodiscard]] static int batch_add(
+    struct wp_buffer *out, uint64_t sequence, const struct wp_receipt_view *view)
 {
     const struct wp_batched_receipt receipt = {
         sequence, view->id, wp_text_slice(view->person), view->time_ms};

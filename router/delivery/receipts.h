@@ -17,7 +17,7 @@ struct wp_receipts {
 
 /* Packs the pending receipt `first`. With `batch`, a DELIVERED one takes along those that directly follow it.
  * WP_OK or WP_E_NOMEM. */
-int wp_receipts_pack(struct wp_dispatch *dispatch, const struct attachment *at, uint64_t first, bool batch,
-    struct wp_receipts *ret_receipts);
+[[nodiscard]] int wp_receipts_pack(struct wp_dispatch *dispatch, const struct attachment *at, uint64_t first,
+    bool batch, struct wp_receipts *ret_receipts);
 
 #endif

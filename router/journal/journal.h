@@ -11,7 +11,7 @@ struct wp_vault;
 /* Reads `paths`, which are separated by commas. Unrelated, repeated, torn and forged lines are skipped, and
  * their order does not matter. `audit_seed` is that of struct wp_identity. Returns WP_OK, or WP_E_NOT_FOUND,
  * WP_E_IO, WP_E_TOO_LARGE or WP_E_NOMEM with a sentence in `ret_text`. */
-int wp_journal_load(const char *paths, uint64_t cluster_id, const uint8_t audit_seed[32],
+[[nodiscard]] int wp_journal_load(const char *paths, uint64_t cluster_id, const uint8_t audit_seed[32],
     struct wp_journal **ret_journal, char *ret_text, size_t text_size);
 void wp_journal_destroy(struct wp_journal **journal);
 /* The highest epoch that a line names, or 0. `journal` may be NULL. */
@@ -32,7 +32,7 @@ struct wp_journal_report {
  * changes and the wipes that `vault` records, notes the shares that it lacks, holds persons' devices unless
  * the journal is complete for the shard, and begins the journal of the new epoch. `journal` and `vault` may
  * be NULL. Returns WP_OK, WP_E_NOMEM or an error of the store. */
-int wp_journal_replay(const struct wp_journal *journal, const struct wp_vault *vault,
+[[nodiscard]] int wp_journal_replay(const struct wp_journal *journal, const struct wp_vault *vault,
     struct wp_machine *machine, struct wp_journal_report *report);
 
 #endif

@@ -27,12 +27,12 @@ struct wp_journal_line {
 };
 
 /* Appends the line with its line end. WP_OK or WP_E_NOMEM. */
-int wp_journal_line_write(
+[[nodiscard]] int wp_journal_line_write(
     const struct wp_journal_line *line, const struct wp_sign_key *key, struct wp_buffer *out);
 
 /* Reads the line at the start of `text` and ignores what follows its signature. WP_OK, WP_E_MALFORMED (torn),
  * WP_E_NOT_FOUND (of another cluster) or WP_E_AUTH (forged). */
-int wp_journal_line_read(
+[[nodiscard]] int wp_journal_line_read(
     const char *text, uint64_t cluster_id, const uint8_t key[WP_KEY_SIZE], struct wp_journal_line *ret_line);
 
 /* Such as "lock". */

@@ -51,7 +51,7 @@ static void lines_compact(struct wp_journal *journal)
     journal->count = kept;
 }
 
-static int line_parse(struct wp_journal *journal, const char *start)
+[[nodiscard]] static int line_parse(struct wp_journal *journal, const char *start)
 {
     char text[WP_JOURNAL_LINE_SIZE] = "";
     struct wp_journal_line line;
@@ -77,7 +77,7 @@ static int line_parse(struct wp_journal *journal, const char *start)
 
 /* Slides a window over the file, whose own lines may have any length. NUL bytes are dropped: a crash leaves
  * runs of them in logs, and without them UTF-16 reads as ASCII. */
-static int file_scan(struct wp_journal *journal, FILE *file)
+[[nodiscard]] static int file_scan(struct wp_journal *journal, FILE *file)
 {
     char window[WINDOW_SIZE + 1];
     size_t size = 0;
@@ -98,7 +98,8 @@ static int file_scan(struct wp_journal *journal, FILE *file)
     return !error && ferror(file) ? WP_E_IO : error;
 }
 
-static int file_read(struct wp_journal *journal, const char *path, char *ret_text, size_t text_size)
+[[nodiscard]] static int file_read(
+    struct wp_journal *journal, const char *path, char *ret_text, size_t text_size)
 {
     FILE *file = fopen(path, "re");
     int error = file ? file_scan(journal, file) : errno == ENOENT ? WP_E_NOT_FOUND : WP_E_IO;

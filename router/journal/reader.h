@@ -17,6 +17,6 @@ struct wp_journal {
 };
 
 /* 0 if both lines belong to one series; otherwise their order. */
-int wp_journal_series_compare(const struct wp_journal_line *a, const struct wp_journal_line *b);
+[[nodiscard]] int wp_journal_series_compare(const struct wp_journal_line *a, const struct wp_journal_line *b);
 
 #endif

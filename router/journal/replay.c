@@ -15,14 +15,15 @@
 #include "router/state/membership/groups.h"
 
 /* Like the functions below, it returns WP_E_NOT_FOUND if there is nothing to change. */
-static int command_run(struct wp_machine *machine, const struct wp_command_kind *kind, const void *command)
+[[nodiscard]] static int command_run(
+    struct wp_machine *machine, const struct wp_command_kind *kind, const void *command)
 {
     struct wp_result result = {0};
     int error = kind->apply(machine, command, &result);
     return !error && result.error ? WP_E_NOT_FOUND : error;
 }
 
-static int device_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
+[[nodiscard]] static int device_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
 {
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(entry->name));
     const struct wp_device *device = mailbox ? wp_mailbox_device_named(mailbox, entry->part) : NULL;
@@ -49,7 +50,7 @@ static int device_redo(struct wp_machine *machine, struct wp_journal_entry *entr
                : command_run(machine, &wp_command_device_lock, &command);
 }
 
-static int user_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
+[[nodiscard]] static int user_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
 {
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(entry->name));
     /* A user created in this edit is one that lost_device_bury added. */
@@ -62,7 +63,8 @@ static int user_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
     return command_run(machine, &wp_command_user_deactivate, &command);
 }
 
-static int group_redo(struct wp_machine *machine, struct wp_team *team, struct wp_journal_entry *entry)
+[[nodiscard]] static int group_redo(
+    struct wp_machine *machine, struct wp_team *team, struct wp_journal_entry *entry)
 {
     char *member = entry->part;
     if (entry->action == WP_JOURNAL_TEAM_REMOVE) {
@@ -73,7 +75,7 @@ static int group_redo(struct wp_machine *machine, struct wp_team *team, struct w
                : WP_E_NOT_FOUND;
 }
 
-static int team_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
+[[nodiscard]] static int team_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
 {
     struct wp_team *team = wp_machine_team_or_group(machine, wp_text_slice(entry->name));
     if (!team || team->created_ms != entry->created_ms) {
@@ -91,7 +93,7 @@ static int team_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
     return command_run(machine, &wp_command_team_member_remove, &command);
 }
 
-static int revoke_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
+[[nodiscard]] static int revoke_redo(struct wp_machine *machine, struct wp_journal_entry *entry)
 {
     if (entry->created_ms <= machine->issuers_from_ms) {
         return WP_E_NOT_FOUND;
@@ -120,7 +122,7 @@ static const struct {
 };
 
 /* Audits and counts the entry if it changes something. */
-static int entry_redo(
+[[nodiscard]] static int entry_redo(
     struct wp_machine *machine, struct wp_journal_entry entry, const char *actor, uint64_t *count)
 {
     char object[2 * WP_NAME_SIZE_MAX + 2];
@@ -136,8 +138,8 @@ static int entry_redo(
 
 /* A recovery also applies log entries that were never committed, whose numbers the lost majority may have
  * given to other changes. Lowers `state->last` to the last entry that both agree on. */
-static int divergence_find(const struct wp_machine *machine, const struct wp_journal_line *lines,
-    uint32_t count, struct wp_journal_head *state)
+[[nodiscard]] static int divergence_find(const struct wp_machine *machine,
+    const struct wp_journal_line *lines, uint32_t count, struct wp_journal_head *state)
 {
     for (uint32_t i = 0; i < count; i++) {
         const struct wp_journal_entry *theirs = &lines[i].entry;
@@ -182,7 +184,7 @@ static bool bars_lost_device(
 
 /* The state lacks the device, and perhaps its user. With a tombstone it hears that it is removed, and closes
  * its store. */
-static int lost_device_bury(struct wp_machine *machine, struct wp_journal_entry entry)
+[[nodiscard]] static int lost_device_bury(struct wp_machine *machine, struct wp_journal_entry entry)
 {
     int error = command_run(machine, &wp_command_user_add, &(Wp__CommandUserAdd){.user = entry.name});
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(entry.name));
@@ -197,7 +199,7 @@ static int lost_device_bury(struct wp_machine *machine, struct wp_journal_entry 
 }
 
 /* The bar after a theft belongs to the person, so it returns even if the state lacks the device. */
-static int bar_redo(struct wp_machine *machine, const struct wp_journal_entry *entry)
+[[nodiscard]] static int bar_redo(struct wp_machine *machine, const struct wp_journal_entry *entry)
 {
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(entry->name));
     bool locks = entry->action == WP_JOURNAL_LOCK || entry->action == WP_JOURNAL_WIPE;
@@ -207,7 +209,7 @@ static int bar_redo(struct wp_machine *machine, const struct wp_journal_entry *e
     return wp_mailbox_bar_set(machine, mailbox, true);
 }
 
-static int vault_redo(struct wp_machine *machine, const struct wp_vault *vault, uint64_t *count)
+[[nodiscard]] static int vault_redo(struct wp_machine *machine, const struct wp_vault *vault, uint64_t *count)
 {
     struct wp_vault_row row;
     uint32_t cursor = 0;
@@ -245,7 +247,7 @@ static void share_check(void *context, const struct wp_share_view *view)
     }
 }
 
-static int shares_check(struct wp_machine *machine, const struct wp_vault *vault)
+[[nodiscard]] static int shares_check(struct wp_machine *machine, const struct wp_vault *vault)
 {
     struct loss_walk walk = {machine, vault, WP_OK};
     if (machine->level >= wp_command_shares_lost.level) {

@@ -29,7 +29,7 @@ static bool has_text(const struct wp_page_act *act)
     return act->manner != WP_MANNER_NO_TEXT;
 }
 
-static int last_decliner_check(
+[[nodiscard]] static int last_decliner_check(
     const struct wp_page *page, const struct wp_page_world *world, struct wp_page_act *act)
 {
     struct wp_page_team team;
@@ -87,7 +87,7 @@ bool wp_page_act_fits(const struct wp_page *page, const struct wp_page_act *act)
 
 /* Rule 3. */
 
-static int follow_ups_note(struct wp_page_run *run, const struct wp_page_act *act)
+[[nodiscard]] static int follow_ups_note(struct wp_page_run *run, const struct wp_page_act *act)
 {
     const struct wp_page *page = run->page;
     const struct wp_listed *person = wp_page_list_find(&page->list, act->person);
@@ -108,7 +108,7 @@ static int follow_ups_note(struct wp_page_run *run, const struct wp_page_act *ac
 }
 
 /* Whoever acts has opened the page. */
-static int opening_note(struct wp_page_run *run, const char *person, bool in_turn)
+[[nodiscard]] static int opening_note(struct wp_page_run *run, const char *person, bool in_turn)
 {
     const struct wp_page *page = run->page;
     const struct wp_party *party = wp_party_find(&page->parties, person);
@@ -130,7 +130,8 @@ static enum wp_answer_rank rank_of(const struct wp_page_run *run, const struct w
     return WP_BY_COVER;
 }
 
-static int outcome_note(struct wp_page_run *run, const struct wp_page_act *act, const char *device)
+[[nodiscard]] static int outcome_note(
+    struct wp_page_run *run, const struct wp_page_act *act, const char *device)
 {
     const struct wp_page *page = run->page;
     const struct wp_page_part *actor = wp_part_find(&page->status, act->person);
@@ -193,7 +194,7 @@ static bool is_recipient(const struct wp_page *page, const struct sending *sendi
            part->state != WP_PART_RELIEVED;
 }
 
-static int enclosures_send(
+[[nodiscard]] static int enclosures_send(
     struct wp_page_run *run, const struct sending *sending, struct wp_page_target person, Wp__Lane lane)
 {
     const struct wp_page_deed *deed = sending->event->deed;
@@ -216,7 +217,7 @@ static bool is_calm_hand_over(const struct wp_page *page, const struct wp_page_a
     return act->is_hand_over && (page->head.lane == WP__LANE__ROUTINE || page->status.was_taken || is_asker);
 }
 
-static int text_send(
+[[nodiscard]] static int text_send(
     struct wp_page_run *run, const struct sending *sending, struct wp_page_target person, bool had_links)
 {
     const struct wp_page *page = run->page;
@@ -251,7 +252,7 @@ static int text_send(
     return wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_SEND, .link = {copy, sending->number}});
 }
 
-static int text_spread(struct wp_page_run *run, struct sending sending, bool newcomer_had_links)
+[[nodiscard]] static int text_spread(struct wp_page_run *run, struct sending sending, bool newcomer_had_links)
 {
     const struct wp_page *page = run->page;
     sending.rings = rings_anybody(run);
@@ -265,7 +266,8 @@ static int text_spread(struct wp_page_run *run, struct sending sending, bool new
 }
 
 /* It may raise events, so it follows all other steps of the act. */
-static int newcomer_list(struct wp_page_run *run, const struct wp_page_act *act, const char *newcomer)
+[[nodiscard]] static int newcomer_list(
+    struct wp_page_run *run, const struct wp_page_act *act, const char *newcomer)
 {
     if (act->kind == WP_ACT_FORWARD) {
         return wp_page_forward_begin(run, newcomer, act->person, act->deadline_s);

@@ -11,7 +11,7 @@ wp_page_handler wp_page_on_act_step;
 
 /* Adds to a person's act what only the home knows: the time, the deadline, `is_last` and the role's holder.
  */
-int wp_page_act_complete(
+[[nodiscard]] int wp_page_act_complete(
     const struct wp_page *page, const struct wp_page_world *world, struct wp_page_act *act);
 /* Whom the act brings in and who therefore needs its enclosures, or NULL. */
 const char *wp_page_act_newcomer(
@@ -19,6 +19,6 @@ const char *wp_page_act_newcomer(
 /* Whether the list has room for what the act adds. A group's page has none for a forward. */
 bool wp_page_act_fits(const struct wp_page *page, const struct wp_page_act *act);
 /* Records that the status's next deadline, or the end of the following, has come. It raises no event. */
-int wp_page_decision_review(struct wp_page_run *run);
+[[nodiscard]] int wp_page_decision_review(struct wp_page_run *run);
 
 #endif

@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/try.h"
 
-static int user_resolve(const struct wp_page_world *world, const char *name, uint64_t named_ms,
+[[nodiscard]] static int user_resolve(const struct wp_page_world *world, const char *name, uint64_t named_ms,
     struct wp_page_resolved *ret_resolved)
 {
     (void)world;
@@ -19,7 +19,7 @@ static int user_resolve(const struct wp_page_world *world, const char *name, uin
 }
 
 /* A group is never a cover. */
-static int team_resolve(const struct wp_page_world *world, const char *name, uint64_t named_ms,
+[[nodiscard]] static int team_resolve(const struct wp_page_world *world, const char *name, uint64_t named_ms,
     struct wp_page_resolved *ret_resolved)
 {
     (void)named_ms;
@@ -32,7 +32,7 @@ static int team_resolve(const struct wp_page_world *world, const char *name, uin
     return WP_OK;
 }
 
-static int role_resolve(const struct wp_page_world *world, const char *name, uint64_t named_ms,
+[[nodiscard]] static int role_resolve(const struct wp_page_world *world, const char *name, uint64_t named_ms,
     struct wp_page_resolved *ret_resolved)
 {
     (void)named_ms;

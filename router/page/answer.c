@@ -33,13 +33,14 @@ static struct wp_step answer_step(
 }
 
 /* The review reports to the home if nobody else here can answer. */
-static int turn_end(struct wp_page_run *run, enum wp_page_step_kind kind, const struct wp_page_answer *answer)
+[[nodiscard]] static int turn_end(
+    struct wp_page_run *run, enum wp_page_step_kind kind, const struct wp_page_answer *answer)
 {
     WP_TRY(wp_page_record(run, answer_step(run, kind, answer)));
     return wp_page_review_later(run, NULL);
 }
 
-static int acknowledgement_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
+[[nodiscard]] static int acknowledgement_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     const struct wp_step step = answer_step(run, WP_STEP_ACKNOWLEDGED, answer);
     if (wp_page_has_list(run->page) && !wp_page_user_find(run, answer->person).reports_pages) {
@@ -56,7 +57,8 @@ static int acknowledgement_handle(struct wp_page_run *run, const struct wp_page_
 
 /* Only the sender is notified. Any other device, even this person's, may have the text and must go on
  * ringing. */
-static int notice_acknowledgement_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
+[[nodiscard]] static int notice_acknowledgement_handle(
+    struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     const struct wp_page *page = run->page;
     if (!wp_page_open(page->state) || wp_party_find(&page->parties, answer->person)->acknowledged_notice) {
@@ -71,7 +73,7 @@ static int notice_acknowledgement_handle(struct wp_page_run *run, const struct w
     return wp_page_text_request(run, answer->person, answer->device);
 }
 
-static int excuse(struct wp_page_run *run, const char *person)
+[[nodiscard]] static int excuse(struct wp_page_run *run, const char *person)
 {
     const struct wp_step step = {WP_STEP_LISTED, .name = person, .listed.reason = WP_LISTED_EXCUSED};
     return wp_page_send(
@@ -79,7 +81,7 @@ static int excuse(struct wp_page_run *run, const char *person)
 }
 
 /* The person's other devices are notified too, so that they stop ringing. */
-static int decline_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
+[[nodiscard]] static int decline_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     const struct wp_page *page = run->page;
     if (!wp_page_open(page->state) || wp_party_has_passed(wp_party_find(&page->parties, answer->person))) {
@@ -94,7 +96,7 @@ static int decline_handle(struct wp_page_run *run, const struct wp_page_answer *
     return excuse(run, answer->person);
 }
 
-static int answer_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
+[[nodiscard]] static int answer_handle(struct wp_page_run *run, const struct wp_page_answer *answer)
 {
     WP_ASSERT(answer->rank == WP_BY_COVER || answer->rank == WP_BY_RECIPIENT);
     switch (answer->kind) {
@@ -165,7 +167,7 @@ static bool has_only_notice(const struct wp_page *page, const struct wp_page_ans
 }
 
 /* Handles the answer of somebody who has no turn in a STAT's escalation. */
-static int reader_answer_handle(struct wp_page_run *run, struct wp_page_answer answer)
+[[nodiscard]] static int reader_answer_handle(struct wp_page_run *run, struct wp_page_answer answer)
 {
     const struct wp_page *page = run->page;
     const struct wp_party_contact *copy = wp_page_copy_find(run, answer.person);

@@ -15,7 +15,7 @@
 #include "router/page/decision.h"
 #include "router/page/outcome.h"
 
-static int routed_announce(struct wp_page_run *run)
+[[nodiscard]] static int routed_announce(struct wp_page_run *run)
 {
     return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
 }

@@ -32,7 +32,7 @@ static bool any_can_cover(const struct wp_page *page, struct wp_page_people peop
 }
 
 /* This shard takes part in the round, and so owes the home a report. */
-static int call_note(struct wp_page_run *run, struct wp_page_call call)
+[[nodiscard]] static int call_note(struct wp_page_run *run, struct wp_page_call call)
 {
     if (run->page->head.rules->detects_vacancy && !wp_page_call_find(run->page, call.address)) {
         const struct wp_step called = {
@@ -89,7 +89,7 @@ int wp_page_on_cover_called(struct wp_page_run *run, const struct wp_page_event 
 }
 
 /* Raises an event of this kind for each of the people but the sender. */
-static int turns_raise(
+[[nodiscard]] static int turns_raise(
     struct wp_page_run *run, const struct wp_page_event *event, enum wp_page_event_kind kind)
 {
     char *const *people = wp_page_people_names(&event->people.list);

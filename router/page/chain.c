@@ -16,7 +16,7 @@
 #include "base/error.h"
 #include "base/try.h"
 
-static int plan_add(struct wp_page_chain *chain, const struct wp_step *step)
+[[nodiscard]] static int plan_add(struct wp_page_chain *chain, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(chain->plan, chain->plan_count, chain->plan_capacity, 2));
     chain->plan[chain->plan_count++] =
@@ -24,14 +24,14 @@ static int plan_add(struct wp_page_chain *chain, const struct wp_step *step)
     return WP_OK;
 }
 
-static int choice_add(struct wp_page_chain *chain, const struct wp_step *step)
+[[nodiscard]] static int choice_add(struct wp_page_chain *chain, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(chain->choices, chain->choice_count, chain->choice_capacity, 1));
     chain->choices[chain->choice_count++] = (struct wp_page_target){step->name, step->time_ms};
     return WP_OK;
 }
 
-static int round_add(struct wp_page_chain *chain, const struct wp_step *step)
+[[nodiscard]] static int round_add(struct wp_page_chain *chain, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(chain->covers, chain->cover_count, chain->cover_capacity, 2));
     chain->covers[chain->cover_count++] = step->name;
@@ -43,7 +43,7 @@ static int round_add(struct wp_page_chain *chain, const struct wp_step *step)
     return WP_OK;
 }
 
-static int report_add(struct wp_page_chain *chain, const struct wp_step *step)
+[[nodiscard]] static int report_add(struct wp_page_chain *chain, const struct wp_step *step)
 {
     uint32_t index = 0;
     while (index < chain->report_count && chain->reports[index].shard != step->report.shard) {

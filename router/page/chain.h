@@ -18,7 +18,7 @@ struct wp_page_planned {
 
 struct wp_page_report {
     uint16_t shard;
-    uint8_t ability; /* An enum wp_ability. */
+    enum wp_ability ability;
 };
 
 struct wp_page_chain {
@@ -42,7 +42,8 @@ struct wp_page_chain {
 };
 
 /* Applies a recorded step. Returns WP_OK or WP_E_NOMEM. */
-int wp_page_chain_replay(struct wp_page_chain *chain, const struct wp_step *step, bool has_holder);
+[[nodiscard]] int wp_page_chain_replay(
+    struct wp_page_chain *chain, const struct wp_step *step, bool has_holder);
 void wp_page_chain_fini(struct wp_page_chain *chain);
 
 /* The role's step that follows this round, or NULL. */

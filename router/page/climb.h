@@ -5,12 +5,12 @@
 #include "router/page/run.h"
 
 /* At the home: `person` has said Can't. With `is_last`, nobody else is asked, and the round ends. */
-int wp_page_climb_decline(struct wp_page_run *run, const char *person, bool is_last);
+[[nodiscard]] int wp_page_climb_decline(struct wp_page_run *run, const char *person, bool is_last);
 /* At the home: whether the list shows that everybody who was asked has said Can't. */
 bool wp_page_all_declined(const struct wp_page_run *run);
 
 /* At the home, after the act's other steps. It may raise an event, but only for Can't or Hide. */
-int wp_page_climb_act_note(struct wp_page_run *run, const struct wp_page_act *act);
+[[nodiscard]] int wp_page_climb_act_note(struct wp_page_run *run, const struct wp_page_act *act);
 
 /* At the person's shard, for a WP_STEP_DECLINED from the home. */
 wp_page_handler wp_page_on_declined;

@@ -14,7 +14,7 @@ Wp__Step wp_step_encode(const struct wp_step *step);
 /* Returns false if `stored` is NULL or malformed, or of a kind that is never stored. */
 bool wp_step_decode(const Wp__Step *stored, struct wp_step *ret_step);
 /* Returns the step's refusal, or WP_OK for a kind without a refusal. */
-int wp_step_error(const struct wp_step *step);
+[[nodiscard]] int wp_step_error(const struct wp_step *step);
 /* Returns a digest of the page's kinds of step for the state hash. Each kind sets one bit:
  * the stored number modulo 64. */
 uint64_t wp_page_stored_kinds(const struct wp_page *page);

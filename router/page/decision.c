@@ -29,7 +29,7 @@ bool wp_page_can_be_decided(const struct wp_page *page)
 }
 
 /* Makes room for what one act can add. */
-static int room_make(struct wp_page_status *status, bool has_text)
+[[nodiscard]] static int room_make(struct wp_page_status *status, bool has_text)
 {
     uint32_t parts = MIN(status->part_count + WP_ACT_NEW_PARTS_MAX, WP_PAGE_PARTS_MAX);
     if (parts > status->part_capacity) {
@@ -46,7 +46,7 @@ static int room_make(struct wp_page_status *status, bool has_text)
     return WP_ARRAY_RESERVE(status->texts, status->text_count, status->text_capacity, 1);
 }
 
-static int act_apply(struct wp_page *page, const struct wp_page_act *act)
+[[nodiscard]] static int act_apply(struct wp_page *page, const struct wp_page_act *act)
 {
     WP_TRY(room_make(&page->status, act->manner != WP_MANNER_NO_TEXT));
     wp_page_status_apply(&page->status, act);
@@ -54,12 +54,12 @@ static int act_apply(struct wp_page *page, const struct wp_page_act *act)
     return WP_OK;
 }
 
-static int fact_apply(struct wp_page *page, enum wp_act_kind kind, const struct wp_step *step)
+[[nodiscard]] static int fact_apply(struct wp_page *page, enum wp_act_kind kind, const struct wp_step *step)
 {
     return act_apply(page, &(struct wp_page_act){kind, .person = step->name, .time_ms = step->time_ms});
 }
 
-static int status_begin(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int status_begin(struct wp_page *page, const struct wp_step *step)
 {
     struct wp_page_status *status = &page->status;
     status->sender = page->head.sender;
@@ -87,11 +87,11 @@ struct wp_step wp_page_act_step(const struct wp_page_act *act)
             .deadline_s = MIN(act->deadline_s, DEADLINE_S_MAX) & DEADLINE_S_MAX}};
 }
 
-static int act_replay(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int act_replay(struct wp_page *page, const struct wp_step *step)
 {
     struct wp_page_act act = {.kind = step->act.kind,
         .manner = step->act.manner,
-        .passing = (enum wp_passing)step->act.passing,
+        .passing = step->act.passing,
         .is_hand_over = step->act.is_hand_over,
         .is_last = step->act.is_last,
         .person = step->name,
@@ -118,7 +118,7 @@ static int act_replay(struct wp_page *page, const struct wp_step *step)
 
 /* A new phone lists its owner again, and a holder's shard may report after the role has passed on. Neither
  * asks somebody who was relieved. */
-static int listing_replay(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int listing_replay(struct wp_page *page, const struct wp_step *step)
 {
     const struct wp_page_part *part = wp_part_of(&page->status, step->name);
     enum wp_listed_reason reason = step->listed.reason;
@@ -139,7 +139,7 @@ static int listing_replay(struct wp_page *page, const struct wp_step *step)
     return act_apply(page, &ask);
 }
 
-static int opening_replay(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int opening_replay(struct wp_page *page, const struct wp_step *step)
 {
     const struct wp_page_part *part = wp_part_find(&page->status, step->name);
     if (!part && step->opening.in_turn) {
@@ -156,7 +156,7 @@ static int opening_replay(struct wp_page *page, const struct wp_step *step)
 }
 
 /* A forward's reader has no turn, so the RPC "decline" only ends the forward. */
-static int forward_end_replay(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int forward_end_replay(struct wp_page *page, const struct wp_step *step)
 {
     const struct wp_page_part *part = wp_part_find(&page->status, step->name);
     if (step->forward_end.reason != WP_FORWARD_DECLINED || !part || !wp_part_is_pending(part)) {
@@ -165,7 +165,7 @@ static int forward_end_replay(struct wp_page *page, const struct wp_step *step)
     return fact_apply(page, WP_ACT_DECLINE, step);
 }
 
-static int taking_replay(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int taking_replay(struct wp_page *page, const struct wp_step *step)
 {
     const struct wp_page_part *part = wp_part_find(&page->status, step->name);
     if (part && part->has_taken) {

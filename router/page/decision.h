@@ -10,7 +10,7 @@
 #include "router/page/state.h"
 
 /* Applies a recorded step, before the rest of the page does. Returns WP_OK or WP_E_NOMEM. */
-int wp_page_decision_replay(struct wp_page *page, const struct wp_step *step);
+[[nodiscard]] int wp_page_decision_replay(struct wp_page *page, const struct wp_step *step);
 /* The step that records the act. The act's text is the last link. */
 struct wp_step wp_page_act_step(const struct wp_page_act *act);
 

@@ -17,7 +17,7 @@
 
 #define REJECTIONS_MAX 8U /* A sender who retries must not fill the shard. */
 
-static int original_raise(struct wp_page_run *run, struct wp_page_event event)
+[[nodiscard]] static int original_raise(struct wp_page_run *run, struct wp_page_event event)
 {
     return wp_page_emit(run, (struct wp_page_effect){WP_DO_RAISE_ORIGINAL, .event = event});
 }
@@ -30,7 +30,7 @@ int wp_page_on_rejected(struct wp_page_run *run, const struct wp_page_event *eve
     return wp_page_record(run, (struct wp_step){WP_STEP_REJECTED, .refusal.error = event->rejected.error});
 }
 
-static int recipient_add(struct wp_page_run *run, const char *person, uint64_t accepted_ms)
+[[nodiscard]] static int recipient_add(struct wp_page_run *run, const char *person, uint64_t accepted_ms)
 {
     if (!wp_page_has(run->page, WP_STEP_ACCEPTED)) {
         WP_TRY(wp_page_join(run, accepted_ms));
@@ -39,7 +39,7 @@ static int recipient_add(struct wp_page_run *run, const char *person, uint64_t a
     return wp_page_review_later(run, NULL);
 }
 
-static int choices_report(struct wp_page_run *run, const struct wp_page_event *event)
+[[nodiscard]] static int choices_report(struct wp_page_run *run, const struct wp_page_event *event)
 {
     for (size_t i = 0; wp_page_can_reroute(run->page) && i < event->accepted.choice_count; i++) {
         const Wp__Choice *choice = event->accepted.choices[i];
@@ -85,7 +85,7 @@ static struct wp_step delivery_step(enum wp_page_step_kind kind, const struct wp
 }
 
 /* An older client does not report that a page was opened. */
-static int older_client_count(struct wp_page_run *run, const char *person)
+[[nodiscard]] static int older_client_count(struct wp_page_run *run, const char *person)
 {
     if (!wp_page_tracks_opening(run->page)) {
         return WP_OK;
@@ -125,7 +125,8 @@ static bool must_open_off_duty(const struct wp_page_run *run, const char *person
 }
 
 /* Lets the home know that the text is on a device. `is_known`: the home has seen the delivery itself. */
-static int delivery_count(struct wp_page_run *run, const struct wp_page_event *event, bool is_known)
+[[nodiscard]] static int delivery_count(
+    struct wp_page_run *run, const struct wp_page_event *event, bool is_known)
 {
     const struct wp_page *page = run->page;
     const char *person = event->delivered.person;
@@ -175,7 +176,7 @@ static bool has_cover_notice(const struct wp_page_run *run, const char *person)
 }
 
 /* Below STAT nobody answers, so a page ends when a person of a later round has the notice. */
-static int notice_delivery_handle(struct wp_page_run *run, const struct wp_page_event *event)
+[[nodiscard]] static int notice_delivery_handle(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     const char *person = event->delivered.person;

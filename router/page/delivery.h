@@ -8,6 +8,6 @@ wp_page_handler wp_page_on_rejected, wp_page_on_accepted, wp_page_on_resend_acce
     wp_page_on_resend_delivered, wp_page_on_lost;
 
 /* Counts a delivery of the text that came before the person's present turn. */
-int wp_page_delivery_recount(struct wp_page_run *run, const char *person, const char *device);
+[[nodiscard]] int wp_page_delivery_recount(struct wp_page_run *run, const char *person, const char *device);
 
 #endif

@@ -67,7 +67,7 @@ static bool is_unreached_stat(const struct wp_page *page)
            !page->first_reached && page->chain.skipped == page->chain.cover_count;
 }
 
-static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
+[[nodiscard]] static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
     struct wp_page_call call = {.address = next.target.address,
@@ -92,12 +92,12 @@ static int round_begin(struct wp_page_run *run, struct wp_page_successor next)
     return wp_page_send(run, call.address, event, true);
 }
 
-static int chain_end(struct wp_page_run *run)
+[[nodiscard]] static int chain_end(struct wp_page_run *run)
 {
     return wp_page_record_later(run, (struct wp_step){.kind = WP_STEP_ENDED});
 }
 
-static int stat_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
+[[nodiscard]] static int stat_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     const struct wp_page *page = run->page;
     const struct wp_page_successor next = wp_page_successor_choose(run, trigger);
@@ -117,7 +117,7 @@ static int stat_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
 }
 
 /* Notifies the sender, at most once, that no device has stored an urgent message. */
-static int delay_report(struct wp_page_run *run)
+[[nodiscard]] static int delay_report(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
     if (wp_page_delay_due_ms(page) == UINT64_MAX) {
@@ -134,7 +134,7 @@ static int delay_report(struct wp_page_run *run)
 
 /* Ends the path of a page below STAT that has reached nobody. A delay is reported now, because the deadline
  * ends. */
-static int message_return(struct wp_page_run *run)
+[[nodiscard]] static int message_return(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
     if (!wp_page_not_yet_queued(page)) { /* Otherwise the sender gets a refusal. */
@@ -149,14 +149,14 @@ static int message_return(struct wp_page_run *run)
 }
 
 /* Ends a page below STAT that goes nowhere else. Queued copies remain, and end with their own receipts. */
-static int message_leave(struct wp_page_run *run)
+[[nodiscard]] static int message_leave(struct wp_page_run *run)
 {
     return wp_page_announce(run, (struct wp_step){.kind = WP_STEP_ROUTED});
 }
 
 /* Ends a correction that has been opened and has no round left, for example because it went straight to the
  * last resort. That desk is first told of each owner who has not seen it. */
-static int opened_leave(struct wp_page_run *run)
+[[nodiscard]] static int opened_leave(struct wp_page_run *run)
 {
     const char *owner = wp_party_owner_awaited(&run->page->parties);
     if (!owner) {
@@ -178,7 +178,7 @@ static bool is_for_people(const struct wp_page *page)
     return wp_page_has(page, WP_STEP_FOR_PEOPLE) || !was_queued(page);
 }
 
-static int message_merge(struct wp_page_run *run)
+[[nodiscard]] static int message_merge(struct wp_page_run *run)
 {
     WP_TRY(delay_report(run));
     WP_TRY(wp_page_emit(run, (struct wp_page_effect){WP_DO_COUNT, .count.is_merged = true}));
@@ -186,7 +186,7 @@ static int message_merge(struct wp_page_run *run)
     return message_leave(run);
 }
 
-static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next)
+[[nodiscard]] static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page *page = run->page;
     bool can_flood = next.kind >= WP_COVER_FALLBACK && page->chain.stage < WP_COVER_FALLBACK &&
@@ -204,7 +204,7 @@ static int reroute_begin(struct wp_page_run *run, struct wp_page_successor next)
 
 /* Without a last resort, a role's message ends with the role's steps. The sender gets a refusal, even if
  * somebody gets a notice afterwards: the fallback, a holder who signs in, or the next holder. */
-static int role_refuse(struct wp_page_run *run, struct wp_page_successor next)
+[[nodiscard]] static int role_refuse(struct wp_page_run *run, struct wp_page_successor next)
 {
     const struct wp_page_head *head = &run->page->head;
     WP_TRY(wp_page_record(
@@ -220,7 +220,7 @@ static int role_refuse(struct wp_page_run *run, struct wp_page_successor next)
         run, head->sender, WP__RECEIPT_STATE__REFUSED, wp_address_parse(head->address).name, WP_E_VACANT);
 }
 
-static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
+[[nodiscard]] static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     const struct wp_page *page = run->page;
     if (trigger == WP_WHEN_DEADLINE) {
@@ -257,7 +257,7 @@ static int message_pass_on(struct wp_page_run *run, enum wp_page_trigger trigger
 }
 
 /* A page that is dropped can be followed no further, so an integration's is counted as lost. */
-static int message_evict(struct wp_page_run *run)
+[[nodiscard]] static int message_evict(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
     if (wp_page_not_yet_queued(page)) {
@@ -270,7 +270,7 @@ static int message_evict(struct wp_page_run *run)
 }
 
 /* Moves the page on, if the page's state has a transition for the trigger. */
-static int escalate(struct wp_page_run *run, enum wp_page_trigger trigger)
+[[nodiscard]] static int escalate(struct wp_page_run *run, enum wp_page_trigger trigger)
 {
     const struct wp_page *page = run->page;
     const struct wp_page_transition *transition = wp_page_transition_find(page->state, trigger);
@@ -295,7 +295,7 @@ static int escalate(struct wp_page_run *run, enum wp_page_trigger trigger)
 }
 
 /* Passes on a person's urgent page that nobody has taken (climb.c). */
-static int climb(struct wp_page_run *run)
+[[nodiscard]] static int climb(struct wp_page_run *run)
 {
     const struct wp_page *page = run->page;
     if (!page->chain.is_vacant && page->timer.escalate_ms > run->world->now_ms) { /* The cover is skipped. */

@@ -24,12 +24,13 @@
 #include "router/page/outcome.h"
 #include "router/page/people.h"
 
-static int step_send(struct wp_page_run *run, const char *address, struct wp_step step)
+[[nodiscard]] static int step_send(struct wp_page_run *run, const char *address, struct wp_step step)
 {
     return wp_page_send(run, address, (struct wp_page_event){WP_ON_STEP, .step = step}, false);
 }
 
-static int reader_register(struct wp_page_run *run, const char *reader, const char *forwarder, bool undone)
+[[nodiscard]] static int reader_register(
+    struct wp_page_run *run, const char *reader, const char *forwarder, bool undone)
 {
     return step_send(run, reader,
         (struct wp_step){
@@ -82,7 +83,8 @@ int wp_page_forward_begin(
 }
 
 /* `brought` has a bit for each link that the forwarder has passed on. */
-static int forward_add(struct wp_page_run *run, const char *reader, const char *forwarder, uint64_t brought)
+[[nodiscard]] static int forward_add(
+    struct wp_page_run *run, const char *reader, const char *forwarder, uint64_t brought)
 {
     const struct wp_page *page = run->page;
     WP_TRY(wp_page_leave(run, forwarder));
@@ -98,7 +100,7 @@ static int forward_add(struct wp_page_run *run, const char *reader, const char *
 }
 
 /* The reader of a corrected page is asked beside the new page's addressee, so the page keeps its home. */
-static int corrected_reader_add(struct wp_page_run *run, const char *reader)
+[[nodiscard]] static int corrected_reader_add(struct wp_page_run *run, const char *reader)
 {
     const struct wp_page *page = run->page;
     if (wp_page_is_listed(page, run->world, wp_page_list_find(&page->list, reader))) {
@@ -219,7 +221,7 @@ static bool is_sender_warned(const struct wp_page *page)
 }
 
 /* A reader's Can't reaches the forwarder and the sender as a reply, so only the deadline needs notices. */
-static int forward_return(struct wp_page_run *run, struct wp_step end)
+[[nodiscard]] static int forward_return(struct wp_page_run *run, struct wp_step end)
 {
     const struct wp_page *page = run->page;
     bool is_late = end.forward_end.reason == WP_FORWARD_LATE, has_status = wp_page_is_decided(page);
@@ -243,7 +245,7 @@ static int forward_return(struct wp_page_run *run, struct wp_step end)
         (struct wp_step){WP_STEP_FORWARD_RETURNED, .name = end.name, .forwarder = end.forwarder});
 }
 
-static int forward_end(struct wp_page_run *run, struct wp_step end)
+[[nodiscard]] static int forward_end(struct wp_page_run *run, struct wp_step end)
 {
     WP_TRY(wp_page_record(run, end));
     if (!is_here(run, end.name)) {

@@ -11,14 +11,14 @@ wp_page_handler wp_page_on_forwarded, wp_page_on_forward_owed, wp_page_on_forwar
     wp_page_on_forward_returned;
 
 /* At the home, lists the reader, who has so many seconds to take the page. The list must have room. */
-int wp_page_forward_begin(
+[[nodiscard]] int wp_page_forward_begin(
     struct wp_page_run *run, const char *reader, const char *forwarder, uint32_t seconds);
 /* The reader, who is on this shard, cannot take the forwards that are owed. */
-int wp_page_forwards_decline(struct wp_page_run *run, const char *reader);
+[[nodiscard]] int wp_page_forwards_decline(struct wp_page_run *run, const char *reader);
 /* At the home, ends one forward that is due. */
-int wp_page_forwards_review(struct wp_page_run *run);
+[[nodiscard]] int wp_page_forwards_review(struct wp_page_run *run);
 /* Handles a step that needs a list, for a page that has none. A team's page can begin at its home before the
  * upgrade to feature level 5, and on a forwarder's shard after it. */
-int wp_page_forward_without_list(struct wp_page_run *run, const struct wp_step *step);
+[[nodiscard]] int wp_page_forward_without_list(struct wp_page_run *run, const struct wp_step *step);
 
 #endif

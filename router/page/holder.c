@@ -61,7 +61,8 @@ int wp_page_on_holder_served(struct wp_page_run *run, const struct wp_page_event
     return wp_page_report(run, (struct wp_step){WP_STEP_HOLDER_REACHED, .name = event->party.person});
 }
 
-static int refusal_record(struct wp_page_run *run, const struct wp_page_event *event, int refusal)
+[[nodiscard]] static int refusal_record(
+    struct wp_page_run *run, const struct wp_page_event *event, int refusal)
 {
     return wp_page_record(run, (struct wp_step){WP_STEP_REFUSED, .name = event->turn.person,
                                    .round = event->turn.call.round, .refusal.error = refusal});
@@ -74,7 +75,7 @@ static bool awaits_device(const struct wp_page_run *run, const struct wp_page_us
 
 /* Serves a holder at once whom no review would serve, because the page has ended or the holder has no device.
  * Without a key part, the devices that have the text are asked for it while they are still signed in. */
-static int notice_give(struct wp_page_run *run, const char *person)
+[[nodiscard]] static int notice_give(struct wp_page_run *run, const char *person)
 {
     const struct wp_page_head *head = &run->page->head;
     const struct wp_page_user user = wp_page_user_find(run, person);

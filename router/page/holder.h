@@ -5,7 +5,7 @@
 #include "router/page/run.h"
 
 /* At the home, passes the page to the role's holder, who may be NULL. `as_notice` is as in a call. */
-int wp_page_holder_send(struct wp_page_run *run, const Wp__RoleEntry *holder, bool as_notice);
+[[nodiscard]] int wp_page_holder_send(struct wp_page_run *run, const Wp__RoleEntry *holder, bool as_notice);
 
 wp_page_handler wp_page_on_text_held, wp_page_on_holder_turn, wp_page_on_holder_served,
     wp_page_on_message_turn, wp_page_on_message_offered;

@@ -21,13 +21,13 @@
 
 #define CHOICES_MAX 8U
 
-static int step_send(struct wp_page_run *run, uint32_t shard, struct wp_step step)
+[[nodiscard]] static int step_send(struct wp_page_run *run, uint32_t shard, struct wp_step step)
 {
     return wp_page_emit(run,
         (struct wp_page_effect){WP_DO_SEND, .send = {.event = {WP_ON_STEP, .step = step}, .shard = shard}});
 }
 
-static int peer_handle(struct wp_page_run *run, struct wp_step join)
+[[nodiscard]] static int peer_handle(struct wp_page_run *run, struct wp_step join)
 {
     const struct wp_page *page = run->page;
     uint32_t shard = join.join.shard;
@@ -57,7 +57,7 @@ static int peer_handle(struct wp_page_run *run, struct wp_step join)
     return wp_page_record(run, join);
 }
 
-static int ability_handle(struct wp_page_run *run, struct wp_step step)
+[[nodiscard]] static int ability_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
     if (!page->head.rules->detects_vacancy || !wp_page_open(page->state) ||
@@ -78,7 +78,7 @@ static int ability_handle(struct wp_page_run *run, struct wp_step step)
     return wp_page_record(run, step);
 }
 
-static int record_if(struct wp_page_run *run, bool condition, struct wp_step step)
+[[nodiscard]] static int record_if(struct wp_page_run *run, bool condition, struct wp_step step)
 {
     if (!condition) {
         return WP_OK;
@@ -87,7 +87,7 @@ static int record_if(struct wp_page_run *run, bool condition, struct wp_step ste
 }
 
 /* Every shard that has accepted a copy reports the choices. */
-static int choice_handle(struct wp_page_run *run, struct wp_step step)
+[[nodiscard]] static int choice_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page_chain *chain = &run->page->chain;
     for (uint32_t i = 0; i < chain->choice_count; i++) {
@@ -98,7 +98,7 @@ static int choice_handle(struct wp_page_run *run, struct wp_step step)
     return record_if(run, wp_page_can_reroute(run->page) && chain->choice_count < CHOICES_MAX, step);
 }
 
-static int delivery_handle(struct wp_page_run *run, struct wp_step step)
+[[nodiscard]] static int delivery_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
     bool is_new = !wp_page_has(page, step.kind) || step.kind == WP_STEP_OWNER_REACHED ||
@@ -108,7 +108,7 @@ static int delivery_handle(struct wp_page_run *run, struct wp_step step)
 }
 
 /* Somebody who takes a page below STAT, or a STAT that has ended, acts on the text all the same. */
-static int acknowledgement_handle(struct wp_page_run *run, struct wp_step step)
+[[nodiscard]] static int acknowledgement_handle(struct wp_page_run *run, struct wp_step step)
 {
     const struct wp_page *page = run->page;
     bool has_list = wp_page_has_list(page);
@@ -292,7 +292,7 @@ static uint32_t wait_s(const struct wp_page_run *run, uint32_t own_s)
 }
 
 /* Copies the role's steps, so that a later change of them leaves this page alone. */
-static int role_plan(struct wp_page_run *run, const char *name)
+[[nodiscard]] static int role_plan(struct wp_page_run *run, const char *name)
 {
     WP_TRY(wp_page_share_once(run, (struct wp_step){.kind = WP_STEP_FOR_PEOPLE}));
     const Wp__RecordRole *role = run->world->view->role(run->world->context, name);
@@ -305,7 +305,7 @@ static int role_plan(struct wp_page_run *run, const char *name)
     return WP_OK;
 }
 
-static int members_list(struct wp_page_run *run, struct wp_page_people members)
+[[nodiscard]] static int members_list(struct wp_page_run *run, struct wp_page_people members)
 {
     const struct wp_page *page = run->page;
     if (!wp_page_has_list(page) || !(wp_page_is_stat(page) || page->head.awaits_opening) ||
@@ -320,7 +320,7 @@ static int members_list(struct wp_page_run *run, struct wp_page_people members)
     return WP_OK;
 }
 
-static int members_expect(struct wp_page_run *run, const char *name)
+[[nodiscard]] static int members_expect(struct wp_page_run *run, const char *name)
 {
     const struct wp_page_world *world = run->world;
     const struct wp_page_head *head = &run->page->head;

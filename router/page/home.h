@@ -5,30 +5,30 @@
 #include "router/page/run.h"
 
 /* Starts the deadline, if this is the home of a page that has not started. */
-int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms);
+[[nodiscard]] int wp_page_start(struct wp_page_run *run, uint64_t accepted_ms);
 /* Whether a report from another shard can be the first that the home hears of the page. */
 bool wp_page_is_first_report(const struct wp_step *report);
 /* Gives a step to the home, which may be this shard. */
-int wp_page_report(struct wp_page_run *run, struct wp_step step);
+[[nodiscard]] int wp_page_report(struct wp_page_run *run, struct wp_step step);
 /* Makes a decided page homeless, because of what the person has done or cannot do. It raises no event. */
-int wp_page_leave(struct wp_page_run *run, const char *person);
+[[nodiscard]] int wp_page_leave(struct wp_page_run *run, const char *person);
 /* Gives a step to the home, and also records the step on this shard. */
-int wp_page_share(struct wp_page_run *run, struct wp_step step);
+[[nodiscard]] int wp_page_share(struct wp_page_run *run, struct wp_step step);
 /* Shares a step, unless this shard has a step of that kind. */
-int wp_page_share_once(struct wp_page_run *run, struct wp_step step);
+[[nodiscard]] int wp_page_share_once(struct wp_page_run *run, struct wp_step step);
 /* Shares what keeps a delivery from settling the page, now that `person` is a recipient. With `accepted_ms`,
  * the report can start the page at the home. */
-int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64_t accepted_ms);
+[[nodiscard]] int wp_page_share_capability(struct wp_page_run *run, const char *person, uint64_t accepted_ms);
 /* Handles a WP_STEP_OWNER that has a time. Every shard of the page waits for an awaited owner, and a page
  * that has been routed opens again. */
-int wp_page_owner_add(struct wp_page_run *run, struct wp_step owner);
+[[nodiscard]] int wp_page_owner_add(struct wp_page_run *run, struct wp_step owner);
 /* Whether one of the person's devices has stored their copy, or a notice with a key part for that device. */
 bool wp_page_has_text(const struct wp_page_run *run, const char *person);
 /* Reports to the home if the person is an awaited owner who now has the text. That is only for a page from
  * below feature level 5. Later pages wait for the opening. */
-int wp_page_owner_review(struct wp_page_run *run, const char *person);
+[[nodiscard]] int wp_page_owner_review(struct wp_page_run *run, const char *person);
 /* Registers this shard with the home, as one that has recipients. `accepted_ms` is as above. */
-int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms);
+[[nodiscard]] int wp_page_join(struct wp_page_run *run, uint64_t accepted_ms);
 
 wp_page_handler wp_page_on_step, wp_page_on_inherit;
 

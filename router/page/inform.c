@@ -28,7 +28,7 @@ int wp_page_inform(
 }
 
 /* A forwarder who has gone often leaves the addressed role vacant, or holds it without a device. */
-static int unreached_pass_on(struct wp_page_run *run, const struct wp_page_call *call)
+[[nodiscard]] static int unreached_pass_on(struct wp_page_run *run, const struct wp_page_call *call)
 {
     const char *fallback = run->world->fallback.address;
     bool is_last = strcmp(call->address, run->world->last_resort) == 0 ||
@@ -66,7 +66,7 @@ int wp_page_sender_check(struct wp_page_run *run, const char *awaited)
     return wp_page_send_people(run, WP_ON_INFORM, call, wp_page_people_one(head->sender));
 }
 
-static int sender_check(struct wp_page_run *run, const char *awaited, bool has_device)
+[[nodiscard]] static int sender_check(struct wp_page_run *run, const char *awaited, bool has_device)
 {
     if (has_device) {
         return WP_OK;

@@ -20,7 +20,7 @@ static bool needs_text(const struct wp_page *page)
     return wp_page_serves_late_text(page) && (wp_page_open(page->state) || page->state == WP_PAGE_ROUTED);
 }
 
-static int text_send(struct wp_page_run *run, uint32_t shard)
+[[nodiscard]] static int text_send(struct wp_page_run *run, uint32_t shard)
 {
     const struct wp_page_effect send = {
         WP_DO_SEND, .send = {.event = {.kind = WP_ON_TEXT}, .shard = shard, .with_text = true}};

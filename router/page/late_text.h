@@ -6,7 +6,7 @@
 
 /* A notice has been queued for the person. Asks the home for the text, if this shard has none. Returns WP_OK
  * or WP_E_NOMEM. */
-int wp_page_text_fetch(struct wp_page_run *run, const char *person);
+[[nodiscard]] int wp_page_text_fetch(struct wp_page_run *run, const char *person);
 
 /* The first handles a WP_STEP_TEXT_MISSING at the home. */
 wp_page_handler wp_page_on_text_missing, wp_page_on_text_arrived, wp_page_on_text_turn,

@@ -73,7 +73,8 @@ static enum wp_call_reason report_reason(const struct wp_page_run *run, const ch
     return WP_CALL_EARLIER_TAKER;
 }
 
-static int copy_send(struct wp_page_run *run, uint32_t number, const char *person, struct wp_page_call call)
+[[nodiscard]] static int copy_send(
+    struct wp_page_run *run, uint32_t number, const char *person, struct wp_page_call call)
 {
     const struct wp_page *page = run->page;
     if (strcmp(page->list.links[number].writer, person) == 0) {
@@ -93,7 +94,8 @@ static int copy_send(struct wp_page_run *run, uint32_t number, const char *perso
     return wp_page_emit(run, (struct wp_page_effect){WP_DO_LINK_SEND, .link = {event, number}});
 }
 
-static int link_send(struct wp_page_run *run, uint32_t number, const char *person, uint64_t since_ms)
+[[nodiscard]] static int link_send(
+    struct wp_page_run *run, uint32_t number, const char *person, uint64_t since_ms)
 {
     const struct wp_page *page = run->page;
     const struct wp_page_call call = {.named_ms = since_ms,
@@ -117,7 +119,7 @@ bool wp_page_was_sent_to(const struct wp_page_run *run, struct wp_page_people se
     return false;
 }
 
-static int link_spread(struct wp_page_run *run, uint32_t number, struct wp_page_people sent_to)
+[[nodiscard]] static int link_spread(struct wp_page_run *run, uint32_t number, struct wp_page_people sent_to)
 {
     const struct wp_page *page = run->page;
     if (!page->head.from_system && !wp_page_was_sent_to(run, sent_to, page->head.sender)) {
@@ -179,7 +181,8 @@ int wp_page_link_refusal(
 }
 
 /* The sender's device is online, and passes the page and the earlier messages on to a new holder. */
-static int follow_up_begin(struct wp_page_run *run, const Wp__RoleEntry *holder, const char *awaited)
+[[nodiscard]] static int follow_up_begin(
+    struct wp_page_run *run, const Wp__RoleEntry *holder, const char *awaited)
 {
     struct wp_step owed = {WP_STEP_FOLLOW_UP, .start.deadline_s = run->world->urgent_deadline_s};
     if (awaited && wp_page_can_be_party(run->page, awaited)) {
@@ -197,7 +200,8 @@ static int follow_up_begin(struct wp_page_run *run, const Wp__RoleEntry *holder,
 
 /* The sender's device cannot have passed on what was linked between its fetch of the list and the follow-up
  * with this number. */
-static int crossed_links_send(struct wp_page_run *run, uint32_t version, uint32_t number, const char *holder)
+[[nodiscard]] static int crossed_links_send(
+    struct wp_page_run *run, uint32_t version, uint32_t number, const char *holder)
 {
     if (!run->page->head.rules->versions_holder) {
         return WP_OK;
@@ -250,7 +254,7 @@ static const char *note_reader(const struct wp_page *page, uint32_t number)
     return wp_page_reader_asked_again(page, text->tag);
 }
 
-static int recall_record(struct wp_page_run *run, uint32_t number)
+[[nodiscard]] static int recall_record(struct wp_page_run *run, uint32_t number)
 {
     const struct wp_link *link = &run->page->list.links[number];
     const struct wp_step undone = {WP_STEP_FORWARD_ENDED, .name = note_reader(run->page, number),
@@ -392,7 +396,7 @@ static const char *text_missed_by(const struct wp_page *page, uint32_t number)
     return awaited->name;
 }
 
-static int decided_follow_up_end(struct wp_page_run *run, uint32_t number)
+[[nodiscard]] static int decided_follow_up_end(struct wp_page_run *run, uint32_t number)
 {
     const char *name = text_missed_by(run->page, number);
     WP_TRY(wp_page_record(run, (struct wp_step){WP_STEP_FOLLOW_UP_DUE, .name = name,

@@ -23,7 +23,8 @@ static struct wp_listed *listed_find(const struct wp_page_list *list, const char
     return NULL;
 }
 
-static int listed_get(struct wp_page_list *list, const struct wp_step *step, struct wp_listed **ret_listed)
+[[nodiscard]] static int listed_get(
+    struct wp_page_list *list, const struct wp_step *step, struct wp_listed **ret_listed)
 {
     *ret_listed = listed_find(list, step->name);
     if (!*ret_listed) {
@@ -34,7 +35,7 @@ static int listed_get(struct wp_page_list *list, const struct wp_step *step, str
     return WP_OK;
 }
 
-static int person_replay(struct wp_page_list *list, const struct wp_step *step)
+[[nodiscard]] static int person_replay(struct wp_page_list *list, const struct wp_step *step)
 {
     struct wp_listed *listed;
     WP_TRY(listed_get(list, step, &listed));
@@ -63,7 +64,7 @@ static void siblings_relieve(struct wp_page_list *list, const char *forwarder)
     }
 }
 
-static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
+[[nodiscard]] static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
 {
     struct wp_listed *taker;
     WP_TRY(listed_get(list, step, &taker));
@@ -85,7 +86,8 @@ static int taker_replay(struct wp_page_list *list, const struct wp_step *step)
     return WP_OK;
 }
 
-static int forward_replay(struct wp_page_list *list, const struct wp_step *step, bool is_escalating)
+[[nodiscard]] static int forward_replay(
+    struct wp_page_list *list, const struct wp_step *step, bool is_escalating)
 {
     struct wp_listed *reader;
     WP_TRY(listed_get(list, step, &reader));
@@ -127,7 +129,7 @@ void wp_page_list_take_undo(
     }
 }
 
-static int link_add(struct wp_page_list *list, const struct wp_step *step)
+[[nodiscard]] static int link_add(struct wp_page_list *list, const struct wp_step *step)
 {
     if (list->link_count == WP_PAGE_LINKS_MAX) {
         return WP_OK; /* Only a damaged store has more. */

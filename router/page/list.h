@@ -57,7 +57,8 @@ struct wp_page_list {
 };
 
 /* Applies a recorded step. `is_escalating`: the page is an open STAT. Returns WP_OK or WP_E_NOMEM. */
-int wp_page_list_replay(struct wp_page_list *list, const struct wp_step *step, bool is_escalating);
+[[nodiscard]] int wp_page_list_replay(
+    struct wp_page_list *list, const struct wp_step *step, bool is_escalating);
 /* Applies the recorded end of a forward whose recall has left the reader without a part in the status. The
  * reader's Take no longer counts. `forwarder_state` is that of the forwarder's part. */
 void wp_page_list_take_undo(

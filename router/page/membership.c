@@ -90,7 +90,8 @@ int wp_page_on_team_changed(struct wp_page_run *run, const struct wp_page_event 
     return wp_page_send_people(run, kind, call, event->team.people);
 }
 
-static int former_remove(struct wp_page_run *run, const struct wp_page_event *event, uint8_t round)
+[[nodiscard]] static int former_remove(
+    struct wp_page_run *run, const struct wp_page_event *event, uint8_t round)
 {
     if (!event->hand_over.former[0]) {
         return WP_OK;
@@ -112,7 +113,7 @@ static bool has_reached_holder(const struct wp_page *page, const char *holder)
 }
 
 /* While the role is vacant, the page stays with whoever has it. */
-static int unopened_hand_over(struct wp_page_run *run, const Wp__RoleEntry *holder)
+[[nodiscard]] static int unopened_hand_over(struct wp_page_run *run, const Wp__RoleEntry *holder)
 {
     const struct wp_page *page = run->page;
     const char *former = page->chain.holder;

@@ -14,7 +14,7 @@
 #include "base/try.h"
 #include "router/page/home.h"
 
-static int opening_share(struct wp_page_run *run, const char *person, bool by_delivery)
+[[nodiscard]] static int opening_share(struct wp_page_run *run, const char *person, bool by_delivery)
 {
     const struct wp_page *page = run->page;
     const struct wp_party *party = wp_party_find(&page->parties, person);

@@ -6,8 +6,8 @@
 
 wp_page_handler wp_page_on_opened;
 /* The person, who is a party on this shard, has had the text before their eyes. */
-int wp_page_opening_report(struct wp_page_run *run, const char *person);
+[[nodiscard]] int wp_page_opening_report(struct wp_page_run *run, const char *person);
 /* Counts a delivery to the person as the opening, because no report will come. */
-int wp_page_opening_assume(struct wp_page_run *run, const char *person);
+[[nodiscard]] int wp_page_opening_assume(struct wp_page_run *run, const char *person);
 
 #endif

@@ -75,7 +75,7 @@ static bool hears_end(const struct wp_page *page, const struct wp_party_contact 
     return !recipients_hear(page) || !wp_party_contact_find(&page->parties, person, WP_CONTACT_RECIPIENT);
 }
 
-static int parties_notify(struct wp_page_run *run)
+[[nodiscard]] static int parties_notify(struct wp_page_run *run)
 {
     const struct wp_parties *parties = &run->page->parties;
     for (uint32_t i = 0; i < parties->contact_count; i++) {
@@ -87,7 +87,7 @@ static int parties_notify(struct wp_page_run *run)
 }
 
 /* A forward that has returned still rings on its reader's phone. An owed one is ended by forward.c. */
-static int forward_readers_notify(struct wp_page_run *run)
+[[nodiscard]] static int forward_readers_notify(struct wp_page_run *run)
 {
     const struct wp_page_list *list = &run->page->list;
     for (uint32_t i = 0; i < list->forward_count; i++) {
@@ -107,7 +107,7 @@ static bool keeps_text(const struct wp_page *page, enum wp_recall_reason reason)
 }
 
 /* Takes what is queued out of the parties' mailboxes. */
-static int parties_withdraw(struct wp_page_run *run, enum wp_recall_reason reason)
+[[nodiscard]] static int parties_withdraw(struct wp_page_run *run, enum wp_recall_reason reason)
 {
     const struct wp_parties *parties = &run->page->parties;
     for (uint32_t i = 0; i < parties->contact_count; i++) {

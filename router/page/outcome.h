@@ -6,20 +6,20 @@
 
 /* Records an outcome that the page's state allows, and notifies the parties on this shard. The home also
  * notifies the sender and the other shards. */
-int wp_page_announce(struct wp_page_run *run, struct wp_step outcome);
+[[nodiscard]] int wp_page_announce(struct wp_page_run *run, struct wp_step outcome);
 /* Lets the delivery count as the acknowledgement. wp_page_settled_by must name somebody. */
-int wp_page_settle(struct wp_page_run *run);
+[[nodiscard]] int wp_page_settle(struct wp_page_run *run);
 /* Gives the user the receipt for the page's outcome, which it must have. */
-int wp_page_outcome_notify(struct wp_page_run *run, const char *user);
+[[nodiscard]] int wp_page_outcome_notify(struct wp_page_run *run, const char *user);
 /* Notifies a recipient whose copy came after the page had ended. */
-int wp_page_notify_latecomer(struct wp_page_run *run, const char *person);
+[[nodiscard]] int wp_page_notify_latecomer(struct wp_page_run *run, const char *person);
 /* Notifies the sender that the cover with this address has been notified. */
-int wp_page_notify_covered(struct wp_page_run *run, const char *cover);
+[[nodiscard]] int wp_page_notify_covered(struct wp_page_run *run, const char *cover);
 /* Sends a step from the home to every shard that has joined. */
-int wp_page_peers_notify(struct wp_page_run *run, struct wp_step step);
+[[nodiscard]] int wp_page_peers_notify(struct wp_page_run *run, struct wp_step step);
 /* Tells the reader of a forward that the page's sender has been warned. */
-int wp_page_reader_warn(struct wp_page_run *run, const char *reader);
+[[nodiscard]] int wp_page_reader_warn(struct wp_page_run *run, const char *reader);
 /* The same for everybody to whom the sender has forwarded the page. */
-int wp_page_readers_warn(struct wp_page_run *run);
+[[nodiscard]] int wp_page_readers_warn(struct wp_page_run *run);
 
 #endif

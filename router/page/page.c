@@ -32,12 +32,12 @@
 #include "router/page/review.h"
 #include "router/page/wanted.h"
 
-static int on_note(struct wp_page_run *run, const struct wp_page_event *event)
+[[nodiscard]] static int on_note(struct wp_page_run *run, const struct wp_page_event *event)
 {
     return wp_page_record(run, event->step);
 }
 
-static int on_text(struct wp_page_run *run, const struct wp_page_event *event)
+[[nodiscard]] static int on_text(struct wp_page_run *run, const struct wp_page_event *event)
 {
     if (!event->text) {
         return WP_OK;
@@ -45,18 +45,18 @@ static int on_text(struct wp_page_run *run, const struct wp_page_event *event)
     return wp_page_emit(run, (struct wp_page_effect){WP_DO_KEEP_TEXT, .text = event->text});
 }
 
-static int on_wanted(struct wp_page_run *run, const struct wp_page_event *event)
+[[nodiscard]] static int on_wanted(struct wp_page_run *run, const struct wp_page_event *event)
 {
     return wp_page_request_handle(run, event->step);
 }
 
-static int on_notice_queued(struct wp_page_run *run, const struct wp_page_event *event)
+[[nodiscard]] static int on_notice_queued(struct wp_page_run *run, const struct wp_page_event *event)
 {
     WP_TRY(wp_page_text_fetch(run, event->party.person));
     return wp_page_text_request(run, event->party.person, NULL);
 }
 
-static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
+[[nodiscard]] static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
 {
     static const struct {
         wp_page_handler *handle;
@@ -88,7 +88,7 @@ static int on_step(struct wp_page_run *run, const struct wp_page_event *event)
 }
 
 /* A review that has acted raises this event again. */
-static int on_time(struct wp_page_run *run, const struct wp_page_event *event)
+[[nodiscard]] static int on_time(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     WP_TRY(wp_page_decision_review(run));
@@ -203,7 +203,7 @@ static bool has_warned(const struct wp_page *page)
     return wp_page_has(page, WP_STEP_UNOPENED) || wp_page_has(page, WP_STEP_DELAYED);
 }
 
-static int handle_with_list(struct wp_page_run *run, const struct wp_page_event *event)
+[[nodiscard]] static int handle_with_list(struct wp_page_run *run, const struct wp_page_event *event)
 {
     const struct wp_page *page = run->page;
     uint32_t contact_count = page->parties.contact_count;

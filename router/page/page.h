@@ -12,8 +12,8 @@
 /* Applies the event to the page, and appends to `effects`. Returns WP_OK, or WP_E_NOMEM, after which the page
  * can only be destroyed. WP_ON_NOTE, WP_ON_LOST and WP_ON_DEVICES_CHANGED need no view of the world, and
  * their only effects are WP_DO_STORE and WP_DO_REVIEW. */
-int wp_page_handle(struct wp_page *page, const struct wp_page_world *world, const struct wp_page_event *event,
-    struct wp_page_effects *effects);
+[[nodiscard]] int wp_page_handle(struct wp_page *page, const struct wp_page_world *world,
+    const struct wp_page_event *event, struct wp_page_effects *effects);
 
 /* Whether this signal creates a page on a shard that does not know the message yet. */
 bool wp_page_begins_with(const struct wp_page_event *signal);

@@ -40,8 +40,8 @@ static struct wp_party *party_get(struct wp_parties *parties, const char *name)
     return &parties->items[parties->count++];
 }
 
-static int contact_add(struct wp_parties *parties, struct wp_party *party, enum wp_party_contact_kind kind,
-    const struct wp_step *step)
+[[nodiscard]] static int contact_add(struct wp_parties *parties, struct wp_party *party,
+    enum wp_party_contact_kind kind, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(parties->contacts, parties->contact_count, parties->contact_capacity, 1));
     struct wp_party_contact *contact = &parties->contacts[parties->contact_count++];
@@ -105,7 +105,8 @@ static void opening_replay(struct wp_parties *parties, struct wp_party *party, c
     party->is_awaited = false;
 }
 
-static int forward_replay(struct wp_parties *parties, struct wp_party *party, const struct wp_step *step)
+[[nodiscard]] static int forward_replay(
+    struct wp_parties *parties, struct wp_party *party, const struct wp_step *step)
 {
     if (!step->forward.undone) {
         WP_TRY(contact_add(parties, party, WP_CONTACT_FORWARD, step));
@@ -121,7 +122,7 @@ static int forward_replay(struct wp_parties *parties, struct wp_party *party, co
     return WP_OK;
 }
 
-static int party_replay(struct wp_parties *parties, const struct wp_step *step)
+[[nodiscard]] static int party_replay(struct wp_parties *parties, const struct wp_step *step)
 {
     struct wp_party *party = party_get(parties, step->name);
     if (!party) {

@@ -7,7 +7,7 @@
 
 #include "router/page/step.h"
 
-enum wp_party_contact_kind {
+enum wp_party_contact_kind : uint8_t {
     WP_CONTACT_RECIPIENT,    /* The party's turn began with a copy of the message. */
     WP_CONTACT_ADDED,        /* The party's turn began as a cover or a new member. */
     WP_CONTACT_COVER_NOTICE, /* A cover's notice was queued for the party. */
@@ -18,14 +18,14 @@ enum wp_party_contact_kind {
 };
 
 /* The standing says whether a turn or a forward still counts. */
-enum wp_standing {
+enum wp_standing : uint8_t {
     WP_STANDING_IN,
     WP_STANDING_REFUSED, /* Nothing could be queued for them, so far. */
     WP_STANDING_OUT,     /* The party has declined or left, or the copy has expired. This is final. */
 };
 
 /* What a status says of a person's own part. The numbers are sent between shards. */
-enum wp_page_work { WP_WORK_UNKNOWN, WP_WORK_NONE, WP_WORK_OPEN, WP_WORK_TAKEN, WP_WORK_KINDS };
+enum wp_page_work : uint8_t { WP_WORK_UNKNOWN, WP_WORK_NONE, WP_WORK_OPEN, WP_WORK_TAKEN, WP_WORK_KINDS };
 
 /* One occasion on which the page turned to a party. */
 struct wp_party_contact {
@@ -33,8 +33,8 @@ struct wp_party_contact {
     const char *by;    /* The forwarder, if the contact is a forward. Interned. */
     uint32_t party;    /* An index into wp_parties.items. */
     uint32_t previous; /* The number, from 1, of the party's previous contact; 0: none. */
-    uint8_t kind;      /* An enum wp_party_contact_kind. */
-    uint8_t standing;  /* An enum wp_standing, for a turn or a forward. */
+    enum wp_party_contact_kind kind;
+    enum wp_standing standing; /* For a turn or a forward. */
     uint8_t round;
 };
 
@@ -53,8 +53,8 @@ struct wp_party {
     bool has_earlier_report; /* The party is a reader because of an earlier report, and not a replacement. */
     bool is_kept_for;        /* A notice has waited for the party's next device (holder.c). */
     uint8_t wanted_round;
-    uint8_t presence; /* An enum wp_presence. This and the next two are from the last WP_STEP_PRESENCE. */
-    uint8_t work;     /* An enum wp_page_work. */
+    enum wp_presence presence; /* This and the next two are from the last WP_STEP_PRESENCE. */
+    enum wp_page_work work;
     uint64_t presence_ms;
     uint64_t wanted_ms; /* When the text was last requested for them, in `wanted_round`; 0: never. */
     uint64_t owner_ms;  /* Since when they have been an owner; 0: they are none. */
@@ -96,9 +96,9 @@ static inline bool wp_party_contact_is_turn(const struct wp_party_contact *conta
 }
 
 /* Applies a recorded step to the parties and their contacts. Returns WP_OK or WP_E_NOMEM. */
-int wp_parties_replay(struct wp_parties *parties, const struct wp_step *step);
+[[nodiscard]] int wp_parties_replay(struct wp_parties *parties, const struct wp_step *step);
 /* Applies a recorded step to the devices, which only pages that follow people need. */
-int wp_party_devices_replay(struct wp_parties *parties, const struct wp_step *step);
+[[nodiscard]] int wp_party_devices_replay(struct wp_parties *parties, const struct wp_step *step);
 void wp_parties_fini(struct wp_parties *parties);
 
 /* What the following return is valid until the next step. */

@@ -10,9 +10,9 @@ enum wp_page_work wp_page_work_of(const struct wp_page *page, const char *person
 /* Whether a change of somebody's presence can concern the page on this shard. */
 bool wp_page_minds_presence(const struct wp_page *page);
 /* Raises WP_ON_PRESENCE for those who have gone, among the contacts from the index `first` on. */
-int wp_page_contacts_check(struct wp_page_run *run, uint32_t first);
+[[nodiscard]] int wp_page_contacts_check(struct wp_page_run *run, uint32_t first);
 /* Watches a holder for whose next device the page waits, even if the page is a system's. */
-int wp_page_holder_watch(struct wp_page_run *run, const char *holder);
+[[nodiscard]] int wp_page_holder_watch(struct wp_page_run *run, const char *holder);
 
 /* It confirms the event if the home is told. */
 wp_page_handler wp_page_on_presence;

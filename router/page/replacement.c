@@ -23,12 +23,12 @@
 #include "router/page/home.h"
 #include "router/page/outcome.h"
 
-static int replaced_announce(struct wp_page_run *run)
+[[nodiscard]] static int replaced_announce(struct wp_page_run *run)
 {
     return wp_page_announce(run, (struct wp_step){WP_STEP_RECALLED, .recall.reason = WP_RECALL_REPLACED});
 }
 
-static int hand_over(struct wp_page_run *run)
+[[nodiscard]] static int hand_over(struct wp_page_run *run)
 {
     return wp_page_emit(run, (struct wp_page_effect){.kind = WP_DO_HAND_OVER});
 }

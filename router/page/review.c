@@ -97,7 +97,7 @@ int wp_page_ability_report(struct wp_page_run *run)
 /* An integration's copies go straight to the members' shards, so somebody can join the team after the gateway
  * has read its members and before the home knows the page. The page follows them as if they had joined now.
  */
-static int newcomers_follow(struct wp_page_run *run)
+[[nodiscard]] static int newcomers_follow(struct wp_page_run *run)
 {
     const struct wp_page_head *head = &run->page->head;
     struct wp_page_event joined = {WP_ON_TEAM_CHANGED, .team = {.address = head->address, .joined = true}};
@@ -194,7 +194,7 @@ static enum wp_notice_reason reason_of(const struct wp_page *page, const struct 
     return WP_NOTICE_DEVICE;
 }
 
-static int notice_offer(struct wp_page_run *run, const struct wp_party_contact *turn)
+[[nodiscard]] static int notice_offer(struct wp_page_run *run, const struct wp_party_contact *turn)
 {
     const struct wp_page_call call = {.round = turn->round};
     return wp_page_notice_offer(run, reason_of(run->page, turn), WP_ON_NOTICE_OFFERED, call,
@@ -234,7 +234,7 @@ int wp_page_on_notice_offered(struct wp_page_run *run, const struct wp_page_even
     return WP_OK;
 }
 
-static int resend_ask(struct wp_page_run *run, const char *person)
+[[nodiscard]] static int resend_ask(struct wp_page_run *run, const char *person)
 {
     const struct wp_page *page = run->page;
     if (wp_party_awaits_resend(&page->parties, person)) {
@@ -256,7 +256,7 @@ static int resend_ask(struct wp_page_run *run, const char *person)
 }
 
 /* The key part that has waited for a holder or a cover is released to the device that has come. */
-static int kept_part_release(struct wp_page_run *run, const char *person)
+[[nodiscard]] static int kept_part_release(struct wp_page_run *run, const char *person)
 {
     const struct wp_page_world *world = run->world;
     const struct wp_parties *parties = &run->page->parties;
@@ -323,7 +323,8 @@ int wp_page_on_devices_changed(struct wp_page_run *run, const struct wp_page_eve
 }
 
 /* What somebody has stored or opened out of turn counts as soon as their turn comes. */
-static int turn_catch_up(struct wp_page_run *run, const char *person, const struct wp_page_user *user)
+[[nodiscard]] static int turn_catch_up(
+    struct wp_page_run *run, const char *person, const struct wp_page_user *user)
 {
     if (user->device && delivered_ms(run, person) && wp_page_has_text(run, person)) {
         WP_TRY(wp_page_delivery_recount(run, person, user->device));

@@ -5,11 +5,11 @@
 #include "router/page/run.h"
 
 /* A user of this shard has joined the addressed team, or holds the addressed role again. */
-int wp_page_party_add(struct wp_page_run *run, const char *person);
+[[nodiscard]] int wp_page_party_add(struct wp_page_run *run, const char *person);
 /* Reports to the home what this shard's parties can do, if that has changed. */
-int wp_page_ability_report(struct wp_page_run *run);
+[[nodiscard]] int wp_page_ability_report(struct wp_page_run *run);
 /* Ends the wait for resends. Those for whom none has come get a notice. */
-int wp_page_resends_expire(struct wp_page_run *run);
+[[nodiscard]] int wp_page_resends_expire(struct wp_page_run *run);
 
 wp_page_handler wp_page_on_devices_changed, wp_page_on_review_party, wp_page_on_review,
     wp_page_on_notice_turn, wp_page_on_notice_offered;

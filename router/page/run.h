@@ -17,36 +17,37 @@ struct wp_page_run {
 
 typedef int wp_page_handler(struct wp_page_run *run, const struct wp_page_event *event);
 
-int wp_page_emit(struct wp_page_run *run, struct wp_page_effect effect);
+[[nodiscard]] int wp_page_emit(struct wp_page_run *run, struct wp_page_effect effect);
 /* Applies the step to the page, and emits WP_DO_STORE. */
-int wp_page_record(struct wp_page_run *run, struct wp_step step);
+[[nodiscard]] int wp_page_record(struct wp_page_run *run, struct wp_step step);
 /* Records the step after the effects so far have been carried out. */
-int wp_page_record_later(struct wp_page_run *run, struct wp_step step);
+[[nodiscard]] int wp_page_record_later(struct wp_page_run *run, struct wp_step step);
 /* Has the page take this event after the effects so far have been carried out. */
-int wp_page_raise(struct wp_page_run *run, struct wp_page_event event);
+[[nodiscard]] int wp_page_raise(struct wp_page_run *run, struct wp_page_event event);
 /* Sends a signal to the shard of `address`. A signal for this shard is raised instead. */
-int wp_page_send(struct wp_page_run *run, const char *address, struct wp_page_event event, bool with_text);
+[[nodiscard]] int wp_page_send(
+    struct wp_page_run *run, const char *address, struct wp_page_event event, bool with_text);
 /* Sends one of the signals that name people, to each of their shards. */
-int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind, struct wp_page_call call,
-    struct wp_page_people people);
+[[nodiscard]] int wp_page_send_people(struct wp_page_run *run, enum wp_page_event_kind kind,
+    struct wp_page_call call, struct wp_page_people people);
 /* Queues a receipt for `user` that is about the user, team or role `name`. */
-int wp_page_receipt(
+[[nodiscard]] int wp_page_receipt(
     struct wp_page_run *run, const char *user, Wp__ReceiptState state, const char *name, int error);
 /* Asks for a review at the end of the entry, if the page is active. `person` is a party who may lack the
  * page, or NULL. */
-int wp_page_review_later(struct wp_page_run *run, const char *person);
+[[nodiscard]] int wp_page_review_later(struct wp_page_run *run, const char *person);
 /* Opens, offers and closes a notice for one person. The offer raises an event of the kind `reply`. */
-int wp_page_notice_offer(struct wp_page_run *run, enum wp_notice_reason reason, enum wp_page_event_kind reply,
-    struct wp_page_call call, const char *person);
+[[nodiscard]] int wp_page_notice_offer(struct wp_page_run *run, enum wp_notice_reason reason,
+    enum wp_page_event_kind reply, struct wp_page_call call, const char *person);
 /* Queues the open notice. */
-int wp_page_notice_queue(struct wp_page_run *run, const char *person, bool as_message);
+[[nodiscard]] int wp_page_notice_queue(struct wp_page_run *run, const char *person, bool as_message);
 /* Records which role of this shard the address means now, if there is one (wp_page_means_role). */
-int wp_page_role_bind(struct wp_page_run *run, const char *address);
+[[nodiscard]] int wp_page_role_bind(struct wp_page_run *run, const char *address);
 
 struct wp_page_user wp_page_user_find(const struct wp_page_run *run, const char *name);
 /* Checks that the user is active, and is the one who had the username at `named_ms`. Returns WP_OK,
  * WP_E_UNKNOWN_RECIPIENT or WP_E_REASSIGNED. */
-int wp_page_user_check(const struct wp_page_user *user, uint64_t named_ms);
+[[nodiscard]] int wp_page_user_check(const struct wp_page_user *user, uint64_t named_ms);
 /* The contact that gave the person the page on this shard, unless the name is another's now; or NULL. */
 const struct wp_party_contact *wp_page_copy_find(const struct wp_page_run *run, const char *person);
 bool wp_page_is_sender(const struct wp_page *page, const char *name);

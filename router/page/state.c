@@ -179,7 +179,7 @@ static void lifecycle_replay(struct wp_page *page, const struct wp_step *step)
     }
 }
 
-static int peer_add(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int peer_add(struct wp_page *page, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(page->peers, page->peer_count, page->peer_capacity, 2));
     page->peers[page->peer_count++] =
@@ -198,14 +198,14 @@ static void peer_mark(struct wp_page *page, uint32_t shard)
     }
 }
 
-static int role_add(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int role_add(struct wp_page *page, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(page->roles, page->role_count, page->role_capacity, 1));
     page->roles[page->role_count++] = (struct wp_page_role){step->name, step->role.generation};
     return WP_OK;
 }
 
-static int call_add(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int call_add(struct wp_page *page, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(page->calls, page->call_count, page->call_capacity, 1));
     page->calls[page->call_count++] = (struct wp_page_call){.address = step->name,
@@ -216,7 +216,7 @@ static int call_add(struct wp_page *page, const struct wp_step *step)
     return WP_OK;
 }
 
-static int facts_replay(struct wp_page *page, uint32_t shard, const struct wp_step *step)
+[[nodiscard]] static int facts_replay(struct wp_page *page, uint32_t shard, const struct wp_step *step)
 {
     switch (step->kind) {
     case WP_STEP_JOINED:
@@ -258,7 +258,7 @@ static int facts_replay(struct wp_page *page, uint32_t shard, const struct wp_st
     return WP_OK;
 }
 
-static int name_intern(struct wp_intern *names, const char **name)
+[[nodiscard]] static int name_intern(struct wp_intern *names, const char **name)
 {
     *name = wp_page_intern(names, *name);
     if (!*name) {
@@ -268,7 +268,7 @@ static int name_intern(struct wp_intern *names, const char **name)
 }
 
 /* A user who is the addressee is listed without a step. */
-static int list_replay(struct wp_page *page, const struct wp_step *step)
+[[nodiscard]] static int list_replay(struct wp_page *page, const struct wp_step *step)
 {
     if (step->kind == WP_STEP_ACCEPTED && page->addressing->settles_at_once && wp_page_has_list(page)) {
         const struct wp_step listed = {WP_STEP_LISTED, .time_ms = step->time_ms, .name = step->name};

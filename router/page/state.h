@@ -117,7 +117,8 @@ void wp_page_init(struct wp_page *page, const struct wp_page_head *head, bool is
 void wp_page_fini(struct wp_page *page);
 /* Changes the page by one step, which has a time, and interns the step's names in place. `shard` is the one
  * that the page is on. WP_OK or WP_E_NOMEM. */
-int wp_page_replay(struct wp_page *page, uint32_t shard, struct wp_intern *names, struct wp_step *step);
+[[nodiscard]] int wp_page_replay(
+    struct wp_page *page, uint32_t shard, struct wp_intern *names, struct wp_step *step);
 /* Returns the lasting copy of a name: "" for NULL, and NULL when out of memory. */
 const char *wp_page_intern(struct wp_intern *names, const char *name);
 

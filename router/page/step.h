@@ -129,7 +129,7 @@ enum wp_answer_rank { WP_BY_NOBODY, WP_BY_DELIVERY, WP_BY_COVER, WP_BY_RECIPIENT
 enum wp_recall_reason { WP_RECALL_PERSON, WP_RECALL_CANCELLED, WP_RECALL_REPLACED, WP_RECALL_REASONS };
 
 /* The most that anybody in a round can do with a STAT. */
-enum wp_ability { WP_CAN_NOTHING, WP_CAN_RECEIVE, WP_CAN_ANSWER, WP_ABILITY_COUNT };
+enum wp_ability : uint8_t { WP_CAN_NOTHING, WP_CAN_RECEIVE, WP_CAN_ANSWER, WP_ABILITY_COUNT };
 
 /* Why an address has a round. A rule set that does not reroute stores only the first. */
 enum wp_cover_kind {
@@ -160,7 +160,7 @@ enum wp_listed_reason {
 };
 
 /* Whether somebody is there to do their part of a page. */
-enum wp_presence {
+enum wp_presence : uint8_t {
     WP_PRESENT,
     WP_OFF_DUTY, /* The person is off duty, has not sent the page since, and does not hold its role. */
     WP_ABSENT,   /* The person has no usable device, or has left. */
@@ -254,7 +254,7 @@ struct wp_step {
         struct { /* As in wp_page_act. */
             enum wp_act_kind kind : 5;
             enum wp_manner manner : 3;
-            uint32_t passing : 2; /* An enum wp_passing. */
+            enum wp_passing passing : 2;
             bool is_hand_over : 1, is_last : 1;
             uint32_t deadline_s : WP_STEP_DEADLINE_BITS;
         } act;

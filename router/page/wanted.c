@@ -118,7 +118,7 @@ static bool is_within_limit(const struct wp_parties *parties, const struct wp_st
     return others < ROUND_REQUESTS_MAX;
 }
 
-static int text_request(
+[[nodiscard]] static int text_request(
     struct wp_page_run *run, const char *person, const char *answered_on, bool is_unopened)
 {
     const struct wp_page *page = run->page;
@@ -176,13 +176,13 @@ static enum text_evidence evidence_of(const struct wp_page_run *run, const struc
     return TEXT_NONE;
 }
 
-static int ask(struct wp_page_run *run, const char *reader, const char *person)
+[[nodiscard]] static int ask(struct wp_page_run *run, const char *reader, const char *person)
 {
     return wp_page_receipt(run, reader, WP__RECEIPT_STATE__WANTED, person, WP_OK);
 }
 
 /* Those who got the page last come first, because they are the most likely to be awake. */
-static int readers_ask(struct wp_page_run *run, const char *person)
+[[nodiscard]] static int readers_ask(struct wp_page_run *run, const char *person)
 {
     const struct wp_parties *parties = &run->page->parties;
     if (wp_page_has_text(run, person)) { /* On another device. */
@@ -208,7 +208,7 @@ static int readers_ask(struct wp_page_run *run, const char *person)
 }
 
 /* A shard with both recipients and covers is listed twice, and must ask only once. */
-static int peers_ask(struct wp_page_run *run, struct wp_step request)
+[[nodiscard]] static int peers_ask(struct wp_page_run *run, struct wp_step request)
 {
     const struct wp_page *page = run->page;
     for (uint32_t i = 0; i < page->peer_count && !WP_BUG_IS(REQUEST_STAYS_AT_HOME); i++) {

@@ -12,10 +12,10 @@ const struct wp_party_contact *wp_page_bare_notice_find(const struct wp_page_run
 bool wp_page_has_only_notice(const struct wp_page_run *run, const char *person);
 /* Requests the text for a party of this shard, if their newest device has only a notice. `answered_on` is the
  * device on which they have just acknowledged that notice, or NULL. */
-int wp_page_text_request(struct wp_page_run *run, const char *person, const char *answered_on);
+[[nodiscard]] int wp_page_text_request(struct wp_page_run *run, const char *person, const char *answered_on);
 /* Requests the text for a person whose device cannot open the released key part. */
-int wp_page_unopened_handle(struct wp_page_run *run, const char *person);
+[[nodiscard]] int wp_page_unopened_handle(struct wp_page_run *run, const char *person);
 /* Handles a WP_STEP_WANTED: at the home from the party's shard, and elsewhere from the home. */
-int wp_page_request_handle(struct wp_page_run *run, struct wp_step request);
+[[nodiscard]] int wp_page_request_handle(struct wp_page_run *run, struct wp_step request);
 
 #endif

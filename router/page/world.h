@@ -42,7 +42,7 @@ struct wp_page_target {
 };
 
 /* The numbers are sent between shards. */
-enum wp_call_reason {
+enum wp_call_reason : uint8_t {
     WP_CALL_TURN,             /* Or, for readers, a replacement. */
     WP_CALL_LATER_REPORT,     /* They have an earlier report of the same order. */
     WP_CALL_OWNER_MISSED,     /* The owner in `missed` has not opened a correction. */
@@ -62,7 +62,7 @@ struct wp_page_call {
     const char *address;
     uint64_t named_ms; /* Whoever took over a name later is not meant. */
     uint8_t round;
-    uint8_t reason;  /* An enum wp_call_reason. */
+    enum wp_call_reason reason;
     bool wakes;      /* For a link: the people's phones are woken. */
     bool keeps_text; /* For a later report: the earlier page is open, and may bring further readers. */
     /* Below STAT, the people get a notice with the text instead of the message. The sender's final receipt

@@ -22,13 +22,13 @@ struct deadline {
     uint32_t interval_ms; /* The minimum time between two checks. */
 };
 
-static int level_propose(struct shard *shard, const struct waiter *waiter)
+[[nodiscard]] static int level_propose(struct shard *shard, const struct waiter *waiter)
 {
     bool due = wp_machine_level(shard->machine) < wp_roster_level(shard->reactor->roster);
     return due ? wp_shard_level_propose(shard, waiter) : WP_E_NOT_FOUND;
 }
 
-static int limits_propose(struct shard *shard, const struct waiter *waiter)
+[[nodiscard]] static int limits_propose(struct shard *shard, const struct waiter *waiter)
 {
     const struct wp_machine_limits *limits = &shard->reactor->limits;
     Wp__CommandLimits command = WP__COMMAND_LIMITS__INIT;
@@ -42,14 +42,14 @@ static int limits_propose(struct shard *shard, const struct waiter *waiter)
     return wp_shard_command(shard, WP_COMMAND_LIMITS, &command.base, waiter);
 }
 
-static int idle_propose(struct shard *shard, const struct waiter *waiter)
+[[nodiscard]] static int idle_propose(struct shard *shard, const struct waiter *waiter)
 {
     Wp__CommandIdleCheck command = WP__COMMAND_IDLE_CHECK__INIT;
     bool due = wp_machine_idle_due(shard->machine, shard->reactor->leader_ms);
     return due ? wp_shard_command(shard, WP_COMMAND_IDLE_CHECK, &command.base, waiter) : WP_E_NOT_FOUND;
 }
 
-static int expire_propose(struct shard *shard, const struct waiter *waiter)
+[[nodiscard]] static int expire_propose(struct shard *shard, const struct waiter *waiter)
 {
     Wp__CommandExpire command = WP__COMMAND_EXPIRE__INIT;
     command.limit = EXPIRE_LIMIT;
@@ -67,7 +67,7 @@ static bool heartbeat_due(const struct shard *shard)
            now_ms >= wp_machine_time_ms(shard->machine) + HEARTBEAT_MS;
 }
 
-static int stat_propose(struct shard *shard, const struct waiter *waiter)
+[[nodiscard]] static int stat_propose(struct shard *shard, const struct waiter *waiter)
 {
     Wp__CommandStatDue command = WP__COMMAND_STAT_DUE__INIT;
     bool due = wp_machine_stat_due(shard->machine, shard->reactor->leader_ms) || heartbeat_due(shard);
@@ -84,7 +84,7 @@ static bool round_began_by(const struct wp_machine *machine, uint64_t time_ms)
     return trace != NULL;
 }
 
-static int time_lost_propose(struct shard *shard, const struct waiter *waiter)
+[[nodiscard]] static int time_lost_propose(struct shard *shard, const struct waiter *waiter)
 {
     Wp__CommandTimeLost command = WP__COMMAND_TIME_LOST__INIT;
     command.before_ms = wp_clock_doubt_ms(shard->reactor);
@@ -95,7 +95,7 @@ static int time_lost_propose(struct shard *shard, const struct waiter *waiter)
     return wp_shard_command(shard, WP_COMMAND_TIME_LOST, &command.base, waiter);
 }
 
-static int groups_propose(struct shard *shard, const struct waiter *waiter)
+[[nodiscard]] static int groups_propose(struct shard *shard, const struct waiter *waiter)
 {
     Wp__CommandGroupsExpire command = WP__COMMAND_GROUPS_EXPIRE__INIT;
     command.idle_ms = wp_policy_number(shard->reactor->roster, WP_POLICY_GROUP_IDLE_DAYS) * 24 * 3600 * 1000;
@@ -103,7 +103,7 @@ static int groups_propose(struct shard *shard, const struct waiter *waiter)
     return due ? wp_shard_command(shard, WP_COMMAND_GROUPS_EXPIRE, &command.base, waiter) : WP_E_NOT_FOUND;
 }
 
-static int history_propose(struct shard *shard, const struct waiter *waiter)
+[[nodiscard]] static int history_propose(struct shard *shard, const struct waiter *waiter)
 {
     Wp__CommandHistoryTrim command = WP__COMMAND_HISTORY_TRIM__INIT;
     command.is_space_short = wp_shard_space_short(shard);
@@ -111,7 +111,7 @@ static int history_propose(struct shard *shard, const struct waiter *waiter)
     return due ? wp_shard_command(shard, WP_COMMAND_HISTORY_TRIM, &command.base, waiter) : WP_E_NOT_FOUND;
 }
 
-static int shifts_propose(struct shard *shard, const struct waiter *waiter)
+[[nodiscard]] static int shifts_propose(struct shard *shard, const struct waiter *waiter)
 {
     Wp__CommandShiftEnd command = WP__COMMAND_SHIFT_END__INIT;
     bool due = wp_machine_shift_due(shard->machine, shard->reactor->leader_ms);

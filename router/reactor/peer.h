@@ -31,7 +31,7 @@ struct peer {
     bool first_served;    /* it has done so: another one is next */
 };
 
-int wp_peer_open(struct wp_reactor *reactor, struct wp_link *link);
+[[nodiscard]] int wp_peer_open(struct wp_reactor *reactor, struct wp_link *link);
 void wp_peer_close(struct wp_reactor *reactor, struct peer *peer);
 void wp_peer_free(struct peer *peer);
 struct peer *wp_peer_find(struct wp_reactor *reactor, uint32_t number);

@@ -80,7 +80,7 @@ static void roster_run(struct wp_reactor_job *job, struct wp_reactor *reactor)
     free(taken);
 }
 
-static int roster_post(struct wp_reactor *to, const struct wp_roster *roster)
+[[nodiscard]] static int roster_post(struct wp_reactor *to, const struct wp_roster *roster)
 {
     struct roster_job *job = calloc(1, sizeof(*job));
     if (!job) {

@@ -94,7 +94,7 @@ extern const struct wp_reactor_service *const wp_services[WP_SERVICE_COUNT];
 
 /* Allocates the state of all services for a reactor, or for one of its slots. Returns WP_OK or WP_E_NOMEM;
  * call wp_services_free in both cases. */
-int wp_services_alloc(void *states[WP_SERVICE_COUNT], bool of_shard);
+[[nodiscard]] int wp_services_alloc(void *states[WP_SERVICE_COUNT], bool of_shard);
 void wp_services_free(void *states[WP_SERVICE_COUNT]);
 
 #endif

@@ -91,14 +91,14 @@ struct waiter {
 /* Adds a command to the open entry of a group that is led here; `waiter` is copied and may be NULL. Returns
  * WP_OK, or a refusal without calling the waiter: WP_E_FEATURE_LEVEL (the cluster's level is too low),
  * WP_E_UNAVAILABLE (the level is not known yet), WP_E_TOO_LARGE or WP_E_NOMEM. */
-int wp_shard_command(
+[[nodiscard]] int wp_shard_command(
     struct shard *shard, uint8_t type, const ProtobufCMessage *message, const struct waiter *waiter);
 /* Proposes LEVEL with the cluster's feature level, as wp_shard_command does. */
-int wp_shard_level_propose(struct shard *shard, const struct waiter *waiter);
+[[nodiscard]] int wp_shard_level_propose(struct shard *shard, const struct waiter *waiter);
 /* Whether at least `count` closed entries are waiting for room in the log. */
 bool wp_shard_backlogged(const struct shard *shard, uint32_t count);
 /* Whether the shard accepts commands from devices: WP_OK or WP_E_NOT_LEADER. `shard` may be NULL. */
-int wp_shard_serves(const struct shard *shard);
+[[nodiscard]] int wp_shard_serves(const struct shard *shard);
 /* Whether it serves, and a majority has said so too recently for another leader to exist at `boot_ms`. */
 bool wp_shard_confirmed(const struct shard *shard, uint64_t boot_ms);
 

@@ -61,7 +61,7 @@ static void transfer_compare(const struct comparison *comparison, const Wp__Comm
     }
 }
 
-static int entry_compare(void *context, const struct wp_log_entry *entry)
+[[nodiscard]] static int entry_compare(void *context, const struct wp_log_entry *entry)
 {
     struct wp_record_reader reader;
     struct wp_slice payload;
@@ -84,7 +84,7 @@ static int entry_compare(void *context, const struct wp_log_entry *entry)
     return WP_OK;
 }
 
-static int log_compare(struct wp_machine *destination, void *context)
+[[nodiscard]] static int log_compare(struct wp_machine *destination, void *context)
 {
     struct wp_store *survivor = ((struct comparison *)context)->survivor;
     struct wp_log_hard_state hard;
@@ -98,7 +98,7 @@ static int log_compare(struct wp_machine *destination, void *context)
 }
 
 /* The items that were never taken get new numbers too, which keeps the order. */
-static int items_renumber(struct wp_machine *source, void *context)
+[[nodiscard]] static int items_renumber(struct wp_machine *source, void *context)
 {
     const struct overlap *overlap = context;
     for (uint64_t sequence = overlap->confirmed + 1; sequence <= overlap->last; sequence++) {
@@ -112,7 +112,7 @@ static int items_renumber(struct wp_machine *source, void *context)
     return WP_OK;
 }
 
-static int renumbered_expect(struct wp_machine *destination, void *context)
+[[nodiscard]] static int renumbered_expect(struct wp_machine *destination, void *context)
 {
     const struct overlap *overlap = context;
     struct wp_outbox_peer *peer = wp_outbox_peer(&destination->outbox, overlap->source);
@@ -120,7 +120,8 @@ static int renumbered_expect(struct wp_machine *destination, void *context)
     return WP_OK;
 }
 
-static int unconfirmed_resend(struct wp_machine *source, struct wp_machine *destination, uint64_t confirmed)
+[[nodiscard]] static int unconfirmed_resend(
+    struct wp_machine *source, struct wp_machine *destination, uint64_t confirmed)
 {
     struct wp_outbox_view view;
     if (!source || !wp_machine_outbox(source, destination->shard, &view)) {

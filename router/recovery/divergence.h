@@ -12,6 +12,7 @@
  *
  * `machines` is indexed by shard, and has NULL for a shard without a survivor. Returns WP_E_NOMEM or an
  * error of the stores. */
-int wp_divergence_repair(struct wp_machine *const *machines, uint32_t destination, struct wp_store *survivor);
+[[nodiscard]] int wp_divergence_repair(
+    struct wp_machine *const *machines, uint32_t destination, struct wp_store *survivor);
 
 #endif

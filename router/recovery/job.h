@@ -44,16 +44,16 @@ struct wp_rebuild_job {
 /* sources.c */
 
 /* Adds a copy of the data directory to `sources`, unless it has never been used. */
-int wp_job_source_add(struct wp_rebuild_job *job, const char *path);
-int wp_job_backup_read(struct wp_rebuild_job *job);
+[[nodiscard]] int wp_job_source_add(struct wp_rebuild_job *job, const char *path);
+[[nodiscard]] int wp_job_backup_read(struct wp_rebuild_job *job);
 /* Explains a failure of the new store, or returns WP_OK. */
-int wp_job_store_failure(struct wp_rebuild_job *job, int error);
+[[nodiscard]] int wp_job_store_failure(struct wp_rebuild_job *job, int error);
 
 /* routers.c */
 
 /* Decides which routers the new epoch has, starting from `base`, and refuses if that could harm a living
  * cluster. Sets `roster`, `self` and `answers`. */
-int wp_job_routers_decide(struct wp_rebuild_job *job, const struct wp_roster *base);
+[[nodiscard]] int wp_job_routers_decide(struct wp_rebuild_job *job, const struct wp_roster *base);
 /* Completes the roster of a restore with the settings in the backup. */
 void wp_job_settings_restore(struct wp_rebuild_job *job);
 bool wp_job_is_source(const struct wp_rebuild_job *job, uint32_t node);

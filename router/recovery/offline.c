@@ -37,7 +37,7 @@ int wp_offline_request_set(struct wp_offline_request *request, const char *setti
     return WP_E_INVALID;
 }
 
-static int workspace_open(struct wp_rebuild_job *job, const char *data)
+[[nodiscard]] static int workspace_open(struct wp_rebuild_job *job, const char *data)
 {
     int error = wp_workspace_open(&job->workspace, data);
     if (error == WP_E_BUSY) {
@@ -83,7 +83,7 @@ static json_t *report_resume(const struct wp_rebuild_job *job)
     return same ? report : NULL;
 }
 
-static int sources_open(struct wp_rebuild_job *job)
+[[nodiscard]] static int sources_open(struct wp_rebuild_job *job)
 {
     if (!job->restore && job->source_count == 0) {
         return WP_JOB_FAIL(job, WP_E_INVALID,
@@ -108,7 +108,7 @@ static int sources_open(struct wp_rebuild_job *job)
     return error;
 }
 
-static int journal_open(struct wp_rebuild_job *job, const char *vault_path)
+[[nodiscard]] static int journal_open(struct wp_rebuild_job *job, const char *vault_path)
 {
     const struct wp_identity *identity = job->router->identity;
     const char *paths = job->request->journal, *own = job->router->heads_file;
@@ -124,7 +124,7 @@ static int journal_open(struct wp_rebuild_job *job, const char *vault_path)
     return error;
 }
 
-static int store_create(struct wp_rebuild_job *job)
+[[nodiscard]] static int store_create(struct wp_rebuild_job *job)
 {
     const struct wp_identity *identity = job->router->identity;
     struct wp_store_config config = job->router->store;
@@ -135,7 +135,7 @@ static int store_create(struct wp_rebuild_job *job)
                  : wp_rebuild_create(job->store, identity->shard_count, identity->hash_key, &job->rebuild);
 }
 
-static int restore_gather(struct wp_rebuild_job *job)
+[[nodiscard]] static int restore_gather(struct wp_rebuild_job *job)
 {
     int error = wp_job_backup_read(job);
     error = error ? error : wp_job_store_failure(job, wp_rebuild_load(job->rebuild));
@@ -146,7 +146,7 @@ static int restore_gather(struct wp_rebuild_job *job)
     return error;
 }
 
-static int recovery_gather(struct wp_rebuild_job *job)
+[[nodiscard]] static int recovery_gather(struct wp_rebuild_job *job)
 {
     struct wp_rebuild *rebuild = job->rebuild;
     int error = wp_rebuild_survivors(rebuild, job->sources, job->source_count);
@@ -171,13 +171,13 @@ static int recovery_gather(struct wp_rebuild_job *job)
     return error ? error : wp_job_store_failure(job, wp_rebuild_load(rebuild));
 }
 
-static int journal_replay(struct wp_machine *machine, void *context)
+[[nodiscard]] static int journal_replay(struct wp_machine *machine, void *context)
 {
     struct wp_rebuild_job *job = context;
     return wp_journal_replay(job->journal, job->vault, machine, &job->replayed);
 }
 
-static int epoch_begin(struct wp_rebuild_job *job)
+[[nodiscard]] static int epoch_begin(struct wp_rebuild_job *job)
 {
     const char *login = getlogin(); /* The person, also under sudo. */
     const struct passwd *user = login ? NULL : getpwuid(getuid());
@@ -201,7 +201,7 @@ static void store_close(struct wp_rebuild_job *job)
     }
 }
 
-static int commit(struct wp_rebuild_job *job, json_t *report, const char *vault_path)
+[[nodiscard]] static int commit(struct wp_rebuild_job *job, json_t *report, const char *vault_path)
 {
     const struct wp_workspace *workspace = &job->workspace;
     char kept[WP_WORKSPACE_PATH_SIZE], stamp[20];
@@ -231,7 +231,7 @@ static int commit(struct wp_rebuild_job *job, json_t *report, const char *vault_
                  : WP_OK;
 }
 
-static int job_run(struct wp_rebuild_job *job, json_t **ret_report)
+[[nodiscard]] static int job_run(struct wp_rebuild_job *job, json_t **ret_report)
 {
     char data[PATH_MAX], vault_path[WP_WORKSPACE_PATH_SIZE];
     snprintf(data, sizeof data, "%s", job->router->store.path);
@@ -255,7 +255,7 @@ static int job_run(struct wp_rebuild_job *job, json_t **ret_report)
     return error || !job->request->apply ? error : commit(job, *ret_report, vault_path);
 }
 
-static int exit_status(int error)
+[[nodiscard]] static int exit_status(int error)
 {
     switch (error) {
     case WP_OK:

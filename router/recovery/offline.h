@@ -29,9 +29,10 @@ struct wp_offline_router {
 };
 
 /* Keeps a pointer into `setting`. WP_E_INVALID: unknown key. */
-int wp_offline_request_set(struct wp_offline_request *request, const char *setting);
+[[nodiscard]] int wp_offline_request_set(struct wp_offline_request *request, const char *setting);
 
 /* Prints a JSON report and returns 0, or prints a sentence and returns an exit status of wardpostctl. */
-int wp_offline_run(const struct wp_offline_router *router, const struct wp_offline_request *request);
+[[nodiscard]] int wp_offline_run(
+    const struct wp_offline_router *router, const struct wp_offline_request *request);
 
 #endif

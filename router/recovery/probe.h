@@ -13,7 +13,7 @@ struct wp_probe_answer {
 };
 
 /* Fills `ret_answers` in the order of the roster's nodes. Waits a few seconds for those that are silent. */
-int wp_probe_routers(const struct wp_roster *roster, const struct wp_offline_router *self,
+[[nodiscard]] int wp_probe_routers(const struct wp_roster *roster, const struct wp_offline_router *self,
     struct wp_probe_answer ret_answers[WP_ROSTER_NODES_MAX]);
 
 #endif

@@ -44,20 +44,22 @@ void wp_rebuild_destroy(struct wp_rebuild **rebuild)
     free(taken);
 }
 
-static int rows_commit(struct wp_rebuild *rebuild, uint32_t group, uint64_t index, uint64_t term)
+[[nodiscard]] static int rows_commit(
+    struct wp_rebuild *rebuild, uint32_t group, uint64_t index, uint64_t term)
 {
     rebuild->batch_bytes = 0;
     return wp_state_commit(rebuild->store, rebuild->batch, group, index, term);
 }
 
-static int row_put(struct wp_rebuild *rebuild, uint32_t group, struct wp_slice key, struct wp_slice value)
+[[nodiscard]] static int row_put(
+    struct wp_rebuild *rebuild, uint32_t group, struct wp_slice key, struct wp_slice value)
 {
     wp_state_put(rebuild->batch, key, value);
     rebuild->batch_bytes += key.size + value.size;
     return rebuild->batch_bytes < BATCH_BYTES ? WP_OK : rows_commit(rebuild, group, 1, 1);
 }
 
-static int group_load(struct wp_rebuild *rebuild, uint32_t group)
+[[nodiscard]] static int group_load(struct wp_rebuild *rebuild, uint32_t group)
 {
     return group == WP_META_GROUP
                ? wp_meta_create(rebuild->store, rebuild->limits.shard_count, &rebuild->meta)
@@ -65,7 +67,7 @@ static int group_load(struct wp_rebuild *rebuild, uint32_t group)
 }
 
 /* Calls `each` for the entries that the state does not include yet. */
-static int log_walk(struct wp_store *store, uint32_t group,
+[[nodiscard]] static int log_walk(struct wp_store *store, uint32_t group,
     int (*each)(void *context, const struct wp_log_entry *entry), void *context)
 {
     struct wp_log_hard_state hard;
@@ -74,7 +76,7 @@ static int log_walk(struct wp_store *store, uint32_t group,
     return wp_log_load(store, group, applied, &hard, each, context, &first, &last);
 }
 
-static int entry_note(void *context, const struct wp_log_entry *entry)
+[[nodiscard]] static int entry_note(void *context, const struct wp_log_entry *entry)
 {
     struct wp_rebuild_group *found = context;
     found->index = entry->index;
@@ -85,7 +87,7 @@ static int entry_note(void *context, const struct wp_log_entry *entry)
 }
 
 /* Compares logs as an election does. Entry 1 only lists the founders, and an emptied router has it too. */
-static int replica_consider(
+[[nodiscard]] static int replica_consider(
     struct wp_rebuild_group *best, struct wp_store *store, uint32_t survivor, uint32_t group)
 {
     struct wp_rebuild_group found = {.origin = WP_REBUILD_SURVIVOR, .survivor = survivor};
@@ -105,7 +107,7 @@ struct replay {
     struct wp_arena arena;
 };
 
-static int entry_apply(void *context, const struct wp_log_entry *entry)
+[[nodiscard]] static int entry_apply(void *context, const struct wp_log_entry *entry)
 {
     struct replay *replay = context;
     if (entry->kind != WP_ENTRY_COMMAND) {
@@ -121,7 +123,7 @@ static int entry_apply(void *context, const struct wp_log_entry *entry)
     return wp_meta_apply(replay->meta, entry->index, entry->term, data, &replay->arena, &applied);
 }
 
-static int replica_import(struct wp_rebuild *rebuild, struct wp_store *source, uint32_t group)
+[[nodiscard]] static int replica_import(struct wp_rebuild *rebuild, struct wp_store *source, uint32_t group)
 {
     uint64_t index = 0, term = 0;
     struct wp_state_iter *view = wp_state_view_create(source, group, &index, &term);
@@ -140,7 +142,7 @@ static int replica_import(struct wp_rebuild *rebuild, struct wp_store *source, u
     return error;
 }
 
-static int outboxes_repair(struct wp_rebuild *rebuild, struct wp_store *const *stores)
+[[nodiscard]] static int outboxes_repair(struct wp_rebuild *rebuild, struct wp_store *const *stores)
 {
     uint32_t shard_count = rebuild->limits.shard_count;
     struct wp_machine **machines = (struct wp_machine **)calloc(shard_count + 1, sizeof(struct wp_machine *));
@@ -186,7 +188,7 @@ int wp_rebuild_survivors(struct wp_rebuild *rebuild, struct wp_store *const *sto
 }
 
 /* A backup has each lane's positions, but none of its messages. */
-static int mailbox_put_empty(
+[[nodiscard]] static int mailbox_put_empty(
     struct wp_rebuild *rebuild, uint32_t group, struct wp_slice key, struct wp_slice value)
 {
     uint8_t packed[256];

@@ -33,20 +33,23 @@ struct wp_rebuild {
     struct wp_rebuild_group groups[]; /* 0 to limits.shard_count. */
 };
 
-int wp_rebuild_create(struct wp_store *store, uint32_t shard_count, const uint8_t hash_key[16],
+[[nodiscard]] int wp_rebuild_create(struct wp_store *store, uint32_t shard_count, const uint8_t hash_key[16],
     struct wp_rebuild **ret_rebuild);
 void wp_rebuild_destroy(struct wp_rebuild **rebuild);
 
 /* Takes the most advanced replica of each group and applies its whole log, because a replica cannot know how
  * much of it was committed. At most WP_EPOCH_MERGED_MAX stores. WP_E_INVALID: their epochs differ. */
-int wp_rebuild_survivors(struct wp_rebuild *rebuild, struct wp_store *const *stores, uint32_t count);
+[[nodiscard]] int wp_rebuild_survivors(
+    struct wp_rebuild *rebuild, struct wp_store *const *stores, uint32_t count);
 
 /* A backup's rows, each group followed by its position. Groups that a survivor supplied are ignored. */
-int wp_rebuild_row(struct wp_rebuild *rebuild, uint32_t group, struct wp_slice key, struct wp_slice value);
-int wp_rebuild_rows_end(struct wp_rebuild *rebuild, uint32_t group, uint64_t index, uint64_t term);
+[[nodiscard]] int wp_rebuild_row(
+    struct wp_rebuild *rebuild, uint32_t group, struct wp_slice key, struct wp_slice value);
+[[nodiscard]] int wp_rebuild_rows_end(
+    struct wp_rebuild *rebuild, uint32_t group, uint64_t index, uint64_t term);
 
 /* Loads `meta` and the machines. WP_E_NOT_FOUND: a group is missing, or the cluster had never formed. */
-int wp_rebuild_load(struct wp_rebuild *rebuild);
+[[nodiscard]] int wp_rebuild_load(struct wp_rebuild *rebuild);
 
 struct wp_rebuild_order {
     /* The routers, gateways and policies of the new epoch. Routers marked `lost` are removed. */
@@ -62,6 +65,6 @@ struct wp_rebuild_order {
 
 /* Begins the epoch. The store is durable on return. The machines stay readable, and still show the grants
  * that were dropped. */
-int wp_rebuild_finish(struct wp_rebuild *rebuild, const struct wp_rebuild_order *order);
+[[nodiscard]] int wp_rebuild_finish(struct wp_rebuild *rebuild, const struct wp_rebuild_order *order);
 
 #endif

@@ -44,7 +44,7 @@ static void shards_place(struct wp_roster *roster, uint32_t self)
     }
 }
 
-static int roster_renew(struct wp_rebuild *rebuild, const struct wp_rebuild_order *order)
+[[nodiscard]] static int roster_renew(struct wp_rebuild *rebuild, const struct wp_rebuild_order *order)
 {
     struct wp_roster *roster = wp_roster_copy(order->roster);
     if (!roster) {
@@ -77,7 +77,7 @@ static int roster_renew(struct wp_rebuild *rebuild, const struct wp_rebuild_orde
 }
 
 /* A journal can take the shards to a level that the backup's roster had not reached. */
-static int level_follow(struct wp_rebuild *rebuild)
+[[nodiscard]] static int level_follow(struct wp_rebuild *rebuild)
 {
     struct wp_roster *roster = wp_roster_copy(wp_meta_roster(rebuild->meta));
     if (!roster) {
@@ -99,7 +99,7 @@ struct shard_edit {
     const char *actor;
 };
 
-static int shard_begin(struct wp_machine *machine, void *context)
+[[nodiscard]] static int shard_begin(struct wp_machine *machine, void *context)
 {
     const struct shard_edit *edit = context;
     for (uint32_t shard = 1; shard <= edit->rebuild->limits.shard_count; shard++) {
@@ -121,7 +121,7 @@ static bool row_void(uint32_t group, struct wp_slice key)
 }
 
 /* Installs the group's own rows as a snapshot, which leaves it with an empty log in a new term. */
-static int group_seal(struct wp_rebuild *rebuild, uint32_t group, uint64_t replica)
+[[nodiscard]] static int group_seal(struct wp_rebuild *rebuild, uint32_t group, uint64_t replica)
 {
     uint64_t index = 0, term = 0;
     struct wp_state_install *install = NULL;

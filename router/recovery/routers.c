@@ -15,7 +15,7 @@ bool wp_job_is_source(const struct wp_rebuild_job *job, uint32_t node)
     return false;
 }
 
-static int lost_mark(struct wp_rebuild_job *job)
+[[nodiscard]] static int lost_mark(struct wp_rebuild_job *job)
 {
     char *list = strdup(job->request->lost ? job->request->lost : ""), *rest = list;
     int error = list ? WP_OK : WP_E_NOMEM;
@@ -62,7 +62,7 @@ static bool majorities_survive(const struct wp_rebuild_job *job)
     return true;
 }
 
-static int living_refuse(struct wp_rebuild_job *job, const struct wp_roster_node *node)
+[[nodiscard]] static int living_refuse(struct wp_rebuild_job *job, const struct wp_roster_node *node)
 {
     return WP_JOB_FAIL(job, WP_E_EXISTS,
         "%s is running and has users; a backup is restored only into an empty cluster. See "
@@ -72,7 +72,7 @@ static int living_refuse(struct wp_rebuild_job *job, const struct wp_roster_node
 }
 
 /* The configuration lists only the initial routers. The backup knows which were removed or added later. */
-static int former_routers_check(struct wp_rebuild_job *job)
+[[nodiscard]] static int former_routers_check(struct wp_rebuild_job *job)
 {
     const struct wp_roster *saved = wp_meta_roster(job->rebuild->meta);
     struct wp_probe_answer answers[WP_ROSTER_NODES_MAX];
@@ -96,7 +96,7 @@ static int former_routers_check(struct wp_rebuild_job *job)
     return error;
 }
 
-static int answers_check(struct wp_rebuild_job *job)
+[[nodiscard]] static int answers_check(struct wp_rebuild_job *job)
 {
     unsigned long answered = 0;
     for (uint32_t i = 0; i < job->roster->node_count; i++) {
@@ -131,7 +131,7 @@ static int answers_check(struct wp_rebuild_job *job)
 }
 
 /* Every router must be accounted for, because one that is left out may have the newest entries. */
-static int survivors_check(struct wp_rebuild_job *job)
+[[nodiscard]] static int survivors_check(struct wp_rebuild_job *job)
 {
     if (majorities_survive(job)) {
         return WP_JOB_FAIL(job, WP_E_EXISTS,

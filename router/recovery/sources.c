@@ -27,7 +27,7 @@ int wp_job_store_failure(struct wp_rebuild_job *job, int error)
                  : WP_OK;
 }
 
-static int copy_open(struct wp_rebuild_job *job, const char *path, struct wp_store **ret_store)
+[[nodiscard]] static int copy_open(struct wp_rebuild_job *job, const char *path, struct wp_store **ret_store)
 {
     char copy[WP_WORKSPACE_PATH_SIZE], reason[512];
     int error = wp_workspace_copy(&job->workspace, path, job->source_count, copy);
@@ -53,7 +53,8 @@ static int copy_open(struct wp_rebuild_job *job, const char *path, struct wp_sto
                  : WP_OK;
 }
 
-static int source_epoch_check(struct wp_rebuild_job *job, const char *path, struct wp_store *store)
+[[nodiscard]] static int source_epoch_check(
+    struct wp_rebuild_job *job, const char *path, struct wp_store *store)
 {
     struct wp_fabric_epoch own, newer;
     if (wp_epoch_load(store, WP_FACT_EPOCH, &own) || wp_epoch_load(store, WP_FACT_SUPERSEDED, &newer)) {
@@ -96,7 +97,7 @@ int wp_job_source_add(struct wp_rebuild_job *job, const char *path)
     return error;
 }
 
-static int manifest_check(struct wp_rebuild_job *job, const struct wp_backup_manifest *manifest)
+[[nodiscard]] static int manifest_check(struct wp_rebuild_job *job, const struct wp_backup_manifest *manifest)
 {
     const struct wp_identity *identity = job->router->identity;
     const char *path = job->request->backup;
@@ -119,7 +120,7 @@ static int manifest_check(struct wp_rebuild_job *job, const struct wp_backup_man
     return WP_OK;
 }
 
-static int chunk_import(struct wp_rebuild *rebuild, struct wp_backup_chunk *chunk)
+[[nodiscard]] static int chunk_import(struct wp_rebuild *rebuild, struct wp_backup_chunk *chunk)
 {
     int error = WP_OK;
     for (struct wp_slice key, value; !error && wp_backup_row_next(&chunk->rows, &key, &value);) {

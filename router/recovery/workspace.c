@@ -23,7 +23,8 @@
 
 /* Calls `visit` for everything in a tree, and for each directory both before and after its content. Both
  * return 0, or -1 with errno. */
-static int tree_walk(const char *root, int (*visit)(const FTSENT *entry, void *context), void *context)
+[[nodiscard]] static int tree_walk(
+    const char *root, int (*visit)(const FTSENT *entry, void *context), void *context)
 {
     char path[WP_WORKSPACE_PATH_SIZE];
     snprintf(path, sizeof path, "%s", root);
@@ -44,14 +45,14 @@ static int tree_walk(const char *root, int (*visit)(const FTSENT *entry, void *c
     return reason ? -1 : 0;
 }
 
-static int entry_remove(const FTSENT *entry, void *context)
+[[nodiscard]] static int entry_remove(const FTSENT *entry, void *context)
 {
     (void)context;
     return entry->fts_info == FTS_D ? 0 : remove(entry->fts_path);
 }
 
 /* The paths and the owner. A data directory that does not exist yet takes its parent's owner. */
-static int place_find(struct wp_workspace *workspace, const char *data)
+[[nodiscard]] static int place_find(struct wp_workspace *workspace, const char *data)
 {
     char parent[PATH_MAX];
     struct stat status;
@@ -72,7 +73,7 @@ static int place_find(struct wp_workspace *workspace, const char *data)
 }
 
 /* Waits a little, because a process that was just killed may still hold the lock. */
-static int lock_take(int fd)
+[[nodiscard]] static int lock_take(int fd)
 {
     for (unsigned tries = 0; flock(fd, LOCK_EX | LOCK_NB) != 0; tries++) {
         if (tries == LOCK_TRIES) {
@@ -127,7 +128,7 @@ int wp_workspace_lock_data(struct wp_workspace *workspace)
     return lock_take(workspace->lock_fd);
 }
 
-static int entry_stamp(const FTSENT *entry, void *context)
+[[nodiscard]] static int entry_stamp(const FTSENT *entry, void *context)
 {
     const struct stat *status = entry->fts_statp;
     const int64_t facts[] = {
@@ -136,7 +137,7 @@ static int entry_stamp(const FTSENT *entry, void *context)
     return 0;
 }
 
-static int file_copy(const char *from, const char *to)
+[[nodiscard]] static int file_copy(const char *from, const char *to)
 {
     int in = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (in < 0) {
@@ -156,7 +157,7 @@ struct copy {
     const char *to;
 };
 
-static int entry_copy(const FTSENT *entry, void *context)
+[[nodiscard]] static int entry_copy(const FTSENT *entry, void *context)
 {
     const struct copy *copy = context;
     char to[2 * WP_WORKSPACE_PATH_SIZE];
@@ -197,7 +198,7 @@ int wp_workspace_copy(const struct wp_workspace *workspace, const char *from, un
     return WP_E_BUSY;
 }
 
-static int entry_chown(const FTSENT *entry, void *context)
+[[nodiscard]] static int entry_chown(const FTSENT *entry, void *context)
 {
     const struct stat *owner = context;
     return entry->fts_info == FTS_D ? 0 : lchown(entry->fts_path, owner->st_uid, owner->st_gid);

@@ -21,20 +21,20 @@ struct wp_workspace {
 };
 
 /* Discards what an interrupted run left. WP_E_BUSY: another run is in progress. */
-int wp_workspace_open(struct wp_workspace *workspace, const char *data);
+[[nodiscard]] int wp_workspace_open(struct wp_workspace *workspace, const char *data);
 /* Removes the workspace. Does nothing if it is zeroed or could not be opened. */
 void wp_workspace_close(struct wp_workspace *workspace);
 
 /* Keeps the router from starting. WP_E_BUSY: it is running. */
-int wp_workspace_lock_data(struct wp_workspace *workspace);
+[[nodiscard]] int wp_workspace_lock_data(struct wp_workspace *workspace);
 
 /* Copies a data directory as a crash would leave it, also from an idle router that is running. WP_E_BUSY: it
  * keeps changing. */
-int wp_workspace_copy(const struct wp_workspace *workspace, const char *from, unsigned number,
+[[nodiscard]] int wp_workspace_copy(const struct wp_workspace *workspace, const char *from, unsigned number,
     char ret_path[WP_WORKSPACE_PATH_SIZE]);
 
 /* Makes `built` the data directory. The old one becomes `kept`, which must be beside it. */
-int wp_workspace_commit(const struct wp_workspace *workspace, const char *kept);
+[[nodiscard]] int wp_workspace_commit(const struct wp_workspace *workspace, const char *kept);
 /* The last step of a commit, for one that was interrupted after the exchange. */
 void wp_workspace_commit_finish(const char *kept);
 

@@ -14,7 +14,7 @@ struct wp_scan_cursor {
 };
 
 /* Appends a packed StatBatch. Call it on the machine's thread. WP_OK or WP_E_NOMEM. */
-int wp_report_scan(const struct wp_machine *machine, const struct wp_scan_cursor *cursor, uint64_t now_ms,
-    struct wp_buffer *out);
+[[nodiscard]] int wp_report_scan(const struct wp_machine *machine, const struct wp_scan_cursor *cursor,
+    uint64_t now_ms, struct wp_buffer *out);
 
 #endif

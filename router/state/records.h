@@ -35,7 +35,7 @@ WP_RECORD_TABLE(X)
 
 extern const struct wp_record_kind *const wp_record_kinds[]; /* All of them in order, then NULL. */
 
-int wp_machine_load(struct wp_machine *machine);
+[[nodiscard]] int wp_machine_load(struct wp_machine *machine);
 /* The shard's stored records with tags from `first` up to, but not including, `end`. NULL: out of memory. */
 struct wp_state_iter *wp_machine_tags_iterate(
     const struct wp_machine *machine, enum wp_key_tag first, enum wp_key_tag end);

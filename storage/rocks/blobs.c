@@ -62,7 +62,7 @@ static bool still_listed(struct rocks_store *store, uint64_t number)
     return listed;
 }
 
-static int blob_check(struct rocks_store *store, const struct rocks_blob *blob)
+[[nodiscard]] static int blob_check(struct rocks_store *store, const struct rocks_blob *blob)
 {
     char path[ROCKS_PATH_SIZE + 48];
     snprintf(path, sizeof path, "%s/state/%06" PRIu64 ".blob", store->path, blob->number);

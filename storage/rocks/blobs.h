@@ -25,10 +25,10 @@ struct rocks_blobs {
 };
 
 /* Lists the files that RocksDB's manifest names. Returns WP_OK or WP_E_NOMEM. */
-int rocks_blobs_list(struct rocks_store *store, struct rocks_blobs *ret_blobs);
+[[nodiscard]] int rocks_blobs_list(struct rocks_store *store, struct rocks_blobs *ret_blobs);
 /* Checks that each of them exists and is whole, which RocksDB does only for tables when it opens. Returns
  * WP_OK or an error that was noted: WP_E_CORRUPT, or that of the file system. */
-int rocks_blobs_check(struct rocks_store *store);
+[[nodiscard]] int rocks_blobs_check(struct rocks_store *store);
 /* How many of the oldest files to rewrite so that at most `garbage_max` is left in the others, as far as that
  * is possible by copying at most `copy_max` bytes. Pure. */
 uint32_t rocks_blobs_to_collect(const struct rocks_blobs *blobs, uint64_t garbage_max, uint64_t copy_max);

@@ -19,7 +19,7 @@
 #define BIT(person) (1U << (person))
 
 /* The sender has no phone in the model, but can forward the page, and write and get messages. */
-enum person { ANN, BOB, CAL, DEE, DESK, PEOPLE, NOBODY = PEOPLE, SENDER, USERS };
+enum person : uint8_t { ANN, BOB, CAL, DEE, DESK, PEOPLE, NOBODY = PEOPLE, SENDER, USERS };
 
 /* What is queued for a phone, or what it has stored. */
 enum content {
@@ -42,7 +42,7 @@ enum forward_end { FORWARD_TAKEN = 1, FORWARD_DECLINED = 2, FORWARD_UNDONE = 4, 
 struct forward {
     uint32_t sent_ms;
     uint32_t known_ms; /* With `is_known`: when the cluster was first at rest after the forward. */
-    uint8_t by;        /* An enum person. */
+    enum person by;
     bool exists, is_known;
     bool was_open;      /* The page was still an open STAT when the cluster knew of the forward. */
     uint8_t ends;       /* Bits of enum forward_end: what people have done. */
@@ -54,7 +54,7 @@ struct forward {
 /* A message that is linked to the page. */
 struct link {
     uint32_t sent_ms; /* From the sending of the page. */
-    uint8_t writer;   /* An enum person. */
+    enum person writer;
     uint8_t has;      /* The message or a notice of it is on their phone, or queued. */
     uint8_t released; /* The cluster gave them one of the two, and has not said that it is recalled. */
     uint8_t unasked;  /* They got only a notice, and the writer has not been asked for the message. */
@@ -127,7 +127,7 @@ struct world {
         uint16_t count, ids[SIGNALS_MAX];
     } inbox[SHARDS];                        /* The signals on their way from the other shard. */
     uint8_t queued[PEOPLE], stored[PEOPLE]; /* Bits of enum content. */
-    uint8_t holder;                         /* An enum person. */
+    enum person holder;
     uint8_t members, left;
     bool has_text[SHARDS];
     uint8_t forwarded;         /* Their phone has the text from another device. */

@@ -27,7 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         bool valid = wp_alias_canonical(wp_text_slice(json_object_iter_key(at)), canonical);
         WP_ASSERT(valid && strcmp(canonical, json_object_iter_key(at)) == 0);
     }
-    ctl_columns_finish(&columns, &csv, NULL);
+    (void)ctl_columns_finish(&columns, &csv, NULL);
     json_decref(rows);
     wp_input_free(&input);
     return 0;

@@ -50,7 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bool ready = sodium_init() >= 0 && wp_write_all(fd, data, size);
     WP_ASSERT(ready);
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    wp_backup_key_read(WP_BACKUP_KEY_PUBLIC, path, key, text, sizeof text);
+    (void)wp_backup_key_read(WP_BACKUP_KEY_PUBLIC, path, key, text, sizeof text);
     backup_read(path);
     checksums_correct(fd, data, size);
     backup_read(path);

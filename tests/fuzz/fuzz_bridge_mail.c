@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     struct wp_buffer dialogue = WP_BUFFER_INIT;
     if (wp_mail_file_recognise(wp_slice(data, size))) {
-        wp_mail_file_wrap(wp_slice(data, size), &dialogue);
+        (void)wp_mail_file_wrap(wp_slice(data, size), &dialogue);
     }
     wp_buffer_free(&dialogue);
 

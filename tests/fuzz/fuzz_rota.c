@@ -71,7 +71,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (!schedule.remarks.problems) {
             shifts_check(&schedule);
         }
-        ctl_schedule_free(&schedule, NULL);
+        (void)ctl_schedule_free(&schedule, NULL);
         wp_input_free(&input);
     }
     json_decref(schedule.users);

@@ -80,7 +80,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t i = 0; problems == 0 && i < json_array_size(users); i++) {
         row_check(json_array_get(users, i), &query);
     }
-    ctl_columns_finish(&columns, &csv, NULL);
+    (void)ctl_columns_finish(&columns, &csv, NULL);
     json_decref(cluster);
     json_decref(users);
     wp_input_free(&input);

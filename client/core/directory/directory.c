@@ -261,7 +261,7 @@ static void known_offer(const struct wp_core *core, const struct wp_search_query
 }
 
 /* Reads a row of the contacts or the chats. Leaves the id empty if it is not to be listed. */
-static int known_read(
+[[nodiscard]] static int known_read(
     struct wp_core *core, enum wp_table table, const struct wp_row *row, Wp__DirectoryEntry *entry)
 {
     ProtobufCMessage *head;
@@ -300,8 +300,8 @@ static int known_read(
     return WP_OK;
 }
 
-static int known_search(struct wp_core *core, enum wp_table table, const struct wp_search_query *query,
-    struct wp_search_result *result)
+[[nodiscard]] static int known_search(struct wp_core *core, enum wp_table table,
+    const struct wp_search_query *query, struct wp_search_result *result)
 {
     struct wp_scan scan = {.table = table};
     struct wp_row row;
@@ -326,7 +326,8 @@ static json_t *person_json(const Wp__DirectoryEntry *entry)
         entry->signed_out ? json_true() : NULL);
 }
 
-static int reply_fill(struct wp_core *core, json_t *out, struct wp_search_result *result, bool partial)
+[[nodiscard]] static int reply_fill(
+    struct wp_core *core, json_t *out, struct wp_search_result *result, bool partial)
 {
     Wp__Directory answer = wp_search_answer(result);
     json_t *people = json_array();
@@ -353,7 +354,7 @@ static int reply_fill(struct wp_core *core, json_t *out, struct wp_search_result
 }
 
 /* `payload` is NULL if the cluster did not answer. */
-static int search_finish(
+[[nodiscard]] static int search_finish(
     struct wp_core *core, const Wp__DirectoryAsk *ask, const struct wp_slice *payload, json_t *out)
 {
     struct wp_search_result *result = malloc(sizeof *result);

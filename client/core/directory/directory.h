@@ -7,10 +7,10 @@
 
 /* The request (docs/reference/agent.md). Returns WP_E_BUSY, with request->waits set, until the cluster has
  * answered. */
-int wp_directory_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_directory_request(struct wp_core *core, struct wp_request *request);
 /* Sends one RPC on behalf of a request. Returns WP_E_BUSY while it waits, WP_E_UNAVAILABLE without an answer,
  * or the cluster's result. The payload is borrowed until the next request or event. */
-int wp_directory_call(struct wp_core *core, struct wp_request *request, const char *method,
+[[nodiscard]] int wp_directory_call(struct wp_core *core, struct wp_request *request, const char *method,
     const ProtobufCMessage *ask, struct wp_slice *ret_payload);
 /* A role as in the replies to requests, or NULL if the entry is malformed. Caches its name. */
 json_t *wp_directory_role_json(struct wp_core *core, const Wp__DirectoryEntry *entry);

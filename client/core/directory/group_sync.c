@@ -133,7 +133,7 @@ static void letter_queue(
     letter.to_team = letter.kind != WP__LETTER__KIND__GROUP_NAME_ASK;
     letter.written_ms = core->now_ms;
     letter.time_corrected = true;
-    wp_outbox_add(core, &outgoing, &letter);
+    (void)wp_outbox_add(core, &outgoing, &letter);
 }
 
 static void kind_queue(
@@ -187,7 +187,7 @@ static void line_add(struct wp_core *core, const Wp__HomeGroup *group, Wp__Group
     bool unread = (is_joining(change) || change->kind == WP_CHANGE(EXCLUDED)) &&
                   strcmp(change->user, own) != 0 && wp_groups_lists(change->users, change->n_users, own) &&
                   message.time_ms + CLOCK_MARGIN_MS >= wp_order_enrolled_ms(core);
-    wp_message_add(
+    (void)wp_message_add(
         core, &message, unread ? WP__HOME_STATE__HOME_NEW : WP__HOME_STATE__HOME_SEEN, wp_slice("", 0), &key);
 }
 

@@ -9,22 +9,23 @@
 #define WP_READ_MAX 256u /* Messages in one read receipt. */
 
 /* WP_E_EXISTS: the message is already stored. */
-int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeState state,
+[[nodiscard]] int wp_message_add(struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeState state,
     struct wp_slice text, int64_t *ret_key);
 /* Finds by the original id (`ret_person` is then "") or by the id of a resend to `ret_person`. */
-int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id, struct wp_row *ret_row,
-    Wp__HomeMessage **ret_message, char ret_person[WP_NAME_SIZE_MAX + 1]);
-int wp_reference_find(struct wp_core *core, const Wp__Reference *reference, struct wp_row *ret_row,
-    Wp__HomeMessage **ret_message);
+[[nodiscard]] int wp_message_find(struct wp_core *core, const char *from, struct wp_slice id,
+    struct wp_row *ret_row, Wp__HomeMessage **ret_message, char ret_person[WP_NAME_SIZE_MAX + 1]);
+[[nodiscard]] int wp_reference_find(struct wp_core *core, const Wp__Reference *reference,
+    struct wp_row *ret_row, Wp__HomeMessage **ret_message);
 /* Finds by the id alone: this user's own, or that of a contact or of a conversation's peer. */
-int wp_message_find_any(
+[[nodiscard]] int wp_message_find_any(
     struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
 /* Records another id of message `key`: that of a resend to `person`, or with "" to all its recipients. */
 int wp_message_alias_add(struct wp_core *core, int64_t key, struct wp_slice id, const char *person);
 /* The same for an id that `from` has given it. */
 int wp_message_alias_put(
     struct wp_core *core, int64_t key, const char *from, struct wp_slice id, const char *person);
-int wp_message_get(struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
+[[nodiscard]] int wp_message_get(
+    struct wp_core *core, int64_t key, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
 /* Saves `row` and `message`. An empty `text` keeps the stored text. */
 int wp_message_change(
     struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message, struct wp_slice text);
@@ -62,10 +63,11 @@ bool wp_message_is_reactable(struct wp_core *core, const struct wp_row *row, con
 /* The message's `stat`, which is added if need be. NULL after a failure. */
 Wp__HomeStat *wp_stat_ensure(struct wp_core *core, Wp__HomeMessage *message);
 /* Adds every team member except this user as a recipient. WP_OK or WP_E_NOMEM. */
-int wp_message_people(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeContact *team);
+[[nodiscard]] int wp_message_people(
+    struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeContact *team);
 /* Prepares a resend with the stored text, lane and time to live. The caller sets the recipient. */
-int wp_message_letter(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message,
-    Wp__HomeOutgoing *ret_outgoing, Wp__Letter *ret_letter);
+[[nodiscard]] int wp_message_letter(struct wp_core *core, const struct wp_row *row,
+    const Wp__HomeMessage *message, Wp__HomeOutgoing *ret_outgoing, Wp__Letter *ret_letter);
 /* The lane of one person's copy. An outsider gets no STAT, which it could acknowledge in the team's place. */
 static inline Wp__Lane wp_message_lane_for(const Wp__HomePerson *person, Wp__Lane lane)
 {
@@ -80,11 +82,11 @@ json_t *wp_people_json(struct wp_core *core, const Wp__HomeMessage *message, boo
 void wp_message_mark(
     const struct wp_core *core, const char *from, struct wp_slice id, uint8_t ret_mark[WP_MARK_SIZE]);
 /* Restores the highest row key when the store is opened. */
-int wp_message_keys_load(struct wp_core *core);
+[[nodiscard]] int wp_message_keys_load(struct wp_core *core);
 /* Deletes one batch of a chat's messages, keeping those still queued (*ret_left counts them) and, unless it
  * is 0, those from the key `kept` on. WP_OK; WP_E_BUSY: call again; WP_E_NOT_FOUND: no such chat. */
-int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t *ret_left);
+[[nodiscard]] int wp_chat_delete(struct wp_core *core, const char *chat, int64_t kept, int64_t *ret_left);
 /* Deletes one batch of messages beyond the retention settings. Returns 1 if more remain. */
-int wp_messages_tidy(struct wp_core *core);
+[[nodiscard]] int wp_messages_tidy(struct wp_core *core);
 
 #endif

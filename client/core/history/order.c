@@ -108,7 +108,7 @@ int wp_order_sent(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const 
     if (outgoing->to_team) {
         wp_put_u64le(last + size, outgoing->list);
         size += sizeof(uint64_t);
-        wp_question_team(core, outgoing->to); /* who left a moment ago did not get it */
+        (void)wp_question_team(core, outgoing->to); /* who left a moment ago did not get it */
     } else {
         Wp__Letter named = *letter; /* The stored letter lacks `before`. */
         if (wp_order_name(core, outgoing, NULL, &named) == WP_OK && named.before.len == WP_UUID_SIZE) {

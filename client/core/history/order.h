@@ -8,7 +8,8 @@
 int wp_order_name(
     struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__HomeContact *team, Wp__Letter *letter);
 /* Records an accepted message as the predecessor of the next one. */
-int wp_order_sent(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
+[[nodiscard]] int wp_order_sent(
+    struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 
 /* How a message id has arrived. The first two values are stored as the state of a row of the table SEEN. */
 enum wp_arrival {

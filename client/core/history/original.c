@@ -64,7 +64,8 @@ void wp_original_keep(struct wp_core *core, const struct wp_unsealed *unsealed, 
     }
 }
 
-static int put_back(struct wp_core *core, struct wp_slice *letter, struct wp_slice piece, size_t at)
+[[nodiscard]] static int put_back(
+    struct wp_core *core, struct wp_slice *letter, struct wp_slice piece, size_t at)
 {
     if (at > letter->size) {
         return wp_core_fail(core, WP_E_CORRUPT);

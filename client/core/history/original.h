@@ -16,7 +16,7 @@ void wp_original_keep(struct wp_core *core, const struct wp_unsealed *unsealed, 
     struct wp_slice id, struct wp_slice text, Wp__HomeMessage *message);
 /* The packed letter of a message that has an original. WP_OK, WP_E_NOT_FOUND or an error that fails the turn.
  */
-int wp_original_letter(
+[[nodiscard]] int wp_original_letter(
     struct wp_core *core, int64_t key, const Wp__HomeMessage *message, struct wp_slice *ret_packed);
 
 #endif

@@ -7,6 +7,6 @@
 #include "client/core/state/core.h"
 
 /* Commits all or nothing, and sends no event. WP_OK or an error of the store. */
-int wp_pages_upgrade(struct wp_core *core);
+[[nodiscard]] int wp_pages_upgrade(struct wp_core *core);
 
 #endif

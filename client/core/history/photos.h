@@ -11,23 +11,24 @@
 
 /* Checks untrusted data and describes it. WP_E_TOO_LARGE: too many bytes or pixels; WP_E_INVALID: not a JPEG
  * image; WP_E_NOMEM. */
-int wp_photo_describe(struct wp_core *core, struct wp_slice jpeg, Wp__HomePhoto **ret_photo);
+[[nodiscard]] int wp_photo_describe(struct wp_core *core, struct wp_slice jpeg, Wp__HomePhoto **ret_photo);
 /* Sets `message->photo` if the letter has a valid photo from an authenticated device. Returns the text to
  * store: the caption of that photo, or else the letter's text. */
 struct wp_slice wp_photo_receive(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message);
 
 /* Stores the photo of the message `key`, which has none yet. */
-int wp_photo_save(struct wp_core *core, int64_t key, struct wp_slice jpeg);
+[[nodiscard]] int wp_photo_save(struct wp_core *core, int64_t key, struct wp_slice jpeg);
 /* The data is borrowed until the next call on the store. WP_E_NOT_FOUND. */
-int wp_photo_load(struct wp_core *core, int64_t key, struct wp_slice *ret_jpeg);
+[[nodiscard]] int wp_photo_load(struct wp_core *core, int64_t key, struct wp_slice *ret_jpeg);
 /* Deletes the photo of the message `key`, unless that message exists or a queued letter refers to it.
  * Returns whether a photo was deleted. */
 bool wp_photo_release(struct wp_core *core, int64_t key);
 
 /* Makes a letter refer to the photo of `outgoing->message`. Its text becomes the caption, and is replaced by
  * what a device shows if it cannot display the photo. */
-int wp_photo_attach(struct wp_core *core, Wp__HomeOutgoing *outgoing, Wp__Letter *letter);
+[[nodiscard]] int wp_photo_attach(struct wp_core *core, Wp__HomeOutgoing *outgoing, Wp__Letter *letter);
 /* Adds the data to such a letter, just before it is encrypted. Does nothing for other letters. */
-int wp_photo_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
+[[nodiscard]] int wp_photo_fill(
+    struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 
 #endif

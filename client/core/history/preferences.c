@@ -46,7 +46,8 @@ Wp__ChatPreference wp_preference_get(struct wp_core *core, const char *chat)
 }
 
 /* Stores `entry` in front of the other chats' entries. */
-static int entry_save(struct wp_core *core, const Wp__HomePreferences *old, Wp__ChatPreference *entry)
+[[nodiscard]] static int entry_save(
+    struct wp_core *core, const Wp__HomePreferences *old, Wp__ChatPreference *entry)
 {
     Wp__ChatPreference *kept[1 + WP_PINS_MAX + WP_PUSH_MUTES_MAX + UNDONE_MAX] = {entry};
     Wp__HomePreferences all = WP__HOME_PREFERENCES__INIT;

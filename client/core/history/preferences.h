@@ -12,7 +12,7 @@ Wp__HomePreferences wp_preferences_load(struct wp_core *core);
 Wp__ChatPreference wp_preference_get(struct wp_core *core, const char *chat);
 /* Stores each setting of `choice` that is newer than the stored one, and sends the event `preference`.
  * WP_E_INVALID: it names no person or team. WP_E_FULL: too many chats would be pinned or muted. */
-int wp_preference_merge(struct wp_core *core, const Wp__ChatPreference *choice);
+[[nodiscard]] int wp_preference_merge(struct wp_core *core, const Wp__ChatPreference *choice);
 /* Adds `pinned` and `muted_until` to the entries of a list of chats. */
 void wp_preferences_json_add(struct wp_core *core, json_t *chats);
 

@@ -7,7 +7,7 @@
 
 #define KEYS_TRIED 20000 /* Each costs one hash, at every read of the row. */
 
-static int head_set(struct wp_row *row, const ProtobufCMessage *head, struct wp_buffer *spare)
+[[nodiscard]] static int head_set(struct wp_row *row, const ProtobufCMessage *head, struct wp_buffer *spare)
 {
     spare->size = 0;
     WP_TRY(wp_pack(head, spare));
@@ -34,7 +34,7 @@ static Wp__HomeChat *chat_find(struct wp_store *store, int64_t group)
 }
 
 /* An intact text is not shown without its head, which says who wrote it and whether it was withdrawn. */
-static int message_salvage(struct wp_store *store, struct wp_row *row, struct wp_buffer *spare)
+[[nodiscard]] static int message_salvage(struct wp_store *store, struct wp_row *row, struct wp_buffer *spare)
 {
     row->is_damaged = true;
     row->body = wp_text_slice(WP_DAMAGED_TEXT);
@@ -58,7 +58,7 @@ static int message_salvage(struct wp_store *store, struct wp_row *row, struct wp
 }
 
 /* A conversation whose messages are gone has no name until it gets another. */
-static int chat_salvage(struct wp_store *store, struct wp_row *row, struct wp_buffer *spare)
+[[nodiscard]] static int chat_salvage(struct wp_store *store, struct wp_row *row, struct wp_buffer *spare)
 {
     struct wp_row last = {0};
     int error = wp_store_get(store, WP_TABLE_MESSAGES, row->group, &last);
@@ -79,7 +79,8 @@ static int chat_salvage(struct wp_store *store, struct wp_row *row, struct wp_bu
 
 /* The mark of a list's entry is a hash of its message's key, so the newest keys are tried. Any other
  * reference stays empty, and counts as one to a deleted message. */
-static int reference_salvage(struct wp_store *store, struct wp_row *row, struct wp_buffer *spare)
+[[nodiscard]] static int reference_salvage(
+    struct wp_store *store, struct wp_row *row, struct wp_buffer *spare)
 {
     Wp__HomeReference reference = WP__HOME_REFERENCE__INIT;
     int64_t next = wp_store_key_next(store, WP_TABLE_MESSAGES);

@@ -432,14 +432,14 @@ int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *
 const Wp__HomeDevice *wp_contact_device(struct wp_core *core, const char *user, uint64_t key_id)
 {
     Wp__HomeContact *contact = NULL;
-    wp_contact_load(core, user, &contact);
+    (void)wp_contact_load(core, user, &contact);
     return device_find(contact, key_id);
 }
 
 bool wp_contact_distrusts(struct wp_core *core, const char *user, uint64_t key_id)
 {
     Wp__HomeContact *contact = NULL;
-    wp_contact_load(core, user, &contact);
+    (void)wp_contact_load(core, user, &contact);
     const Wp__HomeDevice *device = device_find(contact, key_id);
     return (device && device->gone) || wp_contact_has_revoked(contact, key_id);
 }
@@ -463,7 +463,7 @@ void wp_contact_signs(struct wp_core *core, const char *user, uint64_t key_id)
     if (!core->policy.is_level_4) {
         return; /* An upgrade can still be rolled back. */
     }
-    wp_contact_load(core, user, &contact);
+    (void)wp_contact_load(core, user, &contact);
     Wp__HomeDevice *device = device_find(contact, key_id);
     if (device) {
         device->signs = true;

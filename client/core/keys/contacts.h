@@ -6,15 +6,16 @@
 #include "client/core/state/core.h"
 
 /* Loads a user, or a team ("#" and its name). WP_E_NOT_FOUND: it has never been looked up. */
-int wp_contact_load(struct wp_core *core, const char *name, Wp__HomeContact **ret_contact);
+[[nodiscard]] int wp_contact_load(struct wp_core *core, const char *name, Wp__HomeContact **ret_contact);
 int wp_contact_save(struct wp_core *core, const Wp__HomeContact *contact);
 /* Applies the cluster's device list: checks each chain, records added and removed devices, and starts missing
  * sessions. The device named `renew` always gets a new session; if `renew` is NULL, no session is started.
  * WP_E_UNTRUSTED: the list was applied, except for a device whose chain is invalid. */
-int wp_contact_listed(struct wp_core *core, const char *user, const Wp__Devices *devices, const char *renew);
+[[nodiscard]] int wp_contact_listed(
+    struct wp_core *core, const char *user, const Wp__Devices *devices, const char *renew);
 /* Checks the chain that a device presents with its first message. WP_OK or WP_E_UNTRUSTED. */
-int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
-    Wp__DeviceCertificate **ret_certificate, uint64_t *ret_key_id);
+[[nodiscard]] int wp_contact_met(struct wp_core *core, const Wp__Chain *chain, const char *user,
+    const char *device, Wp__DeviceCertificate **ret_certificate, uint64_t *ret_key_id);
 
 /* Packs into the arena. The result is empty if the chain is NULL or too large. */
 struct wp_slice wp_chain_pack(struct wp_core *core, const Wp__Chain *chain);
@@ -30,8 +31,8 @@ struct wp_sender {
 };
 
 /* As wp_contact_met, for a message that comes without a session. */
-int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
-    struct wp_sender *ret_sender);
+[[nodiscard]] int wp_contact_sender(struct wp_core *core, const Wp__Chain *chain, const char *user,
+    const char *device, struct wp_sender *ret_sender);
 /* A device that is or was the user's, or NULL. */
 const Wp__HomeDevice *wp_contact_device(struct wp_core *core, const char *user, uint64_t key_id);
 /* Whether the device is known to have been removed or revoked. */
@@ -42,8 +43,8 @@ Wp__Chain *wp_contact_chain(struct wp_core *core, const char *user, const char *
 void wp_contact_signs(struct wp_core *core, const char *user, uint64_t key_id);
 /* Decrypts a key from a device, with a session of one of its known certificates, or with the session that the
  * message starts if `chain` is trusted. WP_E_UNREADABLE: neither works. */
-int wp_contact_decrypt(struct wp_core *core, uint64_t own_id, const char *user, const char *device,
-    const Wp__Chain *chain, struct wp_slice bound, const Wp__SealedKey *sealed,
+[[nodiscard]] int wp_contact_decrypt(struct wp_core *core, uint64_t own_id, const char *user,
+    const char *device, const Wp__Chain *chain, struct wp_slice bound, const Wp__SealedKey *sealed,
     uint8_t ret_key[WP_CONTENT_KEY_SIZE], struct wp_sender *ret_sender);
 /* Whether the device is a recipient: it is present, and not this device. */
 bool wp_device_counts(

@@ -27,7 +27,7 @@ uint32_t wp_extension_find(struct wp_core *core, uint64_t key_id)
     return number;
 }
 
-static int value_save(struct wp_core *core, const char *name, const ProtobufCMessage *message)
+[[nodiscard]] static int value_save(struct wp_core *core, const char *name, const ProtobufCMessage *message)
 {
     struct wp_buffer packed = WP_BUFFER_INIT;
     int error = wp_pack(message, &packed);
@@ -38,7 +38,7 @@ static int value_save(struct wp_core *core, const char *name, const ProtobufCMes
     return wp_core_fail(core, error);
 }
 
-static int chain_replace(
+[[nodiscard]] static int chain_replace(
     struct wp_core *core, const Wp__Chain *old, uint64_t old_created_ms, const Wp__Chain *chain)
 {
     const Wp__HomeExtensions *before = wp_own_extensions(core);

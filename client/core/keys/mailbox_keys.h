@@ -10,10 +10,11 @@
 void wp_mailbox_key_take(struct wp_core *core, Wp__HomeContact *contact, const Wp__SignedMailboxKey *item);
 
 /* Decrypts Devices.secrets with the code of `link`, and stores them. If they do not open, there are none. */
-int wp_mailbox_secrets_save(
+[[nodiscard]] int wp_mailbox_secrets_save(
     struct wp_store *store, const struct wp_enrol_link *link, const Wp__Devices *devices);
 /* The secret for a part with this key id. WP_OK or WP_E_NOT_FOUND. */
-int wp_mailbox_secret_find(struct wp_core *core, uint64_t key_id, uint8_t ret_secret[WP_KEY_SIZE]);
+[[nodiscard]] int wp_mailbox_secret_find(
+    struct wp_core *core, uint64_t key_id, uint8_t ret_secret[WP_KEY_SIZE]);
 /* Deletes the secrets once the cluster can have nothing left for them. */
 void wp_mailbox_secrets_tidy(struct wp_core *core);
 

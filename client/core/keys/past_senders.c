@@ -17,8 +17,8 @@ static bool is_checked(const struct wp_buffer *digests, const uint8_t digest[cry
     return false;
 }
 
-static int chain_check(struct wp_core *core, const Wp__Chain *chain, struct wp_slice packed, const char *user,
-    const char *device)
+[[nodiscard]] static int chain_check(struct wp_core *core, const Wp__Chain *chain, struct wp_slice packed,
+    const char *user, const char *device)
 {
     const struct wp_enrol_link *link = core->identity.link;
     uint8_t digest[crypto_generichash_BYTES];

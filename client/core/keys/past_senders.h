@@ -6,7 +6,7 @@
 #include "client/core/keys/contacts.h"
 
 /* As wp_contact_sender. WP_OK, WP_E_UNTRUSTED or WP_E_NOMEM. */
-int wp_past_sender_check(struct wp_core *core, const Wp__Chain *chain, const char *user, const char *device,
-    struct wp_sender *ret_sender);
+[[nodiscard]] int wp_past_sender_check(struct wp_core *core, const Wp__Chain *chain, const char *user,
+    const char *device, struct wp_sender *ret_sender);
 
 #endif

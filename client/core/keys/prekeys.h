@@ -10,13 +10,14 @@
 #define WP_ONE_TIME_LOW 25u
 
 /* Generates and publishes the keys that are due. The reply has the number left and the policies. */
-int wp_prekeys_tell(struct wp_core *core, uint32_t fresh);
-int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state);
+[[nodiscard]] int wp_prekeys_tell(struct wp_core *core, uint32_t fresh);
+[[nodiscard]] int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state);
 /* Whether the cluster has confirmed the last upload, and no other is called for. */
 bool wp_prekeys_published(const struct wp_core *core);
 /* Restores the last known policies when the store is opened. */
-int wp_device_policy_load(struct wp_core *core);
+[[nodiscard]] int wp_device_policy_load(struct wp_core *core);
 /* Reads the private key of a prekey. WP_OK or WP_E_NOT_FOUND. */
-int wp_prekey_secret(struct wp_core *core, uint32_t id, bool one_time, uint8_t ret_secret[WP_KEY_SIZE]);
+[[nodiscard]] int wp_prekey_secret(
+    struct wp_core *core, uint32_t id, bool one_time, uint8_t ret_secret[WP_KEY_SIZE]);
 
 #endif

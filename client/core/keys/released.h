@@ -16,7 +16,7 @@ struct wp_released {
 bool wp_released_read(
     struct wp_core *core, const struct wp_connection_message *message, struct wp_released *ret_released);
 /* WP_OK or WP_E_UNREADABLE. */
-int wp_released_open(
+[[nodiscard]] int wp_released_open(
     struct wp_core *core, const struct wp_released *released, struct wp_unsealed *ret_unsealed);
 
 #endif

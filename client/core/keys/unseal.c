@@ -80,7 +80,7 @@ static bool held_is_senders(const Wp__HeldKey *held, const struct wp_unsealed *u
                wp_slice_equal(wp_binary_slice(held->ephemeral), wp_binary_slice(unsealed->letter->held_key)));
 }
 
-static int body_open(struct wp_core *core, const struct opening *opening, struct wp_slice body,
+[[nodiscard]] static int body_open(struct wp_core *core, const struct opening *opening, struct wp_slice body,
     struct wp_unsealed *ret_unsealed)
 {
     const struct wp_letter_bound *bound = opening->bound;
@@ -106,8 +106,8 @@ static int body_open(struct wp_core *core, const struct opening *opening, struct
 }
 
 /* Opens a key part that is anonymous or, if `sealed` is given, in a session. */
-static int key_open(struct wp_core *core, struct opening *opening, const struct wp_device_keys *keys,
-    const Wp__SealedKey *box, const Wp__Sealed *sealed)
+[[nodiscard]] static int key_open(struct wp_core *core, struct opening *opening,
+    const struct wp_device_keys *keys, const Wp__SealedKey *box, const Wp__Sealed *sealed)
 {
     const struct wp_letter_bound *bound = opening->bound;
     struct wp_buffer data = WP_BUFFER_INIT;
@@ -133,7 +133,7 @@ static bool part_inherited(struct wp_core *core, const Wp__KeyPart *part)
 }
 
 /* Opens opening->held with the secret of a prekey or a mailbox key. */
-static int held_open(struct wp_core *core, struct opening *opening, const Wp__Chain *chain,
+[[nodiscard]] static int held_open(struct wp_core *core, struct opening *opening, const Wp__Chain *chain,
     struct wp_slice body, const uint8_t secret[WP_KEY_SIZE])
 {
     const struct wp_letter_bound *bound = opening->bound;
@@ -155,7 +155,7 @@ static bool is_for_mailbox(const struct wp_core *core, const Wp__KeyPart *part)
 
 /* Opens a letter whose part is held or anonymous, and is for this device or for a mailbox key.
  * WP_E_NOT_FOUND: this device lacks that mailbox key. */
-static int sessionless_open(struct wp_core *core, const struct wp_letter_bound *bound,
+[[nodiscard]] static int sessionless_open(struct wp_core *core, const struct wp_letter_bound *bound,
     const Wp__KeyPart *part, const Wp__Chain *chain, struct wp_slice body, struct wp_unsealed *ret_unsealed)
 {
     struct opening opening = opening_begin(core, bound);

@@ -35,10 +35,10 @@ static inline Wp__Sealing wp_proof_sealing(enum wp_proof proof)
 
 /* Opens a packed Sealed. WP_OK; WP_E_NOT_FOUND: it has no part for this device or its mailbox keys;
  * WP_E_UNREADABLE. */
-int wp_unseal(struct wp_core *core, const struct wp_letter_bound *bound, struct wp_slice payload,
-    struct wp_unsealed *ret_unsealed);
+[[nodiscard]] int wp_unseal(struct wp_core *core, const struct wp_letter_bound *bound,
+    struct wp_slice payload, struct wp_unsealed *ret_unsealed);
 /* Opens a message with a held key part. WP_OK or WP_E_UNREADABLE. */
-int wp_unseal_held(struct wp_core *core, const struct wp_letter_bound *bound, const Wp__Envelope *original,
-    const Wp__KeyPart *part, struct wp_unsealed *ret_unsealed);
+[[nodiscard]] int wp_unseal_held(struct wp_core *core, const struct wp_letter_bound *bound,
+    const Wp__Envelope *original, const Wp__KeyPart *part, struct wp_unsealed *ret_unsealed);
 
 #endif

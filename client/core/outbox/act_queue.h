@@ -10,7 +10,7 @@
 
 #define WP_PAGE_ACTS_MAX 128U /* Of one page. */
 
-int wp_act_queue_load(struct wp_core *core);
+[[nodiscard]] int wp_act_queue_load(struct wp_core *core);
 void wp_act_queue_free(struct wp_core *core);
 /* Keeps the list and core->acts in step with the page's acts. */
 void wp_act_queue_update(struct wp_core *core, int64_t key, const Wp__HomeMessage *page);

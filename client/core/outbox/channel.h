@@ -9,7 +9,7 @@
  * how many. */
 unsigned wp_channel_signal(struct wp_core *core, const char *user, const char *device, struct wp_slice text);
 /* Opens the channel, which must be closed. WP_E_NOT_FOUND: no such device is known. */
-int wp_channel_open(struct wp_core *core, const char *user, const char *device);
+[[nodiscard]] int wp_channel_open(struct wp_core *core, const char *user, const char *device);
 void wp_channel_close(struct wp_core *core);
 /* Renews the pass. Returns false if the channel must be closed. */
 bool wp_channel_renew(struct wp_core *core);

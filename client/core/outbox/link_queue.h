@@ -8,7 +8,7 @@
 
 #include "client/core/state/core.h"
 
-int wp_link_queue_load(struct wp_core *core);
+[[nodiscard]] int wp_link_queue_load(struct wp_core *core);
 void wp_link_queue_free(struct wp_core *core);
 
 /* Queues the new message `key`, if it stands on the screen of a page for which the cluster may keep a list.

@@ -19,7 +19,7 @@ void wp_id_make(const struct wp_core *core, uint8_t ret_id[WP_UUID_SIZE])
     wp_uuid7_make(core->now_ms, random, ret_id);
 }
 
-static int entry_add(struct wp_core *core, int64_t key, const Wp__HomeOutgoing *outgoing)
+[[nodiscard]] static int entry_add(struct wp_core *core, int64_t key, const Wp__HomeOutgoing *outgoing)
 {
     if (WP_ARRAY_RESERVE(core->outgoing, core->outgoing_count, core->outgoing_capacity, 16)) {
         return wp_core_fail(core, WP_E_NOMEM);

@@ -5,10 +5,10 @@
 
 #include "client/core/state/core.h"
 
-int wp_outbox_load(struct wp_core *core);
+[[nodiscard]] int wp_outbox_load(struct wp_core *core);
 void wp_outbox_free(struct wp_core *core);
 /* WP_E_FULL: WP_OUTBOX_MAX entries are already queued, or the entry is a reaction to history. */
-int wp_outbox_add(struct wp_core *core, Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
+[[nodiscard]] int wp_outbox_add(struct wp_core *core, Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
 /* Writes an entry to its row of the store. */
 int wp_outbox_save(
     struct wp_core *core, struct wp_row *row, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);

@@ -33,7 +33,7 @@ static Wp__HomeReaction *entry_get(struct wp_core *core, Wp__HomeMessage *messag
     return entry;
 }
 
-static int letter_queue(
+[[nodiscard]] static int letter_queue(
     struct wp_core *core, Wp__Reaction *reaction, const char *name, bool to_team, int64_t awaited_by)
 {
     Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;

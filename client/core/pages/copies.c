@@ -334,7 +334,7 @@ static void page_id_update(struct wp_core *core, const Wp__HomeMessage *reply, W
 }
 
 /* Makes the letter of a message that has no original. This user's own is signed now. */
-static int letter_remake(
+[[nodiscard]] static int letter_remake(
     struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message, Wp__Passed *passed)
 {
     Wp__HomeOutgoing source;

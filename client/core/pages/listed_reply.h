@@ -5,6 +5,6 @@
 #include "client/core/state/core.h"
 
 /* Queues the stored reply `key`. WP_OK, WP_E_FULL or an error that fails the turn. */
-int wp_reply_send(struct wp_core *core, int64_t key);
+[[nodiscard]] int wp_reply_send(struct wp_core *core, int64_t key);
 
 #endif

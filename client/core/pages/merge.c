@@ -167,7 +167,7 @@ static void announcement_inherit(struct wp_core *core, Wp__HomeMessage *copy, co
     copy->stat->n_ids = old->stat->n_ids;
 }
 
-static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
+[[nodiscard]] static int message_replace(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
     struct content content, int64_t *ret_key)
 {
     struct wp_row row;

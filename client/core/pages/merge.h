@@ -8,7 +8,7 @@
 
 /* Adds the message with its photo, or puts it in the place of a lesser form. `photo` is used if it has
  * one. WP_E_EXISTS: it adds nothing; *ret_key is set all the same. */
-int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
+[[nodiscard]] int wp_message_store(struct wp_core *core, Wp__HomeMessage *message, Wp__HomeState state,
     struct wp_slice text, const Wp__Photo *photo, int64_t *ret_key);
 /* The text of a STAT has been stored under `key`. It takes over from the cluster's notices about it, which
  * are deleted. A copy keeps their facts, and an unproven one leaves a notice that the user has answered. */

@@ -536,7 +536,7 @@ static void stat_follow(
     }
     entry->returned += entry->again;
     entry->again = entry->outsider = false;
-    wp_message_again(core, row, message, person, room);
+    (void)wp_message_again(core, row, message, person, room);
 }
 
 /* What was written after message `key` may correct it, so that is resent too if it is unread. */
@@ -613,7 +613,7 @@ static bool page_follow(
     if (!has_expired && !work.is_finished && !work.assignment.was_taken &&
         strcmp(message->from_device, core->identity.device) == 0 && strcmp(person, core->identity.user) != 0 &&
         !wp_wanted_resend_defer(core, message, person)) {
-        wp_message_again(core, row, message, person, room);
+        (void)wp_message_again(core, row, message, person, room);
     }
     return true;
 }

@@ -12,7 +12,8 @@ int wp_read_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryDa
 /* Tells only this user's other devices, because the messages were not shown. */
 int wp_skip_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count);
 /* Tells only this user's devices, of placeholders and unproven texts. */
-int wp_unproven_marks_send(struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count);
+[[nodiscard]] int wp_unproven_marks_send(
+    struct wp_core *core, const char *from, ProtobufCBinaryData *ids, size_t count);
 /* Buffers an outcome until wp_outcomes_take, which writes each affected message once per turn. The
  * state SENT sets the warning `locked` if `error` is WP_E_LOCKED, `unreachable` if it is WP_E_UNAVAILABLE,
  * and otherwise clears both. With WP_E_RESEND it asks for an open STAT or an unread message to be resent,
@@ -24,8 +25,8 @@ void wp_outcomes_take(struct wp_core *core);
 /* The state that holds for all recipients of a message whose current state is `now`. */
 Wp__HomeState wp_outcome_of_all(const Wp__HomeMessage *message, Wp__HomeState now);
 /* Sets one recipient's state and derives the message's state from all of them. */
-int wp_outcome_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person,
-    Wp__HomeState state, int error, uint64_t time_ms);
+[[nodiscard]] int wp_outcome_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message,
+    const char *person, Wp__HomeState state, int error, uint64_t time_ms);
 /* Applies outcomes that arrived before the copy of a message sent from another of this user's devices. */
 void wp_outcomes_apply(struct wp_core *core, struct wp_slice id, int64_t key);
 /* How far an outgoing message has got with one person. It is WAITING for somebody who is not a recipient. */
@@ -33,7 +34,7 @@ Wp__HomeState wp_outcome_of(const struct wp_row *row, const Wp__HomeMessage *mes
 /* Applies the COPY by which another of this user's devices reports a resend. */
 void wp_message_resent(struct wp_core *core, const Wp__Letter *copy);
 /* Resends to one person, once. WP_E_INVALID: it is incoming, or a direct message to someone else. */
-int wp_message_again(
+[[nodiscard]] int wp_message_again(
     struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message, const char *person, size_t *room);
 
 #endif

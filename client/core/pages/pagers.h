@@ -32,8 +32,8 @@ json_t *wp_pagers_of_thread(
     struct wp_core *core, const struct wp_thread *thread, const Wp__HomeMessage *answered);
 /* Who gets the message of the request `send` besides its team: the users in `also`.
  * WP_E_INVALID: `also` is malformed. Resets the arena. */
-int wp_pagers_choose(struct wp_core *core, const json_t *send, struct wp_pagers *ret_pagers);
+[[nodiscard]] int wp_pagers_choose(struct wp_core *core, const json_t *send, struct wp_pagers *ret_pagers);
 /* Queues a copy of the new team message `key` for each. WP_OK, WP_E_FULL or an error that fails the turn. */
-int wp_pagers_send(struct wp_core *core, int64_t key, const struct wp_pagers *pagers);
+[[nodiscard]] int wp_pagers_send(struct wp_core *core, int64_t key, const struct wp_pagers *pagers);
 
 #endif

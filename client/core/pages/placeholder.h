@@ -8,7 +8,7 @@
 #include "client/core/state/core.h"
 
 /* Records that a conversation is being deleted. Only a keyed hash of its name is kept, for two days. */
-int wp_placeholder_deletion_note(struct wp_core *core, const char *chat);
+[[nodiscard]] int wp_placeholder_deletion_note(struct wp_core *core, const char *chat);
 /* Adds a placeholder if the notice needs one. The caller then applies the notice. */
 void wp_placeholder_add(struct wp_core *core, const struct wp_connection_receipt *notice);
 

@@ -890,7 +890,7 @@ bool wp_stat_notice_find(
 }
 
 /* The message that a request names by `key`, or an incoming STAT by `id`. */
-static int requested_get(
+[[nodiscard]] static int requested_get(
     struct wp_core *core, const struct wp_request *request, struct wp_row *row, Wp__HomeMessage **ret_message)
 {
     const json_t *text = json_object_get(request->in, "id");
@@ -904,7 +904,7 @@ static int requested_get(
     return wp_stat_find(core, wp_slice(id, sizeof id), row, ret_message);
 }
 
-static int answer_request(struct wp_core *core, struct wp_request *request,
+[[nodiscard]] static int answer_request(struct wp_core *core, struct wp_request *request,
     int (*answer)(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message))
 {
     struct wp_row row;
@@ -969,7 +969,7 @@ int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessa
     return wp_stat_save(core, row, message);
 }
 
-static int rpcs_open(struct wp_core *core, enum list list, const char *method)
+[[nodiscard]] static int rpcs_open(struct wp_core *core, enum list list, const char *method)
 {
     struct wp_scan scan = {.table = WP_TABLE_STATS, .by_group = true, .group = list};
     struct wp_row row;

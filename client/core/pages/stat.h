@@ -34,14 +34,14 @@ bool wp_stat_list_add(struct wp_core *core, Wp__HomeNotice ***list, size_t *coun
 int wp_stat_save(struct wp_core *core, struct wp_row *row, const Wp__HomeMessage *message);
 /* Saves this user's message after its state has changed. An urgent one that has failed is listed as delayed,
  * because the cluster sends no notice about what it never accepted. */
-int wp_stat_outcome_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
+[[nodiscard]] int wp_stat_outcome_save(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 /* The recipient `person` has acknowledged this user's STAT `id` on the direct path, which proves it. */
 void wp_stat_acknowledged(struct wp_core *core, struct wp_slice id, const char *person, uint64_t time_ms);
 /* Repeats the acknowledgement or decline of message `key`, if it was made here. */
 void wp_stat_acknowledge_again(struct wp_core *core, int64_t key, const Wp__HomeMessage *message);
 
 /* Finds an incoming STAT by an id under which the cluster knows it, or else a notice about it. */
-int wp_stat_find(
+[[nodiscard]] int wp_stat_find(
     struct wp_core *core, struct wp_slice id, struct wp_row *ret_row, Wp__HomeMessage **ret_message);
 /* Finds a notice of the cluster about this STAT. */
 bool wp_stat_notice_find(
@@ -51,13 +51,13 @@ void wp_stat_stored(struct wp_core *core, int64_t key, int64_t page, const Wp__H
 /* Adds a statement's event to a page that has a `stat`. Returns whether the caller has to save the page. */
 bool wp_stat_event_merge(struct wp_core *core, Wp__HomeMessage *page, const Wp__HomeEvent *said);
 /* This user answers a STAT that they can acknowledge. */
-int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
-int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
+[[nodiscard]] int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
+[[nodiscard]] int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 
 /* Ends the reminders and warnings for message `key`, which is being recalled. The caller saves `message`. */
 void wp_stat_recalled(struct wp_core *core, int64_t key, Wp__HomeMessage *message, uint64_t time_ms);
 /* Records that the user closes their own STAT. The caller queues the RPCs. */
-int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
+[[nodiscard]] int wp_stat_closing_note(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 
 /* A message is about to be withdrawn or corrected. If it is a person's page that this user has opened, they
  * will have to confirm that. The caller saves `message`. */
@@ -82,9 +82,9 @@ void wp_stat_forward_queue(struct wp_core *core, Wp__ForwardAsk *ask);
 void wp_stat_unopened_queue(struct wp_core *core, const Wp__Header *page);
 
 /* The requests `acknowledge`, `decline` and `dismiss`. */
-int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request);
-int wp_stat_decline_request(struct wp_core *core, struct wp_request *request);
-int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_stat_acknowledge_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_stat_decline_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_stat_dismiss_request(struct wp_core *core, struct wp_request *request);
 /* Adds the lists of open pages to the reply to `chats`, unless they are empty. Resets the arena. */
 void wp_stat_lists_add(struct wp_core *core, json_t *out);
 /* The same for the list `delayed` alone. */

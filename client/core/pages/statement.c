@@ -56,7 +56,7 @@ static void statement_queue(struct wp_core *core, const Wp__HomeMessage *message
     } else if (message->stat->answer) {
         letter.written_ms = message->stat->answer->time_ms;
     }
-    wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the report stays unconfirmed. */
+    (void)wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the report stays unconfirmed. */
 }
 
 void wp_statement_send(
@@ -112,7 +112,7 @@ void wp_event_send(struct wp_core *core, int64_t key, const Wp__HomeMessage *pag
     letter.read = &reference.id;
     letter.n_read = 1;
     letter.written_ms = event->time_ms;
-    wp_outbox_add(core, &outgoing, &letter);
+    (void)wp_outbox_add(core, &outgoing, &letter);
 }
 
 /* An answer to a text that is not verified says nothing about the real one, which may have the same id. So

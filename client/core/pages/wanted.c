@@ -304,7 +304,7 @@ static bool resend_serve(struct wp_core *core, const struct wp_row *entry, struc
         admission = ADMITTED;
     }
     if (admission == ADMITTED && wp_message_get(core, row->key, row, &page) == WP_OK) {
-        wp_message_again(core, row, page, person, &room);
+        (void)wp_message_again(core, row, page, person, &room);
     }
     bool is_settled =
         admission == NOT_ADMITTED && wp_time_distance_ms(core->now_ms, entry->time_ms) >= LIST_LAG_MS;

@@ -7,7 +7,7 @@
 #include "client/core/state/core.h"
 
 /* Replaces the cache by what the store has. WP_OK or an error of the store. */
-int wp_name_cache_load(struct wp_core *core);
+[[nodiscard]] int wp_name_cache_load(struct wp_core *core);
 void wp_name_cache_free(struct wp_core *core);
 
 /* Sets `member` of `object` to the user's display name, if it is known. Does not touch the store or arena. */

@@ -7,6 +7,6 @@
 /* Stores what the cluster has answered. The event `callers` follows a change. An error fails the turn. */
 void wp_ring_callers_update(struct wp_core *core, const Wp__PrekeysState *state);
 /* The request `callers` (docs/reference/agent.md). It answers from the store, also while offline. */
-int wp_ring_callers_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_ring_callers_request(struct wp_core *core, struct wp_request *request);
 
 #endif

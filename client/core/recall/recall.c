@@ -476,7 +476,7 @@ static void own_devices_tell(struct wp_core *core, int64_t key, const Wp__HomeMe
         i++) {
         people[letter.n_planned++] = message->people[i]->person;
     }
-    wp_outbox_add(core, &outgoing, &letter);
+    (void)wp_outbox_add(core, &outgoing, &letter);
 }
 
 /* The letter to the message's own address never left, although a copy for an outsider may have. */
@@ -490,7 +490,7 @@ static void unsent_note(Wp__HomeMessage *message)
     }
 }
 
-static int recall_begin(
+[[nodiscard]] static int recall_begin(
     struct wp_core *core, struct wp_request *request, struct wp_row *row, Wp__HomeMessage *message)
 {
     struct resends resends = resends_begin(row->key);
@@ -521,7 +521,7 @@ static int recall_begin(
     return wp_message_change(core, row, message, wp_slice(NULL, 0));
 }
 
-static int requested_get(
+[[nodiscard]] static int requested_get(
     struct wp_core *core, const json_t *request, struct wp_row *row, Wp__HomeMessage **ret_message)
 {
     const json_t *text = json_object_get(request, "id");
@@ -537,7 +537,7 @@ static int requested_get(
 }
 
 /* The message of this user's that the request names, or the request's refusal. */
-static int own_get(
+[[nodiscard]] static int own_get(
     struct wp_core *core, struct wp_request *request, struct wp_row *row, Wp__HomeMessage **ret_message)
 {
     int error = requested_get(core, request->in, row, ret_message);
@@ -581,7 +581,7 @@ int wp_recall_close_request(struct wp_core *core, struct wp_request *request)
 
 /* Recalls what this user had written on a page before recalling it. If the queue was full, a repeated
  * request goes on from there. */
-static int replies_recall(
+[[nodiscard]] static int replies_recall(
     struct wp_core *core, struct wp_request *request, int64_t key, Wp__HomeMessage *page, bool is_new)
 {
     struct wp_thread thread;

@@ -6,14 +6,14 @@
 #include "client/core/state/request.h"
 
 /* The request `recall`. */
-int wp_recall_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_recall_request(struct wp_core *core, struct wp_request *request);
 /* The request `close`. */
-int wp_recall_close_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_recall_close_request(struct wp_core *core, struct wp_request *request);
 /* The cluster has answered a copy of message `key`. If the user has closed it here, or has corrected it,
  * the copy is ended too. */
 void wp_recall_close_repeat(struct wp_core *core, int64_t key, const Wp__HomeMessage *message);
 /* The request `previewed`: an unread message has been on the screen, so a recall must not call it unread. */
-int wp_recall_previewed_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_recall_previewed_request(struct wp_core *core, struct wp_request *request);
 /* Takes an authenticated recall. `marker` describes its delivery, and is stored if the message never came. */
 void wp_recall_take(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *marker);
 /* The recall of message `key` is about to leave for the members of `team`. Recipients who are not among them
@@ -25,6 +25,6 @@ void wp_recall_repeat(struct wp_core *core, struct wp_row *row, Wp__HomeMessage 
  * arena. */
 void wp_recall_turn(struct wp_core *core);
 /* Closes this user's STAT, for which wp_stat_can_close holds. */
-int wp_recall_close(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
+[[nodiscard]] int wp_recall_close(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *message);
 
 #endif

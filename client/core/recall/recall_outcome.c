@@ -31,7 +31,7 @@ static void reply_queue(struct wp_core *core, const char *to, ProtobufCBinaryDat
     letter.resent_to = wp_lend_text(person);
     letter.outcome = outcome;
     letter.has_copies = has_copies;
-    wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the recall stays unconfirmed. */
+    (void)wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the recall stays unconfirmed. */
 }
 
 void wp_recall_reply_send(struct wp_core *core, const char *sender, ProtobufCBinaryData id,

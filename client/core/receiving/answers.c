@@ -31,7 +31,7 @@ static int name_compare(const void *a, const void *b)
 
 /* Sets, for each member, the number of the first list since which it has been a member without a break. The
  * members of both contacts are sorted by name. */
-static int since_set(struct wp_core *core, Wp__HomeContact *contact, const Wp__HomeContact *old)
+[[nodiscard]] static int since_set(struct wp_core *core, Wp__HomeContact *contact, const Wp__HomeContact *old)
 {
     contact->list = old ? old->list + 1 : 1;
     contact->since = wp_arena_alloc(&core->arena, (contact->n_members + 1) * sizeof *contact->since);
@@ -64,7 +64,7 @@ static void team_handle(struct wp_core *core, const char *name, const Wp__Team *
         qsort((void *)team->members, team->n_members, sizeof *team->members, name_compare);
     }
     contact.listed_ms = core->now_ms;
-    wp_contact_load(core, chat, &old);
+    (void)wp_contact_load(core, chat, &old);
     if (!core->failed && since_set(core, &contact, old) == WP_OK) {
         wp_contact_save(core, &contact);
     }
@@ -143,7 +143,7 @@ static void payload_handle(struct wp_core *core, const struct wp_question *quest
     } else if (listed) {
         wp_groups_listed(core, listed);
     } else if (prekeys) {
-        wp_prekeys_answer(core, prekeys);
+        (void)wp_prekeys_answer(core, prekeys);
         wp_ring_callers_update(core, prekeys);
     }
 }

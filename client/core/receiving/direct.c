@@ -37,7 +37,7 @@ void wp_direct_close(struct wp_core *core)
     }
 }
 
-static int frame_hold(struct wp_core *core, const char *text, size_t length)
+[[nodiscard]] static int frame_hold(struct wp_core *core, const char *text, size_t length)
 {
     if (!core->channel.open) {
         return WP_E_CLOSED;

@@ -5,7 +5,7 @@
 #include "client/core/state/request.h"
 
 /* The request "direct". */
-int wp_direct_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_direct_request(struct wp_core *core, struct wp_request *request);
 /* Accepts the frames that are ready, and sends what the outbox has for the peer. */
 void wp_direct_turn(struct wp_core *core);
 /* Closes the channel without telling the program. */

@@ -80,8 +80,8 @@ static bool is_closed(const Wp__HomeMessage *message)
 }
 
 /* Fills in all but the recipient. A time to live of 0 means that the message has expired or is damaged. */
-static int replay_prepare(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message,
-    uint32_t ttl_default_s, Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
+[[nodiscard]] static int replay_prepare(struct wp_core *core, const struct wp_row *row,
+    const Wp__HomeMessage *message, uint32_t ttl_default_s, Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
 {
     int error = wp_message_letter(core, row, message, outgoing, letter);
     if (error) {
@@ -114,7 +114,7 @@ static int replay_prepare(struct wp_core *core, const struct wp_row *row, const 
     return WP_OK;
 }
 
-static int replay_queue(
+[[nodiscard]] static int replay_queue(
     struct wp_core *core, Wp__HomeOutgoing outgoing, const Wp__Letter *letter, char *person)
 {
     if (outgoing.ttl_s == 0) {

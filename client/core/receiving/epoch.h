@@ -5,7 +5,7 @@
 #include "client/core/state/core.h"
 
 /* Sets core->epoch and core->epoch_max from the store. */
-int wp_device_epoch_load(struct wp_core *core);
+[[nodiscard]] int wp_device_epoch_load(struct wp_core *core);
 /* Takes the event UP. If its epoch is not that of the last connection, expires what was cached of the
  * directory and queues again what the cluster may have lost. Resets the arena. */
 void wp_device_epoch_take(struct wp_core *core, const struct wp_connection_event *up);

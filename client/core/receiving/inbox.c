@@ -115,7 +115,7 @@ static void resend_ask(struct wp_core *core, const char *sender, ProtobufCBinary
     letter.kind = WP__LETTER__KIND__CONFIRM;
     letter.read = &id;
     letter.n_read = 1;
-    wp_outbox_add(core, &outgoing, &letter);
+    (void)wp_outbox_add(core, &outgoing, &letter);
 }
 
 /* The next letter tells the device that its last one was not read, in a session that is new. */
@@ -617,7 +617,7 @@ static void preference_take(struct wp_core *core, const struct incoming *in, con
 {
     if (strcmp(in->sender, core->identity.user) == 0 && wp_proof_is_strong(in->unsealed.proof) &&
         letter->preference) {
-        wp_preference_merge(core, letter->preference);
+        (void)wp_preference_merge(core, letter->preference);
     }
 }
 
@@ -638,7 +638,7 @@ static void confirm_take(struct wp_core *core, const struct incoming *in, const 
                         wp_message_plans_for(message, in->sender);
         if ((may_hold || wp_message_had(message, in->sender)) && strcmp(message->from_device, core->identity.device) == 0) {
             size_t room = 0;
-            wp_message_again(core, &row, message, in->sender, &room);
+            (void)wp_message_again(core, &row, message, in->sender, &room);
         }
     }
 }
@@ -650,7 +650,7 @@ static void unreadable_take(struct wp_core *core, struct incoming *in)
     Wp__HomeMessage message = message_of(core, in, in->team[0] ? in->team : in->sender, in->team[0] != '\0');
     wp_log(WP_LOG_WARN, "message_unreadable", "from=%s/%s", in->sender, in->device);
     if (strcmp(in->sender, core->identity.user) != 0) {
-        wp_message_add(core, &message, WP__HOME_STATE__HOME_UNREADABLE, wp_slice("", 0), &key);
+        (void)wp_message_add(core, &message, WP__HOME_STATE__HOME_UNREADABLE, wp_slice("", 0), &key);
     }
     session_mend(core, in);
 }
@@ -676,7 +676,7 @@ static void lost_take(struct wp_core *core, struct incoming *in)
         "A message from %s was sent to a device that you no longer have, and cannot be shown here. Ask %s "
         "what it said.",
         in->sender, in->sender);
-    wp_message_add(core, &message, WP__HOME_STATE__HOME_NEW, wp_slice(text, strlen(text)), &key);
+    (void)wp_message_add(core, &message, WP__HOME_STATE__HOME_NEW, wp_slice(text, strlen(text)), &key);
 }
 
 static void letter_take(struct wp_core *core, const struct incoming *in, const Wp__Letter *letter)

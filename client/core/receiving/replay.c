@@ -33,7 +33,7 @@ struct position {
     int64_t key;
 };
 
-static int until_save(struct wp_store *store, uint64_t until_ms)
+[[nodiscard]] static int until_save(struct wp_store *store, uint64_t until_ms)
 {
     uint8_t value[8];
     wp_put_u64le(value, until_ms);
@@ -198,7 +198,7 @@ void wp_replay_turn(struct wp_core *core)
     if (can_ask(core) && core->now_ms >= replay->ask_ms) {
         Wp__HistoryAsk ask = WP__HISTORY_ASK__INIT;
         replay->ask_ms = core->now_ms + ASK_AGAIN_MS;
-        wp_question_ask(core, method, "", NULL, &ask.base);
+        (void)wp_question_ask(core, method, "", NULL, &ask.base);
     }
     if (replay->round.size == 0 && round_is_due(core)) {
         round_begin(core);

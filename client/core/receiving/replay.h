@@ -11,9 +11,10 @@
 #define WP_REPLAY_ROUND_MS 10000U /* After so long, what has arrived is applied without the rest. */
 
 /* For an enrolment: notes in the new store that a replay is due, if the cluster's answer has secrets. */
-int wp_replay_prepare(struct wp_store *store, const struct wp_enrol_link *link, const Wp__Devices *devices);
+[[nodiscard]] int wp_replay_prepare(
+    struct wp_store *store, const struct wp_enrol_link *link, const Wp__Devices *devices);
 /* Reads that state when the store is opened, and after a failed turn. */
-int wp_replay_load(struct wp_core *core);
+[[nodiscard]] int wp_replay_load(struct wp_core *core);
 void wp_replay_free(struct wp_core *core);
 
 /* Takes a MESSAGE or RECEIPT event, now or in its turn. */

@@ -107,7 +107,7 @@ static void notice_add(struct wp_core *core, const Wp__HomeMessage *reply)
     (void)snprintf(text, sizeof text,
         "%s wrote on a page that is too old to be shown here. Ask them whether it still matters.",
         wp_display_name(core, reply->from));
-    wp_message_add(core, &message, WP__HOME_STATE__HOME_NEW, wp_text_slice(text), &key);
+    (void)wp_message_add(core, &message, WP__HOME_STATE__HOME_NEW, wp_text_slice(text), &key);
 }
 
 void wp_replay_orphans_remove(struct wp_core *core)

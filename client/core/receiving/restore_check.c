@@ -163,7 +163,7 @@ static void notice_add(struct wp_core *core, Wp__HomeService *service, const cha
     message.time_ms = message.received_ms = core->now_ms;
     message.lane = WP__LANE__URGENT;
     message.service = service;
-    wp_message_add(core, &message, WP__HOME_STATE__HOME_NEW, wp_text_slice(text), &key);
+    (void)wp_message_add(core, &message, WP__HOME_STATE__HOME_NEW, wp_text_slice(text), &key);
     wp_role_service_tell(core, &message);
 }
 

@@ -75,7 +75,8 @@ int wp_preference_request(struct wp_core *core, struct wp_request *request)
         outgoing.to = wp_lend_text(core->identity.user);
         letter.kind = WP__LETTER__KIND__PREFERENCE;
         letter.preference = &choice;
-        wp_outbox_add(core, &outgoing, &letter); /* If the queue is full, the choice stays on this device. */
+        (void)wp_outbox_add(
+            core, &outgoing, &letter); /* If the queue is full, the choice stays on this device. */
     }
     return core->failed;
 }

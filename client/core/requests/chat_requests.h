@@ -4,8 +4,8 @@
 
 #include "client/core/state/request.h"
 
-int wp_react_request(struct wp_core *core, struct wp_request *request);
-int wp_preference_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_react_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_preference_request(struct wp_core *core, struct wp_request *request);
 /* Adds `empty_pinned`: the pinned chats that have no message, and so are not among the overview's `chats`. */
 void wp_empty_pinned_add(struct wp_core *core, json_t *overview);
 

@@ -5,6 +5,6 @@
 #include "client/core/state/request.h"
 
 /* The request `details`. */
-int wp_details_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_details_request(struct wp_core *core, struct wp_request *request);
 
 #endif

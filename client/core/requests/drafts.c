@@ -21,7 +21,7 @@ static int64_t drafts_group(const struct wp_core *core, bool of_pages)
 }
 
 /* If the chat has no draft, the row is a new one with the key 0. */
-static int draft_find(struct wp_core *core, const char *chat, struct wp_row *ret_row)
+[[nodiscard]] static int draft_find(struct wp_core *core, const char *chat, struct wp_row *ret_row)
 {
     struct wp_row fresh = {
         .group = drafts_group(core, wp_address_parse_chat(chat).kind == WP_ADDRESS_NONE), .has_mark = true};
@@ -61,7 +61,7 @@ int wp_draft_delete(struct wp_core *core, const char *chat)
                              : wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_VALUES, row.key));
 }
 
-static int draft_read(struct wp_core *core, const char *chat, json_t *out)
+[[nodiscard]] static int draft_read(struct wp_core *core, const char *chat, json_t *out)
 {
     struct wp_row row;
     int error = draft_find(core, chat, &row);
@@ -77,7 +77,8 @@ static int draft_read(struct wp_core *core, const char *chat, json_t *out)
     return failed ? WP_E_NOMEM : WP_OK;
 }
 
-static int draft_save(struct wp_core *core, struct wp_request *request, const char *chat, const json_t *draft)
+[[nodiscard]] static int draft_save(
+    struct wp_core *core, struct wp_request *request, const char *chat, const json_t *draft)
 {
     const json_t *photo = json_object_get(request->in, "photo");
     if (!json_is_object(draft) || (photo && !json_is_string(photo))) {

@@ -10,11 +10,11 @@
 #define WP_DRAFT_SIZE_MAX (256U << 10) /* As JSON. */
 
 /* The request `drafts`. It also deletes those older than the setting keep_days. */
-int wp_drafts_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_drafts_request(struct wp_core *core, struct wp_request *request);
 /* The request `draft` for a valid `chat`. */
-int wp_draft_request(struct wp_core *core, struct wp_request *request, const char *chat);
+[[nodiscard]] int wp_draft_request(struct wp_core *core, struct wp_request *request, const char *chat);
 /* WP_OK, also if there is none, or an error of the store. */
-int wp_draft_delete(struct wp_core *core, const char *chat);
+[[nodiscard]] int wp_draft_delete(struct wp_core *core, const char *chat);
 /* What takes the place of `chat` for a page's draft. */
 const char *wp_page_draft_name(struct wp_core *core, int64_t page);
 bool wp_page_has_draft(struct wp_core *core, int64_t page);

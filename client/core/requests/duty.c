@@ -30,7 +30,7 @@ static const char *refusal_text(int error)
 }
 
 /* The user's shard cannot tell whether the cover exists, so the directory is asked first. */
-static int cover_check(struct wp_core *core, struct wp_request *request, char *cover)
+[[nodiscard]] static int cover_check(struct wp_core *core, struct wp_request *request, char *cover)
 {
     if (request->checked || !cover[0]) {
         return WP_OK;

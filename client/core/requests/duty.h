@@ -6,8 +6,8 @@
 
 /* `duty` reads or changes this user's status. It is never queued: the user must know whether it took effect.
  * Returns WP_E_BUSY, with request->waits set, until the cluster has answered. */
-int wp_duty_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_duty_request(struct wp_core *core, struct wp_request *request);
 /* `profile` answers from the cache and refreshes it. The event `names` follows if anything has changed. */
-int wp_profile_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_profile_request(struct wp_core *core, struct wp_request *request);
 
 #endif

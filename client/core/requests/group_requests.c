@@ -44,7 +44,7 @@ static const struct {
 };
 
 /* Servers of release 0.2.0 do not know the RPC. */
-static int refusal_explain(struct wp_request *request, int error)
+[[nodiscard]] static int refusal_explain(struct wp_request *request, int error)
 {
     error = error == WP_E_NOT_FOUND ? WP_E_FEATURE_LEVEL : error;
     for (size_t i = 0; !request->text[0] && i < sizeof refusals / sizeof refusals[0]; i++) {
@@ -62,7 +62,7 @@ static const char *text_of(const json_t *value)
     return text && strlen(text) == json_string_length(value) ? text : "";
 }
 
-static int users_read(struct wp_request *request, Wp__GroupAsk *ask)
+[[nodiscard]] static int users_read(struct wp_request *request, Wp__GroupAsk *ask)
 {
     const json_t *users = json_object_get(request->in, "users");
     if (json_array_size(users) > WP_SEARCH_HITS_MAX) {
@@ -78,7 +78,7 @@ static int users_read(struct wp_request *request, Wp__GroupAsk *ask)
     return ask->n_users > 0 ? WP_OK : WP_REFUSE(request, WP_E_INVALID, "name at least one person");
 }
 
-static int name_read(struct wp_core *core, struct wp_request *request, char **ret_name)
+[[nodiscard]] static int name_read(struct wp_core *core, struct wp_request *request, char **ret_name)
 {
     char *name = wp_text_copy(core, text_of(json_object_get(request->in, "name")));
     if (name[0]) {
@@ -93,7 +93,7 @@ static int name_read(struct wp_core *core, struct wp_request *request, char **re
 }
 
 /* Repeats an unanswered RPC until the request's time is up. WP_E_TIMEOUT: it may have taken effect. */
-static int rpc_call(struct wp_core *core, struct wp_request *request, const char *method,
+[[nodiscard]] static int rpc_call(struct wp_core *core, struct wp_request *request, const char *method,
     const ProtobufCMessage *ask, const ProtobufCMessageDescriptor *descriptor, ProtobufCMessage **ret_answer)
 {
     struct wp_slice payload;
@@ -114,7 +114,8 @@ static int rpc_call(struct wp_core *core, struct wp_request *request, const char
 }
 
 /* The group's shard would find out only later that somebody does not exist. */
-static int people_check(struct wp_core *core, struct wp_request *request, const Wp__GroupAsk *ask)
+[[nodiscard]] static int people_check(
+    struct wp_core *core, struct wp_request *request, const Wp__GroupAsk *ask)
 {
     Wp__DirectoryAsk look_up = WP__DIRECTORY_ASK__INIT;
     Wp__Directory *found = NULL;
@@ -141,7 +142,7 @@ static int people_check(struct wp_core *core, struct wp_request *request, const 
 }
 
 /* The same name gets the same salt until its group is seen, so trying again cannot make a second group. */
-static int name_hold(struct wp_core *core, struct wp_request *request, char *text)
+[[nodiscard]] static int name_hold(struct wp_core *core, struct wp_request *request, char *text)
 {
     const Wp__HomeGroup *held = wp_groups_find_pending(core, text);
     if (held) {
@@ -159,8 +160,8 @@ static int name_hold(struct wp_core *core, struct wp_request *request, char *tex
     return wp_groups_save(core, &pending);
 }
 
-static int create_call(struct wp_core *core, struct wp_request *request, Wp__GroupAsk ask, char *name,
-    ProtobufCMessage **ret_answer)
+[[nodiscard]] static int create_call(struct wp_core *core, struct wp_request *request, Wp__GroupAsk ask,
+    char *name, ProtobufCMessage **ret_answer)
 {
     uint8_t commitment[WP_GROUP_COMMITMENT_SIZE];
     int error = request->waits ? WP_OK : name_hold(core, request, name);
@@ -176,7 +177,8 @@ static int create_call(struct wp_core *core, struct wp_request *request, Wp__Gro
     return error;
 }
 
-static int members_check(struct wp_core *core, struct wp_request *request, const Wp__GroupAsk *ask)
+[[nodiscard]] static int members_check(
+    struct wp_core *core, struct wp_request *request, const Wp__GroupAsk *ask)
 {
     const Wp__HomeGroup *group = wp_groups_find(core, ask->group);
     for (size_t i = 0; group && group->n_members > 0 && i < ask->n_users; i++) {
@@ -192,7 +194,7 @@ static int members_check(struct wp_core *core, struct wp_request *request, const
 }
 
 /* Leaving would overtake the message, which would then be refused. */
-static int queue_check(const struct wp_core *core, struct wp_request *request, const char *id)
+[[nodiscard]] static int queue_check(const struct wp_core *core, struct wp_request *request, const char *id)
 {
     for (size_t i = 0; core->up && i < core->outgoing_count; i++) {
         if (core->outgoing[i].to_team && strcmp(core->outgoing[i].to, id) == 0) {
@@ -204,7 +206,8 @@ static int queue_check(const struct wp_core *core, struct wp_request *request, c
 }
 
 /* What is checked once, before the change is sent. */
-static int change_check(struct wp_core *core, struct wp_request *request, const Wp__GroupAsk *ask)
+[[nodiscard]] static int change_check(
+    struct wp_core *core, struct wp_request *request, const Wp__GroupAsk *ask)
 {
     if (ask->kind == WP_CHANGE(CREATE) || ask->kind == WP_CHANGE(ADD)) {
         return people_check(core, request, ask);
@@ -215,7 +218,7 @@ static int change_check(struct wp_core *core, struct wp_request *request, const 
 }
 
 /* On success the reply has "chat". */
-static int change_send(
+[[nodiscard]] static int change_send(
     struct wp_core *core, struct wp_request *request, Wp__GroupChange__Kind kind, const char *id)
 {
     char *users[WP_SEARCH_HITS_MAX];
@@ -257,7 +260,7 @@ static int change_send(
                                                                                 : WP_OK;
 }
 
-static int group_reply(struct wp_core *core, struct wp_request *request, const char *id)
+[[nodiscard]] static int group_reply(struct wp_core *core, struct wp_request *request, const char *id)
 {
     return json_object_set_new(request->out, "group", wp_groups_json(core, id, true)) ? WP_E_NOMEM : WP_OK;
 }

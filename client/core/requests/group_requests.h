@@ -7,8 +7,8 @@
 /* Shows, creates or changes a group. Returns WP_E_BUSY, with request->waits set, until the cluster has
  * answered.
  */
-int wp_groups_request_one(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_groups_request_one(struct wp_core *core, struct wp_request *request);
 /* Lists the groups that this user is in, from the store. */
-int wp_groups_request_all(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_groups_request_all(struct wp_core *core, struct wp_request *request);
 
 #endif

@@ -34,7 +34,7 @@ static bool matches(const struct search *search, size_t from)
                wp_slice(search->query.data, search->query.size));
 }
 
-static int hit_add(struct wp_core *core, struct search *search, int64_t key)
+[[nodiscard]] static int hit_add(struct wp_core *core, struct search *search, int64_t key)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
@@ -49,7 +49,7 @@ static int hit_add(struct wp_core *core, struct search *search, int64_t key)
 }
 
 /* `search->texts` has the page's own text, which is no hit. */
-static int page_search(struct wp_core *core, struct search *search, int64_t key)
+[[nodiscard]] static int page_search(struct wp_core *core, struct search *search, int64_t key)
 {
     struct wp_row row;
     Wp__HomeMessage *reply;
@@ -70,7 +70,7 @@ static int page_search(struct wp_core *core, struct search *search, int64_t key)
     return hit_add(core, search, key);
 }
 
-static int row_search(struct wp_core *core, struct search *search, struct wp_scan *scan)
+[[nodiscard]] static int row_search(struct wp_core *core, struct search *search, struct wp_scan *scan)
 {
     struct wp_row row;
     Wp__HomeMessage *message;

@@ -5,6 +5,6 @@
 #include "client/core/state/request.h"
 
 /* Reads a slice of the messages, and returns WP_E_BUSY if more are to be read. Resets the arena. */
-int wp_search_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_search_request(struct wp_core *core, struct wp_request *request);
 
 #endif

@@ -24,7 +24,7 @@
 #define UTC_OFFSET_MAX_S (INT64_C(18) * 3600)
 #define TIME_SIZE 32U
 
-static int level_check(struct wp_core *core, struct wp_request *request, const char *action)
+[[nodiscard]] static int level_check(struct wp_core *core, struct wp_request *request, const char *action)
 {
     if (core->policy.is_level_6) {
         return WP_OK;
@@ -34,7 +34,7 @@ static int level_check(struct wp_core *core, struct wp_request *request, const c
         "you cannot %s until an administrator raises the cluster to feature level 6", action);
 }
 
-static int as_page_read(struct wp_request *request, bool *ret_as_page)
+[[nodiscard]] static int as_page_read(struct wp_request *request, bool *ret_as_page)
 {
     const json_t *as_page = json_object_get(request->in, "as_page");
     if (as_page && !json_is_boolean(as_page)) {
@@ -163,7 +163,7 @@ json_t *wp_correction_askers(struct wp_core *core, const struct wp_request *requ
 }
 
 /* The core knows no time zone, so the request states the user's. Otherwise the time is marked as UTC. */
-static int written_format(
+[[nodiscard]] static int written_format(
     struct wp_request *request, const Wp__HomeMessage *message, char ret_text[TIME_SIZE])
 {
     const json_t *offset = json_object_get(request->in, "utc_offset");
@@ -179,7 +179,7 @@ static int written_format(
     return WP_OK;
 }
 
-static int photo_add(struct wp_core *core, int64_t key, json_t *send)
+[[nodiscard]] static int photo_add(struct wp_core *core, int64_t key, json_t *send)
 {
     struct wp_slice jpeg;
     WP_TRY(wp_photo_load(core, key, &jpeg));
@@ -196,8 +196,8 @@ static int photo_add(struct wp_core *core, int64_t key, json_t *send)
 }
 
 /* The page is urgent, because that is the lowest lane in which its sender is warned if nobody opens it. */
-static int quoting_page_make(struct wp_core *core, struct wp_request *request, struct wp_row *row,
-    Wp__HomeMessage *message, json_t **ret_send)
+[[nodiscard]] static int quoting_page_make(struct wp_core *core, struct wp_request *request,
+    struct wp_row *row, Wp__HomeMessage *message, json_t **ret_send)
 {
     char written[TIME_SIZE];
     const char *to = wp_json_string(request->in, "to"), *note = wp_json_text(request->in, "text");

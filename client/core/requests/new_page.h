@@ -7,14 +7,15 @@
 
 /* Applies `as_page`, or the request `correct`, to a new message, which has its chat and lane, and to its
  * letter. */
-int wp_new_page_prepare(
+[[nodiscard]] int wp_new_page_prepare(
     struct wp_core *core, struct wp_request *request, Wp__HomeMessage *message, Wp__Letter *letter);
 /* Makes the members of the `send` that the request `correct` stands for. */
-int wp_correct_request_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
+[[nodiscard]] int wp_correct_request_read(
+    struct wp_core *core, struct wp_request *request, json_t **ret_send);
 /* The usernames of the colleagues who were added to the page that the request corrects. */
 json_t *wp_correction_askers(struct wp_core *core, const struct wp_request *request);
 /* Likewise for `forward`. With `as_page`, a chat message is quoted in a new page. Anything else goes to
  * wp_forward_request_read. */
-int wp_chat_forward_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
+[[nodiscard]] int wp_chat_forward_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
 
 #endif

@@ -27,7 +27,7 @@ struct page {
     bool has_home;
 };
 
-static int page_get(struct wp_core *core, struct wp_request *request, struct page *ret_page)
+[[nodiscard]] static int page_get(struct wp_core *core, struct wp_request *request, struct page *ret_page)
 {
     WP_TRY(wp_named_page_get(core, request, NULL, &ret_page->row, &ret_page->message));
     wp_work_get(core, &ret_page->row, ret_page->message, &ret_page->work);
@@ -58,7 +58,7 @@ bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *re
     return page.work.is_forwarded_stat;
 }
 
-static int act_queue(struct wp_core *core, struct page *page, Wp__HomeEvent__Kind kind)
+[[nodiscard]] static int act_queue(struct wp_core *core, struct page *page, Wp__HomeEvent__Kind kind)
 {
     static const Wp__Act__Kind acts[] = {[WP_EVENT(TAKEN)] = WP__ACT__KIND__TAKE,
         [WP_EVENT(DONE)] = WP__ACT__KIND__DONE,
@@ -73,7 +73,7 @@ static int act_queue(struct wp_core *core, struct page *page, Wp__HomeEvent__Kin
 }
 
 /* Records what this user has done, and tells those whom it concerns. */
-static int event_state(struct wp_core *core, struct page *page, Wp__HomeEvent__Kind kind)
+[[nodiscard]] static int event_state(struct wp_core *core, struct page *page, Wp__HomeEvent__Kind kind)
 {
     if (page->has_home) {
         return act_queue(core, page, kind);
@@ -99,7 +99,8 @@ static int event_state(struct wp_core *core, struct page *page, Wp__HomeEvent__K
     return wp_stat_save(core, &page->row, page->message);
 }
 
-static int answer_write(const struct page *page, const char *answer, const char *text, json_t **ret_send)
+[[nodiscard]] static int answer_write(
+    const struct page *page, const char *answer, const char *text, json_t **ret_send)
 {
     bool is_teams = wp_message_address(page->message).kind == WP_ADDRESS_TEAM &&
                     !page->work.assignment.people[0].forwarder;
@@ -109,7 +110,7 @@ static int answer_write(const struct page *page, const char *answer, const char 
     return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 
-static int take(struct wp_core *core, struct page *page, json_t **ret_send)
+[[nodiscard]] static int take(struct wp_core *core, struct page *page, json_t **ret_send)
 {
     const struct wp_work *work = &page->work;
     bool is_reported = true;
@@ -137,7 +138,8 @@ static int take(struct wp_core *core, struct page *page, json_t **ret_send)
     return event_state(core, page, WP_EVENT(TAKEN));
 }
 
-static int cant_begin(struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
+[[nodiscard]] static int cant_begin(
+    struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
 {
     const struct wp_work *work = &page->work;
     if (!work->can_decline && (work->is_open || page->message->mine)) {
@@ -208,7 +210,8 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
 }
 
 /* The text that goes with a Done, if any. A sender who ends a page that somebody has taken must stop them. */
-static int last_text_write(struct wp_request *request, const struct page *page, json_t **ret_send)
+[[nodiscard]] static int last_text_write(
+    struct wp_request *request, const struct page *page, json_t **ret_send)
 {
     const struct wp_work *work = &page->work;
     bool stops_taker = page->message->mine && wp_assignment_find(&work->assignment, WP_ASSIGNEE_TAKEN);
@@ -236,7 +239,7 @@ static int last_text_write(struct wp_request *request, const struct page *page, 
     return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 
-static int finish_begin(
+[[nodiscard]] static int finish_begin(
     struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
 {
     const struct wp_work *work = &page->work;
@@ -274,7 +277,8 @@ static int finish_begin(
     return last_text_write(request, page, ret_send);
 }
 
-static int thank_begin(struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
+[[nodiscard]] static int thank_begin(
+    struct wp_core *core, struct wp_request *request, struct page *page, json_t **ret_send)
 {
     if (wp_page_side(core, page->message) != WP_SIDE_ASKER || page->work.is_withdrawn) {
         return WP_REFUSE(
@@ -338,7 +342,7 @@ int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_
     return WP_OK;
 }
 
-static int finish(struct wp_core *core, struct page *page)
+[[nodiscard]] static int finish(struct wp_core *core, struct page *page)
 {
     if (page->work.is_withdrawn) {
         if (wp_assignment_is_own(&page->work.assignment) && !page->work.is_forwarding) {

@@ -13,8 +13,8 @@
 bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *request);
 /* The first half of the requests `take`, `cant`, `finish`, `hide` and `done`. If the answer needs a reply,
  * *ret_send has the members of that `send`, which the caller owns. */
-int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_t **ret_send);
+[[nodiscard]] int wp_page_action_begin(struct wp_core *core, struct wp_request *request, json_t **ret_send);
 /* The second half, after any such reply has been stored. */
-int wp_page_action_end(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_page_action_end(struct wp_core *core, struct wp_request *request);
 
 #endif

@@ -13,7 +13,7 @@ json_t *wp_active_pages_add(struct wp_core *core, json_t *out);
 int64_t wp_chat_last_plain(struct wp_core *core, struct wp_row *row, Wp__HomeChat *chat);
 
 /* The requests `pages` and `page`. */
-int wp_pages_request(struct wp_core *core, struct wp_request *request);
-int wp_page_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_pages_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_page_request(struct wp_core *core, struct wp_request *request);
 
 #endif

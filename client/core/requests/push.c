@@ -25,7 +25,7 @@ static ProtobufCBinaryData key_decode(const char *text, uint8_t *bytes, size_t s
     return (ProtobufCBinaryData){failed ? 0 : size, bytes};
 }
 
-static int reply_fill(struct wp_core *core, struct wp_slice payload, json_t *out)
+[[nodiscard]] static int reply_fill(struct wp_core *core, struct wp_slice payload, json_t *out)
 {
     Wp__PushStatus *status;
     char key[sodium_base64_ENCODED_LEN(WP_PUSH_KEY_SIZE, BASE64URL)];

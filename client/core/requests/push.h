@@ -5,6 +5,6 @@
 #include "client/core/state/request.h"
 
 /* Returns WP_E_BUSY, with request->waits set, until the cluster has answered. */
-int wp_push_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_push_request(struct wp_core *core, struct wp_request *request);
 
 #endif

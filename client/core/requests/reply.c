@@ -71,7 +71,7 @@ int wp_named_page_get(struct wp_core *core, struct wp_request *request, const js
     return WP_OK;
 }
 
-static int subject_get(
+[[nodiscard]] static int subject_get(
     struct wp_core *core, struct wp_request *request, const json_t *name, struct subject *ret_subject)
 {
     struct wp_row row;
@@ -198,7 +198,7 @@ int wp_thread_request(struct wp_core *core, struct wp_request *request)
     return json_object_set_new(request->out, "thread", thread) ? WP_E_NOMEM : WP_OK;
 }
 
-static int forwarding_check(struct wp_request *request, const Wp__HomeMessage *page)
+[[nodiscard]] static int forwarding_check(struct wp_request *request, const Wp__HomeMessage *page)
 {
     if (page->recall || page->lost || (page->stat && page->stat->withdrawn)) {
         return WP_REFUSE(
@@ -207,7 +207,8 @@ static int forwarding_check(struct wp_request *request, const Wp__HomeMessage *p
     return WP_OK;
 }
 
-static int people_read(struct wp_core *core, struct wp_request *request, struct wp_people *people)
+[[nodiscard]] static int people_read(
+    struct wp_core *core, struct wp_request *request, struct wp_people *people)
 {
     const json_t *list = json_object_get(request->in, "people");
     bool valid = json_array_size(list) > 0 && json_array_size(list) <= WP_THREAD_PEOPLE_MAX;
@@ -232,7 +233,7 @@ static char **names_copy(struct wp_core *core, const struct wp_people *people)
 }
 
 /* Somebody who is new to the thread is given the page, and its sender must then hear of that. */
-static int list_prepare(
+[[nodiscard]] static int list_prepare(
     struct wp_core *core, struct wp_request *request, const struct subject *subject, Wp__HomeMessage *message)
 {
     const Wp__HomeMessage *page = subject->thread.page;
@@ -294,7 +295,7 @@ static Wp__RoleReply *role_reply(struct wp_core *core, const Wp__HomeMessage *pa
 }
 
 /* Puts a new message on the screen of the page `key`, after everything that has happened to that page. */
-static int page_attach(
+[[nodiscard]] static int page_attach(
     struct wp_core *core, struct wp_request *request, int64_t key, Wp__HomeMessage *message)
 {
     const json_t *send = request->in;

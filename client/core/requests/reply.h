@@ -9,23 +9,24 @@
 
 /* Reads `reply_to`, `quote`, `people` and `personal` of the request `send`, and sets the message's thread and
  * role. With `people`, it also sets its conversation. *ret_page is the key of the thread's page, or 0. */
-int wp_reply_prepare(
+[[nodiscard]] int wp_reply_prepare(
     struct wp_core *core, struct wp_request *request, Wp__HomeMessage *message, int64_t *ret_page);
 
 /* The request `thread`. */
-int wp_thread_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_thread_request(struct wp_core *core, struct wp_request *request);
 /* Turns the request `forward` into the members of a `send`, which the caller owns. */
-int wp_forward_request_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
+[[nodiscard]] int wp_forward_request_read(
+    struct wp_core *core, struct wp_request *request, json_t **ret_send);
 /* The same for a `send` that names a `page` in place of its recipients. */
-int wp_page_reply_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
+[[nodiscard]] int wp_page_reply_read(struct wp_core *core, struct wp_request *request, json_t **ret_send);
 /* Who would get such a reply now. */
 json_t *wp_reply_recipients_json(struct wp_core *core, int64_t key, Wp__HomeMessage *page);
 
 /* Loads the message that `name` gives by key or id. With NULL, the request's own `key` or `id` does. */
-int wp_named_message_get(struct wp_core *core, struct wp_request *request, const json_t *name,
+[[nodiscard]] int wp_named_message_get(struct wp_core *core, struct wp_request *request, const json_t *name,
     struct wp_row *ret_row, Wp__HomeMessage **ret_message);
 /* The same for a page, which may be named by one of its replies. */
-int wp_named_page_get(struct wp_core *core, struct wp_request *request, const json_t *name,
+[[nodiscard]] int wp_named_page_get(struct wp_core *core, struct wp_request *request, const json_t *name,
     struct wp_row *ret_row, Wp__HomeMessage **ret_page);
 
 #endif

@@ -5,6 +5,6 @@
 #include "client/core/state/request.h"
 
 /* WP_OK; WP_E_BUSY: unfinished, call again after other work; WP_E_VERSION: unknown request; or an error. */
-int wp_request_do(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_request_do(struct wp_core *core, struct wp_request *request);
 
 #endif

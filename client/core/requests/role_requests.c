@@ -32,7 +32,7 @@ static const char *refusal_text(int error)
     }
 }
 
-static int call(struct wp_core *core, struct wp_request *request, const char *method,
+[[nodiscard]] static int call(struct wp_core *core, struct wp_request *request, const char *method,
     const ProtobufCMessage *ask, const ProtobufCMessageDescriptor *type, ProtobufCMessage **ret_answer)
 {
     struct wp_slice payload;
@@ -41,7 +41,8 @@ static int call(struct wp_core *core, struct wp_request *request, const char *me
     return error && error != WP_E_BUSY ? WP_REFUSE(request, error, "%s", refusal_text(error)) : error;
 }
 
-static int role_ask_read(const struct wp_core *core, struct wp_request *request, Wp__RoleAsk *ask)
+[[nodiscard]] static int role_ask_read(
+    const struct wp_core *core, struct wp_request *request, Wp__RoleAsk *ask)
 {
     const char *role = wp_json_string(request->in, "role");
     const json_t *holder = json_object_get(request->in, "holder");

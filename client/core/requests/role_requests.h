@@ -5,10 +5,10 @@
 
 #include "client/core/state/request.h"
 
-int wp_role_request(struct wp_core *core, struct wp_request *request);
-int wp_roles_request(struct wp_core *core, struct wp_request *request);
-int wp_reach_request(struct wp_core *core, struct wp_request *request);
-int wp_steps_request(struct wp_core *core, struct wp_request *request);
-int wp_plan_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_role_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_roles_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_reach_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_steps_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_plan_request(struct wp_core *core, struct wp_request *request);
 
 #endif

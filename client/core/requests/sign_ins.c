@@ -47,7 +47,7 @@ int wp_sign_ins_request(struct wp_core *core, struct wp_request *request)
     return WP_OK;
 }
 
-static int refuse(struct wp_request *request, int error, const char *text)
+[[nodiscard]] static int refuse(struct wp_request *request, int error, const char *text)
 {
     (void)snprintf(request->text, sizeof request->text, "%s", text);
     return error;
@@ -83,7 +83,8 @@ int wp_end_session_request(struct wp_core *core, struct wp_request *request)
 }
 
 /* Returns the key of the link's grant, if the link is for this device's user and cluster. */
-static int grant_key_read(const struct wp_core *core, struct wp_request *request, struct wp_sign_key *ret_key)
+[[nodiscard]] static int grant_key_read(
+    const struct wp_core *core, struct wp_request *request, struct wp_sign_key *ret_key)
 {
     const char *text = json_string_value(json_object_get(request->in, "link"));
     const struct wp_enrol_link *own = core->identity.link;
@@ -101,7 +102,8 @@ static int grant_key_read(const struct wp_core *core, struct wp_request *request
     return error;
 }
 
-static int extend_call(struct wp_core *core, struct wp_request *request, const struct wp_sign_key *grant)
+[[nodiscard]] static int extend_call(
+    struct wp_core *core, struct wp_request *request, const struct wp_sign_key *grant)
 {
     const struct wp_core_identity *own = &core->identity;
     struct wp_buffer certificate = WP_BUFFER_INIT;

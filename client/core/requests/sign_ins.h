@@ -4,8 +4,8 @@
 
 #include "client/core/state/request.h"
 
-int wp_sign_ins_request(struct wp_core *core, struct wp_request *request);
-int wp_end_session_request(struct wp_core *core, struct wp_request *request);
-int wp_extend_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_sign_ins_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_end_session_request(struct wp_core *core, struct wp_request *request);
+[[nodiscard]] int wp_extend_request(struct wp_core *core, struct wp_request *request);
 
 #endif

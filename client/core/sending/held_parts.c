@@ -63,7 +63,7 @@ bool wp_held_parts_wanted(struct wp_core *core, const Wp__HomeOutgoing *outgoing
     return wp_held_parts_allowed(core, written_to);
 }
 
-static int question_ask(void *context, const struct wp_plan_question *question)
+[[nodiscard]] static int question_ask(void *context, const struct wp_plan_question *question)
 {
     struct wp_core *core = context;
     unsigned open = 0;
@@ -139,7 +139,7 @@ bool wp_held_parts_answer(
     if (user && (event->error ? event->error == WP_E_UNKNOWN_RECIPIENT && !wp_contact_load(core, user, &known)
                               : !wp_schema_decode(&wp__devices__descriptor, event->answer.payload,
                                     &core->arena, (ProtobufCMessage **)&devices))) {
-        wp_contact_listed(core, user, devices, NULL);
+        (void)wp_contact_listed(core, user, devices, NULL);
     }
     return true;
 }

@@ -31,8 +31,8 @@ size_t wp_held_parts_make(struct wp_core *core, const char **people, size_t coun
     struct wp_held_sealer *sealer, const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed);
 /* Sets sealed->held for the message's plan, and notes their people in the message. An error fails the turn.
  */
-int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing, struct wp_held_sealer *sealer,
-    const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed);
+[[nodiscard]] int wp_held_parts_add(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
+    struct wp_held_sealer *sealer, const uint8_t key[WP_CONTENT_KEY_SIZE], Wp__Sealed *sealed);
 
 /* Times the answer to any RPC. Takes it and closes the RPC, or returns false if that belongs to another
  * module. */

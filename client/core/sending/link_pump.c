@@ -176,7 +176,7 @@ static bool holder_supply(struct wp_core *core, struct wp_link_text *link)
         wp_row_save(core, WP_TABLE_MESSAGES, &link->row, &link->message->base, wp_slice(NULL, 0));
         wp_copies_for_reply(core, link->row.key, link->message, holder, link->message->lane, true);
         wp_warning_successor_note(core, link->row.key, link->message, holder);
-        wp_message_get(core, link->page_row.key, &link->page_row, &link->page);
+        (void)wp_message_get(core, link->page_row.key, &link->page_row, &link->page);
         wp_link_wake_at(core, core->now_ms); /* The outbox has had its turn. */
     }
     bool is_queued = false;

@@ -65,7 +65,7 @@ static size_t place_of(const Wp__HomeOutgoing *outgoing, const char *until)
     return place;
 }
 
-static int end_store(struct wp_core *core, Wp__HomeOutgoing *outgoing, const char *until)
+[[nodiscard]] static int end_store(struct wp_core *core, Wp__HomeOutgoing *outgoing, const char *until)
 {
     size_t place = place_of(outgoing, until), count = outgoing->n_parts;
     if (place < count && strcmp(outgoing->parts[place]->until, until) == 0) {

@@ -24,14 +24,15 @@ struct wp_recipients {
 };
 /* For a team, takes the first members of `range`, up to core->parts_max devices. WP_OK;
  * WP_E_UNAVAILABLE: a lookup in the cluster must finish first. */
-int wp_recipients_get(struct wp_core *core, struct wp_outgoing *entry, struct wp_range range,
+[[nodiscard]] int wp_recipients_get(struct wp_core *core, struct wp_outgoing *entry, struct wp_range range,
     struct wp_recipients *ret_recipients);
 /* Marks the cached lists behind `recipients` as outdated, and asks the cluster for them again. */
-int wp_recipients_refresh(struct wp_core *core, struct wp_outgoing *entry, struct wp_range range,
-    const struct wp_recipients *recipients);
+[[nodiscard]] int wp_recipients_refresh(struct wp_core *core, struct wp_outgoing *entry,
+    struct wp_range range, const struct wp_recipients *recipients);
 /* Signs and encrypts `letter`, and appends the packed Sealed message to `out`. An error fails the turn. */
-int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter,
-    const struct wp_recipients *recipients, struct wp_signing *signing, struct wp_buffer *out);
+[[nodiscard]] int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
+    const Wp__Letter *letter, const struct wp_recipients *recipients, struct wp_signing *signing,
+    struct wp_buffer *out);
 /* Signs `letter` for `address`, and encrypts it with only held key parts. `people` and *count are reduced to
  * those who have got one. NULL: nobody has, or the turn has failed. */
 Wp__Sealed *wp_letter_seal_held(struct wp_core *core, const char *address, ProtobufCBinaryData id,

@@ -32,13 +32,13 @@ struct wp_core_effect {
 int wp_effect_tell(struct wp_core *core, uint64_t program, json_t *line);
 int wp_effect_acknowledge(struct wp_core *core, uint16_t packet_id);
 /* `publish` has at most one property, whose name is a constant. */
-int wp_effect_publish(struct wp_core *core, const struct wp_connection_publish *publish);
+[[nodiscard]] int wp_effect_publish(struct wp_core *core, const struct wp_connection_publish *publish);
 int wp_effect_ask(struct wp_core *core, const struct wp_question *question);
 /* An event that precedes the other effects of its turn, so that it does not wait while a program draws. */
 int wp_effect_tell_early(struct wp_core *core, json_t *line);
 
 /* Passes the effect to the port. Only a PUBLISH or an ASK can return an error, which is the port's. */
-int wp_effect_run(struct wp_core *core, struct wp_core_effect *effect);
+[[nodiscard]] int wp_effect_run(struct wp_core *core, struct wp_core_effect *effect);
 /* The commit failed with `error`. A reply to a program is replaced by that error; nothing else happens. */
 void wp_effect_drop(struct wp_core *core, const struct wp_core_effect *effect, int error);
 /* Wipes and frees what the effect holds. */

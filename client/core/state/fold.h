@@ -9,7 +9,7 @@
 
 /* Appends the text in lower case, without accents and apostrophes. Invalid UTF-8 is copied unchanged. WP_OK
  * or WP_E_NOMEM. */
-int wp_text_fold(struct wp_slice text, struct wp_buffer *out);
+[[nodiscard]] int wp_text_fold(struct wp_slice text, struct wp_buffer *out);
 /* Returns a JSON string, or NULL if out of memory. Invalid UTF-8 is read as Windows-1252, NUL as U+FFFD. */
 json_t *wp_text_json(struct wp_slice text);
 

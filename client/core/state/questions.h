@@ -7,11 +7,11 @@
 #define WP_OWN_DEVICES_MS (3600ull * 1000) /* How often this user's own device list is refreshed. */
 
 /* WP_OK, also if the same RPC is already open; WP_E_FULL: too many are open. */
-int wp_question_ask(struct wp_core *core, const char *method, const char *name, const char *renew,
-    const ProtobufCMessage *message);
+[[nodiscard]] int wp_question_ask(struct wp_core *core, const char *method, const char *name,
+    const char *renew, const ProtobufCMessage *message);
 /* If `renew` is NULL, fetches the device list without prekeys, because each is handed out only once. */
-int wp_question_devices(struct wp_core *core, const char *user, const char *renew);
-int wp_question_team(struct wp_core *core, const char *team);
+[[nodiscard]] int wp_question_devices(struct wp_core *core, const char *user, const char *renew);
+[[nodiscard]] int wp_question_team(struct wp_core *core, const char *team);
 bool wp_question_open(const struct wp_core *core, const char *method, const char *name);
 unsigned wp_questions_count(const struct wp_core *core);
 /* The open RPC with this number, or NULL. */

@@ -397,7 +397,8 @@ void wp_frame_push_reply(struct wp_reactor *reactor, struct peer *peer, const Pr
     result_record(shard, watch, reply->outcome, reply->http_status);
 }
 
-static int status_pack(const struct shard *shard, uint64_t mailbox, uint32_t device, struct wp_buffer *out)
+[[nodiscard]] static int status_pack(
+    const struct shard *shard, uint64_t mailbox, uint32_t device, struct wp_buffer *out)
 {
     const struct wp_device_push *push = wp_machine_push(shard->machine, mailbox, device);
     const struct watch *watch = watch_find(shard, mailbox, device);
@@ -408,7 +409,7 @@ static int status_pack(const struct shard *shard, uint64_t mailbox, uint32_t dev
     return wp_ask_pack(&status.base, out);
 }
 
-static int set_answer(
+[[nodiscard]] static int set_answer(
     struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
 {
     (void)wait;
@@ -462,7 +463,7 @@ static void push_close(struct shard *shard)
     *watches = (struct watches){.queue = TAILQ_HEAD_INITIALIZER(watches->queue)};
 }
 
-static int push_open(struct shard *shard)
+[[nodiscard]] static int push_open(struct shard *shard)
 {
     push_close(shard);
     return WP_OK;

@@ -8,8 +8,8 @@
 void wp_push_offered(struct wp_reactor *reactor, const struct peer *peer);
 void wp_frame_push_reply(struct wp_reactor *reactor, struct peer *peer, const ProtobufCMessage *message);
 /* The method "push". */
-int wp_push_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out);
+[[nodiscard]] int wp_push_asked(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out);
 /* False if no device of the mailbox is connected or has a subscription that works. */
 bool wp_push_can_reach(const struct shard *shard, uint64_t mailbox);
 

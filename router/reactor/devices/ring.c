@@ -159,7 +159,7 @@ size_t wp_ring_callers(const struct shard *shard, char *ret_numbers[WP_RING_BRID
 }
 
 /* A new bridge takes the place of the one that has been silent for longest. */
-static int bridge_note(struct shard *shard, const char *device, const Wp__RingAsk *poll)
+[[nodiscard]] static int bridge_note(struct shard *shard, const char *device, const Wp__RingAsk *poll)
 {
     struct bridge *bridges = rings_of(shard)->bridges, *slot = bridges;
     for (uint32_t i = 1; i < WP_RING_BRIDGES_MAX && strcmp(slot->device, device) != 0; i++) {
@@ -252,7 +252,7 @@ static void offers_fill(struct shard *shard, const Wp__RingAsk *poll, struct off
     }
 }
 
-static int poll_answer(
+[[nodiscard]] static int poll_answer(
     struct shard *shard, const char *device, const Wp__RingAsk *poll, struct wp_buffer *out)
 {
     struct offers offers = {0};
@@ -270,7 +270,7 @@ static int poll_answer(
     return wp_ask_pack(&answer.base, out);
 }
 
-static int number_answer(const struct shard *shard, const char *user, struct wp_buffer *out)
+[[nodiscard]] static int number_answer(const struct shard *shard, const char *user, struct wp_buffer *out)
 {
     const struct wp_mailbox *mailbox = wp_machine_user(shard->machine, wp_text_slice(user));
     Wp__RingAnswer answer = WP__RING_ANSWER__INIT;
@@ -299,7 +299,7 @@ static struct lease *lease_get(struct shard *shard, uint64_t claim)
 }
 
 /* Renews the claim. WP_E_NOT_FOUND: the target does not have it. */
-static int claim_describe(struct shard *shard, const Wp__RingKey *key, struct wp_buffer *out)
+[[nodiscard]] static int claim_describe(struct shard *shard, const Wp__RingKey *key, struct wp_buffer *out)
 {
     const Wp__RecordRing *ring = wp_machine_ring(shard->machine, key->address, key->channel);
     if (!ring || !ring->claim || (ring->claim->id != key->claim && !WP_BUG_IS(RING_CLAIMED_TWICE))) {
@@ -318,7 +318,7 @@ static int claim_describe(struct shard *shard, const Wp__RingKey *key, struct wp
     return wp_ask_pack(&answer.base, out);
 }
 
-static int claim_answer(
+[[nodiscard]] static int claim_answer(
     struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
 {
     (void)result;
@@ -329,7 +329,7 @@ static int claim_answer(
     return claim_describe(shard, &key, out);
 }
 
-static int claim_propose(struct shard *shard, const Wp__RingAsk *ask, struct ask_wait *wait)
+[[nodiscard]] static int claim_propose(struct shard *shard, const Wp__RingAsk *ask, struct ask_wait *wait)
 {
     Wp__CommandRingClaim command = WP__COMMAND_RING_CLAIM__INIT;
     command.ring = ask->ring;
@@ -343,7 +343,8 @@ static int claim_propose(struct shard *shard, const Wp__RingAsk *ask, struct ask
     return wp_ask_propose(shard, WP_COMMAND_RING_CLAIM, &command.base, wait);
 }
 
-static int result_propose(struct shard *shard, const Wp__RingAsk *ask, const struct ask_wait *wait)
+[[nodiscard]] static int result_propose(
+    struct shard *shard, const Wp__RingAsk *ask, const struct ask_wait *wait)
 {
     Wp__CommandRingResult command = WP__COMMAND_RING_RESULT__INIT;
     command.ring = ask->ring;
@@ -355,7 +356,7 @@ static int result_propose(struct shard *shard, const Wp__RingAsk *ask, const str
 }
 
 /* The gateway vouches that the asker is an integration. A deposed leader must not keep a call going. */
-static int asker_check(const struct shard *shard, const struct asker *asker)
+[[nodiscard]] static int asker_check(const struct shard *shard, const struct asker *asker)
 {
     char ringer[WP_POLICY_VALUE_SIZE];
     if (wp_machine_level(shard->machine) < 4) {

@@ -8,8 +8,8 @@
 #define WP_RING_BRIDGES_MAX 16U
 
 /* The method "ring". */
-int wp_ring_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out);
+[[nodiscard]] int wp_ring_asked(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out);
 
 /* Why no bridge can serve the target, as a cause; NULL if one can, or if a new leader cannot know yet. */
 const char *wp_ring_obstacle(const struct shard *shard, const Wp__RecordRing *ring);

@@ -33,9 +33,9 @@ void wp_ask_reply(
     struct wp_reactor *reactor, uint32_t peer, uint64_t ticket, int error, const struct wp_buffer *answer);
 /* Proposes a command, and replies when it is applied. `wait` is copied. Returns WP_OK, or without replying
  * WP_E_UNAVAILABLE or a refusal of wp_shard_command. */
-int wp_ask_propose(
+[[nodiscard]] int wp_ask_propose(
     struct shard *shard, uint8_t type, const ProtobufCMessage *command, const struct ask_wait *wait);
 /* Appends a packed message. Returns WP_OK or WP_E_UNAVAILABLE. */
-int wp_ask_pack(const ProtobufCMessage *message, struct wp_buffer *out);
+[[nodiscard]] int wp_ask_pack(const ProtobufCMessage *message, struct wp_buffer *out);
 
 #endif

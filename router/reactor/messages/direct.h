@@ -6,7 +6,7 @@
 #include "router/reactor/messages/ask.h"
 
 /* Appends a DirectPass to `out`. WP_E_DENIED: the policy is off, or the peer is not a usable device. */
-int wp_direct_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out);
+[[nodiscard]] int wp_direct_asked(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out);
 
 #endif

@@ -5,7 +5,7 @@
 #include "router/reactor/messages/ask.h"
 
 /* Appends a packed Directory to `out`. WP_OK, WP_E_DENIED, WP_E_INVALID or WP_E_UNAVAILABLE. */
-int wp_directory_asked(
+[[nodiscard]] int wp_directory_asked(
     struct shard *shard, const struct asker *asker, const Wp__DirectoryAsk *ask, struct wp_buffer *out);
 
 #endif

@@ -18,7 +18,7 @@
 #include "router/state/paging/paging.h"
 
 /* No log checks these answers, and a deposed leader could name a former recipient or miss a page. */
-static int reading_check(const struct shard *shard)
+[[nodiscard]] static int reading_check(const struct shard *shard)
 {
     if (wp_machine_level(shard->machine) < 3) {
         return WP_E_FEATURE_LEVEL;
@@ -26,18 +26,19 @@ static int reading_check(const struct shard *shard)
     return wp_shard_confirmed(shard, wp_clock_boot_ms()) ? WP_OK : WP_E_UNAVAILABLE;
 }
 
-static int sender_check(const struct shard *shard, const struct asker *asker)
+[[nodiscard]] static int sender_check(const struct shard *shard, const struct asker *asker)
 {
     return asker->own && !asker->view.sign_key ? reading_check(shard) : WP_E_DENIED;
 }
 
-static int page_check(const struct shard *shard, const struct asker *asker, const Wp__LedgerEntry *page)
+[[nodiscard]] static int page_check(
+    const struct shard *shard, const struct asker *asker, const Wp__LedgerEntry *page)
 {
     return page->id.len == WP_UUID_SIZE ? sender_check(shard, asker) : WP_E_INVALID;
 }
 
-static int ask_target(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_target(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     (void)wait, (void)waits;
     Wp__Target target;
@@ -56,7 +57,8 @@ static int ask_target(struct shard *shard, const struct asker *asker, const Prot
     return wp_ask_pack(&target.base, out);
 }
 
-static int earlier_pack(struct shard *shard, const char *sender, const uint8_t *id, struct wp_buffer *out)
+[[nodiscard]] static int earlier_pack(
+    struct shard *shard, const char *sender, const uint8_t *id, struct wp_buffer *out)
 {
     Wp__Lookup lookup = WP__LOOKUP__INIT;
     int error = wp_ledger_earlier(shard->machine, sender, id, wp_reactor_time(shard->reactor),
@@ -64,8 +66,8 @@ static int earlier_pack(struct shard *shard, const char *sender, const uint8_t *
     return error || !lookup.earlier ? error : wp_ask_pack(&lookup.base, out);
 }
 
-static int ask_lookup(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_lookup(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     (void)wait, (void)waits;
     const Wp__LedgerEntry *page = (const Wp__LedgerEntry *)question;
@@ -79,8 +81,8 @@ static int ask_lookup(struct shard *shard, const struct asker *asker, const Prot
     return in_doubt ? WP_E_UNAVAILABLE : error; /* The gateway asks again. */
 }
 
-static int ask_cancelled(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_cancelled(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     (void)wait, (void)waits;
     const Wp__AlertAsk *ask = (const Wp__AlertAsk *)question;
@@ -94,8 +96,8 @@ static int ask_cancelled(struct shard *shard, const struct asker *asker, const P
     return wp_ask_pack(&last.base, out);
 }
 
-static int ask_previous(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_previous(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     (void)wait, (void)waits;
     struct wp_previous previous;
@@ -105,7 +107,7 @@ static int ask_previous(struct shard *shard, const struct asker *asker, const Pr
     return wp_ask_pack(&previous.answer.base, out);
 }
 
-static int claim_answer(
+[[nodiscard]] static int claim_answer(
     struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
 {
     (void)result;
@@ -119,8 +121,8 @@ static int claim_answer(
     return error;
 }
 
-static int ask_claim(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_claim(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     (void)out;
     Wp__LedgerEntry page = *(const Wp__LedgerEntry *)question;
@@ -138,8 +140,8 @@ static int ask_claim(struct shard *shard, const struct asker *asker, const Proto
     return wp_ask_propose(shard, WP_COMMAND_LEDGER_CLAIM, &command.base, wait);
 }
 
-static int ask_state(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_state(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     (void)wait, (void)waits;
     const Wp__LedgerEntry *page = (const Wp__LedgerEntry *)question;
@@ -151,7 +153,7 @@ static int ask_state(struct shard *shard, const struct asker *asker, const Proto
     return error ? error : wp_ask_pack(&entry->base, out);
 }
 
-static int changes_answer(
+[[nodiscard]] static int changes_answer(
     struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
 {
     (void)result;
@@ -165,8 +167,8 @@ static int changes_answer(
     return error;
 }
 
-static int ask_changes(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_changes(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     const Wp__ChangesAsk *ask = (const Wp__ChangesAsk *)question;
     bool valid = ask->n_confirm <= WP_CHANGES_MAX && ask->count <= WP_CHANGES_MAX &&
@@ -188,8 +190,8 @@ static int ask_changes(struct shard *shard, const struct asker *asker, const Pro
                   : changes_answer(shard, wait, NULL, out);
 }
 
-static int ask_heard(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_heard(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     (void)question, (void)out;
     if (!asker->own) {
@@ -202,8 +204,8 @@ static int ask_heard(struct shard *shard, const struct asker *asker, const Proto
     return wp_ask_propose(shard, WP_COMMAND_WATCH, &command.base, wait);
 }
 
-static int ask_read(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_read(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     (void)out;
     Wp__ReadAsk pages = *(const Wp__ReadAsk *)question;
@@ -217,8 +219,8 @@ static int ask_read(struct shard *shard, const struct asker *asker, const Protob
     return wp_ask_propose(shard, WP_COMMAND_READ, &command.base, wait);
 }
 
-static int ask_refused(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out)
+[[nodiscard]] static int ask_refused(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     (void)out;
     const Wp__RefusedAsk *ask = (const Wp__RefusedAsk *)question;

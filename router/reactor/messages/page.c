@@ -17,7 +17,7 @@ int wp_page_asked(struct shard *shard, const struct asker *asker, const Protobuf
     return wp_ask_pack(&reply.state.base, out);
 }
 
-static int link_answer(
+[[nodiscard]] static int link_answer(
     struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
 {
     (void)shard, (void)wait;
@@ -40,7 +40,7 @@ int wp_link_asked(struct shard *shard, const struct asker *asker, const Protobuf
     return wp_ask_propose(shard, WP_COMMAND_LINK, &command.base, wait);
 }
 
-static int act_answer(
+[[nodiscard]] static int act_answer(
     struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
 {
     (void)shard, (void)wait;

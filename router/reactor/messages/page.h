@@ -4,11 +4,11 @@
 
 #include "router/reactor/messages/ask.h"
 
-int wp_page_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out);
-int wp_link_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out);
-int wp_act_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out);
+[[nodiscard]] int wp_page_asked(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out);
+[[nodiscard]] int wp_link_asked(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out);
+[[nodiscard]] int wp_act_asked(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out);
 
 #endif

@@ -30,7 +30,7 @@ int wp_end_session_asked(struct shard *shard, const struct asker *asker, const P
     return wp_ask_propose(shard, WP_COMMAND_SESSION_END, &command.base, wait);
 }
 
-static int extend_answer(
+[[nodiscard]] static int extend_answer(
     struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
 {
     (void)result;
@@ -50,7 +50,7 @@ static bool is_signed_in_with(const struct shard *shard, const struct asker *ask
 
 /* Checks that everybody will believe the certificate, and that it is the asker's. Returns the device's new
  * end. */
-static int certificate_check(
+[[nodiscard]] static int certificate_check(
     struct shard *shard, const struct asker *asker, const Wp__ExtendAsk *ask, uint64_t *ret_until_ms)
 {
     struct wp_reactor *reactor = shard->reactor;

@@ -5,9 +5,9 @@
 
 #include "router/reactor/messages/ask.h"
 
-int wp_end_session_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out);
-int wp_extend_asked(struct shard *shard, const struct asker *asker, const ProtobufCMessage *question,
-    struct ask_wait *wait, bool *waits, struct wp_buffer *out);
+[[nodiscard]] int wp_end_session_asked(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out);
+[[nodiscard]] int wp_extend_asked(struct shard *shard, const struct asker *asker,
+    const ProtobufCMessage *question, struct ask_wait *wait, bool *waits, struct wp_buffer *out);
 
 #endif

@@ -94,7 +94,8 @@ static bool submits_under_way(const struct shard *shard)
 /* Without space only STAT is taken. What comes again may have been accepted long ago, and is not called
  * refused then: apply tells. While submits are under way it may be one of them: it is to come once more. Nor
  * is a batch called refused if some of its members have it. */
-static int space_check(struct shard *shard, const struct wp_submit_view *view, const Wp__Header *header)
+[[nodiscard]] static int space_check(
+    struct shard *shard, const struct wp_submit_view *view, const Wp__Header *header)
 {
     bool stat = header->lane == WP__LANE__STAT;
     if (wp_shard_space_take(shard, WP_RESERVE_SUBMITS, stat, view->envelope.size + view->members.size)) {
@@ -128,7 +129,8 @@ static bool may_wait(const struct shard *shard, const Wp__Header *header)
 }
 
 /* A replica of an earlier release knows neither roles nor held parts. */
-static int level_check(const struct shard *shard, struct wp_submit_view *view, const Wp__Header *header)
+[[nodiscard]] static int level_check(
+    const struct shard *shard, struct wp_submit_view *view, const Wp__Header *header)
 {
     if ((header->refusal || header->lost_ms) && wp_machine_level(shard->machine) < 4) {
         return WP_E_UNAVAILABLE; /* The gateway has heard of level 4, so the shard follows within moments. */
@@ -141,7 +143,7 @@ static int level_check(const struct shard *shard, struct wp_submit_view *view, c
     return !header->to_role ? WP_OK : upgraded ? WP_E_UNAVAILABLE : WP_E_FEATURE_LEVEL;
 }
 
-static int submit_handle(
+[[nodiscard]] static int submit_handle(
     struct wp_reactor *reactor, struct peer *peer, struct wp_submit_view *view, uint32_t credit)
 {
     struct shard *shard = wp_reactor_shard(reactor, view->shard);

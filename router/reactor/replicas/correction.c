@@ -15,7 +15,7 @@ static bool *in_flight_of(const struct shard *shard)
     return shard->services[WP_SERVICE_correction];
 }
 
-static int correction_open(struct shard *shard)
+[[nodiscard]] static int correction_open(struct shard *shard)
 {
     *in_flight_of(shard) = false;
     return WP_OK;

@@ -39,7 +39,7 @@ int wp_epoch_save(struct wp_store *store, const char *fact, const struct wp_fabr
     return wp_store_fact_set(store, fact, wp_slice(value, sizeof value));
 }
 
-static int entry_without_user(void *context, const struct wp_log_entry *entry)
+[[nodiscard]] static int entry_without_user(void *context, const struct wp_log_entry *entry)
 {
     uint64_t time_ms;
     struct wp_record_reader reader;

@@ -9,8 +9,9 @@
 #define WP_FACT_SUPERSEDED "superseded" /* The newer epoch that the router has met. */
 
 /* A missing fact is epoch 0. */
-int wp_epoch_load(struct wp_store *store, const char *fact, struct wp_fabric_epoch *ret_epoch);
-int wp_epoch_save(struct wp_store *store, const char *fact, const struct wp_fabric_epoch *epoch);
+[[nodiscard]] int wp_epoch_load(struct wp_store *store, const char *fact, struct wp_fabric_epoch *ret_epoch);
+[[nodiscard]] int wp_epoch_save(
+    struct wp_store *store, const char *fact, const struct wp_fabric_epoch *epoch);
 
 /* Whether the state or the log of any shard has a user. True if the store cannot be read. Reads the disk. */
 bool wp_store_populated(struct wp_store *store, uint32_t shard_count);

@@ -50,7 +50,7 @@ static uint64_t index_set_aside(const void *context, uint64_t mailbox, uint32_t 
     return search.count;
 }
 
-static int index_receipt(
+[[nodiscard]] static int index_receipt(
     const void *context, uint64_t mailbox, uint64_t sequence, struct wp_receipt_view *ret_view)
 {
     return wp_machine_receipt(context, mailbox, sequence, ret_view);
@@ -101,7 +101,7 @@ struct wp_machine_limits wp_shard_limits(const struct wp_reactor *reactor)
 }
 
 /* Creates what a shard has and the meta group has not. */
-static int delivery_create(struct shard *shard)
+[[nodiscard]] static int delivery_create(struct shard *shard)
 {
     struct wp_reactor *reactor = shard->reactor;
     const struct wp_reactor_config *config = &reactor->config;

@@ -6,7 +6,7 @@
 
 /* Loads the slot's data as Raft id `replica` without starting it. `bootstrap` is the membership of a new
  * group; with NULL the replica waits to be added. Returns WP_OK, WP_E_NOMEM or an error of the store. */
-int wp_shard_open(struct shard *shard, uint64_t replica, const struct wp_membership *bootstrap);
+[[nodiscard]] int wp_shard_open(struct shard *shard, uint64_t replica, const struct wp_membership *bootstrap);
 /* Before a replica is closed: refuses every waiter and disconnects every device. */
 void wp_shard_evict(struct shard *shard);
 /* Frees the replica, once all of its writes have completed. The slot stays. */

@@ -12,7 +12,7 @@ const struct wp_journal_head *wp_machine_journal(const struct wp_machine *machin
     return &machine->journal;
 }
 
-static int row_put(struct wp_machine *machine, uint64_t row, const ProtobufCMessage *message)
+[[nodiscard]] static int row_put(struct wp_machine *machine, uint64_t row, const ProtobufCMessage *message)
 {
     struct wp_key key;
     wp_key_mailbox(&key, machine->shard, WP_KEY_JOURNAL, row);
@@ -26,7 +26,7 @@ static void row_delete(struct wp_machine *machine, uint64_t row)
     wp_state_delete(machine->batch, wp_key_slice(&key));
 }
 
-static int head_put(struct wp_machine *machine)
+[[nodiscard]] static int head_put(struct wp_machine *machine)
 {
     Wp__JournalHead record = WP__JOURNAL_HEAD__INIT;
     record.epoch = machine->journal.epoch;
@@ -49,8 +49,8 @@ int wp_machine_journal_begin(struct wp_machine *machine, uint64_t prior_epoch, u
     return head_put(machine);
 }
 
-static int entry_add(struct wp_machine *machine, enum wp_journal_action action, const char *name,
-    const char *part, uint64_t created_ms, const struct wp_device *device)
+[[nodiscard]] static int entry_add(struct wp_machine *machine, enum wp_journal_action action,
+    const char *name, const char *part, uint64_t created_ms, const struct wp_device *device)
 {
     if (!machine->journal.began_ms) {
         return WP_OK;
@@ -107,7 +107,7 @@ int wp_journal_entry_read(
     return error;
 }
 
-static int load_journal(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_journal(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     uint64_t row;
     Wp__JournalHead *record;

@@ -45,23 +45,24 @@ struct wp_journal_entry {
 const struct wp_journal_head *wp_machine_journal(const struct wp_machine *machine);
 
 /* Reads a stored entry, on any thread. WP_E_NOT_FOUND if it is no longer kept; or an error of the store. */
-int wp_journal_entry_read(
+[[nodiscard]] int wp_journal_entry_read(
     struct wp_store *store, uint32_t shard, uint64_t sequence, struct wp_journal_entry *ret_entry);
 
 /* The rest is for use inside a command or an edit. Each returns WP_OK or WP_E_NOMEM. */
 
 /* Drops the stored entries and begins a series. */
-int wp_machine_journal_begin(struct wp_machine *machine, uint64_t prior_epoch, uint64_t prior_last);
+[[nodiscard]] int wp_machine_journal_begin(
+    struct wp_machine *machine, uint64_t prior_epoch, uint64_t prior_last);
 
 /* These add an entry, unless there is no journal yet. */
 struct wp_device;
 struct wp_mailbox;
-int wp_machine_journal_device(struct wp_machine *machine, enum wp_journal_action action,
+[[nodiscard]] int wp_machine_journal_device(struct wp_machine *machine, enum wp_journal_action action,
     const struct wp_mailbox *mailbox, const struct wp_device *device);
-int wp_machine_journal_name(struct wp_machine *machine, enum wp_journal_action action, const char *name,
-    const char *part, uint64_t created_ms);
+[[nodiscard]] int wp_machine_journal_name(struct wp_machine *machine, enum wp_journal_action action,
+    const char *name, const char *part, uint64_t created_ms);
 
 /* Holds every device of a person that is not locked (commands/hold.c). */
-int wp_machine_devices_hold(struct wp_machine *machine);
+[[nodiscard]] int wp_machine_devices_hold(struct wp_machine *machine);
 
 #endif

@@ -28,7 +28,8 @@ static void user_dirty(struct wp_machine *machine, struct wp_mailbox *mailbox)
     wp_machine_mailbox_dirty(machine, mailbox);
 }
 
-static int device_lock(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+[[nodiscard]] static int device_lock(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     device->leaver_lock = !device->held; /* A held device may be one that the help desk had locked. */
     wp_device_held_set(machine, device, false);
@@ -37,7 +38,8 @@ static int device_lock(struct wp_machine *machine, struct wp_mailbox *mailbox, s
     return error ? error : wp_machine_emit(machine, WP_EVENT_DEVICE_LOCKED, mailbox->number, device->number);
 }
 
-static int device_unlock(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+[[nodiscard]] static int device_unlock(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     device->leaver_lock = false;
     device->locked_ms = 0;
@@ -45,7 +47,7 @@ static int device_unlock(struct wp_machine *machine, struct wp_mailbox *mailbox,
 }
 
 /* All devices change before messages are rerouted, so that none moves to a device that is locked next. */
-static int left_set(struct wp_machine *machine, struct wp_mailbox *mailbox, bool left)
+[[nodiscard]] static int left_set(struct wp_machine *machine, struct wp_mailbox *mailbox, bool left)
 {
     if (left == (mailbox->left_ms != 0)) {
         return WP_OK;
@@ -69,8 +71,8 @@ static int left_set(struct wp_machine *machine, struct wp_mailbox *mailbox, bool
     return error ? error : wp_mailbox_reroute(machine, mailbox, unreachable);
 }
 
-static int key_set(struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__DirectoryChange *change,
-    struct wp_result *result)
+[[nodiscard]] static int key_set(struct wp_machine *machine, struct wp_mailbox *mailbox,
+    const Wp__DirectoryChange *change, struct wp_result *result)
 {
     if (has_key(mailbox, change)) {
         return WP_OK;
@@ -85,7 +87,8 @@ static int key_set(struct wp_machine *machine, struct wp_mailbox *mailbox, const
     return error;
 }
 
-static int user_link(struct wp_machine *machine, const Wp__DirectoryChange *change, struct wp_result *result)
+[[nodiscard]] static int user_link(
+    struct wp_machine *machine, const Wp__DirectoryChange *change, struct wp_result *result)
 {
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(change->name));
     int error = WP_OK;
@@ -100,7 +103,7 @@ static int user_link(struct wp_machine *machine, const Wp__DirectoryChange *chan
     return error || result->error ? error : key_set(machine, mailbox, change, result);
 }
 
-static int user_expire(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+[[nodiscard]] static int user_expire(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const Wp__DirectoryChange *change, struct wp_result *result)
 {
     if (mailbox->deactivated_ms) {
@@ -114,7 +117,8 @@ static int user_expire(struct wp_machine *machine, const struct wp_mailbox *mail
         machine, &(Wp__CommandUserDeactivate){.user = change->name}, result);
 }
 
-static int team_link(struct wp_machine *machine, const Wp__DirectoryChange *change, struct wp_result *result)
+[[nodiscard]] static int team_link(
+    struct wp_machine *machine, const Wp__DirectoryChange *change, struct wp_result *result)
 {
     struct wp_team *team = wp_machine_team(machine, wp_text_slice(change->name));
     if (!team && change->key.len == 0) {
@@ -132,7 +136,7 @@ static int team_link(struct wp_machine *machine, const Wp__DirectoryChange *chan
     return wp_team_put(machine, team);
 }
 
-static int change_apply(
+[[nodiscard]] static int change_apply(
     struct wp_machine *machine, const Wp__DirectoryChange *change, struct wp_result *result)
 {
     Wp__DirectoryAction action = change->action;
@@ -167,7 +171,8 @@ static int change_apply(
     return left_set(machine, mailbox, action == WP__DIRECTORY_ACTION__USER_SUSPEND);
 }
 
-static int apply_directory(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_directory(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandDirectory *command = message;
     int error = WP_OK;

@@ -5,7 +5,8 @@
 #include "router/state/directory/grants.h"
 #include "router/state/directory/users.h"
 
-static int apply_grant_void(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_grant_void(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandGrantVoid *command = message;
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));

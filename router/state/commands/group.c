@@ -68,7 +68,7 @@ static void draft_fill(const struct wp_machine *machine, const struct wp_team *t
     }
 }
 
-static int form_check(const Wp__CommandGroup *command)
+[[nodiscard]] static int form_check(const Wp__CommandGroup *command)
 {
     const Wp__GroupAsk *ask = command->ask;
     if (!ask || !wp_address_valid(command->user) || !wp_address_valid(command->device) ||
@@ -84,13 +84,13 @@ static int form_check(const Wp__CommandGroup *command)
     return ask->n_users <= WP_GROUP_MEMBERS_MAX ? WP_OK : WP_E_TOO_LARGE;
 }
 
-static int creator_check(const struct wp_machine *machine, const Wp__CommandGroup *command)
+[[nodiscard]] static int creator_check(const struct wp_machine *machine, const Wp__CommandGroup *command)
 {
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
     return mailbox && mailbox->kind == WP_USER_PERSON && !mailbox->deactivated_ms ? WP_OK : WP_E_DENIED;
 }
 
-static int quota_check(const struct wp_machine *machine, const Wp__CommandGroup *command)
+[[nodiscard]] static int quota_check(const struct wp_machine *machine, const Wp__CommandGroup *command)
 {
     uint64_t started = 0;
     uint64_t current = 0;
@@ -121,14 +121,15 @@ static uint32_t id_place(
     }
 }
 
-static int size_check(const struct wp_team *team, const Wp__CommandGroup *command, const struct draft *draft)
+[[nodiscard]] static int size_check(
+    const struct wp_team *team, const Wp__CommandGroup *command, const struct draft *draft)
 {
     size_t size = (team ? team->member_count : 0) + draft->change.n_users;
     bool fits = size <= command->members_max && size <= WP_GROUP_MEMBERS_MAX;
     return fits || draft->change.n_users == 0 ? WP_OK : WP_E_TOO_LARGE;
 }
 
-static int change_check(const struct wp_machine *machine, const struct wp_team *team,
+[[nodiscard]] static int change_check(const struct wp_machine *machine, const struct wp_team *team,
     const Wp__CommandGroup *command, const struct draft *draft)
 {
     switch (draft->change.kind) {
@@ -145,7 +146,8 @@ static int change_check(const struct wp_machine *machine, const struct wp_team *
     }
 }
 
-static int change_apply(struct wp_machine *machine, struct wp_team *team, const char *id, struct draft *draft)
+[[nodiscard]] static int change_apply(
+    struct wp_machine *machine, struct wp_team *team, const char *id, struct draft *draft)
 {
     bool joins = draft->change.kind == WP_GROUP_CHANGE(CREATE) || draft->change.kind == WP_GROUP_CHANGE(ADD);
     int error = wp_groups_change(machine, team, draft->change);
@@ -153,7 +155,8 @@ static int change_apply(struct wp_machine *machine, struct wp_team *team, const 
     return error || !joins ? error : wp_staff_ask(machine, id, draft->users, draft->change.n_users);
 }
 
-static int apply_group(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_group(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandGroup *command = message;
     const Wp__GroupAsk *ask = command->ask;
@@ -201,7 +204,8 @@ static int apply_group(struct wp_machine *machine, const void *message, struct w
 const struct wp_command_kind wp_command_group = {
     &wp__command_group__descriptor, apply_group, 3, WP_CMD_WHEN_FULL};
 
-static int apply_groups_expire(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_groups_expire(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     (void)result;
     return wp_groups_expire(machine, ((const Wp__CommandGroupsExpire *)message)->idle_ms);

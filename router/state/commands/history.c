@@ -27,7 +27,8 @@
 #define TRIM_INTERVAL_MS (UINT64_C(10) * 60 * 1000)
 #define TRIM_ROWS_MAX 20000U /* For one entry. */
 
-static int apply_mailbox_key(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_mailbox_key(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandMailboxKey *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
@@ -110,7 +111,8 @@ static uint64_t oldest_ms(const struct wp_machine *machine)
     return time_ms;
 }
 
-static int apply_history_trim(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_history_trim(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandHistoryTrim *command = message;
     struct trim trim = {.machine = machine, .rows_left = TRIM_ROWS_MAX};

@@ -10,7 +10,7 @@
 #include "router/state/mailbox/reroute.h"
 
 /* Changes the device `only`, or all if it is NULL. */
-static int mailbox_hold(
+[[nodiscard]] static int mailbox_hold(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *only, bool held)
 {
     bool unreachable = wp_mailbox_unreachable(mailbox), changed = false;
@@ -32,7 +32,7 @@ static int mailbox_hold(
     return changed ? wp_mailbox_reroute(machine, mailbox, unreachable) : WP_OK;
 }
 
-static int shard_hold(struct wp_machine *machine, bool held)
+[[nodiscard]] static int shard_hold(struct wp_machine *machine, bool held)
 {
     int error = WP_OK;
     for (uint32_t i = 0; i < machine->mailbox_count && !error; i++) {
@@ -46,7 +46,8 @@ int wp_machine_devices_hold(struct wp_machine *machine)
     return shard_hold(machine, true);
 }
 
-static int apply_device_release(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_device_release(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandDeviceRelease *command = message;
     if (command->all) {

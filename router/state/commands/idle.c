@@ -25,7 +25,8 @@ bool wp_machine_idle_due(const struct wp_machine *machine, uint64_t now_ms)
     return false;
 }
 
-static int device_warn(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+[[nodiscard]] static int device_warn(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     struct wp_idle idle = {
         .mailbox = mailbox->number, .device = device->number, .active_ms = device->active_ms};
@@ -39,7 +40,8 @@ static int device_warn(struct wp_machine *machine, struct wp_mailbox *mailbox, s
                        wp_intern_name(&machine->intern, name), WP__RECEIPT_STATE__IDLE, WP_OK);
 }
 
-static int apply_idle_check(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_idle_check(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     (void)message;
     (void)result;

@@ -17,7 +17,7 @@
 #include "router/state/ring/table.h"
 
 /* An acknowledged message has had its receipt. */
-static int lane_empty(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane)
+[[nodiscard]] static int lane_empty(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane)
 {
     int error = WP_OK;
     while (mailbox->lanes[lane].count > 0 && !error) {
@@ -32,7 +32,7 @@ static int lane_empty(struct wp_machine *machine, struct wp_mailbox *mailbox, ui
     return error;
 }
 
-static int devices_remove(struct wp_machine *machine, struct wp_mailbox *mailbox)
+[[nodiscard]] static int devices_remove(struct wp_machine *machine, struct wp_mailbox *mailbox)
 {
     int error = WP_OK;
     for (uint32_t left = mailbox->device_count; left > 0 && !error; left--) {
@@ -52,7 +52,8 @@ static void user_changed(struct wp_machine *machine, struct wp_mailbox *mailbox,
     result->admin.mailbox = mailbox->number;
 }
 
-static int apply_user_deactivate(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_user_deactivate(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandUserDeactivate *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
@@ -87,7 +88,8 @@ static int apply_user_deactivate(struct wp_machine *machine, const void *message
 const struct wp_command_kind wp_command_user_deactivate = {&wp__command_user_deactivate__descriptor,
     apply_user_deactivate, 2, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
-static int apply_user_reuse(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_user_reuse(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandUserReuse *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));

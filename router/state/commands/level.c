@@ -6,7 +6,7 @@
 #include "router/state/machine_inner.h"
 #include "router/state/membership/staff.h"
 
-static int level_apply(struct wp_machine *machine, const Wp__CommandLevel *command)
+[[nodiscard]] static int level_apply(struct wp_machine *machine, const Wp__CommandLevel *command)
 {
     if (command->level > WP_FEATURE_LEVEL_MAX) {
         return WP_E_VERSION; /* This build does not know the rules of the entries that follow. */
@@ -15,7 +15,8 @@ static int level_apply(struct wp_machine *machine, const Wp__CommandLevel *comma
     return WP_OK;
 }
 
-static int apply_level(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_level(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandLevel *command = message;
     struct wp_key key;
@@ -42,7 +43,7 @@ static int apply_level(struct wp_machine *machine, const void *message, struct w
 
 const struct wp_command_kind wp_command_level = {&wp__command_level__descriptor, apply_level, 2, 0};
 
-static int load_level(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_level(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__CommandLevel *record = value;
     (void)key;

@@ -4,7 +4,7 @@
 #include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
 
-static int changes_check(const struct wp_machine *machine, const Wp__CommandProfiles *command)
+[[nodiscard]] static int changes_check(const struct wp_machine *machine, const Wp__CommandProfiles *command)
 {
     size_t missing = 0;
     for (size_t i = 0; i < command->n_changes; i++) {
@@ -26,7 +26,8 @@ static int changes_check(const struct wp_machine *machine, const Wp__CommandProf
     return missing > WP_EXPIRY_MAILBOX_MAX - machine->mailbox_count ? WP_E_FULL : WP_OK;
 }
 
-static int apply_profiles(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_profiles(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandProfiles *command = message;
     int error = WP_OK;

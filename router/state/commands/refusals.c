@@ -34,7 +34,7 @@ void wp_machine_refusals_fini(struct wp_machine *machine)
 }
 
 /* Replaces the user's record in memory with a copy of `record`, which may point into the old one. */
-static int record_keep(struct wp_machine *machine, const Wp__RecordRefusals *record)
+[[nodiscard]] static int record_keep(struct wp_machine *machine, const Wp__RecordRefusals *record)
 {
     Wp__RecordRefusals *copy = wp_record_copy(&record->base);
     if (!copy) {
@@ -69,7 +69,7 @@ static bool command_valid(const Wp__CommandRefusals *command)
     return valid;
 }
 
-static int drop_count(
+[[nodiscard]] static int drop_count(
     struct wp_machine *machine, Wp__DroppedPublishes *dropped, const Wp__RefusedPublish *publish)
 {
     dropped->count = machine->time_ms < dropped->time_ms + WP_DROPPED_ALARM_MS ? dropped->count + 1 : 1;
@@ -87,7 +87,8 @@ static int drop_count(
 }
 
 /* Appends the publish in place of its earlier attempt or, if there is no room, of the oldest one. */
-static int publish_record(struct wp_machine *machine, Wp__RecordRefusals *record, Wp__RefusedPublish *publish)
+[[nodiscard]] static int publish_record(
+    struct wp_machine *machine, Wp__RecordRefusals *record, Wp__RefusedPublish *publish)
 {
     size_t index = 0;
     while (index < record->n_publishes &&
@@ -111,7 +112,8 @@ static int publish_record(struct wp_machine *machine, Wp__RecordRefusals *record
     return error;
 }
 
-static int apply_refusals(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_refusals(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandRefusals *command = message;
     if (machine->level >= 4 && command->count > 0) {
@@ -181,7 +183,7 @@ size_t wp_machine_dropped(
     return count;
 }
 
-static int load_refusals(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_refusals(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordRefusals *record = value;
     if (!record->dropped || !wp_address_valid(record->dropped->user)) {

@@ -26,7 +26,7 @@
 #define REPEAT_MS 120000U
 #define NOT_ANNOUNCED "not-announced"
 
-static int address_check(const struct wp_machine *machine, const char *text)
+[[nodiscard]] static int address_check(const struct wp_machine *machine, const char *text)
 {
     struct wp_address address = wp_address_parse(text);
     if (!wp_address_well_formed(text)) {
@@ -40,7 +40,7 @@ static int address_check(const struct wp_machine *machine, const char *text)
     return WP_OK;
 }
 
-static int change_check(const struct wp_machine *machine, const Wp__RingTarget *change)
+[[nodiscard]] static int change_check(const struct wp_machine *machine, const Wp__RingTarget *change)
 {
     if ((unsigned)change->channel >= WP_RING_CHANNELS ||
         (change->target[0] && wp_ring_target_problem(change->channel, change->target))) {
@@ -49,7 +49,8 @@ static int change_check(const struct wp_machine *machine, const Wp__RingTarget *
     return address_check(machine, change->address);
 }
 
-static int apply_targets(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_targets(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandRingTargets *command = message;
     for (size_t i = 0; i < command->n_changes && !result->error; i++) {
@@ -65,7 +66,7 @@ static int apply_targets(struct wp_machine *machine, const void *message, struct
 const struct wp_command_kind wp_command_ring_targets = {
     &wp__command_ring_targets__descriptor, apply_targets, 4, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
 
-static int apply_test(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_test(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandRingTest *command = message;
     result->error = WP_E_NOT_FOUND;
@@ -94,7 +95,7 @@ static struct wp_trace *trace_find(const struct wp_machine *machine, const uint8
     return trace;
 }
 
-static int step_add(struct wp_machine *machine, struct wp_trace *trace, const char *address,
+[[nodiscard]] static int step_add(struct wp_machine *machine, struct wp_trace *trace, const char *address,
     Wp__RingOutcome outcome, const char *cause)
 {
     static const Wp__ReceiptState states[] = {[WP_ADDRESS_USER] = WP__RECEIPT_STATE__RING,
@@ -119,7 +120,7 @@ static bool flag_read(const void *flag, const char *person)
 }
 
 /* Keeps only those of the one target. */
-static int dues_find(
+[[nodiscard]] static int dues_find(
     const struct wp_machine *machine, const Wp__RecordRing *ring, bool unreachable, struct wp_ring_dues *dues)
 {
     const struct wp_ring_query query = {ring->address, machine->time_ms, flag_read, &unreachable};
@@ -156,7 +157,7 @@ static bool shares_attempt(
            !due->is_last_resort;
 }
 
-static int claim_fill(struct wp_machine *machine, const Wp__CommandRingClaim *command,
+[[nodiscard]] static int claim_fill(struct wp_machine *machine, const Wp__CommandRingClaim *command,
     const struct wp_ring_dues *dues, Wp__RingClaim *claim)
 {
     Wp__RingPage *pages = wp_arena_alloc(&machine->arena, dues->count * sizeof *pages);
@@ -187,7 +188,7 @@ static int claim_fill(struct wp_machine *machine, const Wp__CommandRingClaim *co
     return WP_OK;
 }
 
-static int starts_add(struct wp_machine *machine, const Wp__RecordRing *ring)
+[[nodiscard]] static int starts_add(struct wp_machine *machine, const Wp__RecordRing *ring)
 {
     for (size_t i = 0; ring->channel == WP_RING_CALL && i < ring->claim->n_pages; i++) {
         const Wp__RingPage *page = ring->claim->pages[i];
@@ -211,7 +212,7 @@ static bool has_been_tried(const struct wp_ring_dues *dues)
     return false;
 }
 
-static int claim_begin(struct wp_machine *machine, const Wp__CommandRingClaim *command,
+[[nodiscard]] static int claim_begin(struct wp_machine *machine, const Wp__CommandRingClaim *command,
     const Wp__RecordRing *known, const struct wp_ring_dues *dues, struct wp_result *result)
 {
     char *senders[WP_RING_SENDERS_MAX];
@@ -248,7 +249,8 @@ static const Wp__RecordRing *ring_find(const struct wp_machine *machine, const W
     return wp_machine_ring(machine, key->address, key->channel);
 }
 
-static int apply_claim(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_claim(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandRingClaim *command = message;
     const Wp__RecordRing *ring = ring_find(machine, command->ring);
@@ -318,7 +320,7 @@ static void failure_note(const struct wp_machine *machine, Wp__RecordRing *ring)
 }
 
 /* Records what the outcome, which `ring` has, means for one STAT of the claim. */
-static int page_result_add(struct wp_machine *machine, const Wp__CommandRingResult *command,
+[[nodiscard]] static int page_result_add(struct wp_machine *machine, const Wp__CommandRingResult *command,
     Wp__RecordRing ring, const Wp__RingPage *page)
 {
     struct wp_trace *trace = trace_find(machine, page->id.data, page->trace);
@@ -345,7 +347,8 @@ static int page_result_add(struct wp_machine *machine, const Wp__CommandRingResu
 }
 
 /* `ring` has the outcome. */
-static int claim_end(struct wp_machine *machine, const Wp__CommandRingResult *command, Wp__RecordRing ring)
+[[nodiscard]] static int claim_end(
+    struct wp_machine *machine, const Wp__CommandRingResult *command, Wp__RecordRing ring)
 {
     const Wp__RingClaim *claim = ring.claim;
     if (claim->is_void && ring.channel == WP_RING_CALL) { /* It must not count for the new target. */
@@ -369,7 +372,7 @@ static int claim_end(struct wp_machine *machine, const Wp__CommandRingResult *co
     return wp_ring_store(machine, &ring);
 }
 
-static int unserved_report(
+[[nodiscard]] static int unserved_report(
     struct wp_machine *machine, const Wp__CommandRingResult *command, const Wp__RecordRing *known)
 {
     struct wp_ring_dues dues = {0};
@@ -385,7 +388,8 @@ static int unserved_report(
     return error;
 }
 
-static int apply_result(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_result(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandRingResult *command = message;
     const Wp__RecordRing *known = ring_find(machine, command->ring);

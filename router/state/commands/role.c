@@ -79,7 +79,8 @@ static void entries_trim(
     }
 }
 
-static int fields_set(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
+[[nodiscard]] static int fields_set(
+    struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     (void)machine;
     role->name = command->fields & WP_ROLE_NAME ? command->name : role->name;
@@ -91,7 +92,8 @@ static int fields_set(struct wp_machine *machine, const Wp__CommandRole *command
     return valid ? WP_OK : WP_E_INVALID;
 }
 
-static int role_add(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
+[[nodiscard]] static int role_add(
+    struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     const Wp__RecordRole *removed = wp_machine_removed_role(machine, command->role);
     if (removed) {
@@ -112,7 +114,8 @@ static int role_add(struct wp_machine *machine, const Wp__CommandRole *command, 
 }
 
 /* Leaves the role without a holder, so that its open STAT messages move on before it is deleted. */
-static int role_vacate(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
+[[nodiscard]] static int role_vacate(
+    struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     (void)machine, (void)command;
     role->n_shifts = role->n_overrides = 0;
@@ -128,7 +131,8 @@ static bool is_repeated(const Wp__CommandRole *command, size_t index)
     return found;
 }
 
-static int eligible_set(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
+[[nodiscard]] static int eligible_set(
+    struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     struct entries people;
     if (command->n_entries > WP_ROLE_ELIGIBLE_MAX) {
@@ -150,7 +154,8 @@ static int eligible_set(struct wp_machine *machine, const Wp__CommandRole *comma
     return WP_OK;
 }
 
-static int steps_set(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
+[[nodiscard]] static int steps_set(
+    struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     struct entries steps;
     if (command->n_entries > WP_ROLE_STEPS_MAX) {
@@ -181,7 +186,8 @@ static int shift_compare(const void *a, const void *b)
                                     : (x > y) - (x < y);
 }
 
-static int shifts_replace(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
+[[nodiscard]] static int shifts_replace(
+    struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     struct entries shifts;
     if (command->from_ms >= command->until_ms) {
@@ -224,7 +230,7 @@ static int shifts_replace(struct wp_machine *machine, const Wp__CommandRole *com
     return shifts.count <= WP_ROLE_SHIFTS_MAX ? WP_OK : WP_E_FULL;
 }
 
-static int override_append(
+[[nodiscard]] static int override_append(
     struct wp_machine *machine, Wp__RecordRole *role, char *user, uint64_t from_ms, uint64_t until_ms)
 {
     struct entries overrides;
@@ -250,14 +256,16 @@ static int override_append(
     return overrides.count <= WP_ROLE_OVERRIDES_MAX ? WP_OK : WP_E_FULL;
 }
 
-static int override_add(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
+[[nodiscard]] static int override_add(
+    struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     const Wp__RoleEntry *given = command->n_entries == 1 ? command->entries[0] : NULL;
     return given ? override_append(machine, role, given->address, given->from_ms, given->until_ms)
                  : WP_E_INVALID;
 }
 
-static int override_remove(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
+[[nodiscard]] static int override_remove(
+    struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     struct entries overrides;
     if (!entries_reserve(machine, role->n_overrides, &overrides)) {
@@ -274,7 +282,8 @@ static int override_remove(struct wp_machine *machine, const Wp__CommandRole *co
     return found ? WP_OK : WP_E_NOT_FOUND;
 }
 
-static int take_audit(struct wp_machine *machine, const Wp__CommandRole *command, uint64_t until_ms)
+[[nodiscard]] static int take_audit(
+    struct wp_machine *machine, const Wp__CommandRole *command, uint64_t until_ms)
 {
     WP_ASSERT(command->n_entries == 1);
     char actor[2 * WP_ADDRESS_SIZE], object[WP_AUDIT_TEXT_MAX + 1];
@@ -286,7 +295,8 @@ static int take_audit(struct wp_machine *machine, const Wp__CommandRole *command
 }
 
 /* Asking for what is already so changes nothing, so a device may repeat it. */
-static int role_take(struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
+[[nodiscard]] static int role_take(
+    struct wp_machine *machine, const Wp__CommandRole *command, Wp__RecordRole *role)
 {
     if (command->n_entries != 1 || !wp_address_valid(command->user) || !wp_address_valid(command->device)) {
         return WP_E_INVALID;
@@ -323,7 +333,7 @@ static int name_compare(const void *a, const void *b)
 }
 
 /* Asks about each user whom the command names, once. */
-static int users_ask(struct wp_machine *machine, const Wp__CommandRole *command)
+[[nodiscard]] static int users_ask(struct wp_machine *machine, const Wp__CommandRole *command)
 {
     char **users = (char **)wp_arena_alloc(&machine->arena, (command->n_entries + 1) * sizeof(char *));
     if (!users) {
@@ -342,7 +352,7 @@ static int users_ask(struct wp_machine *machine, const Wp__CommandRole *command)
     return wp_staff_ask(machine, "", users, count);
 }
 
-static int apply_role(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_role(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     static action_fn *const actions[] = {[ACTION(ADD)] = role_add,
         [ACTION(REMOVE)] = role_vacate,

@@ -17,7 +17,7 @@ static bool change_applies(const struct wp_share *share, uint32_t loss)
     return loss == WP_LOSS_NONE || loss == WP_LOSS_PROOF || (loss == WP_LOSS_SHARE && share->named);
 }
 
-static int change_apply(struct wp_machine *machine, const Wp__ShareChange *change)
+[[nodiscard]] static int change_apply(struct wp_machine *machine, const Wp__ShareChange *change)
 {
     struct wp_mailbox *mailbox = wp_machine_mailbox(machine, change->mailbox);
     struct wp_device *device = mailbox ? wp_mailbox_device(mailbox, change->device) : NULL;
@@ -32,7 +32,8 @@ static int change_apply(struct wp_machine *machine, const Wp__ShareChange *chang
     return error ? error : wp_mailbox_reroute(machine, mailbox, unreachable);
 }
 
-static int apply_shares_lost(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_shares_lost(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandSharesLost *command = message;
     int error = WP_OK;

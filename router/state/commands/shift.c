@@ -15,8 +15,8 @@
 #include "router/state/paging/paging.h"
 
 /* `actor` and `object` are devices of the mailbox's user. */
-static int audit(struct wp_machine *machine, const struct wp_mailbox *mailbox, const char *actor,
-    const char *action, const char *object)
+[[nodiscard]] static int audit(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const char *actor, const char *action, const char *object)
 {
     char actor_name[2 * WP_NAME_SIZE_MAX + 2];
     char object_name[2 * WP_NAME_SIZE_MAX + 2];
@@ -25,7 +25,8 @@ static int audit(struct wp_machine *machine, const struct wp_mailbox *mailbox, c
     return wp_machine_audit(machine, actor_name, action, object_name, WP_OK);
 }
 
-static int device_retire(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+[[nodiscard]] static int device_retire(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     wp_mailbox_touch(machine, mailbox);
     WP_TRY(wp_notice_session_withdraw(machine, mailbox, device));
@@ -42,7 +43,7 @@ static int device_retire(struct wp_machine *machine, struct wp_mailbox *mailbox,
     return wp_sign_out_report(machine, mailbox);
 }
 
-static int device_retire_audited(struct wp_machine *machine, struct wp_mailbox *mailbox,
+[[nodiscard]] static int device_retire_audited(struct wp_machine *machine, struct wp_mailbox *mailbox,
     struct wp_device *device, const char *actor, const char *action)
 {
     char name[WP_NAME_SIZE_MAX + 1];
@@ -54,7 +55,8 @@ static int device_retire_audited(struct wp_machine *machine, struct wp_mailbox *
     return audit(machine, mailbox, actor, action, name);
 }
 
-static int device_warn(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
+[[nodiscard]] static int device_warn(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
     struct wp_enrolled *enrolled = device->enrolled;
     uint32_t due = wp_shift_warnings_due(enrolled->until_ms, machine->time_ms);
@@ -69,7 +71,7 @@ static int device_warn(struct wp_machine *machine, struct wp_mailbox *mailbox, s
     return wp_enrolled_put(machine, mailbox, device);
 }
 
-static int ended_retire(struct wp_machine *machine, struct wp_mailbox *mailbox)
+[[nodiscard]] static int ended_retire(struct wp_machine *machine, struct wp_mailbox *mailbox)
 {
     for (uint32_t i = mailbox->device_count; i-- > 0;) {
         struct wp_device *device = mailbox->devices[i];
@@ -87,7 +89,7 @@ static int ended_retire(struct wp_machine *machine, struct wp_mailbox *mailbox)
 }
 
 /* A sign-out can arrive hours late, so it spares the sessions that have begun or been extended since. */
-static int others_retire(
+[[nodiscard]] static int others_retire(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *leaver, uint64_t left_ms)
 {
     for (uint32_t i = mailbox->device_count; i-- > 0;) {
@@ -100,7 +102,8 @@ static int others_retire(
     return WP_OK;
 }
 
-static int apply_shift_end(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_shift_end(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandShiftEnd *command = message;
     if (!command->user[0]) {
@@ -136,7 +139,7 @@ bool wp_machine_shift_due(const struct wp_machine *machine, uint64_t now_ms)
     return machine->shift_due_ms != 0 && machine->shift_due_ms <= now_ms;
 }
 
-static int missing_lock(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+[[nodiscard]] static int missing_lock(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const Wp__CommandSessionEnd *command, struct wp_result *result)
 {
     Wp__CommandDeviceLock lock = WP__COMMAND_DEVICE_LOCK__INIT;
@@ -147,7 +150,8 @@ static int missing_lock(struct wp_machine *machine, const struct wp_mailbox *mai
     return audit(machine, mailbox, command->asker, "lock", command->device);
 }
 
-static int apply_session_end(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_session_end(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandSessionEnd *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
@@ -177,7 +181,8 @@ static int apply_session_end(struct wp_machine *machine, const void *message, st
 const struct wp_command_kind wp_command_session_end = {&wp__command_session_end__descriptor,
     apply_session_end, 6, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
-static int apply_user_unbar(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_user_unbar(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandUserUnbar *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));

@@ -13,7 +13,8 @@
 #include "router/state/paging/paging.h"
 #include "router/state/store/outbox.h"
 
-static int apply_outbox_advance(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_outbox_advance(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandOutboxAdvance *command = message;
     struct wp_outbox_peer *peer = wp_outbox_peer(&machine->outbox, command->destination);
@@ -58,7 +59,7 @@ static bool envelope_who(struct wp_machine *machine, struct wp_team_message *mes
     return false;
 }
 
-static int team_item_apply(struct wp_machine *machine, struct wp_slice bytes)
+[[nodiscard]] static int team_item_apply(struct wp_machine *machine, struct wp_slice bytes)
 {
     struct wp_team_message message = {0};
     struct wp_wire_field field;
@@ -88,7 +89,7 @@ static int team_item_apply(struct wp_machine *machine, struct wp_slice bytes)
 }
 
 /* OutboxReceipt, and the Receipt in it. */
-static int receipt_apply(struct wp_machine *machine, struct wp_slice bytes)
+[[nodiscard]] static int receipt_apply(struct wp_machine *machine, struct wp_slice bytes)
 {
     enum { SENDER, RECEIPT, LEDGER_ENTRY, TOLD_FIELDS };
     enum { ID, PERSON, STATE, ERROR, TIME, RECEIPT_FIELDS };
@@ -123,7 +124,7 @@ static int receipt_apply(struct wp_machine *machine, struct wp_slice bytes)
     return WP_OK;
 }
 
-static int receipts_item_apply(struct wp_machine *machine, struct wp_slice bytes)
+[[nodiscard]] static int receipts_item_apply(struct wp_machine *machine, struct wp_slice bytes)
 {
     struct wp_wire_field field;
     while (wp_wire_next(&bytes, &field) == 1) {
@@ -136,7 +137,7 @@ static int receipts_item_apply(struct wp_machine *machine, struct wp_slice bytes
     return WP_OK;
 }
 
-static int item_apply(struct wp_machine *machine, struct wp_slice item)
+[[nodiscard]] static int item_apply(struct wp_machine *machine, struct wp_slice item)
 {
     struct wp_wire_field field;
     while (wp_wire_next(&item, &field) == 1) {
@@ -159,8 +160,8 @@ static int item_apply(struct wp_machine *machine, struct wp_slice item)
     return WP_OK;
 }
 
-static int item_receive(struct wp_machine *machine, struct wp_outbox_peer *peer, uint64_t sequence,
-    struct wp_slice item, struct wp_result *result)
+[[nodiscard]] static int item_receive(struct wp_machine *machine, struct wp_outbox_peer *peer,
+    uint64_t sequence, struct wp_slice item, struct wp_result *result)
 {
     bool next = sequence == peer->taken + 1;
     if (!next && !(WP_BUG_IS(OUTBOX_ITEM_APPLIED_TWICE) && sequence == peer->taken)) {
@@ -196,7 +197,8 @@ static uint32_t item_level(struct wp_slice item)
     }
 }
 
-static int apply_transfer_in(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_transfer_in(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const struct wp_slice payload = *(const struct wp_slice *)message;
     struct wp_wire_field field;

@@ -12,7 +12,8 @@
 #include "router/state/directory/users.h"
 #include "router/state/machine_inner.h"
 
-static int apply_grants_void(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_grants_void(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandGrantsVoid *command = message;
     struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
@@ -31,7 +32,7 @@ static int apply_grants_void(struct wp_machine *machine, const void *message, st
 const struct wp_command_kind wp_command_grants_void = {
     &wp__command_grants_void__descriptor, apply_grants_void, 3, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
 
-static int revoked_grants_void(struct wp_machine *machine, struct wp_mailbox *mailbox)
+[[nodiscard]] static int revoked_grants_void(struct wp_machine *machine, struct wp_mailbox *mailbox)
 {
     int error = WP_OK;
     for (uint32_t i = 0; i < mailbox->grant_count && !error; i++) {
@@ -43,7 +44,8 @@ static int revoked_grants_void(struct wp_machine *machine, struct wp_mailbox *ma
     return error;
 }
 
-static int apply_issuers_revoke(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_issuers_revoke(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandIssuersRevoke *command = message;
     struct wp_key key;
@@ -66,7 +68,7 @@ static int apply_issuers_revoke(struct wp_machine *machine, const void *message,
 const struct wp_command_kind wp_command_issuers_revoke = {
     &wp__command_issuers_revoke__descriptor, apply_issuers_revoke, 3, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
 
-static int load_issuers(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_issuers(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__CommandIssuersRevoke *record = value;
     (void)key;

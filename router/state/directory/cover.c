@@ -144,7 +144,8 @@ static bool can_be_covered(const struct wp_machine *machine, struct wp_address a
     return address.kind == WP_ADDRESS_USER && wp_machine_user_active(machine, address.name);
 }
 
-static int change_check(const struct wp_machine *machine, const char *address, const char *cover)
+[[nodiscard]] static int change_check(
+    const struct wp_machine *machine, const char *address, const char *cover)
 {
     if (!wp_machine_address_known(machine, cover)) {
         return WP_E_FEATURE_LEVEL;
@@ -158,7 +159,7 @@ static int change_check(const struct wp_machine *machine, const char *address, c
     return WP_OK;
 }
 
-static int covers_put(struct wp_machine *machine, struct wp_covers *covers)
+[[nodiscard]] static int covers_put(struct wp_machine *machine, struct wp_covers *covers)
 {
     Wp__RecordCover record = WP__RECORD_COVER__INIT;
     record.address = covers->address;
@@ -196,7 +197,7 @@ static void until_set(struct wp_machine *machine, struct wp_covers *covers, uint
     }
 }
 
-static int choice_check(
+[[nodiscard]] static int choice_check(
     const struct wp_machine *machine, const char *user, const char *cover, uint64_t until_ms)
 {
     bool reserved = machine->level >= 3 && strcmp(cover, WP_COVER_LOAD_TEST) == 0;
@@ -274,7 +275,8 @@ static bool left_set(struct wp_cover *cover, const char *user, bool left, uint64
     return true;
 }
 
-static int covers_left_set(struct wp_machine *machine, const char *user, bool left, uint64_t time_ms)
+[[nodiscard]] static int covers_left_set(
+    struct wp_machine *machine, const char *user, bool left, uint64_t time_ms)
 {
     for (uint32_t i = 0; i < machine->covers.capacity; i++) {
         struct wp_covers *covers = machine->covers.slots[i].object;
@@ -297,7 +299,7 @@ int wp_covers_leaver_unmark(struct wp_machine *machine, const char *user, uint64
     return covers_left_set(machine, user, false, since_ms);
 }
 
-static int load_cover(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_cover(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordCover *record = value;
     if (!cover_valid(record->address, record->standing) || !cover_valid(record->address, record->chosen)) {

@@ -136,7 +136,7 @@ void wp_grants_drop(struct wp_machine *machine, struct wp_mailbox *mailbox)
     }
 }
 
-static int terms_take(struct wp_grant *grant, struct wp_slice terms)
+[[nodiscard]] static int terms_take(struct wp_grant *grant, struct wp_slice terms)
 {
     enum { IS_SELF_SERVICE = 1, IS_SHIFT }; /* The fields of GrantTerms. */
     struct wp_wire_field fields[IS_SHIFT];

@@ -31,7 +31,7 @@ uint64_t wp_history_horizon_ms(const struct wp_machine *machine, const struct wp
 uint64_t wp_history_current_id(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
 
 /* As wp_envelope_check, but a part for a mailbox key is malformed below feature level 5. */
-int wp_machine_envelope_check(const struct wp_machine *machine, const Wp__Envelope *envelope);
+[[nodiscard]] int wp_machine_envelope_check(const struct wp_machine *machine, const Wp__Envelope *envelope);
 
 static inline bool wp_key_part_is_mailbox(const struct wp_key_part *part)
 {

@@ -5,6 +5,6 @@
 struct wp_machine;
 
 /* The user's duty, devices or roles have changed, so they may have gone or come back. */
-int wp_presence_changed(struct wp_machine *machine, const char *user);
+[[nodiscard]] int wp_presence_changed(struct wp_machine *machine, const char *user);
 
 #endif

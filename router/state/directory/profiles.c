@@ -43,7 +43,7 @@ bool wp_profile_fields_valid(const char *const fields[WP_PROFILE_FIELDS])
 }
 
 /* The fields are valid and may point into the present profile. */
-static int profile_set(struct wp_mailbox *mailbox, const char *const fields[WP_PROFILE_FIELDS])
+[[nodiscard]] static int profile_set(struct wp_mailbox *mailbox, const char *const fields[WP_PROFILE_FIELDS])
 {
     char block[WP_PROFILE_FIELDS * (WP_PROFILE_TEXT_MAX + 1 + WP_SEARCH_FOLDED_SIZE)];
     char *at = block;
@@ -100,7 +100,7 @@ int wp_mailbox_profile_change(
     return wp_machine_put_packed(machine, &key, &record.base);
 }
 
-static int load_profile(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_profile(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordProfile *record = value;
     const char *const fields[WP_PROFILE_FIELDS] = {

@@ -20,7 +20,7 @@ bool wp_profile_fields_valid(const char *const fields[WP_PROFILE_FIELDS]);
 struct wp_mailbox;
 
 /* For apply. Sets and stores the fields that `change` selects, which must be valid. WP_OK or WP_E_NOMEM. */
-int wp_mailbox_profile_change(
+[[nodiscard]] int wp_mailbox_profile_change(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__ProfileChange *change);
 
 #endif

@@ -183,7 +183,7 @@ static const Wp__RoleEntry *shift_at(const Wp__RecordRole *role, size_t index)
     return index < role->n_shifts ? role->shifts[index] : role->overrides[index - role->n_shifts];
 }
 
-static int timeline_build(struct wp_rota *rota)
+[[nodiscard]] static int timeline_build(struct wp_rota *rota)
 {
     size_t shift_count = rota->role->n_shifts + rota->role->n_overrides;
     struct wp_span *spans = rota->spans = calloc(2 * shift_count + 1, sizeof *spans);
@@ -288,7 +288,7 @@ static void *record_copy(const ProtobufCMessage *record)
     return copy;
 }
 
-static int removed_cache(struct wp_machine *machine, const Wp__RecordRole *role)
+[[nodiscard]] static int removed_cache(struct wp_machine *machine, const Wp__RecordRole *role)
 {
     Wp__RecordRole *copy = record_copy(&role->base);
     if (!copy) {
@@ -318,7 +318,7 @@ static void removed_delete(struct wp_machine *machine, const char *name)
     removed_forget(machine, name);
 }
 
-static int removed_trim(struct wp_machine *machine)
+[[nodiscard]] static int removed_trim(struct wp_machine *machine)
 {
     if (machine->removed_roles.count < WP_ROLES_MAX) {
         return WP_OK;
@@ -338,7 +338,7 @@ static int removed_trim(struct wp_machine *machine)
     return WP_OK;
 }
 
-static int role_cache(struct wp_machine *machine, const Wp__RecordRole *role)
+[[nodiscard]] static int role_cache(struct wp_machine *machine, const Wp__RecordRole *role)
 {
     struct wp_rota *rota = calloc(1, sizeof *rota);
     int error = rota && (rota->role = record_copy(&role->base)) ? timeline_build(rota) : WP_E_NOMEM;
@@ -419,7 +419,7 @@ int wp_roles_left_set(struct wp_machine *machine, const char *user, bool left, u
     return error;
 }
 
-static int holding_cache(struct wp_machine *machine, const Wp__RecordHolding *holding)
+[[nodiscard]] static int holding_cache(struct wp_machine *machine, const Wp__RecordHolding *holding)
 {
     Wp__RecordHolding *copy = record_copy(&holding->base);
     if (!copy) {
@@ -466,7 +466,7 @@ static bool role_valid(struct wp_slice key, const Wp__RecordRole *role)
     return valid;
 }
 
-static int load_role(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_role(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     if (!role_valid(key, value)) {
         return WP_E_CORRUPT;
@@ -474,7 +474,7 @@ static int load_role(struct wp_machine *machine, struct wp_slice key, const void
     return role_cache(machine, value);
 }
 
-static int load_removed(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_removed(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     if (!role_valid(key, value)) {
         return WP_E_CORRUPT;
@@ -482,7 +482,7 @@ static int load_removed(struct wp_machine *machine, struct wp_slice key, const v
     return removed_cache(machine, value);
 }
 
-static int load_holding(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_holding(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordHolding *holding = value;
     return key_names(key, holding->role) && holding->holder ? holding_cache(machine, holding) : WP_E_CORRUPT;

@@ -53,12 +53,13 @@ void wp_machine_roles_fini(struct wp_machine *machine);
  * by wp_roles_hand_over (paging/paging.h). */
 
 /* Adds or replaces a role with a copy of `role`, which may borrow from the one that it replaces. */
-int wp_role_store(struct wp_machine *machine, const Wp__RecordRole *role);
+[[nodiscard]] int wp_role_store(struct wp_machine *machine, const Wp__RecordRole *role);
 /* Deletes a role that has no holder. Its former holders are kept as a removed role. */
-int wp_role_delete(struct wp_machine *machine, const char *name);
+[[nodiscard]] int wp_role_delete(struct wp_machine *machine, const char *name);
 /* Marks the user as gone wherever they were named up to `time_ms` or, without `left`, as present wherever
  * they were named after it. */
-int wp_roles_left_set(struct wp_machine *machine, const char *user, bool left, uint64_t time_ms);
+[[nodiscard]] int wp_roles_left_set(
+    struct wp_machine *machine, const char *user, bool left, uint64_t time_ms);
 
 /* What remains of a removed role, or NULL: its names, its former holders, and in `created_ms` the time of its
  * removal. It goes when a role of that name is stored, or as the oldest of over WP_ROLES_MAX. */
@@ -66,11 +67,11 @@ const Wp__RecordRole *wp_machine_removed_role(const struct wp_machine *machine, 
 /* As wp_machine_roles. */
 const Wp__RecordRole **wp_machine_removed_roles(const struct wp_machine *machine, uint32_t *ret_count);
 /* As wp_role_store. */
-int wp_removed_role_store(struct wp_machine *machine, const Wp__RecordRole *role);
+[[nodiscard]] int wp_removed_role_store(struct wp_machine *machine, const Wp__RecordRole *role);
 
 /* Returns NULL unless a user of this shard holds the role. */
 const Wp__RecordHolding *wp_machine_holding(const struct wp_machine *machine, const char *role);
 /* Stores a copy, or deletes the holding if it has ended. */
-int wp_holding_store(struct wp_machine *machine, const Wp__RecordHolding *holding);
+[[nodiscard]] int wp_holding_store(struct wp_machine *machine, const Wp__RecordHolding *holding);
 
 #endif

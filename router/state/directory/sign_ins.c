@@ -22,7 +22,7 @@ static Wp__RecordSignIns record_of(const struct wp_mailbox *mailbox)
     return record;
 }
 
-static int record_take(struct wp_mailbox *mailbox, const Wp__RecordSignIns *record)
+[[nodiscard]] static int record_take(struct wp_mailbox *mailbox, const Wp__RecordSignIns *record)
 {
     Wp__RecordSignIns *copy = wp_record_copy(&record->base);
     if (!copy) {
@@ -33,7 +33,8 @@ static int record_take(struct wp_mailbox *mailbox, const Wp__RecordSignIns *reco
     return WP_OK;
 }
 
-static int record_put(struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__RecordSignIns *record)
+[[nodiscard]] static int record_put(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__RecordSignIns *record)
 {
     if (machine->level < 5) {
         return WP_OK;
@@ -188,7 +189,7 @@ void wp_sign_ins_drop(struct wp_machine *machine, struct wp_mailbox *mailbox)
     mailbox->sign_ins = NULL;
 }
 
-static int load_sign_ins(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_sign_ins(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordSignIns *record = value;
     uint64_t number;

@@ -14,15 +14,16 @@ static inline bool wp_device_is_shift(const struct wp_device *device)
     return device->enrolled && device->enrolled->until_ms != 0;
 }
 
-int wp_sign_in_begin(struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device);
+[[nodiscard]] int wp_sign_in_begin(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device);
 /* After a lock or unlock. From feature level 6, a locked shift device is listed as ended. */
-int wp_sign_in_lock_note(
+[[nodiscard]] int wp_sign_in_lock_note(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device);
 /* When the enrolled device got its present certificate. */
 uint64_t wp_sign_in_began_ms(const struct wp_mailbox *mailbox, const struct wp_device *device);
 /* For a device that is about to be removed, or to get another certificate. Readers stop believing a shift
  * device that `is_revoked`. */
-int wp_sign_in_end(
+[[nodiscard]] int wp_sign_in_end(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device, bool is_revoked);
 
 /* Whether the person has no usable device because their last shift has ended, and not because of a lock or
@@ -35,7 +36,7 @@ uint64_t wp_mailbox_barred_ms(const struct wp_mailbox *mailbox);
  * A lock for wrong PINs from below feature level 5 counts too, because nothing tells it apart. */
 bool wp_device_is_reported_lost(const struct wp_device *device);
 /* Sets the bar and voids the person's links from self-service and for shifts, or lifts the bar. */
-int wp_mailbox_bar_set(struct wp_machine *machine, struct wp_mailbox *mailbox, bool is_barred);
+[[nodiscard]] int wp_mailbox_bar_set(struct wp_machine *machine, struct wp_mailbox *mailbox, bool is_barred);
 
 /* For the next holder of the name. */
 void wp_sign_ins_drop(struct wp_machine *machine, struct wp_mailbox *mailbox);

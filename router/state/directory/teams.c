@@ -213,7 +213,7 @@ void wp_machine_team_delete(struct wp_machine *machine, struct wp_team *team)
     wp_team_destroy(team);
 }
 
-static int group_put(struct wp_machine *machine, const struct wp_team *team)
+[[nodiscard]] static int group_put(struct wp_machine *machine, const struct wp_team *team)
 {
     Wp__RecordGroup record = WP__RECORD_GROUP__INIT;
     record.epoch = team->epoch;
@@ -353,7 +353,7 @@ int wp_machine_members_each(const struct wp_machine *machine, const char *name,
     return WP_OK;
 }
 
-static int load_team(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_team(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordTeam *record = value;
     struct wp_slice name;
@@ -373,7 +373,7 @@ static int load_team(struct wp_machine *machine, struct wp_slice key, const void
     return error == WP_E_INVALID || !wp_team_phone_set(team, record->phone) ? WP_E_CORRUPT : error;
 }
 
-static int load_group(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_group(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordGroup *record = value;
     struct wp_slice id;
@@ -391,7 +391,7 @@ static int load_group(struct wp_machine *machine, struct wp_slice key, const voi
     return team->group->changes ? WP_OK : WP_E_NOMEM;
 }
 
-static int load_member(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_member(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordMember *record = value;
     struct wp_slice name, user;

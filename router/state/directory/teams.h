@@ -30,14 +30,16 @@ void wp_team_part(const struct wp_machine *machine, const struct wp_team *team, 
 
 /* The following write records. WP_OK or WP_E_NOMEM. */
 
-int wp_team_put(struct wp_machine *machine, const struct wp_team *team);
+[[nodiscard]] int wp_team_put(struct wp_machine *machine, const struct wp_team *team);
 /* The user must be a member. */
-int wp_team_member_put(struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
+[[nodiscard]] int wp_team_member_put(
+    struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
 /* Does nothing if the user is no member. */
-int wp_team_person_set(struct wp_machine *machine, struct wp_team *team, struct wp_slice user, bool person);
+[[nodiscard]] int wp_team_person_set(
+    struct wp_machine *machine, struct wp_team *team, struct wp_slice user, bool person);
 
 /* Notes that the team's directory group lists this member. */
-int wp_team_synced_set(struct wp_machine *machine, struct wp_team *team, struct wp_slice user);
+[[nodiscard]] int wp_team_synced_set(struct wp_machine *machine, struct wp_team *team, struct wp_slice user);
 
 void wp_team_member_delete(struct wp_machine *machine, const struct wp_team *team, struct wp_slice user);
 /* Deletes the records of the team and its members, and frees it. */
@@ -53,9 +55,10 @@ void wp_team_destroy(struct wp_team *team);
 /* Returns false, and changes nothing, unless `phone` is a telephone number or empty. */
 bool wp_team_phone_set(struct wp_team *team, const char *phone);
 /* WP_OK; otherwise WP_E_INVALID or WP_E_NOMEM, and nothing changes. An empty name removes it. */
-int wp_team_display_name_set(struct wp_team *team, const char *name);
+[[nodiscard]] int wp_team_display_name_set(struct wp_team *team, const char *name);
 /* The user must not be a member yet. WP_OK or WP_E_NOMEM. */
-int wp_team_member_insert(struct wp_machine *machine, struct wp_team *team, struct wp_slice user);
+[[nodiscard]] int wp_team_member_insert(
+    struct wp_machine *machine, struct wp_team *team, struct wp_slice user);
 /* The user must be a member. */
 void wp_team_member_remove(const struct wp_machine *machine, struct wp_team *team, struct wp_slice user);
 

@@ -15,11 +15,11 @@ struct wp_device *wp_mailbox_device_named(const struct wp_mailbox *mailbox, cons
 
 /* Whether a message dated `time_ms` can be meant for the user who holds the name now: WP_OK,
  * WP_E_UNKNOWN_RECIPIENT (deactivated) or WP_E_REASSIGNED. */
-int wp_mailbox_holder_check(const struct wp_mailbox *mailbox, uint64_t time_ms);
+[[nodiscard]] int wp_mailbox_holder_check(const struct wp_mailbox *mailbox, uint64_t time_ms);
 /* Whether the name was reused and every device that it has lost was an earlier holder's. */
 bool wp_mailbox_lost_only_former(const struct wp_mailbox *mailbox);
 /* Why the device may not connect: WP_OK, WP_E_LOCKED, WP_E_WIPED or WP_E_HELD. */
-int wp_device_barred(const struct wp_device *device);
+[[nodiscard]] int wp_device_barred(const struct wp_device *device);
 bool wp_device_share_lost(const struct wp_device *device);
 /* Whether it can be counted on to show a message: it is not barred, and its share is not lost. */
 bool wp_device_usable(const struct wp_device *device);
@@ -40,13 +40,14 @@ void wp_device_held_set(struct wp_machine *machine, struct wp_device *device, bo
 void wp_device_loss_set(struct wp_machine *machine, struct wp_device *device, enum wp_share_loss loss);
 
 /* Tells the caller of apply what the current command did to a device. WP_OK or WP_E_NOMEM. */
-int wp_machine_emit(struct wp_machine *machine, enum wp_event_type type, uint64_t mailbox, uint32_t device);
+[[nodiscard]] int wp_machine_emit(
+    struct wp_machine *machine, enum wp_event_type type, uint64_t mailbox, uint32_t device);
 
 /* The other of a bridge's two devices in a sender's account (proto/bridge.h), or NULL. */
 struct wp_device *wp_device_bridge_peer(const struct wp_mailbox *mailbox, const struct wp_device *device);
 /* Whether it has such a peer or, from feature level 4, had one. */
 bool wp_device_is_bridge(const struct wp_mailbox *mailbox, const struct wp_device *device);
 /* Notes that the account may have a bridge's devices. WP_OK or WP_E_NOMEM. */
-int wp_machine_bridge_user_index(struct wp_machine *machine, struct wp_mailbox *mailbox);
+[[nodiscard]] int wp_machine_bridge_user_index(struct wp_machine *machine, struct wp_mailbox *mailbox);
 
 #endif

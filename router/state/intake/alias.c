@@ -53,7 +53,8 @@ void wp_aliases_fini(struct wp_machine *machine)
     wp_names_fini(&machine->aliases);
 }
 
-static int alias_keep(struct wp_machine *machine, const char *canonical, const Wp__Alias *record)
+[[nodiscard]] static int alias_keep(
+    struct wp_machine *machine, const char *canonical, const Wp__Alias *record)
 {
     size_t key_size = strlen(canonical) + 1;
     size_t target_size = strlen(record->target) + 1;
@@ -78,7 +79,7 @@ static bool change_read(const Wp__Alias *change, char ret_canonical[WP_ALIAS_SIZ
            wp_alias_canonical(wp_text_slice(change->alias), ret_canonical);
 }
 
-static int change_make(struct wp_machine *machine, const Wp__Alias *change)
+[[nodiscard]] static int change_make(struct wp_machine *machine, const Wp__Alias *change)
 {
     char canonical[WP_ALIAS_SIZE];
     bool valid = change_read(change, canonical);
@@ -115,7 +116,7 @@ int wp_aliases_fallback_announce(struct wp_machine *machine)
 }
 
 /* WP_E_NOT_FOUND: all that it asks for is to remove aliases that do not exist. */
-static int changes_check(const struct wp_machine *machine, const Wp__CommandAliases *command)
+[[nodiscard]] static int changes_check(const struct wp_machine *machine, const Wp__CommandAliases *command)
 {
     size_t count = machine->aliases.count;
     bool changes = false;
@@ -131,7 +132,8 @@ static int changes_check(const struct wp_machine *machine, const Wp__CommandAlia
     return count > WP_ALIASES_MAX ? WP_E_FULL : changes ? WP_OK : WP_E_NOT_FOUND;
 }
 
-static int apply_aliases(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_aliases(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandAliases *command = message;
     int error = WP_OK;
@@ -237,7 +239,7 @@ int wp_machine_target(const struct wp_machine *machine, const char *sender, cons
     return WP_OK;
 }
 
-static int load_alias(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_alias(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__Alias *record = value;
     char canonical[WP_ALIAS_SIZE];

@@ -21,12 +21,12 @@
 
 /* What a name of this shard stands for, and whether a page of `sender` would be read there. The name is in
  * its canonical form. */
-int wp_machine_target(const struct wp_machine *machine, const char *sender, const Wp__TargetAsk *ask,
-    struct wp_arena *arena, Wp__Target *ret_target);
+[[nodiscard]] int wp_machine_target(const struct wp_machine *machine, const char *sender,
+    const Wp__TargetAsk *ask, struct wp_arena *arena, Wp__Target *ret_target);
 
 /* The page that `page` repeats, without its events, or NULL in *ret_earlier. */
-int wp_ledger_earlier(const struct wp_machine *machine, const char *sender, const uint8_t id[WP_UUID_SIZE],
-    uint64_t now_ms, struct wp_arena *arena, Wp__LedgerEntry **ret_earlier);
+[[nodiscard]] int wp_ledger_earlier(const struct wp_machine *machine, const char *sender,
+    const uint8_t id[WP_UUID_SIZE], uint64_t now_ms, struct wp_arena *arena, Wp__LedgerEntry **ret_earlier);
 
 /* Whether another attempt at this page was looked up so recently that the news of its acceptance may still be
  * on its way. Otherwise it notes this attempt. It changes no replicated state. */
@@ -34,14 +34,14 @@ bool wp_ledger_in_doubt(struct wp_machine *machine, const uint8_t id[WP_UUID_SIZ
 
 /* WP_E_NOT_FOUND, also for another sender's page; WP_E_UNAVAILABLE: the id is so new that the news of its
  * acceptance may still be on its way. */
-int wp_ledger_state(const struct wp_machine *machine, const char *sender, const uint8_t id[WP_UUID_SIZE],
-    uint64_t now_ms, struct wp_arena *arena, Wp__LedgerEntry **ret_entry);
+[[nodiscard]] int wp_ledger_state(const struct wp_machine *machine, const char *sender,
+    const uint8_t id[WP_UUID_SIZE], uint64_t now_ms, struct wp_arena *arena, Wp__LedgerEntry **ret_entry);
 
 /* Lists up to `count` unconfirmed events, and does not list their pages again for `hold_s` unless these
  * events are confirmed. With a hold, recent events come first in a backlog, and pages whose hold has run out
  * come last. It changes no replicated state. */
-int wp_ledger_changes(struct wp_machine *machine, const char *sender, uint32_t count, uint32_t hold_s,
-    uint64_t now_ms, struct wp_arena *arena, Wp__Changes *ret_changes);
+[[nodiscard]] int wp_ledger_changes(struct wp_machine *machine, const char *sender, uint32_t count,
+    uint32_t hold_s, uint64_t now_ms, struct wp_arena *arena, Wp__Changes *ret_changes);
 
 /* 0: the user is not watched. */
 uint32_t wp_machine_silence_max_s(const struct wp_machine *machine, const char *user);
@@ -55,10 +55,10 @@ uint32_t wp_machine_silent(const struct wp_machine *machine, uint64_t now_ms, ch
 void wp_aliases_init(struct wp_machine *machine);
 void wp_aliases_fini(struct wp_machine *machine);
 /* Gives every shard the fallback, if this one has its alias. For apply; WP_OK or WP_E_NOMEM. */
-int wp_aliases_fallback_announce(struct wp_machine *machine);
+[[nodiscard]] int wp_aliases_fallback_announce(struct wp_machine *machine);
 void wp_watches_init(struct wp_machine *machine);
 void wp_watches_fini(struct wp_machine *machine);
-int wp_ledger_init(struct wp_machine *machine);
+[[nodiscard]] int wp_ledger_init(struct wp_machine *machine);
 void wp_ledger_fini(struct wp_machine *machine);
 
 /* The following are for apply. */
@@ -66,7 +66,7 @@ void wp_ledger_fini(struct wp_machine *machine);
 struct wp_ended;
 
 /* A receipt or notice has reached the shard of the user whom it is for. */
-int wp_ledger_take(struct wp_machine *machine, const struct wp_ended *ended);
+[[nodiscard]] int wp_ledger_take(struct wp_machine *machine, const struct wp_ended *ended);
 /* Forgets some of the pages whose time is over. */
 void wp_ledger_age(struct wp_machine *machine);
 

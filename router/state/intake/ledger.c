@@ -121,7 +121,7 @@ static void index_remove(struct wp_names *index, const void *object)
 }
 
 /* The object replaces another with its key. */
-static int index_put(struct wp_names *index, void *object)
+[[nodiscard]] static int index_put(struct wp_names *index, void *object)
 {
     const void *old = index_find(index, index->key(object));
     if (old) {
@@ -256,7 +256,7 @@ static void describe(const struct wp_machine *machine, const struct entry *entry
     }
 }
 
-static int entry_put(struct wp_machine *machine, const struct entry *entry)
+[[nodiscard]] static int entry_put(struct wp_machine *machine, const struct entry *entry)
 {
     struct description record;
     struct wp_key key;
@@ -364,7 +364,8 @@ static bool page_valid(const Wp__LedgerEntry *page)
            (uint32_t)page->lane < WP_LANE_COUNT && strlen(page->context) <= WP_PAGE_CONTEXT_MAX;
 }
 
-static int route_set(struct wp_machine *machine, struct entry *entry, const Wp__LedgerEntry *page)
+[[nodiscard]] static int route_set(
+    struct wp_machine *machine, struct entry *entry, const Wp__LedgerEntry *page)
 {
     entry->address = wp_intern_get(&machine->intern, wp_text_slice(page->address));
     entry->recipients = page->recipients;
@@ -417,7 +418,7 @@ static struct entry *entry_create(
         machine, sender, page, MAX(last ? last->number + 1 : 1, machine->time_ms), machine->time_ms);
 }
 
-static int event_append(struct wp_machine *machine, struct entry *entry, struct event event)
+[[nodiscard]] static int event_append(struct wp_machine *machine, struct entry *entry, struct event event)
 {
     WP_ASSERT(entry->event_count < EVENTS_MAX);
     struct event *events = realloc(entry->events, (entry->event_count + 1U) * sizeof *events);
@@ -484,7 +485,7 @@ static bool is_lost(const struct entry *entry, uint64_t now_ms)
            !WP_BUG_IS(LOST_PAGE_IS_REPEAT);
 }
 
-static int acceptance_note(struct wp_machine *machine, struct entry *entry, uint64_t time_ms)
+[[nodiscard]] static int acceptance_note(struct wp_machine *machine, struct entry *entry, uint64_t time_ms)
 {
     if (event_has(entry, WP__RECEIPT_STATE__PAGE_ACCEPTED, 0) || entry->event_count == EVENTS_MAX) {
         return WP_OK;
@@ -498,7 +499,7 @@ static int acceptance_note(struct wp_machine *machine, struct entry *entry, uint
 
 /* A claim under another id loses to the entry of an earlier attempt, unless it names that one as lost. One
  * under the same id moves the page to its address, unless it is complete. */
-static int page_enter(
+[[nodiscard]] static int page_enter(
     struct wp_machine *machine, struct wp_slice sender, const Wp__LedgerEntry *page, uint64_t time_ms)
 {
     struct entry *entry = entry_find(machine, sender, page->id.data);
@@ -522,7 +523,8 @@ static int page_enter(
 }
 
 /* Without an address, it only marks the entry with its id as complete. */
-static int apply_ledger_claim(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_ledger_claim(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     Wp__LedgerEntry *page = ((const Wp__CommandLedgerClaim *)message)->entry;
     bool named = page && page->id.len == WP_UUID_SIZE && wp_machine_user_active(machine, page->sender);
@@ -593,7 +595,8 @@ static bool is_read_elsewhere(
     return entry->delivered == 0;
 }
 
-static int event_apply(struct wp_machine *machine, struct entry *entry, const struct wp_ended *ended)
+[[nodiscard]] static int event_apply(
+    struct wp_machine *machine, struct entry *entry, const struct wp_ended *ended)
 {
     if (ended->state == WP__RECEIPT_STATE__PAGE_LOST) {
         entry->lacks_text = true;
@@ -628,7 +631,8 @@ static int event_apply(struct wp_machine *machine, struct entry *entry, const st
 
 /* The repeat of a lost STAT to a user is its resend. It has receipts of its own, but the notices about both
  * come under the id of the first. */
-static int resends_update(struct wp_machine *machine, const struct entry *first, const struct wp_ended *ended)
+[[nodiscard]] static int resends_update(
+    struct wp_machine *machine, const struct entry *first, const struct wp_ended *ended)
 {
     bool is_shared = listing_of(ended->state) != LIST_FIRST && ended->state != WP__RECEIPT_STATE__REPLACED &&
                      ended->state != WP__RECEIPT_STATE__CANCELLED;
@@ -671,7 +675,8 @@ int wp_ledger_take(struct wp_machine *machine, const struct wp_ended *ended)
     return page_valid(page) ? page_enter(machine, ended->sender, page, ended->time_ms) : WP_OK;
 }
 
-static int apply_ledger_confirm(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_ledger_confirm(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandLedgerConfirm *command = message;
     int error = WP_OK;
@@ -750,7 +755,7 @@ int wp_ledger_state(const struct wp_machine *machine, const char *sender, const 
 }
 
 /* Lists up to `*count` events of the entry, and subtracts their number. */
-static int changes_add(const struct wp_machine *machine, struct entry *entry, uint32_t *count,
+[[nodiscard]] static int changes_add(const struct wp_machine *machine, struct entry *entry, uint32_t *count,
     struct wp_arena *arena, Wp__Changes *changes)
 {
     struct description *description = wp_arena_alloc(arena, sizeof *description);
@@ -816,7 +821,7 @@ int wp_ledger_changes(struct wp_machine *machine, const char *sender_name, uint3
     return WP_OK;
 }
 
-static int load_entry(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_entry(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__LedgerEntry *record = value;
     uint64_t number;

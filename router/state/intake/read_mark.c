@@ -10,7 +10,7 @@
 #include "router/state/machine_inner.h"
 #include "router/state/paging/paging.h"
 
-static int pages_notify(struct wp_machine *machine, const Wp__CommandRead *command)
+[[nodiscard]] static int pages_notify(struct wp_machine *machine, const Wp__CommandRead *command)
 {
     const Wp__ReadAsk *ask = command->pages;
     for (size_t i = 0; i < ask->n_ids; i++) {
@@ -23,7 +23,7 @@ static int pages_notify(struct wp_machine *machine, const Wp__CommandRead *comma
     return WP_OK;
 }
 
-static int apply_read(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_read(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandRead *command = message;
     const Wp__ReadAsk *pages = command->pages;

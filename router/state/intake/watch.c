@@ -50,7 +50,7 @@ void wp_watches_fini(struct wp_machine *machine)
     wp_names_fini(&machine->watches);
 }
 
-static int watch_keep(struct wp_machine *machine, const Wp__CommandWatch *record)
+[[nodiscard]] static int watch_keep(struct wp_machine *machine, const Wp__CommandWatch *record)
 {
     WP_ASSERT(record->silence_max_s > 0);
     struct watch *watch = watch_find(machine, record->user);
@@ -70,7 +70,8 @@ static int watch_keep(struct wp_machine *machine, const Wp__CommandWatch *record
     return WP_OK;
 }
 
-static int watch_put(struct wp_machine *machine, const char *user, uint32_t silence_max_s, uint64_t heard_ms)
+[[nodiscard]] static int watch_put(
+    struct wp_machine *machine, const char *user, uint32_t silence_max_s, uint64_t heard_ms)
 {
     struct wp_key key;
     wp_key_name(&key, machine->shard, WP_KEY_WATCH, wp_text_slice(user));
@@ -91,7 +92,8 @@ static int watch_put(struct wp_machine *machine, const char *user, uint32_t sile
     return error ? error : watch_keep(machine, &record);
 }
 
-static int apply_watch(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_watch(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandWatch *command = message;
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(command->user));
@@ -150,7 +152,7 @@ uint32_t wp_machine_silent(const struct wp_machine *machine, uint64_t now_ms, ch
     return silent;
 }
 
-static int load_watch(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_watch(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__CommandWatch *record = value;
     struct wp_slice user;

@@ -84,7 +84,7 @@ static void parts_forget(struct wp_machine *machine, struct wp_mailbox *mailbox,
     }
 }
 
-static int history_take(
+[[nodiscard]] static int history_take(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__RecordHistory *record)
 {
     Wp__RecordHistory *copy = wp_record_copy(&record->base);
@@ -100,7 +100,7 @@ static int history_take(
     return WP_OK;
 }
 
-static int history_store(
+[[nodiscard]] static int history_store(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__RecordHistory *record)
 {
     struct wp_key place;
@@ -245,7 +245,7 @@ void wp_history_keys_drop(struct wp_machine *machine, struct wp_mailbox *mailbox
     machine->histories--;
 }
 
-static int load_history(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_history(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordHistory *record = value;
     uint64_t number;

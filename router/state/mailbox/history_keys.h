@@ -7,13 +7,14 @@
 
 /* Makes `key`, whose claim is well-formed, the person's current one, unless that is newer. `device` is the
  * number of the device that brings it, or 0 if the person has no key yet. */
-int wp_history_key_set(
+[[nodiscard]] int wp_history_key_set(
     struct wp_machine *machine, struct wp_mailbox *mailbox, Wp__SignedMailboxKey *key, uint32_t device);
 /* Stops the clock of the person's history, or lets it run, from feature level 6. It may be repeated. */
-int wp_history_absence_note(struct wp_machine *machine, struct wp_mailbox *mailbox, bool is_absent);
+[[nodiscard]] int wp_history_absence_note(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, bool is_absent);
 /* The person's last device has ended. Below feature level 6, what it received after they last read or wrote
  * anything stays for their next device, like mail that has waited. */
-int wp_history_unread_keep(struct wp_machine *machine, struct wp_mailbox *mailbox);
+[[nodiscard]] int wp_history_unread_keep(struct wp_machine *machine, struct wp_mailbox *mailbox);
 /* Forgets the person's keys. Their rows stay until the next sweep. */
 void wp_history_keys_drop(struct wp_machine *machine, struct wp_mailbox *mailbox);
 

@@ -45,7 +45,7 @@ int wp_history_row_shelve(
 }
 
 /* The history must not expire while a new device is being replayed it. */
-static int lane_prolong(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane)
+[[nodiscard]] static int lane_prolong(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane)
 {
     for (uint32_t index = 0; index < mailbox->lanes[lane].count; index++) {
         struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);
@@ -70,7 +70,7 @@ static bool is_replayed(const struct wp_machine *machine, const struct wp_mailbo
     return wp_row_outlives_devices(lane, row) || WP_BUG_IS(REPLAY_TAKES_UNREADABLE);
 }
 
-static int lane_replay_begin(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
+[[nodiscard]] static int lane_replay_begin(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
     struct wp_device *device, uint32_t lane)
 {
     const struct wp_lane *rows = &mailbox->lanes[lane];

@@ -34,7 +34,8 @@ static bool row_is(const struct wp_row *row, uint32_t sender, const uint8_t *id)
     return row->sender == sender && memcmp(row->id, id, WP_UUID_SIZE) == 0;
 }
 
-static int row_end(struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row)
+[[nodiscard]] static int row_end(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row)
 {
     return row->acknowledged || row->receipt_state
                ? WP_OK
@@ -43,7 +44,7 @@ static int row_end(struct wp_machine *machine, const struct wp_mailbox *mailbox,
 }
 
 /* The row keeps its position and expiry, and delivers the recall from now on. */
-static int row_overwrite(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane,
+[[nodiscard]] static int row_overwrite(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane,
     struct wp_row *row, const struct wp_row *recall)
 {
     WP_ASSERT(recall->body && row->sender == recall->sender);
@@ -81,8 +82,8 @@ static int row_overwrite(struct wp_machine *machine, struct wp_mailbox *mailbox,
     return WP_OK;
 }
 
-static int message_recall(struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t sender,
-    const uint8_t *id, const struct wp_row *queued)
+[[nodiscard]] static int message_recall(struct wp_machine *machine, struct wp_mailbox *mailbox,
+    uint32_t sender, const uint8_t *id, const struct wp_row *queued)
 {
     struct wp_recalled recalled = {.mailbox = mailbox, .sender = sender};
     uint32_t rows = 0;
@@ -110,8 +111,8 @@ static int message_recall(struct wp_machine *machine, struct wp_mailbox *mailbox
 }
 
 /* `queued` is the recall's own row, or NULL. */
-static int messages_recall(struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__Header *header,
-    const struct wp_row *queued)
+[[nodiscard]] static int messages_recall(struct wp_machine *machine, struct wp_mailbox *mailbox,
+    const Wp__Header *header, const struct wp_row *queued)
 {
     uint32_t sender = wp_intern_get(&machine->intern, wp_text_slice(header->sender));
     int error = sender ? WP_OK : WP_E_NOMEM;
@@ -147,7 +148,7 @@ int wp_recall_refused(struct wp_machine *machine, struct wp_mailbox *mailbox, co
 }
 
 /* A cancelled or replaced page stays on the devices that have it, and so in the history. */
-static int row_settle(
+[[nodiscard]] static int row_settle(
     struct wp_machine *machine, struct wp_mailbox *mailbox, uint32_t lane, uint64_t sequence)
 {
     for (uint32_t i = 0; i < mailbox->device_count; i++) {

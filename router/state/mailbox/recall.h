@@ -20,14 +20,15 @@ static inline bool wp_header_recalls(uint32_t level, const Wp__Header *header)
 /* These three are for apply, and return WP_OK or WP_E_NOMEM. */
 
 /* Queues a recall as wp_mailbox_queue does, and takes back what it names. */
-int wp_recall_queue(struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__Header *header,
-    struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope);
+[[nodiscard]] int wp_recall_queue(struct wp_machine *machine, struct wp_mailbox *mailbox,
+    const Wp__Header *header, struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope);
 /* A message could not be queued. If it is a recall, what it names is removed all the same. */
-int wp_recall_refused(struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__Header *header);
+[[nodiscard]] int wp_recall_refused(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const Wp__Header *header);
 /* Removes a message and its notices from a mailbox. With `spare_text`, the message itself is left for the
  * recall that follows. */
-int wp_recall_rows_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *sender,
-    const uint8_t *id, Wp__Lane lane, bool spare_text);
+[[nodiscard]] int wp_recall_rows_remove(struct wp_machine *machine, struct wp_mailbox *mailbox,
+    const char *sender, const uint8_t *id, Wp__Lane lane, bool spare_text);
 
 /* These two are for the leader, and change no replicated state. */
 
@@ -38,7 +39,7 @@ void wp_machine_expose(struct wp_machine *machine, uint64_t mailbox, Wp__Lane la
 bool wp_machine_undelivered_next(
     const struct wp_machine *machine, uint64_t term, size_t *cursor, Wp__Undelivered *ret_message);
 /* Removes the text of an act that was queued with receipts (wp_notice_link). */
-int wp_recall_texts_remove(
+[[nodiscard]] int wp_recall_texts_remove(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const char *writer, const uint8_t *id);
 
 #endif

@@ -68,8 +68,8 @@ static bool sealed_as(const struct wp_row *row, Wp__Sealing sealing)
     return row->sealing == 1 + sealing;
 }
 
-static int sender_tell(struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row,
-    Wp__ReceiptState state, int error)
+[[nodiscard]] static int sender_tell(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_row *row, Wp__ReceiptState state, int error)
 {
     if (wp_row_unreported(machine, row, state)) {
         return WP_OK;
@@ -107,7 +107,7 @@ struct pass {
     bool inherited; /* A subscribed device is owed something below its position. */
 };
 
-static int row_pass_on(struct pass *pass, uint32_t lane, const struct wp_row *row)
+[[nodiscard]] static int row_pass_on(struct pass *pass, uint32_t lane, const struct wp_row *row)
 {
     int error = WP_OK;
     for (uint32_t i = 0; i < pass->mailbox->device_count && !error; i++) {
@@ -125,7 +125,7 @@ static int row_pass_on(struct pass *pass, uint32_t lane, const struct wp_row *ro
     return error;
 }
 
-static int persons_row_handle(struct pass *pass, uint32_t lane, uint32_t index)
+[[nodiscard]] static int persons_row_handle(struct pass *pass, uint32_t lane, uint32_t index)
 {
     const struct wp_row *row = wp_lane_row(&pass->mailbox->lanes[lane], index);
     if (pass->prekeys && reader_best(pass->mailbox, lane, row) != READER_USABLE) {
@@ -143,7 +143,7 @@ static int persons_row_handle(struct pass *pass, uint32_t lane, uint32_t index)
 }
 
 /* Also takes a row that was queued at feature level 1, which may be a person's. */
-static int other_row_handle(struct pass *pass, uint32_t lane, struct wp_row *row)
+[[nodiscard]] static int other_row_handle(struct pass *pass, uint32_t lane, struct wp_row *row)
 {
     enum reader reader = reader_best(pass->mailbox, lane, row);
     if (row->receipt_state || (sealed_as(row, WP__SEALING__PLAIN) && reader != READER_USABLE)) {
@@ -160,7 +160,7 @@ static int other_row_handle(struct pass *pass, uint32_t lane, struct wp_row *row
     return error ? error : row_pass_on(pass, lane, row);
 }
 
-static int lane_scan(struct pass *pass, uint32_t lane)
+[[nodiscard]] static int lane_scan(struct pass *pass, uint32_t lane)
 {
     const struct wp_lane *rows = &pass->mailbox->lanes[lane];
     int error = WP_OK;
@@ -177,7 +177,7 @@ static int lane_scan(struct pass *pass, uint32_t lane)
 }
 
 /* Whether the person can still take them is for each page to decide. */
-static int deferred_pages_start(struct wp_machine *machine, const struct wp_mailbox *mailbox)
+[[nodiscard]] static int deferred_pages_start(struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     const struct wp_lane *rows = &mailbox->lanes[WP__LANE__ROUTINE];
     for (uint32_t index = 0; index < rows->count; index++) {

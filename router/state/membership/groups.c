@@ -43,7 +43,7 @@ bool wp_groups_has_applied(const struct wp_team *team, const char *user, uint64_
 }
 
 /* Packed messages merge by concatenation, so the log is never decoded here. */
-static int log_append(struct wp_team *team, Wp__GroupChange *change)
+[[nodiscard]] static int log_append(struct wp_team *team, Wp__GroupChange *change)
 {
     Wp__GroupInfo newest = WP__GROUP_INFO__INIT;
     newest.changes = &change;
@@ -74,7 +74,7 @@ static int log_append(struct wp_team *team, Wp__GroupChange *change)
 
 /* A notice is queued at the end of the entry, when the group may be gone, so it takes an interned id. Its
  * UUID carries only the time, which keeps it from a later holder of a member's name. */
-static int members_tell(struct wp_machine *machine, const struct wp_team *team, int reason)
+[[nodiscard]] static int members_tell(struct wp_machine *machine, const struct wp_team *team, int reason)
 {
     static const uint8_t zeros[WP_UUID_SIZE];
     uint8_t id[WP_UUID_SIZE];
@@ -89,7 +89,8 @@ static int members_tell(struct wp_machine *machine, const struct wp_team *team, 
 }
 
 /* An open STAT does not follow a new member, as it does in a team. */
-static int members_add(struct wp_machine *machine, struct wp_team *team, const Wp__GroupChange *change)
+[[nodiscard]] static int members_add(
+    struct wp_machine *machine, struct wp_team *team, const Wp__GroupChange *change)
 {
     int error = WP_OK;
     for (size_t i = 0; i < change->n_users && !error; i++) {
@@ -109,7 +110,8 @@ static int members_add(struct wp_machine *machine, struct wp_team *team, const W
     return error;
 }
 
-static int owners_add(struct wp_machine *machine, struct wp_team *team, const Wp__GroupChange *change)
+[[nodiscard]] static int owners_add(
+    struct wp_machine *machine, struct wp_team *team, const Wp__GroupChange *change)
 {
     int error = WP_OK;
     for (size_t i = 0; i < change->n_users && !error; i++) {
@@ -123,7 +125,8 @@ static int owners_add(struct wp_machine *machine, struct wp_team *team, const Wp
 }
 
 /* The journal keeps a restore from bringing them back. */
-static int members_remove(struct wp_machine *machine, struct wp_team *team, const Wp__GroupChange *change)
+[[nodiscard]] static int members_remove(
+    struct wp_machine *machine, struct wp_team *team, const Wp__GroupChange *change)
 {
     int error = wp_stat_team_changed(machine, team, change->users, change->n_users, false);
     if (WP_BUG_IS(REMOVED_MEMBER_SERVED) && change->kind == WP_GROUP_CHANGE(REMOVE) && change->user[0]) {
@@ -138,7 +141,8 @@ static int members_remove(struct wp_machine *machine, struct wp_team *team, cons
     return error;
 }
 
-static int change_make(struct wp_machine *machine, struct wp_team *team, Wp__GroupChange *change)
+[[nodiscard]] static int change_make(
+    struct wp_machine *machine, struct wp_team *team, Wp__GroupChange *change)
 {
     bool joins = change->kind == WP_GROUP_CHANGE(CREATE) || change->kind == WP_GROUP_CHANGE(ADD);
     change->epoch = ++team->epoch;
@@ -233,7 +237,7 @@ static bool has_user(const struct wp_machine *machine, const struct wp_team *tea
     return wp_team_has(machine, team, wp_text_slice(user));
 }
 
-static int user_drop(struct wp_machine *machine, struct wp_team *team, char *user)
+[[nodiscard]] static int user_drop(struct wp_machine *machine, struct wp_team *team, char *user)
 {
     Wp__GroupChange change = WP__GROUP_CHANGE__INIT;
     change.kind = WP_GROUP_CHANGE(REMOVE);

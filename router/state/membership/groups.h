@@ -11,7 +11,7 @@
 
 /* Appends the packed Team that a member is told. WP_E_UNKNOWN_RECIPIENT if there is no such group or `user`
  * is not a member, or WP_E_NOMEM. */
-int wp_machine_group_pack(const struct wp_machine *machine, const char *id, const char *user,
+[[nodiscard]] int wp_machine_group_pack(const struct wp_machine *machine, const char *id, const char *user,
     struct wp_arena *arena, struct wp_buffer *out);
 
 /* Whether the leader should propose GROUPS_EXPIRE. It looks at every team. */
@@ -25,14 +25,15 @@ struct wp_team;
 bool wp_groups_has_applied(const struct wp_team *team, const char *user, uint64_t nonce);
 /* Makes the change and tells the members. `change.users` are distinct: no members for CREATE and ADD, and
  * members otherwise. The last owner gets a successor, and a group without members is freed. */
-int wp_groups_change(struct wp_machine *machine, struct wp_team *team, Wp__GroupChange change);
+[[nodiscard]] int wp_groups_change(struct wp_machine *machine, struct wp_team *team, Wp__GroupChange change);
 /* Removes these users from the group `id`, or with "" from all groups of this shard. */
-int wp_groups_drop_users(struct wp_machine *machine, const char *id, char *const *users, size_t count);
+[[nodiscard]] int wp_groups_drop_users(
+    struct wp_machine *machine, const char *id, char *const *users, size_t count);
 /* Tells the members and frees the group. `reason` is WP_E_EXPIRED or WP_OK. */
-int wp_groups_remove(struct wp_machine *machine, struct wp_team *team, int reason);
+[[nodiscard]] int wp_groups_remove(struct wp_machine *machine, struct wp_team *team, int reason);
 /* Removes some of the groups that have been idle for this long; the rest stay due. */
-int wp_groups_expire(struct wp_machine *machine, uint64_t idle_ms);
+[[nodiscard]] int wp_groups_expire(struct wp_machine *machine, uint64_t idle_ms);
 /* The group has accepted a message. */
-int wp_groups_touch(struct wp_machine *machine, const struct wp_team *team);
+[[nodiscard]] int wp_groups_touch(struct wp_machine *machine, const struct wp_team *team);
 
 #endif

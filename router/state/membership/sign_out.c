@@ -43,7 +43,7 @@ static bool writer_add(struct writers *writers, uint32_t name)
     return true;
 }
 
-static int writers_notify(struct wp_machine *machine, const struct wp_mailbox *mailbox)
+[[nodiscard]] static int writers_notify(struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     struct writers writers = {0};
     for (uint32_t lane = WP_LANE_COUNT; lane-- > 0;) {
@@ -63,7 +63,7 @@ static int writers_notify(struct wp_machine *machine, const struct wp_mailbox *m
     return WP_OK;
 }
 
-static int report_send(struct wp_machine *machine, uint32_t shard, Wp__UnattendedRole report)
+[[nodiscard]] static int report_send(struct wp_machine *machine, uint32_t shard, Wp__UnattendedRole report)
 {
     Wp__StaffSignal signal = WP__STAFF_SIGNAL__INIT;
     signal.unattended = &report;
@@ -81,7 +81,7 @@ static struct wp_mailbox *attendant_find(const struct wp_machine *machine, const
     return mailbox;
 }
 
-static int members_notify(
+[[nodiscard]] static int members_notify(
     struct wp_machine *machine, const void *context, uint32_t shard, char **members, size_t count)
 {
     Wp__UnattendedRole report = *(const Wp__UnattendedRole *)context;
@@ -99,7 +99,7 @@ static int members_notify(
     return WP_OK;
 }
 
-static int team_notify(
+[[nodiscard]] static int team_notify(
     struct wp_machine *machine, const struct wp_team *team, const Wp__UnattendedRole *report)
 {
     char **members = wp_team_names(machine, team);
@@ -136,7 +136,7 @@ static const char *holder_of(const struct wp_machine *machine, struct wp_address
 }
 
 /* Follows the report until it has arrived, or has to leave this shard. */
-static int report_route(struct wp_machine *machine, Wp__UnattendedRole report)
+[[nodiscard]] static int report_route(struct wp_machine *machine, Wp__UnattendedRole report)
 {
     for (;;) {
         struct wp_address to = {WP_ADDRESS_ROLE, report.holding->role};
@@ -179,7 +179,7 @@ int wp_unattended_role_handle(struct wp_machine *machine, const Wp__UnattendedRo
     return report_route(machine, *signal);
 }
 
-static int roles_report(struct wp_machine *machine, const struct wp_mailbox *mailbox)
+[[nodiscard]] static int roles_report(struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     if (machine->holdings.count == 0) {
         return WP_OK;

@@ -6,10 +6,10 @@
 #include "router/state/machine_inner.h"
 
 /* Follows the end of a shift device, and does nothing unless the person is now signed out. */
-int wp_sign_out_report(struct wp_machine *machine, const struct wp_mailbox *mailbox);
+[[nodiscard]] int wp_sign_out_report(struct wp_machine *machine, const struct wp_mailbox *mailbox);
 /* Precedes an enrolment, and does nothing unless the person is still signed out. */
-int wp_sign_in_report(struct wp_machine *machine, const struct wp_mailbox *mailbox);
+[[nodiscard]] int wp_sign_in_report(struct wp_machine *machine, const struct wp_mailbox *mailbox);
 /* For a report that another shard has passed on. */
-int wp_unattended_role_handle(struct wp_machine *machine, const Wp__UnattendedRole *signal);
+[[nodiscard]] int wp_unattended_role_handle(struct wp_machine *machine, const Wp__UnattendedRole *signal);
 
 #endif

@@ -25,7 +25,8 @@
 #include "router/state/paging/paging.h"
 #include "router/state/store/outbox.h"
 
-static int team_update(struct wp_machine *machine, struct wp_team *team, const Wp__StaffSignal *update)
+[[nodiscard]] static int team_update(
+    struct wp_machine *machine, struct wp_team *team, const Wp__StaffSignal *update)
 {
     if (!team) {
         return WP_OK;
@@ -39,7 +40,7 @@ static int team_update(struct wp_machine *machine, struct wp_team *team, const W
     return WP_OK;
 }
 
-static int update_handle(struct wp_machine *machine, const Wp__StaffSignal *update)
+[[nodiscard]] static int update_handle(struct wp_machine *machine, const Wp__StaffSignal *update)
 {
     WP_TRY(wp_groups_drop_users(machine, update->team, update->gone, update->n_gone));
     if (update->team[0]) {
@@ -82,7 +83,8 @@ static void update_fill(const struct wp_machine *machine, Wp__StaffSignal *updat
 }
 
 /* Nothing repeats a question or an update, so a full outbox must not drop it. */
-static int signal_send(struct wp_machine *machine, uint32_t shard, const Wp__StaffSignal *signal)
+[[nodiscard]] static int signal_send(
+    struct wp_machine *machine, uint32_t shard, const Wp__StaffSignal *signal)
 {
     if (machine->level >= 4) {
         return wp_machine_outbox_signal_force(machine, shard, WP_ITEM_STAFF, &signal->base);
@@ -90,7 +92,8 @@ static int signal_send(struct wp_machine *machine, uint32_t shard, const Wp__Sta
     return wp_machine_outbox_signal(machine, shard, WP_ITEM_STAFF, &signal->base);
 }
 
-static int update_deliver(struct wp_machine *machine, uint32_t shard, const Wp__StaffSignal *update)
+[[nodiscard]] static int update_deliver(
+    struct wp_machine *machine, uint32_t shard, const Wp__StaffSignal *update)
 {
     if (update->n_persons + update->n_leavers + update->n_gone == 0) {
         return WP_OK;
@@ -102,7 +105,7 @@ static int update_deliver(struct wp_machine *machine, uint32_t shard, const Wp__
 }
 
 /* Lets `shard` know what has become of these users. */
-static int update_send(
+[[nodiscard]] static int update_send(
     struct wp_machine *machine, uint32_t shard, const char *team, char **users, size_t count)
 {
     char **lists = calloc(3 * count + 1, sizeof(char *));
@@ -121,7 +124,8 @@ static int update_send(
     return error;
 }
 
-static int shard_ask(struct wp_machine *machine, const void *team, uint32_t shard, char **users, size_t count)
+[[nodiscard]] static int shard_ask(
+    struct wp_machine *machine, const void *team, uint32_t shard, char **users, size_t count)
 {
     if (shard == machine->shard) {
         return update_send(machine, shard, team, users, count);
@@ -176,7 +180,7 @@ int wp_staff_signal_apply(struct wp_machine *machine, struct wp_slice packed)
     return update_handle(machine, signal);
 }
 
-static int cover_ask(struct wp_machine *machine, const struct wp_cover *cover)
+[[nodiscard]] static int cover_ask(struct wp_machine *machine, const struct wp_cover *cover)
 {
     char *user = wp_lend_text(cover->address);
     if (!user[0] || wp_address_parse(user).kind != WP_ADDRESS_USER) {
@@ -185,14 +189,14 @@ static int cover_ask(struct wp_machine *machine, const struct wp_cover *cover)
     return wp_staff_ask(machine, "", &user, 1);
 }
 
-static int covers_ask(struct wp_machine *machine, const void *object)
+[[nodiscard]] static int covers_ask(struct wp_machine *machine, const void *object)
 {
     const struct wp_covers *covers = object;
     WP_TRY(cover_ask(machine, &covers->standing));
     return cover_ask(machine, &covers->chosen);
 }
 
-static int members_ask(struct wp_machine *machine, const void *object)
+[[nodiscard]] static int members_ask(struct wp_machine *machine, const void *object)
 {
     const struct wp_team *team = object;
     char **members = wp_team_names(machine, team);
@@ -205,7 +209,7 @@ static int members_ask(struct wp_machine *machine, const void *object)
 }
 
 /* Asks about each object of the table, in the order of their names. */
-static int table_survey(struct wp_machine *machine, const struct wp_names *table,
+[[nodiscard]] static int table_survey(struct wp_machine *machine, const struct wp_names *table,
     int (*ask)(struct wp_machine *machine, const void *object))
 {
     if (table->count == 0) {
@@ -230,7 +234,8 @@ int wp_staff_survey(struct wp_machine *machine)
     return table_survey(machine, &machine->covers, covers_ask);
 }
 
-static int apply_cover(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_cover(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandCover *command = message;
     WP_TRY(wp_covers_name(machine, command, result));
@@ -243,7 +248,7 @@ static int apply_cover(struct wp_machine *machine, const void *message, struct w
 const struct wp_command_kind wp_command_cover = {
     &wp__command_cover__descriptor, apply_cover, 2, WP_CMD_OPERATOR | WP_CMD_WHEN_FULL};
 
-static int apply_duty(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_duty(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandDuty *command = message;
     WP_TRY(wp_covers_choose(machine, command, result));

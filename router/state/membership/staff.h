@@ -8,12 +8,13 @@
 struct wp_mailbox;
 
 /* Finds out which of these new members of `team` are persons. */
-int wp_staff_ask(struct wp_machine *machine, const char *team, char *const *users, size_t count);
+[[nodiscard]] int wp_staff_ask(
+    struct wp_machine *machine, const char *team, char *const *users, size_t count);
 /* The same for all members and covers, when the shard reaches feature level 3. */
-int wp_staff_survey(struct wp_machine *machine);
+[[nodiscard]] int wp_staff_survey(struct wp_machine *machine);
 /* The user has become a person or has left, or the name has a new holder. */
-int wp_staff_changed(struct wp_machine *machine, struct wp_mailbox *mailbox);
+[[nodiscard]] int wp_staff_changed(struct wp_machine *machine, struct wp_mailbox *mailbox);
 /* Applies a packed StaffSignal from another shard, and ignores a malformed one. */
-int wp_staff_signal_apply(struct wp_machine *machine, struct wp_slice packed);
+[[nodiscard]] int wp_staff_signal_apply(struct wp_machine *machine, struct wp_slice packed);
 
 #endif

@@ -71,7 +71,7 @@ static bool request_read(struct request *request)
 }
 
 /* `record` is NULL if the page is homeless. */
-static int reply_make(struct request *request, const Wp__RecordAct *record)
+[[nodiscard]] static int reply_make(struct request *request, const Wp__RecordAct *record)
 {
     struct wp_status_message status;
     Wp__ActReply reply = WP__ACT_REPLY__INIT;
@@ -96,7 +96,7 @@ static int reply_make(struct request *request, const Wp__RecordAct *record)
     return WP_OK;
 }
 
-static int page_leave(struct request *request)
+[[nodiscard]] static int page_leave(struct request *request)
 {
     const struct wp_step step = {WP_STEP_ACT, .name = request->act->person, .act.kind = WP_ACT_LEAVE};
     WP_TRY(
@@ -116,8 +116,8 @@ static bool has_tag(const uint32_t *tags, size_t count, uint32_t tag)
 
 /* The following three return WP_OK, WP_E_NOMEM or the command's refusal. */
 
-static int message_make(const struct request *request, ProtobufCBinaryData id, const Wp__Sealed *sealed,
-    Wp__RecordLink *ret_message)
+[[nodiscard]] static int message_make(const struct request *request, ProtobufCBinaryData id,
+    const Wp__Sealed *sealed, Wp__RecordLink *ret_message)
 {
     wp__record_link__init(ret_message);
     ret_message->id = id;
@@ -128,7 +128,7 @@ static int message_make(const struct request *request, ProtobufCBinaryData id, c
         request->machine, request->command->device, request->ask->page->address, sealed, ret_message);
 }
 
-static int enclosures_make(struct request *request, const char *newcomer)
+[[nodiscard]] static int enclosures_make(struct request *request, const char *newcomer)
 {
     const Wp__ActAsk *ask = request->ask;
     const struct wp_page_list *list = &request->trace->page.list;
@@ -155,7 +155,7 @@ static int enclosures_make(struct request *request, const char *newcomer)
     return WP_OK;
 }
 
-static int text_make(struct request *request, const struct wp_page_world *world)
+[[nodiscard]] static int text_make(struct request *request, const struct wp_page_world *world)
 {
     const struct wp_page *page = &request->trace->page;
     const Wp__LinkAsk *text = request->ask->text;
@@ -188,7 +188,7 @@ static bool repeats_decline(const struct wp_page *page, const struct wp_page_act
     return wp_page_is_stat(page) && act->kind == WP_ACT_DECLINE && part && part->state == WP_PART_DECLINED;
 }
 
-static int deed_apply(struct request *request, Wp__ActReply__Verdict verdict)
+[[nodiscard]] static int deed_apply(struct request *request, Wp__ActReply__Verdict verdict)
 {
     struct wp_machine *machine = request->machine;
     struct wp_buffer *recipients = &machine->traces.recipients;
@@ -209,7 +209,7 @@ static int deed_apply(struct request *request, Wp__ActReply__Verdict verdict)
     return reply_make(request, &record);
 }
 
-static int act_decide(struct request *request, const struct wp_page_world *world)
+[[nodiscard]] static int act_decide(struct request *request, const struct wp_page_world *world)
 {
     const struct wp_page *page = &request->trace->page;
     struct wp_page_act *act = &request->deed.act;
@@ -239,7 +239,7 @@ static int act_decide(struct request *request, const struct wp_page_world *world
     return deed_apply(request, answer);
 }
 
-static int apply_act(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_act(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandAct *command = message;
     struct request request = {machine, command, command->message, .result = result,

@@ -17,7 +17,7 @@
 #define ENTRY_RECORDS_MAX 10000U /* An entry stops once it has added about this many steps. */
 
 /* The notice of a flood is a page without a recipient, so it takes the same path as those it stands for. */
-static int flood_report(struct wp_machine *machine, const char *sender, uint32_t count)
+[[nodiscard]] static int flood_report(struct wp_machine *machine, const char *sender, uint32_t count)
 {
     struct wp_page_head head = {.sender = sender,
         .address = sender,
@@ -34,7 +34,7 @@ static int flood_report(struct wp_machine *machine, const char *sender, uint32_t
         machine, trace, &(struct wp_page_event){WP_ON_ACCEPTED, .accepted.time_ms = machine->time_ms});
 }
 
-static int floods_report(struct wp_machine *machine)
+[[nodiscard]] static int floods_report(struct wp_machine *machine)
 {
     for (;;) {
         const char *sender;
@@ -47,7 +47,8 @@ static int floods_report(struct wp_machine *machine)
     }
 }
 
-static int apply_stat_due(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_stat_due(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     (void)message;
     struct wp_traces *traces = &machine->traces;
@@ -72,7 +73,8 @@ static int apply_stat_due(struct wp_machine *machine, const void *message, struc
 const struct wp_command_kind wp_command_stat_due = {
     NULL, apply_stat_due, 2, WP_CMD_AFTER_CURSORS | WP_CMD_WHEN_FULL};
 
-static int apply_time_lost(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_time_lost(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     (void)result;
     const struct wp_page_event event = {
@@ -89,7 +91,8 @@ const struct wp_command_kind wp_command_time_lost = {
 
 /* Gives a change of `people` persons to the active pages. The newest come first, because those beyond the
  * bound miss the change. */
-static int change_apply(struct wp_machine *machine, const struct wp_page_event *event, size_t people)
+[[nodiscard]] static int change_apply(
+    struct wp_machine *machine, const struct wp_page_event *event, size_t people)
 {
     size_t records = 0;
     for (struct wp_trace *trace = TAILQ_LAST(&machine->traces.active, wp_trace_list);

@@ -6,6 +6,7 @@
 
 /* Passes the role's open STAT messages from `former`, who may be "", to the holder in `role`. WP_OK or
  * WP_E_NOMEM. */
-int wp_stat_holder_changed(struct wp_machine *machine, const Wp__RecordRole *role, const char *former);
+[[nodiscard]] int wp_stat_holder_changed(
+    struct wp_machine *machine, const Wp__RecordRole *role, const char *former);
 
 #endif

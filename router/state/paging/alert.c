@@ -48,7 +48,7 @@ static uint32_t home_of(const struct wp_machine *machine, const struct wp_alert_
 }
 
 /* Calls `handle` at once if the signal is for this shard. */
-static int to_shard(
+[[nodiscard]] static int to_shard(
     struct wp_machine *machine, uint32_t shard, const struct wp_alert_signal *signal, signal_fn *handle)
 {
     if (shard == machine->shard) {
@@ -57,17 +57,20 @@ static int to_shard(
     return wp_alert_signal_send(machine, shard, signal);
 }
 
-static int to_home(struct wp_machine *machine, const struct wp_alert_signal *signal, signal_fn *handle)
+[[nodiscard]] static int to_home(
+    struct wp_machine *machine, const struct wp_alert_signal *signal, signal_fn *handle)
 {
     return to_shard(machine, home_of(machine, signal), signal, handle);
 }
 
-static int to_sender(struct wp_machine *machine, const struct wp_alert_signal *signal, signal_fn *handle)
+[[nodiscard]] static int to_sender(
+    struct wp_machine *machine, const struct wp_alert_signal *signal, signal_fn *handle)
 {
     return to_shard(machine, wp_machine_shard_of(machine, wp_text_slice(signal->sender)), signal, handle);
 }
 
-static int to_later(struct wp_machine *machine, const struct wp_alert_signal *signal, signal_fn *handle)
+[[nodiscard]] static int to_later(
+    struct wp_machine *machine, const struct wp_alert_signal *signal, signal_fn *handle)
 {
     return to_shard(
         machine, wp_machine_home_of(machine, wp_address_parse(signal->later.address)), signal, handle);
@@ -123,14 +126,14 @@ static struct wp_trace *attempt_highest(const struct wp_machine *machine, struct
 }
 
 /* Makes an attempt pass on the readers without ending. */
-static int attempt_supersede(struct wp_machine *machine, struct wp_trace *attempt)
+[[nodiscard]] static int attempt_supersede(struct wp_machine *machine, struct wp_trace *attempt)
 {
     return wp_paging_apply(
         machine, attempt, &(struct wp_page_event){WP_ON_SUPERSEDED, .superseded.stays = true});
 }
 
 /* Supersedes and ends the page's other attempts, as far as that has happened to this one. */
-static int attempts_follow(struct wp_machine *machine, const struct wp_trace *trace)
+[[nodiscard]] static int attempts_follow(struct wp_machine *machine, const struct wp_trace *trace)
 {
     const struct wp_page *page = &trace->page;
     for (uint32_t lane = 0; lane < WP_LANE_COUNT; lane++) {
@@ -150,14 +153,15 @@ static int attempts_follow(struct wp_machine *machine, const struct wp_trace *tr
 }
 
 /* Applies an event that can supersede or end the page. */
-static int end_apply(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event)
+[[nodiscard]] static int end_apply(
+    struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event)
 {
     WP_TRY(wp_paging_apply(machine, trace, event));
     return attempts_follow(machine, trace);
 }
 
 /* At the home of the newest page, adds the wait of a replaced page. */
-static int inherit_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int inherit_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
@@ -168,7 +172,7 @@ static int inherit_handle(struct wp_machine *machine, const struct wp_alert_sign
 }
 
 /* At the sender's shard, relays a replaced page's wait to the newest page. */
-static int unanswered_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int unanswered_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || wp_alert_precedes(signal->order, alert->cancel_order) ||
@@ -183,7 +187,7 @@ static int unanswered_handle(struct wp_machine *machine, const struct wp_alert_s
 
 /* Passes on the readers and owners of a page from before feature level 4. Such a page does not store the
  * alert key, so the home repeats the REPLACE to the page's other shards. */
-static int old_readers_pass(
+[[nodiscard]] static int old_readers_pass(
     struct wp_machine *machine, struct wp_trace *trace, const struct wp_alert_signal *signal)
 {
     const struct wp_page *page = &trace->page;
@@ -201,7 +205,7 @@ static int old_readers_pass(
 }
 
 /* Cancels or replaces a page at the home. After old_readers_pass, the other shards run this too. */
-static int end_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int end_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
@@ -242,8 +246,8 @@ static int end_handle(struct wp_machine *machine, const struct wp_alert_signal *
 }
 
 /* Sends CANCEL or REPLACE to the home of `page`, unless `page` is empty. */
-static int end_send(struct wp_machine *machine, Wp__AlertSignal__Kind kind, const struct wp_alert_key *alert,
-    const struct wp_alert_page *page, uint64_t order)
+[[nodiscard]] static int end_send(struct wp_machine *machine, Wp__AlertSignal__Kind kind,
+    const struct wp_alert_key *alert, const struct wp_alert_page *page, uint64_t order)
 {
     const struct wp_alert_signal end = {
         .kind = kind, .sender = alert->sender, .key = alert->key, .page = *page, .order = order};
@@ -254,7 +258,7 @@ static int end_send(struct wp_machine *machine, Wp__AlertSignal__Kind kind, cons
 }
 
 /* At the home of a superseded STAT, handles the later STAT's confirmation. */
-static int taken_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int taken_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace) {
@@ -267,7 +271,7 @@ static int taken_over_handle(struct wp_machine *machine, const struct wp_alert_s
 static signal_fn hand_over_handle, readers_handle;
 
 /* At the home of the later STAT, confirms the hand-over or returns the signal to the sender's shard. */
-static int take_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int take_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
     const struct wp_page_event event = {
@@ -302,7 +306,7 @@ static const struct wp_alert_page *later_stat(
 }
 
 /* At the sender's shard, finds a STAT to take over, or keeps the superseded STAT as `open_stat`. */
-static int hand_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int hand_over_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || is_same(&alert->page, &signal->page) || is_same(&alert->open_stat, &signal->page)) {
@@ -338,7 +342,7 @@ static int hand_over_handle(struct wp_machine *machine, const struct wp_alert_si
 }
 
 /* At the home of the later page, adds readers or owners. A page that is replaced too sends them back. */
-static int add_readers_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int add_readers_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->later);
     struct wp_page_event event = {
@@ -361,7 +365,7 @@ static int add_readers_handle(struct wp_machine *machine, const struct wp_alert_
 }
 
 /* At the sender's shard, relays readers or owners to the newest page. */
-static int readers_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int readers_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     const struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, false);
     if (!alert || !alert->page.address[0] || is_same(&alert->page, &signal->later) ||
@@ -374,7 +378,7 @@ static int readers_handle(struct wp_machine *machine, const struct wp_alert_sign
     return to_later(machine, &relayed, add_readers_handle);
 }
 
-static int readers_flush(struct wp_machine *machine, struct wp_alert_signal *signal)
+[[nodiscard]] static int readers_flush(struct wp_machine *machine, struct wp_alert_signal *signal)
 {
     if (signal->reader_count > 0) {
         WP_TRY(to_sender(machine, signal, readers_handle));
@@ -384,7 +388,7 @@ static int readers_flush(struct wp_machine *machine, struct wp_alert_signal *sig
 }
 
 /* Sends one signal for each run of readers with the same time. `signal` has room for all. */
-static int readers_send(
+[[nodiscard]] static int readers_send(
     struct wp_machine *machine, const struct wp_hand_over *item, struct wp_alert_signal *signal)
 {
     const struct wp_page *page = &item->trace->page;
@@ -416,7 +420,7 @@ static int readers_send(
     return WP_OK;
 }
 
-static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over *item)
+[[nodiscard]] static int hand_over_apply(struct wp_machine *machine, const struct wp_hand_over *item)
 {
     const struct wp_page *page = &item->trace->page;
     struct wp_alert_signal signal = {.kind = SIGNAL(HAND_OVER),
@@ -523,7 +527,7 @@ static void page_set(
 }
 
 /* A STAT that is dated before the key's page, and has the same condition, ends with that page. */
-static int late_page_keep(
+[[nodiscard]] static int late_page_keep(
     struct wp_machine *machine, struct wp_alert_key *alert, const struct wp_alert_signal *signal)
 {
     if (signal->page.lane != WP__LANE__STAT || !signal->condition || signal->condition != alert->condition ||
@@ -537,7 +541,7 @@ static int late_page_keep(
 }
 
 /* At the sender's shard, decides whether a reported page is the key's newest, and which page ends. */
-static int page_register(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int page_register(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_alert_key *alert = wp_alert_key_get(&machine->alerts, signal->sender, signal->key, true);
     if (!alert) {
@@ -599,7 +603,7 @@ static int page_register(struct wp_machine *machine, const struct wp_alert_signa
 }
 
 /* At the home, reports the page to the sender's shard once, however many shards have accepted a copy. */
-static int page_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
+[[nodiscard]] static int page_handle(struct wp_machine *machine, const struct wp_alert_signal *signal)
 {
     struct wp_trace *trace = trace_of(machine, signal, &signal->page);
     if (!trace || wp_page_has(&trace->page, WP_STEP_ALERT)) {
@@ -673,7 +677,7 @@ int wp_alert_signal_handle(struct wp_machine *machine, const Wp__TraceSignal *me
 }
 
 /* A gateway announces each page while submitting, so that a cancel right behind the page finds the key. */
-static int announcement_handle(
+[[nodiscard]] static int announcement_handle(
     struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *ask)
 {
     wp_alert_key_unsave(machine, alert);
@@ -692,7 +696,8 @@ static int announcement_handle(
     return wp_alert_key_save(machine, alert);
 }
 
-static int cancel_handle(struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *cancel)
+[[nodiscard]] static int cancel_handle(
+    struct wp_machine *machine, struct wp_alert_key *alert, const Wp__AlertAsk *cancel)
 {
     const struct wp_alert_key was = *alert;
     bool late = wp_alert_key_doubts_end(machine, alert, cancel);
@@ -748,7 +753,8 @@ const uint8_t *wp_alert_last_cancel(struct wp_machine *machine, const char *send
 }
 
 /* Refuses a cancel that finds no page with WP_E_UNKNOWN_RECIPIENT. */
-static int apply_alert(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_alert(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandAlert *command = message;
     const Wp__AlertAsk *ask = command->alert;

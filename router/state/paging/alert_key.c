@@ -298,7 +298,7 @@ bool wp_alert_order_is_void(const struct wp_machine *machine, uint64_t stored, u
            wp_alert_order_ms(stored) > machine->time_ms + WP_ALERT_CLOCKS_APART_MS;
 }
 
-static int page_load(const Wp__TraceHead *stored, struct wp_alert_page *ret_page)
+[[nodiscard]] static int page_load(const Wp__TraceHead *stored, struct wp_alert_page *ret_page)
 {
     struct wp_page_head head;
     if (!stored) {
@@ -311,7 +311,7 @@ static int page_load(const Wp__TraceHead *stored, struct wp_alert_page *ret_page
     return WP_OK;
 }
 
-static int load_alert(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_alert(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordAlert *record = value;
     uint64_t number;

@@ -49,7 +49,7 @@ struct wp_alert_key *wp_alert_key_get(
     struct wp_alerts *alerts, const char *sender, const uint8_t *key, bool add);
 /* Removes a key from the store and the lists. Call wp_alert_key_save after changing the key. */
 void wp_alert_key_unsave(struct wp_machine *machine, struct wp_alert_key *alert);
-int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert);
+[[nodiscard]] int wp_alert_key_save(struct wp_machine *machine, struct wp_alert_key *alert);
 
 /* Remembers a cancel as the newest. The key must be unsaved. */
 void wp_alert_key_cancel_add(struct wp_alert_key *alert, const uint8_t *id, bool found);

@@ -24,7 +24,8 @@ struct wp_alert_signal {
 };
 
 /* Queues the signal in the outbox for another shard. Returns WP_OK or WP_E_NOMEM. */
-int wp_alert_signal_send(struct wp_machine *machine, uint32_t shard, const struct wp_alert_signal *signal);
+[[nodiscard]] int wp_alert_signal_send(
+    struct wp_machine *machine, uint32_t shard, const struct wp_alert_signal *signal);
 /* The message must have `alert`. Returns false if the head or key is malformed. The kind is not checked. */
 bool wp_alert_signal_decode(const Wp__TraceSignal *message, struct wp_alert_signal *ret_signal);
 

@@ -25,7 +25,8 @@ struct apply {
     bool notice_is_open, confirmed;
 };
 
-static int event_apply(struct apply *apply, struct wp_trace *trace, const struct wp_page_event *event);
+[[nodiscard]] static int event_apply(
+    struct apply *apply, struct wp_trace *trace, const struct wp_page_event *event);
 
 bool wp_paging_text_has_room(const struct wp_machine *machine)
 {
@@ -54,7 +55,7 @@ struct people_signal {
     const struct wp_page_effect *effect;
 };
 
-static int shard_people_send(
+[[nodiscard]] static int shard_people_send(
     struct wp_machine *machine, const void *context, uint32_t shard, char **people, size_t count)
 {
     const struct people_signal *signal = context;
@@ -66,7 +67,8 @@ static int shard_people_send(
     return wp_paging_send(machine, signal->trace, shard, &event, signal->effect->send.with_text);
 }
 
-static int people_send(struct apply *apply, struct wp_trace *trace, const struct wp_page_effect *effect)
+[[nodiscard]] static int people_send(
+    struct apply *apply, struct wp_trace *trace, const struct wp_page_effect *effect)
 {
     const struct wp_page_people *people = &effect->send.event.people.list;
     const struct people_signal signal = {apply, trace, effect};
@@ -75,8 +77,8 @@ static int people_send(struct apply *apply, struct wp_trace *trace, const struct
 }
 
 /* A receipt borrows its names until the entry ends. */
-static int receipt_give(struct wp_machine *machine, const uint8_t *id, const char *user, const char *name,
-    Wp__ReceiptState state, int error)
+[[nodiscard]] static int receipt_give(struct wp_machine *machine, const uint8_t *id, const char *user,
+    const char *name, Wp__ReceiptState state, int error)
 {
     user = wp_page_intern(&machine->intern, user);
     name = wp_page_intern(&machine->intern, name);
@@ -86,7 +88,7 @@ static int receipt_give(struct wp_machine *machine, const uint8_t *id, const cha
     return wp_machine_ended(machine, wp_text_slice(user), id, wp_text_slice(name), state, error);
 }
 
-static int report_send(
+[[nodiscard]] static int report_send(
     struct wp_machine *machine, const Wp__TraceHead *report, const struct wp_page_event *event)
 {
     struct wp_page_head head;
@@ -107,7 +109,8 @@ static int report_send(
     return wp_paging_apply(machine, later, event);
 }
 
-static int link_send(struct apply *apply, struct wp_trace *trace, const struct wp_page_effect *effect)
+[[nodiscard]] static int link_send(
+    struct apply *apply, struct wp_trace *trace, const struct wp_page_effect *effect)
 {
     struct wp_machine *machine = apply->machine;
     uint32_t number = effect->link.number;
@@ -136,7 +139,7 @@ static int link_send(struct apply *apply, struct wp_trace *trace, const struct w
     return wp_paging_send(machine, trace, shard, &event, false);
 }
 
-static int withdraw(
+[[nodiscard]] static int withdraw(
     struct wp_machine *machine, const struct wp_trace *trace, const struct wp_page_effect *effect)
 {
     const struct wp_page_head *head = &trace->page.head;
@@ -156,13 +159,14 @@ static struct wp_mailbox *mailbox_of(const struct wp_machine *machine, const cha
     return mailbox;
 }
 
-static int link_refuse(struct wp_machine *machine, const struct wp_page_event *event, int refusal)
+[[nodiscard]] static int link_refuse(
+    struct wp_machine *machine, const struct wp_page_event *event, int refusal)
 {
     return receipt_give(machine, event->message->id.data, event->message->writer,
         wp_page_people_names(&event->people.list)[0], WP__RECEIPT_STATE__REFUSED, refusal);
 }
 
-static int link_queue(
+[[nodiscard]] static int link_queue(
     struct wp_machine *machine, const struct wp_trace *trace, const struct wp_page_event *event)
 {
     const Wp__RecordLink *message = event->message;
@@ -186,7 +190,8 @@ static int link_queue(
         machine, message->id.data, mailbox->user, message->writer, WP__RECEIPT_STATE__RECALLED, WP_OK);
 }
 
-static int notice_open(struct apply *apply, struct wp_trace *trace, const struct wp_page_effect *effect)
+[[nodiscard]] static int notice_open(
+    struct apply *apply, struct wp_trace *trace, const struct wp_page_effect *effect)
 {
     struct wp_machine *machine = apply->machine;
     const struct wp_page_people *people = &effect->notice.people;
@@ -204,7 +209,7 @@ static int notice_open(struct apply *apply, struct wp_trace *trace, const struct
     return wp_notice_open(machine, trace, reason, to, effect->notice.missed, NULL, 0, &apply->notice);
 }
 
-static int notice_offer(struct apply *apply, struct wp_trace *trace, struct wp_page_event event)
+[[nodiscard]] static int notice_offer(struct apply *apply, struct wp_trace *trace, struct wp_page_event event)
 {
     WP_ASSERT(apply->notice_is_open);
     event.turn.has_text = apply->notice.has_text;
@@ -215,7 +220,7 @@ static int notice_offer(struct apply *apply, struct wp_trace *trace, struct wp_p
     return event_apply(apply, trace, &event);
 }
 
-static int notice_queue(struct apply *apply, const struct wp_page_effect *effect)
+[[nodiscard]] static int notice_queue(struct apply *apply, const struct wp_page_effect *effect)
 {
     WP_ASSERT(apply->notice_is_open);
     if (effect->queue.as_message) {
@@ -224,7 +229,7 @@ static int notice_queue(struct apply *apply, const struct wp_page_effect *effect
     return wp_notice_queue(apply->machine, &apply->notice, mailbox_of(apply->machine, effect->queue.person));
 }
 
-static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_trace *original,
+[[nodiscard]] static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_trace *original,
     const struct wp_page_effect *effect)
 {
     struct wp_machine *machine = apply->machine;
@@ -293,7 +298,8 @@ static int effect_apply(struct apply *apply, struct wp_trace *trace, struct wp_t
     return WP_OK;
 }
 
-static int event_apply(struct apply *apply, struct wp_trace *trace, const struct wp_page_event *event)
+[[nodiscard]] static int event_apply(
+    struct apply *apply, struct wp_trace *trace, const struct wp_page_event *event)
 {
     struct wp_page_effects *effects = &apply->machine->traces.effects;
     struct wp_trace *original = wp_trace_original(apply->machine, trace);

@@ -7,13 +7,14 @@
 #include "router/state/traces/trace.h"
 
 /* Returns when the event, and all that it raises, have had their effects. */
-int wp_paging_apply(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event);
+[[nodiscard]] int wp_paging_apply(
+    struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event);
 /* The same. *ret_confirmed says whether the event concerned the page (WP_DO_CONFIRM). */
-int wp_paging_ask(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event,
-    bool *ret_confirmed);
+[[nodiscard]] int wp_paging_ask(struct wp_machine *machine, struct wp_trace *trace,
+    const struct wp_page_event *event, bool *ret_confirmed);
 /* Sends a signal to another shard through the outbox. With `with_text`, the trace's held text goes along if
  * there is one and the outbox has room. */
-int wp_paging_send(struct wp_machine *machine, const struct wp_trace *trace, uint32_t shard,
+[[nodiscard]] int wp_paging_send(struct wp_machine *machine, const struct wp_trace *trace, uint32_t shard,
     const struct wp_page_event *event, bool with_text);
 /* Whether texts may go into the outbox. They must not fill the room that it keeps for signals. */
 bool wp_paging_text_has_room(const struct wp_machine *machine);

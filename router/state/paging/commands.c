@@ -17,8 +17,8 @@
 #include "router/state/store/outbox.h"
 
 /* Gives the event to the page, and lets the command succeed if it concerned that page. */
-static int page_ask(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event,
-    struct wp_result *result)
+[[nodiscard]] static int page_ask(struct wp_machine *machine, struct wp_trace *trace,
+    const struct wp_page_event *event, struct wp_result *result)
 {
     bool confirmed;
     WP_TRY(wp_paging_ask(machine, trace, event, &confirmed));
@@ -46,7 +46,7 @@ static bool cannot_say(struct wp_machine *machine, const struct wp_device *devic
     return !prekey->opens_held;
 }
 
-static int answer_apply(struct wp_machine *machine, struct wp_page_answer answer,
+[[nodiscard]] static int answer_apply(struct wp_machine *machine, struct wp_page_answer answer,
     const Wp__AcknowledgeAsk *ask, struct wp_result *result)
 {
     if (!ask || ask->id.len != WP_UUID_SIZE || !wp_address_valid(answer.device)) {
@@ -72,7 +72,8 @@ static int answer_apply(struct wp_machine *machine, struct wp_page_answer answer
     return WP_OK;
 }
 
-static int apply_acknowledge(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_acknowledge(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandAcknowledge *command = message;
     const struct wp_page_answer answer = {
@@ -83,7 +84,8 @@ static int apply_acknowledge(struct wp_machine *machine, const void *message, st
 const struct wp_command_kind wp_command_acknowledge = {
     &wp__command_acknowledge__descriptor, apply_acknowledge, 2, WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
-static int apply_decline(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_decline(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandDecline *command = message;
     const struct wp_page_answer answer = {
@@ -94,7 +96,8 @@ static int apply_decline(struct wp_machine *machine, const void *message, struct
 const struct wp_command_kind wp_command_decline = {
     &wp__command_decline__descriptor, apply_decline, 3, WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
-static int apply_unopened(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_unopened(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandUnopened *command = message;
     const struct wp_page_answer answer = {
@@ -107,7 +110,8 @@ const struct wp_command_kind wp_command_unopened = {
 
 /* Refuses with WP_E_NOT_FOUND if the user was not given the page, or it has neither a list nor an alert key.
  */
-static int apply_forward(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_forward(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandForward *command = message;
     const Wp__ForwardAsk *ask = command->message;
@@ -131,7 +135,8 @@ const struct wp_command_kind wp_command_forward = {
     &wp__command_forward__descriptor, apply_forward, 4, WP_CMD_WHEN_FULL};
 
 /* Refuses with WP_E_EXISTS if the message is known, but is no open STAT. */
-static int apply_close(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_close(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandClose *command = message;
     if (command->id.len != WP_UUID_SIZE || strlen(command->actor) > WP_AUDIT_TEXT_MAX ||
@@ -182,7 +187,8 @@ static struct wp_page_head asked_head(
 }
 
 /* It succeeds also if the STAT has ended or is forgotten, because nothing escalates then. */
-static int apply_sender_close(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_sender_close(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandSenderClose *command = message;
     if (!sender_ask_valid(machine, command->user, command->message) || !wp_address_valid(command->device)) {
@@ -207,7 +213,8 @@ static int apply_sender_close(struct wp_machine *machine, const void *message, s
 const struct wp_command_kind wp_command_sender_close = {
     &wp__command_sender_close__descriptor, apply_sender_close, 4, WP_CMD_WHEN_FULL | WP_CMD_AFTER_CURSORS};
 
-static int apply_recall(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_recall(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandRecall *command = message;
     if (!sender_ask_valid(machine, command->user, command->message)) {
@@ -232,7 +239,7 @@ static int apply_recall(struct wp_machine *machine, const void *message, struct 
 const struct wp_command_kind wp_command_recall = {
     &wp__command_recall__descriptor, apply_recall, 3, WP_CMD_WHEN_FULL};
 
-static int undelivered_note(struct wp_machine *machine, const Wp__Undelivered *message)
+[[nodiscard]] static int undelivered_note(struct wp_machine *machine, const Wp__Undelivered *message)
 {
     if (message->id.len != WP_UUID_SIZE || !wp_address_valid(message->sender) ||
         !wp_address_valid(message->person)) {
@@ -253,7 +260,8 @@ static int undelivered_note(struct wp_machine *machine, const Wp__Undelivered *m
         WP__RECEIPT_STATE__UNDELIVERED, WP_OK);
 }
 
-static int apply_undelivered(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_undelivered(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandUndelivered *command = message;
     (void)result;

@@ -141,8 +141,8 @@ static const struct fresh_record *fresh_find(
     return NULL;
 }
 
-static int decode(struct wp_machine *machine, const ProtobufCMessageDescriptor *type, struct wp_slice packed,
-    void *ret_message)
+[[nodiscard]] static int decode(struct wp_machine *machine, const ProtobufCMessageDescriptor *type,
+    struct wp_slice packed, void *ret_message)
 {
     if (wp_schema_decode(type, packed, &machine->deferred_arena, ret_message)) {
         return WP_E_CORRUPT;
@@ -150,7 +150,7 @@ static int decode(struct wp_machine *machine, const ProtobufCMessageDescriptor *
     return WP_OK;
 }
 
-static int stored_decode(struct wp_machine *machine, const ProtobufCMessageDescriptor *type,
+[[nodiscard]] static int stored_decode(struct wp_machine *machine, const ProtobufCMessageDescriptor *type,
     const struct wp_key *key, void *ret_message)
 {
     machine->scratch.size = 0;
@@ -164,8 +164,8 @@ static int stored_decode(struct wp_machine *machine, const ProtobufCMessageDescr
 
 /* The results are in the machine's arena for such records, or as wp_pack_read gives them. The envelope is the
  * mailbox's, and is read only for a record with `parts`. */
-static int record_read(struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row,
-    Wp__RecordDeferred **ret_record, struct wp_slice *ret_envelope)
+[[nodiscard]] static int record_read(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_row *row, Wp__RecordDeferred **ret_record, struct wp_slice *ret_envelope)
 {
     if (wp_row_is_packed(WP__LANE__ROUTINE, row)) {
         struct wp_pack_item item;
@@ -192,8 +192,8 @@ static int record_read(struct wp_machine *machine, const struct wp_mailbox *mail
 
 /* Gives the page its text. A sender made the envelope and the parts, so a malformed one is no damage to the
  * store: the page only has no text. */
-static int text_hold(struct wp_machine *machine, struct wp_trace *trace, const struct wp_row *row,
-    const Wp__RecordDeferred *record, struct wp_slice envelope)
+[[nodiscard]] static int text_hold(struct wp_machine *machine, struct wp_trace *trace,
+    const struct wp_row *row, const Wp__RecordDeferred *record, struct wp_slice envelope)
 {
     if (record->held) {
         return wp_held_keep(machine, trace, record->held);
@@ -210,7 +210,7 @@ static int text_hold(struct wp_machine *machine, struct wp_trace *trace, const s
     return wp_held_keep(machine, trace, &held);
 }
 
-static int user_page_start(
+[[nodiscard]] static int user_page_start(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row)
 {
     Wp__RecordDeferred none = WP__RECORD_DEFERRED__INIT, *record = &none;
@@ -253,7 +253,8 @@ static struct wp_trace *team_page_find(const struct wp_machine *machine, const s
     return oldest;
 }
 
-static int page_start(struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row)
+[[nodiscard]] static int page_start(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row)
 {
     WP_ASSERT(row->deferred_ms);
     if (!row->body) {
@@ -305,7 +306,8 @@ int wp_deferred_start_queued(struct wp_machine *machine)
 }
 
 /* Queues the start of the mailbox's copies of the team page `id` or, with NULL, of the user's own pages. */
-static int rows_start_later(struct wp_machine *machine, const struct wp_mailbox *mailbox, const uint8_t *id)
+[[nodiscard]] static int rows_start_later(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, const uint8_t *id)
 {
     const struct wp_lane *rows = &mailbox->lanes[WP__LANE__ROUTINE];
     for (uint32_t index = 0; index < rows->count; index++) {

@@ -6,12 +6,12 @@
 #include "router/state/paging/paging.h"
 
 /* Starts the pages that wp_page_start_later has queued, and gives them the losses of their copies. */
-int wp_deferred_start_queued(struct wp_machine *machine);
+[[nodiscard]] int wp_deferred_start_queued(struct wp_machine *machine);
 /* Starts the person's deferred pages at once. Call this before a later routine page to the person starts,
  * because pages are rerouted in the order in which they started. */
-int wp_deferred_start_earlier(struct wp_machine *machine, const char *person);
+[[nodiscard]] int wp_deferred_start_earlier(struct wp_machine *machine, const char *person);
 /* Starts the deferred copies of each team's page that would otherwise be reported as vacant. Call this before
  * the entry's reviews. */
-int wp_deferred_start_members(struct wp_machine *machine);
+[[nodiscard]] int wp_deferred_start_members(struct wp_machine *machine);
 
 #endif

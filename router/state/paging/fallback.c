@@ -59,7 +59,7 @@ int wp_machine_fallback_agree(struct wp_machine *machine, const struct wp_machin
     return wp_fallback_store(machine, &fallback);
 }
 
-static int load_fallback(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_fallback(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     (void)key;
     if (!fallback_parse(machine, value)) {

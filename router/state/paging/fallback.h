@@ -5,6 +5,6 @@
 #include "router/state/paging/paging.h"
 
 /* Keeps what the alias's shard has signalled, and ignores a malformed address. WP_OK or WP_E_NOMEM. */
-int wp_fallback_store(struct wp_machine *machine, const Wp__Choice *fallback);
+[[nodiscard]] int wp_fallback_store(struct wp_machine *machine, const Wp__Choice *fallback);
 
 #endif

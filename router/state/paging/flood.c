@@ -78,7 +78,7 @@ static struct wp_flood *flood_get(struct wp_machine *machine, const char *sender
     return flood;
 }
 
-static int flood_save(struct wp_machine *machine, const struct wp_flood *flood)
+[[nodiscard]] static int flood_save(struct wp_machine *machine, const struct wp_flood *flood)
 {
     Wp__RecordFlood record = WP__RECORD_FLOOD__INIT;
     record.sender = wp_lend_text(flood->sender);
@@ -193,7 +193,7 @@ int wp_flood_take(struct wp_machine *machine, const char **ret_sender, uint32_t 
     return WP_OK;
 }
 
-static int load_flood(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_flood(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordFlood *record = value;
     struct wp_slice name;

@@ -13,9 +13,9 @@ bool wp_flood_due(const struct wp_machine *machine, uint64_t now_ms);
 /* The following are for apply. */
 
 /* One of the sender's pages is passed on singly. */
-int wp_flood_pass(struct wp_machine *machine, const char *sender, bool is_backlog);
+[[nodiscard]] int wp_flood_pass(struct wp_machine *machine, const char *sender, bool is_backlog);
 /* Takes one count that is due, for the caller to report. *ret_count is 0 if there is none. The sender's name
  * is interned. */
-int wp_flood_take(struct wp_machine *machine, const char **ret_sender, uint32_t *ret_count);
+[[nodiscard]] int wp_flood_take(struct wp_machine *machine, const char **ret_sender, uint32_t *ret_count);
 
 #endif

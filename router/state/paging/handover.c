@@ -33,7 +33,7 @@
 #define FORMER_MAX 16U
 
 /* `known` is this holder's record, or NULL. */
-static int level_3_handle(
+[[nodiscard]] static int level_3_handle(
     struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
 {
     if (update->ended && !known) {
@@ -59,7 +59,7 @@ static uint64_t correction_until_ms(
     return until_ms;
 }
 
-static int end_handle(
+[[nodiscard]] static int end_handle(
     struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
 {
     uint64_t until_ms = correction_until_ms(machine, update, known);
@@ -73,7 +73,7 @@ static int end_handle(
     return wp_holding_store(machine, update);
 }
 
-static int shift_handle(
+[[nodiscard]] static int shift_handle(
     struct wp_machine *machine, const Wp__RecordHolding *update, const Wp__RecordHolding *known)
 {
     if (update->holder->until_ms <= machine->time_ms) {
@@ -116,7 +116,7 @@ int wp_holding_handle(struct wp_machine *machine, const Wp__RecordHolding *updat
     return shift_handle(machine, update, known);
 }
 
-static int holding_send(struct wp_machine *machine, Wp__RecordHolding *update)
+[[nodiscard]] static int holding_send(struct wp_machine *machine, Wp__RecordHolding *update)
 {
     uint32_t shard = wp_machine_shard_of(machine, wp_text_slice(update->holder->address));
     if (shard == machine->shard) {
@@ -140,8 +140,8 @@ static Wp__RecordHolding holding_of(const Wp__RecordRole *role, Wp__RoleEntry *h
 }
 
 /* `actor` is the user who has made the change, or "". */
-static int holding_end(struct wp_machine *machine, const Wp__RecordRole *role, Wp__RoleEntry former,
-    char *successor, const char *actor)
+[[nodiscard]] static int holding_end(struct wp_machine *machine, const Wp__RecordRole *role,
+    Wp__RoleEntry former, char *successor, const char *actor)
 {
     if (former.until_ms <= machine->time_ms) {
         former.until_ms = 0;
@@ -194,7 +194,7 @@ static void former_add(
 }
 
 /* Tells the role's former holders what a correction has made untrue. `role` then borrows `all`. */
-static int former_update(
+[[nodiscard]] static int former_update(
     struct wp_machine *machine, Wp__RecordRole *role, char *successor, struct former_holders *all)
 {
     for (size_t i = 0; i < role->n_former; i++) {
@@ -217,7 +217,8 @@ static uint64_t announcement_id(const struct wp_machine *machine)
 }
 
 /* Frees `rota` if anything has changed. */
-static int role_update(struct wp_machine *machine, const struct wp_rota *rota, const struct wp_span *span)
+[[nodiscard]] static int role_update(
+    struct wp_machine *machine, const struct wp_rota *rota, const struct wp_span *span)
 {
     Wp__RecordRole role = *rota->role;
     Wp__RoleEntry former = WP__ROLE_ENTRY__INIT, present = WP__ROLE_ENTRY__INIT;
@@ -275,7 +276,8 @@ static uint64_t extension_due_ms(
     return told->until_ms - EXTENSION_AHEAD_MS;
 }
 
-static int roles_update(struct wp_machine *machine, const struct wp_rota **rotas, uint32_t count)
+[[nodiscard]] static int roles_update(
+    struct wp_machine *machine, const struct wp_rota **rotas, uint32_t count)
 {
     uint64_t due_ms = UINT64_MAX;
     for (uint32_t i = 0; i < count; i++) {
@@ -295,14 +297,14 @@ static int roles_update(struct wp_machine *machine, const struct wp_rota **rotas
     return WP_OK;
 }
 
-static int removed_role_update(struct wp_machine *machine, Wp__RecordRole role)
+[[nodiscard]] static int removed_role_update(struct wp_machine *machine, Wp__RecordRole role)
 {
     struct former_holders former_holders = {0};
     WP_TRY(former_update(machine, &role, wp_lend_text(""), &former_holders));
     return wp_removed_role_store(machine, &role);
 }
 
-static int removed_roles_update(struct wp_machine *machine)
+[[nodiscard]] static int removed_roles_update(struct wp_machine *machine)
 {
     uint32_t count = 0;
     const Wp__RecordRole **roles = wp_machine_removed_roles(machine, &count);

@@ -161,7 +161,7 @@ int wp_link_envelope_make(struct wp_machine *machine, const char *device, const 
     return WP_OK;
 }
 
-static int link_recall(struct wp_machine *machine, struct wp_trace *trace, uint32_t number)
+[[nodiscard]] static int link_recall(struct wp_machine *machine, struct wp_trace *trace, uint32_t number)
 {
     Wp__RecordLink recalled = *trace->links[number];
     recalled.recalled = true;
@@ -172,8 +172,8 @@ static int link_recall(struct wp_machine *machine, struct wp_trace *trace, uint3
         &(struct wp_page_event){WP_ON_LINK_RECALLED, .link = {link->writer, .tag = link->tag}});
 }
 
-static int link_add(struct wp_machine *machine, struct wp_trace *trace, const Wp__CommandLink *command,
-    struct wp_result *result)
+[[nodiscard]] static int link_add(struct wp_machine *machine, struct wp_trace *trace,
+    const Wp__CommandLink *command, struct wp_result *result)
 {
     const Wp__LinkAsk *ask = command->message;
     Wp__RecordLink message = WP__RECORD_LINK__INIT;
@@ -207,7 +207,7 @@ static int link_add(struct wp_machine *machine, struct wp_trace *trace, const Wp
     return wp_paging_apply(machine, trace, &event);
 }
 
-static int apply_link(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_link(struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandLink *command = message;
     const Wp__LinkAsk *ask = command->message;

@@ -12,11 +12,11 @@ bool wp_page_ask_is_valid(const Wp__PageAsk *ask);
 struct wp_trace *wp_page_find_at_home(struct wp_machine *machine, const Wp__PageAsk *ask, const char *person);
 /* Gives the message its envelope, in the command's arena, unless `sealed` is NULL or has no key part.
  * `address` is the page's. It can also return WP_E_INVALID. */
-int wp_link_envelope_make(struct wp_machine *machine, const char *device, const char *address,
+[[nodiscard]] int wp_link_envelope_make(struct wp_machine *machine, const char *device, const char *address,
     const Wp__Sealed *sealed, Wp__RecordLink *message);
 /* Makes everybody who has the earlier page, or gets it later, a reader of the later one. It can be called on
  * any shard, and again. Of the heads, only ID, sender, address and lane count. */
-int wp_link_report(
+[[nodiscard]] int wp_link_report(
     struct wp_machine *machine, const struct wp_page_head *earlier, const struct wp_page_head *later);
 /* Returns a bit for each of the page's links that has one of these IDs. */
 uint64_t wp_link_bits(const struct wp_trace *trace, const ProtobufCBinaryData *ids, size_t count);

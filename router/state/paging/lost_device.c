@@ -110,7 +110,7 @@ static bool is_still_theirs(const struct wp_machine *machine, const struct wp_pa
 }
 
 /* Names each sender once, in as many notices as that takes. */
-static int senders_list(
+[[nodiscard]] static int senders_list(
     struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_trace *const *traces, uint32_t count)
 {
     char list[WP_NOTICE_SENDERS_SIZE];
@@ -155,7 +155,7 @@ static bool is_left_unopened(
 }
 
 /* The newest page of each sender stands for the others, so that the desk gets few notices. */
-static int unopened_report(struct wp_machine *machine, const struct wp_mailbox *mailbox)
+[[nodiscard]] static int unopened_report(struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     struct wp_trace *newest[SENDERS_MAX];
     uint32_t count = 0;

@@ -267,8 +267,8 @@ static void resend_mark(const struct wp_machine *machine, const Wp__Header *head
 }
 
 /* Gives the event to the message's page, if it is traced. A new page is dated `time_ms`. */
-static int submit_apply(struct wp_machine *machine, const Wp__Header *header, int refusal, uint64_t time_ms,
-    const struct wp_page_event *event)
+[[nodiscard]] static int submit_apply(struct wp_machine *machine, const Wp__Header *header, int refusal,
+    uint64_t time_ms, const struct wp_page_event *event)
 {
     char address[WP_ADDRESS_SIZE];
     struct wp_page_head head;
@@ -367,8 +367,8 @@ bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header)
     return false;
 }
 
-static int text_hold(struct wp_machine *machine, struct wp_trace *trace, const Wp__Header *header,
-    struct wp_slice envelope, struct wp_slice parts)
+[[nodiscard]] static int text_hold(struct wp_machine *machine, struct wp_trace *trace,
+    const Wp__Header *header, struct wp_slice envelope, struct wp_slice parts)
 {
     Wp__RecordHeld text;
     WP_TRY(wp_held_make(machine, &machine->arena, header, envelope, parts, &text));
@@ -382,7 +382,7 @@ static int text_hold(struct wp_machine *machine, struct wp_trace *trace, const W
 }
 
 /* A plain text is never held, but a team's plain copy may bring the encrypted one (HeldParts.sealed). */
-static int attached_text_hold(
+[[nodiscard]] static int attached_text_hold(
     struct wp_machine *machine, struct wp_trace *trace, const Wp__Header *header, struct wp_slice held)
 {
     enum { HELD_SEALED = 1 };

@@ -423,7 +423,7 @@ int wp_notice_refusal(struct wp_machine *machine, const struct wp_notice *notice
     return wp_mailbox_room(machine, mailbox, notice->trace->page.head.lane, notice->envelope.size);
 }
 
-static int releases_note(
+[[nodiscard]] static int releases_note(
     struct wp_machine *machine, const struct wp_notice *notice, const struct wp_mailbox *mailbox)
 {
     struct wp_key_parts parts;
@@ -440,7 +440,7 @@ static int releases_note(
 }
 
 /* Queues a message that is about no page. With `must_fit`, a full mailbox does not get it. */
-static int message_queue(struct wp_machine *machine, struct wp_mailbox *mailbox,
+[[nodiscard]] static int message_queue(struct wp_machine *machine, struct wp_mailbox *mailbox,
     const struct own_message *message, uint64_t expires_ms, bool must_fit)
 {
     size_t size = 0;
@@ -467,7 +467,7 @@ static int message_queue(struct wp_machine *machine, struct wp_mailbox *mailbox,
 }
 
 /* A device shows a page as for one person, so each further owner who was missed has a message. */
-static int further_missed_queue(
+[[nodiscard]] static int further_missed_queue(
     struct wp_machine *machine, const struct wp_notice *notice, struct wp_mailbox *mailbox)
 {
     const struct wp_page_head *head = &notice->trace->page.head;
@@ -575,7 +575,8 @@ int wp_notice_link(struct wp_machine *machine, const struct wp_page_head *page, 
 
 /* Removes the quiet status that this one replaces, or else the oldest of too many. Those in a history leave
  * by age, because their pages would come back as open without them. */
-static int status_room_make(struct wp_machine *machine, struct wp_mailbox *mailbox, const uint8_t *id)
+[[nodiscard]] static int status_room_make(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const uint8_t *id)
 {
     const struct wp_lane *rows = &mailbox->lanes[WP__LANE__ROUTINE];
     uint32_t count = 0;
@@ -790,7 +791,8 @@ uint64_t wp_notice_holding_expiry_ms(const struct wp_machine *machine, const Wp_
     return wp_lane_row(&mailbox->lanes[WP__LANE__URGENT], index)->expires_ms;
 }
 
-static int tagged_row_remove(struct wp_machine *machine, struct wp_mailbox *mailbox, const char *subject)
+[[nodiscard]] static int tagged_row_remove(
+    struct wp_machine *machine, struct wp_mailbox *mailbox, const char *subject)
 {
     wp_mailbox_touch(machine, mailbox);
     uint32_t index = tagged_row_find(machine, mailbox, subject);

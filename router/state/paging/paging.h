@@ -96,7 +96,7 @@ struct wp_plan_part {
     char *eligible[WP_PLAN_ELIGIBLE_MAX];
 };
 /* Answers the RPC "plan". WP_OK, WP_E_FEATURE_LEVEL, WP_E_INVALID or WP_E_UNKNOWN_RECIPIENT. */
-int wp_machine_plan(
+[[nodiscard]] int wp_machine_plan(
     const struct wp_machine *machine, const Wp__PlanAsk *ask, uint64_t now_ms, struct wp_plan_part *ret_plan);
 
 /* It must not be moved. */
@@ -109,8 +109,8 @@ struct wp_previous {
 };
 /* Answers the RPC "previous" of `sender`, and changes nothing. The answer also borrows from `ask`. WP_OK,
  * WP_E_FEATURE_LEVEL or WP_E_INVALID. */
-int wp_machine_previous(struct wp_machine *machine, const char *sender, const Wp__PreviousAsk *ask,
-    uint64_t now_ms, struct wp_previous *ret_previous);
+[[nodiscard]] int wp_machine_previous(struct wp_machine *machine, const char *sender,
+    const Wp__PreviousAsk *ask, uint64_t now_ms, struct wp_previous *ret_previous);
 
 #define WP_PAGE_PEOPLE_SHOWN_MAX 1024U
 
@@ -122,7 +122,7 @@ struct wp_page_state_reply {
 };
 /* Answers the RPC "page" of `user`, and changes nothing. WP_OK, WP_E_FEATURE_LEVEL, WP_E_INVALID or
  * WP_E_NOT_FOUND. */
-int wp_machine_page(struct wp_machine *machine, const char *user, const Wp__PageAsk *ask,
+[[nodiscard]] int wp_machine_page(struct wp_machine *machine, const char *user, const Wp__PageAsk *ask,
     struct wp_page_state_reply *ret_state);
 
 /* The following are for the life of the machine. */
@@ -141,90 +141,90 @@ struct wp_row;
 struct wp_team;
 
 /* In place of wp_stat_accepted, for the plain copy of a team's member who is no integration. */
-int wp_stat_plain_accepted(
+[[nodiscard]] int wp_stat_plain_accepted(
     struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person);
 /* A submit was refused. */
-int wp_stat_rejected(struct wp_machine *machine, const Wp__Header *header, int refusal);
+[[nodiscard]] int wp_stat_rejected(struct wp_machine *machine, const Wp__Header *header, int refusal);
 /* Whether a submit with this refusal is to reach a person all the same, from feature level 4. */
 bool wp_stat_passes_on(const struct wp_machine *machine, const Wp__Header *header, int refusal);
 /* Follows wp_stat_rejected, and starts the page without a recipient. The rest is as for wp_stat_hold. */
-int wp_stat_pass_on(struct wp_machine *machine, const Wp__Header *header, int refusal,
+[[nodiscard]] int wp_stat_pass_on(struct wp_machine *machine, const Wp__Header *header, int refusal,
     struct wp_slice envelope, struct wp_slice parts);
 /* So many of an integration's pages have reached nobody, and are not passed on. A person gets a notice with
  * their number. It does nothing below feature level 4. */
-int wp_flood_add(struct wp_machine *machine, const char *sender, uint32_t count);
+[[nodiscard]] int wp_flood_add(struct wp_machine *machine, const char *sender, uint32_t count);
 /* The alias "*", which is this shard's, has a new target; empty: none. */
-int wp_fallback_changed(struct wp_machine *machine, const char *target, uint64_t named_ms);
+[[nodiscard]] int wp_fallback_changed(struct wp_machine *machine, const char *target, uint64_t named_ms);
 /* Inside wp_machine_edit, takes the fallback from the shard that has its alias. A backup may have read the
  * two shards on either side of a change, and a recovery may have lost the signal between them. */
-int wp_machine_fallback_agree(struct wp_machine *machine, const struct wp_machine *owner);
+[[nodiscard]] int wp_machine_fallback_agree(struct wp_machine *machine, const struct wp_machine *owner);
 /* The message is accepted, and `person` is one of its recipients. Empty: they follow, or live elsewhere. */
-int wp_stat_accepted(
+[[nodiscard]] int wp_stat_accepted(
     struct wp_machine *machine, const Wp__Header *header, uint64_t accepted_ms, struct wp_slice person);
 /* Whether the page of a message that is about to be queued can be deferred (deferred.h). With `is_copy`, it
  * is a team's and shares its body. */
 bool wp_page_can_defer(const struct wp_machine *machine, const Wp__Header *header,
     const struct wp_mailbox *mailbox, bool is_copy);
 /* In place of wp_stat_accepted and wp_stat_hold: marks the row, which must be the next one that is queued. */
-int wp_page_defer(struct wp_machine *machine, const Wp__Header *header, const struct wp_mailbox *mailbox,
-    struct wp_slice envelope, struct wp_slice parts, struct wp_row *row);
+[[nodiscard]] int wp_page_defer(struct wp_machine *machine, const Wp__Header *header,
+    const struct wp_mailbox *mailbox, struct wp_slice envelope, struct wp_slice parts, struct wp_row *row);
 /* Precedes wp_stat_delivered for a deferred row, and likewise clears its mark. */
-int wp_page_deferred_delivered(
+[[nodiscard]] int wp_page_deferred_delivered(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_row *row);
 /* The refusal with which an earlier attempt of this message was rerouted instead of to its address, or WP_OK.
  */
-int wp_stat_earlier_refusal(const struct wp_machine *machine, const Wp__Header *header);
+[[nodiscard]] int wp_stat_earlier_refusal(const struct wp_machine *machine, const Wp__Header *header);
 /* Whether the message has begun to escalate. */
 bool wp_stat_started(const struct wp_machine *machine, const Wp__Header *header);
 /* After wp_stat_accepted, if the message has an alert key: it replaces the page before it. */
-int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header);
+[[nodiscard]] int wp_alert_accepted(struct wp_machine *machine, const Wp__Header *header);
 /* Likewise, if the message has a link key: it goes to the people of the key's earlier pages. */
-int wp_reports_accepted(struct wp_machine *machine, const Wp__Header *header);
+[[nodiscard]] int wp_reports_accepted(struct wp_machine *machine, const Wp__Header *header);
 /* Follows wp_stat_accepted. Keeps the packed HeldParts, if any, with the envelope that they were cut from,
  * and passes a message for a role to its holder. */
-int wp_stat_hold(
+[[nodiscard]] int wp_stat_hold(
     struct wp_machine *machine, const Wp__Header *header, struct wp_slice envelope, struct wp_slice parts);
 /* Announces the holders that have changed, by time or otherwise, and passes open STAT messages to them. */
-int wp_roles_hand_over(struct wp_machine *machine);
+[[nodiscard]] int wp_roles_hand_over(struct wp_machine *machine);
 /* Records what a role's shard says about a user of this shard, and notifies the user. It ignores a malformed
  * update. */
-int wp_holding_handle(struct wp_machine *machine, const Wp__RecordHolding *update);
+[[nodiscard]] int wp_holding_handle(struct wp_machine *machine, const Wp__RecordHolding *update);
 /* Whether the row is a role's message that has key parts only for the person's other devices. */
 bool wp_stat_lacks_text(const struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, const struct wp_row *row);
 /* The device confirmed that it has the row, which is a message in `lane`. */
-int wp_stat_delivered(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+[[nodiscard]] int wp_stat_delivered(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, uint32_t lane, const struct wp_row *row);
 /* The person has opened the sender's page or, unless `link` is NULL, the follow-up with that ID. */
-int wp_stat_opened(struct wp_machine *machine, const char *person, const char *sender, const uint8_t *page,
-    const uint8_t *link);
+[[nodiscard]] int wp_stat_opened(struct wp_machine *machine, const char *person, const char *sender,
+    const uint8_t *page, const uint8_t *link);
 /* A push service took a wake-up for the row. Also notifies the sender. */
-int wp_machine_notified(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+[[nodiscard]] int wp_machine_notified(struct wp_machine *machine, const struct wp_mailbox *mailbox,
     const struct wp_device *device, struct wp_row *row);
 /* Applies a packed TraceSignal from another shard, and ignores a malformed one. */
-int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed);
+[[nodiscard]] int wp_machine_signal_apply(struct wp_machine *machine, struct wp_slice packed);
 /* Reports the urgent messages on a lost device to their senders and its owner, or to the last resort. Call it
  * in apply, after a device was locked, unlocked, wiped or removed, or has got its first prekey. It reads all
  * of the shard's traces, and does nothing below feature level 4. Returns WP_OK or WP_E_NOMEM. */
-int wp_lost_device_review(struct wp_machine *machine, struct wp_mailbox *mailbox);
+[[nodiscard]] int wp_lost_device_review(struct wp_machine *machine, struct wp_mailbox *mailbox);
 /* Tells a person that the holder of a role has signed out, so that somebody takes it. */
-int wp_notice_unattended_role(
+[[nodiscard]] int wp_notice_unattended_role(
     struct wp_machine *machine, const Wp__RecordHolding *holding, struct wp_mailbox *mailbox);
 /* Tells the person's devices that another one, which gets their history, is being enrolled. */
-int wp_notice_new_device(
+[[nodiscard]] int wp_notice_new_device(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const char *device, bool is_shift);
 /* Queues an urgent notice that the shift device is about to end, for that device alone. */
-int wp_notice_session_ending(
+[[nodiscard]] int wp_notice_session_ending(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device);
 /* Removes that notice, if the device has been warned, so that it passes to no other device. */
-int wp_notice_session_withdraw(
+[[nodiscard]] int wp_notice_session_withdraw(
     struct wp_machine *machine, struct wp_mailbox *mailbox, const struct wp_device *device);
 /* These users have joined or left the team. */
-int wp_stat_team_changed(
+[[nodiscard]] int wp_stat_team_changed(
     struct wp_machine *machine, const struct wp_team *team, char *const *users, size_t count, bool joined);
 /* Reviews the STAT messages that the entry has touched, and removes the traces that exceed the bounds of age
  * and size. It makes notices, so it precedes wp_machine_ended_close. */
-int wp_paging_entry_close(struct wp_machine *machine);
+[[nodiscard]] int wp_paging_entry_close(struct wp_machine *machine);
 
 /* For so long, a page hears that its people have gone or are back. Its home keeps it open no longer. */
 #define WP_PRESENCE_AGE_MAX_MS (UINT64_C(7) * 24 * 3600 * 1000)

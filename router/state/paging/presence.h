@@ -6,11 +6,11 @@
 #include "router/state/paging/paging.h"
 
 /* A status from another shard says this of the person's part. */
-int wp_presence_status_note(
+[[nodiscard]] int wp_presence_status_note(
     struct wp_machine *machine, const struct wp_page_head *head, const char *person, enum wp_page_work work);
 /* The home has published the status. This does the same for the people of the home's own shard. */
-int wp_presence_parts_note(struct wp_machine *machine, struct wp_trace *trace);
+[[nodiscard]] int wp_presence_parts_note(struct wp_machine *machine, struct wp_trace *trace);
 /* Tells the pages of the people who were named to wp_presence_changed during the entry. */
-int wp_presence_changes_apply(struct wp_machine *machine);
+[[nodiscard]] int wp_presence_changes_apply(struct wp_machine *machine);
 
 #endif

@@ -103,7 +103,7 @@ static Wp__TraceHead head_encode(const struct wp_alert_page *page, const char *s
 }
 
 /* Adds a copy, whose number must be the highest. */
-static int page_insert(struct wp_reports *reports, const struct wp_linked_page *page)
+[[nodiscard]] static int page_insert(struct wp_reports *reports, const struct wp_linked_page *page)
 {
     struct wp_linked_page *copy = malloc(sizeof *copy);
     if (!copy) {
@@ -166,7 +166,7 @@ static bool may_follow(
            later->sent_ms + doubt_ms >= earlier->sent_ms;
 }
 
-static int link_make(
+[[nodiscard]] static int link_make(
     struct wp_machine *machine, const struct wp_linked_page *earlier, const struct wp_linked_page *later)
 {
     const struct wp_page_head earlier_head = wp_alert_page_head(&earlier->page, earlier->sender);
@@ -180,7 +180,8 @@ static bool is_same_id(const struct wp_linked_page *page, const struct wp_linked
 }
 
 /* At the sender's shard. A team's page can come in two lanes under one ID. */
-static int page_register(struct wp_machine *machine, struct wp_linked_page *page, Wp__RecordLinkedPage record)
+[[nodiscard]] static int page_register(
+    struct wp_machine *machine, struct wp_linked_page *page, Wp__RecordLinkedPage record)
 {
     const struct series series = series_find(&machine->reports, page->sender, page->key);
     for (uint32_t i = 0; i < series.count; i++) {
@@ -211,7 +212,7 @@ static int page_register(struct wp_machine *machine, struct wp_linked_page *page
     return wp_machine_put_packed(machine, &key, &record.base);
 }
 
-static int signal_send(struct wp_machine *machine, uint32_t shard, Wp__RecordLinkedPage *record)
+[[nodiscard]] static int signal_send(struct wp_machine *machine, uint32_t shard, Wp__RecordLinkedPage *record)
 {
     Wp__TraceSignal signal = WP__TRACE_SIGNAL__INIT;
     signal.linked_page = record;
@@ -274,7 +275,7 @@ void wp_reports_describe(const struct wp_machine *machine, const char *sender, c
     }
 }
 
-static int load_linked_page(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_linked_page(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     struct wp_linked_page page;
     if (!page_decode(value, &page) || wp_key_parse_mailbox(key, &page.number) ||

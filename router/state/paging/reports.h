@@ -8,7 +8,7 @@
 #define WP_REPORTS_KEEP_MS UINT64_C(86400000)
 
 /* Handles a signal's `linked_page` during apply, and ignores a malformed one. */
-int wp_reports_signal_handle(struct wp_machine *machine, Wp__RecordLinkedPage *signal);
+[[nodiscard]] int wp_reports_signal_handle(struct wp_machine *machine, Wp__RecordLinkedPage *signal);
 /* Answers the link key of the RPC "previous". The answer borrows from the table until the next apply. */
 void wp_reports_describe(const struct wp_machine *machine, const char *sender, const Wp__PreviousAsk *ask,
     uint64_t now_ms, struct wp_previous *previous);

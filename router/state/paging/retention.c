@@ -157,7 +157,7 @@ bool wp_machine_stat_due(struct wp_machine *machine, uint64_t now_ms)
            (now_ms > IDLE_TRIM_MS && aged_by(machine, now_ms - IDLE_TRIM_MS));
 }
 
-static int trace_evict(struct wp_machine *machine, struct wp_trace *trace, bool is_loss)
+[[nodiscard]] static int trace_evict(struct wp_machine *machine, struct wp_trace *trace, bool is_loss)
 {
     WP_TRY(wp_paging_apply(machine, trace, &(struct wp_page_event){.kind = WP_ON_EVICT}));
     WP_TRY(wp_statuses_publish(machine));
@@ -170,7 +170,7 @@ static int trace_evict(struct wp_machine *machine, struct wp_trace *trace, bool 
     return WP_OK;
 }
 
-static int aged_remove(struct wp_machine *machine)
+[[nodiscard]] static int aged_remove(struct wp_machine *machine)
 {
     for (uint32_t i = 0; i < AGED_PER_ENTRY_MAX; i++) {
         struct wp_trace *trace = aged_by(machine, machine->time_ms);
@@ -209,7 +209,7 @@ uint64_t wp_traces_dropped_ms(const struct wp_machine *machine)
     return machine->traces.dropped_ms;
 }
 
-static int room_make(struct wp_machine *machine)
+[[nodiscard]] static int room_make(struct wp_machine *machine)
 {
     struct wp_traces *traces = &machine->traces;
     uint32_t bound = records_max(machine);
@@ -236,7 +236,7 @@ static struct wp_review review_at(const struct wp_machine *machine, size_t index
 
 /* All parties get what they lack before any shard reports what they can do. A report can make a page follow
  * its role, which asks for further reviews. */
-static int reviews_apply(struct wp_machine *machine)
+[[nodiscard]] static int reviews_apply(struct wp_machine *machine)
 {
     for (size_t first = 0, end; first < machine->traces.reviews.size / sizeof(struct wp_review);
         first = end) {

@@ -52,7 +52,7 @@ Wp__PageStatus *wp_status_encode(
 }
 
 /* Queues the status for the people of this shard. Sets *older to one who has an older device, if any has. */
-static int people_queue(struct wp_machine *machine, const struct wp_page_head *head,
+[[nodiscard]] static int people_queue(struct wp_machine *machine, const struct wp_page_head *head,
     const Wp__StatusSignal *signal, const char **older)
 {
     const struct wp_slice packed = wp_slice(signal->status.data, signal->status.len);
@@ -124,7 +124,7 @@ static uint64_t named_ms(const struct wp_machine *machine, const struct wp_page 
     return machine->time_ms;
 }
 
-static int shard_publish(
+[[nodiscard]] static int shard_publish(
     struct wp_machine *machine, const void *context, uint32_t shard, char **people, size_t count)
 {
     const struct publishing *publishing = context;
@@ -166,7 +166,7 @@ static int shard_publish(
 }
 
 /* Appends a name, unless it is among the members, who have been appended already. */
-static int person_add(
+[[nodiscard]] static int person_add(
     struct wp_buffer *people, const struct wp_page *page, const struct wp_page_world *world, const char *name)
 {
     if (page->addressing->has_members && wp_page_is_at_address(page, world, name)) {
@@ -176,7 +176,7 @@ static int person_add(
 }
 
 /* A new holder has a part before their shard has reported to the list. */
-static int people_find(
+[[nodiscard]] static int people_find(
     const struct wp_page *page, const struct wp_page_world *world, struct wp_buffer *people)
 {
     struct wp_page_team team = {0};
@@ -204,7 +204,7 @@ static int people_find(
     return WP_OK;
 }
 
-static int status_publish(struct wp_machine *machine, struct wp_publication publication)
+[[nodiscard]] static int status_publish(struct wp_machine *machine, struct wp_publication publication)
 {
     struct wp_trace *trace = publication.trace;
     struct wp_status_message room;

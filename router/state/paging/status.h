@@ -16,8 +16,8 @@ struct wp_status_message {
 Wp__PageStatus *wp_status_encode(
     const struct wp_machine *machine, const struct wp_trace *trace, struct wp_status_message *room);
 /* Publishes each status that has changed since the last call. */
-int wp_statuses_publish(struct wp_machine *machine);
+[[nodiscard]] int wp_statuses_publish(struct wp_machine *machine);
 /* Queues a status from another shard, and ignores a malformed one. */
-int wp_status_signal_handle(struct wp_machine *machine, const Wp__TraceSignal *signal);
+[[nodiscard]] int wp_status_signal_handle(struct wp_machine *machine, const Wp__TraceSignal *signal);
 
 #endif

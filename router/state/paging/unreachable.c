@@ -35,7 +35,7 @@ bool wp_machine_role_copy(
     return true;
 }
 
-static int sender_warn(struct wp_machine *machine, const Wp__Undelivered *message)
+[[nodiscard]] static int sender_warn(struct wp_machine *machine, const Wp__Undelivered *message)
 {
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(message->person));
     if (message->id.len != WP_UUID_SIZE || !mailbox || wp_mailbox_unreachable(mailbox)) {
@@ -57,7 +57,8 @@ static int sender_warn(struct wp_machine *machine, const Wp__Undelivered *messag
     return WP_OK;
 }
 
-static int apply_unreachable(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_unreachable(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandUnreachable *command = message;
     (void)result;

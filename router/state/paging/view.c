@@ -114,7 +114,7 @@ static struct wp_page_user user_find(void *context, const char *name)
     return user;
 }
 
-static int team_find(void *context, const char *name, struct wp_page_team *ret_team)
+[[nodiscard]] static int team_find(void *context, const char *name, struct wp_page_team *ret_team)
 {
     struct wp_paging_view *view = context;
     const struct wp_team *team = wp_machine_team_or_group(view->machine, wp_text_slice(name));
@@ -141,7 +141,8 @@ static bool is_member(void *context, const char *name, const char *person)
     return team && wp_team_has(view->machine, team, wp_text_slice(person));
 }
 
-static int newcomers_find(void *context, const char *name, uint64_t epoch, struct wp_page_people *ret_people)
+[[nodiscard]] static int newcomers_find(
+    void *context, const char *name, uint64_t epoch, struct wp_page_people *ret_people)
 {
     struct wp_paging_view *view = context;
     const struct wp_team *team = wp_machine_team(view->machine, wp_text_slice(name));

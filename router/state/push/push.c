@@ -296,7 +296,8 @@ static struct wp_device_push *push_replace(struct wp_device *device, const struc
     return push;
 }
 
-static int push_put(struct wp_machine *machine, uint64_t mailbox, const struct wp_device *device)
+[[nodiscard]] static int push_put(
+    struct wp_machine *machine, uint64_t mailbox, const struct wp_device *device)
 {
     struct wp_device_push *push = device->enrolled->push;
     Wp__RecordPush record = WP__RECORD_PUSH__INIT;
@@ -370,7 +371,8 @@ bool wp_push_changes(const struct wp_device_push *push, const Wp__PushChoice *ch
                !wp_slice_equal(mutes_of(push), choice_mutes(choice, level, room)));
 }
 
-static int apply_push_set(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_push_set(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandPushSet *command = message;
     const Wp__PushChoice *choice = command->choice;
@@ -402,7 +404,7 @@ static int apply_push_set(struct wp_machine *machine, const void *message, struc
 
 const struct wp_command_kind wp_command_push_set = {&wp__command_push_set__descriptor, apply_push_set, 2, 0};
 
-static int lane_cover(
+[[nodiscard]] static int lane_cover(
     struct wp_machine *machine, const Wp__CommandPushResult *command, struct wp_device *device, uint32_t lane)
 {
     struct wp_mailbox *mailbox = wp_machine_mailbox(machine, command->mailbox);
@@ -424,7 +426,8 @@ static int lane_cover(
     return error;
 }
 
-static int apply_push_result(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_push_result(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandPushResult *command = message;
     struct wp_device *device = enrolled_find(machine, command->mailbox, command->device);
@@ -457,7 +460,7 @@ static int apply_push_result(struct wp_machine *machine, const void *message, st
 const struct wp_command_kind wp_command_push_result = {
     &wp__command_push_result__descriptor, apply_push_result, 2, WP_CMD_WHEN_FULL};
 
-static int load_push(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_push(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordPush *record = value;
     uint64_t mailbox = 0;

@@ -21,8 +21,8 @@ const struct wp_device_push *wp_machine_push(
 bool wp_push_changes(const struct wp_device_push *push, const Wp__PushChoice *choice, uint32_t level);
 /* During apply, after a message was queued at `sequence`: a device that has muted it needs no wake-up. */
 struct wp_mailbox;
-int wp_push_skip_muted(struct wp_machine *machine, const struct wp_mailbox *mailbox, const Wp__Header *header,
-    uint64_t sequence);
+[[nodiscard]] int wp_push_skip_muted(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const Wp__Header *header, uint64_t sequence);
 
 /* Writes the numbers of the mailbox's devices that may connect, and returns their count. */
 uint32_t wp_machine_usable(

@@ -31,12 +31,13 @@ struct wp_user_counts {
 
 /* Calls `each`, in name order, for the first `limit` matching users after `after`. It takes one pass and
  * sorts only about a page. WP_OK or WP_E_NOMEM. */
-int wp_machine_users_page(const struct wp_machine *machine, const struct wp_user_page *page,
+[[nodiscard]] int wp_machine_users_page(const struct wp_machine *machine, const struct wp_user_page *page,
     void (*each)(void *context, const struct wp_user_view *view), void *context,
     struct wp_user_counts *ret_counts);
 
 /* WP_OK or WP_E_NOT_FOUND. The view is borrowed until the next apply. */
-int wp_machine_user_find(const struct wp_machine *machine, const char *user, struct wp_user_view *ret_view);
+[[nodiscard]] int wp_machine_user_find(
+    const struct wp_machine *machine, const char *user, struct wp_user_view *ret_view);
 
 struct wp_bridge_device {
     const char *bridge, *user;

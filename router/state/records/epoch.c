@@ -39,7 +39,7 @@ static void mailbox_advance(struct wp_machine *machine, struct wp_mailbox *mailb
     }
 }
 
-static int epoch_put(struct wp_machine *machine)
+[[nodiscard]] static int epoch_put(struct wp_machine *machine)
 {
     Wp__RecordEpoch record = WP__RECORD_EPOCH__INIT;
     record.number = machine->epoch.number;
@@ -70,7 +70,7 @@ int wp_machine_epoch_begin(
     return error ? error : wp_machine_audit(machine, actor, action, object, WP_OK);
 }
 
-static int load_epoch(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_epoch(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordEpoch *record = value;
     (void)key;

@@ -21,13 +21,13 @@ uint64_t wp_machine_time_ms(const struct wp_machine *machine);
 
 /* Runs `edit` as the next entry, at leader time `time_ms`. No log holds that entry, so the machine must not
  * belong to a Raft group. An error stops the machine. */
-int wp_machine_edit(struct wp_machine *machine, uint64_t time_ms,
+[[nodiscard]] int wp_machine_edit(struct wp_machine *machine, uint64_t time_ms,
     int (*edit)(struct wp_machine *machine, void *context), void *context);
 
 /* The rest is for use inside an edit. */
 
 /* Records and audits the epoch, and moves counters past the values that the lost entries used. */
-int wp_machine_epoch_begin(
+[[nodiscard]] int wp_machine_epoch_begin(
     struct wp_machine *machine, const struct wp_machine_epoch *epoch, const char *actor);
 
 /* Makes both directions of the outbox between two shards continue without a gap or an overlap; call it once

@@ -13,7 +13,7 @@ const struct wp_record_kind *const wp_record_kinds[] = {
 #undef X
         NULL};
 
-static int load_machine(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_machine(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordMachine *record = value;
     (void)key;
@@ -52,7 +52,7 @@ struct wp_state_iter *wp_machine_tags_iterate(
     return wp_state_iter_create(machine->store, wp_key_slice(&from), wp_key_slice(&to));
 }
 
-static int kind_load(struct wp_machine *machine, const struct wp_record_kind *kind)
+[[nodiscard]] static int kind_load(struct wp_machine *machine, const struct wp_record_kind *kind)
 {
     struct wp_state_iter *iter = wp_machine_tags_iterate(machine, kind->tag, kind->tag + 1);
     if (!iter) {

@@ -162,10 +162,11 @@ static void override_retime(const struct retiming *retiming, Wp__RoleEntry *entr
     }
 }
 
-static int packed_retime(const struct retiming *retiming, const ProtobufCMessageDescriptor *descriptor,
-    ProtobufCBinaryData *packed);
+[[nodiscard]] static int packed_retime(const struct retiming *retiming,
+    const ProtobufCMessageDescriptor *descriptor, ProtobufCBinaryData *packed);
 
-static int item_field_retime(const struct retiming *retiming, const char *field, ProtobufCBinaryData *packed)
+[[nodiscard]] static int item_field_retime(
+    const struct retiming *retiming, const char *field, ProtobufCBinaryData *packed)
 {
     for (size_t i = 0; i < sizeof item_fields / sizeof item_fields[0]; i++) {
         if (packed->len > 0 && strcmp(item_fields[i].field, field) == 0) {
@@ -191,7 +192,7 @@ static uint64_t *deadline_start_find(ProtobufCMessage *message)
 }
 
 /* The recursion is as deep as the schemas nest. */
-static int message_retime(const struct retiming *retiming, ProtobufCMessage *message)
+[[nodiscard]] static int message_retime(const struct retiming *retiming, ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *descriptor = message->descriptor;
     if (descriptor == &wp__role_entry__descriptor) {
@@ -219,8 +220,8 @@ static int message_retime(const struct retiming *retiming, ProtobufCMessage *mes
 }
 
 /* The new bytes are in the machine's arena. */
-static int packed_retime(const struct retiming *retiming, const ProtobufCMessageDescriptor *descriptor,
-    ProtobufCBinaryData *packed)
+[[nodiscard]] static int packed_retime(const struct retiming *retiming,
+    const ProtobufCMessageDescriptor *descriptor, ProtobufCBinaryData *packed)
 {
     struct wp_arena *arena = &retiming->machine->arena;
     ProtobufCMessage *message;
@@ -238,7 +239,7 @@ static int packed_retime(const struct retiming *retiming, const ProtobufCMessage
     return WP_OK;
 }
 
-static int record_retime(
+[[nodiscard]] static int record_retime(
     const struct retiming *retiming, const ProtobufCMessageDescriptor *descriptor, struct wp_state_iter *iter)
 {
     struct wp_slice stored = wp_state_iter_value(iter);
@@ -251,7 +252,7 @@ static int record_retime(
     return WP_OK;
 }
 
-static int records_retime(
+[[nodiscard]] static int records_retime(
     const struct retiming *retiming, enum wp_key_tag tag, const ProtobufCMessageDescriptor *descriptor)
 {
     struct wp_state_iter *iter = wp_machine_tags_iterate(retiming->machine, tag, tag + 1);
@@ -338,7 +339,8 @@ static enum meaning trace_meaning(
 }
 
 /* `iter` is at the trace's head, and moves past its last step. */
-static int trace_retime(struct retiming retiming, const struct wp_trace *trace, struct wp_state_iter *iter)
+[[nodiscard]] static int trace_retime(
+    struct retiming retiming, const struct wp_trace *trace, struct wp_state_iter *iter)
 {
     for (uint32_t i = 0; i <= trace->step_count; i++) {
         if (!wp_state_iter_valid(iter)) {
@@ -352,7 +354,7 @@ static int trace_retime(struct retiming retiming, const struct wp_trace *trace, 
     return WP_OK;
 }
 
-static int traces_retime(const struct retiming *retiming)
+[[nodiscard]] static int traces_retime(const struct retiming *retiming)
 {
     struct wp_state_iter *iter = wp_machine_tags_iterate(retiming->machine, WP_KEY_TRACE, WP_KEY_TRACE + 1);
     if (!iter) {
@@ -371,7 +373,8 @@ static int traces_retime(const struct retiming *retiming)
     return error;
 }
 
-static int apply_time_set(struct wp_machine *machine, const void *message, struct wp_result *result)
+[[nodiscard]] static int apply_time_set(
+    struct wp_machine *machine, const void *message, struct wp_result *result)
 {
     const Wp__CommandTimeSet *correction = message;
     if (correction->number <= machine->correction.number) {
@@ -400,7 +403,7 @@ static int apply_time_set(struct wp_machine *machine, const void *message, struc
 const struct wp_command_kind wp_command_time_set = {
     &wp__command_time_set__descriptor, apply_time_set, 4, WP_CMD_WHEN_FULL | WP_CMD_REWRITES};
 
-static int load_correction(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_correction(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__CommandTimeSet *record = value;
     uint64_t number;

@@ -2,7 +2,7 @@
 #include "base/error.h"
 #include "router/state/machine_inner.h"
 
-static int load_stream(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_stream(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordStream *record = value;
     struct wp_slice user, device;
@@ -18,7 +18,7 @@ static int load_stream(struct wp_machine *machine, struct wp_slice key, const vo
     return WP_OK;
 }
 
-static int load_seen(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_seen(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordSeen *record = value;
     uint64_t bucket, accepted_by;
@@ -35,7 +35,7 @@ static int load_seen(struct wp_machine *machine, struct wp_slice key, const void
     return WP_OK;
 }
 
-static int load_rate(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_rate(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordRate *record = value;
     struct wp_slice user;

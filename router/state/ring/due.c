@@ -101,7 +101,7 @@ static int due_compare(const void *left, const void *right)
 }
 
 /* Of a trace's turns for one target, the most pressing one counts. */
-static int due_add(struct wp_ring_dues *dues, const struct wp_ring_due *due)
+[[nodiscard]] static int due_add(struct wp_ring_dues *dues, const struct wp_ring_due *due)
 {
     for (uint32_t i = dues->count; i > 0 && dues->items[i - 1].trace == due->trace; i--) {
         struct wp_ring_due *known = &dues->items[i - 1];
@@ -118,7 +118,7 @@ static int due_add(struct wp_ring_dues *dues, const struct wp_ring_due *due)
     return WP_OK;
 }
 
-static int channel_visit(
+[[nodiscard]] static int channel_visit(
     const struct search *search, const struct wp_ring_turn *turn, Wp__RingChannel channel)
 {
     const Wp__RecordRing *ring = wp_machine_ring(search->machine, turn->address, channel);
@@ -152,7 +152,7 @@ static int channel_visit(
     return due_add(search->dues, &due);
 }
 
-static int turn_visit(void *context, const struct wp_ring_turn *turn)
+[[nodiscard]] static int turn_visit(void *context, const struct wp_ring_turn *turn)
 {
     WP_TRY(channel_visit(context, turn, WP_RING_CALL));
     return channel_visit(context, turn, WP_RING_TEXT);
@@ -206,7 +206,7 @@ bool wp_ring_is_unreported(const struct wp_ring_due *due, uint64_t now_ms)
 
 /* Returns WP_E_EXISTS, which ends the search, if the turn needs the claim. A replacement needs it too, or an
  * alarm that is often replaced would cut every call short. */
-static int claim_match(void *context, const struct wp_ring_turn *turn)
+[[nodiscard]] static int claim_match(void *context, const struct wp_ring_turn *turn)
 {
     const Wp__RingClaim *claim = context;
     const struct wp_page_head *head = &turn->trace->page.head;
@@ -223,7 +223,7 @@ static int claim_match(void *context, const struct wp_ring_turn *turn)
     return WP_OK;
 }
 
-static int any_match(void *context, const struct wp_ring_turn *turn)
+[[nodiscard]] static int any_match(void *context, const struct wp_ring_turn *turn)
 {
     const Wp__RecordRing *ring = context;
     if (turn->time_ms < ring->outcome_ms) {

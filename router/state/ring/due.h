@@ -45,7 +45,7 @@ struct wp_ring_query {
 
 /* Fills an empty list, whether or not the targets are claimed or resting. Those of one target follow each
  * other: first attempts before repeats, and then the oldest first. WP_OK or WP_E_NOMEM. */
-int wp_ring_dues_find(
+[[nodiscard]] int wp_ring_dues_find(
     const struct wp_machine *machine, const struct wp_ring_query *query, struct wp_ring_dues *dues);
 /* The end of the run of one target that begins at `first`. */
 const struct wp_ring_due *wp_ring_dues_end(const struct wp_ring_dues *dues, const struct wp_ring_due *first);

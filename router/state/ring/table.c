@@ -75,7 +75,7 @@ static void ring_forget(struct wp_machine *machine, Wp__RecordRing *ring)
     }
 }
 
-static int ring_keep(struct wp_machine *machine, const Wp__RecordRing *ring)
+[[nodiscard]] static int ring_keep(struct wp_machine *machine, const Wp__RecordRing *ring)
 {
     Wp__RecordRing *copy = wp_record_copy(&ring->base);
     if (!copy) {
@@ -154,7 +154,7 @@ static bool ring_valid(const Wp__RecordRing *ring)
     return wp_ring_cause_valid(ring->cause) && (ring->target[0] || ring->claim);
 }
 
-static int load_ring(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_ring(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     if (!ring_valid(value)) {
         return WP_E_CORRUPT;

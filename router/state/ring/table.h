@@ -20,11 +20,12 @@ void wp_rings_fini(struct wp_machine *machine);
 
 /* Stores a copy, which may borrow from the record that it replaces. One without a target and without a claim
  * is deleted. */
-int wp_ring_store(struct wp_machine *machine, const Wp__RecordRing *ring);
+[[nodiscard]] int wp_ring_store(struct wp_machine *machine, const Wp__RecordRing *ring);
 /* Sets a valid target, or removes it if it is empty. A ring to the former target is stopped. */
-int wp_ring_target_set(
+[[nodiscard]] int wp_ring_target_set(
     struct wp_machine *machine, const char *address, Wp__RingChannel channel, const char *target);
 /* Removes the targets of a user who leaves, or of a team or role that is removed. */
-int wp_ring_targets_clear(struct wp_machine *machine, enum wp_address_kind kind, const char *name);
+[[nodiscard]] int wp_ring_targets_clear(
+    struct wp_machine *machine, enum wp_address_kind kind, const char *name);
 
 #endif

@@ -66,7 +66,7 @@ static bool is_too_old(const struct search *search, const struct wp_ring_turn *t
     return age_max_ms && search->now_ms >= turn->time_ms + age_max_ms;
 }
 
-static int turn_give(const struct search *search, const struct wp_ring_turn *turn)
+[[nodiscard]] static int turn_give(const struct search *search, const struct wp_ring_turn *turn)
 {
     if (is_too_old(search, turn)) {
         return WP_OK;
@@ -82,7 +82,8 @@ static bool is_holder(const struct wp_machine *machine, const char *role, const 
 }
 
 /* `through` is the address that has led the page to the person. */
-static int person_give(const struct search *search, struct wp_ring_turn turn, const char *through)
+[[nodiscard]] static int person_give(
+    const struct search *search, struct wp_ring_turn turn, const char *through)
 {
     const struct wp_machine *machine = search->machine;
     const struct wp_mailbox *mailbox = wp_machine_user(machine, wp_text_slice(turn.address));
@@ -103,7 +104,7 @@ static int person_give(const struct search *search, struct wp_ring_turn turn, co
     return turn_give(search, &turn);
 }
 
-static int people_give(const struct search *search, const struct wp_trace *trace)
+[[nodiscard]] static int people_give(const struct search *search, const struct wp_trace *trace)
 {
     const struct wp_parties *parties = &trace->page.parties;
     for (uint32_t i = 0; i < parties->contact_count; i++) {
@@ -121,7 +122,7 @@ static int people_give(const struct search *search, const struct wp_trace *trace
     return WP_OK;
 }
 
-static int readers_give(const struct search *search, const struct wp_trace *trace)
+[[nodiscard]] static int readers_give(const struct search *search, const struct wp_trace *trace)
 {
     const struct wp_page_list *list = &trace->page.list;
     for (uint32_t i = 0; i < list->forward_count; i++) {
@@ -135,7 +136,7 @@ static int readers_give(const struct search *search, const struct wp_trace *trac
 }
 
 /* For a team or role, which does not get the pages of a removed one of its name. */
-static int collective_give(const struct search *search, struct wp_ring_turn turn)
+[[nodiscard]] static int collective_give(const struct search *search, struct wp_ring_turn turn)
 {
     struct wp_address address = wp_address_parse(turn.address);
     if (address.kind == WP_ADDRESS_TEAM) {
@@ -160,7 +161,7 @@ static int collective_give(const struct search *search, struct wp_ring_turn turn
     return turn_give(search, &turn);
 }
 
-static int addressee_give(const struct search *search, const struct wp_trace *trace)
+[[nodiscard]] static int addressee_give(const struct search *search, const struct wp_trace *trace)
 {
     const struct wp_page *page = &trace->page;
     if (!page->timer.started_ms || page->head.is_unrouted || !is_sought(search, page->head.address)) {
@@ -177,7 +178,7 @@ static int addressee_give(const struct search *search, const struct wp_trace *tr
     return WP_OK;
 }
 
-static int covers_give(const struct search *search, const struct wp_trace *trace)
+[[nodiscard]] static int covers_give(const struct search *search, const struct wp_trace *trace)
 {
     for (uint32_t i = 0; i < trace->page.call_count; i++) {
         const struct wp_page_call *call = &trace->page.calls[i];

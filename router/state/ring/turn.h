@@ -17,7 +17,7 @@ struct wp_ring_turn {
 
 /* Calls `each` for the turns of `address`, or with NULL of every address, oldest trace first. One trace may
  * have several for an address. It stops at the first error of `each`, and returns that. */
-int wp_ring_turns_each(const struct wp_machine *machine, const char *address, uint64_t now_ms,
+[[nodiscard]] int wp_ring_turns_each(const struct wp_machine *machine, const char *address, uint64_t now_ms,
     int (*each)(void *context, const struct wp_ring_turn *turn), void *context);
 
 /* Since when the address has left this STAT unanswered, or the earlier ones that it replaces. */

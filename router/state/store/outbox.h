@@ -13,7 +13,7 @@ static inline uint32_t wp_machine_home_of(const struct wp_machine *machine, stru
 }
 uint64_t wp_machine_outbox_bytes_max(const struct wp_machine *machine);
 /* Adds an item. WP_OK or WP_E_NOMEM. */
-int wp_machine_outbox_add(
+[[nodiscard]] int wp_machine_outbox_add(
     struct wp_machine *machine, uint32_t destination, struct wp_slice packed, uint32_t receipts);
 /* Fields of OutboxItem that hold receipts, and the field of OutboxReceipt that lists further persons. */
 enum { WP_ITEM_RECEIPTS = 2, WP_ITEM_RECEIPTS_4 = 7, WP_RECEIPT_OTHERS = 4 };
@@ -29,14 +29,14 @@ enum wp_item_field {
 /* The field for a TraceSignal, which makes the destination wait until it has this shard's feature level. */
 enum wp_item_field wp_machine_signal_field(const struct wp_machine *machine);
 /* Adds an item with one such field, unless the outbox is far over its bound. WP_OK or WP_E_NOMEM. */
-int wp_machine_outbox_signal(struct wp_machine *machine, uint32_t destination, enum wp_item_field field,
-    const ProtobufCMessage *signal);
+[[nodiscard]] int wp_machine_outbox_signal(struct wp_machine *machine, uint32_t destination,
+    enum wp_item_field field, const ProtobufCMessage *signal);
 /* The same whatever the outbox's size, for a signal that is rare and that nothing repeats. */
-int wp_machine_outbox_signal_force(struct wp_machine *machine, uint32_t destination, enum wp_item_field field,
-    const ProtobufCMessage *signal);
+[[nodiscard]] int wp_machine_outbox_signal_force(struct wp_machine *machine, uint32_t destination,
+    enum wp_item_field field, const ProtobufCMessage *signal);
 /* Calls `each` once for every shard that has any of these users, with those users in their order. Returns its
  * first error, or WP_E_NOMEM. */
-int wp_machine_by_shard(struct wp_machine *machine, char *const *users, size_t count,
+[[nodiscard]] int wp_machine_by_shard(struct wp_machine *machine, char *const *users, size_t count,
     int (*each)(struct wp_machine *machine, const void *context, uint32_t shard, char **users, size_t count),
     const void *context);
 /* The destination has everything up to `watermark`, which must be above the previous one. */

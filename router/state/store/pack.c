@@ -176,7 +176,7 @@ void wp_pack_release(struct wp_machine *machine, const struct wp_row *row)
 }
 
 /* A row names what was looked for, so its absence is damage. */
-static int required(int error)
+[[nodiscard]] static int required(int error)
 {
     if (error == WP_E_NOT_FOUND) {
         return WP_E_CORRUPT;
@@ -184,7 +184,8 @@ static int required(int error)
     return error;
 }
 
-static int texts_get(struct wp_machine *machine, const struct pack *pack, struct wp_slice *ret_record)
+[[nodiscard]] static int texts_get(
+    struct wp_machine *machine, const struct pack *pack, struct wp_slice *ret_record)
 {
     struct wp_buffer *stored = &machine->packs.stored;
     struct wp_key key;
@@ -225,7 +226,7 @@ uint64_t wp_pack_number(const struct wp_machine *machine, uint32_t lane, const s
 /* --- stale packs --- */
 
 /* The number breaks ties, so the order does not depend on handles. */
-static int stale_add(struct wp_machine *machine, uint32_t handle, uint64_t erase_ms)
+[[nodiscard]] static int stale_add(struct wp_machine *machine, uint32_t handle, uint64_t erase_ms)
 {
     struct pack *pack = pack_of(machine, handle);
     const struct wp_expiry_entry entry = {
@@ -278,8 +279,8 @@ static void scratch_put(struct wp_machine *machine, enum wp_key_tag tag, const s
     }
 }
 
-static int index_put(struct wp_machine *machine, const struct pack *pack, struct wp_row *const *rows,
-    uint32_t count, bool is_new)
+[[nodiscard]] static int index_put(struct wp_machine *machine, const struct pack *pack,
+    struct wp_row *const *rows, uint32_t count, bool is_new)
 {
     enum { ROWS = 1, MAILBOXES, SEQUENCES, EXPIRES };
     machine->scratch.size = 0;
@@ -300,7 +301,7 @@ static int index_put(struct wp_machine *machine, const struct pack *pack, struct
     return WP_OK;
 }
 
-static int texts_rewrite(
+[[nodiscard]] static int texts_rewrite(
     struct wp_machine *machine, const struct pack *pack, struct wp_row *const *rows, uint32_t count)
 {
     struct wp_slice record;
@@ -328,7 +329,7 @@ static void pack_delete(struct wp_machine *machine, uint32_t handle)
     wp_handles_free(&machine->packs.handles, handle);
 }
 
-static int pack_update(struct wp_machine *machine, uint32_t handle)
+[[nodiscard]] static int pack_update(struct wp_machine *machine, uint32_t handle)
 {
     struct pack *pack = pack_of(machine, handle);
     struct wp_row *rows[ROWS_MAX];
@@ -358,7 +359,8 @@ static int pack_update(struct wp_machine *machine, uint32_t handle)
 }
 
 /* A pack of one would save little, and a backlog of such records is read by iteration. */
-static int single_store(struct wp_machine *machine, const struct wp_pack_item *item, struct wp_row *row)
+[[nodiscard]] static int single_store(
+    struct wp_machine *machine, const struct wp_pack_item *item, struct wp_row *row)
 {
     struct wp_key key;
     row->shared = 0;
@@ -380,7 +382,7 @@ struct group {
     struct wp_row *rows[ROWS_MAX];
 };
 
-static int group_store(struct wp_machine *machine, const struct group *group)
+[[nodiscard]] static int group_store(struct wp_machine *machine, const struct group *group)
 {
     if (group->count == 0) {
         return WP_OK;
@@ -403,7 +405,7 @@ static int group_store(struct wp_machine *machine, const struct group *group)
     return index_put(machine, pack, group->rows, group->count, true);
 }
 
-static int fresh_store(struct wp_machine *machine)
+[[nodiscard]] static int fresh_store(struct wp_machine *machine)
 {
     struct group group = {0};
     size_t count;
@@ -450,7 +452,7 @@ int wp_packs_flush(struct wp_machine *machine)
 /* --- loading --- */
 
 /* The lanes are sorted once all kinds of index record are loaded. */
-static int load_pack_index(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_pack_index(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordPackIndex *record = value;
     size_t count = record->n_rows;

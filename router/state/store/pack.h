@@ -35,10 +35,10 @@ static inline bool wp_row_is_packed(uint32_t lane, const struct wp_row *row)
 bool wp_pack_takes(const struct wp_machine *machine, uint32_t lane, const struct wp_row *row);
 /* Announces the packed RecordDeferred of the row that is added next. One with times gets a record of its own,
  * where a correction of the time finds it. `record` is borrowed until the end of the entry. */
-int wp_pack_add_deferred(struct wp_machine *machine, struct wp_slice record, bool has_times);
+[[nodiscard]] int wp_pack_add_deferred(struct wp_machine *machine, struct wp_slice record, bool has_times);
 /* Stores a row that was just appended to its lane. `envelope` is borrowed until the end of the entry. */
-int wp_pack_add(struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_row *row,
-    uint64_t accepted_ms, struct wp_slice envelope);
+[[nodiscard]] int wp_pack_add(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    struct wp_row *row, uint64_t accepted_ms, struct wp_slice envelope);
 
 /* These take a packed row, or a copy of one that has left its pack in the current entry. */
 
@@ -46,8 +46,8 @@ void wp_pack_row_changed(struct wp_machine *machine, const struct wp_row *row);
 /* The row leaves its pack, or no longer has a RecordDeferred. What it leaves behind is erased soon. */
 void wp_pack_release(struct wp_machine *machine, const struct wp_row *row);
 /* The result is valid until the next call. */
-int wp_pack_read(struct wp_machine *machine, const struct wp_mailbox *mailbox, const struct wp_row *row,
-    struct wp_pack_item *ret_item);
+[[nodiscard]] int wp_pack_read(struct wp_machine *machine, const struct wp_mailbox *mailbox,
+    const struct wp_row *row, struct wp_pack_item *ret_item);
 
 /* The number in the key of the row's RecordPack, or 0 if it has none yet. */
 uint64_t wp_pack_number(const struct wp_machine *machine, uint32_t lane, const struct wp_row *row);
@@ -57,6 +57,6 @@ uint64_t wp_packs_due_ms(const struct wp_machine *machine);
 /* Has a few packs that are due rewritten with only what their rows still need. */
 void wp_packs_erase(struct wp_machine *machine);
 /* Writes what the entry has added and changed. */
-int wp_packs_flush(struct wp_machine *machine);
+[[nodiscard]] int wp_packs_flush(struct wp_machine *machine);
 
 #endif

@@ -124,7 +124,8 @@ static uint8_t *positions_pack(uint8_t *p, const struct wp_shared_index *index)
     return wp_wire_put_slice(p, FIELD_SEQUENCES, wp_slice(sequences, (size_t)(sequences_end - sequences)));
 }
 
-static int index_put(struct wp_machine *machine, const struct wp_shared_index *index, bool is_new)
+[[nodiscard]] static int index_put(
+    struct wp_machine *machine, const struct wp_shared_index *index, bool is_new)
 {
     WP_ASSERT(index->row_count > 0 && machine->level >= SHARED_INDEX_LEVEL);
     size_t row_size_max = 2 * WP_WIRE_VARINT_SIZE_MAX + 2 + WP_NAME_SIZE_MAX;
@@ -154,7 +155,7 @@ static int index_put(struct wp_machine *machine, const struct wp_shared_index *i
 }
 
 /* Stores the rows of the open record. If they are too few to share it, it stays open and empty. */
-static int open_store(struct wp_machine *machine)
+[[nodiscard]] static int open_store(struct wp_machine *machine)
 {
     struct wp_shared_indexes *indexes = &machine->shared_indexes;
     struct wp_shared_index *index = indexes->handles.items[indexes->open - 1];
@@ -234,7 +235,7 @@ void wp_shared_index_remove(struct wp_machine *machine, struct wp_row *row)
     }
 }
 
-static int index_rewrite(struct wp_machine *machine, struct wp_shared_index *index)
+[[nodiscard]] static int index_rewrite(struct wp_machine *machine, struct wp_shared_index *index)
 {
     if (index->row_count == 0) {
         struct wp_key key;
@@ -269,7 +270,7 @@ int wp_shared_indexes_flush(struct wp_machine *machine)
 }
 
 /* Appends the record's row number `at` to its lane, which is sorted once all records are loaded. */
-static int row_load(
+[[nodiscard]] static int row_load(
     struct wp_machine *machine, struct wp_shared_index *index, const Wp__RecordSharedIndex *record, size_t at)
 {
     struct wp_row row = index->common;
@@ -295,7 +296,7 @@ static int row_load(
     return wp_lane_append(rows, &row);
 }
 
-static int load_shared_index(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_shared_index(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordSharedIndex *record = value;
     size_t count = record->n_mailboxes;
@@ -337,7 +338,7 @@ static bool lane_ascends(const struct wp_lane *rows)
     return true;
 }
 
-static int lanes_sort(struct wp_machine *machine)
+[[nodiscard]] static int lanes_sort(struct wp_machine *machine)
 {
     for (uint32_t i = 0; i < machine->mailbox_count; i++) {
         for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {

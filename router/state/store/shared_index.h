@@ -28,11 +28,11 @@ struct wp_shared_indexes {
 
 /* Stores the index of a row that was just appended to its lane, in a shared record or in one of its own.
  * Returns WP_OK or WP_E_NOMEM. */
-int wp_shared_index_add(
+[[nodiscard]] int wp_shared_index_add(
     struct wp_machine *machine, const struct wp_mailbox *mailbox, uint32_t lane, struct wp_row *row);
 /* Takes a row out of its shared record, because the row is dropped or has changed. */
 void wp_shared_index_remove(struct wp_machine *machine, struct wp_row *row);
 /* Writes the records that the entry has changed. Returns WP_OK or WP_E_NOMEM. */
-int wp_shared_indexes_flush(struct wp_machine *machine);
+[[nodiscard]] int wp_shared_indexes_flush(struct wp_machine *machine);
 
 #endif

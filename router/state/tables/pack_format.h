@@ -16,9 +16,9 @@ struct wp_pack_item {
 };
 
 /* Returns WP_OK or WP_E_NOMEM. */
-int wp_pack_item_append(struct wp_buffer *pack, const struct wp_pack_item *item);
+[[nodiscard]] int wp_pack_item_append(struct wp_buffer *pack, const struct wp_pack_item *item);
 /* Returns WP_OK, WP_E_NOT_FOUND or WP_E_CORRUPT. */
-int wp_pack_item_find(
+[[nodiscard]] int wp_pack_item_find(
     struct wp_slice pack, uint64_t mailbox, uint64_t sequence, struct wp_pack_item *ret_item);
 
 #endif

@@ -10,7 +10,7 @@
 #include "router/state/machine_inner.h"
 #include "router/state/records.h"
 
-static int record_keep(struct wp_trace *trace, uint32_t number, const Wp__RecordAct *record)
+[[nodiscard]] static int record_keep(struct wp_trace *trace, uint32_t number, const Wp__RecordAct *record)
 {
     WP_ASSERT(number <= trace->act_count);
     Wp__RecordAct *copy = wp_record_copy(&record->base);
@@ -32,7 +32,7 @@ static int record_keep(struct wp_trace *trace, uint32_t number, const Wp__Record
     return WP_OK;
 }
 
-static int record_put(
+[[nodiscard]] static int record_put(
     struct wp_machine *machine, struct wp_trace *trace, uint32_t number, const Wp__RecordAct *record)
 {
     struct wp_key key;
@@ -100,7 +100,7 @@ void wp_acts_free(struct wp_trace *trace)
 }
 
 /* Records come in the order of their traces, so the search goes on from the one that was loaded last. */
-static int load_act(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_act(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordAct *record = value;
     uint64_t trace_number, number;
@@ -121,7 +121,7 @@ static int load_act(struct wp_machine *machine, struct wp_slice key, const void 
     return record_keep(trace, trace->act_count, record);
 }
 
-static int acts_loaded(struct wp_machine *machine)
+[[nodiscard]] static int acts_loaded(struct wp_machine *machine)
 {
     machine->traces.loading = NULL;
     return WP_OK;

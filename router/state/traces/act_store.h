@@ -6,7 +6,8 @@
 #include "router/state/traces/traces.h"
 
 /* Stores a copy of the record. Its proof, if it has one, replaces the same person's earlier proof. */
-int wp_act_store(struct wp_machine *machine, struct wp_trace *trace, const Wp__RecordAct *record);
+[[nodiscard]] int wp_act_store(
+    struct wp_machine *machine, struct wp_trace *trace, const Wp__RecordAct *record);
 /* The record of the act with this ID, or NULL. */
 const Wp__RecordAct *wp_act_record_find(const struct wp_trace *trace, const uint8_t id[WP_UUID_SIZE]);
 /* The person's last Take or Done, or NULL. */

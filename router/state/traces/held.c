@@ -82,7 +82,8 @@ void wp_held_review(struct wp_traces *traces, struct wp_trace *trace)
     LIST_INSERT_HEAD(&traces->held_ended, held, ended);
 }
 
-static int held_insert(struct wp_traces *traces, struct wp_trace *trace, const Wp__RecordHeld *record)
+[[nodiscard]] static int held_insert(
+    struct wp_traces *traces, struct wp_trace *trace, const Wp__RecordHeld *record)
 {
     struct wp_held_text *held = malloc(sizeof *held + record->envelope.len);
     if (!held) {
@@ -216,7 +217,7 @@ const struct wp_key_part *wp_held_part(
 }
 
 /* Records come in the order of their traces, so the search goes on from the one that was loaded last. */
-static int load_held(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_held(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordHeld *record = value;
     const struct wp_held_text *last = LIST_FIRST(&machine->traces.held);

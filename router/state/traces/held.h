@@ -22,10 +22,11 @@ struct wp_held_text {
 
 /* Makes the record from a submit's envelope and its packed HeldParts. Its envelope is empty if there are no
  * parts, or if they are malformed. */
-int wp_held_make(const struct wp_machine *machine, struct wp_arena *arena, const Wp__Header *header,
-    struct wp_slice envelope, struct wp_slice parts, Wp__RecordHeld *ret_record);
+[[nodiscard]] int wp_held_make(const struct wp_machine *machine, struct wp_arena *arena,
+    const Wp__Header *header, struct wp_slice envelope, struct wp_slice parts, Wp__RecordHeld *ret_record);
 /* Keeps a copy, unless the trace has one already. */
-int wp_held_keep(struct wp_machine *machine, struct wp_trace *trace, const Wp__RecordHeld *record);
+[[nodiscard]] int wp_held_keep(
+    struct wp_machine *machine, struct wp_trace *trace, const Wp__RecordHeld *record);
 /* Has the text deleted at the end of the entry, if the page has one and is no longer open. */
 void wp_held_review(struct wp_traces *traces, struct wp_trace *trace);
 /* At the end of an entry, deletes what has ended or expired, and the oldest beyond the shard's bound. */

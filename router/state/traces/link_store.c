@@ -19,7 +19,7 @@
 #define CLUSTER_BYTES_MAX (UINT64_C(128) << 20)
 #define SHARD_BYTES_MIN (UINT64_C(4) << 20)
 
-static int link_keep(
+[[nodiscard]] static int link_keep(
     struct wp_machine *machine, struct wp_trace *trace, uint32_t number, const Wp__RecordLink *message)
 {
     WP_ASSERT(number <= trace->link_count);
@@ -105,7 +105,7 @@ void wp_links_free(struct wp_trace *trace)
 }
 
 /* Records come in the order of their traces, so the search goes on from the one that was loaded last. */
-static int load_link(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_link(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     const Wp__RecordLink *message = value;
     uint64_t trace_number, number;
@@ -127,7 +127,7 @@ static int load_link(struct wp_machine *machine, struct wp_slice key, const void
     return link_keep(machine, trace, trace->link_count, message);
 }
 
-static int links_loaded(struct wp_machine *machine)
+[[nodiscard]] static int links_loaded(struct wp_machine *machine)
 {
     machine->traces.loading = NULL;
     for (const struct wp_trace *trace = TAILQ_FIRST(&machine->traces.all); trace;

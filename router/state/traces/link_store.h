@@ -6,14 +6,14 @@
 #include "router/state/traces/traces.h"
 
 /* Stores a copy of the message under this number, which is the next one or replaces an earlier message. */
-int wp_link_store(
+[[nodiscard]] int wp_link_store(
     struct wp_machine *machine, struct wp_trace *trace, uint32_t number, const Wp__RecordLink *message);
 /* Returns the number of the message with this ID, or the count of links if there is none. */
 uint32_t wp_link_number(const struct wp_trace *trace, struct wp_slice id);
 /* The size of the encrypted texts that the page keeps. */
 uint64_t wp_link_bytes(const struct wp_trace *trace);
 /* Deletes the texts if the page can reach no further people with a key part, or the shard has no room. */
-int wp_link_texts_review(struct wp_machine *machine, struct wp_trace *trace);
+[[nodiscard]] int wp_link_texts_review(struct wp_machine *machine, struct wp_trace *trace);
 /* Deletes the records of a trace that is being removed. */
 void wp_link_records_delete(struct wp_machine *machine, struct wp_trace *trace);
 /* Frees the messages in memory. */

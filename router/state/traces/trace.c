@@ -141,7 +141,7 @@ const struct wp_step *wp_trace_step(
 }
 
 /* Adds a trace without steps to memory. */
-static int trace_insert(
+[[nodiscard]] static int trace_insert(
     struct wp_machine *machine, struct wp_page_head head, uint64_t number, struct wp_trace **ret_trace)
 {
     struct wp_traces *traces = &machine->traces;
@@ -177,7 +177,8 @@ static int trace_insert(
     return WP_OK;
 }
 
-static int head_store(struct wp_machine *machine, const struct wp_page_head *head, uint64_t number)
+[[nodiscard]] static int head_store(
+    struct wp_machine *machine, const struct wp_page_head *head, uint64_t number)
 {
     const Wp__TraceHead stored = wp_page_head_encode(head);
     struct wp_key key;
@@ -186,7 +187,8 @@ static int head_store(struct wp_machine *machine, const struct wp_page_head *hea
 }
 
 /* A closing that overtakes its STAT creates the trace, but does not say whether a system sent the STAT. */
-static int head_complete(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_head *head)
+[[nodiscard]] static int head_complete(
+    struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_head *head)
 {
     struct wp_page *page = &trace->page;
     bool began_closed = trace->step_count > 0 && trace->steps[0].kind == WP_STEP_CLOSED;
@@ -303,7 +305,7 @@ static void indexes_update(struct wp_traces *traces, struct wp_trace *trace, str
 
 /* The page has just had its first acknowledgement by a reader. A replacement adds the wait that it inherited.
  */
-static int response_note(struct wp_traces *traces, const struct wp_page *page)
+[[nodiscard]] static int response_note(struct wp_traces *traces, const struct wp_page *page)
 {
     if (!page->is_home || page->head.is_resend || page->head.merged ||
         wp_load_test_same_run(page->head.sender, page->head.address)) {
@@ -353,7 +355,8 @@ int wp_trace_handle(struct wp_machine *machine, struct wp_trace *trace, const st
     return WP_OK;
 }
 
-static int step_append(struct wp_traces *traces, struct wp_trace *trace, const struct wp_step *step)
+[[nodiscard]] static int step_append(
+    struct wp_traces *traces, struct wp_trace *trace, const struct wp_step *step)
 {
     WP_TRY(WP_ARRAY_RESERVE(trace->steps, trace->step_count, trace->step_capacity, 2));
     trace->steps[trace->step_count++] = *step;
@@ -382,7 +385,8 @@ int wp_trace_review(struct wp_machine *machine, struct wp_trace *trace, const ch
 }
 
 /* Applies one of the events that need no view of the world, and whose effects stay in this file. */
-static int local_apply(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event)
+[[nodiscard]] static int local_apply(
+    struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_event *event)
 {
     const struct wp_page_world world = {
         .now_ms = machine->time_ms, .shard = machine->shard, .names = &machine->intern};
@@ -440,7 +444,7 @@ int wp_stat_undelivered(struct wp_machine *machine, struct wp_slice sender, cons
     return local_apply(machine, trace, &(struct wp_page_event){WP_ON_LOST, .lost = {name, refusal}});
 }
 
-static int head_load(struct wp_machine *machine, uint64_t number, struct wp_slice value)
+[[nodiscard]] static int head_load(struct wp_machine *machine, uint64_t number, struct wp_slice value)
 {
     ProtobufCMessage *record;
     struct wp_page_head head;
@@ -452,7 +456,7 @@ static int head_load(struct wp_machine *machine, uint64_t number, struct wp_slic
     return trace_insert(machine, head, number, &trace);
 }
 
-static int step_load(struct wp_machine *machine, struct wp_trace *trace, struct wp_slice value)
+[[nodiscard]] static int step_load(struct wp_machine *machine, struct wp_trace *trace, struct wp_slice value)
 {
     ProtobufCMessage *record;
     struct wp_step step;
@@ -466,7 +470,7 @@ static int step_load(struct wp_machine *machine, struct wp_trace *trace, struct 
     return step_append(&machine->traces, trace, &step);
 }
 
-static int load_trace(struct wp_machine *machine, struct wp_slice key, const void *value)
+[[nodiscard]] static int load_trace(struct wp_machine *machine, struct wp_slice key, const void *value)
 {
     uint64_t number, index;
     if (wp_key_parse_pair(key, &number, &index)) {

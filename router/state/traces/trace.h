@@ -52,16 +52,18 @@ struct wp_trace *wp_trace_original(const struct wp_machine *machine, struct wp_t
 
 /* Finds the trace, or creates it with a copy of the head. A trace that began with the sender's closing learns
  * from the head whether a system sent the page. */
-int wp_trace_get(struct wp_machine *machine, const struct wp_page_head *head, struct wp_trace **ret_trace);
+[[nodiscard]] int wp_trace_get(
+    struct wp_machine *machine, const struct wp_page_head *head, struct wp_trace **ret_trace);
 /* Frees the trace. */
 void wp_trace_remove(struct wp_machine *machine, struct wp_trace *trace);
 /* Gives an event to the page, and keeps the table's indexes current. The effects are appended to those in
  * machine->traces, for the caller to carry out and remove. */
-int wp_trace_handle(struct wp_machine *machine, struct wp_trace *trace, const struct wp_page_world *world,
-    const struct wp_page_event *event);
+[[nodiscard]] int wp_trace_handle(struct wp_machine *machine, struct wp_trace *trace,
+    const struct wp_page_world *world, const struct wp_page_event *event);
 /* Carries out WP_DO_STORE. */
-int wp_trace_store(struct wp_machine *machine, struct wp_trace *trace, const struct wp_step *step);
+[[nodiscard]] int wp_trace_store(
+    struct wp_machine *machine, struct wp_trace *trace, const struct wp_step *step);
 /* Carries out WP_DO_REVIEW. */
-int wp_trace_review(struct wp_machine *machine, struct wp_trace *trace, const char *person);
+[[nodiscard]] int wp_trace_review(struct wp_machine *machine, struct wp_trace *trace, const char *person);
 
 #endif

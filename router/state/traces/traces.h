@@ -95,14 +95,15 @@ struct wp_row;
 
 /* Has the page of a deferred row started by the end of the entry, and clears the row's mark. The caller
  * stores or drops the row. */
-int wp_page_start_later(struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_row *row);
+[[nodiscard]] int wp_page_start_later(
+    struct wp_machine *machine, const struct wp_mailbox *mailbox, struct wp_row *row);
 /* The message expired for the person or, with `refusal`, was refused. */
-int wp_stat_undelivered(struct wp_machine *machine, struct wp_slice sender, const uint8_t *id,
+[[nodiscard]] int wp_stat_undelivered(struct wp_machine *machine, struct wp_slice sender, const uint8_t *id,
     struct wp_slice person, int refusal);
 /* The user's devices have changed. */
-int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox *mailbox);
+[[nodiscard]] int wp_stat_devices_changed(struct wp_machine *machine, const struct wp_mailbox *mailbox);
 /* Has the page record a step that calls for no decision. */
-int wp_trace_note(struct wp_machine *machine, struct wp_trace *trace, struct wp_step step);
+[[nodiscard]] int wp_trace_note(struct wp_machine *machine, struct wp_trace *trace, struct wp_step step);
 /* Deletes the held text of the trace, if it has one. */
 void wp_held_drop(struct wp_machine *machine, struct wp_trace *trace);
 

@@ -174,7 +174,7 @@ TEST(photos_are_deleted_with_their_messages_and_count_in_retention)
     }
     rig_run(rig);
     bob->core->settings.keep_mib = 1;
-    wp_messages_tidy(bob->core);
+    (void)wp_messages_tidy(bob->core);
     assert_in_range(photos_count(bob), 1, 3);
     assert_true(wp_store_size_bytes(bob->core->store) <= 1 << 20);
     photo_expect(bob, "@ann", WP_PHOTO_SIZE_MAX, "");

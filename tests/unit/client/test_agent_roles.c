@@ -604,14 +604,14 @@ TEST(test_a_covers_missing_keys_are_asked_for_again_within_seconds)
 static void slowly_run(uint32_t round_trip_ms)
 {
     for (unsigned round = 0; round < 8; round++) {
-        wp_core_turn(ann->core);
+        (void)wp_core_turn(ann->core);
         unsigned count = 0;
         for (const struct rig_event *event = ann->first; event; event = event->next) {
             count++;
         }
         rig->now_ms += round_trip_ms;
         wp_core_tick(ann->core, rig->now_ms);
-        wp_core_turn(ann->core);
+        (void)wp_core_turn(ann->core);
         while (count-- > 0) {
             rig_take(ann);
         }

@@ -86,7 +86,7 @@ TEST(a_send_in_a_failed_turn_is_not_queued)
         struct wp_request request = {
             .in = json_pack("{s:s, s:s, s:s}", "do", "send", "to", "bob", "text", texts[i]),
             .out = json_object()};
-        wp_request_do(ann->core, &request);
+        (void)wp_request_do(ann->core, &request);
         json_decref(request.in);
         json_decref(request.out);
     }

@@ -60,7 +60,7 @@ TEST(test_later_messages_are_shown_and_a_damaged_one_is_not_reported_as_read)
         assert_string_equal(rig_chat(ann, "@bob"), cases[i].sent);
 
         bob->core->settings.keep_messages = 1;
-        wp_messages_tidy(bob->core);
+        (void)wp_messages_tidy(bob->core);
         assert_int_equal(bob->core->failed, WP_OK);
         assert_string_equal(rig_chat(bob, "@ann"), "read two");
         rig_destroy(rig);

@@ -26,7 +26,7 @@ static const char *parsed_as(const char *text, bool literal, const char *layout)
     if (csv.problems) {
         (void)snprintf(out, sizeof out, "%s", json_string_value(json_array_get(csv.problems, 0)));
     }
-    ctl_columns_finish(&columns, &csv, NULL);
+    (void)ctl_columns_finish(&columns, &csv, NULL);
     json_decref(rows);
     return out;
 }

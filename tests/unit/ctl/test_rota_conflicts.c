@@ -91,7 +91,7 @@ static void feed_read(const struct example *example, const json_t *stored, struc
 
 static void feed_free(struct ctl_schedule *schedule)
 {
-    ctl_schedule_free(schedule, NULL);
+    (void)ctl_schedule_free(schedule, NULL);
     json_decref(schedule->users);
 }
 

@@ -37,7 +37,7 @@ static bool gives_shift(const char *rota, const char *ignored)
         ctl_schedule_resolve(&schedule);
     }
     bool gives = schedule.count == 1 && !schedule.remarks.problems;
-    ctl_schedule_free(&schedule, NULL);
+    (void)ctl_schedule_free(&schedule, NULL);
     json_decref(users);
     return gives;
 }
