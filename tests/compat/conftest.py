@@ -61,7 +61,7 @@ def release(request):
     command = [harness.ROOT / "tools/build-released", request.param.name]
     done = subprocess.run(command, capture_output=True, text=True)
     if done.returncode == NO_HISTORY:
-        (pytest.fail if harness.EFFORT == "ci" else pytest.skip)(done.stderr.strip())
+        harness.unavailable(done.stderr.strip())
     assert done.returncode == 0, done.stdout + done.stderr
     return request.param
 

@@ -16,7 +16,7 @@ import time
 
 import pytest
 
-from conftest import EFFORT, need_program, run
+from conftest import need_program, run, unavailable
 
 from .versions import CURRENT, Home
 
@@ -28,7 +28,7 @@ WITH_PATHS = (".yaml", ".json")
 
 
 def no_namespace(why):
-    (pytest.fail if EFFORT == "ci" else pytest.skip)(f"no network namespace for a recording: {why}")
+    unavailable(f"no network namespace for a recording: {why}")
 
 
 def run_in_user_namespace(item):

@@ -160,11 +160,16 @@ def count_kill():
         counted("processes killed under load")
 
 
+def unavailable(why):
+    """The machine lacks something that the test needs. `make test` skips the test; CI and longer runs fail."""
+    (pytest.fail if EFFORT in ("ci", "full", "soak") else pytest.skip)(why)
+
+
 def need_program(name):
-    """Path of a program of the machine. Without it the test is skipped, and in CI it fails."""
+    """Path of a program of the machine."""
     path = shutil.which(name)
     if path is None:
-        (pytest.fail if EFFORT == "ci" else pytest.skip)(f"{name} is not installed; tools/setup installs it")
+        unavailable(f"{name} is not installed; tools/setup installs it")
     return path
 
 

@@ -10,9 +10,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-import pytest
-
-from conftest import EFFORT, SLOW, run
+from conftest import SLOW, run, unavailable
 from netns import Lab, Refused
 
 # Arguments: the host's folder, then pairs of a path outside and its mount point inside.
@@ -134,5 +132,5 @@ def make_site(mounts):
             site = stack.enter_context(contextlib.closing(Site(folder, lab, mounts)))
             site.host("admin", "10.20.0.100")
         except Refused as error:
-            (pytest.fail if EFFORT == "ci" else pytest.skip)(f"no machines to install on: {error}")
+            unavailable(f"no machines to install on: {error}")
         yield site

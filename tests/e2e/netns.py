@@ -23,9 +23,7 @@ import tempfile
 import threading
 import time
 
-import pytest
-
-from conftest import EFFORT
+from conftest import unavailable
 
 HOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "netns_holder.py")
 TOOLS = ["unshare", "nsenter", "setpriv", "ip", "nft", "vde_switch", "wirefilter"]
@@ -231,4 +229,4 @@ def make_lab():
     try:
         return Lab()
     except Refused as error:
-        (pytest.fail if EFFORT == "ci" else pytest.skip)(f"no network namespaces here: {error}")
+        unavailable(f"no network namespaces here: {error}")

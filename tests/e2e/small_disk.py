@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from conftest import EFFORT, Playground
+from conftest import Playground, unavailable
 
 MIB = 1 << 20
 DISK = 160 * MIB
@@ -26,8 +26,7 @@ class SmallDisk:
                               capture_output=True, text=True, check=False)
         if done.returncode != 0:
             path.rmdir()
-            give_up = pytest.fail if EFFORT == "ci" else pytest.skip
-            give_up(f"cannot mount a small disk: {done.stderr.strip()}")
+            unavailable(f"cannot mount a small disk: {done.stderr.strip()}")
         self.playground = Playground(path)
 
     def free(self):

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from calls import PROBE, Call, order_text
-from conftest import BUILD, EFFORT, ROOT, need_program, run
+from conftest import BUILD, ROOT, need_program, run, unavailable
 from units import settings_of
 
 ROLES = ["router", "gateway"]
@@ -43,7 +43,7 @@ def complaints(path):
 
 def need_root():
     if os.geteuid() != 0:
-        (pytest.fail if EFFORT == "ci" else pytest.skip)("owners of files can be set by root only")
+        unavailable("owners of files can be set by root only")
 
 
 def test_everything_states_the_version_of_the_project(installed):

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from conftest import EFFORT, ROOT, need_program, run
+from conftest import ROOT, need_program, run, unavailable
 
 pytestmark = pytest.mark.xdist_group("lint")
 
@@ -41,7 +41,7 @@ class Project:
 
     def add_history(self):
         if run("git", "-C", ROOT, "cat-file", "-e", RELEASE).returncode != 0:
-            (pytest.fail if EFFORT == "ci" else pytest.skip)(f"commit {RELEASE} is not in the git history")
+            unavailable(f"commit {RELEASE} is not in the git history")
         run("git", "clone", "--shared", "--no-checkout", ROOT, self.root.parent / "clone", check=0)
         (self.root.parent / "clone/.git").rename(self.root / ".git")
 

@@ -5,11 +5,11 @@ import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { burst, Pair } from "./pair.mjs";
-import { eventually, ROOT } from "./ward.mjs";
+import { eventually, ROOT, STRICT } from "./ward.mjs";
 
 const DIRECT = "It went directly from phone to phone.";
 const pair = new Pair();
-const needs = { skip: process.env.WP_EFFORT !== "ci" && (await pair.refused) };
+const needs = { skip: !STRICT && (await pair.refused) };
 let ward, ann, bob;
 
 const having = (texts, prefix) => texts.filter((text) => text.startsWith(prefix));

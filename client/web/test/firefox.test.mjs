@@ -7,12 +7,12 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { after, test } from "node:test";
 
-import { eventually, ROOT, run, WAIT_MS, Ward } from "./ward.mjs";
+import { eventually, ROOT, run, STRICT, WAIT_MS, Ward } from "./ward.mjs";
 
 const FIREFOX = "/usr/bin/firefox-esr";
 const DRIVER = join(ROOT, "client/web/test/firefox");
 const PIN = "246810";
-const skip = !existsSync(FIREFOX) && process.env.WP_EFFORT !== "ci" && "Firefox is missing: run make setup";
+const skip = !existsSync(FIREFOX) && !STRICT && "Firefox is missing: run make setup";
 const ward = new Ward();
 after(() => ward.stop());
 

@@ -11,7 +11,7 @@ import { after, test } from "node:test";
 
 import { Authenticator } from "./authenticator.mjs";
 import { Phone, PIN } from "./phone.mjs";
-import { BIN, eventually, ROOT, Ward } from "./ward.mjs";
+import { BIN, eventually, ROOT, STRICT, Ward } from "./ward.mjs";
 
 const NO_HISTORY = 3;
 const CODE = /^(app-\w+\.js|wardpost-\w+\.wasm)$/;
@@ -39,7 +39,7 @@ function runs(phone, folder) {
 test("an installed app of a release outlives the upgrade, updates itself and opens its store whole", async (t) => {
   // This file is also loaded when none of its tests is selected, so the release is built only here.
   const built = spawnSync(join(ROOT, "tools/build-released"), [RELEASE, `${RELEASE}-web`], { encoding: "utf8" });
-  skipped = built.status === NO_HISTORY && process.env.WP_EFFORT !== "ci" && built.stderr;
+  skipped = built.status === NO_HISTORY && !STRICT && built.stderr;
   if (skipped) return t.skip(skipped);
   assert.equal(built.status, 0, built.stdout + built.stderr);
   ward = new Ward();

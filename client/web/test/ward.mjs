@@ -12,6 +12,8 @@ import { promisify } from "node:util";
 export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 export const WAIT_MS = Number(process.env.WP_WEB_WAIT_MS ?? 45_000);
 export const BIN = resolve(ROOT, process.env.WP_BUILD ?? "build/release", "bin");
+/** Whether a test fails, and is not skipped, if the machine lacks what it needs. */
+export const STRICT = ["ci", "full", "soak"].includes(process.env.WP_EFFORT);
 
 export async function run(program, words, { input, env } = {}) {
   const running = promisify(execFile)(program, words, {

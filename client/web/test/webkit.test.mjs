@@ -9,11 +9,11 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, test } from "node:test";
 
-import { eventually, WAIT_MS, Ward } from "./ward.mjs";
+import { eventually, STRICT, WAIT_MS, Ward } from "./ward.mjs";
 import { DRIVER, ENTER, WebKit } from "./webkit.mjs";
 
 const PIN = "246810";
-const skip = !existsSync(DRIVER) && process.env.WP_EFFORT !== "ci" && "WebKit is missing: run make setup";
+const skip = !existsSync(DRIVER) && !STRICT && "WebKit is missing: run make setup";
 const ward = new Ward();
 after(() => ward.stop());
 
