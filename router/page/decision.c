@@ -91,7 +91,7 @@ struct wp_step wp_page_act_step(const struct wp_page_act *act)
 {
     struct wp_page_act act = {.kind = step->act.kind,
         .manner = step->act.manner,
-        .passing = step->act.passing,
+        .passing = (enum wp_passing)step->act.passing,
         .is_hand_over = step->act.is_hand_over,
         .is_last = step->act.is_last,
         .person = step->name,

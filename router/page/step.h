@@ -254,7 +254,7 @@ struct wp_step {
         struct { /* As in wp_page_act. */
             enum wp_act_kind kind : 5;
             enum wp_manner manner : 3;
-            enum wp_passing passing : 2;
+            uint32_t passing : 2; /* An enum wp_passing, whose count needs a third bit. */
             bool is_hand_over : 1, is_last : 1;
             uint32_t deadline_s : WP_STEP_DEADLINE_BITS;
         } act;
