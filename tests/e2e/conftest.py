@@ -114,17 +114,11 @@ class Breach(AssertionError):
 
 
 class TimedOut(AssertionError):
-    """A deadline passed. A lost, repeated or reordered message looks like this, so the failure is final."""
+    """A deadline passed. A lost, repeated or reordered message looks like this, so no test is tried again."""
 
 
-class SetupTimedOut(TimedOut):
-    """A deadline passed while the test was only preparing. tools/e2e gives the test a second try."""
-
-
-def wait_until(predicate, timeout_s=10, what="condition", setup=False):
-    """The first true value of predicate(), polled; TimedOut after timeout_s (longer under sanitizers).
-
-    Pass setup=True only for a wait that prepares the test and does not depend on any message."""
+def wait_until(predicate, timeout_s=10, what="condition"):
+    """The first true value of predicate(), polled; TimedOut after timeout_s (longer under sanitizers)."""
     start = time.monotonic()
     end = start + timeout_s * SLOW
     while True:
@@ -132,7 +126,7 @@ def wait_until(predicate, timeout_s=10, what="condition", setup=False):
         if value:
             return value
         if time.monotonic() >= end:
-            raise (SetupTimedOut if setup else TimedOut)(f"{what} did not come true in {timeout_s * SLOW} s")
+            raise TimedOut(f"{what} did not come true in {timeout_s * SLOW} s")
         time.sleep(min(0.15, 0.02 + (time.monotonic() - start) / 10))  # Some predicates start a program.
 
 
@@ -140,11 +134,6 @@ def await_stopped(pid):
     """SIGSTOP takes effect when one of the process's threads is scheduled to take it. Until then the others keep working."""
     stat = pathlib.Path(f"/proc/{pid}/stat")
     wait_until(lambda: stat.read_text().rpartition(")")[2].split()[0] == "T", 30, f"the stop of process {pid}")
-
-
-def may_retry(error):
-    """Whether a failure is only a missed deadline of the set-up, and did not happen while handling another failure."""
-    return isinstance(error, SetupTimedOut) and error.__context__ is None
 
 
 def counted(what, number=1):
@@ -394,16 +383,10 @@ class Playground:
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
-    """A failed test shows the end of the logs of the playgrounds that it used, and they are kept. A test whose set-up timed out is
-    listed for tools/e2e, unless that happened in its teardown, which checks the logs."""
+    """A failed test shows the end of the logs of the playgrounds that it used, and they are kept."""
     outcome = yield
     report = outcome.get_result()
     if report.failed:
-        if "WP_TIMEOUTS" in os.environ and call.when != "teardown" and call.excinfo and may_retry(call.excinfo.value):
-            group = item.get_closest_marker("xdist_group")  # stands behind the name while tests run side by side
-            name = item.nodeid.removesuffix(f"@{group.args[0]}") if group else item.nodeid
-            with open(os.environ["WP_TIMEOUTS"], "a", encoding="utf-8") as file:
-                file.write(f"{name}\n")
         item.session.stash.setdefault(FAILED, set()).add(item.nodeid)
         for value in getattr(item, "funcargs", {}).values():
             if isinstance(value, Playground):

@@ -101,7 +101,7 @@ def await_plan(agent, chat, *people):
     def reached():
         return {row["person"] for row in agent.ask("plan", chat=chat)["people"] if row["text"]}
     agent.online()
-    wait_until(lambda: reached() >= set(people), 60, f"the plan for {chat}", setup=True)
+    wait_until(lambda: reached() >= set(people), 60, f"the plan for {chat}")
 
 
 def skewed(skew_ms):

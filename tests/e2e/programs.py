@@ -17,6 +17,6 @@ def served(folder, program, config, *options):
     with log.open("w") as output, subprocess.Popen(command, stderr=output) as process:
         try:
             yield wait_until(lambda: re.search(r'"Listening on".* address=(\S+)\s', log.read_text()), 60,
-                             f"{program}'s start", setup=True)[1]
+                             f"{program}'s start")[1]
         finally:
             process.kill()

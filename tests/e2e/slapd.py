@@ -80,7 +80,7 @@ class Slapd(Server):
         self.process = subprocess.Popen(
             [program, "-d", "0", "-f", folder / "slapd.conf", "-h", f"{self.plain} {self.url}"])
         try:
-            wait_until(lambda: self.tool("ldapwhoami").returncode == 0, 30, "slapd", setup=True)
+            wait_until(lambda: self.tool("ldapwhoami").returncode == 0, 30, "slapd")
             self.add(BASE, objectClass="domain", dc="ward")
             for dn in PEOPLE, TEAMS:
                 self.add(dn, objectClass="organizationalUnit")

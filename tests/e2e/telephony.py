@@ -174,7 +174,7 @@ class Peers:
                                  self.folder / f"{name}.log", {"HOME": self.folder})
         if port:
             wait_until(lambda: process.poll() is not None or self.is_listening(protocol, port), 30,
-                       f"the start of {name}", setup=True)
+                       f"the start of {name}")
             assert process.poll() is None, self.log(name)
         return process
 
@@ -215,12 +215,12 @@ class Peers:
         config.write_text(KANNEL)
         self.start("bearerbox", [program("bearerbox", "/usr/sbin"), config], "tcp", 29601)
         self.start("smsbox", [program("smsbox", "/usr/sbin"), config], "tcp", SMS_PORT)
-        wait_until(lambda: "Connected to bearerbox" in self.log("smsbox"), 30, "smsbox's link", setup=True)
+        wait_until(lambda: "Connected to bearerbox" in self.log("smsbox"), 30, "smsbox's link")
 
     def kannel_link(self):
         fakesmsc = program("fakesmsc", "/usr/lib/kannel/test", "/usr/lib/*/kannel/test")
         self.start("fakesmsc", [fakesmsc, "-H", "127.0.0.1", "-r", "29602", "-m", "0", "1 2 text x"])
-        wait_until(lambda: "Fakesmsc client connected" in self.log("bearerbox"), 30, "the link", setup=True)
+        wait_until(lambda: "Fakesmsc client connected" in self.log("bearerbox"), 30, "the link")
 
     def messages(self):
         """Each SMS that has left Kannel, as (from, to, text)."""

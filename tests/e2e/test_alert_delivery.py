@@ -71,7 +71,7 @@ def test_each_unanswered_stat_pages_a_person(playground, people, tmp_path):
             tmp_path, "prometheus", prometheus_config(tmp_path, playground, alertmanager),
             f"--storage.tsdb.path={tmp_path}/prometheus"))
         wait_until(lambda: alertmanager in get(prometheus, "/api/v1/alertmanagers") and "router-1" in get(
-            prometheus, "/api/v1/query?query=wardpost_router_stat_overdue"), 60, "a scrape", setup=True)
+            prometheus, "/api/v1/query?query=wardpost_router_stat_overdue"), 60, "a scrape")
         assert not pages("WardpostStatOverdue") + pages("WardpostStatDeadlineMissed")
 
         for count in 1, 2:
@@ -102,7 +102,7 @@ def test_every_query_of_the_dashboard_finds_data(make_playground, tmp_path):
     assert len(cells) == len(set(cells)) and max(cells)[0] == 23, "panels tile Grafana's 24 columns"
 
     with served(tmp_path, "prometheus", config, f"--storage.tsdb.path={tmp_path}/prometheus") as prometheus:
-        wait_until(lambda: "is Ready" in get(prometheus, "/-/ready"), 60, "Prometheus", setup=True)
+        wait_until(lambda: "is Ready" in get(prometheus, "/-/ready"), 60, "Prometheus")
         for target in (target for panel in panels for target in panel["targets"]):
             query = target["expr"].replace("$__rate_interval", "1m")
             path = "/api/v1/query?query=" + urllib.parse.quote(query)

@@ -140,7 +140,7 @@ def test_it_outlasts_a_leader_but_needs_a_majority(make_playground, tmp_path):
     cluster = make_playground("--routers", "3", "--shards", "2")
     cluster.ctl("cluster", "await-safe")
     cluster.provision(CROWD)
-    leader = wait_until(lambda: leaders(cluster).get(1), 30, "a leader", setup=True)
+    leader = wait_until(lambda: leaders(cluster).get(1), 30, "a leader")
     asked, other = sorted({"router-1", "router-2", "router-3"} - {leader})
     with forwarded(cluster, asked, lambda: cluster.kill(leader)) as socket:
         cluster.ctl("backup", "create", tmp_path / "b", "--socket", socket)

@@ -18,7 +18,7 @@ def server(tmp_path):
     options = ["-a", "127.0.0.1", "-p", "-1", "-js", "-sd", tmp_path, "-l", log]
     with subprocess.Popen([program, *options]) as process:
         try:
-            wait_until(lambda: "Server is ready" in log.read_text(), 30, "nats-server's start", setup=True)
+            wait_until(lambda: "Server is ready" in log.read_text(), 30, "nats-server's start")
             yield int(re.search(r"client connections on 127.0.0.1:(\d+)", log.read_text())[1])
         finally:
             process.kill()

@@ -122,7 +122,7 @@ def test_one_way_lets_the_other_way_through(lab):
     def told(source, target, word, timeout):
         enter = [*lab.machines[target].enter(lab.user_namespace), sys.executable, "-c", listener]
         with subprocess.Popen(enter, stdout=subprocess.PIPE, text=True) as process:
-            wait_until(lambda: "7001" in lab_sockets(lab, target), what="the listener", setup=True)
+            wait_until(lambda: "7001" in lab_sockets(lab, target), 30, "the listener")
             subprocess.run([*lab.machines[source].enter(lab.user_namespace), sys.executable, "-c",
                             sender.format(word, lab.machines[target].address)], check=True, timeout=20)
             try:

@@ -53,7 +53,7 @@ def nginx(folder, gateway_port):
     command = [need_program("/usr/sbin/nginx"), "-e", "stderr", "-c", folder / "nginx.conf"]
     with subprocess.Popen(command) as process:
         try:
-            wait_until((folder / "pid").exists, what="nginx", setup=True)
+            wait_until((folder / "pid").exists, 30, "nginx")
             yield get
         finally:
             process.terminate()

@@ -38,7 +38,7 @@ def test_lost_pages_are_logged_once_and_a_flood_is_bounded_and_closed(make_playg
     cluster = make_playground("--routers", "3", "--shards", "4")
     for shard in range(1, 5):  # The leaders then stay, and are not on the router that is asked first.
         wait_until(lambda: cluster.ctl("shard", "transfer", shard, "router-2", check=None).returncode == 0,
-                   30, "the transfer", setup=True)
+                   30, "the transfer")
     lab, pump = cluster.add_person("lab"), cluster.add_person("pump")
     enrol_on_the_wire(cluster, "sam")
     for words in ("team add ward", "team senders ward anyone", "role add cardio", "role add switchboard",

@@ -249,8 +249,7 @@ def machine():
                  "echo 00c0ffee00c0ffee00c0ffee00c0ffee >/etc/machine-id; "
                  "unshare --cgroup mount -t cgroup2 -o ro none /sys/fs/cgroup")  # journald looks there.
         host.start("journald", "/usr/lib/systemd/systemd-journald")
-        wait_until(lambda: "Journal started" in host.run("journalctl", None).stdout, 30, "journald",
-                   setup=True)
+        wait_until(lambda: "Journal started" in host.run("journalctl", None).stdout, 30, "journald")
         yield host
 
 

@@ -379,7 +379,7 @@ def test_kills_in_between_lose_and_double_nothing(make_playground):
     told = Collector(playground, who["ann"], RECEIPTS, gateways)
     for thread in collectors + [told]:
         thread.start()
-    wait_until(lambda: polls.devices(playground, "ann")[0]["receipts"], 30, "the subscription", setup=True)
+    wait_until(lambda: polls.devices(playground, "ann")[0]["receipts"], 30, "the subscription")
     wanted = [rawmqtt.new_id() for _ in range(60)]
     accepted, unanswered = set(), list(wanted)
     killed = 0
