@@ -18,3 +18,4 @@ foreach(program wardpostctl wardpost)
 endforeach()
 
 wp_fuzz(config LINK wp_node)
+wp_fuzz(http_query LINK wp_node)

@@ -18,8 +18,8 @@
 #include "bridge/core/report.h"
 #include "bridge/net/socket_proxy.h"
 #include "node/http/management_socket.h"
-#include "node/http/parsing.h"
 #include "node/http/respond.h"
+#include "node/http/server.h"
 #include "node/tls/https.h"
 
 #define SWEEP_MS 250u
@@ -48,6 +48,7 @@ struct web_client {
 struct wp_bridge_web {
     struct wp_bridge_web_config config;
     const struct wp_bridge_config *settings;
+    struct wp_http_handler handler;
     struct MHD_Daemon *daemon;
     struct web_client *adding; /* During MHD_add_connection. */
     uv_tcp_t listener;
@@ -396,14 +397,14 @@ int wp_bridge_web_create(const struct wp_bridge_web_config *config, struct wp_br
     wp_management_address_format(fd, bound, sizeof bound);
     web->config = *config;
     web->settings = config->host->senders->config;
+    web->handler = (struct wp_http_handler){on_request, on_request_end, web};
     /* At its own limit libmicrohttpd would refuse connections in silence, so the gate's must come first. */
-    web->daemon = MHD_start_daemon(daemon_flags(config->tls), 0, NULL, NULL, on_request, web,
-        MHD_OPTION_STRICT_FOR_CLIENT, wp_http_lenient_strictness(), MHD_OPTION_CONNECTION_LIMIT,
-        web->settings->limits.connections_max + 1, MHD_OPTION_NOTIFY_CONNECTION, on_connection, web,
-        MHD_OPTION_NOTIFY_COMPLETED, on_request_end, web,
+    web->daemon = WP_HTTP_SERVER_START(daemon_flags(config->tls), &web->handler, MHD_OPTION_STRICT_FOR_CLIENT,
+        wp_http_lenient_strictness(), MHD_OPTION_CONNECTION_LIMIT, web->settings->limits.connections_max + 1,
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection, web,
         config->tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END,
         wp_https_priorities(strcmp(web->settings->tls.version_min, "1.2") == 0),
-        MHD_OPTION_HTTPS_CERT_CALLBACK2, wp_https_credentials_retrieve, MHD_OPTION_END);
+        MHD_OPTION_HTTPS_CERT_CALLBACK2, wp_https_credentials_retrieve);
     if (!web->daemon || uv_poll_init(config->loop, &web->poll,
                             MHD_get_daemon_info(web->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd) != 0) {
         snprintf(ret_text, text_size, "%s: cannot start the server on \"%s\"", config->name, config->address);

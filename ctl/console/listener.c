@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/try.h"
+#include "node/http/server.h"
 
 #define CONNECTIONS_MAX 64u
 #define IDLE_TIMEOUT_S 300u
@@ -96,11 +97,12 @@ int ctl_listener_start(const char *path, MHD_AccessHandlerCallback on_request,
     (void)signal(SIGINT, on_stop);
     (void)signal(SIGTERM, on_stop);
     (void)signal(SIGPIPE, SIG_IGN);
-    struct MHD_Daemon *daemon = MHD_start_daemon(
-        MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC, 0, NULL,
-        NULL, on_request, context, MHD_OPTION_ARRAY, place, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
-        MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S, MHD_OPTION_NOTIFY_COMPLETED, on_request_end, NULL,
-        MHD_OPTION_END);
+    static struct wp_http_handler handler; /* A process has one listener. */
+    handler = (struct wp_http_handler){on_request, on_request_end, context};
+    struct MHD_Daemon *daemon = WP_HTTP_SERVER_START(
+        MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC,
+        &handler, MHD_OPTION_ARRAY, place, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
+        MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S);
     if (!daemon) {
         return ctl_fail(CTL_UNAVAILABLE, "cannot listen on %s", path ? path : "127.0.0.1");
     }

@@ -13,6 +13,7 @@
 #include "gateway/web/site.h"
 #include "node/http/management_socket.h"
 #include "node/http/respond.h"
+#include "node/http/server.h"
 #include "node/tls/https.h"
 
 #define IDLE_TIMEOUT_S 15u
@@ -24,6 +25,7 @@ struct wp_web {
     const struct wp_gateway_config *config;
     char *policy;
     char *config_json; /* NULL without web.gateways and web.enrol_url */
+    struct wp_http_handler handler;
     struct MHD_Daemon *http, *https;
 };
 
@@ -125,12 +127,12 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     unsigned flags = MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC | (tls ? MHD_USE_TLS : 0);
     /* These listeners take no PROXY header, so all browsers share the load balancer's address. */
     unsigned per_address_max = config->listen.proxy_from[0] ? 0 : config->limits.connections_per_address_max;
-    struct MHD_Daemon *daemon = MHD_start_daemon(flags, 0, NULL, NULL, on_request, web,
-        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, config->web.connections_max,
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, per_address_max, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S,
-        tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END,
-        wp_https_priorities(strcmp(config->tls.version_min, "1.2") == 0), MHD_OPTION_HTTPS_CERT_CALLBACK2,
-        wp_https_credentials_retrieve, MHD_OPTION_END);
+    struct MHD_Daemon *daemon =
+        WP_HTTP_SERVER_START(flags, &web->handler, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT,
+            config->web.connections_max, MHD_OPTION_PER_IP_CONNECTION_LIMIT, per_address_max,
+            MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S, tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END,
+            wp_https_priorities(strcmp(config->tls.version_min, "1.2") == 0), MHD_OPTION_HTTPS_CERT_CALLBACK2,
+            wp_https_credentials_retrieve);
     if (!daemon) {
         /* libmicrohttpd may have closed the socket already, and the process is about to exit. */
         snprintf(ret_text, text_size, "web.%s: cannot start the server on \"%s\"", protocol, address);
@@ -183,6 +185,7 @@ int wp_web_create(
     bool has_config = gateways[0] || config->web.enrol_url[0];
     if (web) {
         web->config = config;
+        web->handler = (struct wp_http_handler){.on_request = on_request, .context = web};
         web->policy = wp_site_policy(gateways, config->web.enrol_url);
         web->config_json = has_config ? wp_site_config(gateways, config->web.enrol_url) : NULL;
     }

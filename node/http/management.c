@@ -24,8 +24,8 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "node/http/management_socket.h"
-#include "node/http/parsing.h"
 #include "node/http/respond.h"
+#include "node/http/server.h"
 #include "proto/alarm.h"
 
 #define BODY_SIZE_MAX (8u * 1024 * 1024)
@@ -42,6 +42,7 @@ struct wp_management {
     struct wp_management_config config;
     char address[64];
     char socket_path[sizeof((struct sockaddr_un *)0)->sun_path];
+    struct wp_http_handler tcp_handler, local_handler;
     struct MHD_Daemon *tcp;
     struct MHD_Daemon *local;
     pthread_mutex_t guard;    /* of what follows */
@@ -352,15 +353,16 @@ static int complain(char *ret_text, size_t text_size, int error, const char *wha
 static struct MHD_Daemon *daemon_start(
     struct wp_management *management, int fd, MHD_AccessHandlerCallback run)
 {
+    struct wp_http_handler *handler = run == tcp_run ? &management->tcp_handler : &management->local_handler;
+    *handler = (struct wp_http_handler){run, request_ended, management};
     /* A thread per connection, because a command may wait seconds for the log. */
-    struct MHD_Daemon *daemon = MHD_start_daemon(
-        MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC, 0, NULL,
-        NULL, run, management, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
-        MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S, MHD_OPTION_NOTIFY_COMPLETED, request_ended, NULL,
+    struct MHD_Daemon *daemon = WP_HTTP_SERVER_START(
+        MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC, handler,
+        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
+        MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S,
         MHD_OPTION_STRICT_FOR_CLIENT, wp_http_lenient_strictness(), MHD_OPTION_PER_IP_CONNECTION_LIMIT,
         run == tcp_run && management->config.allow_remote ? ADDRESS_CONNECTIONS_MAX : 0u,
-        run == local_run ? MHD_OPTION_NOTIFY_CONNECTION : MHD_OPTION_END, local_notified, management,
-        MHD_OPTION_END);
+        run == local_run ? MHD_OPTION_NOTIFY_CONNECTION : MHD_OPTION_END, local_notified, management);
     if (!daemon) {
         close(fd);
     }

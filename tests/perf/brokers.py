@@ -20,7 +20,8 @@ from conftest import BIN, ROOT, Playground, folder_for_playgrounds  # noqa: E402
 from site_settings import ROUTERS, SHARDS, settle, site_up  # noqa: E402
 
 PROGRAMS: pathlib.Path = BIN  # The build under test.
-NATS_SERVER = ROOT / "build/nats/usr/sbin/nats-server"
+# Debian 12 has version 2.9, which cannot sync every write.
+NATS_SERVER = ROOT / "build/debian-13/nats-server/usr/sbin/nats-server"
 NODES = len(ROUTERS)
 START_S = 12
 START_TRIES = 3
@@ -135,7 +136,7 @@ class JetStream:
     def start(self, folder: pathlib.Path) -> None:
         """Now and then a new cluster never confirms a stream. Another is then started in its place."""
         if not NATS_SERVER.exists():
-            raise RuntimeError(f'"{NATS_SERVER}" is missing: run tools/fetch-nats')
+            raise RuntimeError(f'"{NATS_SERVER}" is missing: run tools/fetch-debian-13 nats-server')
         for _ in range(START_TRIES - 1):
             with contextlib.suppress(RuntimeError):
                 return self.cluster_start(pathlib.Path(tempfile.mkdtemp(dir=folder)))
