@@ -124,7 +124,7 @@ chaos: ## inject random faults into a cluster under load for MINUTES=10; totals 
 ward-day: MINUTES = 20
 ward-day: build ## one day in a hospital for MINUTES=20, checked by what its people see (SEED=N: repeat a day's choices; CALM=1: no faults, and the last resort must get nothing; HISTORY=1: a calm day that new phones must then show)
 	@tools/setup test
-	@$(if $(CALM)$(HISTORY),true,tools/build-released 0.5.0 0.5.0-web)
+	@$(if $(CALM)$(HISTORY),true,tools/build-released 0.6.0 0.6.0-web)
 	@WP_BUILD=build/release /usr/bin/python3 tests/day/day.py --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(CALM),--calm) $(if $(HISTORY),--history)
 
 asan: ## all unit and end-to-end tests under AddressSanitizer and UBSan
@@ -144,13 +144,14 @@ test-cuts: ## play every story with a cut after each packet, of which CI plays a
 	@tools/build release wardpost-sim
 	@ls tests/stories/*.story | grep -v /hour- | xargs -P "$$(nproc)" -n 1 build/release/tests/wardpost-sim story --cuts --quick
 
-test-superseded: build ## the programs of 0.1.0 to 0.4.0 beside the current ones; CI only opens recordings of what they stored
+test-superseded: build ## the programs of 0.1.0 to 0.5.0 beside the current ones; CI only opens recordings of what they stored
 	@tools/setup test
 	@tools/build-released
 	@WP_BUILD=build/release WP_EFFORT=ci tools/e2e build/log/superseded 4 -m superseded tests/compat
 	@WP_EFFORT=ci WP_RELEASE=0.2.0 tools/test-web upgrade
 	@WP_EFFORT=ci WP_RELEASE=0.3.0 tools/test-web upgrade
 	@WP_EFFORT=ci WP_RELEASE=0.4.0 tools/test-web upgrade
+	@WP_EFFORT=ci WP_RELEASE=0.5.0 tools/test-web upgrade
 
 test-install: deb ## install, run and recover a cluster by the manual, under a real systemd (needs root; ONLY=NAME: matching stages)
 	@tools/setup develop
@@ -191,5 +192,5 @@ goals: ## measure the performance goals as ratios, RUNS=3 rounds of 35 minutes a
 	@tools/setup test
 	@tools/build optimized programs
 	@$(if $(AGAINST),true,tools/build-released 0.5.0-optimized)
-	@tools/fetch-nats
+	@tools/fetch-debian-13 nats-server
 	@WP_BUILD="$(or $(WP_BUILD),build/optimized)" /usr/bin/python3 tests/perf/goals.py --runs $(RUNS) $(if $(AGAINST),--against "$(AGAINST)") $(ONLY)
