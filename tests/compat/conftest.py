@@ -3,7 +3,6 @@ import contextlib
 import itertools
 import os
 import socket
-import subprocess
 
 import pytest
 
@@ -18,7 +17,6 @@ from .ward import Ward
 pytest_runtest_makereport = harness.pytest_runtest_makereport
 
 _numbers = itertools.count(1)
-NO_HISTORY = 3
 
 
 def pytest_configure(config):
@@ -56,13 +54,8 @@ def pytest_pyfunc_call(pyfuncitem):
 @pytest.fixture(params=RELEASES, ids=lambda version: version.name)
 def release(request):
     """Each release in turn, built if necessary."""
-    if request.param.recorded:
-        return request.param
-    command = [harness.ROOT / "tools/build-released", request.param.name]
-    done = subprocess.run(command, capture_output=True, text=True)
-    if done.returncode == NO_HISTORY:
-        harness.unavailable(done.stderr.strip())
-    assert done.returncode == 0, done.stdout + done.stderr
+    if not request.param.recorded:
+        request.param.build()
     return request.param
 
 

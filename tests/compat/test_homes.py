@@ -414,6 +414,10 @@ def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
     ended = {"bed unopened": ann, "bed taken": ann, "bed forwarded": cem}
     for text, home in ended.items():
         home.ask("finish", key=home.read(text))
+    if left.release.level >= 6:  # An answered page stays open until its asker has thanked for the answer.
+        for text in "since when?", "queued reply":
+            bob.read(text)
+        bob.ask("thank", key=bob.await_status("bed taken", "Done")["key"])
     wait_until(lambda: open_pages() == [texts - ended.keys() for texts in before], 60, "their end")
 
 

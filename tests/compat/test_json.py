@@ -24,7 +24,7 @@ from rawdevice import Fixed, base64url, pack
 
 from . import released_help
 from .shapes import Shapes
-from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, V0_5, Home, combined
+from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, Home, combined
 from .ward import DIRECTORY_KEYS, YEAR_2100_MS
 
 pytestmark = pytest.mark.slow
@@ -43,6 +43,7 @@ MINIMUM = {
     V0_3: {"wardpostctl": 950, "routes": 70, "admin": 680, "wardpost": 330, "requests": 30, "agent": 520},
     V0_4: {"wardpostctl": 1000, "routes": 90, "admin": 770, "wardpost": 410, "requests": 44, "agent": 790},
     V0_5: {"wardpostctl": 1280, "routes": 98, "admin": 820, "wardpost": 560, "requests": 56, "agent": 1500},
+    V0_6: {"wardpostctl": 1280, "routes": 99, "admin": 820, "wardpost": 560, "requests": 60, "agent": 1500},
 }
 # Release 0.1.0 has no table of its reading routes.
 READ_ROUTES = ["/v1/status", "/v1/cluster", "/v1/gateways", "/v1/policies", "/v1/users",
@@ -217,6 +218,22 @@ def verbs_of_0_5(cluster, ctl, shapes, folder):
     shapes.add_output("relay", greeting[start:])
 
 
+def begin_a_shift(cluster, user, folder):
+    """Enrols the device USER/shared, and leaves no agent running. The mixed version has no client."""
+    home = Home(folder / user, CURRENT if cluster.version.name == "mixed" else cluster.version, PIN)
+    try:
+        home.wardpost("enrol", cluster.link(user, "--shift"), "--device", "shared", "--pin")
+    finally:
+        home.close()
+
+
+def verbs_of_0_6(cluster, ctl, folder):
+    begin_a_shift(cluster, "una", folder)
+    ctl("device list", "una", label="device list with a session")
+    ctl("device end-session", "una/shared")
+    ctl("support-bundle")
+
+
 def offline_verbs(cluster, ctl):
     """Restore and recovery are only planned. A plan has the members of a report."""
     def members():
@@ -274,6 +291,8 @@ def operator_scenario(cluster, release, tmp_path, unused_address):
         verbs_of_0_4(cluster, ctl)
     if release.level >= 5:
         verbs_of_0_5(cluster, ctl, shapes, folder)
+    if release.level >= 6:
+        verbs_of_0_6(cluster, ctl, folder)
     for verb in ("user list", "team list", "policy list", "gateway list", "node list", "shard list", "status",
                  "cluster status", "cluster upgrade", "playground status", "audit show", "audit verify",
                  "ca show", "keygen id"):
@@ -438,6 +457,13 @@ def routes_of_0_5(cluster, request):
     request("POST", "/v1/report", body={})
 
 
+def routes_of_0_6(cluster, request, folder):
+    cluster.ctl("policy", "set", "shift_hours", "13")
+    begin_a_shift(cluster, "una", folder)
+    request("GET", "/v1/users/*/devices", "una")
+    request("POST", "/v1/users/*/devices/*/end-session", "una", "shared", body={})
+
+
 def admin_scenario(cluster, release, tmp_path, unused_address):
     shapes, folder = Shapes(), tmp_path / cluster.version.name
     folder.mkdir()
@@ -495,6 +521,8 @@ def admin_scenario(cluster, release, tmp_path, unused_address):
         routes_of_0_4(cluster, request)
     if release.level >= 5:
         routes_of_0_5(cluster, request)
+    if release.level >= 6:
+        routes_of_0_6(cluster, request, folder)
     for node in ("router-1", "router-2", "router-3"):  # a list covers the shards that the router leads
         for route in ("status", "cluster", "gateways", "policies", "users", "teams", "teams?replica=any",
                       "users?replica=any&after=user-1&limit=2"):
@@ -727,6 +755,51 @@ def requests_of_0_5(cluster, make_home, command, ask):
     wait_until(lambda: "connect" in ask(lea, "sign-out"), 30, "an empty outbox")
 
 
+def requests_of_0_6(cluster, make_home, command, ask):
+    ned, ora = (make_home(cluster.version, cluster.link(user)) for user in ("ned", "ora"))
+    ned.online()
+
+    def answered(text):
+        page = ask(ned, "send", to="ora", text=text, as_page=True)["message"]["id"]
+        ora.ask("send", page=ora.read(text), text=f"answer {text}", manner="normal")
+        ned.read(f"answer {text}")
+        ned.await_text(text, lambda row: "can_thank" in row["work"])
+        ora.await_text(text, lambda row: "answered" in row["work"] and "not_seen" not in row["work"])
+        return page
+
+    first, second = answered("one"), answered("two")
+    for home in ned, ora:
+        ask(home, "overview")
+    ask(ned, "thank", id=first)
+    command(ned, "thank", second)
+
+    def opened(text):
+        page = ned.send("ora", text, lane="urgent")["id"]
+        ora.read(text)
+        ned.await_text(text, lambda row: row["state"] == "read")
+        return page
+
+    first, second, third = map(opened, ("bed 1", "bed 2", "bed 3"))
+    ask(ned, "overview")
+    ask(ned, "correct", id=first, text="bed 11")
+    command(ned, "correct", second, "bed 12")
+    command(ned, "nudge", third)
+    for home in ned, ora:
+        ask(home, "message", id=home.await_status("bed 1", "Corrected")["id"])
+
+    make_home(cluster.version, cluster.link("pat", "--shift"), PIN, "earlier")
+    later = make_home(cluster.version, cluster.link("pat", "--shift"), PIN, "later")
+    later.ask("unlock", pin=PIN)
+    later.await_replay()
+    ask(later, "extend", link=cluster.link("pat", "--shift"))
+    ask(later, "state")
+    (other,) = (row for row in ask(later, "sign-ins")["sign_ins"] if row["device"] == "earlier")
+    ask(later, "end-session", device=other["device"], id=other["id"])
+    wait_until(lambda: "connect" in later.ask("sign-out"), 30, "an empty outbox")
+    wait_until(lambda: ned.ask("reach", users=["pat"])["people"][0].get("signed_out"), 30, "the sign-out")
+    ask(ned, "reach", users=["pat"])
+
+
 def device_scenario(cluster, release, make_home):
     """Returns the shapes of the commands and those of the agent's requests."""
     version, commands, requests = cluster.version, Shapes(), Shapes()
@@ -813,6 +886,8 @@ def device_scenario(cluster, release, make_home):
         requests_of_0_4(cluster, make_home, command, ask)
     if release.level >= 5:
         requests_of_0_5(cluster, make_home, command, ask)
+    if release.level >= 6:
+        requests_of_0_6(cluster, make_home, command, ask)
     return commands, requests
 
 

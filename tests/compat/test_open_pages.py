@@ -29,10 +29,12 @@ class Pages(Left):
     def homes(self):
         return {user: getattr(self, user) for user in ("ann", *CHAIN)}
 
-    def open(self):
-        self.cluster = cluster = self.make_cluster(self.release)
+    def open(self, *options, founder=None):
+        """The options are those of `playground up`. An earlier release can be the `founder`."""
+        version = founder or self.release
+        self.cluster = cluster = self.make_cluster(version, *options)
         for user in ("ann", *CHAIN):
-            setattr(self, user, self.make_home(self.release, cluster.link(user)))
+            setattr(self, user, self.make_home(version, cluster.link(user)))
         self.texts, self.lab = {}, cluster.add_person("lab")
         for home in self.homes.values():
             home.online()
@@ -242,7 +244,7 @@ def store_lists_and_links(pages, signal):
 
 @stored_since(V0_5)
 @pytest.mark.parametrize("signal", ["TERM", pytest.param("KILL", marks=pytest.mark.slow)])
-def test_lists_links_and_forwards_go_on(pages, signal):
+def test_lists_links_and_forwards_go_on(release, pages, signal):
     """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
     pages.by(store_lists_and_links, f"lists-{signal}", signal)
     cluster, ann, ben, eve = pages.cluster, pages.ann, pages.ben, pages.eve
@@ -268,7 +270,10 @@ def test_lists_links_and_forwards_go_on(pages, signal):
     ben.await_text("CANARY preliminary", lambda row: row.get("has_later_report"))
     for home in ben, eve:
         home.await_text("CANARY final")
-    assert sorted(eve.texts("@ann")) == ["CANARY follow-up", "CANARY unopened"]
+    # From level 6, a page follows its role until it is taken or answered, and opening it does not answer it.
+    followers = ["CANARY opened", "CANARY unopened"] if release.level >= 6 else ["CANARY unopened"]
+    eve.await_text(followers[0])
+    assert sorted(eve.texts("@ann")) == ["CANARY follow-up", *followers]
 
     # The deadline has passed for the page that nobody opened, and for the forward that nobody took.
     ann.start(CURRENT)
@@ -276,7 +281,10 @@ def test_lists_links_and_forwards_go_on(pages, signal):
     for home in ann, ben:
         page = home.await_text("CANARY forwarded", lambda row: "returned" in row)
         assert page["returned"]["chat"] == "@dee"
-    assert "unopened" not in ann.await_text("CANARY opened")
+    if release.level >= 6:
+        ann.await_status("CANARY opened", "No answer: call")
+    else:
+        assert "unopened" not in ann.await_text("CANARY opened")
     assert found_in(cluster.dir, "CANARY") == []
 
 

@@ -70,6 +70,8 @@ def test_a_released_backup_and_journal_are_restored(release: Version, ward: Ward
     assert ward.records[0] in cluster.ctl_json("audit", "show")
     cluster.ctl("audit", "verify", "--heads", cluster.dir / "audit-heads")
     cluster.upgrade()
+    if release.level >= 6:  # A backup has no mailbox keys, and without one nobody counts as signed out.
+        cluster.ctl("user", "publish-keys")
     ward.assert_ann_is_woken_and_reads()
 
 

@@ -11,7 +11,7 @@ import pytest
 from conftest import need_program, run
 
 from . import released_help
-from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_3, V0_4, V0_5, with_releases
+from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, with_releases
 
 USAGE, CONFIG = 64, 78
 
@@ -42,6 +42,9 @@ MINIMUM = {
            "log events": 170},
     V0_5: {"wardpostctl verbs": 119, "wardpostctl probes": 1100, "wardpost verbs": 29, "wardpost probes": 200,
            "router keys": 44, "gateway keys": 38, "bridge keys": 42, "metrics": 182, "policies": 33,
+           "log events": 180},
+    V0_6: {"wardpostctl verbs": 119, "wardpostctl probes": 1100, "wardpost verbs": 32, "wardpost probes": 200,
+           "router keys": 44, "gateway keys": 38, "bridge keys": 42, "metrics": 182, "policies": 34,
            "log events": 180},
 }
 # What a verb needs besides its arguments. With these, no command starts a process or opens a connection.

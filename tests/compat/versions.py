@@ -11,9 +11,11 @@ from typing import NamedTuple
 
 import pytest
 
-from conftest import BUILD, ROOT, Playground, TimedOut, run, wait_until
+from conftest import BUILD, ROOT, Playground, TimedOut, run, unavailable, wait_until
 from enrolled import Agent
 from pki import tls_address
+
+NO_HISTORY = 3  # An exit status of tools/build-released.
 
 
 class Version(NamedTuple):
@@ -22,6 +24,13 @@ class Version(NamedTuple):
     tree: pathlib.Path
     level: int  # its highest feature level
     recorded: bool = False  # It has no programs, and stands for the recordings of what they stored.
+
+    def build(self):
+        """Builds a release, unless it is cached."""
+        done = subprocess.run([ROOT / "tools/build-released", self.name], capture_output=True, text=True)
+        if done.returncode == NO_HISTORY:
+            unavailable(done.stderr.strip())
+        assert done.returncode == 0, done.stdout + done.stderr
 
     def program(self, name):
         return self.tree / "bin" / name
@@ -48,12 +57,13 @@ V0_2 = Version("0.2.0", ROOT / "build/released-0.2.0", 2)
 V0_3 = Version("0.3.0", ROOT / "build/released-0.3.0", 3)
 V0_4 = Version("0.4.0", ROOT / "build/released-0.4.0", 4)
 V0_5 = Version("0.5.0", ROOT / "build/released-0.5.0", 5)
-RELEASES = [V0_1, V0_2, V0_3, V0_4, V0_5]
+V0_6 = Version("0.6.0", ROOT / "build/released-0.6.0", 6)
+RELEASES = [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6]
 LATEST = RELEASES[-1]
 CURRENT = Version("current", BUILD, 6)
 SERVERS = {"router": V0_1, "gateway": V0_1, "bridge": V0_3}  # with the first release that has each
 # Tags of router/state/tables/keys.h, which never change.
-LINK, REPORTS, HISTORY, SIGN_INS, PACK = 48, 49, 50, 51, 53
+LINK, REPORTS, HISTORY, SIGN_INS, PACK, ACT = 48, 49, 50, 51, 53, 54
 
 
 def only(*releases):
@@ -149,12 +159,16 @@ class Cluster(Playground):
     def link(self, user, *options):
         return self.ctl_json("enrol", user, *options)["link"]
 
-    def stored_kinds(self, text=""):
-        """The tags of the stopped first router's records that contain the text. It reads a copy."""
+    def stored_keys(self, text="", router="router-1"):
+        """The keys of a stopped router's records that contain the text. It reads a copy, without the log."""
         with tempfile.TemporaryDirectory() as copy:
-            shutil.copytree(self.dir / "router-1/data/state", copy, dirs_exist_ok=True)
+            shutil.copytree(self.dir / router / "data/state", copy, dirs_exist_ok=True)
             keys = run(sys.executable, ROOT / "tests/e2e/state_tool.py", copy, "find", text, check=0).stdout
-        return {bytes.fromhex(key)[5] for key in keys.split() if len(key) >= 12}  # after a prefix and a shard
+        return {bytes.fromhex(key) for key in keys.split() if len(key) >= 12}
+
+    def stored_kinds(self, text=""):
+        """The tags of the first router's records that contain the text."""
+        return {key[5] for key in self.stored_keys(text)}  # after a prefix and a shard
 
     def level(self):
         return self.ctl_json("cluster", "status")["feature_level"]

@@ -1,14 +1,15 @@
-"""A released cluster with one of everything that feature levels 2 to 5 added to the directory."""
+"""A released cluster with one of everything that feature levels 2 to 6 added to the directory."""
 from conftest import wait_until
 from disasters import connect
 from paging import Pager, outcome
 from push_service import PushService, ask_push
 
 from .recordings import Left
-from .versions import restricted
+from .versions import CURRENT, restricted
 
 DIRECTORY_KEYS = [f"6f1c2a34-9b7d-4e21-8c55-0a1b2c3d4e5{digit}" for digit in (1, 2)]
 YEAR_2100_MS = 4102444800000
+PIN = "246813"
 
 
 class Ward(Left):
@@ -54,6 +55,8 @@ class Ward(Left):
             self.add_level_4()
         if release.level >= 5:
             self.add_level_5()
+        if release.level >= 6:
+            self.add_level_6()
         ann.stop()
 
     def add_level_3(self):
@@ -86,9 +89,32 @@ class Ward(Left):
         for policy in ("shift_hours 13", "reroute_unopened all", "device_keep_days 400"):
             self.cluster.ctl("policy", "set", *policy.split(), "--yes")
         for user in ("noor", "ida"):
-            self.make_home(self.release, self.cluster.link(user, "--shift"), "246813", "shared").stop()
+            self.make_home(self.release, self.cluster.link(user, "--shift"), PIN, "shared").stop()
         self.cluster.ctl("device", "lock", "ida/shared")
         self.sign_ins = self.ann.ask("sign-ins")["sign_ins"]
+
+    def add_level_6(self):
+        """Una has extended her session, and Sam's was ended. Ann has taken a role that was added twice."""
+        cluster = self.cluster
+        for words in ("policy set urgent_climbs on", "role add night", "role remove night",
+                      "role add night --warn 0", "role eligible night ann"):
+            cluster.ctl(*words.split())
+        self.ann.wardpost("role", "night", "take")
+        self.make_home(self.release, cluster.link("sam", "--shift"), PIN, "shared").stop()
+        cluster.ctl("device", "end-session", "sam/shared")
+        self.una = una = self.make_home(self.release, cluster.link("una", "--shift"), PIN, "shared")
+        una.ask("unlock", pin=PIN)
+        una.await_replay()
+        first_end = una.ask("state")["until"]
+        una.ask("extend", link=cluster.link("una", "--shift"))
+        self.extended_until = una.ask("state")["until"]
+        assert self.extended_until > first_end
+        una.stop()
+
+    def level_6_directory(self):
+        (device,) = self.cluster.admin("GET", "/v1/users/una/devices")["devices"]
+        return {"end of the extended shift": device["until_ms"],
+                "overrides": self.cluster.admin("GET", "/v1/roles/night")["overrides"]}
 
     def level_5_directory(self):
         noor, ida = (self.cluster.admin("GET", f"/v1/users/{user}/devices") for user in ("noor", "ida"))
@@ -120,6 +146,7 @@ class Ward(Left):
         return {**(self.level_3_directory() if self.release.level >= 3 else {}),
                 **(self.level_4_directory() if self.release.level >= 4 else {}),
                 **(self.level_5_directory() if self.release.level >= 5 else {}),
+                **(self.level_6_directory() if self.release.level >= 6 else {}),
                 "users": users, "teams": teams,
                 "devices": {user: rows(f"users/{user}/devices", "device", "locked", "push")
                             for user, *_ in users},
@@ -140,6 +167,10 @@ class Ward(Left):
                       "device_keep_days": "400"}
             assert before["policies"].items() >= wanted.items()
             assert before["end of the shift"] > before["barred"] > 0
+        if self.release.level >= 6:
+            assert before["policies"]["urgent_climbs"] == "on" and before["devices"]["sam"] == []
+            assert before["end of the extended shift"] == self.extended_until
+            assert [row["user"] for row in before["overrides"]] == ["ann"]
         assert before["gateway list"]["list"]
         assert restricted(self.directory(), before) == before
 
@@ -164,3 +195,15 @@ class Ward(Left):
         if self.release.level >= 5:
             assert [row["device"] for row in self.sign_ins] == ["phone"]
             assert restricted(self.ann.ask("sign-ins")["sign_ins"], self.sign_ins) == self.sign_ins
+        if self.release.level >= 6:
+            self.assert_sessions_go_on()
+
+    def assert_sessions_go_on(self):
+        """Una writes with the certificate of her extension, and Sam is still signed out."""
+        una = self.una
+        una.start(CURRENT)
+        una.ask("unlock", pin=PIN)
+        assert una.ask("state")["until"] == self.extended_until
+        una.send("%night", "extended")
+        assert "caution" not in self.ann.await_text("extended")
+        assert self.ann.ask("reach", users=["sam"])["people"][0]["signed_out"]
