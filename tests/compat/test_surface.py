@@ -15,7 +15,8 @@ from .versions import CURRENT, SERVERS, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, with
 
 USAGE, CONFIG = 64, 78
 
-# A valid value for each placeholder in the help texts, or a flag. Paths are relative to an empty folder.
+# A valid value for each placeholder in the help texts, a flag, or a verb's flag.
+# Paths are relative to an empty folder.
 SAMPLES = {
     "FORMAT": "json", "LANE": "stat", "now|oldest": "oldest", "SIGNAL": "TERM", "NAME=VALUE": "A=b",
     "USER/DEVICE": "ann/phone", "HOST:PORT": "{address}", "ENDPOINT": "tcp://{address}", "KEY": "k" * 40,
@@ -27,6 +28,9 @@ SAMPLES = {
     "OVERRIDE": "2", "ORDER": "dmy", "COPIES": "3", "--zone": "Europe/London",
     "--listen": "missing/console.sock", "MS": "2", "GROUP": "sender", "ROUTE:TARGET": "pager:4711",
     "--shifts": "Day 08:00-20:00", "--layout": "Date=date", "--clock-change": "after",
+    "--audience": "clinical", "--after-midnight": "next-day", "MANNER": "urgent",
+    "user import --layout": "Login=user", "user invite --layout": "Login=user",
+    "alias import --layout": "Pager=alias",
 }
 # Lower bounds on what is found in each release, so that a broken pattern cannot pass for success.
 MINIMUM = {
@@ -43,8 +47,8 @@ MINIMUM = {
     V0_5: {"wardpostctl verbs": 119, "wardpostctl probes": 1100, "wardpost verbs": 29, "wardpost probes": 200,
            "router keys": 44, "gateway keys": 38, "bridge keys": 42, "metrics": 182, "policies": 33,
            "log events": 180},
-    V0_6: {"wardpostctl verbs": 119, "wardpostctl probes": 1100, "wardpost verbs": 32, "wardpost probes": 200,
-           "router keys": 44, "gateway keys": 38, "bridge keys": 42, "metrics": 182, "policies": 34,
+    V0_6: {"wardpostctl verbs": 121, "wardpostctl probes": 1100, "wardpost verbs": 32, "wardpost probes": 200,
+           "router keys": 44, "gateway keys": 38, "bridge keys": 44, "metrics": 182, "policies": 34,
            "log events": 180},
 }
 # What a verb needs besides its arguments. With these, no command starts a process or opens a connection.
@@ -69,6 +73,9 @@ REQUIRED = {
     "console --listen": ["--url", SAMPLES["URL"]],
     "console --url": ["--listen", SAMPLES["--listen"]],
     "console --self-service": ["--listen", SAMPLES["--listen"], "--url", SAMPLES["URL"]],
+    "cluster status --audience": ["--check"],
+    "send --manner": ["--reply-to", SAMPLES["UUID"]],
+    "done --manner": [SAMPLES["UUID"], "text"],
     "relay": ["--socket", "missing"],
     "delete": ["--yes"],
     "notices": ["--as", "ann/phone"],
@@ -79,6 +86,7 @@ REQUIRED = {
 ARGUMENTS = {"backup create": ["."], "message close": [SAMPLES["UUID"]]}
 # These select the messages for `message close`, in place of its arguments.
 FILTERS = ("--user", "--team", "--to", "--sender", "--state", "--since", "--until", "--count")
+MAIL_RULES = "mail_rules:\n  - {sender: hospital, action: page, subject: '{key} is DOWN'}\n"
 
 
 def sample(placeholder):
@@ -133,7 +141,7 @@ def test_verbs_accept_their_flags(release, program, changed_statuses):
             words = verb.split() if flag == "--all" else command  # It stands for the argument.
             if verb == "message close" and flag in FILTERS:
                 words = [*verb.split(), "--dry-run"]
-            values = [SAMPLES.get(flag) or sample(value)] if value else []
+            values = [SAMPLES.get(f"{verb} {flag}") or SAMPLES.get(flag) or sample(value)] if value else []
             commands.append([*words, flag, *values, *REQUIRED.get(f"{verb} {flag}", REQUIRED.get(flag, []))])
     assert len(verbs) >= MINIMUM[release][f"{program} verbs"]
     assert changed_statuses(program, commands) == []
@@ -169,6 +177,8 @@ def test_the_benchmark_accepts_its_scenarios_and_flags(release, changed_statuses
     values.update({"--dialect": ["generic"], "--login": [str(login)]})
     if "--persons" in values:
         values["--persons"] = ["all"]
+    if "--require" in values:
+        values["--require"] = ["failed:rate<0.001"]
     commands += [["online", flag, *value, "--help"] for flag, value in values.items()]
     commands.append(["report", "missing", "-o", "page"])
     assert changed_statuses(program, commands) == []
@@ -192,6 +202,9 @@ def test_configuration_keys_accept_their_values(release, make_cluster, server):
     node = f"{server}-1"
     path = cluster.dir / node / f"{server}.yaml"
     original = path.read_text()
+    if server == "bridge" and release.level >= 6:  # A playground has no such rules.
+        original += MAIL_RULES
+        path.write_text(original)
 
     def status(version):
         return version.run(f"wardpost-{server}", "--config", path, "--check-config", check=None).returncode
