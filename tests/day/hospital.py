@@ -149,8 +149,7 @@ class Hospital:
         # WebRTC would use the machine's real network.
         for policy in ("stat_deadline_s", DEADLINE_S), ("default_cover", LAST_RESORT), ("direct_path", "off"):
             self.servers.ctl("policy", "set", *policy)
-        if version == CURRENT:  # The checker's rules are those of an upgraded cluster.
-            self.servers.ctl("policy", "set", "urgent_climbs", "off")
+        self.servers.ctl("policy", "set", "urgent_climbs", "off")  # The checker has no rules for climbing.
         for user in list(self.entries):
             self.enrol(user, version)
         self.unused = [self.add_device(user, version) for user in AT_DESKS]
