@@ -110,6 +110,10 @@ static int one_time_make(struct wp_core *core, Wp__OneTimeKey **ret_key)
 
 int wp_prekeys_tell(struct wp_core *core, uint32_t fresh)
 {
+    if (wp_questions_count(core) == WP_QUESTIONS_MAX) {
+        core->prekeys_due_ms = 0; /* The next turn tries again. */
+        return WP_E_FULL;
+    }
     struct wp_buffer packed = WP_BUFFER_INIT;
     Wp__PrekeysPut put = WP__PREKEYS_PUT__INIT;
     Wp__OneTimeKey *keys[WP_ONE_TIME_COUNT];

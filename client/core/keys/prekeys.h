@@ -9,7 +9,8 @@
 #define WP_ONE_TIME_COUNT 100u
 #define WP_ONE_TIME_LOW 25u
 
-/* Generates and publishes the keys that are due. The reply has the number left and the policies. */
+/* Generates and publishes the keys that are due. The reply has the number left and the policies.
+ * After WP_E_FULL, which means that there is no room for the RPC, the keys stay due. */
 [[nodiscard]] int wp_prekeys_tell(struct wp_core *core, uint32_t fresh);
 [[nodiscard]] int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state);
 /* Whether the cluster has confirmed the last upload, and no other is called for. */
