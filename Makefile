@@ -25,8 +25,8 @@ demo: ## start a playground, send to someone who is offline, kill the router, se
 	@$(call build_with_web,demo $(DEMO_PROGRAMS))
 	@ROUTERS=$(ROUTERS) tools/demo
 
-test: ## a test for each guarantee (EFFORT=ci: every suite, with lint, sanitizers and fuzzing)
-	@tools/setup $(if $(filter ci soak,$(EFFORT)),develop,test)
+test: ## a test for each guarantee (EFFORT=ci: what CI runs; EFFORT=full: every suite, before a release)
+	@tools/setup $(if $(filter ci full soak,$(EFFORT)),develop,test)
 	@tools/test $(EFFORT)
 
 build: ## build the programs into build/release/bin and the web app into build/web

@@ -19,7 +19,7 @@ TOLD = {
     "new inputs of fuzzing": r"^Done (?P<number>\d+) runs in (?P<seconds>\d+) second",
 }
 # The least that each effort must reach. Other efforts may skip tests for lack of something on the machine.
-EFFORTS = ("ci", "soak")
+EFFORTS = ("full", "soak")
 LEAST = {"simulated clusters": (500, 2000), "states of a page": (1000000, 1000000),
          "crash images": (500, 5000), "inputs of fuzz corpora": (1, 1),
          "new inputs of fuzzing": (2000000, 2000000),

@@ -39,7 +39,7 @@ BREACHES = re.compile(
 _numbers = itertools.count(1)
 
 
-# What CI runs under AddressSanitizer: modules without their slow tests, or single tests. Other efforts run everything.
+# What the full suite runs under AddressSanitizer: modules without their slow tests, or single tests. Other efforts run everything.
 UNDER_ASAN = {
     "test_agent", "test_audit", "test_backup", "test_bad_input", "test_certificate", "test_cluster", "test_ctl_directory",
     "test_ctl_enrol", "test_delivery", "test_device_protocol", "test_interop", "test_management", "test_push", "test_restore", "test_rolling",
@@ -57,7 +57,7 @@ def selected(item):
     module = item.module.__name__
     if module == "test_races":
         return "tsan" in BUILD.name
-    if EFFORT != "ci" or "asan" not in BUILD.name or item.name in UNDER_ASAN:
+    if EFFORT != "full" or "asan" not in BUILD.name or item.name in UNDER_ASAN:
         return True
     return module in UNDER_ASAN and not item.get_closest_marker("slow")
 
@@ -75,6 +75,7 @@ def starting_order(item):
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "slow: takes several seconds; CI runs it, and `make test` does not")
+    config.addinivalue_line("markers", "full: only `make test EFFORT=full` runs it")
 
 
 @pytest.hookimpl(hookwrapper=True)

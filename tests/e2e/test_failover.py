@@ -40,7 +40,7 @@ def test_killed_leaders_are_replaced_in_time(cluster):
 
 @pytest.mark.slow
 def test_a_stopped_leader_is_replaced_in_time(cluster):
-    rows, refused = measure(cluster, 1, seed=SEED, how="STOP", stop_s=15 if EFFORT in ("ci", "soak") else 6)
+    rows, refused = measure(cluster, 1, seed=SEED, how="STOP", stop_s=15 if EFFORT in ("full", "soak") else 6)
     check_times(rows)
     assert refused == 0
 

@@ -87,7 +87,7 @@ def steadily_written_to(cluster, sender, user):
     return person, device, steady
 
 
-@pytest.mark.parametrize("cut", [cut_both, cut_out, *([cut_in] if EFFORT in ("ci", "soak") else [])])
+@pytest.mark.parametrize("cut", [cut_both, cut_out, *([cut_in] if EFFORT in ("full", "soak") else [])])
 def test_a_gateway_cut_off_stops_delivering_and_sends_its_devices_away(cluster, unique, cut, healed):
     user = unique("target")
     person, device, steady = steadily_written_to(cluster, unique("steady"), user)
