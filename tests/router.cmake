@@ -101,7 +101,7 @@ add_custom_command(OUTPUT replay.stamp DEPENDS ${replay_archive}
   COMMAND ${CMAKE_COMMAND} -E tar xf ${replay_archive}
   COMMAND ${CMAKE_COMMAND} -E touch replay.stamp)
 target_sources(test_machine_replay PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/replay.stamp)
-wp_with_bugs(test_machine_replay wp_machine)
+wp_with_bugs(test_machine_replay wp_machine wp_proto)
 add_dependencies(test_machine_digest test_machine_replay)
 add_dependencies(test_machine_allocations test_machine_replay)
 wp_wrap(test_machine_allocations wp_arena_alloc wp_assert_failed abort)
@@ -112,19 +112,28 @@ wp_with_bugs(test_machine_allocations wp_machine)
 wp_bug_test(test_machine_allocations_bug_FAILED_ALLOCATION_IGNORED FAILED_ALLOCATION_IGNORED COMMAND test_machine_allocations_bugs)
 # The failures below prove nothing unless the same program passes without a bug.
 wp_bug_test(test_machine_replay_without_bug NONE PASSES COMMAND test_machine_replay_bugs)
-foreach(bug ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED DISPLAY_SETTLES_STAT RECALL_STAYS_AT_HOME ALERT_PAGE_NOT_STORED
-    REPLACEMENT_RESTARTS_WAIT LAST_ARRIVAL_WINS ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED
-    STEPS_OUTLAST_ANSWER PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER
-    NOTICE_ENDS_STAT
-    # These change the rules of level 4.
-    STORED_COUNTS_AS_SHOWN FALLBACK_SKIPPED DEFERRED_PAGE_NEVER_STARTS REPLACEMENT_SKIPS_READERS OWNER_NOT_AWAITED FORWARD_NOT_JOINED
-    REQUEST_STAYS_AT_HOME ROLE_NOTICES_IN_TWO_LANES NEW_END_NOT_ANNOUNCED OFF_DUTY_SILENCES_ROLE OFF_DUTY_WOKEN
-    CORRECTION_DELAYS_DEADLINE RING_CLAIMED_TWICE LOST_RING_COUNTS HELPDESK_WIPES_ALONE
-    # These change the rules of level 5.
-    STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST DEFERRED_TEXT_NOT_READ UNANNOUNCED_RING_COUNTS
-    PACK_INDEX_KEEPS_ROW PACK_LOSES_WAITING_TEXT MUTE_SKIPS_EARLIER_ROW REPLAY_TAKES_UNREADABLE HISTORY_NOT_KEPT MAILBOX_PART_NOT_STORED)
-  wp_bug_test(test_machine_replay_bug_${bug} ${bug} COMMAND test_machine_replay_bugs)
-endforeach()
+# wp_replay_bug_tests(LEVEL LOGS BUG...): the logs that match the pattern LOGS must find each bug. A test ends at the first difference.
+function(wp_replay_bug_tests level logs)
+  foreach(bug ${ARGN})
+    wp_bug_test(test_machine_replay_${level}_bug_${bug} ${bug} COMMAND test_machine_replay_bugs --only ${logs})
+  endforeach()
+endfunction()
+wp_replay_bug_tests(4 "{level1,level2,level3,level4,upgrade}-*"
+  # These change the rules of levels 1 to 3.
+  ALARM_REPEATED DEADLINE_EARLY LAST_RESORT_SKIPPED DISPLAY_SETTLES_STAT RECALL_STAYS_AT_HOME ALERT_PAGE_NOT_STORED
+  REPLACEMENT_RESTARTS_WAIT LAST_ARRIVAL_WINS ROLE_STEP_EARLY ROLE_STEP_REPEATED PART_GOES_TO_NEW_DEVICE LATER_PARTS_RELEASED
+  STEPS_OUTLAST_ANSWER PARTS_OUTLIVE_PAGE HAND_OVER_STOPS_DEADLINE VACANT_DURING_HAND_OVER OVERDUE_NOT_HANDED_OVER
+  NOTICE_ENDS_STAT
+  # These change the rules of level 4.
+  STORED_COUNTS_AS_SHOWN FALLBACK_SKIPPED DEFERRED_PAGE_NEVER_STARTS REPLACEMENT_SKIPS_READERS OWNER_NOT_AWAITED FORWARD_NOT_JOINED
+  REQUEST_STAYS_AT_HOME ROLE_NOTICES_IN_TWO_LANES NEW_END_NOT_ANNOUNCED OFF_DUTY_SILENCES_ROLE OFF_DUTY_WOKEN
+  CORRECTION_DELAYS_DEADLINE RING_CLAIMED_TWICE LOST_RING_COUNTS HELPDESK_WIPES_ALONE)
+wp_replay_bug_tests(5 "{level,upgrade}5-*"
+  STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST DEFERRED_TEXT_NOT_READ UNANNOUNCED_RING_COUNTS
+  PACK_INDEX_KEEPS_ROW PACK_LOSES_WAITING_TEXT MUTE_SKIPS_EARLIER_ROW REPLAY_TAKES_UNREADABLE HISTORY_NOT_KEPT MAILBOX_PART_NOT_STORED)
+wp_replay_bug_tests(6 "{level,upgrade}6-*"
+  OPENING_FINISHES_WORK QUIET_TEXT_RINGS FORWARDER_RELIEVED_EARLY WORK_RESTS_WITH_LEAVER OPENING_STOPS_CLIMB UNNAMED_COVER_CALLED
+  FORWARD_NEVER_RETURNS LINK_LEAVES_LIST ACTIVITY_TIME_ROUNDED)
 
 wp_with_bugs(test_machine_role wp_machine)
 wp_bug_test(test_machine_role_bug_NEW_END_NOT_ANNOUNCED NEW_END_NOT_ANNOUNCED COMMAND test_machine_role_bugs)

@@ -201,7 +201,7 @@ TEST(a_shard_stops_or_makes_the_same_writes_at_each_site_of_all_logs)
 TEST(a_shard_stops_or_makes_the_same_writes_at_each_allocation_of_a_few_logs)
 {
     trial.tries_all = true;
-    recorded_logs_each(320, log_try);
+    recorded_logs_each(640, log_try);
     assert_true(trial.stopped_count > 1000);
 }
 

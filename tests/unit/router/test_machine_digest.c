@@ -29,7 +29,7 @@ static void replicas_compare(const char *path)
 
 TEST(a_restart_before_each_entry_changes_no_digest)
 {
-    recorded_logs_each(8, replicas_compare);
+    recorded_logs_each(14, replicas_compare);
     print_message("%llu entries compared\n", (unsigned long long)entries_with_writes);
     assert_true(entries_with_writes > 5000);
 }

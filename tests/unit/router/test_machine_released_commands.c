@@ -3,8 +3,8 @@
 #include "router/state/command.h"
 #include "tests/support/test.h"
 
-#define RELEASED_LEVEL 5U
-#define LAST_RELEASED_COMMAND 75U
+#define RELEASED_LEVEL 6U
+#define LAST_RELEASED_COMMAND 79U
 
 TEST(exactly_the_released_commands_have_a_released_level)
 {

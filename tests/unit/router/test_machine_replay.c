@@ -2,8 +2,9 @@
  * applied, and compares what the state machine stores and returns after each entry with what the release did
  * (tests/sim/README.md, "Replaying released rules").
  *
- *     test_machine_replay              checks each replay/NAME.log against replay/NAME.digests
- *     test_machine_replay FILE.log     prints the digests of one log
+ *     test_machine_replay                  checks each replay/NAME.log against replay/NAME.digests
+ *     test_machine_replay --only PATTERN   checks only the logs whose NAME matches a shell pattern
+ *     test_machine_replay FILE.log         prints the digests of one log
  *
  * tests/sim/released_digests compiles this file against the release, so it may use only interfaces that the
  * release has. Their headers may move, but must keep their file names. This file digests members one by one,
@@ -19,6 +20,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 #include <xxhash.h>
 
 #include "base/error.h"
@@ -131,6 +133,9 @@ static void result_add(uint64_t *digest, const struct wp_machine *machine, const
         break;
     case WP_COMMAND_LINK:
         NUMBERS_ADD(digest, result->link.was_released);
+        break;
+    case WP_COMMAND_ACT:
+        bytes_add(digest, result->act.reply);
         break;
     default: /* The remaining commands fill `admin`, or leave the result zero. */
         NUMBERS_ADD(digest, result->admin.mailbox, result->admin.device, result->admin.had_receipts,
@@ -279,15 +284,10 @@ static bool log_matches(const char *path)
 
 static void test_each_entry_applies_as_in_the_release(void **state)
 {
-    (void)state;
-    glob_t logs;
-    bool matches = true;
-    assert_int_equal(glob("replay/*.log", 0, NULL, &logs), 0);
-    for (size_t i = 0; matches && i < logs.gl_pathc; i++) {
-        matches = log_matches(logs.gl_pathv[i]);
+    const glob_t *logs = *state;
+    for (size_t i = 0; i < logs->gl_pathc; i++) {
+        assert_true(log_matches(logs->gl_pathv[i]));
     }
-    globfree(&logs);
-    assert_true(matches);
 }
 
 static int digests_print(const char *path)
@@ -302,13 +302,34 @@ static int digests_print(const char *path)
     return fflush(stdout) != 0;
 }
 
-int main(int argc, char **argv)
+static int logs_check(const char *name_pattern)
 {
-    if (argc == 2) {
-        return digests_print(argv[1]);
+    char pattern[PATH_MAX];
+    glob_t logs;
+    (void)snprintf(pattern, sizeof pattern, "replay/%s.log", name_pattern);
+    if (glob(pattern, GLOB_BRACE, NULL, &logs) != 0) {
+        (void)fprintf(stderr, "no log matches %s\n", pattern);
+        abort(); /* A test of a seeded bug would take any exit status but 0 for a find. */
     }
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_entry_applies_as_in_the_release),
+        cmocka_unit_test_prestate(test_each_entry_applies_as_in_the_release, &logs),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failures = cmocka_run_group_tests(tests, NULL, NULL);
+    globfree(&logs);
+    return failures;
+}
+
+int main(int argc, char **argv)
+{
+    if (argc == 1) {
+        return logs_check("*");
+    }
+    if (argc == 2 && argv[1][0] != '-') {
+        return digests_print(argv[1]);
+    }
+    if (argc == 3 && strcmp(argv[1], "--only") == 0) {
+        return logs_check(argv[2]);
+    }
+    (void)fputs("usage: test_machine_replay [--only PATTERN | FILE.log]\n", stderr);
+    return EX_USAGE;
 }
