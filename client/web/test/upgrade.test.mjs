@@ -15,8 +15,8 @@ import { BIN, eventually, ROOT, STRICT, Ward } from "./ward.mjs";
 
 const NO_HISTORY = 3;
 const CODE = /^(app-\w+\.js|wardpost-\w+\.wasm)$/;
-const RELEASE = process.env.WP_RELEASE ?? "0.5.0";
-const LEVEL = { "0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5 }[RELEASE];
+const RELEASE = process.env.WP_RELEASE ?? "0.6.0";
+const LEVEL = { "0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5, "0.6.0": 6 }[RELEASE];
 const expected = []; // The whole conversation.
 let ward, ann, released, skipped;
 after(() => ward?.stop());

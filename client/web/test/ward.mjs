@@ -206,10 +206,16 @@ export class Ward {
   }
 
   async terminal(user) {
+    mkdirSync(join(this.folder, "homes"), { recursive: true });
+    const terminal = this.enrolledTerminal(user);
+    await terminal.wardpost("enrol", (await this.ctl("enrol", user)).link);
+    return terminal;
+  }
+
+  /** The terminal whose files are in `homes`. Its first command starts it. */
+  enrolledTerminal(user) {
     const home = join(this.folder, "homes", user);
-    mkdirSync(join(home, ".."), { recursive: true });
     const wardpost = (...words) => this.program("wardpost", ["--home", home, ...words]);
-    await wardpost("enrol", (await this.ctl("enrol", user)).link);
     this.closers.push(() => wardpost("stop"));
     const history = async (peer) => lines(await wardpost("history", peer, "--count", "1000", "-o", "json"));
     return { home, wardpost, history, texts: async (peer) => (await history(peer)).map((message) => message.text) };
