@@ -10,6 +10,11 @@
 
 struct wp_exchange;
 
+struct wp_bridge_argument {
+    const char *name;
+    const char *value; /* NULL if the argument has no "=". */
+};
+
 struct wp_bridge_request {
     const char *method, *path;
     struct wp_slice body; /* Empty in the hook `head`. */
@@ -17,8 +22,8 @@ struct wp_bridge_request {
     /* The value of a header or of a decoded query argument, or NULL. */
     const char *(*header)(void *context, const char *name);
     const char *(*argument)(void *context, const char *name);
-    /* The names of the arguments from 0, and then NULL. Without it, there are none. */
-    const char *(*argument_name)(void *context, unsigned index);
+    /* The arguments from 0, in their order, and then one whose name is NULL. Without it, there are none. */
+    struct wp_bridge_argument (*argument_at)(void *context, unsigned index);
 };
 
 /* Unless it is required, a hook may be NULL. */

@@ -234,26 +234,48 @@ static bool says_nothing(const char *name, struct wp_slice text)
     return extra_add(reader, name, text);
 }
 
-/* If the text is in the URL, an unescaped "&" turns its rest into further arguments. So those are shown then.
- * Otherwise an unknown argument may be meant for a proxy. */
-[[nodiscard]] static int arguments_show(
-    struct members_reader *reader, const struct wp_bridge_request *request)
+/* Whether an argument has no words, or is an option. Only the first value under an option's name is read. */
+static bool is_argument_understood(
+    const struct wp_bridge_request *request, struct wp_bridge_argument argument)
+{
+    const struct wp_slice name = wp_text_slice(argument.name);
+    if (!argument.value) {
+        return name.size == 0;
+    }
+    if (!names[word_find(name, names)] && !priorities[word_find(name, priorities)]) {
+        return name.size == 0 && !argument.value[0];
+    }
+    const char *first = request->argument(request->context, argument.name);
+    return !argument.value[0] || (first && strcmp(first, argument.value) == 0);
+}
+
+/* If a part of the text is in the URL, an unescaped "&" turns its rest into further arguments. So those are
+ * shown then. Otherwise an unknown argument may be meant for a proxy. */
+[[nodiscard]] static int arguments_check(
+    struct members_reader *reader, const struct wp_bridge_request *request, bool has_text)
 {
     struct wp_buffer *extras = &reader->members->extras;
-    const char *name;
-    for (unsigned i = 0; (name = request->argument_name(request->context, i)); i++) {
-        if (i == ARGUMENTS_MAX) {
-            return line_add(extras, wp_text_slice("[further arguments are not shown]"));
-        }
-        const struct wp_slice label = wp_text_slice(name);
-        if (label.size == 0 || names[word_find(label, names)] || priorities[word_find(label, priorities)]) {
+    struct wp_bridge_argument argument;
+    for (unsigned i = 0; (argument = request->argument_at(request->context, i)).name; i++) {
+        if (is_argument_understood(request, argument)) {
             continue;
         }
+        if (argument.value && strcasecmp(argument.name, names[TO]) == 0) {
+            return refuse(reader->members, "the URL has \"to\" twice");
+        }
+        if (!has_text) {
+            continue;
+        }
+        if (i >= ARGUMENTS_MAX) {
+            return line_add(extras, wp_text_slice("[further arguments are not shown]"));
+        }
         wp_exchange_warn(reader->exchange, "an unknown argument is shown below the text; write & as %26");
-        const char *value = request->argument(request->context, name);
-        WP_TRY(line_add(extras, label));
-        if (value && value[0]) {
-            value = is_withheld(name, wp_text_slice(value)) ? WP_CREDENTIAL_MARK : value;
+        WP_TRY(line_add(extras, wp_text_slice(argument.name[0] ? argument.name : "&")));
+        if (argument.value && argument.value[0]) {
+            const char *value = argument.value;
+            if (is_withheld(argument.name, wp_text_slice(value))) {
+                value = WP_CREDENTIAL_MARK;
+            }
             WP_TRY(wp_buffer_append(extras, ": ", 2));
             WP_TRY(wp_buffer_append(extras, value, strlen(value)));
         }
@@ -280,11 +302,11 @@ static bool says_nothing(const char *name, struct wp_slice text)
         bool is_given = reader->values[i].size > 0 || (i == ALERT && reader->values[i].data);
         if (!is_given && argument && argument[0]) {
             reader->values[i] = wp_text_slice(argument);
-            has_text_argument |= i == TEXT || i == MESSAGE || i == BODY;
+            has_text_argument |= i == TEXT || i == MESSAGE || i == BODY || i == TITLE || i == SUBJECT;
         }
     }
-    if (has_text_argument && request->argument_name) {
-        return arguments_show(reader, request);
+    if (request->argument_at) {
+        return arguments_check(reader, request, has_text_argument);
     }
     return WP_OK;
 }

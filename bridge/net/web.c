@@ -222,7 +222,7 @@ static const char *argument_get(void *connection, const char *name)
 
 struct argument_search {
     unsigned skipped; /* How many are still to be skipped. */
-    const char *name;
+    struct wp_bridge_argument found;
 };
 
 static enum MHD_Result on_argument(
@@ -230,19 +230,18 @@ static enum MHD_Result on_argument(
 {
     struct argument_search *search = context;
     (void)kind;
-    (void)value;
     if (search->skipped-- > 0) {
         return MHD_YES;
     }
-    search->name = name;
+    search->found = (struct wp_bridge_argument){name, value};
     return MHD_NO;
 }
 
-static const char *argument_name_get(void *connection, unsigned index)
+static struct wp_bridge_argument argument_at(void *connection, unsigned index)
 {
     struct argument_search search = {.skipped = index};
     MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, on_argument, &search);
-    return search.name;
+    return search.found;
 }
 
 static const struct wp_adapter *adapter_find(const struct wp_adapter *const *adapters, const char *path)
@@ -318,7 +317,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
         .context = connection,
         .header = header_get,
         .argument = argument_get,
-        .argument_name = argument_name_get};
+        .argument_at = argument_at};
     (void)context;
     (void)version;
     if (!*request_context) {
@@ -362,6 +361,13 @@ static void on_request_end(void *context, struct MHD_Connection *connection, voi
     }
 }
 
+static void on_refusal(struct MHD_Connection *connection, const char *reason)
+{
+    const struct web_client *client =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    wp_bridge_report(WP_REPORT_MALFORMED, NULL, &client->pass.address, reason);
+}
+
 static void on_closed(uv_handle_t *handle)
 {
     web_release(handle->data);
@@ -397,7 +403,7 @@ int wp_bridge_web_create(const struct wp_bridge_web_config *config, struct wp_br
     wp_management_address_format(fd, bound, sizeof bound);
     web->config = *config;
     web->settings = config->host->senders->config;
-    web->handler = (struct wp_http_handler){on_request, on_request_end, web};
+    web->handler = (struct wp_http_handler){on_request, on_request_end, web, on_refusal};
     /* At its own limit libmicrohttpd would refuse connections in silence, so the gate's must come first. */
     web->daemon = WP_HTTP_SERVER_START(daemon_flags(config->tls), &web->handler, MHD_OPTION_STRICT_FOR_CLIENT,
         wp_http_lenient_strictness(), MHD_OPTION_CONNECTION_LIMIT, web->settings->limits.connections_max + 1,

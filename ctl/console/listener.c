@@ -98,7 +98,8 @@ int ctl_listener_start(const char *path, MHD_AccessHandlerCallback on_request,
     (void)signal(SIGTERM, on_stop);
     (void)signal(SIGPIPE, SIG_IGN);
     static struct wp_http_handler handler; /* A process has one listener. */
-    handler = (struct wp_http_handler){on_request, on_request_end, context};
+    handler = (struct wp_http_handler){
+        .on_request = on_request, .on_request_end = on_request_end, .context = context};
     struct MHD_Daemon *daemon = WP_HTTP_SERVER_START(
         MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC,
         &handler, MHD_OPTION_ARRAY, place, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,

@@ -354,7 +354,7 @@ static struct MHD_Daemon *daemon_start(
     struct wp_management *management, int fd, MHD_AccessHandlerCallback run)
 {
     struct wp_http_handler *handler = run == tcp_run ? &management->tcp_handler : &management->local_handler;
-    *handler = (struct wp_http_handler){run, request_ended, management};
+    *handler = (struct wp_http_handler){.on_request = run, .on_request_end = request_ended, .context = management};
     /* A thread per connection, because a command may wait seconds for the log. */
     struct MHD_Daemon *daemon = WP_HTTP_SERVER_START(
         MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL | MHD_USE_ITC, handler,

@@ -25,8 +25,8 @@ struct checked_request {
 
 /* What the headers say about the length of the body. */
 struct framing {
-    const char *length;
-    bool is_chunked, is_ambiguous;
+    unsigned long long length;
+    bool has_length, is_chunked, is_ambiguous;
 };
 
 bool wp_http_library_is_v1(void)
@@ -61,16 +61,31 @@ void *wp_http_on_target(void *, const char *target, struct MHD_Connection *)
     return request;
 }
 
-/* RFC 9112 section 6.3. */
+/* Version 0.9.75 ignores a header whose colon follows a space, or which is folded, because it takes those
+ * bytes as a part of the name. */
+static bool is_misread_as(const char *name, const char *header)
+{
+    const size_t size = strlen(header);
+    return strncasecmp(name, header, size) == 0 && name[size] != '\0' && name[size] != '-';
+}
+
+/* RFC 9112 section 6.3. A header may be repeated with the same meaning. */
 static enum MHD_Result framing_note(void *context, enum MHD_ValueKind, const char *name, const char *value)
 {
     struct framing *framing = context;
     if (strcasecmp(name, MHD_HTTP_HEADER_CONTENT_LENGTH) == 0) {
-        framing->is_ambiguous |= framing->length && strcmp(framing->length, value) != 0;
-        framing->length = value;
+        char *rest;
+        const unsigned long long length = strtoull(value, &rest, 10);
+        framing->is_ambiguous |=
+            rest[strspn(rest, " \t")] != '\0' || (framing->has_length && framing->length != length);
+        framing->has_length = true;
+        framing->length = length;
     } else if (strcasecmp(name, MHD_HTTP_HEADER_TRANSFER_ENCODING) == 0) {
-        framing->is_ambiguous |= framing->is_chunked || strcasecmp(value, "chunked") != 0;
+        framing->is_ambiguous |= strcasecmp(value, "chunked") != 0;
         framing->is_chunked = true;
+    } else if (is_misread_as(name, MHD_HTTP_HEADER_CONTENT_LENGTH) ||
+               is_misread_as(name, MHD_HTTP_HEADER_TRANSFER_ENCODING)) {
+        framing->is_ambiguous = true;
     }
     return MHD_YES;
 }
@@ -80,16 +95,16 @@ static const char *request_admit(struct checked_request *request, struct MHD_Con
 {
     struct framing framing = {};
     MHD_get_connection_values(connection, MHD_HEADER_KIND, framing_note, &framing);
-    if (framing.is_ambiguous || (framing.length && framing.is_chunked)) {
-        return "a request needs either one Content-Length or Transfer-Encoding: chunked, and not both\n";
+    if (framing.is_ambiguous || (framing.has_length && framing.is_chunked)) {
+        return "the body needs exactly one of the headers Content-Length and Transfer-Encoding: chunked";
     }
     if (request->path_has_zero) {
-        return "the path contains %00\n";
+        return "the path contains %00";
     }
     struct wp_http_argument argument;
     for (char *query = request->query; wp_http_query_next(&query, &argument);) {
         if (!MHD_set_connection_value(connection, MHD_GET_ARGUMENT_KIND, argument.name, argument.value)) {
-            return "the URL is too long, or has too many arguments\n";
+            return "the URL is too long, or has too many arguments";
         }
     }
     request->is_admitted = true;
@@ -108,6 +123,9 @@ enum MHD_Result wp_http_on_request(void *context, struct MHD_Connection *connect
     }
     const char *refusal = request->is_admitted ? nullptr : request_admit(request, connection);
     if (refusal) {
+        if (handler->on_refusal) {
+            handler->on_refusal(connection, refusal);
+        }
         return wp_http_respond(
             connection, MHD_HTTP_BAD_REQUEST, wp_http_response_copy(refusal, strlen(refusal)), headers);
     }

@@ -12,6 +12,7 @@ struct wp_http_handler {
     MHD_AccessHandlerCallback on_request;
     MHD_RequestCompletedCallback on_request_end; /* Optional. It follows a call of `on_request`. */
     void *context;
+    void (*on_refusal)(struct MHD_Connection *connection, const char *reason); /* Optional. */
 };
 
 /* Returns a daemon, or nullptr. `handler` must outlive it. Further options of MHD_start_daemon follow. */

@@ -89,8 +89,8 @@ def await_page(ward, text):
     ("Bed 4 K 6.8", "Host: bridge\r\nContent-Length: 0\r\n", ""),
     ("no-host", "Content-Length: 0\r\n", ""),
     ("space-before-colon", "X-Bed : 4\r\nContent-Length: 0\r\n", ""),
-    ("same-length-twice", "Content-Length: 2\r\nContent-Length: 2\r\n", "{}"),
-    ("chunked", "Transfer-Encoding: Chunked\r\n", "2\r\n{}\r\n0\r\n\r\n")])
+    ("same-length-twice", "Content-Length: 2\r\nContent-Length: 02\r\n", "{}"),
+    ("chunked", "Transfer-Encoding: Chunked\r\n" * 2, "2\r\n{}\r\n0\r\n\r\n")])
 def test_a_page_is_delivered(ward, text, headers, body):
     assert page_status(ward, text, headers, body) == 200
     await_page(ward, text)
@@ -99,11 +99,34 @@ def test_a_page_is_delivered(ward, text, headers, body):
 @pytest.mark.parametrize("written, shown", [
     ("Heparin%00must+stop", "Heparin must stop"),
     ("SpO2+85%+or+less%2C+bed%203", "SpO2 85% or less, bed 3"),
+    ("SpO2%2085%%20on%20air", "SpO2 85% on air"),
+    ("Labs&K=6.8&K=4.1", "Labs\nK: 6.8\nK: 4.1"),
+    ("CT+head&body", "CT head\nbody"),
+    ("Na+128&text=K+6.8&=5&&lane=routine&lane=routine", "Na 128\ntext: K 6.8\n&: 5"),
+    ("&title=Trauma+A&E+bed+4", "Trauma A\nE bed 4"),
     ("Call+A&E", "Call A\nE"),
     ("Call+X&ray%00room=2%003", "Call X\nray room: 2 3")])
 def test_a_text_in_the_url_arrives_whole(ward, written, shown):
     assert page_status(ward, written) == 200
     await_page(ward, shown)
+
+
+def test_two_recipients_in_the_url_are_refused(ward):
+    assert page_status(ward, "for-whom&to=bob") == 400
+
+
+def test_a_misread_length_does_not_drop_the_body(ward):
+    """Version 1.0 of the library reads this header, and 0.9.75 does not."""
+    status = page_status(ward, "&title=Lab", "Content-Length : 16\r\n", '{"text":"K 6.8"}')
+    if status != 400:
+        await_page(ward, "Lab\nK 6.8")
+
+
+def test_the_bridge_logs_who_sends_conflicting_lengths(ward):
+    headers = "Content-Length: 2\r\nTransfer-Encoding: chunked\r\n"
+    assert page_status(ward, "both", headers, "2\r\n{}\r\n0\r\n\r\n") == 400
+    line = r"event=message_refused .*127\.0\.0\.1.*Content-Length"
+    wait_until(lambda: re.search(line, ward.playground.log("bridge-1")), 30, "the log line")
 
 
 @pytest.mark.parametrize("node", ["router-1", "gateway-1", "bridge-1"])

@@ -31,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (char *query = copy; wp_http_query_next(&query, &argument);) {
         const size_t written = strcspn(rest, "&");
         const size_t read = strlen(argument.name) + (argument.value ? 1 + strlen(argument.value) : 0);
-        WP_ASSERT(read >= decoded_size(rest, written) && read <= written);
+        WP_ASSERT(read == decoded_size(rest, written));
         rest += written + (rest[written] == '&');
     }
     WP_ASSERT(*rest == '\0');

@@ -150,14 +150,14 @@ static const char *field_find(void *context, const char *name)
 }
 
 /* Names in lower case are those of arguments. */
-static const char *argument_name_find(void *context, unsigned index)
+static struct wp_bridge_argument argument_at(void *context, unsigned index)
 {
     for (const char *const *field = *(const char *const **)context; field && *field; field += 2) {
         if ((**field < 'A' || **field > 'Z') && index-- == 0) {
-            return *field;
+            return (struct wp_bridge_argument){field[0], field[1]};
         }
     }
-    return NULL;
+    return (struct wp_bridge_argument){};
 }
 
 unsigned bridge_rig_request(struct bridge_rig *rig, const struct wp_adapter *adapter, const char *method,
@@ -168,7 +168,7 @@ unsigned bridge_rig_request(struct bridge_rig *rig, const struct wp_adapter *ada
         .context = (void *)&fields,
         .header = field_find,
         .argument = field_find,
-        .argument_name = argument_name_find};
+        .argument_at = argument_at};
     bridge_rig_connect(rig, adapter);
     wp_exchange_head(rig->exchange, &request, 0);
     wp_exchange_input(rig->exchange, body);
