@@ -4,6 +4,7 @@
  * "no bleed" must not become the unknown control word "\parno". */
 #include "bridge/hl7/formatted.h"
 
+#include "base/assert.h"
 #include "bridge/markup/rtf.h"
 #include "bridge/markup/tagged.h"
 
@@ -154,14 +155,16 @@ static bool document_read(
 static struct wp_slice tail_of(const struct wp_hl7_message *message, uint32_t index)
 {
     struct wp_slice segment = message->segments[index], value = value_of(message, index);
+    WP_ASSERT(value.data);
     const uint8_t *tail = value.data + value.size;
     return wp_slice(tail, (size_t)(segment.data + segment.size - tail));
 }
 
 static struct wp_slice head_of(const struct wp_hl7_message *message, uint32_t index)
 {
-    const uint8_t *head = message->segments[index].data;
-    return wp_slice(head, (size_t)(value_of(message, index).data - head));
+    const uint8_t *head = message->segments[index].data, *value = value_of(message, index).data;
+    WP_ASSERT(value);
+    return wp_slice(head, (size_t)(value - head));
 }
 
 static struct wp_slice segment_make(
