@@ -7,13 +7,14 @@ import socket
 import pytest
 
 import conftest as harness
+import guarantees
 from sites import site  # noqa: F401
 
 from .recordings import Left, run_in_user_namespace
 from .versions import CURRENT, LATEST, RELEASES, Cluster, Home, combined
 from .ward import Ward
 
-# Reports the logs of a failed test, and tells tools/test whether the failure was a time-out.
+# Reports the logs of a failed test.
 pytest_runtest_makereport = harness.pytest_runtest_makereport
 
 _numbers = itertools.count(1)
@@ -27,18 +28,15 @@ def pytest_configure(config):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """`make test` opens some recordings of the latest release, and needs no release's programs.
-
-    CI adds that release's programs, in place of its other recordings, and all older recordings."""
+    """CI opens every recording, and `make test` some of the latest release. Neither compiles a release."""
     for item in items:
         release = item.callspec.params.get("release") if hasattr(item, "callspec") else None
         if release is None:
             continue
-        is_latest = release.name == LATEST.name
-        if not (is_latest and release.recorded):
-            item.add_marker("slow")
-        if item.get_closest_marker("slow") and is_latest == release.recorded:
-            item.add_marker("superseded")
+        if not release.recorded:
+            item.add_marker("full" if release.name == LATEST.name else "superseded")
+        elif release.name == LATEST.name and item.originalname in guarantees.short_tests():
+            item.add_marker("short")
 
 
 @pytest.hookimpl(tryfirst=True)

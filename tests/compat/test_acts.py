@@ -60,7 +60,6 @@ def mixed(release, make_cluster, make_home):
     return cluster, {user: make_home(version, cluster.link(user)) for user, version in versions.items()}
 
 
-@pytest.mark.slow
 @only(V0_5)
 @pytest.mark.parametrize("lane", ["urgent", "stat"])
 def test_a_released_client_asks_answers_and_is_asked_instead(mixed, lane):
@@ -104,7 +103,6 @@ def test_a_released_client_asks_answers_and_is_asked_instead(mixed, lane):
     assert [open_pages(home) for home in homes.values()] == [[], [], []]
 
 
-@pytest.mark.slow
 @only(V0_5)
 def test_a_released_client_gets_a_page_from_its_taker_and_hears_of_its_end(mixed):
     """Ben has taken Ana's page by an act, and passes it on. Later, two senders end their pages."""
@@ -137,7 +135,6 @@ def test_a_released_client_gets_a_page_from_its_taker_and_hears_of_its_end(mixed
                                      *2 * ["I have ended this page."]])
 
 
-@pytest.mark.slow
 @only(V0_5)
 def test_a_released_member_hears_of_a_take_that_the_home_has_applied(mixed):
     """Ben's Take is each page's first act, and nothing has told his device of Old's."""
@@ -157,7 +154,6 @@ def test_a_released_member_hears_of_a_take_that_the_home_has_applied(mixed):
         await_work(ana, page, "Taken by ben", True)
 
 
-@pytest.mark.slow
 @only(V0_4._replace(recorded=True), V0_5)
 def test_the_requests_of_level_6_work_by_letters_below_it(release, left):
     """Level 4 can be had only from a release, so this starts from the homes that one has stored."""

@@ -1,12 +1,9 @@
 """A router can be rolled back although the current release has put the queued bodies in blob files."""
-import pytest
-
 from rawmqtt import PUBACK, Device
 
 from .versions import CURRENT
 
 
-@pytest.mark.slow
 def test_release_serves_bodies_from_blob_files(released, release):
     sender, receiver = released.add_person("lab"), released.add_person("pump")
     sent = []

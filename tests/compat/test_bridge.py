@@ -6,8 +6,6 @@ import smtplib
 import socket
 from collections.abc import Callable
 
-import pytest
-
 from bridges import PATIENT, Bridge, Receiver, hl7_result
 from conftest import wait_until
 from crowd import crowd
@@ -18,7 +16,6 @@ from .shapes import Shapes
 from .versions import CURRENT, V0_2, V0_3, V0_4, Cluster, Version, only, since
 
 
-@pytest.mark.slow
 @only(V0_2)
 def test_a_released_gateway_makes_senders_repeat(
     release: Version, make_cluster: Callable[..., Cluster]
@@ -82,7 +79,6 @@ def report_potassium(bridge, status, result):
              f"OBX|1|NM|K^Potassium||{result}|||{status}")
 
 
-@pytest.mark.slow
 @since(V0_3)
 def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(release, make_cluster, make_home):
     """The current bridge takes over the released configuration and credentials, and recognizes repeats."""
@@ -155,7 +151,6 @@ def test_a_released_bridge_works_with_the_upgraded_cluster_and_hands_over(releas
     assert count("first") == 4 + repeated_mails
 
 
-@pytest.mark.slow
 @since(V0_4)
 def test_bridges_of_both_versions_ring_with_the_released_settings(release, make_cluster):
     """The first ring falls due under the released router, while no bridge runs."""

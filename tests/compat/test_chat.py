@@ -2,8 +2,6 @@
 import time
 from contextlib import closing
 
-import pytest
-
 from persons import Person, Terminal
 
 from .versions import CURRENT, V0_5, only
@@ -14,7 +12,6 @@ def window(home, words=""):
     return closing(Terminal(home.home, Person(home.home).environment, 80, 24, line))
 
 
-@pytest.mark.slow
 @only(V0_5)
 def test_both_sides_use_chat_at_level_5(release, make_cluster, make_home):
     cluster = make_cluster(release)

@@ -17,7 +17,6 @@ from .versions import CURRENT, V0_1, V0_2, V0_3, V0_5, since, stored_since
 LIBRARY = "lib/libwardpost.so.0"
 
 
-@pytest.mark.slow
 def test_the_released_client_works_with_a_current_cluster(release, make_cluster, make_home):
     cluster = make_cluster(CURRENT)
     old = make_home(release, cluster.link("old", "--tls"), pin="246813")
@@ -50,7 +49,6 @@ def test_the_released_client_works_with_a_current_cluster(release, make_cluster,
     old.wardpost("chats", check=77)
 
 
-@pytest.mark.slow
 @since(V0_2)
 def test_the_released_client_pages_and_is_paged(release, make_cluster, make_home):
     cluster = make_cluster(CURRENT)
@@ -79,7 +77,6 @@ def test_the_released_client_pages_and_is_paged(release, make_cluster, make_home
     wait_until(lambda: new.ask("profile", user="old").get("cover") == "new", 30, "the cover")
 
 
-@pytest.mark.slow
 @since(V0_3)
 def test_the_released_client_uses_roles_groups_and_recalls(release, make_cluster, make_home):
     """Each version in turn writes, and the other one holds the role, covers and reads."""
@@ -121,7 +118,6 @@ def test_the_released_client_uses_roles_groups_and_recalls(release, make_cluster
         assert "wrong bed" not in cover.texts(group)
 
 
-@pytest.mark.slow
 @since(V0_5)
 def test_the_released_client_works_on_pages_and_has_history(release, make_cluster, make_home):
     """Each version in turn sends an urgent page, and the other one takes it, answers and forwards it."""
@@ -180,7 +176,6 @@ def store_links(left):
     cluster.stop_all()
 
 
-@pytest.mark.slow
 @stored_since(V0_1)
 def test_links_made_before_the_upgrade_enrol_after_it(release, left, make_home):
     left.by(store_links, "links")
@@ -196,7 +191,6 @@ def test_links_made_before_the_upgrade_enrol_after_it(release, left, make_home):
     assert len(statuses) == 1 and 0 not in statuses
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("old", ["commands", "agent"])
 def test_commands_work_with_a_running_agent_of_the_other_version(release, make_cluster, make_home, old):
     """An agent keeps running while the programs on disk are replaced."""
@@ -221,7 +215,6 @@ def test_commands_work_with_a_running_agent_of_the_other_version(release, make_c
     assert bob.process.wait(20) == 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("old", ["header", "agent", "library"])
 def test_a_program_built_against_the_released_header_runs(release, make_cluster, make_home, tmp_path, old):
     library, agent = (release if old == part else CURRENT for part in ("library", "agent"))
@@ -256,7 +249,6 @@ def test_a_program_built_against_the_released_header_runs(release, make_cluster,
     assert process.returncode == 0 and pong["state"] == "read"
 
 
-@pytest.mark.slow
 def test_the_library_exports_every_released_symbol(release):
     def exported(version):
         listing = run(need_program("nm"), "-D", "--defined-only", version.tree / LIBRARY, check=0).stdout
@@ -266,7 +258,6 @@ def test_the_library_exports_every_released_symbol(release):
     assert exported(release) - exported(CURRENT) == set()
 
 
-@pytest.mark.slow
 def test_error_numbers_keep_their_slugs(release):
     errors = re.findall(r'X\(WP_E_\w+, (-\d+), \w+, "([a-z-]+)"', release.source("base/error.h"))
     word = ctypes.CDLL(str(CURRENT.tree / LIBRARY)).wardpost_word

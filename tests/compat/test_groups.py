@@ -1,6 +1,4 @@
 """Groups with clients and clusters of release 0.2.0."""
-import pytest
-
 from conftest import wait_until
 
 from .versions import CURRENT, V0_2, only
@@ -10,7 +8,6 @@ def titles(home):
     return [each["title"] for each in home.ask("groups")["groups"]]
 
 
-@pytest.mark.slow
 @only(V0_2)
 def test_the_released_client_takes_part_as_in_a_team(release, make_cluster, make_home):
     cluster = make_cluster(CURRENT)
@@ -44,7 +41,6 @@ def test_the_released_client_takes_part_as_in_a_team(release, make_cluster, make
     wait_until(lambda: titles(old) == ["Bed 4"], 60, "the name")
 
 
-@pytest.mark.slow
 @only(V0_2)
 def test_a_cluster_below_level_3_refuses(release, released, make_home):
     ann = make_home(CURRENT, released.link("ann"))

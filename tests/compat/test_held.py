@@ -5,14 +5,11 @@ import shutil
 from collections.abc import Callable
 from pathlib import Path
 
-import pytest
-
 from conftest import wait_until
 
 from .versions import CURRENT, V0_2, Cluster, Home, Version, only
 
 
-@pytest.mark.slow
 def test_a_released_device_waits_out_a_hold(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path
 ) -> None:
@@ -38,7 +35,6 @@ def test_a_released_device_waits_out_a_hold(
     wait_until(lambda: bob.texts("@ann") == ["before", "after"], 90, "the message")
 
 
-@pytest.mark.slow
 @only(V0_2)
 def test_a_released_device_that_cannot_deposit_its_share_still_receives(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path
@@ -56,7 +52,6 @@ def test_a_released_device_that_cannot_deposit_its_share_still_receives(
     wait_until(lambda: cluster.ctl_json("device", "list", "bob")["devices"][0]["share_lost"], 90, "the mark")
 
 
-@pytest.mark.slow
 @only(V0_2)
 def test_a_share_is_deposited_at_a_released_level_and_the_upgrade_names_the_rest(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path

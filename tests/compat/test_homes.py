@@ -78,7 +78,7 @@ def store_conversations(left, pin):
 
 
 @stored_since(V0_1)
-@pytest.mark.parametrize("pin", [pytest.param(None, marks=pytest.mark.slow), PIN],
+@pytest.mark.parametrize("pin", [None, PIN],
                          ids=["without-pin", "with-pin"])
 def test_a_home_opens_whole(release, left, pin):
     """With a PIN, the store's key also needs the share that the released router put into its vault."""
@@ -153,7 +153,6 @@ def store_photos_and_stats(left, pin):
     cluster.stop_all()
 
 
-@pytest.mark.slow
 @stored_since(V0_2)
 @pytest.mark.parametrize("pin", [None, PIN], ids=["without-pin", "with-pin"])
 def test_names_photos_and_open_stats_of_a_home_open_whole(left, pin):
@@ -209,7 +208,6 @@ def store_drafts_and_groups(left):
     cluster.stop_all()
 
 
-@pytest.mark.slow
 @stored_since(V0_3)
 def test_drafts_groups_roles_recalls_and_declines_of_a_home_open_whole(left):
     """The home is unlocked with the biometric secret that the released agent was given."""
@@ -274,7 +272,6 @@ def store_threads(left):
         home.kill()
 
 
-@pytest.mark.slow
 @stored_since(V0_4)
 def test_signatures_threads_and_forwards_of_a_home_open_whole(left):
     left.by(store_threads, "threads")
@@ -366,7 +363,6 @@ def store_pages(left):
         home.kill()
 
 
-@pytest.mark.slow
 @stored_since(V0_5)
 def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
     left.by(store_pages, "urgent-pages")
@@ -421,7 +417,6 @@ def test_pages_below_stat_and_chat_settings_of_a_home_open_whole(left):
     wait_until(lambda: open_pages() == [texts - ended.keys() for texts in before], 60, "their end")
 
 
-@pytest.mark.slow
 def test_one_released_vault_restores_the_others(release, make_cluster, make_home):
     """The current routers read a released vault, and copy its share to the two that lost theirs."""
     cluster = make_cluster(release, "--routers", "3")

@@ -2,7 +2,6 @@
 import json
 import shutil
 
-import pytest
 import yaml
 
 from conftest import BIN
@@ -41,7 +40,6 @@ def contents(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-@pytest.mark.slow
 @since(V0_2)
 def test_an_inventory_its_keys_and_its_bundles_stay_valid(release, tmp_path):
     """Each machine is a set of namespaces, with the current programs in its PATH."""
@@ -107,7 +105,6 @@ def store_bundles(left):
     left.release.run("wardpostctl", "cluster", "init", "inventory.yaml", cwd=left.folder)
 
 
-@pytest.mark.slow
 @stored_since(V0_2)
 def test_bundles_install_and_a_second_init_keeps_the_keys(left, request):
     left.by(store_bundles, "bundles")

@@ -12,8 +12,6 @@ import re
 import socket
 import time
 
-import pytest
-
 from conftest import admin_exchange, wait_until
 from crowd import crowd
 from disasters import empty
@@ -27,7 +25,6 @@ from .shapes import Shapes
 from .versions import CURRENT, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, Home, combined
 from .ward import DIRECTORY_KEYS, YEAR_2100_MS
 
-pytestmark = pytest.mark.slow
 
 PIN = "246813"
 SIGN_IN_KEY = "6f1c2a34-9b7d-4e21-8c55-0a1b2c3d4e53"

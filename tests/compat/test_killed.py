@@ -363,7 +363,6 @@ def test_a_cluster_that_stayed_at_level_5_opens_whole_and_is_raised(killed):
     killed.assert_nothing_came_twice()
 
 
-@pytest.mark.slow
 @only(V0_6._replace(recorded=True))
 def test_a_backup_of_level_5_is_restored_and_raised(killed):
     killed.by(store_at_level_5, "killed-level-5")

@@ -139,7 +139,7 @@ def store_open_stats(pages, signal):
 
 
 @stored_since(V0_3)
-@pytest.mark.parametrize("signal", ["TERM", pytest.param("KILL", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("signal", ["TERM", "KILL"])
 def test_open_and_overdue_stats_go_on_to_their_end(pages, signal):
     """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
     pages.by(store_open_stats, f"pages-{signal}", signal)
@@ -200,7 +200,6 @@ def store_a_forwarded_result(pages):
     pages.stop("TERM")
 
 
-@pytest.mark.slow
 @stored_since(V0_4)
 def test_a_correction_reaches_the_readers_that_the_release_stored(pages):
     """Ben took the result and forwarded it to Dee. Its correction is addressed to neither."""
@@ -243,7 +242,7 @@ def store_lists_and_links(pages, signal):
 
 
 @stored_since(V0_5)
-@pytest.mark.parametrize("signal", ["TERM", pytest.param("KILL", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("signal", ["TERM", "KILL"])
 def test_lists_links_and_forwards_go_on(release, pages, signal):
     """After SIGTERM the state comes from the database; after SIGKILL the released log is replayed."""
     pages.by(store_lists_and_links, f"lists-{signal}", signal)
@@ -288,7 +287,6 @@ def test_lists_links_and_forwards_go_on(release, pages, signal):
     assert found_in(cluster.dir, "CANARY") == []
 
 
-@pytest.mark.slow
 @since(V0_3)
 def test_open_stats_survive_a_rollback_and_keep_their_rules_after_the_upgrade(release, pages):
     """At level 4 a STAT goes on to the fallback. One of level 3 ends its chain without it."""

@@ -1,6 +1,4 @@
 """Devices of 0.4.0 neither report what they open nor link their replies, and work at feature level 5."""
-import pytest
-
 from conftest import wait_until
 from enrolled import await_plan
 
@@ -12,7 +10,6 @@ def arrived(home, chat, part):
     return wait_until(lambda: [each for each in home.chat(chat) if part in each["text"]], 60, what)[0]
 
 
-@pytest.mark.slow
 @only(V0_4)
 def test_a_released_device_is_a_recipient_a_cover_and_a_sender(release, make_cluster, make_home):
     cluster = make_cluster(CURRENT)

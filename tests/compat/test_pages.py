@@ -1,7 +1,5 @@
 """Clients of 0.4.0 guess the page of a reply, and cannot take or finish a page below STAT."""
 
-import pytest
-
 from conftest import wait_until
 
 from .versions import CURRENT, V0_4, only, stored_by
@@ -108,7 +106,6 @@ def store_pages_in_each_state(left):
     cluster.stop_all()
 
 
-@pytest.mark.slow
 @stored_by(V0_4)
 def test_only_unfinished_pages_are_work_after_an_upgrade_or_a_rollback(release, left):
     left.by(store_pages_in_each_state, "unsorted")

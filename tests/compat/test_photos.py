@@ -2,8 +2,6 @@
 import base64
 import os
 
-import pytest
-
 from conftest import wait_until
 from enrolled import found_in
 
@@ -14,7 +12,6 @@ CANARY = b"canary pixels"
 PHOTO = (HEADERS + CANARY).ljust(299_998, b"x") + b"\xff\xd9"
 
 
-@pytest.mark.slow
 @only(V0_1)
 def test_the_largest_photo_reaches_old_and_new_devices(released, make_home, tmp_path):
     ann, bob = (make_home(CURRENT, released.link(user)) for user in ("ann", "bob"))

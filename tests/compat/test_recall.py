@@ -2,14 +2,11 @@
 
 from collections.abc import Callable
 
-import pytest
-
 from conftest import wait_until
 
 from .versions import CURRENT, V0_2, Cluster, Home, Version, only
 
 
-@pytest.mark.slow
 @only(V0_2)
 def test_a_recall_needs_the_upgrade_and_a_released_device_does_not_confirm(
     release: Version, released: Cluster, make_home: Callable[..., Home]

@@ -1,13 +1,10 @@
 """A home that the released `wardpost` enrolled survives the renewal of its gateways' CA."""
-import pytest
-
 from conftest import wait_until
 from pki import Pki, reload, tls_address
 
 from .versions import CURRENT
 
 
-@pytest.mark.slow
 def test_a_released_home_survives_a_renewal(release, make_cluster, make_home, tmp_path):
     """A home of 0.1.0 learns the CA's key at its next connection; later ones have stored it."""
     pki = Pki(tmp_path)

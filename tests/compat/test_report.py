@@ -1,8 +1,6 @@
 """The report of response times during a rolling upgrade, and its archive afterwards."""
 import json
 
-import pytest
-
 from conftest import wait_until
 from crowd import crowd
 from paging import Pager
@@ -13,7 +11,6 @@ FIGURES = ("total", "rows", "histogram", "excluded", "unfinished", "gaps")
 DAY_MS = 86400_000
 
 
-@pytest.mark.slow
 @only(V0_3)
 def test_the_report_waits_for_all_leaders_and_counts_older_pages(release, make_cluster):
     def await_report(text):
@@ -62,7 +59,6 @@ def store_an_archive(left):
     cluster.stop_all()
 
 
-@pytest.mark.slow
 @stored_since(V0_5)
 def test_the_archive_and_its_copy_give_the_same_figures(left):
     """The traces have expired, so the router has only its files."""

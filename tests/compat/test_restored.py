@@ -3,8 +3,6 @@
 from collections.abc import Callable
 from pathlib import Path
 
-import pytest
-
 from catchup import check_digests
 from conftest import wait_until
 from disasters import empty
@@ -13,7 +11,6 @@ from .versions import CURRENT, V0_2, Cluster, Home, Version, stored_since
 from .ward import Ward
 
 
-@pytest.mark.slow
 def test_a_released_client_keeps_its_store_and_carries_on(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home], tmp_path: Path
 ) -> None:
@@ -75,7 +72,6 @@ def test_a_released_backup_and_journal_are_restored(release: Version, ward: Ward
     ward.assert_ann_is_woken_and_reads()
 
 
-@pytest.mark.slow
 def test_a_released_survivor_is_recovered(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home]
 ) -> None:

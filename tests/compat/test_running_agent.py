@@ -2,14 +2,11 @@
 
 from collections.abc import Callable
 
-import pytest
-
 from conftest import wait_until
 
 from .versions import CURRENT, V0_4, Cluster, Home, Version, only
 
 
-@pytest.mark.slow
 @only(V0_4)
 def test_a_stat_is_taken_answered_and_done(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home]

@@ -94,7 +94,6 @@ def store_queued_messages(left, signal):
     cluster.stop_all(signal)
 
 
-@pytest.mark.slow
 @stored_since(V0_1)
 @pytest.mark.parametrize("signal", ["TERM", "KILL"])
 def test_a_data_directory_opens_whole(release, left, signal):
@@ -171,7 +170,7 @@ def store_two_stats(ward, signal):
 
 
 @stored_since(V0_2)
-@pytest.mark.parametrize("signal", ["TERM", pytest.param("KILL", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("signal", ["TERM", "KILL"])
 def test_the_directory_traces_and_notices_open_whole(ward, signal):
     """Each STAT is open when the release stops, and ends under the current programs."""
     ward.by(store_two_stats, f"ward-{signal}", signal)
@@ -204,7 +203,6 @@ def store_a_restored_cluster(left):
     cluster.stop_all()
 
 
-@pytest.mark.slow
 @stored_since(V0_2)
 def test_a_restored_cluster_keeps_its_epoch_and_its_held_devices(left):
     left.by(store_a_restored_cluster, "restored")
@@ -233,7 +231,6 @@ def store_audit_records(left):
     shutil.copy(written, left.folder / "heads")
 
 
-@pytest.mark.slow
 @stored_since(V0_1)
 def test_audit_chains_exports_and_signed_heads_verify(left):
     left.by(store_audit_records, "audit")
@@ -265,7 +262,6 @@ def store_authorities(left):
     cluster.stop_all()
 
 
-@pytest.mark.slow
 @stored_since(V0_1)
 def test_authorities_and_certificates_stay_valid(release, left, make_home, tmp_path):
     """Starting the servers also loads the released cluster key, CURVE keys and TLS keys."""
@@ -289,7 +285,6 @@ def test_authorities_and_certificates_stay_valid(release, left, make_home, tmp_p
     wait_until(lambda: ann.texts("@bob") == ["from a new issuer"], 30, "delivery")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("server", ["router", "gateway"])
 def test_the_example_configurations_load(release, make_cluster, server, tmp_path):
     """The examples are completed with keys that the released wardpostctl made."""
@@ -322,7 +317,6 @@ def test_the_example_configurations_load(release, make_cluster, server, tmp_path
         CURRENT.run(f"wardpost-{server}", "--config", tmp_path / "config.yaml", "--check-config")
 
 
-@pytest.mark.slow
 @since(V0_3)
 def test_the_example_configurations_of_a_bridge_load(release, make_cluster, tmp_path):
     """They are completed with a certificate and with credentials that the released wardpostctl made."""

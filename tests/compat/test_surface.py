@@ -128,7 +128,6 @@ def changed_statuses(release, tmp_path, unused_address):
     return compare
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("program", ["wardpostctl", "wardpost"])
 def test_verbs_accept_their_flags(release, program, changed_statuses):
     verbs, commands = released_help.verbs(release, program), []
@@ -148,7 +147,6 @@ def test_verbs_accept_their_flags(release, program, changed_statuses):
     assert len(commands) >= MINIMUM[release][f"{program} probes"]
 
 
-@pytest.mark.slow
 @with_releases("program", {f"wardpost-{name}": first for name, first in {**SERVERS, "check": V0_1}.items()})
 def test_programs_without_verbs_accept_their_flags(release, program, changed_statuses):
     required = ["missing"] if program == "wardpost-check" else ["--config", "missing"]
@@ -160,7 +158,6 @@ def test_programs_without_verbs_accept_their_flags(release, program, changed_sta
     assert changed_statuses(program, commands + explained) == []
 
 
-@pytest.mark.slow
 def test_the_benchmark_accepts_its_scenarios_and_flags(release, changed_statuses, tmp_path):
     """A flag is followed by --help, which ends the program before it can generate load."""
     program = "wardpost-bench"
@@ -192,7 +189,6 @@ def documented_keys(release, server):
     return {key: (kind, default) for key, kind, default in rows}
 
 
-@pytest.mark.slow
 @with_releases("server", SERVERS)
 def test_configuration_keys_accept_their_values(release, make_cluster, server):
     """Tries each key with its default and the ends of its range. Required keys and lists are in the file."""
@@ -239,7 +235,6 @@ def metric_surface(cluster, node):
     return types, samples
 
 
-@pytest.mark.slow
 def test_metrics_pages_and_policies_exist(release, make_cluster):
     old, new = (make_cluster(version, *["--bridge"] * ("bridge" in release.servers()))
                 for version in (release, CURRENT))
@@ -265,7 +260,6 @@ def constants_of(program, folder):
     return (folder / "rodata").read_bytes()
 
 
-@pytest.mark.slow
 def test_log_event_names_exist(release, tmp_path):
     """Most events need a fault to occur, so this looks for their names in the programs."""
     sources = release.source("**/*.c")

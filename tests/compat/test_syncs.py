@@ -4,7 +4,6 @@ import json
 import re
 import time
 
-import pytest
 import yaml
 
 from slapd import Slapd
@@ -12,7 +11,6 @@ from slapd import Slapd
 from .shapes import Shapes
 from .versions import CURRENT, V0_3, V0_5, restricted, since, stored_since
 
-pytestmark = pytest.mark.slow
 
 DAY_MS = 86400_000
 

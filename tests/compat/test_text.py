@@ -1,6 +1,4 @@
 """Text that is not UTF-8 is readable when only the gateway, or only the device, has been upgraded."""
-import pytest
-
 from conftest import wait_until
 from rawmqtt import Device
 
@@ -10,7 +8,6 @@ DOSE = "Jörg: digoxin 250 µg"
 CP850 = [(0x03, "text/plain; charset=IBM850")]
 
 
-@pytest.mark.slow
 @only(V0_1)
 def test_either_side_converts_and_never_both(released, make_home):
     cluster = released

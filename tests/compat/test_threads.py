@@ -2,8 +2,6 @@
 
 from collections.abc import Callable
 
-import pytest
-
 from conftest import wait_until
 from enrolled import await_plan
 
@@ -19,7 +17,6 @@ def shows(home: Home, message: str, words: str) -> None:
     wait_until(lambda: words in home.wardpost("status", message).stdout, 60, words)
 
 
-@pytest.mark.slow
 @only(V0_3)
 def test_a_released_device_is_not_flagged_and_signs_after_its_upgrade(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home]
@@ -72,7 +69,6 @@ def test_a_released_device_is_not_flagged_and_signs_after_its_upgrade(
     assert not any("unauthenticated" in each for each in ann.chat("@old") + old.chat("@ann"))
 
 
-@pytest.mark.slow
 @only(V0_3)
 def test_replies_and_forwards_make_sense_on_a_released_device(
     release: Version, make_cluster: Callable[..., Cluster], make_home: Callable[..., Home]

@@ -1,8 +1,6 @@
 """A device of 0.1.0 may stamp a message with its own wrong clock."""
 import time
 
-import pytest
-
 from conftest import wait_until
 
 from .versions import CURRENT, V0_1, only
@@ -10,7 +8,6 @@ from .versions import CURRENT, V0_1, only
 HOUR_MS = 3600_000
 
 
-@pytest.mark.slow
 @only(V0_1)
 def test_a_slow_clock_of_a_released_sender_does_not_misdate_its_message(released, make_home, monkeypatch):
     ann, bob = make_home(V0_1, released.link("ann")), make_home(CURRENT, released.link("bob"))

@@ -3,8 +3,6 @@ import contextlib
 import subprocess
 import time
 
-import pytest
-
 from catchup import check_digests
 from conftest import run, wait_until
 from history import History
@@ -127,7 +125,6 @@ class OpenStats:
             assert done["acknowledged"]["person"] == user and "caution" not in done
 
 
-@pytest.mark.slow
 def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, make_home, request, tmp_path):
     roomy = {router: {"limits.mailbox_messages_max": 1000000} for router in ROUTERS}
     cluster = make_cluster(release, "--routers", "3", "--gateways", "2", settings=roomy)
@@ -198,12 +195,10 @@ def test_a_rolling_upgrade_under_load_loses_nothing(release, make_cluster, make_
     check_digests(cluster)
 
 
-@pytest.mark.slow
 def test_a_new_cluster_starts_at_the_highest_level(make_cluster):
     assert make_cluster(CURRENT).level() == CURRENT.level
 
 
-@pytest.mark.slow
 @below(3)
 def test_pages_and_aliases_wait_for_the_upgrade(released):
     cluster = released
@@ -219,7 +214,6 @@ def test_pages_and_aliases_wait_for_the_upgrade(released):
         wait_until(lambda: lab.page("K 6.8", "4711", repeat_key="1").user("wp-to") == "desk", 30, "a page")
 
 
-@pytest.mark.slow
 @below(3)
 def test_settings_of_later_levels_wait_for_the_upgrade(release, released, tmp_path):
     cluster = released
@@ -239,7 +233,6 @@ def test_settings_of_later_levels_wait_for_the_upgrade(release, released, tmp_pa
         assert "ignoring the phone column" in cluster.ctl("user", "import", tmp_path / "staff.csv").stderr
 
 
-@pytest.mark.slow
 def test_a_released_gateway_is_refused_after_the_upgrade(release, released, higher):
     cluster = released
     assert cluster.level() == release.level
@@ -261,7 +254,6 @@ def test_a_released_gateway_is_refused_after_the_upgrade(release, released, high
     cluster.start("gateway-1")
 
 
-@pytest.mark.slow
 @since(V0_2)
 def test_a_released_router_does_not_start_on_data_of_a_higher_level(release, make_cluster, higher):
     cluster = make_cluster(higher)
@@ -273,7 +265,6 @@ def test_a_released_router_does_not_start_on_data_of_a_higher_level(release, mak
     assert [row["user"] for row in cluster.ctl_json("user", "list")["users"]] == ["ann"]
 
 
-@pytest.mark.slow
 def test_a_cluster_founded_by_both_versions_starts_at_the_released_level(release, make_cluster, request):
     cluster = make_cluster(CURRENT, "--routers", "3", start=False)
     settings = cluster.dir / ROUTERS[2] / "router.yaml"

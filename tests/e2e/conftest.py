@@ -20,6 +20,7 @@ import urllib.request
 
 import pytest
 
+import guarantees
 import polls
 from polls import AdminConnection
 from port_claims import PortClaims
@@ -39,14 +40,14 @@ BREACHES = re.compile(
 _numbers = itertools.count(1)
 
 
-# What the full suite runs under AddressSanitizer: modules without their slow tests, or single tests. Other efforts run everything.
+# What the full suite runs under AddressSanitizer: modules without the tests marked `full`, or single tests. Other efforts run everything.
 UNDER_ASAN = {
     "test_agent", "test_audit", "test_backup", "test_bad_input", "test_certificate", "test_cluster", "test_ctl_directory",
     "test_ctl_enrol", "test_delivery", "test_device_protocol", "test_interop", "test_management", "test_push", "test_restore", "test_rolling",
     "test_call", "test_ring", "test_ring_peers", "test_rules", "test_stat", "test_team_sealing", "test_a_router_with_a_bad_disk_is_rebuilt_under_load[emptied]"}
-# Modules with the longest tests. They begin first, then the other slow tests, so that at the end no worker has long to do while the rest wait.
+# Modules with the longest tests. They begin first, then the other tests marked `full`, so that at the end no worker has long to do while the rest wait.
 LONG = ["test_chaos", "test_partitions", "test_runbooks", "test_catchup", "test_snapshot", "test_recover", "test_failover"]
-# Modules with the longest tests of `make test`, which are those of guarantees. They begin before the other tests that are not slow.
+# Modules with the longest tests of `make test`, which are those of guarantees. They begin before the other tests of CI.
 MEDIUM = {"test_canary", "test_cluster", "test_cluster_time", "test_compaction_damage", "test_conversation", "test_gateway_cut",
           "test_gateways", "test_powercut", "test_restore", "test_ring", "test_wipe"}
 # Modules of many short tests. They come last, and keep the other workers busy during the last long ones.
@@ -59,14 +60,14 @@ def selected(item):
         return "tsan" in BUILD.name
     if EFFORT != "full" or "asan" not in BUILD.name or item.name in UNDER_ASAN:
         return True
-    return module in UNDER_ASAN and not item.get_closest_marker("slow")
+    return module in UNDER_ASAN and not item.get_closest_marker("full")
 
 
 def starting_order(item):
     module = item.module.__name__
     if module in LONG:
         return LONG.index(module)
-    if item.get_closest_marker("slow"):
+    if item.get_closest_marker("full"):
         return len(LONG)
     if module in MEDIUM:
         return len(LONG) + 1
@@ -74,7 +75,7 @@ def starting_order(item):
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "slow: takes several seconds; CI runs it, and `make test` does not")
+    config.addinivalue_line("markers", "short: `make test` runs it; set from the tables that guarantees.py reads")
     config.addinivalue_line("markers", "full: only `make test EFFORT=full` runs it")
 
 
@@ -91,7 +92,11 @@ def pytest_make_collect_report(collector):
         yield
 
 
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
+    for item in items:
+        if item.path.parent.name == "e2e" and item.originalname in guarantees.short_tests():
+            item.add_marker("short")
     config.hook.pytest_deselected(items=[item for item in items if not selected(item)])
     items[:] = filter(selected, items)
     items.sort(key=starting_order)
@@ -135,6 +140,11 @@ def await_stopped(pid):
     """SIGSTOP takes effect when one of the process's threads is scheduled to take it. Until then the others keep working."""
     stat = pathlib.Path(f"/proc/{pid}/stat")
     wait_until(lambda: stat.read_text().rpartition(")")[2].split()[0] == "T", 30, f"the stop of process {pid}")
+
+
+def rounds(full, soak):
+    """How often a test repeats its fault: three times in `make test`, in CI and under sanitizers."""
+    return {"full": full, "soak": soak}.get(EFFORT, 3) if SLOW == 1 else 3
 
 
 def counted(what, number=1):

@@ -79,7 +79,7 @@ def await_answer(agent: Agent, chat: str, person: str) -> None:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_open_chat_does_not_answer_a_stat(playground: Playground, people: People, tmp_path: Path) -> None:
     """It rings again, the sender is told to call, and cover and recipient acknowledge with one key."""
     playground.ctl("policy", "set", "stat_deadline_s", "10")
@@ -127,7 +127,7 @@ def test_an_open_chat_does_not_answer_a_stat(playground: Playground, people: Peo
         cover.shows("you are the cover")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_integration_hears_of_an_offline_acknowledgement(playground: Playground, people: People) -> None:
     ann, ben = people("ann"), people("ben")
     introduce(ann, ben)
@@ -158,7 +158,6 @@ def test_an_integration_hears_of_an_offline_acknowledgement(playground: Playgrou
     assert "[Taken by you]" in wardpost("ack", stat["id"]).stdout
 
 
-@pytest.mark.slow
 def test_a_team_sees_who_acknowledged(playground: Playground, people: People, tmp_path: Path) -> None:
     ann, desk, ben, cem = people("ann"), people("ann", "desk"), people("ben"), people("cem")
     playground.ctl("team", "add", "ward")
@@ -207,7 +206,7 @@ def test_a_stat_is_declined_and_then_closed(playground: Playground, people: Peop
     assert library(ann.home, "@ben") == "bed 4 [cem] 1"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_stat_follows_to_a_new_member_and_a_new_phone(playground: Playground, people: People) -> None:
     ann, ben, cem = people("ann"), people("ben"), people("cem")
     playground.ctl("team", "add", "night")

@@ -45,7 +45,6 @@ def test_stop_and_lock_do_not_start_an_agent_that_was_killed(people):
         assert (ann.home / "agent.sock").stat() == left  # a new agent would have replaced it
 
 
-@pytest.mark.slow
 def test_messages_wait_for_the_network_and_leave_in_order(playground, people):
     ann, bob = people("ann"), people("bob")
     ann.online()
@@ -63,7 +62,7 @@ def test_messages_wait_for_the_network_and_leave_in_order(playground, people):
     whole(bob.texts("@ann"), 20)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("skew_ms", [3600_000, -3600_000])
 def test_a_device_whose_clock_is_wrong_by_an_hour_works(playground, people, skew_ms):
     """From its enrolment on; others see the true time of what it sent."""
@@ -76,7 +75,7 @@ def test_a_device_whose_clock_is_wrong_by_an_hour_works(playground, people, skew
     assert "wp-error=clock" not in ann.log()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_first_message_opens_after_weeks_in_the_queue(playground, people):
     """Its sender used keys that the device replaces when it comes back. All clocks are then 20 days ahead."""
     ann, bob = people("ann"), people("bob")
@@ -97,7 +96,7 @@ def test_a_first_message_opens_after_weeks_in_the_queue(playground, people):
     wait_until(lambda: ann.states("@bob") == ["delivered"], 20, "ann knows it")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_new_device_gets_what_comes_next_and_what_is_sent_elsewhere(playground, people):
     ann, phone = people("ann"), people("bob")
     ann.online()
@@ -117,7 +116,7 @@ def test_a_new_device_gets_what_comes_next_and_what_is_sent_elsewhere(playground
     wait_until(lambda: desk.ask("state")["unread"] == 0, 20, "what was read on the phone is read")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("writer", ["ann", "hal"])
 @pytest.mark.parametrize("had_a_device", [False, True])
 def test_a_first_device_is_no_change_of_the_safety_number(playground, people, writer, had_a_device):
@@ -140,7 +139,7 @@ def test_a_first_device_is_no_change_of_the_safety_number(playground, people, wr
     assert "phone" in contact["devices"] and contact["changed"] == had_a_device
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_team_has_a_message_and_its_sender_knows_who(playground, people):
     ann, bob, cem = people("ann"), people("bob"), people("cem")
     playground.ctl("team", "add", "icu")
@@ -172,7 +171,7 @@ def test_machines_and_people_write_to_each_other(playground, people):
     assert ann.chat("@pump")[1]["sealing"] == "plain"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_alarm_of_a_machine_reaches_the_people_of_a_team(playground, people):
     """Its gateway encrypts it for each of them."""
     ann, bob = people("ann"), people("bob")
@@ -188,7 +187,6 @@ def test_an_alarm_of_a_machine_reaches_the_people_of_a_team(playground, people):
         assert (message["from"], message["sealing"]) == ("pump", "gateway")
 
 
-@pytest.mark.slow
 def test_a_stat_message_starts_the_program_of_its_person(people, tmp_path):
     """Told who and where, never what; once for many at the same moment; a broken one is logged and harms nothing."""
     ann, bob = people("ann"), people("bob")
@@ -218,7 +216,6 @@ def test_a_stat_message_starts_the_program_of_its_person(people, tmp_path):
     assert bob.ask("state")["online"]
 
 
-@pytest.mark.slow
 def test_a_device_locked_by_the_administrator_forgets_its_keys_and_comes_back(playground, people):
     ann, bob = people("ann"), people("bob")
     ann.online(), bob.online()
@@ -232,7 +229,6 @@ def test_a_device_locked_by_the_administrator_forgets_its_keys_and_comes_back(pl
     wait_until(lambda: bob.texts("@ann") == ["for later"], 30, "what came meanwhile is there")
 
 
-@pytest.mark.slow
 def test_a_device_that_was_removed_shows_nothing_more(playground, people):
     """Also one that was offline meanwhile; a wrong secret alone closes nothing."""
     ann, bob = people("ann"), people("bob")
@@ -253,7 +249,7 @@ def test_a_device_that_was_removed_shows_nothing_more(playground, people):
         assert "new enrolment link" in run("wardpost", "status", "--home", person.home, check=0).stdout
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_pin_opens_nothing_of_a_removed_device(playground, people):
     ann = people("ann")
     ann.ask("pin", new="2468")
@@ -264,7 +260,7 @@ def test_a_pin_opens_nothing_of_a_removed_device(playground, people):
     assert "new enrolment link" in ann.ask("unlock", pin="2468", error="removed")["message"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_used_token_closes_nothing(playground, people):
     """The cluster refuses it as it refuses a device that it does not know."""
     ann = people("ann")
@@ -298,7 +294,7 @@ def test_a_pin_opens_the_store(playground, people):
     ann.online()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_the_cluster_says_how_long_a_pin_is(playground, people, tmp_path):
     ann = people("ann")
     playground.ctl("policy", "set", "pin_length_min", "8")
@@ -326,7 +322,6 @@ def test_the_cluster_says_how_long_a_pin_is(playground, people, tmp_path):
     run("wardpost", "--home", home, "stop", check=0)
 
 
-@pytest.mark.slow
 def test_a_required_pin_must_be_set_before_reading_or_sending(playground, people, tmp_path):
     ann, bob = people("ann"), people("bob")
     bob.online()
@@ -353,7 +348,7 @@ def test_a_required_pin_must_be_set_before_reading_or_sending(playground, people
     assert "registered as cat/desk" in done.stderr and "requires a PIN" in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_device_that_is_offline_for_too_long_locks_itself(playground, people):
     """Then the PIN alone opens nothing: the cluster has the other half of the key."""
     ann = people("ann")
@@ -376,7 +371,7 @@ def test_a_device_that_is_offline_for_too_long_locks_itself(playground, people):
     assert ann.texts("@bob") == ["x"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_closed_store_needs_the_cluster_as_soon_as_an_open_one(playground, people):
     """Neither a lock nor the PIN begins the time anew that the cluster's half of the key is kept."""
     ann = people("ann")
@@ -397,7 +392,7 @@ def test_a_closed_store_needs_the_cluster_as_soon_as_an_open_one(playground, peo
     ann.ask("unlock", pin="2468", error="unavailable")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_wrong_pins_are_counted_by_the_cluster(playground, people):
     ann = people("ann")
     ann.ask("pin", new="2468")
@@ -411,7 +406,7 @@ def test_wrong_pins_are_counted_by_the_cluster(playground, people):
     ann.online()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_copied_home_is_told_and_does_not_keep_the_cluster_busy(people):
     """Both are one device, and each connection ends the other's."""
     ann = people("ann")
@@ -429,7 +424,7 @@ def test_a_copied_home_is_told_and_does_not_keep_the_cluster_busy(people):
         copy.stop()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_programs_start_the_agent_that_they_need(playground, people, tmp_path):
     """With a PIN, which a script gives by a descriptor; each program finds the agent stopped, killed or there."""
     bob = people("bob")
@@ -469,7 +464,7 @@ def test_links_are_good_for_one_device(playground, people, tmp_path):
     assert done.returncode != 0 and "--home" in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_two_machines_of_one_name_are_two_devices(playground, people, tmp_path):
     def enrolled(home, link, *words, check=0):
         done = run("wardpost", "enrol", link, "--home", tmp_path / home, *words, check=check)
@@ -486,7 +481,7 @@ def test_two_machines_of_one_name_are_two_devices(playground, people, tmp_path):
     enrolled("c", third, "--device", "tablet")  # the link is still good, and the home takes the other name
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_agent_is_small(playground, people):
     """20 MiB at rest; a sanitizer build is another thing."""
     ann = people("ann")
@@ -495,7 +490,7 @@ def test_an_agent_is_small(playground, people):
     assert SLOW > 1 or memory_kib(ann.process) < 20 * 1024
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_idle_device_sends_nothing_but_its_keep_alive(make_playground, tmp_path):
     """For the battery: question, answer and TCP's acknowledgement, each time within the keep-alive; and it sleeps in between."""
     keep_alive_s = 4
@@ -523,7 +518,7 @@ def test_an_idle_device_sends_nothing_but_its_keep_alive(make_playground, tmp_pa
     ann.stop()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("pin", ["", "4711"])
 def test_a_store_of_a_newer_version_is_refused_and_kept(playground, people, tmp_path, pin):
     """The person is told why, and the messages are still there for the program that can open them."""
@@ -570,7 +565,7 @@ def test_an_enrolment_says_once_that_it_is_retrying(playground, tmp_path):
         run("wardpost", "--home", home, "stop", check=None)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("node", ["router-1", "gateway-1"])
 def test_an_outage_is_reported_in_plain_words(playground, people, node):
     """A person cannot act on the gateway's own reason, or on the socket error."""

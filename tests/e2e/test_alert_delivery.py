@@ -49,7 +49,6 @@ def prometheus_config(folder, playground, alertmanager):
     return config
 
 
-@pytest.mark.slow
 def test_each_unanswered_stat_pages_a_person(playground, people, tmp_path):
     playground.ctl("policy", "set", "stat_deadline_s", "1")
     noor, okafor = people("noor"), people("okafor")
@@ -86,7 +85,7 @@ def test_each_unanswered_stat_pages_a_person(playground, people, tmp_path):
     assert [path for path, _, body in receiver.requests if b"WardpostStat" in body] == ["/clinical"] * 2
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_every_query_of_the_dashboard_finds_data(make_playground, tmp_path):
     playground = make_playground("--bridge")
     playground.ctl("backup", "create", tmp_path / "backup")

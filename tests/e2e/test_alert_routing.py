@@ -169,7 +169,7 @@ def address(tmp_path_factory):
         yield listening
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("cluster, alerts, expected", [
     ("reboot", "BrieflyDown:g1 Down:g1 GatewayDisconnected:r1", ["tickets BrieflyDown"]),
     ("booted", "BrieflyDown:g1 GatewayDisconnected:r1", ["tickets BrieflyDown"]),
@@ -186,7 +186,7 @@ def test_only_what_cannot_wait_wakes_somebody(address, cluster, alerts, expected
     wait_until(lambda: notified(address, cluster, len(pairs)) == expected, 20, str(expected))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_one_cause_wakes_one_person_once(address, tmp_path):
     tests = [promtool_test(cause, symptoms) for cause, (_, symptoms) in CAUSES.items()]
     (tmp_path / "causes.yml").write_text(json.dumps(

@@ -114,7 +114,6 @@ def test_a_correction_after_midnight_continues_its_page(tmp_path: Path, delay_ms
     assert sum(day["unfinished"] for day in days) == 1
 
 
-@pytest.mark.slow
 def test_routers_fill_and_repair_each_others_archives(make_playground: Any, tmp_path: Path) -> None:
     def ask(number: int, *words: Any, check: int = 0) -> Any:
         socket = site.node(f"router-{number}")["socket"]
@@ -147,7 +146,7 @@ def test_routers_fill_and_repair_each_others_archives(make_playground: Any, tmp_
     assert ask(3, *since)["total"]["stats"] == 2007
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_each_page_counts_once_across_a_restore(playground: Playground, people: Any, tmp_path: Path) -> None:
     def await_total(**wanted: int) -> None:
         wait_until(lambda: wanted.items() <= playground.ctl_json("report")["total"].items(), 60, str(wanted))

@@ -90,7 +90,7 @@ def test_no_name_is_hidden_behind_others(playground):
     assert "nothing was changed" in too_many["message"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_nothing_is_changed_that_cannot_be_recorded(make_playground):
     cluster = make_playground("--routers", "3")
     cluster.ctl("user", "add", "alice")
@@ -110,7 +110,7 @@ def test_nothing_is_changed_that_cannot_be_recorded(make_playground):
     assert cluster.ctl_json("device", "list", "alice")["devices"][0]["locked"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_lock_does_not_wait_for_a_slow_disk(playground):
     """Its record gets no answer in time; the device is locked all the same."""
     playground.ctl("user", "add", "alice")
@@ -185,7 +185,6 @@ def test_the_chain_survives_the_leader_and_what_was_exported_is_compared(make_pl
     assert refused.returncode == REFUSED and "is missing from the cluster" in refused.stderr
 
 
-@pytest.mark.slow
 def test_signed_heads_show_what_was_changed_since(make_playground, tmp_path):
     quick = {f"router-{i}": {"audit.heads_every_s": 1} for i in (1, 2, 3)}
     cluster = make_playground("--routers", "3", settings=quick)
@@ -228,7 +227,7 @@ def test_signed_heads_show_what_was_changed_since(make_playground, tmp_path):
     assert cluster.ctl(*words, str(tmp_path / "none"), check=None).returncode == 74
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_signed_heads_find_a_chain_that_was_made_anew(make_playground, tmp_path):
     """Somebody with every disk and key can make chains that follow in themselves; what was signed before tells."""
     cluster = make_playground(settings={"router-1": {"audit.heads_every_s": 1}})
@@ -256,7 +255,7 @@ def swap(records):
     records[1]["record"], records[2]["record"] = records[2]["record"], records[1]["record"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_chain_with_a_gap_is_noticed(playground, tmp_path):
     for _ in range(5):
         playground.ctl("policy", "set", "late_device", "now")
@@ -287,7 +286,7 @@ def forged(first, time_ms, count=100_000):
     return rows
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_chain_made_anew_behind_the_last_signed_head_is_noticed(make_playground, tmp_path):
     cluster = make_playground(settings={"router-1": {"audit.heads_every_s": 1}})
     cluster.ctl("policy", "set", "late_device", "now")

@@ -14,7 +14,7 @@ def drained(agent, what):
     return time.monotonic() - begin
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_backlog_is_gone_within_seconds(playground, people, record_property):
     count = effort("WP_AGENT_BACKLOG", 1000)
     ann, bob = people("ann"), people("bob")

@@ -116,7 +116,7 @@ def test_a_shard_is_read_as_of_one_moment(crowded, tmp_path):
     assert tags[USER] == tags[DEVICE] == shards[1] + after[2] < sum(after.values())
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_any_router_takes_it_and_all_report_its_time(make_playground, tmp_path):
     """With four routers, some lack a shard."""
     cluster = make_playground("--routers", "4", "--shards", "2")
@@ -135,7 +135,7 @@ def test_any_router_takes_it_and_all_report_its_time(make_playground, tmp_path):
     wait_until(lambda: {cluster.metric(name, METRIC) for name in routers} == {created["time_ms"] // 1000}, 30)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_it_outlasts_a_leader_but_needs_a_majority(make_playground, tmp_path):
     cluster = make_playground("--routers", "3", "--shards", "2")
     cluster.ctl("cluster", "await-safe")
@@ -215,7 +215,7 @@ def test_bad_files_and_destinations(shared, tmp_path):
     assert path.read_bytes() == b"key" and sorted(os.listdir(tmp_path)) == ["b", "pipe"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("copied", [False, True])
 def test_a_backup_of_an_emptied_cluster_displaces_no_good_one(playground, tmp_path, copied):
     """A copy has lost the attribute with its counts, and is encrypted, so only its size is known."""

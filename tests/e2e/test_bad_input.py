@@ -100,7 +100,6 @@ def test_a_session_one_byte_at_a_time_works(shared, pair, version):
         assert (answer.id, answer.code) == (7, 0)
 
 
-@pytest.mark.slow
 def test_slow_loris_is_cut_off(make_playground, shared, pair):
     playground = make_playground(settings={"gateway-1": {"limits.connect_timeout_ms": 700}})
     alice = playground.add_person("alice")
@@ -242,7 +241,7 @@ def test_message_ids_of_the_wrong_time_are_refused(shared, pair):
         assert receiver.silent(0.5)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_client_that_never_acknowledges_gets_its_window_and_no_more(make_playground):
     playground = make_playground(settings={"router-1": {"limits.delivery_timeout_ms": 1000 * (4 + SLOW)}})
     alice, bob = playground.add_person("alice"), playground.add_person("bob")

@@ -14,6 +14,7 @@ import pytest
 
 from conftest import BIN, run
 
+pytestmark = pytest.mark.full
 USAGE, DATA, UNAVAILABLE = 64, 65, 69
 
 
@@ -30,14 +31,12 @@ def test_what_waits_is_drained(shared):
     assert answer["undelivered"] == 0 and answer["accepted_per_s"] == 0 and answer["delivered_per_s"] > 0
 
 
-@pytest.mark.slow
 def test_connections_come_back_after_a_storm(shared):
     answer = bench(shared, "connect", "--users", 100, "--seconds", 4, "--prefix", "storm")
     assert answer["connections"]["all_back"] and answer["reconnects"] >= 100
     assert 0 < answer["connections"]["back_after_s"] < 60
 
 
-@pytest.mark.slow
 def test_two_at_once_keep_their_secrets(shared):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(lambda prefix: bench(shared, "accept", "--users", 200, "--rate", 10, "--seconds", 1, "--prefix", prefix), ("east", "west")))
@@ -47,7 +46,6 @@ def test_two_at_once_keep_their_secrets(shared):
         assert "making users" not in again.stderr
 
 
-@pytest.mark.slow
 def test_stat_messages_are_measured_alone_and_beside_routine_ones(shared):
     answer = bench(shared, "mixed", "--users", 20, "--seconds", 2, "--warmup", 2, "--prefix", "mixed")
     # 100 are sent. They count by arrival, so a pause at the end of the warm-up adds some of its 100.
@@ -56,7 +54,6 @@ def test_stat_messages_are_measured_alone_and_beside_routine_ones(shared):
     assert answer["alone"]["routine_per_s"] > 100 and answer["beside"]["accepted_per_s"] > 100
 
 
-@pytest.mark.slow
 def test_single_stat_messages_keep_their_interval(shared):
     answer = bench(shared, "stat", "--users", 5, "--senders", 2, "--interval", 800, "--phase", 500, "--seconds", 2, "--prefix", "single")
     # Two are due in the measured time. They count by arrival, so a slow machine can add those of the warm-up.
@@ -64,20 +61,17 @@ def test_single_stat_messages_keep_their_interval(shared):
     assert answer["refused"] == answer["undelivered"] == 0
 
 
-@pytest.mark.slow
 def test_stat_messages_are_measured_beside_a_given_routine_rate(shared):
     answer = bench(shared, "mixed", "--users", 20, "--seconds", 2, "--warmup", 1, "--beside", 100, "--prefix", "mixed")
     assert answer["end_to_end_us"]["count"] > 0 and "alone" not in answer
     assert answer["beside"]["offered_per_s"] == 100 and answer["beside"]["accepted_per_s"] > 0
 
 
-@pytest.mark.slow
 def test_flaky_devices_get_everything_once(shared):
     check = bench(shared, "flaky", "--users", 20, "--seconds", 4, "--rate", 100, "--reconnect", 3, "--check", "--prefix", "flaky")
     assert check["check"]["clean"] and check["reconnects"] > 0
 
 
-@pytest.mark.slow
 def test_the_page_holds_the_results(shared, tmp_path):
     files = [tmp_path / name for name in ("one.json", "two <b>.json")]
     for file in files:
@@ -166,7 +160,6 @@ def bench_plain(broker, scenario, *more, check=0):
                "--json", "-", *more, check=check)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("version, level", [("3.1.1", 4), ("5", 5)])
 @pytest.mark.parametrize("scenario, more", [("online", ("--rate", 50)), ("drain", ("--messages", 100)), ("fanout", ())])
 def test_any_broker_can_be_measured(scenario, more, version, level):
@@ -185,7 +178,6 @@ def test_a_broker_may_want_a_login(tmp_path):
     assert "0x86" in bench_plain(broker, "online", "--mqtt", 5, "--login", login, check=UNAVAILABLE).stderr
 
 
-@pytest.mark.slow
 def test_a_broken_connection_does_not_end_it():
     words = ["wardpost-bench", "online", "--null", "--users", "10", "--rate", "50", "--seconds", "3", "--warmup", "1", "--json", "-"]
     with subprocess.Popen([BIN / words[0], *words[1:]], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as running:
@@ -195,13 +187,11 @@ def test_a_broken_connection_does_not_end_it():
     assert running.returncode == 0
 
 
-@pytest.mark.slow
 def test_the_highest_rate_is_found(shared):
     answer = bench(shared, "online", "--users", 20, "--rate", "max", "--seconds", 2, "--prefix", "most", timeout_s=200)
     assert answer["delivered_per_s"] > 100 and answer["undelivered"] == answer["refused"] == 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("scenario, more, latency", [("accept", (), "ack_us"), ("online", ("--rate", 50), "end_to_end_us"),
                                                      ("fanout", ("--rate", 50), "end_to_end_us")])
 def test_the_generator_shows_what_it_can_drive_by_itself(scenario, more, latency):

@@ -9,6 +9,7 @@ import polls
 from conftest import BIN, SLOW, run, wait_until
 from power import BUG, BUG_SLOW_MS, SLOW_MS, power_make
 
+pytestmark = pytest.mark.full
 KINDS = ("lost", "invented", "repeated", "out_of_order", "leaked", "late")
 
 
@@ -21,7 +22,6 @@ def bench(playground, scenario, *more, status=0, timeout_s=100):
     return json.loads(run(*words(playground, scenario, *more), check=status, timeout_s=timeout_s).stdout)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("scenario, more, deliveries", [
     ("online", ("--rate", 200), 1), ("accept", ("--window", 64), 1), ("fanout", ("--senders", 3), 20)])
 def test_healthy_cluster_is_clean(shared, tmp_path, scenario, more, deliveries):
@@ -33,14 +33,12 @@ def test_healthy_cluster_is_clean(shared, tmp_path, scenario, more, deliveries):
     assert all(from_file[key] == value for key, value in check.items())
 
 
-@pytest.mark.slow
 def test_expired_messages_are_not_lost(shared):
     """To people who are offline for longer than the messages live."""
     check = bench(shared, "accept", "--check", "--users", 5, "--rate", 20, "--seconds", 4, "--ttl", 1, "--prefix", "short")["check"]
     assert check["clean"] and check["expired"] > 20 and check["accepted"] == check["expired"] + check["delivered"]
 
 
-@pytest.mark.slow
 def test_faults_are_done_repaired_and_survived(make_playground):
     """Every kind once, under load: no promise is broken, and the cluster is whole afterwards."""
     playground = make_playground("--routers", "3", "--gateways", "2")
@@ -58,7 +56,6 @@ def test_faults_are_done_repaired_and_survived(make_playground):
     playground.await_ready()
 
 
-@pytest.mark.slow
 def test_a_fault_is_repaired_when_the_load_is_killed(make_playground):
     playground = make_playground()
     load = [str(word) for word in words(playground, "online", "--users", 5, "--rate", 50, "--seconds", 30, "--fault", "pause-leader@1s+4s")]
@@ -68,7 +65,6 @@ def test_a_fault_is_repaired_when_the_load_is_killed(make_playground):
     wait_until(lambda: polls.node_state(playground, "router-1") == "ready", 20, "the repair")
 
 
-@pytest.mark.slow
 def test_who_does_not_wait_for_the_end_is_told_so(make_playground):
     """The first signal ends the measured time, the second one the wait for what has not arrived."""
     playground = make_playground()
@@ -93,7 +89,6 @@ def test_faults_that_cannot_be(fault, why):
     assert why in run("wardpost-bench", "online", "--seconds", "10", "--fault", fault, check=64).stderr
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("bug", [False, True], ids=["good-router", "router-that-acknowledges-before-the-sync"])
 def test_power_cuts_are_judged(make_playground, bug):
     """The same load and the same cuts: clean with the router as it is, and lost messages with seeded bug 1."""

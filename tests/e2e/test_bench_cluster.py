@@ -16,7 +16,7 @@ from conftest import BIN, SLOW, Playground, run, unused_path, wait_until
 from enrolled import enrol
 from sshd import Network
 
-pytestmark = pytest.mark.xdist_group("bench-cluster")
+pytestmark = [pytest.mark.full, pytest.mark.xdist_group("bench-cluster")]
 USAGE, UNAVAILABLE, UNCLEAN = 64, 69, 75
 BYSTANDERS = ["bench-rp-00000", "bench-s-00000", "switchboard"]
 
@@ -101,7 +101,6 @@ def admin(cluster, tmp_path):
             admin.bench("clean", left, check=None)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("scenario, rate", [("accept", 50), ("fanout", 10), ("hospital", 30)])
 def test_a_scenario_is_checked_and_cleaned_up(admin, scenario, rate):
     result = json.loads(admin.bench(scenario, "--users", 6, "--rate", rate, "--seconds", 1, "--warmup", 1,
@@ -112,7 +111,6 @@ def test_a_scenario_is_checked_and_cleaned_up(admin, scenario, rate):
     assert sum(row["user"].startswith(setup["run"]) for row in admin.users("deactivated")) > 6
 
 
-@pytest.mark.slow
 def test_ctrl_c_during_enrolment(admin):
     before = len(admin.users())
     with admin.running("online", "--users", 100, "--rate", 10) as process:
@@ -121,7 +119,6 @@ def test_ctrl_c_during_enrolment(admin):
         assert process.wait(100 * SLOW) in (0, UNAVAILABLE)
 
 
-@pytest.mark.slow
 def test_a_lost_admin_connection_is_reported_and_clean_finishes(admin):
     with admin.running("accept", "--users", 2, "--senders", 1, "--rate", 50, "--json", "out") as process:
         wait_until(lambda: sum(row["queued"]["routine"] for row in admin.users()) > 70, 60, "the load")
@@ -144,7 +141,6 @@ def test_a_lost_admin_connection_is_reported_and_clean_finishes(admin):
     assert "users deactivated: 4" in admin.bench("clean", folder).stderr
 
 
-@pytest.mark.slow
 def test_overdue_stat_messages_after_kill_9_reach_nobody_and_clean_ends_the_alarm(admin):
     def escalated(message):
         steps = cluster.admin("POST", "/v1/messages", {"id": message["id"]})["steps"]
@@ -176,7 +172,6 @@ def test_overdue_stat_messages_after_kill_9_reach_nobody_and_clean_ends_the_alar
     wait_until(lambda: admin.total("stat_overdue") == 0, 30, "the end of the alarm")
 
 
-@pytest.mark.slow
 def test_the_inventory_is_found_and_a_real_overdue_stat_stops_the_load(admin):
     """The first overdue STAT is older than the run, so it is only reported."""
     def overdue(text):
@@ -225,7 +220,6 @@ def test_a_wrong_certificate_costs_one_user(admin):
     assert "certificate" in told and "users deactivated: 1," in told
 
 
-@pytest.mark.slow
 def test_what_cannot_work_is_refused_before_any_change(admin):
     before = admin.users("deactivated")
     for words in (["--fault", "kill-all@1s"], ["--null"], ["--playground", "p"], ["--prefix", "p" * 20]):

@@ -8,6 +8,8 @@ import pytest
 
 from conftest import need_program, run, wait_until
 
+pytestmark = pytest.mark.full
+
 
 @pytest.fixture
 def server(tmp_path):

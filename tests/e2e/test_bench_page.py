@@ -9,6 +9,8 @@ import pytest
 
 from conftest import BIN, SLOW, need_program, run, wait_until
 
+pytestmark = pytest.mark.full
+
 
 def rendered(folder, **results):
     """The HTML of the page's main element after its script has run."""
@@ -21,7 +23,6 @@ def rendered(folder, **results):
     return re.search("<main>(.*)</main>", page, re.DOTALL)[1]
 
 
-@pytest.mark.slow
 def test_a_run_with_a_fault(playground, tmp_path):
     def serves_again():
         router = playground.status()["router-1"]

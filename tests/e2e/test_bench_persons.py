@@ -9,6 +9,7 @@ import pytest
 
 from conftest import Playground, run
 
+pytestmark = pytest.mark.full
 BREACH, USAGE = 1, 64
 
 
@@ -25,14 +26,12 @@ def assert_all_decrypted(result: Any) -> None:
     assert result["persons"]["unreadable"] == 0
 
 
-@pytest.mark.slow
 def test_what_the_gateway_encrypts_is_decrypted(shared: Playground) -> None:
     result = bench(shared, "accept --persons recipients --users 10 --rate 50 --check --prefix lab")
     assert_all_decrypted(result)
     assert result["generator"]["sealing_us_per_message"] == 0
 
 
-@pytest.mark.slow
 def test_a_person_reaches_a_large_team_in_several_parts(shared: Playground) -> None:
     result = bench(shared, "fanout --persons all --users 260 --senders 2 --rate 2 --check --prefix large")
     assert_all_decrypted(result)
@@ -61,7 +60,6 @@ def test_a_wrong_key_fails_the_run_and_lost_keys_are_replaced(shared: Playground
     assert bench(shared, words)["persons"]["opened"] == 20
 
 
-@pytest.mark.slow
 def test_a_hospital_delivers_its_whole_mix(shared: Playground) -> None:
     """With 31 people, the last team has a single member. A device that is owed over 64 messages gets its own
     back, so the traffic is too light for a slow machine to cause that. The seed puts several photos and STATs
@@ -90,7 +88,6 @@ def pressing_lanes(history: pathlib.Path) -> list[int]:
     return [lane for kind, lane in records if kind == submit and lane != routine][:20]
 
 
-@pytest.mark.slow
 def test_the_seed_decides_the_mix_whoever_reconnects(shared: Playground, tmp_path: pathlib.Path) -> None:
     words = "hospital --users 20 --rate 50 --messages 200 --seconds 60 --seed 6"
     bench(shared, f"{words} --reconnect 3600 --history {tmp_path}/steady --prefix steady")

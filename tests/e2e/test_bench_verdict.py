@@ -8,6 +8,7 @@ import pytest
 
 from conftest import BIN, SLOW, run, wait_until
 
+pytestmark = pytest.mark.full
 USAGE, UNAVAILABLE, CANNOT_WRITE, THRESHOLD = 64, 69, 74, 99
 SMALL = ["--users", "2", "--senders", "1", "--rate", "20", "--warmup", "1"]
 
@@ -30,7 +31,6 @@ def ended(process):
     return json.loads(process.communicate(timeout=90 * SLOW)[0])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("more, status", [((), 0), (("--require", "failed:count==0"), UNAVAILABLE)])
 def test_a_run_that_a_signal_ends_is_incomplete(tmp_path, more, status):
     with measuring(tmp_path, "--null", *more) as process:
@@ -38,7 +38,6 @@ def test_a_run_that_a_signal_ends_is_incomplete(tmp_path, more, status):
     assert (result["verdict"]["result"], process.returncode) == ("incomplete", status) and result["cut_short"]
 
 
-@pytest.mark.slow
 def test_a_checked_run_fails_if_every_message_is_refused(playground, tmp_path):
     playground.ctl("policy", "set", "body_bytes_max", 100)
     table = run("wardpost-bench", "online", "--playground", playground.dir, *SMALL, "--seconds", 1,
@@ -50,7 +49,6 @@ def test_a_checked_run_fails_if_every_message_is_refused(playground, tmp_path):
     run("wardpost-check", tmp_path / "history", check=UNAVAILABLE)
 
 
-@pytest.mark.slow
 def test_messages_that_cannot_be_sent_are_counted_from_when_they_were_due(playground, tmp_path):
     """The only gateway is away until the measured time is over."""
     log = tmp_path / "log"
@@ -80,7 +78,6 @@ def test_messages_that_cannot_be_sent_are_counted_from_when_they_were_due(playgr
     assert all(from_file[key] == value for key, value in check.items())
 
 
-@pytest.mark.slow
 def test_messages_behind_a_gateway_that_hangs_are_late_and_not_lost(make_playground, tmp_path):
     """Devices take the gateways in turn, so the second gateway has one recipient and no sender."""
     playground = make_playground("--gateways", "2")
@@ -96,7 +93,6 @@ def test_messages_behind_a_gateway_that_hangs_are_late_and_not_lost(make_playgro
     assert result["check"]["clean"] and result["messages"]["failed"] == 0 and result["reconnects"] > 0
 
 
-@pytest.mark.slow
 def test_a_run_starts_while_one_gateway_is_left(make_playground):
     playground = make_playground("--gateways", "2")
     words = ["wardpost-bench", "online", "--playground", playground.dir, *SMALL, "--seconds", 1,

@@ -65,7 +65,6 @@ def test_credentials_and_certificates_are_replaced_without_a_restart(bridge, tmp
     assert old not in playground.log("bridge-1") and new not in playground.log("bridge-1")
 
 
-@pytest.mark.slow
 def test_a_second_sender_logs_in_with_certificates_and_needs_tls(bridge):
     playground = bridge.playground.up()
     here = {"cwd": bridge.credentials}
@@ -146,7 +145,7 @@ def test_without_a_gateway_the_sender_is_told_to_repeat(bridge):
     assert "event=page_deferred sender=hospital" in log and not re.search("Potassium|alice", log)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("node", ["gateway-1", "router-1"])
 def test_a_mail_waits_out_an_outage(bridge, node):
     bridge.configure(limits={**PATIENT, "answer_ms": 200})

@@ -92,7 +92,7 @@ def arrivals(receiver):
     return ids
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_what_got_a_yes_arrives_exactly_once(make_playground):
     cluster = make_playground("--routers", "3", "--gateways", "2", "--bridges", "2", settings=ROOMY)
     logins = cluster.provision({user: ["d"] for user in USERS})

@@ -311,7 +311,6 @@ def test_the_application_acknowledgement_comes_on_its_own_connection(ward):
         assert verdict(line.makefile("rb").read()) == ("AA", "9")
 
 
-@pytest.mark.slow
 def test_the_fallback_hears_of_an_unreadable_alert_and_of_a_full_mailbox(make_playground, tmp_path):
     playground = make_playground("--bridge")
     bridge = Bridge(playground)

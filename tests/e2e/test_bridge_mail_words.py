@@ -117,7 +117,7 @@ def leaves(part: Message) -> list[Message]:
     return [leaf for child in part.get_payload() for leaf in leaves(child)]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("first", range(0, 120, 40))
 def test_every_visible_word_is_in_the_page(first, tmp_path):
     for seed in range(first, first + 40):

@@ -283,7 +283,6 @@ def test_a_message_to_a_sender_is_refused_instead_of_lying_unread(ward):
     assert "rejected" in sent.stdout
 
 
-@pytest.mark.slow
 def test_alertmanager_pages_once_and_cancels(ward, tmp_path):
     guide = (ROOT / "docs/integrator/alertmanager.md").read_text()
     config = yaml.safe_load(guide.split("```yaml\n")[1].split("```")[0])

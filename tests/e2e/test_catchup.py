@@ -10,7 +10,7 @@ ROUTERS = ["router-1", "router-2", "router-3"]
 SETTINGS = {router: {"storage.log_keep_bytes": 0, "storage.write_buffer_bytes": 1 << 20} for router in ROUTERS}
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_that_was_away_becomes_level_under_load(make_playground):
     playground = make_playground("--routers", "3", settings=SETTINGS)
     # Who lacks less than 512 entries of a shard gets those: many entries need many messages, and few in each.

@@ -54,7 +54,7 @@ def test_a_long_chain_is_not_even_decoded(shared, engine, tmp_path):
         engine.connect((long, key))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_who_shows_a_wrong_certificate_is_told_why(shared, engine, unique, tmp_path):
     failures = shared.metric("gateway-1", "wardpost_gateway_auth_failures_total")
     authority = shared.dir / "authority/clients"
@@ -130,7 +130,7 @@ def test_a_key_that_is_no_text_is_refused(shared, unique):
     assert "must be a string" in answer["message"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_signing_request_keeps_the_key_where_it_is(shared, unique, tmp_path):
     name = f"{unique('lab')}/engine"
     shared.ctl("user", "add", name.split("/")[0])

@@ -30,7 +30,6 @@ def record(playground, chain, address="localhost:1", check=0):
     return playground.ctl("ca", "gateways", address, "--certificate", chain, check=check).stderr
 
 
-@pytest.mark.slow
 def test_bad_files_are_named_and_the_working_certificate_stays(make_playground, pki):
     (pki.folder / "index.html").touch()
     settings = {"web.https": "127.0.0.1:0", "web.root": str(pki.folder),
@@ -78,7 +77,7 @@ def test_bad_files_are_named_and_the_working_certificate_stays(make_playground, 
     assert "would cut enrolled devices off" in record(playground, pki.chain("foreign", "impostor"))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_device_follows_every_renewal(make_playground, pki, request):
     playground = make_playground("--gateways", "2", start=False)
     for gateway in ("gateway-1", "gateway-2"):

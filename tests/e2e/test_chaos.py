@@ -19,7 +19,7 @@ SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
 ROUNDS = {"soak": 24}.get(EFFORT, 12) if SLOW == 1 else 6
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_nothing_is_lost_whatever_happens(playground_folder):
     make_lab().close()  # skips where there are no namespaces
     print(f"WP_SEED={SEED}")
@@ -28,7 +28,7 @@ def test_nothing_is_lost_whatever_happens(playground_folder):
     print(chaos.report())
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_saturated_encrypted_teams_lose_nothing(playground_folder):
     make_lab().close()
     print(f"WP_SEED={SEED}")

@@ -211,7 +211,7 @@ def test_the_pin_is_asked_for_and_not_shown(tmp_path):
         home.close()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("keys", [[], ["C-c"], ["C-z"]])
 def test_done_is_sent_after_a_wait_or_when_the_screen_goes(home, terminal, keys):
     screen = terminal()

@@ -1,9 +1,12 @@
 """wardpost-check as an operator calls it, on histories that this file writes: the format is the one that any driver can write."""
 import json
 
+import pytest
+
 from conftest import run
 from history import ANSWER, CONNECTED, DELIVERY, END, FAILED, HEAD, MEMBER, SUBMIT, record
 
+pytestmark = pytest.mark.full
 ANNA, SENDERS = 0, (10, 11)
 KINDS = ("lost", "invented", "repeated", "out_of_order", "leaked", "late")
 

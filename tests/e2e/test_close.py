@@ -15,7 +15,6 @@ def message_with(agent: Agent, chat: str, member: str) -> dict:
     return wait_until(lambda: [each for each in agent.chat(chat) if member in each], 60, member)[0]
 
 
-@pytest.mark.slow
 def test_a_refused_stat_goes_to_the_cover_and_its_sender_closes_it(
     playground: Playground, people: People
 ) -> None:
@@ -42,7 +41,7 @@ def test_a_refused_stat_goes_to_the_cover_and_its_sender_closes_it(
     assert "closed by its sender" in playground.ctl("message", "trace", sent["id"]).stdout
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_covers_list_has_a_stat_that_closing_by_person_leaves_open(
     playground: Playground, people: People
 ) -> None:
@@ -58,7 +57,7 @@ def test_a_covers_list_has_a_stat_that_closing_by_person_leaves_open(
         assert len(playground.ctl_json(*words)["messages"]) == count
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_page_that_met_a_replaced_phone_is_listed_as_returned(
     playground: Playground, people: People
 ) -> None:

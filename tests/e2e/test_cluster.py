@@ -5,14 +5,14 @@ import time
 
 import pytest
 
-from conftest import EFFORT, SLOW, wait_until
+from conftest import SLOW, rounds, wait_until
 from rawmqtt import DISCONNECT, PUBACK, Device
 from replicas import ROOMY, ROUTERS, leaders
 from traffic import Receiver, await_acknowledged, compare, drain, drain_all, finish_all, finish_and_compare, people, start_senders
 
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
-KILLS = {"soak": 20}.get(EFFORT, 6) if SLOW == 1 else 4
-KILLS_OF_ALL = {"soak": 20}.get(EFFORT, 6) if SLOW == 1 else 3
+KILLS = rounds(full=6, soak=20)
+KILLS_OF_ALL = rounds(full=6, soak=20)
 
 
 @pytest.fixture
@@ -50,7 +50,6 @@ def test_a_router_killed_under_load_loses_nothing(cluster):
     assert acknowledged > 20 * KILLS
 
 
-@pytest.mark.slow
 def test_all_routers_killed_at_once_lose_nothing(cluster):
     generator = random.Random(SEED + 1)
     print(f"WP_SEED={SEED}")
@@ -68,7 +67,6 @@ def test_all_routers_killed_at_once_lose_nothing(cluster):
     assert acknowledged > 20 * KILLS_OF_ALL
 
 
-@pytest.mark.slow
 def test_without_a_majority_nothing_is_acknowledged(cluster):
     """PUBACKs keep their order, so one for a message that was committed in time can come seconds after the majority is lost.
     The load's windows may be full by then, so a further device submits to many shards."""
@@ -99,7 +97,7 @@ def test_without_a_majority_nothing_is_acknowledged(cluster):
     finish_and_compare(cluster, senders, loaded)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_that_was_away_gets_large_messages_too(cluster):
     """Each is an entry of its own; two of them are more than a frame between routers may hold."""
     (sender,), (receiver,) = people(cluster, 1, 1)
@@ -134,7 +132,7 @@ def test_a_router_with_a_wrong_clock_expires_nothing_early_and_says_so(cluster, 
     assert payloads == ["for 60 s"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_that_returns_with_a_wrong_clock_leads_nothing(cluster):
     """Others give a router its shards back once they led them for 10 s. It learns from them that its clock is wrong, and not at once."""
     (sender,), receivers = people(cluster, 1, 8)
@@ -153,7 +151,7 @@ def test_a_router_that_returns_with_a_wrong_clock_leads_nothing(cluster):
         assert [payload for _, payload, _ in drain(cluster, receiver)] == [f"{n}" for n in range(30)]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_cluster_that_starts_with_a_wrong_clock_expires_nothing_early(cluster):
     """After a power failure one router's clock is an hour ahead, and that router is the first to stand for election."""
     (sender,), receivers = people(cluster, 1, 16)

@@ -273,7 +273,7 @@ def test_a_name_must_resolve(site):
         assert [path.name for path in admin.home.iterdir()] == ["inventory.yaml"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_install_says_what_is_wrong(site):
     host = server(site, 1)
     distribute(site, INVENTORY)
@@ -299,7 +299,6 @@ def test_install_says_what_is_wrong(site):
     assert not (host.root / "etc/wardpost").exists() and not list(host.root.glob("run/wardpost-*"))
 
 
-@pytest.mark.slow
 def test_installing_again_keeps_keys(site):
     host = server(site, 1)
     config = host.root / "etc/wardpost/router.yaml"
@@ -324,7 +323,7 @@ def test_install_warns_before_it_replaces_a_certificate(site):
     assert (host.root / "etc/wardpost/gateway-tls.pem.old").read_text() == "renewed here"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_gateways_get_one_lasting_push_key(site):
     host, folder = server(site, 1), site.hosts["admin"].home
     push = "push_contact: mailto:it@ward.example\n"
@@ -352,7 +351,7 @@ def test_a_bridge_gets_its_settings_and_no_key(tmp_path):
     assert config["senders"] == [{"name": "lab", "protocols": "json, smtp"}] and "listen" not in config
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_bridge_is_installed_and_keeps_its_senders(site):
     host = server(site, 1)
     distribute(site, INVENTORY + BRIDGE)
@@ -371,7 +370,7 @@ def test_a_bridge_is_installed_and_keeps_its_senders(site):
     assert config["senders"][0]["name"] == "lab" and config["management"]["allow_remote"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_install_starts_the_service_where_systemd_runs(site):
     """A script records the calls of systemctl."""
     host = server(site, 1)
@@ -390,7 +389,7 @@ def start(host, name):
     return host.start_unit(name, unit.replace("@WP_BINDIR@", "/usr/local/bin"))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.timeout(600)
 def test_a_cluster_with_names_and_ipv6_forms_and_grows(site):
     one, two, three, four = hosts = [server(site, number) for number in (1, 2, 3, 4)]

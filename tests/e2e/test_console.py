@@ -188,7 +188,7 @@ def test_a_help_desk_acts_in_the_name_of_whoever_is_signed_in(prefix, make_playg
     assert "helpdesk" in refusal
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_every_router_keeps_the_help_desk_from_an_integration(prefix, make_playground):
     settings = {"management.console_group": grp.getgrgid(os.getgid()).gr_name}
     routers = ["router-1", "router-2", "router-3"]

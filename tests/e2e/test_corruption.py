@@ -119,7 +119,6 @@ def stopped(playground):
 # -- the log
 
 
-@pytest.mark.slow
 def test_damaged_log(killed):
     """The log ends before the damage; the watermark knows that more was synced. When it is made good all is well."""
     path, offset = killed.file_with("log/*.log", b"body-0020-")
@@ -136,7 +135,7 @@ def test_damaged_log(killed):
     killed.all_there()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_loss_is_accepted_shard_by_shard(killed):
     """What stood before the damage is served, nothing else, and the log says what was given up."""
     path, offset = killed.file_with("log/*.log", b"body-0020-")
@@ -161,7 +160,7 @@ def test_loss_is_accepted_shard_by_shard(killed):
     assert killed.received() == {user: bodies[-1:] for user, bodies in killed.sent.items()}
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_loss_is_accepted_for_all_shards(killed):
     path, offset = killed.file_with("log/*.log", b"body-0020-")
     flip(path, offset + 30)
@@ -184,7 +183,7 @@ def test_log_rolled_back(stopped):
     assert "reason=forgotten" in line and "rolled back" in line and re.search(r"shard \d+", line)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_log_and_watermark_rolled_back_under_the_state(stopped):
     """Both as they were; the state holds more than the log ever had."""
     older = stopped.playground.dir / "older"
@@ -199,7 +198,6 @@ def test_log_and_watermark_rolled_back_under_the_state(stopped):
     assert code == DAMAGED and "reason=forgotten" in log and str(stopped.data / "state") in log
 
 
-@pytest.mark.slow
 def test_state_rolled_back_is_made_good_from_the_log(stopped):
     """State is only what the log says: an older one is brought up to date."""
     shutil.copytree(stopped.data / "state", stopped.playground.dir / "older")
@@ -215,7 +213,7 @@ def test_state_rolled_back_is_made_good_from_the_log(stopped):
 # -- small files
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_bit_in_a_small_file(stopped):
     for name in ("watermark", "facts/cluster-id", "facts/shard-count", "facts/cluster-key-check", "state/CURRENT", "state/MANIFEST-*"):
         path = next(stopped.data.glob(name))
@@ -230,7 +228,7 @@ def test_bit_in_a_small_file(stopped):
     stopped.all_there()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_watermark_gone(stopped):
     (stopped.data / "watermark").unlink()
     line = stopped.refused()
@@ -262,7 +260,7 @@ def dies_naming(damaged, user, *names):
     return served
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_bit_in_a_block_of_a_table_of_the_state(stopped):
     """Noticed when the block is read: at the start when something that a start reads lies in it too, else at the delivery."""
     path, offset = stopped.file_with("state/*.sst", b"body-0020-")

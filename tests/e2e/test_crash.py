@@ -9,14 +9,14 @@ import time
 
 import pytest
 
-from conftest import EFFORT, SLOW
+from conftest import SLOW, rounds
 from traffic import ROOMY, Receiver, await_acknowledged, compare, finish_all, finish_and_compare, people, start_senders
 
-KILLS = {"soak": 25}.get(EFFORT, 20) if SLOW == 1 else 5
+KILLS = rounds(full=20, soak=25)
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_router_killed_at_random_moments_under_load(make_playground):
     generator = random.Random(SEED)
     print(f"WP_SEED={SEED}")
@@ -34,7 +34,7 @@ def test_router_killed_at_random_moments_under_load(make_playground):
     assert acknowledged > 20 * KILLS
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_router_killed_while_devices_receive(make_playground):
     generator = random.Random(SEED + 1)
     playground = make_playground(settings=ROOMY)
@@ -54,7 +54,7 @@ def test_router_killed_while_devices_receive(make_playground):
     assert compare(senders, received) > 50
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_gateway_killed_at_random_moments_under_load(make_playground):
     generator = random.Random(SEED + 2)
     playground = make_playground(settings=ROOMY)
@@ -68,7 +68,7 @@ def test_gateway_killed_at_random_moments_under_load(make_playground):
     assert acknowledged > 100
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_clean_stop_and_start_loses_nothing(make_playground):
     playground = make_playground(settings=ROOMY)
     sending, receiving = people(playground, 2, 2)
@@ -86,7 +86,7 @@ def cpu_seconds(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_gateway_idles_while_the_router_is_away(playground):
     pid = playground.pid("gateway-1")
     playground.kill("router-1")

@@ -77,7 +77,7 @@ def test_keys_that_others_may_read_are_refused(authority):
     assert "chmod 600" in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_every_part_of_the_issuer_is_checked(authority):
     path = authority / "issuer.key"
     good = json.loads(path.read_text())

@@ -64,7 +64,7 @@ def test_cluster_status_shows_routers_and_shards(three):
     assert max(map(len, text.splitlines())) <= 80 and len(text.splitlines()) <= 24
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @ON_THREE
 def test_every_router_sees_the_same_cluster(three):
     def views():
@@ -93,7 +93,7 @@ def test_status_says_what_each_router_is_for_each_shard(three):
     assert 'router "router-7" not found' in three.ctl("status", "--node", "router-7", check=NOT_FOUND).stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @ON_THREE
 def test_users_of_all_shards_are_listed_whoever_leads_them(three, unique):
     names = sorted(unique("bob") for _ in range(40))
@@ -124,7 +124,7 @@ def test_teams_are_listed_by_the_leaders_of_their_shards(three, unique):
     assert not {row["team"] for row in three.ctl_json("team", "list")["teams"]} & set(names[:6])
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @ON_THREE
 def test_one_socket_is_enough_for_what_only_leaders_know(three, unique):
     """On a machine of a cluster there is one admin socket, and its router leads a part of the shards."""
@@ -142,7 +142,7 @@ def test_one_socket_is_enough_for_what_only_leaders_know(three, unique):
         assert "in 8 chains" in run(*wctl, "audit", "verify", check=0).stdout
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @ON_THREE
 def test_one_router_by_its_socket_shows_what_it_holds(three, unique):
     names = [unique("dora") for _ in range(20)]
@@ -160,7 +160,7 @@ def test_one_router_by_its_socket_shows_what_it_holds(three, unique):
         assert answer["role"] == "leader" or answer["devices"][0]["attached"] is None
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_metrics_say_who_leads_and_who_is_behind(cluster):
     wait_until(lambda: sum(cluster.metric(router, "wardpost_router_shards_led") for router in ROUTERS) == 8, what="leaders")
     cluster.kill("router-2")
@@ -174,7 +174,7 @@ def test_metrics_say_who_leads_and_who_is_behind(cluster):
 # -- a router is down
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_that_is_down_is_said_so_everywhere(cluster):
     names = [f"u{i}" for i in range(40)]
     cluster.provision({name: ["phone"] for name in names})
@@ -201,7 +201,7 @@ def test_a_router_that_is_down_is_said_so_everywhere(cluster):
     assert cluster.ctl("cluster", "await-safe").stdout == "all 8 shards have 3 of 3 replicas in sync\n"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_without_a_majority_a_list_says_what_it_lacks(cluster):
     cluster.provision({f"u{i}": [] for i in range(20)})
     cluster.kill("router-1")
@@ -220,7 +220,7 @@ def test_without_a_majority_a_list_says_what_it_lacks(cluster):
     assert time.monotonic() - begun < 7.5 * SLOW  # one time limit of 4 s, not another one for its record
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_that_is_stopped_holds_nobody_up(cluster):
     cluster.provision({f"u{i}": ["phone"] for i in range(10)})
     cluster.kill("router-1", signal="STOP")
@@ -242,7 +242,7 @@ def test_a_router_that_is_stopped_holds_nobody_up(cluster):
 # -- leadership
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_one_socket_is_enough_while_a_leader_is_lost(cluster):
     """The question is on its way to the old leader, and one of the two others is the new one."""
     cluster.ctl("user", "add", "alice")
@@ -259,7 +259,7 @@ def test_one_socket_is_enough_while_a_leader_is_lost(cluster):
         assert list(both.map(asked, ("router-1", "router-3"))) == ["alice\n"] * 2
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_leadership_of_a_shard_is_handed_over(cluster):
     before = leader_of(cluster, 3)
     to = next(router for router in ROUTERS if router != before)
@@ -268,7 +268,7 @@ def test_leadership_of_a_shard_is_handed_over(cluster):
     assert cluster.ctl("shard", "transfer", "3", to).stdout == f"shard 3 is led by {to}\n"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_shards_of_a_reactor_are_led_by_the_same_router(cluster):
     def together():  # each router has two reactors
         leaders = {(row["shard"] % 2, row["leader"]) for row in polls.cluster_view(cluster)["shards"] if row["shard"]}
@@ -276,7 +276,7 @@ def test_shards_of_a_reactor_are_led_by_the_same_router(cluster):
     wait_until(together, 40, "one leader for the shards of each reactor")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_what_the_operator_put_somewhere_stays_there(cluster):
     """It stays for the leader's term. On a busy machine an election may end that early, which proves nothing."""
     def leadership():
@@ -294,7 +294,7 @@ def test_what_the_operator_put_somewhere_stays_there(cluster):
     wait_until(stays, 60, "13 s without an election")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_routers_that_stop_together_do_not_hand_shards_to_and_fro(cluster):
     for pid in [cluster.pid(router) for router in ROUTERS]:
         os.kill(pid, signal.SIGTERM)
@@ -357,7 +357,7 @@ def test_upgrade_needs_every_router_and_replacing_a_dead_one_another(cluster):
     assert "cannot determine the feature level of router-3" in cluster.ctl("cluster", "upgrade", check=TEMPORARY).stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_without_a_leader_of_the_meta_group_changes_are_put_off(cluster):
     cluster.kill("router-2")
     cluster.kill("router-3")

@@ -6,7 +6,7 @@ import pytest
 UNAVAILABLE = 69
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_without_a_router_every_verb_ends_within_its_timeout(playground):
     playground.add_person("alice")
     playground.kill("router-1")
@@ -24,7 +24,7 @@ def test_without_a_gateway_too(playground):
     assert "timed out connecting to a gateway" in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_that_comes_back_meanwhile_is_waited_for(playground):
     import threading
     playground.add_person("alice")

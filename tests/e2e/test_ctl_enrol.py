@@ -93,7 +93,7 @@ def test_a_lock_is_in_effect_when_it_returns(shared, unique, phone):
     shared.ctl("device", "lock", f"{name}/none", check=NOT_FOUND)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_lock_that_the_device_has_not_heard_of(shared, unique, phone):
     name = unique("anna")
     phone(name, "enrol", link_of(shared, name), "--device", "phone")

@@ -13,6 +13,7 @@ import pytest
 from conftest import BIN, wait_until
 from port_claims import PortClaims
 
+pytestmark = pytest.mark.full
 REFUSED, NOT_FOUND, UNAVAILABLE, TEMPORARY = 65, 66, 69, 75
 
 GOOD = '''#!/usr/bin/python3
@@ -143,7 +144,6 @@ def test_a_failure_shows_the_lines_of_this_start_only(stage):
     assert "line-40-" in done.stderr and "line-26-" in done.stderr and "line-25-" not in done.stderr
 
 
-@pytest.mark.slow
 def test_a_program_that_never_gets_ready_is_ended_and_its_reason_told(stage):
     stage.gateway(program(status=503, reason="no link to router-1"))
     done = stage("playground", "up", "--timeout", "5", check=UNAVAILABLE)  # Both stand-ins must listen by then.
@@ -157,7 +157,6 @@ def test_a_missing_program_is_named(stage):
     assert 'cannot start "wardpost-gateway"' in done.stderr
 
 
-@pytest.mark.slow
 def test_down_kills_what_ignores_sigterm_after_ten_seconds(stage):
     stage.gateway(program(term="signal.signal(signal.SIGTERM, signal.SIG_IGN)"))
     info = stage.json("playground", "up")

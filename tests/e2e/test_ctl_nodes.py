@@ -45,7 +45,7 @@ def send_and_receive(cluster, text):
     assert text in cluster.wardpost("u2/phone", "inbox", timeout_s=30).stdout
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_fourth_router_is_one_command_and_goes_again(cluster):
     done = waiting(cluster, "playground", "router-add")
     assert "router-4" in done.stdout and "shards are rebalanced" in done.stdout
@@ -83,7 +83,6 @@ def test_a_router_whose_disk_hangs_does_not_deny_a_new_one(cluster):
         assert 'router "router-5" not found' in cluster.admin("POST", "/v1/nodes/router-5/remove", node=behind, check=404)["message"]
 
 
-@pytest.mark.slow
 def test_a_dead_router_is_replaced(cluster):
     waiting(cluster, "playground", "router-add")
     cluster.kill("router-1")
@@ -96,7 +95,7 @@ def test_a_dead_router_is_replaced(cluster):
     send_and_receive(cluster, "over the rest")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_one_of_the_first_routers_comes_back_as_a_new_one(cluster):
     waiting(cluster, "playground", "router-add")
     waiting(cluster, "node", "drain", "router-2")
@@ -112,7 +111,7 @@ def test_one_of_the_first_routers_comes_back_as_a_new_one(cluster):
     everybody_is_there(cluster)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_drain_is_taken_back(cluster):
     waiting(cluster, "playground", "router-add")
     cluster.ctl("node", "drain", "router-3")
@@ -121,7 +120,7 @@ def test_a_drain_is_taken_back(cluster):
     assert {node["state"] for node in found.values()} == {"active"} and {node["replicas"] for node in found.values()} == {3}
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_replica_moves_where_it_is_told(cluster):
     waiting(cluster, "playground", "router-add")
     shard = next(row for row in cluster.ctl_json("shard", "list")["shards"] if row["shard"] and "router-4" not in row["wanted"])
@@ -134,7 +133,7 @@ def test_a_replica_moves_where_it_is_told(cluster):
     everybody_is_there(cluster)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_what_would_lose_a_majority_is_refused(cluster):
     waiting(cluster, "playground", "router-add")
     shard = next(row for row in cluster.ctl_json("shard", "list")["shards"] if row["shard"] and "router-4" not in row["wanted"])
@@ -148,7 +147,7 @@ def test_what_would_lose_a_majority_is_refused(cluster):
         "router-2", "router-1", check=TEMPORARY).stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_that_the_cluster_refuses_leaves_nothing_behind(cluster):
     cluster.kill("router-2")
     cluster.kill("router-3")
@@ -158,7 +157,7 @@ def test_a_router_that_the_cluster_refuses_leaves_nothing_behind(cluster):
     assert "router-4" not in cluster.status()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_waiting_ends_with_the_reason(cluster):
     waiting(cluster, "playground", "router-add")
     cluster.kill("router-4")

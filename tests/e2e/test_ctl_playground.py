@@ -33,7 +33,7 @@ def test_what_can_wait_steps_back_where_it_may_return(playground):
     assert os.sched_getscheduler(pid) == os.SCHED_BATCH
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_on_two_processors_the_threads_of_a_commit_share_one(make_playground):
     usual = os.sched_getaffinity(0)
     two = sorted(usual)[:2]
@@ -96,7 +96,7 @@ def test_a_held_router_is_told_apart_from_a_dead_one(playground):
     wait_until(lambda: playground.status()["router-1"]["state"] == "ready", what="ready")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_ten_kills_in_a_row(playground):
     for i in range(10):
         playground.add_user(f"user-{i}")

@@ -13,7 +13,7 @@ def value(cluster, node="router-1", policy="late_device"):
     return next(row["value"] for row in rows if row["policy"] == policy)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_late_device_begins_where_the_policy_says(make_playground):
     cluster = make_playground("--routers", "3")
     assert cluster.ctl_json("policy", "list")["policies"][0]["policy"] == "late_device"
@@ -66,7 +66,7 @@ def test_a_limit_holds_for_the_next_message(playground):
             assert lab.publish("board", "x" * 3000).code == code
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_limits_are_those_of_the_cluster_whatever_the_files_say(make_playground):
     routers = ["router-1", "router-2", "router-3"]
     files = {router: 3 + i for i, router in enumerate(routers)}

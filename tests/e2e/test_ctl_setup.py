@@ -8,6 +8,7 @@ import pytest
 
 from conftest import ROOT
 
+pytestmark = pytest.mark.full
 SUITE = "bookworm-backports"
 DEB822 = """Types: deb
 URIs: http://mirror.example/debian
@@ -136,7 +137,6 @@ def test_the_demo_needs_no_speech_synthesis(machine, scope, wanted):
     assert it.asked()[-1].split("--no-install-recommends ")[1] == wanted
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("package, has_policy", [("nats-server", False), ("nats-server", True), ("nginx", False), ("kamailio", False),
                                                  ("kannel", False)])
 def test_services_that_come_with_other_brokers_stay_off(machine, package, has_policy):

@@ -67,7 +67,7 @@ def test_a_shard_without_a_leader_does_not_count_as_moved(verb):
     assert views == []
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("verb, failure, done", [
     ("node drain router-1 --wait", "hang", view("router-2", False)),
     ("shard transfer 1 router-2", "close", view("router-2", False)),

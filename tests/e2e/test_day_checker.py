@@ -15,6 +15,7 @@ from checker import cases_of, check, evidence  # noqa: E402
 from phones import Terminal  # noqa: E402
 from records import Call, Copy, Message, Notice, Roster, Step  # noqa: E402
 
+pytestmark = pytest.mark.full
 GROUP = "#group-1"
 ANSWERED = {"lane": "stat", "acknowledged_by": "bob", "ended_by": ["bob"], "taker": "bob"}
 NOTICED = {"lane": "stat", "acknowledged_by": "cem", "notice_only": True, "notified": ["cem"]}

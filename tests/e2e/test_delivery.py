@@ -193,7 +193,7 @@ def test_removed_device_is_cut_off_at_once(shared, unique):
         assert device.wait_closed()[-1].code >= 0x80
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_10000_queued_messages_come_in_order(shared, unique):
     alice, bob = shared.add_person(unique("alice")), shared.add_person(unique("bob"))
     with Device(shared.endpoint(), *alice) as sender:

@@ -97,7 +97,7 @@ def files_below(folder):
     return sorted(re.sub(r"-[0-9a-f]{16}\.", ".", str(path.relative_to(folder))) for path in folder.rglob("*"))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_make_install_in_a_fresh_source_tree(installed, tmp_path):
     """The documented commands, with nothing built before, install the same files as a complete build."""
     source, launcher = tmp_path / "source", tmp_path / "reuse-output"
@@ -132,7 +132,7 @@ def test_programs_are_hardened(installed, name):
         assert sign in told, sign
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_each_verb_and_option_has_its_place_in_the_manual(installed):
     for name in ("wardpost", "wardpostctl"):
         page = (installed / f"share/man/man1/{name}.1").read_text().replace("\\-", "-")

@@ -41,7 +41,7 @@ def simulate_reboot(agent):
     path.write_bytes(b"\xff" * 8 + path.read_bytes()[8:])
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_wrong_clock_neither_expires_nor_misdates_messages_written_offline(playground, people):
     bob = people("bob")
     senders = {"slow": people("slow", skew_ms=-3 * HOUR_MS), "set": people("set"), "lost": people("lost")}
@@ -73,7 +73,7 @@ def test_the_offset_survives_a_reboot(playground, people):
     assert is_about(ann.send("bob", "hello")["time"], now_ms())
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_commands_wait_for_the_connection_of_a_device_with_a_fast_clock(people):
     ann, bob = people("ann", skew_ms=3 * HOUR_MS), people("bob")
     ann.stop()
@@ -86,7 +86,6 @@ def test_commands_wait_for_the_connection_of_a_device_with_a_fast_clock(people):
     assert shown.stdout.endswith("bob: are you there?\n") and "offline" not in shown.stderr
 
 
-@pytest.mark.slow
 def test_a_message_that_waited_for_hours_is_marked_as_late(playground, people, tmp_path):
     ann, bob = people("ann"), people("bob")
     ann.online()

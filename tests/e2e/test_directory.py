@@ -24,7 +24,7 @@ def found(agent, text):
     return [row["user"] for row in answer["people"]] + ["#" + row["team"] for row in answer["teams"]]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_list_does_not_give_an_enrolled_username_to_another_person(playground, people, tmp_path):
     people("jsmith")
     playground.ctl("user", "set", "jsmith", "--name", "John Smith")
@@ -54,7 +54,6 @@ def test_an_empty_message_search_names_an_unknown_address(playground):
         assert warning in playground.ctl("message", "list", option, unknown).stderr
 
 
-@pytest.mark.slow
 def test_an_imported_colleague_is_found_and_shown_by_name(playground, people, tmp_path):
     staff = tmp_path / "Staff.csv"
     staff.write_text(STAFF + "not valid;X\n", encoding="utf-16")
@@ -117,7 +116,7 @@ def test_a_leaver_is_not_listed_revived_or_inherited(playground, people, tmp_pat
     assert ann.find("li")["people"] == [{"user": "li", "name": "Li Na", "reachable": False}]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_staff_lists_are_read_as_spreadsheets_save_them(playground, tmp_path):
     staff = tmp_path / "staff.csv"
     text = 'Title|User|Name\r\n|jo|"Groß, Jörg; ""Œ"""\r\n||\r\n'
@@ -132,7 +131,7 @@ def test_staff_lists_are_read_as_spreadsheets_save_them(playground, tmp_path):
     assert [(row["user"], row["name"], row["title"]) for row in users] == [("jo", 'Groß, Jörg; "Œ"', None)]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_export_is_imported_in_its_encoding_with_telephone_numbers(playground, people, tmp_path):
     staff = tmp_path / "staff.csv"
     staff.write_text("Username;Name;Title;Phone;Team\n00417;Łucja Żak;NULL;020 7946 0958;Ward 4\n"
@@ -189,7 +188,7 @@ def test_a_teams_telephone_number_is_imported_changed_and_learnt_by_devices(play
     assert "phone" not in ann.ask("chats")["chats"][0]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_teams_name_is_listed_found_and_learnt_by_devices(playground, people):
     ann = people("ann")
     playground.ctl("team", "add", "w4")
@@ -210,7 +209,7 @@ def test_a_teams_name_is_listed_found_and_learnt_by_devices(playground, people):
     assert "name" not in ann.ask("chats")["chats"][0]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_links_last_as_long_as_policy_allows_and_print_as_a_sheet(playground, tmp_path):
     assert "unit" in playground.ctl("enrol", "ann", "--valid", "8", check=64).stderr
     assert "at most 1d" in playground.ctl("enrol", "ann", "--valid", "7d", check=65).stderr

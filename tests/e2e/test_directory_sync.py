@@ -100,7 +100,7 @@ def test_a_groups_telephone_number_becomes_its_teams_and_none_clears_nothing(sit
         "icu": "+44 20 7946 0958", "lab": "4711"}
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_ring_targets_follow_the_attributes_that_are_named(site, slapd):
     def targets():
         return {row["address"]: [row[channel]["target"] for channel in ("call", "text") if row[channel]]
@@ -184,7 +184,6 @@ def test_people_and_nested_groups_become_users_and_teams(site, slapd):
     assert site.sync() == {"memberships_removed": 1} and site.alarm() == ""
 
 
-@pytest.mark.slow
 def test_a_leaver_is_locked_and_may_come_back(site, slapd, people):
     ann = slapd.person("ann", "Ann Smith")
     slapd.group("icu", ann, slapd.person("bo", "Bo Berg"))
@@ -238,7 +237,7 @@ def test_a_leaver_is_locked_and_may_come_back(site, slapd, people):
     assert site.sync() == {} and site.users()["ann"]["state"] == "deactivated"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_username_never_passes_to_another_person_unnoticed(site, slapd, tmp_path):
     (tmp_path / "staff.csv").write_text('user,name,teams\nann,"Smith, Ann",icu\nbo,Bo Berg,icu\n'
                                         "jo,Jo Locum,icu\nold,Old Hand,icu\nkim,,\n")
@@ -277,7 +276,7 @@ def test_a_username_never_passes_to_another_person_unnoticed(site, slapd, tmp_pa
     assert "left_ms" not in site.users()["old"] and site.sync() == {}
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_doubtful_answer_changes_nothing_and_raises_the_alarm(site, slapd):
     staff = [slapd.person(f"u{number}", "A B") for number in range(5)]
     groups = [slapd.group(name, *staff) for name in ("icu", "lab")]
@@ -323,7 +322,7 @@ def test_a_doubtful_answer_changes_nothing_and_raises_the_alarm(site, slapd):
     assert site.alarm() == ""
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_syncs_of_the_timer_may_overlap_or_die(site, slapd):
     slapd.group("icu", *(slapd.person(f"u{number:02}", "A B") for number in range(12)))
     command = settings_of(ROOT / "deploy/systemd/wardpost-directory.service.in")["ExecStart"][0]
@@ -344,7 +343,7 @@ def test_syncs_of_the_timer_may_overlap_or_die(site, slapd):
     assert [user for user, row in site.users().items() if "left_ms" in row] == ["u00"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_nobody_leaves_a_team_while_a_member_cannot_be_resolved(site, slapd):
     ann, bo, cy, di = (slapd.person(name, "A B") for name in ("ann", "bo", "cy", "di"))
     printer = slapd.add(f"uid=printer,{BASE}", objectClass="account")
@@ -393,7 +392,7 @@ def test_nobody_leaves_a_team_while_a_member_cannot_be_resolved(site, slapd):
     assert site.teams() == {"icu": ["ann", "cy"], "porters": ["ann"]}
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_older_answer_never_unlocks_a_leaver(site, slapd, replica):
     key, both = str(uuid.uuid4()), f"{slapd.url} {replica.url}"
     for server in slapd, replica:
@@ -435,7 +434,7 @@ def test_an_older_answer_never_unlocks_a_leaver(site, slapd, replica):
     stays("deactivated", f"{replica.url} {slapd.url}")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_filters_group_includes_its_nested_groups(site, slapd):
     ann, bo, cy, di = (slapd.person(name, "A B") for name in ("ann", "bo", "cy", "di"))
     nights = slapd.group("Nächte (4*)", bo, parent=BASE)
@@ -476,7 +475,7 @@ def test_an_attribute_may_be_named_by_an_alias(site, slapd):
     assert "no account has the attribute mobil;" in misspelled.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.filterwarnings("ignore:ssl.TLSVersion")
 def test_every_server_is_tried_and_none_without_tls_1_2(site, slapd, ad):
     slapd.person("ann", "Ann Smith")
@@ -502,7 +501,7 @@ def test_every_server_is_tried_and_none_without_tls_1_2(site, slapd, ad):
     site.refused("Invalid credentials", url=f"{slapd.url} {first}", bind_dn=f"cn=nobody,{BASE}")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_active_directory(playground, ad):
     server, site = ad, Site(playground, ad)
 

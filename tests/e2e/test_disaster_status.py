@@ -13,8 +13,6 @@ import pytest
 from conftest import BIN, Playground, run, wait_until
 from enrolled import enrol
 
-pytestmark = pytest.mark.slow
-
 UNAVAILABLE, TEMPORARY = 69, 75
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
 ROUTERS = ["router-1", "router-2", "router-3"]
@@ -84,6 +82,7 @@ def emptied(cluster: Playground, router: str) -> Iterator[None]:
         process.wait()
 
 
+@pytest.mark.full
 def test_status_follows_a_growing_disaster(make_playground: Callable[..., Playground]) -> None:
     cluster = make_playground("--routers", "3")
     check(cluster, None, OK, "3 of 3 replicas in sync")
@@ -164,6 +163,7 @@ def test_one_emptied_router_only_needs_time(make_playground: Callable[..., Playg
     assert advised - {"start", "gateway"} == {"wait"}
 
 
+@pytest.mark.full
 def test_advice_leads_to_three_copies(make_playground: Callable[..., Playground], tmp_path: Path) -> None:
     cluster = make_playground("--routers", "3", "--shards", "2")
     enrol(cluster, tmp_path / "alice", "alice", "phone").stop()
@@ -193,6 +193,7 @@ def test_advice_leads_to_three_copies(make_playground: Callable[..., Playground]
     wait_until(lambda: cluster.metric("router-3", "wardpost_router_shards_under_replicated") == 0, 30)
 
 
+@pytest.mark.full
 def test_two_of_five_take_the_majority_of_one_shard(make_playground: Callable[..., Playground]) -> None:
     cluster = make_playground("--routers", "5", "--shards", "2")
     cluster.add_user("alice")
@@ -211,6 +212,7 @@ def test_two_of_five_take_the_majority_of_one_shard(make_playground: Callable[..
             expect(cluster, asked, "up emptied emptied up up", "recover")
 
 
+@pytest.mark.full
 def test_a_grown_pilot_keeps_one_copy_and_loses_all_disks(make_playground: Callable[..., Playground]) -> None:
     cluster = make_playground()
     for warned in False, True:
@@ -223,6 +225,7 @@ def test_a_grown_pilot_keeps_one_copy_and_loses_all_disks(make_playground: Calla
         assert expect(cluster, "router-2", "down", "ask init restore")["warnings"] == []
 
 
+@pytest.mark.full
 def test_the_advice_works_for_a_hung_router_and_lost_disks(
     make_playground: Callable[..., Playground]
 ) -> None:
@@ -239,6 +242,7 @@ def test_the_advice_works_for_a_hung_router_and_lost_disks(
     expect(cluster, None, "up", "restore")
 
 
+@pytest.mark.full
 def test_a_gateway_remembers_the_users_of_an_erased_router(
     make_playground: Callable[..., Playground]
 ) -> None:
@@ -253,6 +257,7 @@ def test_a_gateway_remembers_the_users_of_an_erased_router(
         check(cluster, None, OK, "in sync")
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("words", ["--chek --check", "--check surplus", "--check --timeout x", "--check=1",
                                    "--check --socket /no|such", "--check --ssh a --dir b",
                                    "--check --audience nurses"])
@@ -264,6 +269,7 @@ def test_a_check_that_cannot_run_is_unknown(words: str) -> None:
     assert json.loads(done.stdout)["health"] == "unknown" and "|" not in done.stdout
 
 
+@pytest.mark.full
 def test_a_missing_bridge_is_an_alarm_until_forgotten(make_playground: Callable[..., Playground]) -> None:
     cluster = make_playground("--routers", "3", "--bridge")
 

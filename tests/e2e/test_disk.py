@@ -53,7 +53,7 @@ class Router:
 # -- the reserve
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_reserve_reached_and_left(disk):
     playground = disk.playground
     alice, bob = playground.add_person("alice"), playground.add_person("bob")
@@ -89,7 +89,7 @@ def test_reserve_reached_and_left(disk):
     assert log.count("event=disk_reserve_reached") == 1 and log.count("event=disk_reserve_free") == 1
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_full_disk_is_told_beside_full_memory(disk):
     """Each needs a hand of its own."""
     playground = disk.playground
@@ -125,7 +125,7 @@ def test_reserve_does_not_flap(disk):
     wait_until(lambda: playground.metric("router-1", FULL) == 0, what="the reserve is free again")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_restart_below_the_reserve(disk):
     """A router that starts so delivers and refuses, as if it had never been down."""
     playground = disk.playground
@@ -165,7 +165,6 @@ def test_load_runs_into_the_reserve_and_out(disk):
 # -- no space at all
 
 
-@pytest.mark.slow
 def test_full_disk_under_load(disk, tmp_path):
     """The rest of the disk is gone at once: status 74, and with room again everything acknowledged is there."""
     playground = disk.playground
@@ -192,7 +191,7 @@ def test_full_disk_under_load(disk, tmp_path):
     assert acknowledged > 50
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_start_on_a_full_disk(disk):
     playground = disk.playground
     bob = playground.add_person("bob")
@@ -209,7 +208,6 @@ def test_start_on_a_full_disk(disk):
 # -- a disk that fails
 
 
-@pytest.mark.slow
 def test_failed_sync(make_playground):
     """fsync that fails once may have lost what it covered, and says so only once: no second try, no acknowledgement."""
     playground = make_playground(start=False)
@@ -249,7 +247,7 @@ def may_hang(cluster, router="router-1", **environment):
     return hang
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_disk_that_hangs_gives_its_shards_to_others(make_playground):
     """Its router goes on and answers everybody, so nobody else would notice."""
     cluster = make_playground("--routers", "3")
@@ -291,7 +289,7 @@ def hang_after_election(cluster, hang):
         return False
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_disk_that_hangs_just_after_an_election_gives_up_that_shard(make_playground):
     """The winner cannot serve before its first entry is on disk, but its heartbeats prevent another election."""
     cluster = make_playground("--routers", "3")
@@ -306,7 +304,7 @@ def test_a_disk_that_hangs_just_after_an_election_gives_up_that_shard(make_playg
     wait_until(lambda: cluster.admin("GET", "/v1/cluster")["safe"], 60, "router-1 to catch up")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("others", ("one is down", "all hang"))
 def test_a_disk_that_hangs_keeps_what_needs_it(make_playground, others):
     """A new leader would wait for the same disk, or for one that is no better."""
@@ -346,7 +344,7 @@ def test_a_full_disk_gives_its_shards_to_others(make_playground):
     wait_until(lambda: cluster.metric("router-1", FULL) == 1, what="the alarm")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_disk_that_hangs_leads_nothing_though_all_are_full(make_playground):
     cluster = make_playground("--routers", "3", settings={router: {"storage.disk_reserve_bytes": 1 << 50} for router in ROUTERS})
     hang = may_hang(cluster)
@@ -359,7 +357,7 @@ def test_a_disk_that_hangs_leads_nothing_though_all_are_full(make_playground):
     hang.unlink()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_the_router_with_the_least_memory_bounds_its_shards(make_playground):
     """Whoever leads them: its copies hold as much as those of the others."""
     cluster = make_playground("--routers", "3", settings={"router-1": {"limits.queue_memory_bytes": 1000}})

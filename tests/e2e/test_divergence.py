@@ -15,7 +15,7 @@ def total(playground, what):
     return sum(playground.metric(router, f"wardpost_router_digests_{what}_total") for router in ROUTERS)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_that_diverges_is_named_and_can_be_rebuilt(make_playground):
     playground = make_playground("--routers", "3", start=False)
     programs = playground.dir / "programs"

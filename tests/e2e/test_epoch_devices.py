@@ -62,7 +62,7 @@ def vault_holds(playground: Playground, router: str, shares: int) -> None:
     wait_until(lambda: vault.read_bytes().count(b"WPV1\1\0\0\0") == shares, 30, f"{shares} shares")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_devices_carry_on_after_a_restore_with_the_vault_of_another_router(
     playground: Playground, people: People, tmp_path: Path
 ) -> None:
@@ -138,7 +138,7 @@ def test_devices_carry_on_after_a_restore_with_the_vault_of_another_router(
     assert playground.pid("gateway-1") == gateway
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_recovery_without_a_vault_grows_back_and_the_gateway_follows(
     playground: Playground, people: People
 ) -> None:

@@ -7,13 +7,13 @@ import time
 
 import pytest
 
-from conftest import EFFORT, SLOW, await_stopped, wait_until
+from conftest import EFFORT, SLOW, await_stopped, rounds, wait_until
 from failover import SHARDS, measure, summary
 from replicas import ROOMY, ROUTERS, leaders
 from traffic import Receiver, await_acknowledged, compare, finish_all, people, start_senders
 
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
-KILLS = {"soak": 30}.get(EFFORT, 8) if SLOW == 1 else 3
+KILLS = rounds(full=8, soak=30)
 GATEWAYS = ["gateway-1", "gateway-2"]
 
 
@@ -38,14 +38,13 @@ def test_killed_leaders_are_replaced_in_time(cluster):
     assert refused == 0
 
 
-@pytest.mark.slow
 def test_a_stopped_leader_is_replaced_in_time(cluster):
     rows, refused = measure(cluster, 1, seed=SEED, how="STOP", stop_s=15 if EFFORT in ("full", "soak") else 6)
     check_times(rows)
     assert refused == 0
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_routers_and_gateways_killed_under_load_lose_nothing(cluster):
     generator = random.Random(SEED)
     print(f"WP_SEED={SEED}")
@@ -78,7 +77,7 @@ def led_at_the_end_of(log):
     return [shard for shard, does in leading.items() if does == "1"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_leader_that_returns_after_15_s_serves_nothing(cluster):
     """While it stood still others took over. What its sockets held and what it was told as leader counts no more."""
     sending, receiving = people(cluster, 3, 4)

@@ -127,7 +127,7 @@ def test_a_gateway_cut_off_stops_delivering_and_sends_its_devices_away(cluster, 
         assert again.connack.code == 0 and again.connack.session_present
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("cut", [cut_both, cut_out])
 def test_a_device_that_is_locked_behind_a_cut_gateway_gets_nothing_more_in_time(cluster, unique, cut, healed):
     user = unique("locked")
@@ -155,7 +155,7 @@ def test_a_device_that_is_locked_behind_a_cut_gateway_gets_nothing_more_in_time(
     wait_until(lambda: in_effect(cluster, user), what="the lock in effect")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_submits_that_a_cut_gateway_still_holds(cluster, unique, healed):
     """Senders give it up after 2 s and go to the other one with what is unanswered. When the cut is healed, the first gateway sends the
     same messages under the attachment that was taken over: nothing is kept twice, nothing changes places."""

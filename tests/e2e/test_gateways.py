@@ -7,13 +7,13 @@ import time
 
 import pytest
 
-from conftest import EFFORT, SLOW, await_stopped, wait_until
+from conftest import await_stopped, rounds, wait_until
 from rawmqtt import DISCONNECT, Closed, Device
 from traffic import ROOMY, Receiver, await_acknowledged, compare, finish_all, people, start_senders
 
 GATEWAYS = ["gateway-1", "gateway-2"]
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
-KILLS = ({"soak": 16}.get(EFFORT, 6)) if SLOW == 1 else 3
+KILLS = rounds(full=6, soak=16)
 
 
 @pytest.fixture
@@ -50,7 +50,7 @@ def test_killed_gateways_lose_nothing(pair):
     assert acknowledged > 50 * KILLS and moved >= KILLS
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_gateway_that_stood_still_delivers_nothing_to_those_who_moved(pair):
     """What the router had sent to it comes out of its sockets when it goes on, long after it counted."""
     (sender,), (moving, staying) = people(pair, 1, 2)
@@ -88,7 +88,7 @@ def test_a_gateway_that_stood_still_delivers_nothing_to_those_who_moved(pair):
             assert again.take().payload == b"meanwhile"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_without_routers_a_gateway_sends_its_devices_elsewhere(pair):
     """All routers stand still: for the gateway it is the same as a cut. Its lease runs out, then its devices are told."""
     (_,), (person,) = people(pair, 1, 1)

@@ -35,7 +35,6 @@ def reads(agent: Agent, chat: str, text: str) -> None:
     wait_until(lambda: text in agent.texts(chat), 60, text)
 
 
-@pytest.mark.slow
 def test_the_life_of_a_group(playground: Playground, people: People, tmp_path: Path) -> None:
     ann, bob, cem, dev = map(people, ("ann", "bob", "cem", "dev"))
     for agent in ann, bob, cem, dev:

@@ -44,7 +44,6 @@ def start_unready():
         yield start
 
 
-@pytest.mark.slow
 def test_an_expired_certificate_is_an_alarm_until_it_is_renewed(make_playground, start_unready, tmp_path):
     playground = make_playground(start=False)
     pki = Pki(tmp_path)
@@ -73,7 +72,7 @@ def test_an_expired_certificate_is_an_alarm_until_it_is_renewed(make_playground,
         wait_until(lambda: readiness(playground, "gateway-1").startswith("200"), 30, "readiness")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_refused_chain_is_an_alarm_until_the_right_one_is_back(make_playground, tmp_path):
     playground = make_playground(start=False)
     pki = Pki(tmp_path)
@@ -96,7 +95,7 @@ def test_a_refused_chain_is_an_alarm_until_the_right_one_is_back(make_playground
     await_alarms(playground, {})
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_every_router_hears_of_a_bridge_and_a_peer(make_playground, start_unready, tmp_path, monkeypatch):
     (tmp_path / "contact").mkdir()
     (tmp_path / "contact/last").touch()

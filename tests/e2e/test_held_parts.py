@@ -29,7 +29,6 @@ def notice(device: Device, message: str, state: str) -> dict:
             return heard
 
 
-@pytest.mark.slow
 def test_the_text_goes_down_the_chain_and_is_on_no_disk(
     playground: Playground, people: People, tmp_path: Path
 ) -> None:
@@ -88,7 +87,7 @@ def test_the_text_goes_down_the_chain_and_is_on_no_disk(
     assert found_in(playground.dir, CANARY) == found_in(tmp_path / "copy", CANARY) == []
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_reader_passes_the_page_on_once_its_senders_phone_is_removed(
     playground: Playground, people: People
 ) -> None:

@@ -72,7 +72,7 @@ def test_commands(shared, junk, tmp_path, command):
     assert "junk" in refusal(tmp_path, *command.replace("SOCKET", shared.node("router-1")["socket"]).split())
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("start", [
     b" " * (20 << 20), b'{"other": [' + b"1," * (10 << 20), b'{"records": ["' + b"a" * (20 << 20),
     b'{"records": [' + b"{}," * (7 << 20)], ids=["blanks", "other JSON", "a long string", "other records"])

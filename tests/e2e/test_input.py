@@ -44,7 +44,7 @@ def ann(shared, unique, home):
     return home
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("form", SAVED)
 def test_a_cluster_runs_on_resaved_files(make_playground, home, form):
     playground = make_playground(start=False)
@@ -130,7 +130,7 @@ def test_a_pin_file_from_windows_holds_the_pin_that_is_typed(ann):
         wardpost(ann, "chats", data=pin, **script)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_pin_that_really_ends_in_cr_still_unlocks(shared, unique, home):
     agent = enrol(shared, home, unique("ann"))
     agent.ask("pin", old="", new="2468\r")
@@ -139,7 +139,7 @@ def test_a_pin_that_really_ends_in_cr_still_unlocks(shared, unique, home):
     wardpost(home, "pin", data=b"2468\r\n1357\r\n", WARDPOST_PIN_FD="0")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("pin", ["2468", "2468 "])
 def test_a_pin_with_a_trailing_blank_is_one_attempt(shared, unique, home, pin):
     """The cluster locks the device at the tenth wrong PIN."""
@@ -155,7 +155,7 @@ def test_a_pin_with_a_trailing_blank_is_one_attempt(shared, unique, home, pin):
 # -- nothing fails silently
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("script, mode, key, words", [
     (None, 0, "alert", "No such file"),
     (b"#!/bin/sh\n", 0o600, "alert", "chmod +x"),
@@ -175,7 +175,7 @@ def test_a_broken_alert_setting_is_reported_at_start_and_by_status(ann, script, 
     assert "event=settings_warning" in (ann / "agent.log").read_text()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_status_reports_settings_that_are_not_in_effect_and_an_alert_that_failed(shared, unique, home):
     user = unique("ann")
     enrol(shared, home, user).stop()
@@ -203,7 +203,7 @@ def test_text_that_begins_with_a_dash_gets_a_hint(tmp_path, text):
     assert "no device is enrolled" in wardpost(tmp_path, "send", "bob", "--", text, check=78)[1]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_history_and_search_return_the_whole_count(shared, unique, home):
     """The agent puts at most 1,000 messages or 2 MiB of text into one answer."""
     agent = enrol(shared, home, unique("ann"))

@@ -134,7 +134,6 @@ def test_a_unit_that_is_named_like_an_integration_is_skipped(make_playground):
         assert outcome(lab.page("SpO2 80", "RADIOLOGY", lane="stat")) == "plain-refused"
 
 
-@pytest.mark.slow
 def test_either_bridge_learns_what_became_of_a_page(playground, people: Callable[..., Agent]):
     ann = people("ann")
     first, second = bridges(playground, "lab")
@@ -182,7 +181,6 @@ def test_an_alert_key_finds_its_page_wherever_the_alias_points_now(shared, uniqu
     assert [texts(shared, first, login) for login in logins] == [[], []]
 
 
-@pytest.mark.slow
 def test_an_alias_follows_the_holder_of_its_role(playground, people: Callable[..., Agent]):
     ann, bob = people("ann"), people("bob")
     playground.ctl("role", "add", "cardio")
@@ -227,7 +225,6 @@ def test_a_silent_sender_raises_the_alarm_until_it_is_heard(playground):
     wait_until(lambda: silent(playground) == [], 30, "the end of the watch")
 
 
-@pytest.mark.slow
 def test_repeats_aliases_and_states_outlast_every_process(make_playground):
     playground = make_playground("--gateways", "2")
     ann = playground.add_person("ann")

@@ -3,8 +3,6 @@ import os
 import re
 import shutil
 
-import pytest
-
 from bridges import PATIENT, Bridge
 from conftest import BIN, ROOT, Playground, need_program, run, wait_until
 from enrolled import enrol
@@ -25,7 +23,6 @@ def is_shown(output, shown):
     return re.fullmatch(r"(?:.*\n)*".join(map(re.escape, parts)), VARIABLE.sub("*", output)) is not None
 
 
-@pytest.mark.slow
 def test_the_examples_print_what_the_pages_show(playground_folder):
     need_program("mosquitto_pub")
     need_program("swaks")

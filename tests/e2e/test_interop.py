@@ -164,7 +164,7 @@ def mqttjs():
     return node, folder / "device.js"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("version", ["4", "5"])
 @pytest.mark.parametrize("transport", ["ws", "wss"])
 def test_mqttjs_over_websocket(shared, pair, mqttjs, transport, version):

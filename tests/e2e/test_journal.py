@@ -56,7 +56,6 @@ def restore(cluster: Playground, backup: Path, *options: str | Path) -> dict[str
     return dict(cluster.ctl_json("backup", "restore", backup, "--yes", *options, timeout_s=120)["journal"])
 
 
-@pytest.mark.slow
 def test_a_restore_repeats_what_happened_after_the_backup(playground: Playground, tmp_path: Path) -> None:
     cluster, backup, journal = playground, tmp_path / "backup", playground.dir / "audit-heads"
     expected = {"fine": "ok", "found": "ok", "locked": "locked", "guessed": "locked", "wiped": "wiped"}
@@ -106,7 +105,7 @@ def test_a_restore_repeats_what_happened_after_the_backup(playground: Playground
     cluster.ctl("audit", "verify", "--heads", journal)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_outdated_journal_needs_confirmation(playground: Playground, tmp_path: Path) -> None:
     cluster, backup = playground, tmp_path / "backup"
     device = phone(cluster, "ann")
@@ -121,7 +120,7 @@ def test_an_outdated_journal_needs_confirmation(playground: Playground, tmp_path
     assert outcome(device.connect) == "locked"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_device_enrolled_after_the_backup_stays_barred(playground: Playground, tmp_path: Path) -> None:
     cluster, backup = playground, tmp_path / "backup"
     cluster.add_user("wiped")
@@ -141,7 +140,7 @@ def test_a_device_enrolled_after_the_backup_stays_barred(playground: Playground,
     assert "deactivated" in cluster.ctl("enrol", "left", check=REFUSED).stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_without_a_journal_devices_are_held_until_released(
     playground: Playground, people: Callable[..., Agent], tmp_path: Path
 ) -> None:
@@ -184,7 +183,7 @@ def test_without_a_journal_devices_are_held_until_released(
     assert outcome(stolen.connect) == "locked"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_survivor_learns_of_the_lock_that_it_missed(make_playground: Make, tmp_path: Path) -> None:
     cluster = make_playground("--routers", "3", "--shards", "2")
     cluster.ctl("cluster", "await-safe")
@@ -234,7 +233,7 @@ def test_a_lock_reaches_syslog_although_the_file_fails(make_playground: Make, tm
     wait_until(lambda: file.exists() and line.split(": ")[1] in file.read_text(), 30, "the retry")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_audit_tells_a_restore_from_tampering(make_playground: Make, tmp_path: Path) -> None:
     cluster = make_playground(settings={"router-1": {"audit.heads_every_s": 1}})
     heads, export = cluster.dir / "audit-heads", tmp_path / "export"

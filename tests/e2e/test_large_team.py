@@ -17,7 +17,7 @@ def received(playground, device, count):
                 for message in first + take_all(playground, device.username, connection, quiet_s=1)]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_everybody_in_a_large_team_gets_it_once(playground, people):
     members = crowd(playground, [f"m{i:03}" for i in range(MEMBERS)])
     ann, bob, zoe = people("ann"), people("bob"), people("zoe")

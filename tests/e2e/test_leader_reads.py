@@ -5,7 +5,7 @@ import pytest
 from conftest import wait_until
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_answers_for_a_shard_that_it_takes_over_during_the_request(make_playground):
     site = make_playground("--routers", "3", "--shards", "2")
 

@@ -12,7 +12,6 @@ def history(person, other):
     return [json.loads(line) for line in person.wardpost("history", other, "-o", "json").stdout.splitlines()]
 
 
-@pytest.mark.slow
 def test_the_next_holder_of_a_name_gets_nothing_of_the_leaver(shared, enrol, unique, tmp_path):  # noqa: F811
     ann, bob, team = unique("ann"), unique("bob"), unique("icu")
     sender, leaver = enrol(ann, "phone"), enrol(bob, "phone")
@@ -44,7 +43,7 @@ def test_the_next_holder_of_a_name_gets_nothing_of_the_leaver(shared, enrol, uni
     assert [message["text"] for message in history(successor, ann)] == ["welcome"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_non_member_pages_an_open_team(shared, enrol, unique):  # noqa: F811
     ann, bob, typo, team = unique("ann"), unique("bob"), unique("typo"), unique("code")
     nurse, doctor = enrol(ann, "phone"), enrol(bob, "phone")

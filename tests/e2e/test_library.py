@@ -29,7 +29,6 @@ int main(int argc, char **argv)
 """
 
 
-@pytest.mark.slow
 def test_the_example_answers_through_an_installed_library(playground, tmp_path):
     root = tmp_path / "usr"
     run("cmake", "--install", BUILD, "--prefix", root, check=0)
@@ -107,7 +106,7 @@ int main(int argc, char **argv)
 }'''
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_loop_of_its_own_waits_for_messages_and_for_more(people, tmp_path):
     alice, bob = people("alice"), people("bob")
     (tmp_path / "loop.c").write_text(LOOP)

@@ -63,7 +63,7 @@ def project(tmp_path, tmp_path_factory, monkeypatch):
     return Project(tmp_path / "project")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("name, text, finding", [
     ("base/built.c", UNFORMATTED_C, "clang-format-violations"),
     ("base/built.c", ATOI_C, "cert-err34-c"),
@@ -84,7 +84,7 @@ def test_a_bad_file_fails_unless_it_is_exempt(project, name, text, finding):
     project.lint(name, status=0)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_new_files_may_use_exempt_files(project):
     """The findings in the exempt header, module and shell library are not charged to their users."""
     project.write("base/old.h", BAD_MACRO + ATOI_C)
@@ -99,7 +99,7 @@ def test_new_files_may_use_exempt_files(project):
     assert "files checked: 5, exempt: 3" in project.lint(status=0)  # The fifth is tools/lint.
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("name, old, new, finding", [
     ("base/built.c", " // NOLINT", "", "cert-err34-c"),
     ("base/parts.h", "2", "0", "DivideZero"),
@@ -118,7 +118,7 @@ def test_a_cached_result_hides_no_finding(project, tmp_path, name, old, new, fin
         assert finding in project.lint("base/built.c", status=1)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_fix_reformats_new_files_only(project):
     project.write("base/new.c", UNFORMATTED_C)
     project.write("base/old.c", UNFORMATTED_C)
@@ -128,7 +128,7 @@ def test_fix_reformats_new_files_only(project):
     assert (project.root / "base/old.c").read_text() == UNFORMATTED_C
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("line, error", [
     ("base/new.c", f"base/new.c is not a file of commit {RELEASE}"),
     ("base/buffer.c base/new.c", "base/buffer.c is listed twice"),
@@ -144,7 +144,7 @@ def test_the_exemption_list_cannot_grow(project, line, error):
     assert f"tools/lint-exempt.txt:2: {error}" in project.lint("base", status=1)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_tracked_and_untracked_files_are_checked(project):
     run("git", "init", project.root, check=0)
     for name in ("tracked", "untracked"):
@@ -154,6 +154,6 @@ def test_tracked_and_untracked_files_are_checked(project):
     assert "base/tracked.sh:2:" in output and "base/untracked.sh:2:" in output
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_misspelt_path_is_an_error(project):
     assert "is not a file or folder of this project" in project.lint("base/missing.c", status=2)

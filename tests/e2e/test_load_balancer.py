@@ -71,7 +71,7 @@ def test_both_versions_name_the_client_on_every_listener(ward):
                 assert_known_as(ward, device, client)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_bad_header_closes_only_its_connection(ward):
     login, endpoint = ward.add_person("pager"), ward.endpoint()
     good = v1("192.0.2.1")

@@ -51,7 +51,7 @@ def connected(cluster, person):
             return device
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_the_last_delivery_comes_at_most_two_seconds_after_a_lock(cluster, record_property):
     bob = cluster.add_person("bob")
     sender = Sender(cluster, cluster.add_person("alice"), ["bob"], window=4, pause_s=0.005)
@@ -76,7 +76,7 @@ def test_the_last_delivery_comes_at_most_two_seconds_after_a_lock(cluster, recor
     assert sorted(late)[-1 - LOCKS // 50] <= HEALTHY_S and max(late) <= PAUSED_S
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_gateway_that_stood_still_delivers_nothing_to_a_device_that_was_locked_meanwhile(cluster):
     bob = cluster.add_person("bob")
     sender = Sender(cluster, cluster.add_person("alice"), ["bob"], window=4, pause_s=0.005)

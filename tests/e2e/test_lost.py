@@ -7,8 +7,6 @@ from conftest import BIN, wait_until
 from persons import Person, Terminal
 from rawmqtt import Device
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def enrol(shared, tmp_path):
@@ -75,6 +73,7 @@ def test_a_lost_phone_warns_senders_and_its_replacement_misses_nothing(shared, e
     engine.close()
 
 
+@pytest.mark.full
 def test_unread_urgent_messages_follow_from_a_lost_phone(shared, enrol, unique, tmp_path):
     ann, noor, lab, ward, role = (unique(name) for name in ("ann", "noor", "lab", "ward", "cardio"))
     sender, old = enrol(ann, "phone"), enrol(noor, "phone")
@@ -149,6 +148,7 @@ def test_a_locked_phone_is_bypassed_and_wiped_ones_refuse(shared, enrol, unique)
     assert "no phone with Wardpost" in sender.wardpost("send", noor, "anyone?", "--wait", check=65).stderr
 
 
+@pytest.mark.full
 def test_a_forgotten_pin_is_replaced_in_the_same_home(shared, enrol, unique):
     ann, noor = unique("ann"), unique("noor")
     sender, person = enrol(ann, "phone"), enrol(noor, "desk", pins=["4711"])
@@ -162,6 +162,7 @@ def test_a_forgotten_pin_is_replaced_in_the_same_home(shared, enrol, unique):
     assert not (person.path / "replacement").exists()
 
 
+@pytest.mark.full
 def test_a_second_device_gets_the_first_message_after_its_enrolment(enrol, unique):
     ann, bob = unique("ann"), unique("bob")
     phone = enrol(ann, "phone")
@@ -172,6 +173,7 @@ def test_a_second_device_gets_the_first_message_after_its_enrolment(enrol, uniqu
     until(tablet, bob, "text", ["after"])
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("order", ["lock", "wipe", "remove"])
 def test_the_first_send_after_the_device_was_barred_fails(shared, enrol, unique, order):
     """The agent was stopped, so it has not heard of the order."""

@@ -45,7 +45,7 @@ def deposit(device: Enrolled, share: bytes) -> str:
     return str(wait_until(attempt, 60, "an answer from a router"))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_after_a_restore_devices_deposit_their_share_or_count_as_not_usable(
     playground: Playground, people: Callable[..., Agent], tmp_path: Path
 ) -> None:
@@ -112,7 +112,7 @@ def test_after_a_restore_devices_deposit_their_share_or_count_as_not_usable(
     assert lost(cluster) == ["una"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_deposit_does_not_outlast_a_wipe_that_only_another_routers_vault_knows(
     make_playground: Callable[..., Playground], tmp_path: Path
 ) -> None:
@@ -143,7 +143,7 @@ def test_a_deposit_does_not_outlast_a_wipe_that_only_another_routers_vault_knows
     assert deposit(device, share) == deposit(late, share) == "wiped"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_vault_that_is_lost_without_a_restore_is_noticed(
     playground: Playground, people: Callable[..., Agent]
 ) -> None:

@@ -35,7 +35,7 @@ def warned(cluster, kind):
     return [row["text"] for row in warnings if row["warning"] == kind]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_all_routers_are_replaced_and_everything_is_restarted(make_playground):
     cluster = make_playground("--routers", "3", "--gateways", "2", "--shards", "1", "--reactors", "1")
     cluster.ctl("cluster", "await-safe")
@@ -85,7 +85,7 @@ def test_all_routers_are_replaced_and_everything_is_restarted(make_playground):
     wait_until(lambda: alarms() == [], what="the end of the alarm")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_no_problem_with_its_file_stops_a_gateway(playground):
     path = playground.dir / "gateway-1/routers.json"
     wait_until(lambda: saved_routers(playground) == ["router-1"], what="the saved list")
@@ -113,7 +113,7 @@ def test_no_problem_with_its_file_stops_a_gateway(playground):
     assert (missing / "routers.json").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_pilot_grows_to_three_copies_under_load(make_playground, tmp_path):
     cluster = make_playground(*SMALL)
     sending, receiving = people(cluster, 2, 2)

@@ -246,7 +246,6 @@ def test_another_process_on_the_management_address(playground):
 # -- logs
 
 
-@pytest.mark.slow
 def test_every_line_is_logfmt(playground):
     alice = playground.add_person("alice")
     for code in (0, 0x87):

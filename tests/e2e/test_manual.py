@@ -6,6 +6,7 @@ import pytest
 
 from conftest import ROOT, run
 
+pytestmark = pytest.mark.full
 BUILD_SITE = ROOT / "tools/manual/build_site.py"
 PAGES = {
     "./docs/README.md": "# Front\n\n[Nurses](nurse/README.md)\n",
@@ -26,7 +27,6 @@ def site_of(folder: Path, pages: dict[str, str], status: int) -> str:
     return run(BUILD_SITE, folder, folder / "site", check=status).stderr
 
 
-@pytest.mark.slow
 def test_the_site_follows_links_and_finds_new_pages(tmp_path: Path) -> None:
     assert site_of(tmp_path, PAGES, 0) == ""
     site = tmp_path / "site"
@@ -41,7 +41,6 @@ def test_the_site_follows_links_and_finds_new_pages(tmp_path: Path) -> None:
     assert re.search(nested, (site / "nurse/beds.html").read_text())
 
 
-@pytest.mark.slow
 def test_what_would_not_work_in_the_site_fails_the_build(tmp_path: Path) -> None:
     mistakes = {"[a](gone.md)": "broken link to gone.html",
                 "[a](beds.md#gone)": "broken link to beds.html#gone",

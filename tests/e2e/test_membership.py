@@ -8,8 +8,6 @@ from conftest import SLOW, wait_until
 from replicas import ROOMY, ROUTERS, data, logs, rebuilt, whole
 from traffic import await_progress, finish_and_compare, people, start_senders
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def cluster(make_playground):
@@ -51,6 +49,7 @@ def replicas(playground):
     return {node["node"]: node["replicas"] for node in playground.admin("GET", "/v1/cluster")["nodes"]}
 
 
+@pytest.mark.full
 def test_a_fourth_router_comes_and_the_first_one_goes_under_load(cluster):
     senders, receiving = under_load(cluster)
     cluster.ctl_json("playground", "router-add", timeout_s=120)
@@ -72,6 +71,7 @@ def test_a_fourth_router_comes_and_the_first_one_goes_under_load(cluster):
     finish_and_compare(cluster, senders, receiving)
 
 
+@pytest.mark.full
 def test_each_of_the_first_routers_is_removed_emptied_and_added_again(make_playground):
     """In the end none of them has the number that the others' files give it."""
     cluster = make_playground("--routers", "3", "--shards", "2")

@@ -16,7 +16,7 @@ SETTINGS = {"single-copy", "stalled", "no-deadline", "no-last-resort", "no-fallb
             "issuer-expiring"}
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_every_rule_has_a_passing_test():
     tests = FOLDER / "alert-rules.test.yml"
     assert set(re.findall(r"alert: (\w+)", RULES)) == set(re.findall(r'alertname="(\w+)"', tests.read_text()))

@@ -11,6 +11,7 @@ import pytest
 from conftest import wait_until
 from netns import make_lab
 
+pytestmark = pytest.mark.full
 ECHO = """
 import socketserver
 class Echo(socketserver.BaseRequestHandler):
@@ -62,7 +63,6 @@ def only(lab, wanted):
     return {pair for pair in pairs if answers(lab, *pair, SOON_S if pair in wanted else NEVER_S)} == wanted
 
 
-@pytest.mark.slow
 def test_cuts_cut_what_they_say_and_nothing_else(lab):
     everything = {"ab", "ac", "ba", "bc", "ca", "cb"}
     assert only(lab, everything)
@@ -88,7 +88,6 @@ def test_a_link_that_stands_is_cut_too_and_goes_on_after_healing(lab):
         assert connection.recv(4) == b"word"  # TCP sends it again
 
 
-@pytest.mark.slow
 def test_a_bad_wire_delays_and_a_standing_link_goes_on(lab):
     with lab.machines["a"].connect(lab.machines["b"].address, 7000) as connection:
         wait_until(lambda: took(connection) < 0.03, SOON_S, "a fast wire")
@@ -113,7 +112,6 @@ def took(connection):
     return min(times)
 
 
-@pytest.mark.slow
 def test_one_way_lets_the_other_way_through(lab):
     """What `a` sends arrives at `b`, which prints it; only answers are lost."""
     listener = "import socket; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind(('0.0.0.0', 7001)); print(s.recv(9), flush=True)"
@@ -161,7 +159,6 @@ def test_nothing_is_left_behind(tmp_path):
     assert not any(map(alive, holders))
 
 
-@pytest.mark.slow
 def test_a_test_that_is_killed_leaves_nothing_behind(tmp_path):
     script = f"""
 import sys; sys.path.insert(0, {os.path.dirname(__file__)!r})

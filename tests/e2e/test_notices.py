@@ -5,8 +5,11 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from conftest import BIN, BUILD, ROOT, run
 
+pytestmark = pytest.mark.full
 NOTICES = ROOT / "tools/notices.py"
 
 

@@ -24,7 +24,7 @@ MinProtocol = TLSv1
 CipherString = DEFAULT:@SECLEVEL=0
 """
 
-pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore:ssl.TLSVersion")]
+pytestmark = pytest.mark.filterwarnings("ignore:ssl.TLSVersion")
 
 
 class OldServer:
@@ -83,6 +83,7 @@ def test_a_callback(old, make_playground, tmp_path, request):
     old.refusal_await()
 
 
+@pytest.mark.full
 def test_a_push(old, make_playground, tmp_path, request):
     service = PushService(tmp_path)
     request.addfinalizer(service.close)

@@ -33,7 +33,7 @@ def overdue(cluster, *filters):
     return [row["id"] for row in cluster.ctl_json("message", "close", "--dry-run", *filters)["messages"]]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_lost_pages_are_logged_once_and_a_flood_is_bounded_and_closed(make_playground):
     cluster = make_playground("--routers", "3", "--shards", "4")
     for shard in range(1, 5):  # The leaders then stay, and are not on the router that is asked first.

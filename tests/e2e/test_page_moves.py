@@ -12,7 +12,7 @@ from enrolled import await_plan, enrol
 from paging import Pager
 from rawmqtt import Device
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.full
 
 HOUR_S = 3600
 DEADLINE_S = 4 * SLOW

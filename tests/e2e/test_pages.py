@@ -68,7 +68,7 @@ def test_pages_add_up_to_the_whole_list(playground):
         assert playground.ctl("user", "list", *words, check=None).returncode in (USAGE, REFUSED)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_audit_pages_add_up_to_the_verified_log(playground):
     fill(playground, 300)
     for team in "a", "b":  # 200 records each, and as many that say "asked".
@@ -109,7 +109,7 @@ def test_a_page_of_a_modified_chain_is_refused(playground, tmp_path):
     assert done.returncode == REFUSED and "modified" in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_lists_the_shards_of_which_it_has_no_replica(make_playground):
     cluster = make_playground("--routers", "4", "--shards", "4", "--reactors", "1")
     cluster.ctl("cluster", "await-safe")

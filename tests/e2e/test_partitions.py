@@ -128,23 +128,23 @@ def test_minority_with_a_gateway_acknowledges_nothing(cluster):
     case(cluster, "minority", lambda victim: cluster.lab.split(victim, "gateway-2"), silent=True)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_leader_that_hears_nobody(cluster):
     """Its messages arrive, so that nobody begins an election until it steps down by itself."""
     case(cluster, "deaf", lambda victim: [cluster.lab.cut_way(other, victim) for other in others(cluster, victim)])
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_leader_that_nobody_hears(cluster):
     case(cluster, "mute", lambda victim: [cluster.lab.cut_way(victim, other) for other in others(cluster, victim)])
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_pair_that_both_see_the_third(cluster):
     case(cluster, "pair", lambda victim: cluster.lab.cut(victim, others(cluster, victim)[SEED % 2]))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_link_that_flaps(cluster):
     print(f"WP_SEED={SEED}")
     generator = random.Random(SEED)
@@ -160,7 +160,7 @@ def test_link_that_flaps(cluster):
     case(cluster, "flapping", flap)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_without_any_majority_nothing_is_acknowledged(cluster):
     """Each router alone; the gateways see all of them."""
     wait_until(lambda: agreed(cluster), 20, "a whole cluster")

@@ -1,13 +1,10 @@
 """Photos through a real cluster with its default limits, and in the terminal."""
-import pytest
-
 from conftest import wait_until
 from enrolled import found_in
 from persons import Person
 from photos import CANARY, JPEG, PHOTO
 
 
-@pytest.mark.slow
 def test_a_photo_reaches_devices_and_teams_and_can_be_saved(playground, people, tmp_path):
     ann, bob, tablet = people("ann"), people("bob"), people("bob", "tablet")
     playground.ctl("team", "add", "icu")

@@ -8,7 +8,7 @@ import polls
 from conftest import SLOW, wait_until
 from traffic import Sender, await_progress, finish_and_compare, people, start_senders
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.full
 
 FIRST = ["router-1", "router-2", "router-3"]
 SHARDS = 8

@@ -64,7 +64,7 @@ def offer(root, name, version, depends="", postinst=""):
                     f"SHA256: {hashlib.sha256(package.read_bytes()).hexdigest()}\n\n")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_only_unneeded_kernels_are_removed(machine, root):
     kernels = [f"linux-image-1.0.0-{number}-amd64" for number in range(4)]
     for number, name in enumerate([*kernels, "tool"]):
@@ -77,7 +77,7 @@ def test_only_unneeded_kernels_are_removed(machine, root):
     assert machine.run("apt-mark", "showauto").split() == [*kernels[1:], "tool"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_ubuntus_modules_are_removed_with_their_kernel(machine, root):
     for number in range(4):
         image, modules = (f"linux-{part}-1.0.0-{number}-generic" for part in ("image", "modules"))

@@ -79,7 +79,7 @@ def test_init_prints_the_command_and_no_harmful_advice(tmp_path):
     assert "delete" not in told and "admit" not in told
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("variables, told", [
     ({"remove": "router-1"}, "delete it from the inventory"),
     ({"remove": "ruoter-1"}, "does not know"),
@@ -131,7 +131,7 @@ def test_each_machine_is_rebooted_once_between_two_waits(tmp_path):
     assert steps[9]["arguments"] == {"servers": ["gateway-1", "gateway-2"]}
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_the_old_majority_is_not_taken_for_the_cluster(tmp_path):
     site, lost = Site(tmp_path), "router-2,router-3"
     assert "clear" not in site.plan(rejoin=lost)
@@ -151,7 +151,7 @@ def test_the_old_majority_is_not_taken_for_the_cluster(tmp_path):
     assert steps.count("clear") == 1 and "admit router-2" in steps and "admit router-4" in steps
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_is_cleared_only_if_the_others_can_rebuild_it(tmp_path):
     site = Site(tmp_path)
     site.cluster["nodes"][0]["endpoint"] = "tcp://[fd00::1]:7401"
@@ -225,7 +225,7 @@ def test_tokens_are_created_only_where_they_lock_nobody_out(tmp_path):
 SIGN_IN = "sign_in: {name: Sign-In.example, provider: 'https://login.example/.well-known/x'}\n"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_sign_in_is_installed_only_while_the_inventory_has_it(tmp_path):
     def config(name):
         files = json.loads((site.hosts.parent / f"{name}.bundle").read_text())["files"]

@@ -10,11 +10,11 @@ import time
 
 import pytest
 
-from conftest import EFFORT, SLOW, wait_until
+from conftest import SLOW, rounds, wait_until
 from power import BUG, BUG_SLOW_MS, SLOW_MS, power_make
 from traffic import await_acknowledged, compare, drain, drain_all, people, start_senders
 
-CUTS = {"soak": 20}.get(EFFORT, 6) if SLOW == 1 else 3
+CUTS = rounds(full=6, soak=20)
 CUTS_TO_FIND_THE_BUG = 2
 SEED = int(os.environ.get("WP_SEED", time.time_ns() % 1_000_000))
 
@@ -59,7 +59,7 @@ def test_acknowledged_messages_survive_power_cuts(power):
     assert acknowledged > 10 * CUTS
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_devices_and_users_survive_a_power_cut(power):
     """What the operator was told to be done is on the disk too."""
     person = power.playground.add_person("eve")
@@ -69,7 +69,7 @@ def test_devices_and_users_survive_a_power_cut(power):
     assert power.playground.ctl_json("user", "list")["users"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_cursor_that_is_lost_only_repeats(power):
     """Acknowledged by the device, then cut: a delivery may come again, none is missing, and none comes a third time."""
     playground = power.playground
@@ -87,7 +87,6 @@ def test_cursor_that_is_lost_only_repeats(power):
     assert drain(playground, receiving[0]) == []
 
 
-@pytest.mark.slow
 def test_router_that_acknowledges_before_the_sync_is_found(make_playground):
     """The tester tested: seeded bug 1 must lose acknowledged messages here."""
     generator = random.Random(SEED)

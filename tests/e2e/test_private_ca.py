@@ -37,7 +37,7 @@ class Site:
         return self.verifies("leaf")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("public_name, permitted", [
     ("localhost", ["DNS:localhost", "DNS:gw1.localhost"]), ("127.0.0.1", ["IP:127.0.0.1"])])
 def test_openssl_accepts_only_its_own_names(tmp_path, public_name, permitted):
@@ -77,7 +77,7 @@ def test_the_ca_of_an_earlier_release_keeps_working_and_can_be_restricted(tmp_pa
     assert "would cut enrolled devices off" not in recorded.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_chromium_accepts_only_its_own_names(tmp_path):
     """One page loads a script from each host, and the CA has signed a certificate for each."""
     site, home = Site(tmp_path), tmp_path / "home"

@@ -133,7 +133,7 @@ def test_a_wake_up_decrypts_and_carries_only_the_lane(ward):
     bob.opens_with(*"01234")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_lower_lane_does_not_replace_the_wake_up_of_an_unfetched_page(ward):
     ward.start()
     bob = ward.sleeper("bob")
@@ -144,7 +144,6 @@ def test_a_lower_lane_does_not_replace_the_wake_up_of_an_unfetched_page(ward):
     assert bob.kinds(2)[:2] == ["stat", "stat"]
 
 
-@pytest.mark.slow
 def test_a_silent_phone_is_woken_but_not_for_invisible_letters_or_while_locked(ward):
     ward.start()
     bob, desk, cy = Phone(ward, "bob"), Phone(ward, "bob", "desk"), Phone(ward, "cy")
@@ -165,7 +164,7 @@ def test_a_silent_phone_is_woken_but_not_for_invisible_letters_or_while_locked(w
     assert bob.kinds() == []
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_stat_rings_until_it_is_acknowledged_and_its_sender_is_woken_when_it_is_overdue(ward):
     ward.start()
     ward.cluster.ctl("policy", "set", "stat_deadline_s", "20")
@@ -182,7 +181,7 @@ def test_a_stat_rings_until_it_is_acknowledged_and_its_sender_is_woken_when_it_i
     assert cy.kinds() == before
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_sender_is_warned_of_a_silent_phone_and_woken_to_resend(ward):
     ward.start()
     bob = ward.sleeper("bob", status=410)
@@ -199,7 +198,7 @@ def test_a_sender_is_warned_of_a_silent_phone_and_woken_to_resend(ward):
     wait_until(lambda: sorted(spare.agent.texts("@ann")) == ["first", "second"], 30, "the resends")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_stat_outlasts_a_pause_a_silent_connection_and_refusals(ward):
     ward.start()
     bob = ward.sleeper("bob", status=429, headers={"Retry-After": "3600"})
@@ -232,7 +231,7 @@ def test_a_contact_that_apple_rejects_fails_the_check_but_not_the_start(ward):
     assert "Apple refuses" in run("wardpost-gateway", "--config", path, "--check-config", check=78).stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_failing_service_loses_no_message(ward):
     ward.start()
     final = {400: "refused", 413: "refused", 307: "refused", 404: "gone", 410: "gone"}
@@ -273,7 +272,7 @@ def test_a_failing_service_loses_no_message(ward):
     phones[410].subscribe()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_wake_up_outlasts_a_service_that_is_down_and_a_router_crash(ward):
     ward.start(proxy=f"http://ward:secret@{ward.addresses['proxy']}")
     bob = ward.sleeper("bob")
@@ -290,7 +289,7 @@ def test_a_wake_up_outlasts_a_service_that_is_down_and_a_router_crash(ward):
     bob.opens_with(*map(str, range(20)))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_gateway_with_the_wrong_key_does_not_stop_wake_ups(ward):
     ward.start(gateways=2)
     bob = ward.sleeper("bob")
@@ -312,7 +311,7 @@ def test_a_gateway_with_the_wrong_key_does_not_stop_wake_ups(ward):
     assert refusals() == before
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_bad_subscription_is_refused_and_the_old_one_stays(ward):
     ward.start()
     ann, good = ward.ann, ward.ann.subscription
@@ -354,7 +353,7 @@ def test_push_is_off_until_it_is_configured_correctly(playground, people, tmp_pa
     assert "keygen push" in check()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_muted_chat_and_a_thumbs_up_wake_nobody_but_a_reply_to_a_page_does(ward):
     ward.start()
     ann, bob = ward.ann.agent, Phone(ward, "bob")

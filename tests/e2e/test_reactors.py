@@ -45,7 +45,7 @@ def test_each_reactor_has_its_own_zeromq_thread(playground):
             assert io_thread_switches(playground)[reactor] - before >= MESSAGES
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_keeps_the_reactors_that_the_cluster_knows(playground):
     people = person_on_each_reactor(playground)
     playground.restart("router-1", signal="TERM")

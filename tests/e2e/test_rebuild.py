@@ -47,7 +47,7 @@ def restart(cluster, node):
     raise AssertionError(f"{node} does not start; the end of its log: {cluster.log(node)[-2000:]}")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("harm", [emptied, rolled_back, table_damaged, log_cut], ids=lambda harm: harm.__name__)
 def test_a_router_with_a_bad_disk_is_rebuilt_under_load(make_playground, tmp_path, harm):
     cluster = make_playground("--routers", "3", settings={router: {"limits.mailbox_messages_max": 1000000} for router in ROUTERS})

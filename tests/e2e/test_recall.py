@@ -37,7 +37,6 @@ def await_connected(playground: Playground, count: int) -> None:
     wait_until(lambda: playground.metric("router-1", gauge) == count, 30, f"{count} connected devices")
 
 
-@pytest.mark.slow
 def test_a_sender_learns_what_became_of_a_recall(playground: Playground, people: People) -> None:
     playground.ctl("policy", "set", "stat_deadline_s", "600")
     ann, ben, cem, dora = (people(user) for user in ("ann", "ben", "cem", "dora"))
@@ -75,7 +74,7 @@ def test_a_sender_learns_what_became_of_a_recall(playground: Playground, people:
     await_step(playground, sent, "recalled")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_stat_is_recalled_from_a_role_and_a_group(playground: Playground, people: People) -> None:
     ann, ben, cem = (people(user) for user in ("ann", "ben", "cem"))
     playground.ctl("policy", "set", "stat_deadline_s", "600")
@@ -111,7 +110,6 @@ def keyed(key: str, sent: str = "", lane: str = "routine") -> list[tuple[int, tu
     return [(0x26, pair) for pair in (("wp-alert", key), ("wp-id", sent or new_id()), ("wp-priority", lane))]
 
 
-@pytest.mark.slow
 def test_an_alert_key_replaces_and_cancels_a_page(
     make_playground: Callable[..., Playground], tmp_path: Path
 ) -> None:
@@ -155,7 +153,7 @@ def test_an_alert_key_replaces_and_cancels_a_page(
         ben.stop()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_correction_follows_a_forward_while_its_forwarder_is_offline(
     playground: Playground, people: People
 ) -> None:

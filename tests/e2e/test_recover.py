@@ -27,7 +27,7 @@ def loaded(make_playground, routers=3, *size):
     return playground, ward
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_one_survivor_serves_refuses_the_lost_and_grows_back(make_playground, tmp_path):
     playground, ward = loaded(make_playground)
     playground.ctl("enrol", "nina")
@@ -112,7 +112,7 @@ def test_emptied_routers_rejoin_after_an_interrupted_recovery(make_playground):
     assert not (playground.dir / "router-1/data.rebuild").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_two_survivors_of_five_and_a_backup_for_the_rest(make_playground, tmp_path):
     playground, ward = loaded(make_playground, 5, "--shards", "4", "--reactors", "1")
     ward.expect("before")

@@ -75,7 +75,7 @@ def requests(network, start):
     return [row for router in network.routers for row in router.requests if row[0].startswith(start)]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_verbs_survive_a_frozen_a_stopped_and_a_restarted_router(make_playground):
     cluster = make_playground("--routers", "3", "--shards", "2", "--reactors", "1")
     with network_of(*(cluster.dir / name / "admin.sock" for name in ROUTERS)) as network:
@@ -191,7 +191,7 @@ def test_a_new_login_overtakes_a_silent_shared_connection(mocked, opener):
     assert len(requests(mocked, "POST")) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_silent_shared_connection_is_named_if_no_new_login_succeeds(mocked):
     log_in(mocked)
     (mocked.folder / "r1.keys").write_text("")

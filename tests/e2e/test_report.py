@@ -143,7 +143,6 @@ def day_play(ward: Ward) -> None:
     ward.systems["lab"].page("no STAT", "bob", lane="urgent")
 
 
-@pytest.mark.slow
 def test_the_figures_equal_those_of_the_traces(ward: Ward, tmp_path: Path) -> None:
     site, routers = ward.site, ("router-1", "router-2", "router-3")
     day_play(ward)
@@ -221,7 +220,7 @@ def test_bad_requests_are_refused(shared: Playground) -> None:
     shared.admin("GET", f"/v1/shards/1/stats/0/{uuid.uuid4()}", check=404)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_silent_shard_and_hidden_traces_are_reported(make_playground: Any) -> None:
     playground = make_playground("--routers", "3")
     playground.ctl("playground", "router-add", "--wait")

@@ -85,7 +85,6 @@ def check_taken_pages_are_listed_as_taken(playground: Playground, sender: Agent,
     wait_until(lambda: states() == [("delivered", "on a device, taken by desk")] * len(roles), 30, "the list")
 
 
-@pytest.mark.slow
 def test_a_system_s_page_reaches_a_person_with_its_text(playground: Playground, people: People) -> None:
     desk, boss, ann = map(people, ("desk", "boss", "ann"))
     for words in (

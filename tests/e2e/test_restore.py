@@ -65,7 +65,7 @@ def test_a_running_empty_cluster_gets_the_directory_and_no_messages(make_playgro
     assert "restore" in playground.ctl("audit", "verify").stdout
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_bad_input_and_a_full_disk_change_nothing(disk, make_playground, tmp_path):  # noqa: F811
     playground, backup, bad = disk.playground, tmp_path / "backup", tmp_path / "bad"
     person = playground.add_person("lab")
@@ -104,7 +104,6 @@ def test_bad_input_and_a_full_disk_change_nothing(disk, make_playground, tmp_pat
     connect(playground, person).close()
 
 
-@pytest.mark.slow
 def test_it_can_be_killed_at_any_point(make_playground, tmp_path):
     playground, backup = make_playground("--shards", "1", "--reactors", "1"), tmp_path / "backup"
     person = playground.add_person("lab")

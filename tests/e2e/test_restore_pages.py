@@ -13,8 +13,6 @@ from disasters import empty
 from enrolled import await_plan, enrol
 from runbooks import commands_of, part_of
 
-pytestmark = pytest.mark.slow
-
 
 def told(agent, words):
     wait_until(lambda: words in "".join(agent.texts("@wardpost")), 60, words)
@@ -55,6 +53,7 @@ def test_a_stat_escalates_on_and_people_hear_what_changed(playground, people, tm
                30, "the role is the desk's again")
 
 
+@pytest.mark.full
 def test_a_restore_does_not_shorten_response_times(playground, people, tmp_path):
     noor, ada = map(people, ("noor", "ada"))
     for command in "team add icu", "team member add icu noor ada":
@@ -76,6 +75,7 @@ def test_a_restore_does_not_shorten_response_times(playground, people, tmp_path)
     assert [row["median_ms"] >= waited_ms for row in playground.ctl_json("report")["rows"]] == [True, True]
 
 
+@pytest.mark.full
 def test_a_page_that_had_a_status_goes_on_by_letters(playground, people, tmp_path):
     """The restored cluster does not know the pages. Ada finishes one of them while it is down."""
     agents = noor, ada, omar = [people(user) for user in ("noor", "ada", "omar")]
@@ -146,6 +146,7 @@ def pages_list(playground, folder):
     return [line.partition(" event=")[2] for line in done.stdout.splitlines()]
 
 
+@pytest.mark.full
 def test_a_page_that_the_runbook_lists_is_delivered_when_resent(make_playground, tmp_path):
     """The ledger survives, and must not take the resend for a repeat."""
     playground = make_playground("--routers", "3", "--shards", "2", "--reactors", "1", "--bridges", "1")

@@ -109,7 +109,7 @@ def test_an_unanswered_stat_rings_a_telephone_and_its_sender_sees_the_key(site, 
     assert not re.search(f"Zebulon|7700900123|{PASSWORD}", inside)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_dead_telephone_system_is_loud_and_delays_neither_pages_nor_texts(site, tmp_path):
     with socket.socket(type=socket.SOCK_DGRAM) as pbx, Receiver() as terminal, contextlib.ExitStack() as end:
         pbx.bind(("127.0.0.1", 0))
@@ -135,7 +135,6 @@ def test_a_dead_telephone_system_is_loud_and_delays_neither_pages_nor_texts(site
     assert "47&11" in explained and "A STAT page is waiting." in explained
 
 
-@pytest.mark.slow
 def test_a_route_that_fails_raises_the_alarm_and_one_number_does_not(site):
     with socket.socket(type=socket.SOCK_DGRAM) as pbx, Receiver() as terminal:
         pbx.bind(("127.0.0.1", 0))  # Without one, the playground only simulates texts.
@@ -156,7 +155,7 @@ def test_a_route_that_fails_raises_the_alarm_and_one_number_does_not(site):
         assert "last-ring-failed" in site.ctl("ring", "list").stdout
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_desk_is_called_again_when_its_bridge_dies_and_not_after_the_end(make_playground):
     site = make_playground("--bridge", "--routers", "3")
     site.ctl("role", "add", "cardio")

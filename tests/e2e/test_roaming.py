@@ -19,7 +19,7 @@ def lab():
     lab.close()
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_change_of_the_network_is_noticed_within_seconds(playground, people, lab, tmp_path):
     """The old connection is dead and says nothing; without a hint that takes up to 18 s."""
     machine = lab.machine("phone", HERE)

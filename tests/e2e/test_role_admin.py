@@ -68,7 +68,7 @@ def test_the_verbs_set_up_a_role_and_refuse_what_is_wrong(shared, unique):
     assert f"{role}/steps to={priya},#{icu} delays_s=180,0" in audited
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_alarms_and_a_hand_over_reach_every_router(make_playground):
     playground = make_playground("--routers", "3")
     omar, priya = enrolled_phone(playground, "omar"), enrolled_phone(playground, "priya")

@@ -10,7 +10,7 @@ from enrolled import Agent
 from persons import Person, Terminal
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_holder_who_cannot_be_woken_is_not_hidden(
     playground: Playground, people: Callable[..., Agent]
 ) -> None:

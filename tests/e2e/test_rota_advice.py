@@ -256,7 +256,7 @@ def advice(stderr: str) -> list[str]:
     return re.findall(r"^    (.*)", stderr, re.MULTILINE)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_the_advice_of_the_command_line_leads_to_the_schedule(tmp_path):
     for number in range(ROUNDS * len(LAYOUTS)):
         rota = Rota(f"command {number}", PEOPLE, date(2027, 1, 4))
@@ -279,7 +279,7 @@ def test_the_advice_of_the_command_line_leads_to_the_schedule(tmp_path):
             who: list(expected.values()).count(who) * HOUR_MS for who in set(expected.values())}, story
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_the_advice_of_a_feed_leads_to_the_schedule(shared, unique, tmp_path, request):
     role, people = unique("advised"), [unique(name) for name in ("omar", "priya", "ines", "tomas")]
     for user in people:

@@ -170,7 +170,7 @@ def advice_follow(zone: str, truths: list, path, options: list[str]) -> tuple[li
         options = options + true[0]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_one_schedule_gives_the_same_holders_in_every_layout_and_format(tmp_path):
     path, asked = tmp_path / "rota", set()
     for number in range(ROUNDS):
@@ -248,7 +248,7 @@ class IrregularRota:
                       for start, end, who in self.shifts + self.additions)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("base", IrregularRota.BASES)
 def test_no_row_and_no_order_of_rows_gives_a_shift_to_the_wrong_day(tmp_path, base):
     path = tmp_path / "rota"

@@ -143,7 +143,7 @@ LAYOUTS = [Rota.timed_rows, Rota.fraction_rows, Rota.range_rows, Rota.named_rows
            Rota.hours_grid, Rota.role_grid]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_each_layout_gives_the_schedule_or_names_the_cause(tmp_path):
     imported = Counter()
     for seed in SEEDS:

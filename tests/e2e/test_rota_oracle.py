@@ -12,7 +12,6 @@ from datetime import date, datetime, time, timedelta, timezone
 from zoneinfo import ZoneInfo
 
 import icalendar
-import pytest
 import recurring_ical_events
 from dateutil.rrule import rrulestr
 
@@ -108,7 +107,6 @@ def expected(text: str, zone: str) -> list[tuple[int, int, str]]:
     return sorted(shifts)
 
 
-@pytest.mark.slow
 def test_calendars_expand_as_in_an_independent_library(tmp_path):
     compared = 0
     for seed in SEEDS:

@@ -89,7 +89,6 @@ class Hospital:
         wait_until(lambda: text in ward.run(chats, check=None).stdout, 60, text)
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(900)
 def test_one_disaster_after_another(site):  # noqa: F811
     hospital = Hospital(site)

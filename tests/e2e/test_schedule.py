@@ -383,7 +383,7 @@ def test_a_feed_does_not_keep_the_holder_whom_an_unsupported_change_replaces(rol
     assert role.timeline() == [(0, 2, pair[0])]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_personal_feeds_share_a_role(role, pair, feeds):
     omar, priya = pair
     feeds(f"{role.name}@{omar}", calendar((-12, 2, "Cardiology Call"), (4, 5, "Clinic"), (6, 7, "CCU night")),
@@ -433,7 +433,7 @@ def test_leave_in_the_last_row_removes_the_shift(role, pair):
     assert role.timeline() == [(0, 1, priya)]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_deactivation_names_later_shifts_and_queued_messages(playground, people, tmp_path):
     ann, omar = people("ann"), people("omar")
     omar.stop()
@@ -508,7 +508,6 @@ def test_a_table_is_taken_only_if_its_end_is_certain(shared, role, pair, server,
     assert role.timeline() == ([] if ending == "cut" else [(0, 1, pair[0])])
 
 
-@pytest.mark.slow
 def test_the_timer_follows_a_feed_and_keeps_its_address_secret(shared, role, pair, server, tmp_path, request):
     omar, priya = pair
     command = settings_of(ROOT / "deploy/systemd/wardpost-schedules.service.in")["ExecStart"][0]

@@ -86,7 +86,6 @@ def page(make_playground):
         yield served
 
 
-@pytest.mark.slow
 def test_a_person_manages_only_their_own_devices(page):
     ann, ben = page.person("ann"), page.person("ben")
     page.playground.admin("POST", "/v1/users/ann/profile", {"name": "<script>Ann & 'Co'"})
@@ -148,7 +147,7 @@ def test_refusals(page):
     assert (page.refusals(stranger), page.refusals(ann)) == (["unknown"], ["ambiguous"])
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_one_router_finds_the_users_of_every_shard(make_playground):
     playground = make_playground("--routers", "3", settings={"router-2": SETTINGS})
     playground.ctl("policy", "set", "history_hours", "72")

@@ -14,8 +14,6 @@ from paging import Pager
 from persons import Person
 from screens import differences, screens_of
 
-pytestmark = pytest.mark.slow
-
 PIN = "482913"
 NOT_AUTHORIZED = 0x87
 
@@ -149,6 +147,7 @@ def test_a_new_phone_shows_what_the_old_one_shows(playground, people):
     assert found_in(playground.dir, "canary") == []
 
 
+@pytest.mark.full
 def test_without_the_policy_a_new_phone_starts_empty(playground, people):
     omar, noor = people("omar"), people("noor")
     noor.send("omar", "before")
@@ -208,6 +207,7 @@ def test_between_two_shifts(playground, people, sign_in):
     assert [(each["current"], "ended" in each) for each in listed] == [(True, False), (False, True)]
 
 
+@pytest.mark.full
 def test_colleagues_see_that_somebody_has_signed_out(playground, people, sign_in):
     omar, noor = people("omar"), sign_in("noor")
 
@@ -238,6 +238,7 @@ def test_colleagues_see_that_somebody_has_signed_out(playground, people, sign_in
     assert marks() == [None] * 3
 
 
+@pytest.mark.full
 def test_the_holder_of_a_link_can_void_it(playground, people, sign_in, tmp_path):
     omar = people("omar")
     links = [playground.ctl_json("enrol", "noor", "--shift")["link"] for _ in range(2)]
@@ -253,6 +254,7 @@ def test_the_holder_of_a_link_can_void_it(playground, people, sign_in, tmp_path)
     assert connack(playground, packets[1]) == NOT_AUTHORIZED and devices(playground, "noor") == ["shared"]
 
 
+@pytest.mark.full
 def test_a_shift_ends_without_the_phones_help(playground, people, sign_in):
     people("omar")
     noor = sign_in("noor")
@@ -276,6 +278,7 @@ def test_a_shift_ends_without_the_phones_help(playground, people, sign_in):
     assert run("wardpost", "inbox", "--home", forgotten.home).returncode != 0
 
 
+@pytest.mark.full
 def test_sessions_are_ended_from_elsewhere(playground, people, sign_in):
     own = people("noor")
     names = "flat", "desk", "lost", "third", "last"
@@ -318,6 +321,7 @@ def test_sessions_are_ended_from_elsewhere(playground, people, sign_in):
     assert ("device end-session", "noor/desk") in [record[1:] for record in records]
 
 
+@pytest.mark.full
 def test_an_extended_session_outlives_its_first_certificate(playground, people, sign_in):
     omar, noor = people("omar"), sign_in("noor", WARDPOST_TEST_SHIFT_S=str(round(15 * SLOW)))
     first = noor.ask("state")
@@ -343,6 +347,7 @@ def test_an_extended_session_outlives_its_first_certificate(playground, people, 
     assert [each["chat"] for each in noor.ask("chats")["chats"]] == ["@omar"]
 
 
+@pytest.mark.full
 def test_pages_follow_somebody_who_has_signed_out(playground, people, sign_in):
     omar, lena, desk, noor = people("omar"), people("lena"), people("desk"), sign_in("noor")
     operate(playground, "policy set default_cover desk", "policy set stat_deadline_s 600",
@@ -383,6 +388,7 @@ def test_pages_follow_somebody_who_has_signed_out(playground, people, sign_in):
     assert row(noor, "give fluids")["signed"] and noor.ask("search", text="potassium 4.1")["messages"]
 
 
+@pytest.mark.full
 def test_the_bar_after_a_theft_survives_a_restore(playground, sign_in, tmp_path):
     sign_out(playground, sign_in("noor"))
     playground.ctl("backup", "create", tmp_path / "backup")
@@ -397,6 +403,7 @@ def test_the_bar_after_a_theft_survives_a_restore(playground, sign_in, tmp_path)
     assert playground.admin("GET", "/v1/users/noor/devices")["barred_ms"]
 
 
+@pytest.mark.full
 def test_a_reply_does_not_fail_for_somebody_who_is_handing_over(playground, people, sign_in):
     omar, lena, noor = people("omar"), people("lena"), sign_in("noor")
     omar.send("noor", "bed 4", lane="urgent")

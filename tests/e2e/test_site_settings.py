@@ -111,7 +111,7 @@ def test_wrong_settings_write_nothing(tmp_path, settings, told):
     assert not list(tmp_path.glob("wardpost-*"))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_local_edits_survive_every_bundle(site):
     host, admin = server(site, 1), site.hosts["admin"]
     config = host.root / "etc/wardpost/router.yaml"
@@ -155,7 +155,7 @@ def test_local_edits_survive_every_bundle(site):
     assert config.with_name("router.yaml.edited.1").read_text() == edited
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_edits_move_into_the_settings(site):
     host, admin = server(site, 1), site.hosts["admin"]
     config = host.root / "etc/wardpost/gateway.yaml"

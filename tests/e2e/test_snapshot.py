@@ -77,7 +77,7 @@ def check_all_on(playground, router, senders, receiving):
     return compare(senders, drain_all(playground, receiving))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_emptied_disk_is_filled_by_snapshots_under_load(cluster):
     """The node gets new raft ids; the log of no group reaches back to its beginning."""
     sending, receiving = people(cluster, 4, 5)
@@ -90,7 +90,7 @@ def test_an_emptied_disk_is_filled_by_snapshots_under_load(cluster):
     assert installed(cluster) >= 4  # of a quiet shard the log may still reach back
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_snapshots_survive_kills_of_either_side(cluster):
     generator = random.Random(SEED)
     print(f"WP_SEED={SEED}")

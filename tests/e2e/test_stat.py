@@ -97,7 +97,7 @@ def test_an_unanswered_page_goes_to_the_cover_and_a_late_answer_to_all(playgroun
     assert message in playground.ctl("audit", "show").stdout
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("covers, told", [
     ({"a": "b", "b": "c", "c": "d", "d": "e"}, ["b", "c", "d", "e", "ward"]),
     ({"a": "b", "b": "a"}, ["b", "ward"]),
@@ -178,7 +178,6 @@ def test_a_negative_puback_is_refused_and_escalated(playground, lab):
     wait_until(lambda: "refused orders rejected" in steps(playground, message))
 
 
-@pytest.mark.slow
 def test_a_shift_change_passes_the_stat_on_and_an_empty_team_raises_an_alarm(playground, people, lab):
     playground.ctl("policy", "set", "stat_deadline_s", "120")
     ann, ben = people("ann"), people("ben")
@@ -200,7 +199,6 @@ def test_a_shift_change_passes_the_stat_on_and_an_empty_team_raises_an_alarm(pla
     wait_until(lambda: alarms(playground) == [])
 
 
-@pytest.mark.slow
 def test_a_person_pages_a_team_that_is_empty_or_has_only_an_integration(playground, people, lab):
     ann = people("ann")
     wardpost = Person(ann.home).wardpost
@@ -233,7 +231,7 @@ def test_deactivating_a_cover_names_whom_it_leaves_uncovered(playground):
                            for verb, name in (("user", "ann"), ("team", "icu"))))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_delivery_counts_for_a_team_only_if_nobody_can_acknowledge(playground, people, lab):
     ann, ben = people("ann"), people("ben")
     with Device(playground.endpoint(), *playground.add_person("pager")) as pager:
@@ -286,7 +284,7 @@ def test_deadline_and_trace_survive_the_loss_of_each_router(make_playground):
         playground.start(router)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_the_trace_says_why_and_follows_its_policy(playground, lab):
     playground.add_person("away")
     refused = rawmqtt.new_id()

@@ -214,7 +214,7 @@ def test_the_device_on_the_command_line(shared, crew, unique):
     assert "unknown recipient" in shared.wardpost(f"{bob}/desk", "send", "--team", "none-such", "x", check=65).stderr
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_bench_fanout(playground, tmp_path):
     run("wardpost-bench", "fanout", "--playground", playground.dir, "--users", "20", "--seconds", "4", "--warmup", "1", "--json", tmp_path / "out", check=0)
     result = json.loads((tmp_path / "out").read_text())
@@ -222,7 +222,7 @@ def test_bench_fanout(playground, tmp_path):
     assert result["end_to_end_us"]["count"] >= 10 and not result["errors"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_bench_fanout_beside_other_traffic(playground, tmp_path):
     """What went on beside is told as it was: the rate that was accepted while the fan-out was measured."""
     run("wardpost-bench", "fanout", "--playground", playground.dir, "--users", "20", "--seconds", "6", "--warmup", "1",
@@ -248,7 +248,7 @@ def member_drain(playground, person, gateway="gateway-1", quiet_s=1.0):
         return take_all(playground, person[0], device, quiet_s)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_team_of_5000(make_playground):
     playground = make_playground()
     names = [f"m{i:04}" for i in range(5000)]
@@ -267,7 +267,7 @@ def test_a_team_of_5000(make_playground):
         assert [m.payload for m in member_drain(playground, who[name], quiet_s=0.3)] == [b"x" * 500]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_copies_and_messages_of_ones_own_come_in_order_after_a_restart(make_playground):
     """What waits for a member is part records of its own, part bodies that the members share: read back from the disk
     they come in order, to each member once. A copy is accepted at the team's shard and travels from there: where it comes
@@ -297,7 +297,7 @@ def test_copies_and_messages_of_ones_own_come_in_order_after_a_restart(make_play
         assert member_drain(playground, who[name], quiet_s=0.3) == []
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("transport, lane", [("mqtt", "urgent"), ("mqtts", "urgent"), ("wss", "urgent"), ("mqtt", "routine")])
 def test_many_members_who_are_slow_or_behind_get_everything_in_order(make_playground, transport, lane):
     """Enough of them for the gateway's writers, and more bytes than their sockets take while they do not read. Then
@@ -365,7 +365,7 @@ class Collector(threading.Thread):
             device.send(rawmqtt.puback(message.id))
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_kills_in_between_lose_and_double_nothing(make_playground):
     """Half of the members offline, routers killed at random while a member sends: each member gets each accepted message
     exactly once, and the sender one receipt of each member."""

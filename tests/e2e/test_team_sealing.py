@@ -37,7 +37,6 @@ def receipts(device, count, timeout=20):
     return told
 
 
-@pytest.mark.slow
 def test_the_text_of_an_alarm_is_on_no_disk_of_the_cluster(make_playground, tmp_path):
     """Three routers, a person who is away, one without a device, a member who is no user; gateway and router restart."""
     cluster = make_playground("--routers", "3", "--gateways", "2")
@@ -79,7 +78,7 @@ def test_the_text_of_an_alarm_is_on_no_disk_of_the_cluster(make_playground, tmp_
     assert found_in(cluster.dir, CANARY) == [] and found_in(tmp_path, CANARY) == []
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_new_phone_gets_the_next_alarm(playground, people):
     """The gateway remembers who has which devices; what it remembers is wrong from one moment to the next."""
     pump = playground.add_person("pump")
@@ -163,7 +162,7 @@ def test_nothing_is_stored_plain_for_a_user_without_a_device(playground, people)
     assert found_in(playground.dir / "router-1/data", "misspelt"), "the search reads what the router stored"
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_very_large_team_is_encrypted_too(playground):
     pump = playground.add_person("pump")
     phones = [enrol_on_the_wire(playground, user) for user in ("ann", "zed")]
@@ -186,7 +185,7 @@ def test_a_very_large_team_is_encrypted_too(playground):
     assert found_in(playground.dir, CANARY) == []
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_large_team_of_integrations_is_fanned_out_until_it_has_a_person(playground):
     pump = playground.add_person("pump")
     others = [f"m{number}" for number in range(300)]
@@ -254,7 +253,7 @@ def test_a_burst_is_batched_and_stays_in_order_while_devices_change(playground):
         assert [screen.take().payload.decode() for _ in range(60)] == cold + stale + warm
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_large_and_small_alarms_stay_in_order(playground):
     pump = playground.add_person("pump")
     phones = [enrol_on_the_wire(playground, f"m{number}") for number in range(9)]
@@ -271,7 +270,7 @@ def test_large_and_small_alarms_stay_in_order(playground):
     assert found_in(playground.dir, CANARY) == []
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_routers_that_die_lose_and_double_nothing(make_playground):
     """Alarms go on while routers are killed: what waits for each person is each of them, once and in order."""
     cluster = make_playground("--routers", "3", "--gateways", "2")

@@ -6,7 +6,6 @@ from persons import Person
 from test_terminal_threads import People, arrived, prints
 
 
-@pytest.mark.slow
 def test_a_routine_page_is_corrected(people: People) -> None:
     ann, ben = map(people, ("ann", "ben"))
     sender = Person(ann.home).wardpost
@@ -19,7 +18,7 @@ def test_a_routine_page_is_corrected(people: People) -> None:
     prints(ben, "(outdated) bed 4 needs insulin", "history", "ann")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_forwarded_chat_is_an_urgent_page(people: People) -> None:
     ann, ben, cem = map(people, ("ann", "ben", "cem"))
     ann.ask("send", to="ben", text="bed 7 looks yellow")

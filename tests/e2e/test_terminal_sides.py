@@ -146,7 +146,7 @@ def chat(ann: Agent, ben: Agent, cem: Agent) -> None:
     Person(cem.home).wardpost("duty", "on")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_both_sides_use_chat_and_the_verbs(people: People) -> None:
     ann, ben, cem, dee = map(people, ("ann", "ben", "cem", "dee"))
     chat(ann, ben, cem)
@@ -155,7 +155,6 @@ def test_both_sides_use_chat_and_the_verbs(people: People) -> None:
     asker_has_gone(ann, ben, dee)
 
 
-@pytest.mark.slow
 def test_a_team_is_asked_corrected_and_answers_in_one_step(playground: Playground, people: People) -> None:
     ann, ben = people("ann"), people("ben")
     for words in ("team add pharmacy", "team member add pharmacy ben", "team senders pharmacy anyone"):

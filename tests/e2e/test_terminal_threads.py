@@ -31,7 +31,6 @@ def window(agent: Agent, peer: str) -> closing[Terminal]:
     return closing(Terminal(agent.home, Person(agent.home).environment, 80, 24, line))
 
 
-@pytest.mark.slow
 def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground, people: People) -> None:
     ann, ben, cem, dee = map(people, ("ann", "ben", "cem", "dee"))
     for words in (
@@ -96,7 +95,7 @@ def test_a_page_is_passed_on_answered_forwarded_and_done(playground: Playground,
     prints(ann, "dee finished", "status", page)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_answer_to_one_page_of_a_team_stays_with_that_page(playground: Playground, people: People) -> None:
     ann, ben, cem, dee = map(people, ("ann", "ben", "cem", "dee"))
     playground.ctl("team", "add", "icu")
@@ -117,7 +116,7 @@ def test_an_answer_to_one_page_of_a_team_stays_with_that_page(playground: Playgr
     assert "for an hour" not in cem.texts("#icu")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_reply_finds_the_only_page_of_the_only_outsider(playground: Playground, people: People) -> None:
     ann, cem = people("ann"), people("cem")
     for words in ("team add icu", "team member add icu cem", "team senders icu anyone"):
@@ -132,7 +131,7 @@ def test_reply_finds_the_only_page_of_the_only_outsider(playground: Playground, 
     member("send", "#icu", "which one?", "--reply", check=64)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_the_verbs_act_on_pages_below_stat(playground: Playground, people: People) -> None:
     ann, ben, cem = map(people, ("ann", "ben", "cem"))
     for words in ("role add cardio", "role eligible cardio ben cem", "role assign cardio ben --until 12h"):

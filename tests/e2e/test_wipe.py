@@ -98,7 +98,7 @@ def test_after_a_wipe_nothing_opens_what_was_stored(make_playground, phone, tmp_
     cluster.ctl("device", "unlock", "bob/phone", check=REFUSED)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_share_reaches_a_router_that_was_away_or_lost_its_vault(make_playground, phone):
     cluster = make_playground("--routers", "3")
     cluster.ctl("cluster", "await-safe")
@@ -118,7 +118,7 @@ def shards_of(cluster, node):
     return [struct.unpack("<I", slot[8:12])[0] for slot in slots(cluster, node)]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_replica_counts_when_it_has_all_shares(make_playground):
     """Else the last router that has them could go while they are copied."""
     cluster = make_playground("--routers", "3", "--shards", "2")
@@ -139,7 +139,7 @@ def test_a_replica_counts_when_it_has_all_shares(make_playground):
     assert len(taken) == kept.count(taken[0]) > 100
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_shard_moves_although_a_share_is_lost_and_a_router_has_no_vault(make_playground, phone):
     cluster = make_playground("--routers", "3", "--shards", "2")
     cluster.ctl("cluster", "await-safe")
@@ -153,7 +153,7 @@ def test_a_shard_moves_although_a_share_is_lost_and_a_router_has_no_vault(make_p
     cluster.ctl("node", "drain", "router-1", "--wait", timeout_s=90 * SLOW)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("removed", (False, True))
 def test_a_router_that_a_shard_left_keeps_no_share_of_it(make_playground, phone, removed):
     """Also when it was off, and the device was wiped, or removed too, meanwhile. The others do not take it back."""
@@ -180,7 +180,7 @@ def test_a_router_that_a_shard_left_keeps_no_share_of_it(make_playground, phone,
     assert [slots(cluster, node) for node in members] == kept
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_share_outlives_a_time_without_a_majority(make_playground, phone):
     """A router that starts alone does not know yet what was committed before: it must not take the share for one that nobody needs."""
     cluster = make_playground("--routers", "3")
@@ -197,7 +197,7 @@ def test_a_share_outlives_a_time_without_a_majority(make_playground, phone):
     assert opens(home, PIN)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_router_with_another_key_leaves_the_shares_alone(make_playground, phone):
     """Somebody begins a new cluster beside the vault of an old one."""
     cluster = make_playground()
@@ -224,7 +224,7 @@ def confirmed(cluster):
     return polls.devices(cluster, "bob")[0]["confirmed_ms"]
 
 
-@pytest.mark.slow
+@pytest.mark.full
 @pytest.mark.parametrize("skew_ms", (0, -3600000, 3600000))
 def test_a_device_whose_store_was_closed_confirms_its_lock_after_the_next_pin(make_playground, phone, monkeypatch, skew_ms):
     """Also one whose clock is an hour wrong."""
@@ -241,7 +241,7 @@ def test_a_device_whose_store_was_closed_confirms_its_lock_after_the_next_pin(ma
     wardpost(home, "chats", pin=PIN)
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_an_agent_that_was_started_with_the_pin_confirms_the_lock(make_playground, phone):
     cluster = make_playground()
     home = phone(cluster, "bob")
@@ -258,7 +258,7 @@ def test_an_agent_that_was_started_with_the_pin_confirms_the_lock(make_playgroun
         wardpost(home, "stop")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_removed_device_without_a_pin_stays_closed(make_playground, phone):
     """Also when the next agent has no network."""
     cluster = make_playground()
@@ -273,7 +273,7 @@ def test_a_removed_device_without_a_pin_stays_closed(make_playground, phone):
         wardpost(home, "stop")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_a_backup_that_is_put_back_closes_newer_devices_until_the_newer_data_is_back(make_playground, phone):
     size = ("--shards", "1", "--reactors", "1")  # a shard without users says unknown-device
     cluster = make_playground(*size)
@@ -298,7 +298,7 @@ def test_a_backup_that_is_put_back_closes_newer_devices_until_the_newer_data_is_
     wait_until(lambda: wardpost(dora, "chats", check=None).returncode == 0, 60, what="the store is open")
 
 
-@pytest.mark.slow
+@pytest.mark.full
 def test_ten_wrong_pins_lock_the_device(make_playground, phone):
     cluster = make_playground()
     home = phone(cluster, "bob")
@@ -310,7 +310,6 @@ def test_ten_wrong_pins_lock_the_device(make_playground, phone):
     assert opens(home, PIN)
 
 
-@pytest.mark.slow
 def test_two_administrators_must_want_it(make_playground, phone):
     cluster = make_playground()
     home = phone(cluster, "bob")
