@@ -65,7 +65,7 @@ test("a scanned QR code enrols, with a PIN of at least six characters", async ()
   await ann.sees("secret one");
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("opening the link again leads to the messages", async () => {
   await ann.page.goto(annLink);

@@ -53,7 +53,7 @@ test("a STAT to a colleague found by name takes four taps, and is delivered, rea
   await ann.shows(["Good evening"]);
 });
 
-// Only CI runs the tests below.
+// `make test` runs the tests above.
 
 test("an unknown name opens no conversation, and closed teams are not offered", async () => {
   await ann.toList();
@@ -74,6 +74,8 @@ test("browser and terminal write to each other", async () => {
   await ann.shows(["250 µg?", "是的 👍"]);
   await eventually(async () => assert.equal((await cy.history("ann")).at(-1).state, "read"));
 });
+
+// Only the full suite runs the tests below.
 
 test("an integration's STAT stays on top of newer messages, with unread counts", async () => {
   const publish = await ward.integration("lab");

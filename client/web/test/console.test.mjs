@@ -83,7 +83,7 @@ test("the console's link opens one tab, which survives a reload", async () => {
   await second.close();
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("the console shows the machines and plots the traffic of all leaders", async () => {
   await eventually(async () => assert.equal(await page.getByRole("img", { name: /Shard \d: leader/ }).count(), 8));

@@ -70,7 +70,7 @@ before(async () => {
 });
 after(() => pair.stop());
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("a playground connects two phones although multicast is blocked", needs, async () => {
   await flowing();

@@ -24,7 +24,7 @@ before(async () => {
 });
 after(() => ward.stop());
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("a message has links, and its menu copies it and gives a thumbs-up", async () => {
   await cy.wardpost("send", "#icu", NOTE);

@@ -53,7 +53,7 @@ test("each gateway and the leader are killed during a conversation", async () =>
   }
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("an offline cold start shows the history, and what is written leaves by itself", async () => {
   await ann.close();

@@ -68,7 +68,7 @@ async function launch(url, faults) {
   return { browser, page, sees, type, click };
 }
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("in Firefox, a nurse enrols, writes, restarts, unlocks and acknowledges a STAT", { skip }, async () => {
   if (!existsSync(join(DRIVER, "node_modules/.package-lock.json"))) await run("env", ["-C", DRIVER, "npm", "ci"]);

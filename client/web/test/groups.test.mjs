@@ -58,7 +58,7 @@ test("a group of three is started and written to in six taps", async () => {
   await ann.audit();
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("an owner adds and removes people", async () => {
   await ward.ctl("user", "set", "dev", "--phone", "4712");

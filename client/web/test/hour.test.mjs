@@ -109,7 +109,7 @@ before(async () => {
 });
 after(() => ward.stop());
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("of two STATs from one nurse, a reply belongs to the one that was taken", async () => {
   await countTaps(noor, TASKS.stat, async (finger) => {

@@ -13,7 +13,7 @@ import { eventually, ROOT, Ward } from "./ward.mjs";
 
 const TYPES = { ".js": "text/javascript", ".html": "text/html", ".css": "text/css", ".wasm": "application/wasm" };
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("a tab on Android asks once for installation, and keeps the link", async (t) => {
   const ward = new Ward();

@@ -37,7 +37,7 @@ before(async () => {
 });
 after(() => ward.stop());
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("two people with one name differ in the list and the header", async () => {
   for (const sender of [sam, namesake]) await sender.wardpost("send", "ann", "hello");

@@ -55,6 +55,8 @@ test("Help opens the clinician's guide beside the app", async () => {
   assert.deepEqual(await Promise.all(["index.html", "help.html", "help-stat.html", "help.css"].map(stored)), [true, false, false, false]);
 });
 
+// Only the full suite runs the tests below.
+
 test("Help can neither run a script of the app's origin nor connect to it", async () => {
   const outcomes = await help.evaluate(async () => {
     const script = Object.assign(document.createElement("script"), { src: "sw.js" });
@@ -88,8 +90,6 @@ test("a tap on a notification leads to the app, not to Help", async () => {
 });
 
 test("the site is searchable from disk, and loads nothing from outside", () => search(pathToFileURL(SITE).href));
-
-// Only CI runs the tests below.
 
 test("the site is searchable in a folder of a web server, and loads nothing from outside", async (t) => {
   const server = createServer(async ({ url }, response) => {

@@ -31,7 +31,7 @@ before(async () => {
 });
 after(() => ward.stop());
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("every role is listed with its holder, to call or to write to", async () => {
   await openOnCall();

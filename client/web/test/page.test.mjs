@@ -16,8 +16,6 @@ before(async () => {
 });
 after(() => ward.stop());
 
-// Only CI runs the tests below.
-
 test("an answer is not seen yet until its asker opens it, and Thanks ends the page without a sound", async () => {
   await ben.page.evaluate(() => {
     window.rings = 0;
@@ -52,6 +50,8 @@ test("an answer is not seen yet until its asker opens it, and Thanks ends the pa
   await ann.lists([]);
   await ben.lists([]);
 });
+
+// Only the full suite runs the tests below.
 
 test("an urgent page comes back with a warning when its asker has gone without its answer, and her part is passed on", async () => {
   const eve = await ward.terminal("eve");

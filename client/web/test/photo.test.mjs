@@ -82,7 +82,7 @@ test("a photo arrives upright, small and without metadata, in a browser and a te
   assert.ok(!saved.includes("Exif") && !saved.includes(PLACE));
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("a broken or oversized picture gets a clear message and keeps the caption", async () => {
   await ann.field.fill("my caption");

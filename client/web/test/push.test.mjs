@@ -123,7 +123,7 @@ test("notifications are turned on and tested in the settings", async () => {
   await ann.audit();
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("a changed subscription reaches the cluster", async () => {
   await closeDialogs();

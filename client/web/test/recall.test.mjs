@@ -44,7 +44,7 @@ test("the last message is recalled in three taps", async () => {
   assert.deepEqual(await ben.texts("ann"), ["Bed 4 needs you", ""]);
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("a recall from a team shows who had read it", async () => {
   await ann.find("#icu");

@@ -94,6 +94,8 @@ test("a STAT to a role reaches its second step with the text while the sender's 
   assert.deepEqual(filesWith(ward.cluster, [text]).found, []);
 });
 
+// Only the full suite runs the tests below.
+
 test("a STAT to a role can be called about and recalled, also from its covers", async () => {
   await priya.toList();
   await ann.tap("New page");
@@ -110,8 +112,6 @@ test("a STAT to a role can be called about and recalled, also from its covers", 
   await priya.sees("This message was recalled");
   for (const person of [omar, sam]) await eventually(async () => assert.ok(!(await person.texts("ann")).includes("Wrong patient")));
 });
-
-// Only CI runs the tests below.
 
 test("a role is taken in two taps, with its open STAT, and a reply shows role and person", async () => {
   await priya.toList();

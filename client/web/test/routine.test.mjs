@@ -84,7 +84,7 @@ test("a routine page is answered and finished in two taps, and thanked for in tw
   await Promise.all([ana.lists([]), marta.lists([])]);
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("eight pages fit the list, the unread ones first and the oldest on top, and chats are one tap away", async () => {
   await marta.page.goto("about:blank");

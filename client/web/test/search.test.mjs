@@ -35,6 +35,8 @@ before(async () => {
 });
 after(() => browser.close());
 
+// Only the full suite runs the tests below.
+
 test("a reader's words find the guide first", async () => {
   const guides = {
     escalation: "concepts/escalation",

@@ -42,8 +42,6 @@ before(async () => {
 });
 after(() => ward.stop());
 
-// Only CI runs the tests below.
-
 test("overtime: she signs in again and keeps her PIN, messages and draft, while a colleague's sign-in opens nothing", async () => {
   await one.useCard("annika", ANNIKA, 600);
   await one.sees(/This session ends at \d\d:\d\d/);
@@ -80,6 +78,8 @@ test("overtime: she signs in again and keeps her PIN, messages and draft, while 
   await one.status("Staying until eleven", "Delivered");
   await one.toList();
 });
+
+// Only the full suite runs the tests below.
 
 test("a flat battery: the second phone offers to end the first, which erases itself when it is charged", async () => {
   await one.close();

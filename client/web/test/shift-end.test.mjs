@@ -67,6 +67,8 @@ after(() => ward.stop());
 
 const OPEN = ["Bed 1 fluids", "Bed 2 potassium 6.4", "Bed 3 cannot sleep", "Bed 4 new rash", "Bed 5 family asks"];
 
+// Only the full suite runs the tests below.
+
 test("a doctor hands a role and five pages to the rota's next holder, and raises no alarm", async () => {
   const answered = await page(gil, "%med", "Bed 6 paracetamol?");
   await marta.openPage("Bed 6");
@@ -119,8 +121,6 @@ test("a doctor hands a role and five pages to the rota's next holder, and raises
   await inspect(marta, "off-duty");
   await raisesNoAlarm(gil, joy);
 });
-
-// Only CI runs the tests below.
 
 test("what the successor reviews counts as seen, and taking it finishes nothing", async () => {
   await tom.page.getByRole("button", { name: /^Review and take/ }).click();

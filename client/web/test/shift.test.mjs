@@ -65,6 +65,8 @@ before(async () => {
 });
 after(() => ward.stop());
 
+// Only the full suite runs the tests below.
+
 test("two nurses swap phones between shifts, and each finds her own work and nothing of the other's", async () => {
   // The first shift.
   await two.tap("Several people share this device");
@@ -176,8 +178,6 @@ test("two nurses swap phones between shifts, and each finds her own work and not
   assert.deepEqual(filesWith(one.profile, [DONE, OPEN, SENT, CHAT, DRAFT]).found, []);
   assert.deepEqual([...one.faults, ...two.faults], []);
 });
-
-// Only CI runs the tests below.
 
 test("Settings says what history and shared devices cost, and lists the sign-ins", async () => {
   await two.toList();

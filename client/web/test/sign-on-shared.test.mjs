@@ -34,7 +34,7 @@ before(async () => {
 });
 after(() => ward.stop());
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("Cancel voids the link, so the browser's history is worthless", async () => {
   const link = await signIn();

@@ -51,8 +51,6 @@ before(async () => {
 });
 after(() => ward.stop());
 
-// Only CI runs the tests below.
-
 test("a nurse signs in and sets up her phone, which ends the session", async () => {
   const { enrol_url } = await (await fetch(new URL("config.json", ward.url))).json();
   assert.equal(enrol_url, signOn.url);
@@ -70,6 +68,8 @@ test("a nurse signs in and sets up her phone, which ends the session", async () 
   await kiosk.page.goto(signOn.url);
   await kiosk.sees("Each sign-in can be used only once");
 });
+
+// Only the full suite runs the tests below.
 
 test("she replaces it with a new phone", async () => {
   const [old] = await devices("maya");

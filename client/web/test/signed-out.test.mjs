@@ -30,7 +30,7 @@ before(async () => {
 });
 after(() => ward.stop());
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("he is told without touching his phone, and before he writes again", async () => {
   await omar.find(LENA);

@@ -76,6 +76,8 @@ test("who writes to somebody off duty sees the cover first", async () => {
   await ben.button("Go on duty").waitFor({ state: "detached" });
 });
 
+// `make test` runs the tests above.
+
 test("an overdue STAT warns its sender everywhere, and its cover is reminded until one tap", async () => {
   await ben.page.evaluate(() => {
     window.rings = 0;
@@ -118,7 +120,7 @@ test("an overdue STAT warns its sender everywhere, and its cover is reminded unt
   for (const phone of [ann, ben]) await phone.explains("Bed 4", "Cy Lindqvist took it");
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("after the first acknowledgement in a team, the others' banners stay until they open the STAT", async () => {
   await ward.ctl("policy", "set", "stat_deadline_s", "600");

@@ -1,7 +1,5 @@
 // The current app and servers open what the app of each release stored in a browser. record.mjs made the recordings.
 
-// Only CI runs the tests below.
-
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 

@@ -93,8 +93,6 @@ test("after a restart, a notification leads to its conversation and a quick repl
   assert.equal(new URL(ann.page.url()).hash, "");
 });
 
-// Only CI runs the tests below.
-
 test("the manual's table has every task", () => {
   assert.deepEqual(
     tapsInManual()
@@ -105,6 +103,8 @@ test("the manual's table has every task", () => {
       .sort(),
   );
 });
+
+// Only the full suite runs the tests below.
 
 test("an urgent notification leads past a newer routine message, to a typed reply", async () => {
   await endApp();

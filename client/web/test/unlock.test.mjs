@@ -49,7 +49,7 @@ test("a face or finger is offered at enrolment, and unlocks after a restart with
   await eventually(() => assert.equal(authenticator.assertions, before + 1));
 });
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("the padlock waits for a tap, and a return after the policy's idle time prompts", async () => {
   const before = authenticator.assertions;

@@ -1,7 +1,7 @@
 // An app that was installed from a release works with the current servers, updates itself and keeps its store.
 // WP_RELEASE names a release other than the latest.
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

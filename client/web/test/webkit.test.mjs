@@ -93,7 +93,7 @@ async function sendPhoto(terminal, to, photo) {
   assert.equal(JSON.parse(reply).error, undefined, reply);
 }
 
-// Only CI runs the tests below.
+// Only the full suite runs the tests below.
 
 test("in WebKit, a nurse enrols, writes, exchanges photos, unlocks and takes a STAT", { skip }, async () => {
   await ward.start();
