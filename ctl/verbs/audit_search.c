@@ -223,7 +223,8 @@ static json_int_t time_of(const struct reader *reader)
 static struct reader *reader_newest(const struct search *search)
 {
     struct reader *newest = NULL;
-    for (struct reader *reader = search->readers; reader < search->readers + search->reader_count; reader++) {
+    for (unsigned i = 0; i < search->reader_count; i++) {
+        struct reader *reader = &search->readers[i];
         if (reader->cursor > 0 && (!newest || time_of(reader) > time_of(newest))) {
             newest = reader;
         }

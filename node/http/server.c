@@ -55,7 +55,7 @@ void *wp_http_on_target(void *, const char *target, struct MHD_Connection *)
     struct checked_request *request = calloc(1, sizeof *request + query_size + 1);
     if (request) {
         request->path_has_zero = memmem(target, path_size, "%00", strlen("%00")) != nullptr;
-        memcpy(request->query, query, query_size);
+        memcpy(request->query, query, query_size + 1);
     }
     *(char *)(uintptr_t)query = '\0'; /* NOLINT(performance-no-int-to-ptr) */
     return request;

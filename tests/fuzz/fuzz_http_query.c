@@ -23,9 +23,11 @@ static size_t decoded_size(const char *text, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char *original = strndup((const char *)data, size);
-    char *copy = strndup((const char *)data, size);
-    WP_ASSERT(original && copy);
+    char *original = calloc(size + 1, 1);
+    WP_ASSERT(original);
+    memcpy(original, data, size);
+    char *copy = strdup(original);
+    WP_ASSERT(copy);
     const char *rest = original;
     struct wp_http_argument argument;
     for (char *query = copy; wp_http_query_next(&query, &argument);) {
