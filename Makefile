@@ -25,7 +25,7 @@ demo: ## start a playground, send to someone who is offline, kill the router, se
 	@$(call build_with_web,demo $(DEMO_PROGRAMS))
 	@ROUTERS=$(ROUTERS) tools/demo
 
-test: ## a test for each guarantee (EFFORT=ci: what CI runs; EFFORT=full: every suite, before a release)
+test: ## a test for each guarantee (EFFORT=ci: what CI runs; EFFORT=full: every suite, about an hour)
 	@tools/setup $(if $(filter ci full soak,$(EFFORT)),develop,test)
 	@tools/test $(EFFORT)
 
@@ -139,7 +139,7 @@ fuzz: ## run each fuzz target for MINUTES=10, two at a time
 	@tools/setup develop
 	@tools/fuzz $(MINUTES)
 
-test-cuts: ## play every story with a cut after each packet, of which CI plays a sample (an hour of CPU time)
+test-cuts: ## play every story with a cut after each packet, of which the full suite plays a sample (an hour of CPU time)
 	@tools/setup build
 	@tools/build release wardpost-sim
 	@ls tests/stories/*.story | grep -v /hour- | xargs -P "$$(nproc)" -n 1 build/release/tests/wardpost-sim story --cuts --quick

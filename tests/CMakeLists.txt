@@ -20,6 +20,11 @@ foreach(area IN LISTS areas)
   wp_area(${area})
 endforeach()
 wp_bug_tests_check()
+# Each takes several seconds. CI runs them in the release build, and `make test` does not.
+set_property(TEST test_agent_kill test_agent_links test_agent_run test_agent_sequence test_agent_team test_agent_threads
+  test_machine_allocations test_machine_digest test_machine_replay test_machine_rota test_page_explore test_router_vault_crash
+  test_sim_clocks test_sim_groups test_sim_history test_sim_narrow test_sim_phones test_sim_recall test_sim_recovery
+  test_sim_repeats test_sim_rings test_sim_roles APPEND PROPERTY LABELS slow)
 # These wait longest for the product's timers, so ctest starts them first and runs the others meanwhile.
 set_property(TEST test_router_reactor test_client_device test_agent_run test_router_peer test_router_devices test_storage_crash PROPERTY COST 100)
 

@@ -220,7 +220,7 @@ wp_test(test_sim_phones COMMAND wardpost-sim --faults default,allocations,phones
 wp_test(test_sim_phones_repeat COMMAND wardpost-sim --faults default,phones --seconds 5 --seed 3 --count 2 --digest --twice)
 if(sim_seeds EQUAL 100)
   wp_test(test_sim_phones_days COMMAND wardpost-sim ${days} --count 120 --expect S-,I41-named-link)
-  set_property(TEST test_sim_phones_days APPEND PROPERTY LABELS slow)
+  set_property(TEST test_sim_phones_days APPEND PROPERTY LABELS full)
 endif()
 foreach(bug STORING_ENDS_PAGE FORWARD_NEVER_RETURNS LINK_MISSES_LATECOMER LINK_LEAVES_LIST UNNAMED_COVER_CALLED
     OPENING_FINISHES_WORK FORWARDER_RELIEVED_EARLY)
@@ -233,7 +233,7 @@ if(WP_BUG_TESTS)
     "S-returned at.*\n[a-z/]+ (forwards|hands) .*The screens at rest.*Waiting for.*story of page.*FORWARDED")
 endif()
 
-# Stories (stories/README.md). Their variants with a cut after each packet take an hour of CPU time, so CI runs a sample
+# Stories (stories/README.md). Their variants with a cut after each packet take an hour of CPU time, so these tests run a sample
 # of them, in the release build, and `make test-cuts` runs all.
 file(GLOB stories CONFIGURE_DEPENDS stories/*.story)
 wp_test(test_stories COMMAND wardpost-sim story ${stories})
@@ -245,6 +245,9 @@ if(sim_seeds EQUAL 100)
     list(REMOVE_ITEM stories ${members})
     wp_test(test_stories_cut_${series} COMMAND wardpost-sim story --cuts --quick --sample ${members})
     set_property(TEST test_stories_cut_${series} APPEND PROPERTY LABELS slow)
+    if(NOT series MATCHES "^(move|paging)$")
+      set_property(TEST test_stories_cut_${series} APPEND PROPERTY LABELS full)
+    endif()
   endforeach()
   if(stories)
     message(FATAL_ERROR "The name of a story must begin with one of the series in tests/sim.cmake: ${stories}")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What a run of tools/test reached: the sums of what its suites tell, with rates. For the efforts ci and soak the status is 1 when that
+"""What a run of tools/test reached: the sums of what its suites tell, with rates. For the efforts ci, full and soak the status is 1 when that
 is less than they are there for, so that nobody takes a run that did little for a proof.
 
 Usage: tools/reached.py EFFORT SECONDS COUNTS LOG...
@@ -19,12 +19,12 @@ TOLD = {
     "new inputs of fuzzing": r"^Done (?P<number>\d+) runs in (?P<seconds>\d+) second",
 }
 # The least that each effort must reach. Other efforts may skip tests for lack of something on the machine.
-EFFORTS = ("full", "soak")
-LEAST = {"simulated clusters": (500, 2000), "states of a page": (1000000, 1000000),
-         "crash images": (500, 5000), "inputs of fuzz corpora": (1, 1),
-         "new inputs of fuzzing": (2000000, 2000000),
-         "processes killed under load": (60, 100), "partitions": (6, 10), "rounds of chaos": (12, 30),
-         "messages under ThreadSanitizer": (1000, 1000)}
+EFFORTS = ("ci", "full", "soak")
+LEAST = {"simulated clusters": (300, 500, 2000), "states of a page": (1000000, 1000000, 1000000),
+         "crash images": (500, 500, 5000), "inputs of fuzz corpora": (1, 1, 1),
+         "new inputs of fuzzing": (0, 2000000, 2000000),
+         "processes killed under load": (10, 60, 100), "partitions": (2, 6, 10), "rounds of chaos": (0, 12, 30),
+         "messages under ThreadSanitizer": (1000, 1000, 1000)}
 
 
 def main():
