@@ -11,8 +11,9 @@ from conftest import Breach, wait_until
 from disasters import connect, empty
 from rawmqtt import PUBACK, Closed, Device, new_id
 
-from .versions import CURRENT, V0_1, V0_2, V0_3, restricted, since, stored_since
+from .versions import CURRENT, RELEASES, V0_1, V0_2, V0_6, only, restricted, stored_since
 
+EXAMPLES = ("installed.yaml", "documented.yaml")
 LANES = ["stat", "urgent", "routine"]
 USER_PROPERTY = 0x26
 INBOX, RECEIPTS, NOTICES = "wp/v1/inbox/#", "wp/v1/receipts/#", "wp/v1/notices/#"
@@ -285,11 +286,8 @@ def test_authorities_and_certificates_stay_valid(release, left, make_home, tmp_p
     wait_until(lambda: ann.texts("@bob") == ["from a new issuer"], 30, "delivery")
 
 
-@pytest.mark.parametrize("server", ["router", "gateway"])
-def test_the_example_configurations_load(release, make_cluster, server, tmp_path):
+def example_configurations(release, playground, server, tmp_path):
     """The examples are completed with keys that the released wardpostctl made."""
-    playground = make_cluster(release, start=False).dir
-
     def file_for(match):
         if match[1].startswith("peers/"):
             path = tmp_path / match[1].removeprefix("peers/")
@@ -312,20 +310,40 @@ def test_the_example_configurations_load(release, make_cluster, server, tmp_path
         release.new_curve_key(tmp_path / name)
     manual = release.source("docs/**/configuration.md")
     documented = re.search(rf"## wardpost-{server}\s+```yaml\n(.*?)```", manual, re.DOTALL)[1]
-    for text in (installed, documented):
-        (tmp_path / "config.yaml").write_text(re.sub(r"/etc/wardpost/(\S+)", file_for, text))
-        CURRENT.run(f"wardpost-{server}", "--config", tmp_path / "config.yaml", "--check-config")
+    return [re.sub(r"/etc/wardpost/(\S+)", file_for, text) for text in (installed, documented)]
 
 
-@since(V0_3)
-def test_the_example_configurations_of_a_bridge_load(release, make_cluster, tmp_path):
+def example_configurations_of_a_bridge(release, cluster, tmp_path):
     """They are completed with a certificate and with credentials that the released wardpostctl made."""
-    cluster = make_cluster(release)
     cluster.ctl("bridge", "secrets", "lab", "bridge-1", cwd=tmp_path)
     for name in ("tls.pem", "tls.key"):
         shutil.copy(cluster.dir / "gateway-1" / name, tmp_path)
     manual = release.source("docs/**/configuration.md")
     documented = re.search(r"## wardpost-bridge\s+```yaml\n(.*?)```", manual, re.DOTALL)[1]
-    for text in (release.source("deploy/examples/bridge.yaml"), documented + f"credentials: {tmp_path}\n"):
-        (tmp_path / "config.yaml").write_text(text.replace("/etc/wardpost/bridge", str(tmp_path)))
-        CURRENT.run("wardpost-bridge", "--config", tmp_path / "config.yaml", "--check-config")
+    texts = (release.source("deploy/examples/bridge.yaml"), documented + f"credentials: {tmp_path}\n")
+    return [text.replace("/etc/wardpost/bridge", str(tmp_path)) for text in texts]
+
+
+def store_configurations(left):
+    left.cluster = left.make_cluster(left.release)
+    left.servers = left.release.servers()
+    for server in left.servers:
+        folder = left.folder / server
+        folder.mkdir()
+        if server == "bridge":
+            texts = example_configurations_of_a_bridge(left.release, left.cluster, folder)
+        else:
+            texts = example_configurations(left.release, left.cluster.dir, server, folder)
+        for name, text in zip(EXAMPLES, texts, strict=True):
+            (folder / name).write_text(text)
+    left.cluster.stop_all("TERM")
+
+
+@only(*RELEASES[:RELEASES.index(V0_6)], pytest.param(V0_6, marks=pytest.mark.recordable),
+      V0_6._replace(recorded=True))
+def test_the_example_configurations_load(left):
+    left.by(store_configurations, "configurations")
+
+    for server in left.servers:
+        for name in EXAMPLES:
+            CURRENT.run(f"wardpost-{server}", "--config", left.folder / server / name, "--check-config")

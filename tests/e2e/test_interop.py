@@ -86,7 +86,7 @@ def test_the_clock_of_a_gateway_does_not_matter(playground):
 
 
 def paho_client(playground, person, version, transport="mqtt"):
-    mqtt = pytest.importorskip("paho.mqtt.client")
+    import paho.mqtt.client as mqtt
     protocol = mqtt.MQTTv5 if version == 5 else mqtt.MQTTv311
     kind = "websockets" if transport in ("ws", "wss") else "tcp"
     arguments = {"client_id": person[0].replace("/", "-"), "protocol": protocol, "transport": kind}

@@ -70,12 +70,12 @@ before(async () => {
 });
 after(() => pair.stop());
 
-// Only the full suite runs the tests below.
-
 test("a playground connects two phones although multicast is blocked", needs, async () => {
   await flowing();
   await eventually(async () => assert.ok((await pair.metric("channels")) >= 1));
 });
+
+// Only the full suite runs the tests below.
 
 test("bad direct frames are dropped and never suppress the routed copy", needs, async () => {
   await ward.gateways("kill");
