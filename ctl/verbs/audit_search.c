@@ -305,14 +305,18 @@ static void page_print(const struct search *search, json_t *page)
     wp_arena_init(&search.arena, (size_t)64 * 1024);
     status = ctl_audit_chain_count(search.access, &search.reader_count);
     search.readers = calloc(search.reader_count + 1, sizeof *search.readers);
+    if (!search.readers) {
+        search.reader_count = 0;
+        status = ctl_fail(CTL_TEMPORARY, "out of memory");
+    }
     if (!status) {
-        status = search.readers ? readers_open(&search) : ctl_fail(CTL_TEMPORARY, "out of memory");
+        status = readers_open(&search);
     }
     status = status ? status : page_fill(&search, page);
     if (!status) {
         page_print(&search, page);
     }
-    for (unsigned i = 0; search.readers && i < search.reader_count; i++) {
+    for (unsigned i = 0; i < search.reader_count; i++) {
         json_decref(search.readers[i].rows);
         json_decref(search.readers[i].outcomes);
     }
