@@ -7,6 +7,7 @@ add_custom_target(sim_commit BYPRODUCTS ${commit_source} WORKING_DIRECTORY ${CMA
 wp_test_program(wardpost-sim SOURCES sim/*.c sim/phones/*.c ${CMAKE_SOURCE_DIR}/ctl/pki/history_key.c ${commit_source}
   LINK wp_bug wp_sim_device wp_client wp_bridge_dispatcher wp_router wp_gateway_push wp_gateway wp_sim_store
   dep_raft dep_sodium dep_zmq dep_jansson dep_sqlite)
+set_target_properties(wardpost-sim PROPERTIES WP_ORDERED_LINK ON)
 # The device and the servers both export these names, so the simulator links a device whose sources that use them are compiled again.
 set(shared_names wp_store_close wp_store_error_text wp_plain_check)
 list(JOIN shared_names | pattern)

@@ -13,9 +13,10 @@ endif()
 add_library(wp_test_flags INTERFACE)
 target_compile_options(wp_test_flags INTERFACE -fno-lto)
 # Linking 400 programs is most of a build whose objects are cached. A mold that forks would still hold a program open when it is run.
+# A program with the property WP_ORDERED_LINK keeps the default linker, which takes a name from the next archive that has it.
 find_program(WP_MOLD ld.mold)
 if(WP_MOLD)
-  target_link_options(wp_test_flags INTERFACE -fuse-ld=mold LINKER:--no-fork)
+  target_link_options(wp_test_flags INTERFACE "$<$<NOT:$<BOOL:$<TARGET_PROPERTY:WP_ORDERED_LINK>>>:-fuse-ld=mold;LINKER:--no-fork>")
 endif()
 add_library(wp_case_flags INTERFACE)
 target_compile_options(wp_case_flags INTERFACE -O0 $<$<C_COMPILER_ID:GNU>:-fno-hardened>)
