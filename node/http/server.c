@@ -2,8 +2,8 @@
  *
  * 1. Version 1.0.1 writes through a null pointer if its read buffer is nearly full at the end of a request's
  *    head, and the last field that it stored is an argument without "=" (fixed in 1.0.7). A limit on the
- * target would not prevent that, because a long method, skipped lines or many arguments fill the buffer too.
- * So the library never sees the query, and gets the arguments only after it has parsed the head.
+ *    target would not prevent that, because a long method, skipped lines or many arguments fill the buffer
+ *    too. So the library never sees the query, and gets the arguments only after it has parsed the head.
  * 2. Both versions use the first of several lengths of a body, and a proxy in front may have used another.
  * 3. Both decode "%00", which ends a C string early. */
 #include "node/http/server.h"
