@@ -77,8 +77,7 @@ enum wp_error_class {
     X(WP_E_REMOVED, -48, WP_CLASS_CALLER, "removed",                                                         \
         "this device was removed; ask your administrator for a new enrolment link")                          \
     X(WP_E_FEATURE_LEVEL, -49, WP_CLASS_CALLER, "feature-level",                                             \
-        "the cluster's feature level is too low for this; upgrade every node, "                              \
-        "then run \"wardpostctl cluster upgrade\"")                                                          \
+        "the cluster's feature level is too low for this; its upgrade must be finished first")               \
     X(WP_E_NOT_TEXT, -50, WP_CLASS_CALLER, "not-text",                                                       \
         "a person can receive only text; the body is binary or its charset is not supported")                \
     X(WP_E_DEACTIVATED, -51, WP_CLASS_CALLER, "deactivated",                                                 \

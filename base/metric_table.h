@@ -35,6 +35,8 @@
         "unacknowledged STAT messages that are no longer tracked because the trace was full")                \
     X(LAST_RESORT_LOST, gauge, "router", "wardpost_router_last_resort_lost",                                 \
         "1 if the policy default_cover names nobody with a usable device; only one router reports it")       \
+    X(UPGRADE_OVERDUE, gauge, "router", "wardpost_router_upgrade_overdue",                                   \
+        "1 if an old server or device has kept the feature level from rising for two days")                  \
     X(LAST_RESORT_UNREACHED, counter, "router", "wardpost_router_last_resort_unreached_total",               \
         "overdue STAT messages that found nobody at the last resort, or at the end of their chain")          \
     X(PAGES_RETURNED, counter, "router", "wardpost_router_pages_returned_total",                             \
@@ -190,6 +192,8 @@
         "connections refused: device locked")                                                                \
     X(ATTACH_LINK, counter, "router", "wardpost_router_attaches_refused_link_total",                         \
         "connections refused: enrolment link used or expired")                                               \
+    X(ATTACH_VERSION, counter, "router", "wardpost_router_attaches_refused_version_total",                   \
+        "connections refused: client too old for the feature level")                                         \
     X(STALE_DEVICES, counter, "router", "wardpost_router_stale_devices_total",                               \
         "messages refused: encrypted for an outdated device list")                                           \
     X(PLAIN_INTEGRATIONS, counter, "router", "wardpost_router_plain_integrations_total",                     \

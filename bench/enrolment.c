@@ -144,7 +144,7 @@ static json_t *base64_json(const uint8_t *data, size_t size)
     put.one_time = list;
     put.n_one_time = WP_ONE_TIME_COUNT;
     struct wp_buffer prekey = WP_BUFFER_INIT;
-    int error = wp_prekey_make(&worker->identity->keys.device, 1, wp_clock_wall_ms(), 3, secret, &prekey);
+    int error = wp_prekey_make(&worker->identity->keys.device, 1, wp_clock_wall_ms(), secret, &prekey);
     if (!error) {
         error = wp_schema_decode(&wp__signed__descriptor, wp_slice(prekey.data, prekey.size), &worker->arena,
             (ProtobufCMessage **)&put.prekey);

@@ -175,6 +175,7 @@ enum option_set {
     FOR_EPOCH = 1ull << 50, /* restores or recovers */
     FOR_RECOVER = 1ull << 51,
     FOR_INIT = 1ull << 52,
+    FOR_UPGRADE = 1ull << 31,
     FOR_POLICY = 1ull << 58,
     FOR_REMOVAL = 1ull << 57, /* can show its warnings alone */
 };

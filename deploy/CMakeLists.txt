@@ -11,7 +11,7 @@ install(DIRECTORY ${CMAKE_BINARY_DIR}/lib/wardpost/audio DESTINATION lib/wardpos
 install(CODE "
   set(WP_BINDIR \"\${CMAKE_INSTALL_PREFIX}/bin\")
   set(WP_DOCDIR \"\${CMAKE_INSTALL_PREFIX}/${WP_DOC_FOLDER}\")
-  foreach(role router gateway bridge journal@ console console-tunnel sign-in sign-in-tunnel clock-wait backup archive directory schedules agent)
+  foreach(role router gateway bridge journal@ console sign-in clock-wait backup archive directory schedules agent)
     set(manager system)
     if(role STREQUAL agent)
       set(manager user)

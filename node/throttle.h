@@ -15,7 +15,6 @@
 
 #include <stdint.h>
 
-#define WP_THROTTLE_LEVEL 3u /* Builds that support this feature level take part, at any level. */
 #define WP_THROTTLE_LAG_MAX 100u
 #define WP_THROTTLE_REPEAT_MS 100u
 #define WP_THROTTLE_VALID_MS 500u

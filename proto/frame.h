@@ -16,15 +16,19 @@
 
 #define WP_FABRIC_VERSION 1
 #define WP_ENTRY_VERSION 1
-/* Feature levels that this build can work at (docs/developer/cluster.md). A build may raise the upper one to try a step up. */
+/* Feature levels (docs/developer/cluster.md). This build replays every level from MIN, and serves only from FLOOR.
+ * A test build may raise MAX, to stand in for the next release. */
 #define WP_FEATURE_LEVEL_MIN 1u
 #ifndef WP_FEATURE_LEVEL_MAX
-#define WP_FEATURE_LEVEL_MAX 6u
+#define WP_FEATURE_LEVEL_MAX 7u
 #endif
+#define WP_FEATURE_LEVEL_FLOOR (WP_FEATURE_LEVEL_MAX - 1)
+#define WP_FEATURE_LEVEL_UNNAMED 6u /* Of a client that names none. Release 0.6.0 is the last of those. */
 #define WP_PACKET_IDS_PER_LANE 16383u /* of deliveries: docs/integrator/mqtt.md */
 #define WP_REFUSAL_MEMORY_MS 180000u  /* how long a refused publish is expected to be repeated */
 #define WP_KEY_TEXT_SIZE 41 /* Z85 text of a 32-byte key with its end mark */
 #define WP_VERSION_TEXT_SIZE 32 /* the version of a program, such as "0.3.0" */
+#define WP_VERSION_SCAN "%31[0-9A-Za-z.+~-]" /* Reads such a text from a peer, with sscanf. */
 #define WP_FABRIC_HEAD_SIZE 28u
 #define WP_ENTRY_HEAD_SIZE 12u
 #define WP_RECORD_HEAD_SIZE 5u
@@ -34,45 +38,45 @@
 #define WP_ENTRY_SIZE_MAX (WP_FRAME_SIZE_MAX - 1024u) /* fits a frame with what replicas add */
 
 /* Frame types of the fabric (fabric.proto).
- * X(name, number, message, gateway to router?, router to gateway?, router to router?, lowest feature level) */
+ * X(name, number, message, gateway to router?, router to gateway?, router to router?) */
 #define WP_FRAME_TABLE(X)                                                                                   \
-    X(HELLO, 1, hello, 1, 1, 1, 1)                                                                          \
-    X(SHARD_MAP, 2, shard_map, 0, 1, 0, 1)                                                                  \
-    X(ATTACH, 3, attach, 1, 0, 0, 1)                                                                        \
-    X(ATTACH_REPLY, 4, attach_reply, 0, 1, 0, 1)                                                            \
-    X(DETACH, 5, detach, 1, 0, 0, 1)                                                                        \
-    X(SUBSCRIBE, 6, subscribe, 1, 0, 0, 1)                                                                  \
-    X(SUBSCRIBE_REPLY, 7, subscribe_reply, 0, 1, 0, 1)                                                      \
-    X(SUBMIT, 8, submit, 1, 0, 0, 1)                                                                        \
-    X(SUBMIT_REPLY, 9, submit_reply, 0, 1, 0, 1)                                                            \
-    X(DELIVER, 10, deliver, 0, 1, 0, 1)                                                                     \
-    X(ACK, 11, ack, 1, 0, 0, 1)                                                                             \
-    X(KICK, 12, kick, 0, 1, 0, 1)                                                                           \
-    X(CREDIT, 13, credit, 1, 1, 1, 1)                                                                       \
-    X(CHUNK, 14, chunk, 1, 1, 1, 1)                                                                         \
-    X(LEASE, 15, lease, 1, 0, 0, 1)                                                                         \
-    X(LEASE_REPLY, 16, lease_reply, 0, 1, 0, 1)                                                             \
-    X(RAFT, 17, raft, 0, 0, 1, 1)                                                                           \
-    X(NODE_STATE, 18, node_state, 0, 0, 1, 1)                                                               \
-    X(PROPOSE, 19, propose, 0, 0, 1, 1)                                                                     \
-    X(PROPOSE_REPLY, 20, propose_reply, 0, 0, 1, 1)                                                         \
-    X(TRANSFER, 21, transfer, 0, 0, 1, 1)                                                                   \
-    X(TRANSFER_REPLY, 22, transfer_reply, 0, 0, 1, 1)                                                       \
-    X(SNAPSHOT_OFFER, 23, snapshot_offer, 0, 0, 1, 1)                                                       \
-    X(SNAPSHOT_PULL, 24, snapshot_pull, 0, 0, 1, 1)                                                         \
-    X(SNAPSHOT_CHUNK, 25, snapshot_chunk, 0, 0, 1, 1)                                                       \
-    X(DELIVER_MANY, 26, deliver_many, 0, 1, 0, 1)                                                           \
-    X(ASK, 27, ask, 1, 0, 0, 1)                                                                             \
-    X(ASK_REPLY, 28, ask_reply, 0, 1, 0, 1)                                                                 \
-    X(VAULT, 29, vault, 0, 0, 1, 1)                                                                         \
-    X(VAULT_REPLY, 30, vault_reply, 0, 0, 1, 1)                                                             \
-    X(PUSH, 31, push, 0, 1, 0, 2)                                                                           \
-    X(PUSH_REPLY, 32, push_reply, 1, 0, 0, 2)                                                               \
-    X(SIGNAL, 33, signal, 0, 1, 0, 2)                                                                       \
-    X(THROTTLE, 34, throttle, 0, 1, 0, 1)
+    X(HELLO, 1, hello, 1, 1, 1)                                                                             \
+    X(SHARD_MAP, 2, shard_map, 0, 1, 0)                                                                     \
+    X(ATTACH, 3, attach, 1, 0, 0)                                                                           \
+    X(ATTACH_REPLY, 4, attach_reply, 0, 1, 0)                                                               \
+    X(DETACH, 5, detach, 1, 0, 0)                                                                           \
+    X(SUBSCRIBE, 6, subscribe, 1, 0, 0)                                                                     \
+    X(SUBSCRIBE_REPLY, 7, subscribe_reply, 0, 1, 0)                                                         \
+    X(SUBMIT, 8, submit, 1, 0, 0)                                                                           \
+    X(SUBMIT_REPLY, 9, submit_reply, 0, 1, 0)                                                               \
+    X(DELIVER, 10, deliver, 0, 1, 0)                                                                        \
+    X(ACK, 11, ack, 1, 0, 0)                                                                                \
+    X(KICK, 12, kick, 0, 1, 0)                                                                              \
+    X(CREDIT, 13, credit, 1, 1, 1)                                                                          \
+    X(CHUNK, 14, chunk, 1, 1, 1)                                                                            \
+    X(LEASE, 15, lease, 1, 0, 0)                                                                            \
+    X(LEASE_REPLY, 16, lease_reply, 0, 1, 0)                                                                \
+    X(RAFT, 17, raft, 0, 0, 1)                                                                              \
+    X(NODE_STATE, 18, node_state, 0, 0, 1)                                                                  \
+    X(PROPOSE, 19, propose, 0, 0, 1)                                                                        \
+    X(PROPOSE_REPLY, 20, propose_reply, 0, 0, 1)                                                            \
+    X(TRANSFER, 21, transfer, 0, 0, 1)                                                                      \
+    X(TRANSFER_REPLY, 22, transfer_reply, 0, 0, 1)                                                          \
+    X(SNAPSHOT_OFFER, 23, snapshot_offer, 0, 0, 1)                                                          \
+    X(SNAPSHOT_PULL, 24, snapshot_pull, 0, 0, 1)                                                            \
+    X(SNAPSHOT_CHUNK, 25, snapshot_chunk, 0, 0, 1)                                                          \
+    X(DELIVER_MANY, 26, deliver_many, 0, 1, 0)                                                              \
+    X(ASK, 27, ask, 1, 0, 0)                                                                                \
+    X(ASK_REPLY, 28, ask_reply, 0, 1, 0)                                                                    \
+    X(VAULT, 29, vault, 0, 0, 1)                                                                            \
+    X(VAULT_REPLY, 30, vault_reply, 0, 0, 1)                                                                \
+    X(PUSH, 31, push, 0, 1, 0)                                                                              \
+    X(PUSH_REPLY, 32, push_reply, 1, 0, 0)                                                                  \
+    X(SIGNAL, 33, signal, 0, 1, 0)                                                                          \
+    X(THROTTLE, 34, throttle, 0, 1, 0)
 
 enum wp_frame_type {
-#define X(name, number, message, up, down, peer, level) WP_FRAME_##name = number,
+#define X(name, number, message, up, down, peer) WP_FRAME_##name = number,
     WP_FRAME_TABLE(X)
 #undef X
 };

@@ -20,7 +20,7 @@ const struct wp_health_rule wp_health_rules[WP_HEALTH_CHECKS] = {
 #undef X
 };
 
-static uint64_t own_failed;
+static uint64_t own_failed, own_uptime_s;
 
 /* Seconds since the Unix time in a gauge, or INT64_MIN if the gauge has none. */
 static int64_t age_s(enum wp_metric metric, uint64_t wall_s)
@@ -89,11 +89,16 @@ void wp_health_tick(struct wp_health *health, uint64_t now_ms, uint64_t wall_s)
         }
     }
     __atomic_store_n(&own_failed, failed, __ATOMIC_RELAXED);
+    __atomic_store_n(&own_uptime_s, uptime_ms / 1000, __ATOMIC_RELAXED);
 }
 
 Wp__Health wp_health_own(void)
 {
+    static char version[] = WP_VERSION;
     Wp__Health health = WP__HEALTH__INIT;
+    health.level = WP_FEATURE_LEVEL_MAX;
+    health.version = version;
+    health.uptime_s = __atomic_load_n(&own_uptime_s, __ATOMIC_RELAXED);
     health.failed = __atomic_load_n(&own_failed, __ATOMIC_RELAXED);
     health.expires_s = MAX(wp_metric_get(WP_M_CERTIFICATE_EXPIRES), wp_metric_get(WP_M_BRIDGE_EXPIRES));
     return health;
@@ -116,14 +121,29 @@ void wp_health_reports_put(
     if (at < reports->count && strcmp(reports->rows[at].node, node) == 0) {
         report_remove(reports, at);
     }
-    if (!health || health->failed == 0 || reports->count == WP_HEALTH_REPORTS_MAX) {
+    if (!health || reports->count == WP_HEALTH_REPORTS_MAX) {
         return;
     }
     struct wp_health_report *row = &reports->rows[at];
     memmove(row + 1, row, (reports->count++ - at) * sizeof *row);
-    *row =
-        (struct wp_health_report){.failed = health->failed, .expires_s = health->expires_s, .at_ms = now_ms};
+    *row = (struct wp_health_report){.failed = health->failed,
+        .expires_s = health->expires_s,
+        .uptime_s = health->uptime_s,
+        .level = health->level,
+        .at_ms = now_ms};
     (void)snprintf(row->node, sizeof row->node, "%s", node);
+    (void)sscanf(health->version, WP_VERSION_SCAN, row->version);
+}
+
+const struct wp_health_report *wp_health_reports_find(
+    const struct wp_health_reports *reports, const char *node)
+{
+    for (uint32_t at = 0; at < reports->count; at++) {
+        if (strcmp(reports->rows[at].node, node) == 0) {
+            return &reports->rows[at];
+        }
+    }
+    return NULL;
 }
 
 void wp_health_reports_expire(struct wp_health_reports *reports, uint64_t now_ms)

@@ -1,20 +1,21 @@
 /* Health checks: how a fault that only one machine can see gets into `cluster status`.
  *
  * Each process judges its own metrics by health_table.h. A router sends the result in NodeState, and a
- * gateway in Lease. A bridge sends it with the RPC "health" while a check fails, and its gateway passes that
- * on. Every router keeps the latest reports in memory, so they need neither a leader nor a feature level. No
- * I/O. */
+ * gateway in Lease. A bridge sends it with the RPC "health", and its gateway passes that on. A report also
+ * names the release and its uptime. Every router keeps the latest reports in memory, so they need neither a
+ * leader nor a feature level. No I/O. */
 #ifndef WP_PROTO_HEALTH_H
 #define WP_PROTO_HEALTH_H
 
 #include "proto/address.h"
 #include "proto/fabric.pb-c.h"
+#include "proto/frame.h"
 #include "proto/health_table.h"
 
 #define WP_HEALTH_METHOD "health"
 #define WP_HEALTH_REPEAT_MS 3000U /* A bridge repeats its report this often. */
 #define WP_HEALTH_FRESH_MS 10000U
-#define WP_HEALTH_REPORTS_MAX 128U
+#define WP_HEALTH_REPORTS_MAX 160U
 #define WP_HEALTH_SAMPLES 30U /* Of each window. */
 
 enum wp_health_check {
@@ -59,20 +60,23 @@ void wp_health_tick(struct wp_health *health, uint64_t now_ms, uint64_t wall_s);
 /* The result of this process's last tick. Any thread. */
 Wp__Health wp_health_own(void);
 
-/* The latest reports of the machines on which a check fails. Zero it at first. */
+/* The latest reports of the machines. Zero it at first. */
 struct wp_health_reports {
     uint32_t count;
     struct wp_health_report {
         char node[WP_NAME_SIZE_MAX + 1];
-        uint64_t failed, expires_s; /* As in Wp__Health. */
+        uint64_t failed, expires_s, uptime_s; /* These and the next two are as in Wp__Health. */
+        uint32_t level;
+        char version[WP_VERSION_TEXT_SIZE];
         uint64_t at_ms;
     } rows[WP_HEALTH_REPORTS_MAX]; /* In name order. */
 };
 
-/* Replaces a machine's report. `health` is NULL for a release that sends none. A full list ignores new names.
- */
+/* Replaces a machine's report, or drops it if `health` is NULL. A full list ignores new names. */
 void wp_health_reports_put(
     struct wp_health_reports *reports, const char *node, const Wp__Health *health, uint64_t now_ms);
+/* Returns NULL if the machine has no report. */
+const struct wp_health_report *wp_health_reports_find(const struct wp_health_reports *reports, const char *node);
 /* Drops the reports that are older than WP_HEALTH_FRESH_MS. */
 void wp_health_reports_expire(struct wp_health_reports *reports, uint64_t now_ms);
 

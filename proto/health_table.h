@@ -176,7 +176,10 @@
     /* The hold lets every router learn of the first user before it gets this report. */ \
     X(HAD_USERS, "had-users", EVIDENCE, NOTICE, 0, 0, 10, \
         health->had_users, \
-        "the cluster has had users")
+        "the cluster has had users") \
+    X(UPGRADE_OVERDUE, "upgrade-overdue", ALARM, WARNING, 0, 0, 600, \
+        M(UPGRADE_OVERDUE), \
+        "the upgrade is unfinished, and the feature level cannot rise; see wardpostctl cluster status")
 // clang-format on
 
 #endif

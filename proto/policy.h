@@ -79,6 +79,8 @@
         "days for which a message's trace is kept")                                                          \
     X(STAT_DEADLINE_S, stat_deadline_s, 2, NUMBER(0, 0, 3600), SHARDS(stat_deadline_s),                      \
         "seconds after which an unacknowledged STAT is reported to its sender and the cover; 0: never")      \
+    X(AUTO_UPGRADE, auto_upgrade, 6, CHOICE("on off"), ROUTERS,                                              \
+        "whether the cluster raises its feature level by itself after an upgrade, which ends any rollback")  \
     X(RINGER, ringer, 4, USER, ROUTERS,                                                                      \
         "the integration as which bridges log in to place calls and send texts")                             \
     X(DEFAULT_COVER, default_cover, 2, ADDRESS, SHARDS_TEXT(default_cover),                                  \

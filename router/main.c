@@ -31,6 +31,7 @@
 #include "router/admin/checks.h"
 #include "router/admin/heads.h"
 #include "router/admin/last_resort.h"
+#include "router/admin/upgrade.h"
 #include "router/data_directory.h"
 #include "router/identity.h"
 #include "router/memory.h"
@@ -575,6 +576,9 @@ static int management_start(struct program *program, char *ret_text, size_t text
         error = wp_last_resort_watch_start(program->admin, &program->last_resort);
     }
     if (!error) {
+        error = wp_admin_upgrade_watch_start(program->admin);
+    }
+    if (!error) {
         char marker_prefix[PATH_MAX];
         path_beside_data(program, "", marker_prefix);
         error = wp_admin_alarms_start(program->admin, marker_prefix);
@@ -622,6 +626,7 @@ static void program_end(struct program *program)
         wp_management_destroy(&program->management);
     }
     if (program->admin) {
+        wp_admin_upgrade_watch_stop(program->admin);
         wp_admin_alarms_stop(program->admin);
     }
     wp_last_resort_watch_stop(&program->last_resort);

@@ -76,10 +76,6 @@ int wp_deployment_call(struct wp_deployment *deployment, json_t *body, json_t **
         return wp_deployment_fail(deployment, WP_E_CONFIG, "the CA in \"%s\" belongs to another cluster",
             deployment->site.authority_dir);
     }
-    if (wp_json_number(status, "feature_level") < 2) {
-        return wp_deployment_fail(deployment, WP_E_FEATURE_LEVEL,
-            "a cluster at feature level 1 cannot deactivate users; run wardpostctl cluster upgrade first");
-    }
     const json_t *row;
     size_t i;
     json_array_foreach(json_object_get(status, "nodes"), i, row)

@@ -10,7 +10,7 @@
 #include "bench/enrolment.h"
 #include "proto/load_test.h"
 
-#define COVER_STEPS 3u /* At feature level 2, an escalation ends after this many covers. */
+#define COVER_STEPS 3u /* An escalation ends after this many covers. */
 #define PAGE_MESSAGES 1000
 #define ROUNDS_MAX 10u
 #define PAUSE_MS 500u

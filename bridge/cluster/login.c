@@ -104,10 +104,10 @@ static void on_health_due(uv_timer_t *timer)
 {
     struct wp_bridge_login *login = timer->data;
     const Wp__Health health = wp_health_own();
-    if (!login->up || login->stat || login->is_health_pending || health.failed == 0) {
+    if (!login->up || login->stat || login->is_health_pending) {
         return;
     }
-    uint8_t packed[32];
+    uint8_t packed[96];
     WP_ASSERT(wp__health__get_packed_size(&health) <= sizeof packed);
     login->is_health_pending =
         wp_connection_ask(wp_device_connection(login->device), WP_HEALTH_METHOD, HEALTH_NUMBER,
@@ -150,7 +150,7 @@ static void on_event(void *context, const struct wp_connection_event *event)
         break;
     case WP_CONNECTION_ANSWER:
         if (event->answer.number == HEALTH_NUMBER) {
-            login->is_health_pending = event->error == WP_E_NOT_FOUND; /* An older gateway is asked once. */
+            login->is_health_pending = false;
         }
         login->event(login->context, event); /* The owner may be waiting for room on the connection. */
         break;

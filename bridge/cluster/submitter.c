@@ -292,7 +292,7 @@ static void queue_send(struct channel *channel, struct item_queue *from, struct 
     }
 }
 
-/* The answer is not awaited: below feature level 4 it is a refusal. */
+/* The answer is not awaited. */
 static void refused_report(struct account *account, struct wp_connection *connection)
 {
     char question[32];

@@ -200,15 +200,6 @@ static void property_copy(
     snprintf(out, out_size, "%.*s", (int)value.size, value.size > 0 ? (const char *)value.data : "");
 }
 
-/* A gateway of 0.2.0 or earlier knows neither the topics nor the methods, and refuses them in its PUBACK
- * with words that are final otherwise. */
-static bool is_of_old_gateway(const struct wp_connection_event *event)
-{
-    return event->kind == WP_CONNECTION_PUBLISHED
-               ? wp_slice_equal(event->text, wp_text_slice("no such topic"))
-               : event->error == WP_E_NOT_FOUND && event->code != 0;
-}
-
 /* Changes the first property with this name, which must exist. */
 static void property_set(struct wp_bridge_wire *wire, const char *name, const char *value)
 {
@@ -248,8 +239,7 @@ struct wp_bridge_outcome wp_bridge_wire_inquired(
         }
         return pending;
     }
-    /* A gateway or cluster below feature level 5 knows of no earlier page. */
-    if (error && error != WP_E_NOT_FOUND && error != WP_E_FEATURE_LEVEL) {
+    if (error) {
         return wp_bridge_failure(error, NULL);
     }
     if (!wire->earlier_address[0]) {
@@ -269,7 +259,7 @@ struct wp_bridge_outcome wp_bridge_wire_outcome(
             WP_E_DENIED, "the sender may not send this page; see team senders and user limit");
     }
     if (event->error) {
-        outcome = wp_bridge_failure(is_of_old_gateway(event) ? WP_E_FEATURE_LEVEL : event->error, NULL);
+        outcome = wp_bridge_failure(event->error, NULL);
         outcome.passed_on =
             event->kind == WP_CONNECTION_PUBLISHED && wp_connection_property(event, "wp-passed-on").size > 0;
         return outcome;

@@ -52,7 +52,7 @@ struct wp_bridge_page {
     struct wp_slice repeat_content;
     struct wp_slice alert_key; /* Of any size. A page replaces the sender's open page with this key. */
     /* What `alert_key` was in release 0.4.0, if that differs. It is used while the cluster has a page with
-     * it, and below feature level 5. */
+     * it. */
     struct wp_slice former_alert_key;
     uint64_t alert_time_s;     /* When the condition began or, in a cancel, ended. 0: unknown. */
     bool is_update;            /* It corrects nothing in the page that it replaces. */

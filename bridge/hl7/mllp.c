@@ -141,7 +141,7 @@ static void messages_acknowledge(const struct wp_bridge_sender_config *sender, s
 
 /* A sender's queue stands still while it repeats a message, and one mailbox may stay full for days. So a page
  * is refused for that, and critical results for other people get through. Only a STAT that is not passed on
- * (below feature level 4) is repeated. The answer is AE, because some engines repeat without limit after AR.
+ * is repeated. The answer is AE, because some engines repeat without limit after AR.
  */
 static bool must_repeat(const struct wp_bridge_sender_config *sender, struct wp_slice memo,
     const struct wp_bridge_outcome *outcomes)

@@ -8,7 +8,7 @@
  * 4. Release 0.4.0 made the alert key in the sender's order, which gives the former key.
  *
  * Where the former key differs, the bridge first asks the RPC "previous". It keeps the former key if the
- * cluster has a page with it or is below feature level 5. */
+ * cluster has a page with it. */
 #include "bridge/hl7/report_key.h"
 
 #include <stdlib.h>

@@ -13,13 +13,13 @@
  * 5. The bridge does not know which value was critical before. The results that a rule silences or a page
  *    leaves out therefore make one more page, which is sent only if the order has an earlier page. A test
  *    that a rule silences by name stays out, because some laboratories give several orders one number.
- * 6. Links last a day and need feature level 5, so every correction warns that it may miss its readers.
+ * 6. Links last a day, so every correction warns that it may miss its readers.
  * 7. A note or a finding elsewhere in the order may explain an essential result, so its page ends with copies
  *    of those that it would lack. Copies change no route or key, and use only the room that is left.
  *
  * The page of rule 5 is called conditional. The bridge asks the RPC "previous" whether to send it, and
  * acknowledges the message only after that answer. A conditional page that is not sent uses none of the
- * sender's rate, and an older gateway never sees it. */
+ * sender's rate. */
 #include "bridge/hl7/result.h"
 
 #include <stdio.h>

@@ -314,7 +314,7 @@ static void on_timer(uv_timer_t *timer)
     wp_metric_set(WP_M_BRIDGE_RINGS_WAITING, status.waiting);
     if (status.refusal && status.refusal != ringer->refusal) {
         wp_log(WP_LOG_WARN, "ringer_refused",
-            "reason=%s text=\"it needs feature level 4, and wardpostctl policy set ringer %s\"",
+            "reason=%s text=\"it needs wardpostctl policy set ringer %s\"",
             wp_error_slug(status.refusal), ring->account);
     }
     ringer->refusal = status.refusal;

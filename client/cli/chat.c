@@ -391,7 +391,7 @@ void wp_chat_answer(
     if (error) {
         refusal_take(chat, request, error, text);
     } else if ((strcmp(verb, "finish") == 0 || strcmp(verb, "cant") == 0) && json_object_get(request, "text") &&
-               !json_object_get(answer, "reply")) { /* The page had ended, or the agent is of 0.5.0. */
+               !json_object_get(answer, "reply")) { /* The page had ended. */
         wp_compose_refused(chat, request, WP_E_INVALID, "your text is still on its page; send it with Enter");
     } else if (strcmp(verb, "state") == 0) {
         state_take(chat, answer);

@@ -29,19 +29,13 @@ bool wp_compose_has_text(const struct wp_chat *chat)
 
 bool wp_compose_is_asker(const struct wp_chat *chat)
 {
-    if (wp_show_has_sides(chat->subject)) {
-        return wp_json_is(wp_show_work(chat->subject), "side", "asker");
-    }
-    return wp_json_true(chat->subject, "mine");
+    return wp_json_is(wp_show_work(chat->subject), "side", "asker");
 }
 
 bool wp_compose_is_urgent(const struct wp_chat *chat)
 {
     if (chat->choice != WP_CHAT_UNCHOSEN) {
         return chat->choice == WP_CHAT_PRESSING;
-    }
-    if (!wp_show_has_sides(chat->subject)) { /* Below feature level 6, an asker's text is urgent or quiet. */
-        return wp_compose_is_asker(chat);
     }
     return wp_json_true(wp_show_work(chat->subject), "starts_urgent");
 }
@@ -159,15 +153,8 @@ void wp_compose_move(struct wp_chat *chat, json_t *request)
 static json_t *reply_request(const struct wp_chat *chat, bool is_quiet)
 {
     json_t *request = json_pack("{s:s, s:I}", "do", "send", "page", chat->place.page_key);
-    bool is_urgent = wp_compose_is_urgent(chat);
-    if (wp_show_has_sides(chat->subject) || !wp_compose_has_text(chat)) {
-        const char *manner = is_urgent ? "urgent" : "normal";
-        json_object_set_new(request, "manner", json_string(is_quiet ? "quiet" : manner));
-    } else if (is_quiet) {
-        json_object_set_new(request, "quiet", json_true());
-    } else if (is_urgent) {
-        json_object_set_new(request, "lane", json_string("urgent"));
-    }
+    const char *manner = wp_compose_is_urgent(chat) ? "urgent" : "normal";
+    json_object_set_new(request, "manner", json_string(is_quiet ? "quiet" : manner));
     return request;
 }
 

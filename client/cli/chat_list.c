@@ -21,18 +21,13 @@ static json_t *rows_of(const struct wp_chat *chat)
 
 enum section { NEEDS_ME, WAITING, CHATS };
 
-static enum section section_of(const struct wp_chat *chat, const json_t *row)
+static enum section section_of(const json_t *row)
 {
     const json_t *work = wp_show_work(row);
     if (!work) {
         return CHATS;
     }
-    bool needs_me = wp_json_true(work, "needs_me");
-    if (!json_object_get(chat->state, "waiting_pages")) { /* An agent of 0.5.0 has neither member. */
-        needs_me = needs_me || !wp_json_true(row, "mine") || json_object_get(work, "alert") ||
-                   wp_json_number(row, "unread") > 0;
-    }
-    return needs_me ? NEEDS_ME : WAITING;
+    return wp_json_true(work, "needs_me") ? NEEDS_ME : WAITING;
 }
 
 /* The chosen row stays chosen wherever it moves, so that Enter opens what was looked at. If it leaves, no
@@ -45,7 +40,7 @@ void wp_list_update(struct wp_chat *chat)
     for (enum section section = NEEDS_ME; section < CHATS; section++) {
         for (size_t i = 0; i < json_array_size(pages); i++) {
             json_t *page = json_array_get(pages, i);
-            if (section_of(chat, page) == section &&
+            if (section_of(page) == section &&
                 wp_json_number(page, "key") != wp_json_number(chat->finishing, "key")) {
                 json_array_append(list, page);
             }
@@ -178,8 +173,8 @@ static const char *heading_of(const struct wp_chat *chat, size_t index)
 {
     static const char *const headings[] = {
         [NEEDS_ME] = "Needs me", [WAITING] = "Waiting for others", [CHATS] = "Chats"};
-    enum section section = section_of(chat, json_array_get(chat->list, index));
-    if (chat->found || (index > 0 && section == section_of(chat, json_array_get(chat->list, index - 1)))) {
+    enum section section = section_of(json_array_get(chat->list, index));
+    if (chat->found || (index > 0 && section == section_of(json_array_get(chat->list, index - 1)))) {
         return NULL;
     }
     return headings[section];

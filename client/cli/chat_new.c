@@ -110,11 +110,7 @@ static void forward_propose(struct wp_chat *chat, const json_t *row)
     } else {
         WP_CHAT_NOTICE(chat, "Ctrl-Y let %s wait for your answer  Esc cancel", label);
     }
-    if (wp_show_has_sides(json_object_get(chat->page, "page"))) {
-        json_object_set_new(request, "as", json_string(passing));
-    } else if (passing) {
-        json_object_set_new(request, "instead", json_true());
-    }
+    json_object_set_new(request, "as", json_string(passing));
     wp_chat_open(chat, "", chat->place.page_key);
     wp_chat_keep(&chat->proposal, request);
 }

@@ -183,7 +183,7 @@ static struct offer offer_of(const struct wp_chat *chat, enum action action)
     bool finishes = wp_show_offers(page, "finish"), declines = wp_show_offers(page, "cant");
     bool is_asker = wp_compose_is_asker(chat), is_typed = wp_compose_has_text(chat);
     bool has_words = has_last_words(chat);
-    bool can_choose = wp_json_count(chat->page, "to") > 0 && (wp_show_has_sides(page) || !is_asker);
+    bool can_choose = wp_json_count(chat->page, "to") > 0;
     bool fits = strlen(wp_json_text(page, "text")) < WP_CARRIED_SIZE;
     const char *done = takes ? "Ctrl-T take and done" : "Ctrl-T done";
     const struct offer offers[ACTION_COUNT] = {

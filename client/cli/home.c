@@ -75,6 +75,11 @@ static int unlock(struct wp_talk *talk)
     if (!exit_code && refused(state)) {
         exit_code = refusal_end(talk, &state);
     }
+    /* An agent keeps running while its package is upgraded, and keeps the cluster's feature level waiting. */
+    if (!exit_code && isatty(STDERR_FILENO) && !wp_json_is(state, "release", WP_VERSION)) {
+        fputs("wardpost: the background agent is of another release; to replace it, run: wardpost stop; "
+              "wardpost chats\n", stderr);
+    }
     bool locked = wp_json_true(state, "locked"), pin_set = wp_json_true(state, "pin");
     json_decref(state);
     for (int i = 0; !exit_code && locked && i < PIN_TRIES; i++) {
@@ -124,13 +129,6 @@ json_t *wp_home_try(struct wp_talk *talk, json_t *request)
     return answer;
 }
 
-bool wp_home_is_old(struct wp_talk *talk)
-{
-    char text[256];
-    json_t *request = json_pack("{s:s, s:I}", "do", "details", "key", (json_int_t)INT64_MAX);
-    return wp_talk_ask(talk, request, NULL, text, sizeof text) == WP_E_INVALID;
-}
-
 int wp_home_open(const struct wp_command *command, bool unlocked, struct wp_talk **ret_talk)
 {
     char text[1024] = "";
@@ -145,9 +143,6 @@ int wp_home_open(const struct wp_command *command, bool unlocked, struct wp_talk
     int exit_code = unlocked ? unlock(*ret_talk) : WP_EXIT_OK;
     if (exit_code) {
         wp_talk_close(ret_talk);
-    } else if (unlocked && !command->json && wp_home_is_old(*ret_talk)) {
-        fputs("wardpost: the background agent is of an earlier release, so pages, statuses and cautions are "
-              "not shown; to replace it, run: wardpost stop; wardpost chats\n", stderr);
     }
     return exit_code;
 }
@@ -392,7 +387,7 @@ void wp_home_overdue_print(struct wp_talk *talk, json_t *told)
 void wp_home_previewed(const struct wp_command *command, struct wp_talk *talk, const json_t *message)
 {
     char text[256];
-    if (!command->json && wp_show_new(message)) { /* An older agent refuses it, and confirms no recall. */
+    if (!command->json && wp_show_new(message)) {
         wp_talk_ask(talk, json_pack("{s:s, s:I}", "do", "previewed", "key", wp_json_number(message, "key")),
             NULL, text, sizeof text);
     }

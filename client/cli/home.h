@@ -30,9 +30,6 @@ int wp_home_ask(struct wp_talk *talk, json_t *request, json_t **ret_answer);
 json_t *wp_home_try(struct wp_talk *talk, json_t *request);
 json_t *wp_home_details(struct wp_talk *talk, json_int_t key);
 
-/* Whether the agent is of a release before 0.5.0. An agent keeps running while its package is upgraded. */
-bool wp_home_is_old(struct wp_talk *talk);
-
 /* The message's status, followed by the agent's reasons for it. */
 void wp_home_explain(struct wp_talk *talk, const json_t *message, char ret_text[WP_LINE_SIZE]);
 
@@ -72,10 +69,6 @@ void wp_message_print(const struct wp_command *command, struct wp_talk *talk, co
 
 /* Prints a line that names the page to which `reply` belongs, if there is one. */
 void wp_page_name_print(FILE *out, const struct wp_command *command, struct wp_talk *talk, const json_t *reply);
-
-/* Returns an exit code, after printing any error, unless the message `id` is on a page whose sides the agent
- * knows. An older agent or cluster would ignore a manner, a last text or the purpose of a forward. */
-int wp_page_sides_check(struct wp_talk *talk, const char *id);
 
 /* Warns on standard error of each person on the other side of the page who has gone or left the role. */
 void wp_page_away_print(struct wp_talk *talk, const char *id);

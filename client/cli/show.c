@@ -52,9 +52,6 @@ void wp_show_status(const json_t *message, char ret_text[WP_STATUS_SIZE])
     ret_text[0] = '\0';
     wp_show_clean(ret_text, WP_STATUS_SIZE, sign, wp_json_text(status, "text"));
     wp_show_clean(ret_text, WP_STATUS_SIZE, ", ", wp_json_text(status, "note"));
-    if (!status && wp_json_true(message, "mine")) { /* An agent before 0.5.0 has no statuses. */
-        wp_show_clean(ret_text, WP_STATUS_SIZE, "", wp_json_text(message, "state"));
-    }
 }
 
 bool wp_show_caution(const json_t *message, char ret_text[WP_STATUS_SIZE])
@@ -121,9 +118,6 @@ const char *wp_show_sealing(const json_t *message)
         return "";
     }
     bool is_doubtful = wp_json_true(message, "unauthenticated");
-    if (is_doubtful && !json_object_get(message, "caution")) { /* An agent before 0.5.0 has no cautions. */
-        return "sender not verified";
-    }
     if (wp_json_is(message, "sealing", "plain")) {
         return "not encrypted";
     }

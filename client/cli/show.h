@@ -42,7 +42,7 @@ bool wp_show_kept(const json_t *message);
 /* Who could read it on the way: "not encrypted", "automated message", or "" when only its people can. */
 const char *wp_show_sealing(const json_t *message);
 
-/* When the message was written. An agent of 0.1.0 tells only when the cluster accepted it. */
+/* When the message was written. */
 uint64_t wp_show_written_ms(const json_t *message);
 
 /* Local time as "2026-12-15 14:02". */

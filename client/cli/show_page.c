@@ -33,11 +33,6 @@ bool wp_show_offers(const json_t *page, const char *action)
     return false;
 }
 
-bool wp_show_has_sides(const json_t *page)
-{
-    return json_object_get(wp_show_work(page), "side") != NULL;
-}
-
 /* Appends `lead` and the name of `address`, unless that is empty. */
 static void name_append(char text[WP_LINE_SIZE], const char *lead, json_t *names, const char *address)
 {
@@ -64,8 +59,7 @@ void wp_show_away(char text[WP_LINE_SIZE], const json_t *thread, json_t *names)
 
 const char *wp_show_lane(const json_t *message)
 {
-    /* An agent before 0.5.0 gives neither `order` nor `work`. */
-    if (!wp_show_work(message) && json_object_get(message, "order")) {
+    if (!wp_show_work(message)) {
         return "";
     }
     if (wp_json_is(message, "lane", "stat")) {

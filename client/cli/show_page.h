@@ -36,8 +36,6 @@ bool wp_show_rings(const json_t *event, json_int_t *alert_key);
 /* The mark of a message that has a later report, and otherwise "". */
 const char *wp_show_later(const json_t *message);
 
-/* Whether the agent and the cluster know the page's sides, and so take a text's `manner`. */
-bool wp_show_has_sides(const json_t *page);
 /* Appends a line for each person in `away` of the reply to `page`. */
 void wp_show_away(char text[WP_LINE_SIZE], const json_t *thread, json_t *names);
 

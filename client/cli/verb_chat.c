@@ -244,11 +244,6 @@ int wp_person_chat(const struct wp_command *command)
     if (exit_code) {
         return exit_code;
     }
-    if (wp_home_is_old(talk)) {
-        fputs("wardpost: chat cannot start until that agent is replaced\n", stderr);
-        wp_talk_close(&talk);
-        return WP_EXIT_TEMPORARY;
-    }
     wp_talk_listen(talk, ring);
     int error = wp_chat_create(name[0] ? name : NULL, &chat);
     if (!error && wp_screen_open() != WP_OK) {

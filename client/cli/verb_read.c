@@ -341,7 +341,7 @@ int wp_person_chats(const struct wp_command *command)
         return exit_code;
     }
     uint64_t now_ms = wp_home_now_ms(talk);
-    bool lists_pages = !command->json && !wp_home_is_old(talk);
+    bool lists_pages = !command->json;
     exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", lists_pages ? "overview" : "chats"), &answer);
     json_array_foreach(json_object_get(answer, "pages"), i, row)
     {
@@ -407,12 +407,11 @@ static int pages_find(struct wp_talk *talk, const json_t *query, bool newest_fir
         struct page page = {before, wanted < ANSWER_COUNT_MAX ? wanted : ANSWER_COUNT_MAX, lowest};
         int exit_code = page_fetch(talk, query, page, &messages);
         size_t count = json_array_size(messages);
-        json_int_t newest = wp_json_number(nth_oldest(messages, newest_first, count - 1), "key");
-        /* An agent of release 0.1.0 ignores `before` in a search. */
-        if (count == 0 || (before && newest >= before)) {
+        if (count == 0) {
             json_decref(messages);
             return exit_code;
         }
+        json_int_t newest = wp_json_number(nth_oldest(messages, newest_first, count - 1), "key");
         json_decref(*oldest);
         *oldest = messages;
         page = (struct page){newest + 1, (json_int_t)count, lowest};

@@ -290,7 +290,7 @@ static json_t *kept_send(const struct wp_command *command, struct wp_talk *talk,
     return follow(command, talk, message);
 }
 
-/* The agent answers from its cache and then refreshes it. One of release 0.1.0 refuses. */
+/* The agent answers from its cache and then refreshes it. */
 static void duty_read(struct wp_talk *talk, const char *chat, char ret_text[WP_LINE_SIZE])
 {
     json_t *profile = NULL;
@@ -546,7 +546,6 @@ int wp_person_send(const struct wp_command *command)
     }
     if (!exit_code && command->manner) {
         json_object_set_new(request, "manner", json_string(command->manner));
-        exit_code = wp_page_sides_check(talk, command->reply_to);
     }
     if (!exit_code && command->reply_to && json_object_get(request, "page")) {
         wp_page_away_print(talk, command->reply_to);

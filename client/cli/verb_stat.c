@@ -35,7 +35,7 @@ static bool is_offered(const json_t *page, const struct stat_answer *kind)
     const struct wp_command *command, struct wp_talk *talk, const struct stat_answer *kind)
 {
     json_t *answer = NULL;
-    bool lists_pages = (!command->json || !kind->request) && !wp_home_is_old(talk), is_empty = true;
+    bool lists_pages = !command->json || !kind->request, is_empty = true;
     int exit_code = wp_home_ask(talk, json_pack("{s:s}", "do", lists_pages ? "overview" : "chats"), &answer);
     const json_t *list = json_object_get(answer, lists_pages ? "pages" : kind->list);
     for (size_t i = json_array_size(list); i-- > 0;) {
@@ -137,10 +137,7 @@ static bool thanks_review(struct wp_talk *talk, json_t *line)
 {
     json_t *text = NULL;
     int exit_code = WP_EXIT_OK;
-    if (command->argument_count > 1 || strcmp(verb, "thank") == 0) {
-        exit_code = wp_page_sides_check(talk, command->arguments[0]);
-    }
-    if (!exit_code && command->argument_count > 1) {
+    if (command->argument_count > 1) {
         wp_page_away_print(talk, command->arguments[0]);
         exit_code = wp_body_text_read(command, 1, &text);
     }

@@ -15,9 +15,6 @@ int wp_person_nudge(const struct wp_command *command)
         json_pack("{s:s, s:s, s:s, s:s}", "do", "send", "page", id, "text", "", "manner", "urgent");
     int exit_code = wp_home_open(command, true, &talk);
     if (!exit_code) {
-        exit_code = wp_page_sides_check(talk, id);
-    }
-    if (!exit_code) {
         wp_page_away_print(talk, id);
         exit_code = wp_send_run(command, talk, "", request);
     }
@@ -77,7 +74,6 @@ int wp_person_forward(const struct wp_command *command)
     if (!exit_code && command->passing) {
         json_object_set_new(request, "as", json_string(command->passing));
         json_object_set_new(request, "hand_over", json_boolean(strcmp(command->passing, "own_part") == 0));
-        exit_code = wp_page_sides_check(talk, command->arguments[0]);
     }
     if (!exit_code && to.kind == WP_ADDRESS_ROLE) {
         exit_code = holder_resolve(talk, chat, request);
@@ -124,11 +120,9 @@ void wp_hand_over_print(const struct wp_command *command, struct wp_talk *talk, 
         wp_home_previewed(command, talk, page);
         wp_message_print(command, talk, page);
         if (strcmp(step, "forward") == 0) {
-            printf("    to pass it on, run: wardpost forward %s %s%s\n", id, successor,
-                wp_show_has_sides(page) ? " --hand-over" : "");
+            printf("    to pass it on, run: wardpost forward %s %s --hand-over\n", id, successor);
         } else if (strcmp(step, "follow") == 0) {
-            printf("    nobody has %s it, so it goes with its role; to check, run: wardpost status %s\n",
-                wp_show_has_sides(page) ? "taken" : "opened", id);
+            printf("    nobody has taken it, so it goes with its role; to check, run: wardpost status %s\n", id);
         } else if (strcmp(step, "answer") == 0) {
             printf("    nobody has taken it; to take it, run: wardpost ack %s\n", id);
         } else {

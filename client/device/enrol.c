@@ -302,7 +302,7 @@ static void show_begin(struct wp_service *service)
         return wp_request_refuse(request, error,
             "%s has the maximum number of devices; ask your administrator to remove one", identity->user);
     default:
-        return wp_request_refuse(request, error, "enrolment was rejected: %s", wp_error_text(error));
+        return wp_request_refuse(request, error, "enrolment was rejected: %s", wp_refusal_text(error));
     }
 }
 
@@ -335,6 +335,7 @@ static void show_event(void *context, const struct wp_connection_event *event)
     } else if (event->kind == WP_CONNECTION_ANSWER && !event->error) {
         devices_handle(service, event->answer.payload);
     } else if (event->kind == WP_CONNECTION_REFUSED) {
+        service->obstacle = event->error == WP_E_VERSION ? WP_E_VERSION : WP_OK; /* The app then updates itself. */
         refusal_handle(service, event->error ? event->error : WP_E_DENIED);
     }
 }

@@ -197,6 +197,7 @@ static json_t *state_json(const struct wp_service *service)
     if (core && !service->online && !service->obstacle && (!service->why[0] || service->doubts)) {
         json_object_set_new(out, "connecting", json_true());
     }
+    json_object_set_new(out, "release", json_string(WP_VERSION));
     if (service->obstacle) {
         json_object_set_new(out, "obstacle", json_string(wp_error_slug(service->obstacle)));
     }
@@ -208,7 +209,7 @@ static json_t *state_json(const struct wp_service *service)
     if (is_past_end(service)) {
         json_object_set_new(out, "ended", json_true());
     }
-    if (service->policy.is_level_6 && service->policy.shift_hours > 0) {
+    if (service->policy.shift_hours > 0) {
         json_object_set_new(out, "manages_sessions", json_true());
     }
     number_add(out, "history_hours", service->policy.history_hours);
@@ -222,9 +223,7 @@ static json_t *state_json(const struct wp_service *service)
     }
     if (core) {
         wp_name_add_profile(core, out, identity->user);
-        if (core->policy.is_level_6) { /* Only then can somebody outside a team ask it. */
-            json_object_set_new(out, "teams", wp_own_teams_json(core));
-        }
+        json_object_set_new(out, "teams", wp_own_teams_json(core));
         json_object_set_new(out, "keep_days", json_integer(wp_keep_days(core)));
     }
     return out;
@@ -237,7 +236,7 @@ static struct wp_state_summary state_summary(const struct wp_service *service)
     const bool flags[] = {service->online, service->identity->enrolled, service->identity->enrolled && !core,
         wp_service_pin_missing(service), core && core->replay.until_ms != 0, core && core->replay.rounds % 2,
         service->policy.history_hours != 0, service->policy.shift_hours != 0, is_past_end(service),
-        warnings_due(service) > 0, warnings_due(service) > 1, core && core->policy.is_level_6};
+        warnings_due(service) > 0, warnings_due(service) > 1};
     unsigned summary = (unsigned)-(service->refused ? service->refused : service->obstacle);
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         summary = summary * 2 + flags[i];
@@ -349,8 +348,7 @@ static uint64_t shift_turn(struct wp_service *service)
         return WP_OK;
     }
     /* With the store closed, the user may be at work elsewhere while somebody else signs them out here. */
-    if (service->core && service->policy.is_level_6 &&
-        !json_is_true(json_object_get(request->in, "only_here"))) {
+    if (service->core && !json_is_true(json_object_get(request->in, "only_here"))) {
         service->identity->left_ms = wp_service_now_ms(service);
         (void)wp_identity_write(&service->host.files, service->identity); /* Only a restart would need it. */
     }

@@ -73,7 +73,6 @@ struct wp_service {
     uint64_t ended_ms; /* When the last connection or attempt ended. */
 
     struct wp_trust trust; /* Loaded with each dialer. */
-    uint64_t subscribe_ms; /* When to subscribe to notices again; 0: not needed. */
     uint64_t list_ask_ms;  /* When to ask for the gateway list again. */
 
     struct wp_lease lease;
@@ -102,7 +101,15 @@ static inline uint64_t wp_service_now_ms(const struct wp_service *service)
 /* Whether the error is one that follows a restore. It needs the user's attention, but closes nothing. */
 static inline bool wp_refusal_hinders(int error)
 {
-    return error == WP_E_UNKNOWN_DEVICE || error == WP_E_HELD || error == WP_E_SHARE_LOST;
+    return error == WP_E_UNKNOWN_DEVICE || error == WP_E_HELD || error == WP_E_SHARE_LOST ||
+           error == WP_E_VERSION;
+}
+
+/* The user's words for the cluster's refusal of a connection. */
+static inline const char *wp_refusal_text(int error)
+{
+    return error == WP_E_VERSION ? "this version of Wardpost is too old for the hospital's servers; update it"
+                                 : wp_error_text(error);
 }
 
 static inline uint64_t wp_sooner_ms(uint64_t a_ms, uint64_t b_ms)

@@ -62,7 +62,7 @@ static void fetch_event(void *context, const struct wp_connection_event *event)
         answer_handle(service, event);
     } else if (event->kind == WP_CONNECTION_REFUSED) {
         int error = event->error ? event->error : WP_E_DENIED;
-        fetch_end(service, error, wp_error_text(error), NULL);
+        fetch_end(service, error, wp_refusal_text(error), NULL);
     }
 }
 

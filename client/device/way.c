@@ -19,7 +19,6 @@
 #define UNKNOWN_MAX_MS 10000u /* A restore may be under way. */
 #define REFUSED_MIN_MS 30000u /* locked, wiped or removed */
 #define REFUSED_MAX_MS 240000u
-#define SUBSCRIBE_AGAIN_MS 60000u /* Notices are refused until the feature level is raised. */
 #define LIST_EVERY_MS 270000u     /* With the idle tick, this is within 5 minutes. */
 #define CONFIRM_MS 100u           /* until the administrator is told that the store is closed */
 
@@ -114,7 +113,7 @@ static void list_ask(struct wp_service *service)
     }
 }
 
-/* A gateway without a new list answers with nothing, and one of release 0.1.0 with an error. */
+/* A gateway without a new list answers with nothing. */
 static void list_take(struct wp_service *service, const struct wp_connection_event *event)
 {
     if (event->error || event->answer.payload.size == 0 || !trust_kept(service)) {
@@ -163,7 +162,6 @@ static void way_up(struct wp_service *service, const struct wp_connection_event 
     wp_lease_heard(&service->lease, wp_service_boot_ms(service));
     wp_core_event(service->core, event, wp_service_now_ms(service));
     /* Notices come first, or a waiting STAT would count as acknowledged by its delivery. */
-    service->subscribe_ms = 0;
     wp_connection_subscribe_notices(connection);
     wp_connection_subscribe(connection);
     wp_connection_subscribe_receipts(connection);
@@ -208,15 +206,27 @@ static void way_refused(struct wp_service *service, const struct wp_connection_e
     }
     if (wp_refusal_hinders(error)) {
         service->obstacle = error;
-        service->cause = wp_error_text(error);
+        service->cause = wp_refusal_text(error);
     }
     snprintf(service->why, sizeof service->why, "%s",
         error == WP_E_DENIED && event->text.size == 0 ? "the server rejected this device"
-                                                      : wp_error_text(error));
+                                                      : wp_refusal_text(error));
     if (wp_refusal_bars(error)) {
         wp_service_bar(service, error);
     }
     service->doubts = error == WP_E_AUTH || error == WP_E_REMOVED || service->obstacle == WP_E_UNKNOWN_DEVICE;
+}
+
+/* A cluster of an earlier release admits any client, so the client has to refuse it. */
+static void cluster_level_check(struct wp_service *service)
+{
+    if (service->core && service->core->is_cluster_too_old) {
+        service->core->is_cluster_too_old = false;
+        service->obstacle = WP_E_FEATURE_LEVEL;
+        service->backoff_ms = AGAIN_MAX_MS;
+        service->cause = "the hospital's servers are too old for this version of Wardpost; tell your administrator";
+        wp_service_disconnect(service, service->cause);
+    }
 }
 
 static void way_event(void *context, const struct wp_connection_event *event)
@@ -237,10 +247,9 @@ static void way_event(void *context, const struct wp_connection_event *event)
     } else if (event->kind == WP_CONNECTION_ANSWER &&
                wp_slice_equal(event->answer.method, wp_text_slice("share"))) {
         wp_deposit_answered(&service->deposit, event->error);
-    } else if (event->kind == WP_CONNECTION_SUBSCRIBED && error) {
-        service->subscribe_ms = wp_service_boot_ms(service) + SUBSCRIBE_AGAIN_MS;
     } else if (service->core) {
         wp_core_event(service->core, event, wp_service_now_ms(service));
+        cluster_level_check(service);
     }
 }
 
@@ -358,11 +367,6 @@ void wp_service_disconnect(struct wp_service *service, const char *why)
 
 void wp_way_turn(struct wp_service *service)
 {
-    if (service->subscribe_ms && core_connection(service) &&
-        wp_service_boot_ms(service) >= service->subscribe_ms) {
-        service->subscribe_ms = 0;
-        wp_connection_subscribe_notices(core_connection(service));
-    }
     if (service->dialer) {
         wp_dialer_tick(service->dialer);
     }

@@ -78,7 +78,6 @@ static const char *text_of(const json_t *object, const char *name)
 
 static void message_fill(struct wardpost *line, const json_t *object, struct wardpost_message *message)
 {
-    const json_t *written = json_object_get(object, "written"); /* An agent of 0.1.0 does not send it. */
     *message = (struct wardpost_message){
         .key = json_integer_value(json_object_get(object, "key")),
         .id = text_of(object, "id"),
@@ -95,7 +94,7 @@ static void message_fill(struct wardpost *line, const json_t *object, struct war
     if (json_object_get(object, "photo") && !message->text[0]) {
         message->text = "[photo]";
     }
-    line->written_ms = written ? json_integer_value(written) : message->time_ms;
+    line->written_ms = json_integer_value(json_object_get(object, "written"));
     const json_t *answer = json_object_get(object, "acknowledged");
     snprintf(line->acknowledged_by, sizeof line->acknowledged_by, "%s",
         strcmp(text_of(answer, "by"), "delivery") == 0 ? "" : text_of(answer, "person"));
@@ -231,13 +230,12 @@ EXPORT int wardpost_decline(struct wardpost *line, int64_t key)
         if (!unsent[0]) {
             return WP_OK;
         }
-        bool queued = strcmp(unsent, "queued") == 0, too_old = strcmp(unsent, "unavailable") == 0;
+        bool queued = strcmp(unsent, "queued") == 0;
         if (!queued || i == DECLINE_LOOKS) {
             snprintf(line->sentence, sizeof line->sentence, "%s",
-                queued    ? "the decline is queued until this device reconnects"
-                : too_old ? "declining is not available on this service; call the sender"
-                          : "the service refused the decline; call the sender");
-            return queued ? WP_E_TIMEOUT : too_old ? WP_E_FEATURE_LEVEL : WP_E_DENIED;
+                queued ? "the decline is queued until this device reconnects"
+                       : "the service refused the decline; call the sender");
+            return queued ? WP_E_TIMEOUT : WP_E_DENIED;
         }
         poll(NULL, 0, DECLINE_LOOK_MS);
         error = ask(line, json_pack("{s:s, s:s, s:I, s:i}", "do", "messages", "chat",

@@ -85,7 +85,7 @@ int wardpost_read(struct wardpost *line, const char *chat);
 int wardpost_acknowledge(struct wardpost *line, int64_t key);
 /* Declines it, so that the cluster tells the next cover at once. Waits up to 3 s for the cluster. 0: it is
  * declined, or was already acknowledged or closed. "timeout": the decline is stored and is sent as soon as
- * possible. "feature-level" (the cluster is too old) or "denied": it is not declined and keeps ringing. */
+ * possible. "denied": it is not declined and keeps ringing. */
 int wardpost_decline(struct wardpost *line, int64_t key);
 /* For the message that this line gave out last: the person who acknowledged it, or ""; and whether it is
  * unacknowledged after its deadline. */

@@ -185,7 +185,7 @@ int wp_connection_probe(struct wp_connection *connection, uint64_t now_ms);
 int wp_connection_subscribe(struct wp_connection *connection);
 /* The same for receipts. */
 int wp_connection_subscribe_receipts(struct wp_connection *connection);
-/* The same for notices, which arrive as RECEIPT events. A cluster below feature level 2 refuses. */
+/* The same for notices, which arrive as RECEIPT events. */
 int wp_connection_subscribe_notices(struct wp_connection *connection);
 
 struct wp_connection_publish {

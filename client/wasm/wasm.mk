@@ -26,7 +26,8 @@ unused_sql := $(addprefix -DSQLITE_OMIT_,ALTERTABLE ANALYZE CTE EXPLAIN INTEGRIT
 # Every supported browser has these two extensions. With bulk memory, the TLS model applies to errno.
 common := -mcpu=mvp -mbulk-memory -msign-ext -ftls-model=local-exec -D_GNU_SOURCE -MD -MP \
 	$(addprefix -isystem ,$(gen) $(gen)/proto $(gen)/sodium $(gen)/sqlite $(sodium)/include $(src)/jansson/src $(src)/protobuf-c)
-flags = -Oz -std=gnu23 -I. -DWP_BUG=0 -DCLOCK_BOOTTIME=CLOCK_MONOTONIC -Wall -Wextra -Wshadow -Wmissing-prototypes \
+version := $(shell sed -n 's/^project(wardpost VERSION \([^ ]*\) .*)$$/\1/p' CMakeLists.txt)
+flags = -Oz -std=gnu23 -I. -DWP_BUG=0 -DWP_VERSION='"$(version)"' -DCLOCK_BOOTTIME=CLOCK_MONOTONIC -Wall -Wextra -Wshadow -Wmissing-prototypes \
 	-Werror=implicit-function-declaration
 $(out)/objects/$(gen)/proto/%: flags = -Os
 $(out)/objects/$(src)/protobuf-c/%: flags = -Os -w -DNDEBUG

@@ -58,7 +58,7 @@ static void state_advance(struct wp_bridge_row *row, enum wp_bridge_coverage cov
     if (row->state == WP_BRIDGE_CONNECTED && now_ms < row->heard_ms + REPORT_VALID_MS) {
         return;
     }
-    if (row->state == WP_BRIDGE_MISSING && coverage != WP_COVERAGE_PARTIAL) {
+    if (row->state == WP_BRIDGE_MISSING) {
         return;
     }
     if (coverage != WP_COVERAGE_ALL) {

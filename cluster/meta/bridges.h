@@ -20,8 +20,7 @@ enum wp_bridge_state { WP_BRIDGE_UNKNOWN, WP_BRIDGE_CONNECTED, WP_BRIDGE_DISCONN
 /* Which shards report their bridges. */
 enum wp_bridge_coverage {
     WP_COVERAGE_ALL,
-    WP_COVERAGE_LED,    /* All that have a leader. No bridge can connect to the others. */
-    WP_COVERAGE_PARTIAL /* A leader runs a release before 0.4.0, so a bridge may be connected unseen. */
+    WP_COVERAGE_LED /* All that have a leader. No bridge can connect to the others. */
 };
 
 struct wp_bridge_row {

@@ -487,9 +487,8 @@ static void shares_judge(const struct wp_overview *overview, struct wp_judgement
     if (count > 0) {
         struct wp_alarm *alarm = alarm_add(judgement, WP_ALARM_SHARES_LOST, "devices");
         snprintf(alarm->text, sizeof(alarm->text),
-            "%u device%s not usable, because the key share for the PIN is lost%s", count,
-            count == 1 ? " is" : "s are",
-            overview->feature_level < 3 ? "; senders are not warned until wardpostctl cluster upgrade" : "");
+            "%u device%s not usable, because the key share for the PIN is lost", count,
+            count == 1 ? " is" : "s are");
     }
 }
 
@@ -660,7 +659,8 @@ static void health_judge(
         strftime(date, sizeof(date), " (%Y-%m-%d %H:%M UTC)", gmtime_r(&(time_t){(time_t)expires_s}, &parts));
     }
     const struct wp_health_rule *rule = &wp_health_rules[check];
-    if (check == WP_HEALTH_BACKUP_OVERDUE || check == WP_HEALTH_LAST_RESORT_LOST) { /* Of no one machine. */
+    if (check == WP_HEALTH_BACKUP_OVERDUE || check == WP_HEALTH_LAST_RESORT_LOST ||
+        check == WP_HEALTH_UPGRADE_OVERDUE) { /* Of no one machine. */
         snprintf(alarm.subject, sizeof(alarm.subject), "cluster");
         snprintf(alarm.text, sizeof(alarm.text), "%s", rule->text);
     } else {

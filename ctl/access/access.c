@@ -77,15 +77,6 @@ int ctl_call_once(const struct ctl_arguments *arguments, const char *method, con
     return status;
 }
 
-int ctl_feature_level(struct ctl_access *access, unsigned *ret_level)
-{
-    json_t *view = NULL;
-    int status = ctl_call(access, "GET", "/v1/cluster", NULL, &view);
-    *ret_level = (unsigned)json_integer_value(json_object_get(view, "feature_level"));
-    json_decref(view);
-    return status;
-}
-
 /* Why a router among others gave no answer. */
 static const char *silence_text(int error, const char *text)
 {

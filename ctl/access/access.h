@@ -25,8 +25,6 @@ int ctl_call(
 int ctl_call_once(const struct ctl_arguments *arguments, const char *method, const char *path, json_t *body,
     json_t **ret_answer);
 
-/* Reads the cluster's feature level. */
-int ctl_feature_level(struct ctl_access *access, unsigned *ret_level);
 
 /* Asks every router for `path`: {"answers": [each answer], "silent": [{"node", "reason"}]}. New reference.
  * CTL_UNAVAILABLE when none answers, which is printed. */

@@ -255,8 +255,7 @@ static void argument_add(struct listing *listing, const char *name, const char *
     }
 }
 
-/* A table hides deactivated users unless somebody is asked for by name. Programs get them by default.
- * "active" and "all" are not sent as states, because routers of 0.5.0 would refuse them. */
+/* A table hides deactivated users unless somebody is asked for by name. Programs get them by default. */
 static void state_choose(const struct ctl_arguments *arguments, struct listing *listing)
 {
     if (!arguments->state) {
@@ -302,18 +301,6 @@ static void unusable_put(json_t *row)
     }
 }
 
-/* Routers of 0.5.0 and earlier ignore `hide`, so their deactivated users are dropped here. */
-static void deactivated_drop(struct listing *listing, json_t *rows)
-{
-    for (size_t i = json_array_size(rows); i-- > 0;) {
-        if (ctl_text_is(json_array_get(rows, i), "state", "deactivated")) {
-            json_array_remove(rows, i);
-            listing->matches--;
-            listing->hidden++;
-        }
-    }
-}
-
 static void listing_print_json(const struct listing *listing, json_t *rows, json_t *next)
 {
     json_t *output = json_pack("{s:O}", listing->kind->rows, rows);
@@ -331,13 +318,8 @@ static void listing_print(const struct ctl_arguments *arguments, struct listing 
     const struct kind *kind = listing->kind;
     bool more = listing->limit && listing->more;
     json_t *next = more ? json_object_get(json_array_get(rows, json_array_size(rows) - 1), kind->name) : NULL;
-    json_incref(next); /* Its row may be dropped. */
-    if (listing->hides_deactivated) {
-        deactivated_drop(listing, rows);
-    }
     if (arguments->json) {
         listing_print_json(listing, rows, next);
-        json_decref(next);
         return;
     }
     for (size_t i = 0; i < json_array_size(rows); i++) {
@@ -356,7 +338,6 @@ static void listing_print(const struct ctl_arguments *arguments, struct listing 
         ctl_fail(CTL_OK, "%lld deactivated user%s not shown; to include them, use --state all",
             listing->hidden, listing->hidden == 1 ? "" : "s");
     }
-    json_decref(next);
 }
 
 /* Writes the greatest valid name that sorts before `name`, or "" if there is none. */

@@ -59,9 +59,6 @@ static bool retry(struct backup_run *run, int error)
 [[nodiscard]] static int begin(struct backup_run *run)
 {
     int error = post(run, "/v1/backups", NULL, &run->begun);
-    if (error == WP_E_NOT_FOUND) { /* The router is of a version without this route. */
-        return ctl_fail(CTL_REFUSED, "%s", wp_error_text(WP_E_FEATURE_LEVEL));
-    }
     if (error) {
         return ctl_fail(ctl_exit_of(error), "%s", run->access->text);
     }

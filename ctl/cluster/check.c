@@ -67,7 +67,7 @@ static enum wp_severity severity_of(const json_t *entry)
     return severity;
 }
 
-/* An older router does not time its alarms, so each counts as having lasted. */
+/* An entry that this program has made counts as having lasted. */
 static enum wp_severity list_complete(json_t *list, const char *member)
 {
     enum wp_severity worst = WP_SEVERITY_NOTICE;

@@ -13,8 +13,8 @@
 /* Removes the alarms and warnings of other audiences from the view. */
 void ctl_audience_select(json_t *view, const char *audience);
 
-/* Gives a `severity` to each alarm and warning of the view that lacks one, because an older router or this
- * program made it. Then sets the view's `health`, and returns it. */
+/* Gives a `severity` to each alarm and warning of the view that lacks one, because this program made it.
+ * Then sets the view's `health`, and returns it. */
 enum wp_severity ctl_health_complete(json_t *view);
 /* Prints a completed view as the check's result. */
 void ctl_check_print(const json_t *view, bool json);

@@ -12,6 +12,7 @@
 #include "ctl/cluster/check.h"
 #include "ctl/cluster/goal.h"
 #include "ctl/cluster/next_steps.h"
+#include "ctl/cluster/upgrade.h"
 #include "ctl/pki/authority.h"
 #include "ctl/cluster/fallback.h"
 
@@ -269,6 +270,7 @@ static void nodes_print(const json_t *view)
     {
         json_t *row = json_pack("{s:O, s:s, s:s}", "node", json_object_get(node, "name"), "state", "bridge",
             "reachable", json_is_true(json_object_get(node, "up")) ? "yes" : "NO");
+        json_object_set(row, "version", json_object_get(node, "version"));
         if (json_is_null(json_object_get(node, "up"))) {
             text_set(row, "reachable", "unknown");
         }
@@ -280,10 +282,7 @@ static void nodes_print(const json_t *view)
         puts("Feature level unknown, until the meta group has a leader");
         return;
     }
-    printf("Feature level %lld%s\n", (long long)level,
-        newer && json_integer_value(json_object_get(view, "roster_version")) > 0
-            ? "; when every node is upgraded, run wardpostctl cluster upgrade"
-            : "");
+    ctl_feature_level_print(view);
 }
 
 /* Names the runbook, or the section of the manual, of each alarm that has one. */

@@ -96,9 +96,6 @@ static const char *target_fault(struct check *check, const json_t *alias)
 
 void ctl_fallback_check(struct ctl_access *access, json_t *view)
 {
-    if (wp_json_number(view, "feature_level") < 3) {
-        return;
-    }
     struct check check = {.access = access};
     for (unsigned i = 0; i < wp_operator_router_count(access->op); i++) {
         if (wp_json_is(view, "asked", wp_operator_router_name(access->op, i))) {

@@ -34,7 +34,7 @@ struct advice {
     char list[LIST_SIZE];
 };
 
-/* Returns 0 for a removed router. Release 0.1.0 reports only whether a router is reachable. */
+/* Returns 0 for a removed router. */
 static unsigned condition_of(const json_t *node)
 {
     static const char *const words[] = {"up", "down", "emptied", "forming", "rebuilding"};
@@ -46,7 +46,7 @@ static unsigned condition_of(const json_t *node)
             return 1U << i;
         }
     }
-    return wp_json_true(node, "reachable") ? UP : DOWN;
+    return DOWN;
 }
 
 static unsigned condition_named(const json_t *view, const json_t *name)

@@ -12,7 +12,6 @@ struct ctl_plan {
     struct ctl_import import; /* Profiles and new members. Planning updates its `users` to their new state. */
     struct ctl_ring_import rings;
     struct ctl_snapshot snapshot;
-    unsigned feature_level;
     bool adopt;        /* Also adopt users whose display name differs, or whose account is disabled. */
     bool unlock;       /* Also unlock leavers whose entry may be older than their lock. */
     bool may_empty;    /* A team may lose all of its group's members. */

@@ -88,11 +88,6 @@ void ctl_ring_targets_plan(struct ctl_plan *plan, const struct wp_directory_conf
     if (!has_calls && !has_texts) {
         return;
     }
-    if (plan->feature_level < 4) {
-        ctl_plan_problem(
-            plan, "skipping the ring targets, which need feature level 4; see wardpostctl cluster upgrade");
-        return;
-    }
     if (ctl_ring_import_begin(&plan->rings, plan->import.access, plan->import.verbose)) {
         ctl_plan_problem(plan, "skipping the ring targets, because the cluster's could not be read");
         return;

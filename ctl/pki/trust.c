@@ -124,8 +124,7 @@ static void change_warn(
     } else if (!pinned) {
         fprintf(stderr,
             "wardpostctl: warning: \"%s\" lacks the CA certificate that was recorded before. This cuts off "
-            "open "
-            "enrolment links, clients of release 0.1.0, and devices that have not yet learned the CA's key\n",
+            "open enrolment links, and devices that have not yet learned the CA's key\n",
             path);
     }
     for (unsigned i = 0; i < way->gateway_count; i++) {

@@ -84,8 +84,7 @@ int ctl_playground_bridges_add(
     int error = ctl_bridge_devices_provide(
         op, config->credentials, config->ring.account, config->node, true, written, ret_text, text_size);
     if (!error && json_array_size(written) > 0) {
-        /* A cluster below feature level 4 refuses it. `ring set` warns while it is not set. */
-        (void)wp_operator_call(op, "POST", "/v1/policies/ringer", body, NULL, ret_text, text_size);
+        error = wp_operator_call(op, "POST", "/v1/policies/ringer", body, NULL, ret_text, text_size);
     }
     json_decref(body);
     json_decref(written);

@@ -10,19 +10,6 @@
 
 #define PATH_SIZE (64U + WP_ADDRESS_SIZE)
 
-int ctl_rings_level_check(struct ctl_access *access)
-{
-    unsigned level = 0;
-    WP_TRY(ctl_feature_level(access, &level));
-    if (level < 4) {
-        return ctl_fail(CTL_REFUSED,
-            "nothing was changed: ring targets need feature level 4, and the cluster has %u; see wardpostctl "
-            "cluster upgrade",
-            level);
-    }
-    return CTL_OK;
-}
-
 /* Only an address's first character can need an escape. */
 static void address_append(char path[PATH_SIZE], const char *address)
 {

@@ -67,6 +67,8 @@ char *ctl_hosts_format(
             WP_VERSION, "feature_level", (int)WP_FEATURE_LEVEL_MAX, "initial_routers", initial, "outgrown",
             ctl_bootstrap_outgrown(bootstrap, inventory), "last_resort", inventory->last_resort, "collector",
             inventory->journal_collector, "haproxy", balancers, "sources", sources_pack(inventory, path));
+    json_object_update_new(site, json_pack("{s:i, s:b}", "serving_floor", (int)WP_FEATURE_LEVEL_FLOOR,
+                                     "auto_upgrade", inventory->auto_upgrade));
     const typeof(inventory->sign_in) *sign_in = &inventory->sign_in;
     if (sign_in->name[0]) {
         const char *address = sign_in->address[0] ? sign_in->address : sign_in->name;

@@ -60,7 +60,7 @@ static const json_t *target_find(struct targets *targets, enum wp_address_kind k
         (void)snprintf(path, sizeof path, "/v1/%ss/%.64s%s", wp_address_noun(kind), name,
             kind == WP_ADDRESS_USER ? "/devices" : "");
         int error = wp_operator_call(access->op, "GET", path, NULL, &row, access->text, sizeof access->text);
-        if (error && error != WP_E_NOT_FOUND && error != WP_E_FEATURE_LEVEL) {
+        if (error && error != WP_E_NOT_FOUND) {
             targets->status = ctl_fail(ctl_exit_of(error), "%s", access->text);
         }
         json_object_set(targets->rows[kind], name, error ? json_null() : row);
@@ -107,11 +107,7 @@ static const char *alias_fault(struct targets *targets, const json_t *alias)
 
 int ctl_aliases_get(struct ctl_access *access, json_t **ret_aliases)
 {
-    unsigned level = 0;
-    int status = ctl_feature_level(access, &level);
-    if (!status && level < 3) {
-        status = ctl_fail(CTL_REFUSED, "%s", wp_error_text(WP_E_FEATURE_LEVEL));
-    }
+    int status = CTL_OK;
     char after[2 * WP_ALIAS_SIZE] = "";
     *ret_aliases = json_object();
     for (json_int_t shard = 1, count = 1; shard <= count && !status; shard += !after[0]) {

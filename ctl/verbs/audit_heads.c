@@ -242,7 +242,7 @@ int ctl_audit_heads_check(const json_t *all, const char *path, FILE *file, off_t
             sodium_base64_VARIANT_ORIGINAL) ||
         size != sizeof check.key) {
         fclose(file);
-        return ctl_fail(CTL_UNAVAILABLE, "the router runs an older release that does not sign heads");
+        return ctl_fail(CTL_UNAVAILABLE, "the router did not send a valid key for its heads");
     }
     snprintf(check.cluster, sizeof check.cluster, " cluster=%.16s ",
         json_string_value(json_object_get(all, "cluster")));

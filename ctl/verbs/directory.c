@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "ctl/access/access.h"
+#include "ctl/cluster/upgrade.h"
 #include "ctl/command.h"
 #include "ctl/io/file.h"
 #include "ctl/cluster/goal.h"
@@ -221,6 +222,8 @@ static void rows_complete(json_t *answer)
     {
         json_object_set(row, "kind", kind);
         json_object_set_new(row, "lock", json_string(lock_text(answer, row)));
+        json_object_set_new(
+            row, "release", json_pack("s?", ctl_release_text(row, json_is_true(json_object_get(row, "outdated")))));
         const char *push = json_string_value(json_object_get(row, "push"));
         int http_status = (int)json_integer_value(json_object_get(row, "push_http_status"));
         if (push && http_status) {
@@ -234,7 +237,7 @@ static int ctl_device_list(const struct ctl_arguments *arguments)
     static const struct ctl_column columns[] = {{"device", "DEVICE"}, {"kind", "TYPE"}, {"lock", "LOCKED"},
         {"confirmed_ms", "CONFIRMED"}, {"attached", "CONNECTED"}, {"subscribed", "SUBSCRIBED"},
         {"receipts", "RECEIPTS"}, {"pending", "QUEUED (STAT/URGENT/ROUTINE)"}, {"set_aside", "SET ASIDE"},
-        {"created_ms", "CREATED"}, {"push", "PUSH"}, {NULL, NULL}};
+        {"created_ms", "CREATED"}, {"push", "PUSH"}, {"release", "RELEASE"}, {NULL, NULL}};
     char path[128];
     struct ctl_access *access;
     json_t *answer = NULL;
@@ -310,8 +313,8 @@ static int ctl_device_remove(const struct ctl_arguments *arguments)
 /* -- who leaves
  * --------------------------------------------------------------------------------------------------- */
 
-/* Deactivates the user in its shard and appends the names of its devices to `gone`. A cluster at feature
- * level 1 can only remove the devices, and clears *ret_marked. */
+/* Deactivates the user in its shard and appends the names of its devices to `gone`. Sets *ret_marked once
+ * the shard has done that. */
 static int devices_drop(
     const struct ctl_arguments *arguments, struct ctl_access *access, json_t *gone, bool *ret_marked)
 {
@@ -325,18 +328,13 @@ static int devices_drop(
         return status;
     }
     snprintf(path, sizeof path, "/v1/users/%s/deactivate", arguments->name);
-    int error = wp_operator_call(access->op, "POST", path, NULL, NULL, access->text, sizeof access->text);
-    *ret_marked = !error;
-    /* The user exists, so "not found" is a router of 0.1.0, which lacks the route. */
-    if (error && error != WP_E_FEATURE_LEVEL && error != WP_E_NOT_FOUND) {
-        status = ctl_fail(ctl_exit_of(error), "%s", access->text);
-    }
+    status = ctl_call(access, "POST", path, NULL, NULL);
+    *ret_marked = !status;
     json_array_foreach(json_object_get(answer, "devices"), i, row)
     {
         const char *device = json_string_value(json_object_get(row, "device"));
         if (!status) {
-            status = *ret_marked ? secret_delete(arguments, access, arguments->name, device)
-                                 : device_drop(arguments, access, arguments->name, device);
+            status = secret_delete(arguments, access, arguments->name, device);
         }
         if (status) {
             break;
@@ -450,11 +448,6 @@ static int ctl_user_deactivate(const struct ctl_arguments *arguments)
     bool marked = false;
     ctl_references_check_leaver(access, arguments->name, warnings);
     status = devices_drop(arguments, access, devices, &marked);
-    if (!status && !marked) {
-        fprintf(stderr,
-            "wardpostctl: warning: at feature level 1, waiting messages and enrolment links remain and the "
-            "name is not reserved; repeat this command after wardpostctl cluster upgrade\n");
-    }
     if (marked) { /* The teams still list the user. */
         ctl_references_check(access, json_pack("[s]", arguments->name), warnings);
     } else {

@@ -123,20 +123,12 @@ static int grant_leave(struct ctl_access *access, const char *user, const struct
     snprintf(path, sizeof path, "/v1/users/%s/grants", user);
     const char *replaces = enrolment->replaces[0] ? enrolment->replaces : NULL;
     const struct ctl_grant_terms *terms = &enrolment->terms;
-    json_t *answer = NULL;
-    int status = ctl_call(access, "POST", path,
+    return ctl_call(access, "POST", path,
         json_pack("{s:o, s:o, s:o, s:I, s:s*, s:o*}", "issuer", ctl_base64_json(issuer->data, issuer->size), "grant",
             ctl_base64_json(grant->data, grant->size), "key", ctl_base64_json(enrolment->key.public_key, WP_KEY_SIZE),
             "expires", (json_int_t)enrolment->expires_ms, "replaces", replaces, "terms",
             terms->has_terms ? ctl_base64_json(terms->terms.data, terms->terms.size) : NULL),
-        &answer);
-    /* A router of 0.1.0 ignores the first, and one of 0.4.0 the second. */
-    if (!status && ((replaces && !json_object_get(answer, "replaces")) ||
-                       (terms->has_terms && !json_object_get(answer, "terms")))) {
-        status = ctl_fail(ctl_exit_of(WP_E_FEATURE_LEVEL), "%s", wp_error_text(WP_E_FEATURE_LEVEL));
-    }
-    json_decref(answer);
-    return status;
+        NULL);
 }
 
 /* Lets the operator notice a mistyped username. Call it before the user is added. */
@@ -395,9 +387,7 @@ static int lost_find(struct ctl_access *access, json_t **ret_people)
 {
     int status = ctl_users_get(access, "share-lost", ret_people);
     if (!status && json_array_size(*ret_people) == 0) {
-        status = ctl_fail(CTL_REFUSED,
-            "no device is known to have lost its key share; below feature level 3, run wardpostctl cluster "
-            "upgrade first");
+        status = ctl_fail(CTL_REFUSED, "no device is known to have lost its key share");
     }
     return status;
 }

@@ -14,23 +14,6 @@
 #include "ctl/schedule/preview.h"
 #include "ctl/verbs/profile.h"
 
-/* Below feature level 3 the column is ignored, as it was by earlier releases. */
-[[nodiscard]] static int phones_check(struct ctl_access *access, json_t *people)
-{
-    bool some = false;
-    unsigned level = 3;
-    for (size_t i = 0; i < json_array_size(people); i++) {
-        const json_t *person = json_array_get(people, i);
-        some = some || json_object_get(person, "phone") || json_object_get(person, "team_phones");
-    }
-    int status = some ? ctl_feature_level(access, &level) : CTL_OK;
-    for (size_t i = 0; i < json_array_size(people) && level < 3; i++) {
-        json_object_del(json_array_get(people, i), "phone");
-        json_object_del(json_array_get(people, i), "team_phones");
-    }
-    return status || level >= 3 ? status : ctl_fail(CTL_OK, "ignoring the phone column: " CTL_PHONES_TOO_NEW);
-}
-
 /* Adds the person's line to `wanted`, by team and user. */
 static void person_plan(struct ctl_import *import, const json_t *person, json_t *wanted, json_t *skipped)
 {
@@ -159,7 +142,6 @@ static void strangers_skip(const struct ctl_import *import, json_t *people, json
     struct ctl_csv csv = {.literal = arguments->literal};
     ctl_staff_check(&csv, people, import->users, import->teams);
     int status = ctl_csv_finish(&csv, arguments->name);
-    status = status ? status : phones_check(import->access, people);
     json_t *wanted = json_object();
     for (size_t i = 0; i < json_array_size(people) && !status; i++) {
         person_plan(import, json_array_get(people, i), wanted, skipped);
@@ -196,7 +178,7 @@ static void person_rings_plan(struct ctl_ring_import *rings, const json_t *perso
     }
 }
 
-/* A file without targets makes no request about them, so it needs no feature level. */
+/* A file without targets makes no request about them. */
 [[nodiscard]] static int rings_plan(
     const struct ctl_import *import, struct ctl_ring_import *rings, const json_t *people, bool literal)
 {
@@ -208,7 +190,6 @@ static void person_rings_plan(struct ctl_ring_import *rings, const json_t *perso
             continue;
         }
         if (!rings->present) {
-            WP_TRY(ctl_rings_level_check(import->access));
             WP_TRY(ctl_ring_import_begin(rings, import->access, import->verbose));
         }
         person_rings_plan(rings, person, literal);

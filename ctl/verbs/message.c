@@ -24,21 +24,6 @@ static json_t *filter_pack(const char *text)
     return value || !text ? value : json_string("?");
 }
 
-/* Prints a table. A router of release 0.2.0 sends only the stable `word` of each row, and no `text`. */
-static void rows_print(
-    const json_t *rows, const struct ctl_column *columns, const char *text, const char *word)
-{
-    size_t i;
-    json_t *row;
-    json_array_foreach(rows, i, row)
-    {
-        if (!json_object_get(row, text)) {
-            json_object_set(row, text, json_object_get(row, word));
-        }
-    }
-    ctl_print_table(rows, columns);
-}
-
 /* The address in a row's member `key`, in words. With "unknown_address", that member names the sender. */
 static const char *address_text(const json_t *row, const char *key)
 {
@@ -59,7 +44,7 @@ static void messages_print(const json_t *rows)
             json_object_set_new(row, "to_text", json_string(to));
         }
     }
-    rows_print(rows, message_columns, "state_text", "state");
+    ctl_print_table(rows, message_columns);
 }
 
 /* Says what the answer lacks, and takes it. */
@@ -179,7 +164,7 @@ static void steps_describe(const json_t *steps)
         messages_print(messages);
         printf("\n");
         steps_describe(steps);
-        rows_print(steps, columns, "text", "step");
+        ctl_print_table(steps, columns);
     }
     status = answer_end(answer, "the message has more steps than can be shown");
     return status || found

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "ctl/cluster/goal.h"
+#include "ctl/cluster/upgrade.h"
 #include "ctl/playground/ports.h"
 #include "ctl/playground/work.h"
 #include "node/fabric/certificate.h"
@@ -178,24 +179,6 @@ static int ctl_node_list(const struct ctl_arguments *arguments)
 /* --- gateways, feature level
  * -------------------------------------------------------------------------- */
 
-static int ctl_cluster_upgrade(const struct ctl_arguments *arguments)
-{
-    json_t *answer = NULL;
-    int status = ctl_call_once(arguments, "POST", "/v1/cluster/upgrade", NULL, &answer);
-    if (!status && arguments->json) {
-        ctl_print_json(answer);
-    } else if (!status) {
-        printf("the cluster is at feature level %d, the highest that its nodes support\n",
-            (int)json_integer_value(json_object_get(answer, "feature_level")));
-        if (json_integer_value(json_object_get(answer, "before")) <
-            json_integer_value(json_object_get(answer, "feature_level"))) {
-            puts("bridges are not checked: restart any that still runs an earlier release");
-        }
-    }
-    json_decref(answer);
-    return status;
-}
-
 static int ctl_cluster_set_time(const struct ctl_arguments *arguments)
 {
     json_t *answer = NULL;
@@ -285,8 +268,8 @@ static int ctl_gateway_list(const struct ctl_arguments *arguments)
 }
 
 const struct ctl_verb ctl_nodes_verbs[] = {
-    {"cluster upgrade", NULL, "raise the cluster's feature level after all routers and gateways are upgraded",
-        "wardpostctl cluster upgrade", FOR_CLUSTER, .run = ctl_cluster_upgrade,
+    {"cluster upgrade", NULL, "raise the cluster's feature level now, instead of waiting until it rises",
+        "wardpostctl cluster upgrade --dry-run", FOR_CLUSTER | FOR_UPGRADE, .run = ctl_cluster_upgrade,
         .audit = {{"POST /v1/cluster/*", "cluster"}}},
     {"cluster set-time", NULL, "set the cluster's time to the routers' clocks, after the alarm time-off",
         "wardpostctl cluster set-time", FOR_CLUSTER, .run = ctl_cluster_set_time},

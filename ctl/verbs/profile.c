@@ -38,30 +38,11 @@ json_t *ctl_profile_read(const struct ctl_arguments *arguments)
     return profile;
 }
 
-[[nodiscard]] static int fields_send(const struct ctl_arguments *arguments, const char *path, json_t *profile)
-{
-    struct ctl_access *access;
-    unsigned level = 3;
-    int status = ctl_access_open(arguments, &access);
-    if (status) {
-        return status;
-    }
-    /* A router of an earlier release would ignore the number. */
-    status =
-        json_string_length(json_object_get(profile, "phone")) ? ctl_feature_level(access, &level) : CTL_OK;
-    if (!status) {
-        status = level < 3 ? ctl_fail(CTL_REFUSED, CTL_PHONES_TOO_NEW)
-                           : ctl_call(access, "POST", path, json_incref(profile), NULL);
-    }
-    ctl_access_close(&access);
-    return status;
-}
-
 int ctl_profile_send(const struct ctl_arguments *arguments, json_t *profile)
 {
     char path[128];
     (void)snprintf(path, sizeof path, "/v1/users/%s/profile", arguments->name);
-    return json_object_size(profile) == 0 ? CTL_OK : fields_send(arguments, path, profile);
+    return json_object_size(profile) == 0 ? CTL_OK : ctl_call_once(arguments, "POST", path, json_incref(profile), NULL);
 }
 
 [[nodiscard]] static int user_set(const struct ctl_arguments *arguments)
@@ -104,7 +85,7 @@ int ctl_profile_send(const struct ctl_arguments *arguments, json_t *profile)
     char path[128];
     (void)snprintf(path, sizeof path, "/v1/teams/%s/%s", team, member);
     json_t *body = json_pack("{s:s}", member, value);
-    int status = fields_send(arguments, path, body);
+    int status = ctl_call_once(arguments, "POST", path, json_incref(body), NULL);
     if (!status && arguments->json) {
         json_object_set_new(body, "team", json_string(team));
         ctl_print_json(body);

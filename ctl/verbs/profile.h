@@ -4,8 +4,6 @@
 
 #include "ctl/command.h"
 
-#define CTL_PHONES_TOO_NEW "telephone numbers need feature level 3; run wardpostctl cluster upgrade"
-
 /* Returns the options that were given as a new JSON object, or prints what is wrong and returns NULL. */
 json_t *ctl_profile_read(const struct ctl_arguments *arguments);
 /* Sends `profile` for the user of the command line, unless it is empty. Returns an exit status. */

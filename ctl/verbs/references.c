@@ -146,14 +146,6 @@ static void last_resort_check(struct search *search)
     json_decref(answer);
 }
 
-/* Roles and aliases came with feature level 3. */
-static bool has_level_3(struct search *search)
-{
-    unsigned level = 0;
-    search->incomplete |= ctl_feature_level(search->access, &level) != CTL_OK;
-    return level >= 3;
-}
-
 static void all_check(struct search *search)
 {
     json_t *users = NULL;
@@ -164,10 +156,8 @@ static void all_check(struct search *search)
     last_resort_check(search);
     covers_check(search, "user", users);
     covers_check(search, "team", teams);
-    if (has_level_3(search)) {
-        roles_check(search, true);
-        aliases_check(search);
-    }
+    roles_check(search, true);
+    aliases_check(search);
     json_decref(users);
     json_decref(teams);
 }
@@ -263,9 +253,7 @@ void ctl_references_check_aliases(
     struct ctl_access *access, const char *address, const char *note, json_t *warnings)
 {
     struct search search = search_of(access, address, note, warnings);
-    if (has_level_3(&search)) {
-        aliases_check(&search);
-    }
+    aliases_check(&search);
     search_end(&search);
 }
 
@@ -317,7 +305,7 @@ void ctl_references_check_vacant(struct ctl_access *access, const char *address,
     }
     struct search search = search_of(access, address, kinds[parsed.kind].vacancy, warnings);
     json_object_set(search.lost, address, json_boolean(!has_left && ctl_ring_exists(access, address)));
-    if (parsed.kind == WP_ADDRESS_USER && has_level_3(&search)) {
+    if (parsed.kind == WP_ADDRESS_USER) {
         roles_check(&search, false);
         later_shifts_check(&search, address);
     }

@@ -302,19 +302,6 @@ static void table_print(const json_t *report)
     return CTL_OK;
 }
 
-/* A router of release 0.4.0 has no archive, and only says where its traces begin. */
-static void gaps_derive(json_t *report)
-{
-    json_int_t since = wp_json_number(report, "since_ms"),
-               covered = wp_json_number(report, "covered_from_ms");
-    json_t *gaps = json_array();
-    if (since < covered) {
-        json_array_append_new(gaps, json_pack("{s:I, s:I}", "since_ms", since, "until_ms",
-                                        MIN(covered, wp_json_number(report, "until_ms"))));
-    }
-    json_object_set_new(report, "gaps", gaps);
-}
-
 [[nodiscard]] static int report_fetch(
     const struct ctl_arguments *arguments, json_t *query, json_t **ret_report)
 {
@@ -325,12 +312,6 @@ static void gaps_derive(json_t *report)
     WP_TRY(ctl_access_open(arguments, &access));
     int status = ctl_call(access, "POST", "/v1/report", json_incref(query), ret_report);
     ctl_access_close(&access);
-    if (status == CTL_NOT_FOUND) {
-        return ctl_fail(CTL_REFUSED, "this router is too old for the report; upgrade all routers");
-    }
-    if (!status && !json_object_get(*ret_report, "gaps")) {
-        gaps_derive(*ret_report);
-    }
     return status;
 }
 

@@ -13,7 +13,6 @@
 #include "ctl/pki/trust.h"
 
 #define TEXT_SIZE 1024
-#define REVOKE_LEVEL 3
 
 /* Refuses what would replace the issuer without revoking it. A damaged or lost issuer.key is no obstacle. */
 [[nodiscard]] static int conditions_check(struct ctl_access *access, const char *dir)
@@ -25,9 +24,7 @@
     if (status) {
         return status;
     }
-    if (wp_json_number(view, "feature_level") < REVOKE_LEVEL) {
-        status = ctl_fail(ctl_exit_of(WP_E_FEATURE_LEVEL), "%s", wp_error_text(WP_E_FEATURE_LEVEL));
-    } else if (ctl_authority_load(dir, &old, ignored, sizeof ignored) == WP_OK) {
+    if (ctl_authority_load(dir, &old, ignored, sizeof ignored) == WP_OK) {
         if (!wp_json_is(view, "cluster_id", old.cluster)) {
             status =
                 ctl_fail(CTL_REFUSED, "the certificate authority in \"%s\" belongs to another cluster", dir);

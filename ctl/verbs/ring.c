@@ -375,10 +375,7 @@ static void rows_print(const json_t *rows)
     struct ctl_access *access;
     json_t *read = NULL;
     WP_TRY(ctl_access_open(arguments, &access));
-    int status = ctl_rings_level_check(access);
-    if (!status) {
-        status = run(arguments, access, &read);
-    }
+    int status = run(arguments, access, &read);
     json_decref(read);
     ctl_access_close(&access);
     return status;

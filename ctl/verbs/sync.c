@@ -171,14 +171,8 @@ static void locks_warn(const struct ctl_plan *plan)
     if (status) {
         return status;
     }
-    status = ctl_feature_level(plan.import.access, &plan.feature_level);
-    if (!status && plan.feature_level < 3) {
-        status =
-            ctl_fail(CTL_REFUSED, "a directory sync needs feature level 3; run wardpostctl cluster upgrade");
-    } else if (!status) {
-        status = sync_run(arguments, &plan);
-    }
-    if (plan.feature_level >= 3 && !arguments->dry_run) {
+    status = sync_run(arguments, &plan);
+    if (!arguments->dry_run) {
         json_t *outcome = json_pack("{s:s, s:I}", "result", status ? "failed" : "ok", "problems",
             (json_int_t)json_array_size(plan.problems));
         int reported = ctl_call(plan.import.access, "POST", STATUS_PATH, outcome, NULL);

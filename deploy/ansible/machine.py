@@ -152,6 +152,10 @@ class Steps(packages.PackageSteps, consoles.ConsoleSteps):
     def do_command(self, words: list[str]) -> str:
         return run(*words, stdin=self.previous or "")
 
+    def do_start(self, role: str) -> None:
+        run("systemctl", "daemon-reload")
+        run("systemctl", "start", f"wardpost-{role}")
+
     def do_await_safe(self) -> None:
         if not self.check:
             await_safe()

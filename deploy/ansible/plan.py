@@ -168,6 +168,12 @@ class Planner:
             raise Refusal(f"{variable} must be {' or '.join(map(str, allowed))}, not {text}.")
         return int(text or 0)
 
+    def flag(self, variable: str) -> bool:
+        text = str(self.request[variable]).lower()
+        if text not in ("", "false", "no", "true", "yes"):
+            raise Refusal(f"{variable} must be true or false, not {text}.")
+        return text in ("true", "yes")
+
     def add(self, host: str, what: str, action: str, *, changes: bool = True, chained: bool = False,
             optional: bool = False, files: dict[str, Path] | None = None, **arguments: Any) -> None:
         """Unless a step surely `changes` something, it also runs in check mode and reports for itself. A
@@ -413,9 +419,8 @@ class Planner:
         if replicates:
             self.add_verb("cluster replicate", str(copies), *WAIT)
         if set(leaving) - set(dead):
-            upgrades = any(row.get("version") != self.site["version"] for row in self.members.values())
-            for node in joining:  # Routers of an earlier release may have no archive.
-                self.add(node.name, "fetch the archive", "schedule", jobs=["archive"], optional=upgrades)
+            for node in joining:
+                self.add(node.name, "fetch the archive", "schedule", jobs=["archive"])
         for name in leaving:
             if name not in dead:
                 self.add_verb("node drain", name, *WAIT)
@@ -582,19 +587,41 @@ class Planner:
             self.notes.append(f"Give the help desk's staff their logins on {host}. See "
                               "docs/operator/helpdesk.md.")
 
-    def plan_feature_level(self) -> bool:
-        """Returns whether the cluster ends at the highest level."""
+    def plan_feature_level(self) -> None:
         level, highest = self.cluster["feature_level"], self.site["feature_level"]
-        if self.number("feature_level", highest) > level:
+        is_held = self.lead.facts["policies"].get("auto_upgrade") == "off"
+        if not self.site["auto_upgrade"] and not is_held and self.all_reached("router"):
+            self.add_verb("policy set auto_upgrade", "off")
+        elif self.site["auto_upgrade"] and is_held:
+            self.notes.append("The feature level stays held. To let it rise by itself, run wardpostctl policy "
+                              "set auto_upgrade on.")
+        if self.number("feature_level", self.site["serving_floor"], highest) > level:
             if not all(node.facts for node in self.nodes):
                 raise Refusal("The feature level can be raised only while every machine can be reached.")
             self.add_verb("cluster upgrade")
-            self.notes.append("Take a new backup, because a restore returns to the backup's feature level.")
-        elif level < highest:
-            self.notes.append(f"The cluster is at feature level {level}. To finish the upgrade, pass "
-                              f"-e feature_level={highest}. That cannot be undone.")
-            return False
-        return True
+        elif level < highest and self.site["auto_upgrade"] and not is_held:
+            self.notes.append(f"The feature level rises to {highest} by itself, in a day at the earliest, which "
+                              "ends any rollback. wardpostctl cluster status says what it waits for.")
+
+    def plan_downtime(self) -> None:
+        """Servers of this release refuse those of a cluster below the serving floor, and raise its level."""
+        self.check_members()
+        if not self.flag("downtime"):
+            raise Refusal(f"The cluster is at feature level {self.cluster['feature_level']}, so all its servers "
+                          "must stop for this upgrade, and nobody can be paged for some minutes. It cannot be "
+                          "rolled back, and every client must be updated. Read docs/operator/upgrade.md, tell "
+                          "the wards, and then pass -e downtime=true.")
+        if not all(node.facts for node in self.nodes):
+            raise Refusal("The servers are stopped only while every machine can be reached.")
+        servers = [node for role in ("router", "gateway", "bridge") for node in self.of_role(role)
+                   if node.installed_name]
+        for node in reversed(servers):
+            self.add(node.name, "stop", "command", words=["systemctl", "stop", f"wardpost-{node.role}"])
+        self.plan_packages()
+        for node in servers:
+            self.add(node.name, "start", "start", role=node.role)
+        self.add(self.lead.name, "wait until all replicas are in sync", "await_safe", changes=False)
+        self.notes.append("The remaining steps can be planned only once the servers have been upgraded.")
 
     def plan_last_resort(self) -> None:
         """One that is set is never replaced: a mistyped name would send its pages to nobody."""
@@ -612,8 +639,6 @@ class Planner:
         """Every router keeps backups, so that the loss of a router or a site stops none."""
         if not self.all_reached("router"):  # Some may still run an earlier release.
             return
-        if self.cluster["feature_level"] < 2 and not self.request["feature_level"]:  # It has no backups.
-            return
         key = self.folder / "backup.key.pub"
         files = {key.name: key} if key.exists() else {}
         lacks_key = not files and any(node.facts["encrypts_backups"] for node in self.routers)
@@ -628,11 +653,8 @@ class Planner:
 
     def plan_patches(self) -> None:
         """The boot ID identifies a machine that the inventory lists under several names or addresses."""
-        wish = str(self.request["patch"]).lower()
-        if wish in ("", "false", "no"):
+        if not self.flag("patch"):
             return
-        if wish not in ("true", "yes"):
-            raise Refusal(f"patch must be true or false, not {wish}.")
         if not all(node.facts for node in self.nodes):
             raise Refusal("Machines are patched only while all of them can be reached.")
         machines: dict[str, list[Node]] = {}
@@ -653,8 +675,9 @@ class Planner:
 
     def plan(self) -> dict[str, Any]:
         self.check_inputs()
-        self.plan_packages()
-        if self.cluster:
+        serves = bool(self.cluster) and self.cluster["feature_level"] >= self.site["serving_floor"]
+        if serves:
+            self.plan_packages()
             self.check_members()
             self.check_not_emptied()
             self.plan_routers()
@@ -667,17 +690,19 @@ class Planner:
                 self.plan_console(console)
             ringer = next((node.ringer for node in self.reached("bridge") if node.ringer), None)
             policies = self.lead.facts["policies"]
-            if self.plan_feature_level() and ringer and policies.get("ringer", "none") == "none":
+            if ringer and policies["ringer"] == "none":
                 self.add_verb("policy set ringer", ringer)
+            self.plan_feature_level()
             self.plan_timers()
             self.plan_patches()
+        elif self.cluster:
+            self.plan_downtime()
         else:
+            self.plan_packages()
             self.plan_first_start()
-        # In check mode, a router of an earlier release keeps a wardpostctl without `cluster status --check`.
-        reports = self.cluster and not (self.request["check"] and self.lead.address in self.outdated)
         return {"steps": self.steps, "uploads": self.uploads, "notes": self.unreached + self.notes,
-                "again": not self.cluster, "incomplete": bool(self.unreached),
-                "health_from": self.lead.name if reports else ""}
+                "again": not serves, "incomplete": bool(self.unreached),
+                "health_from": self.lead.name if serves else ""}
 
 
 def main() -> None:

@@ -850,6 +850,15 @@ tests:
       - expr: count(ALERTS{alertname="WardpostArchiveSilent", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: WardpostUpgradeOverdue
+    interval: 1m
+    input_series:
+      - {series: 'wardpost_alarm{alarm="upgrade-overdue"}', values: 0x10 1x5}
+    alert_rule_test: [{eval_time: 10m, alertname: WardpostUpgradeOverdue, exp_alerts: []}]
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WardpostUpgradeOverdue", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: WardpostDataLost
     interval: 1m
     input_series:

@@ -716,6 +716,14 @@ groups:
           description: Enable wardpost-archive.timer on every router, or read its service's log.
           manual: operator/report-archive.md
           alarm: archive-silent
+      - alert: WardpostUpgradeOverdue
+        expr: max by (job) (wardpost_alarm{alarm="upgrade-overdue"}) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: An upgrade has been unfinished for two days, so the feature level cannot rise.
+          description: Run wardpostctl cluster status, and update the servers or devices that it names.
+          manual: operator/upgrade.md#the-feature-level
+          alarm: upgrade-overdue
       - alert: WardpostDirectorySync
         expr: max by (job) (wardpost_alarm{alarm="directory-sync"}) == 1
         labels: {severity: ticket}

@@ -77,10 +77,8 @@ bool wp_renewal_save(const char *certificate, const char *path)
     if (known && !wp_x509_pinned(chain, trust->pin)) {
         snprintf(ret_text, text_size,
             "\"%s\" lacks the CA certificate that ends the working chain. This cuts off open enrolment "
-            "links, "
-            "clients of release 0.1.0, and devices that have not yet learned the CA's key. Run wardpostctl "
-            "ca "
-            "gateways with the new file",
+            "links, and devices that have not yet learned the CA's key. Run wardpostctl ca gateways with "
+            "the new file",
             path);
     } else {
         wp_x509_rooted(chain, path, ret_text, text_size);

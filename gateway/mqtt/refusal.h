@@ -22,4 +22,7 @@ uint8_t wp_refusal_connack_311(int error);
 /* Reason code of a DISCONNECT that the gateway sends for `error` (MQTT 5 section 3.14.2.1). */
 uint8_t wp_refusal_disconnect(int error);
 
+/* The reason for WP_E_VERSION, when it ends or refuses a connection. */
+#define WP_REFUSAL_TOO_OLD "this version of Wardpost is too old for the servers; update it"
+
 #endif

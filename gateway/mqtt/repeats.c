@@ -40,7 +40,7 @@ int wp_repeats_create(
     const Wp__AttachReply *reply, const char *device, uint64_t client_id, struct wp_repeats **ret_repeats)
 {
     if (reply->fingerprint_key.len != crypto_shorthash_KEYBYTES) {
-        return WP_E_FEATURE_LEVEL;
+        return WP_E_NOT_FOUND;
     }
     struct wp_repeats *repeats = calloc(1, sizeof *repeats + reply->n_refused * sizeof repeats->refusals[0]);
     if (!repeats) {

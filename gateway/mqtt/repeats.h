@@ -23,7 +23,7 @@ struct wp_attempt {
 };
 
 /* `client_id` is a hash of the Client Identifier, 0 if that is empty. Returns WP_OK, WP_E_NOMEM, or
- * WP_E_FEATURE_LEVEL if the reply shows that the cluster does not record refusals. free() the result. */
+ * WP_E_NOT_FOUND for a person, whose refusals are not recorded. free() the result. */
 [[nodiscard]] int wp_repeats_create(
     const Wp__AttachReply *reply, const char *device, uint64_t client_id, struct wp_repeats **ret_repeats);
 

@@ -177,6 +177,7 @@ struct wp_session {
     uint32_t silence_ms_max;   /* 1.5 x Keep Alive; 0 = none */
     uint32_t packet_bytes_max; /* what the client can take */
     uint32_t window;
+    uint32_t level;         /* Of a person's client, as wp_token_level. */
     uint16_t keep_alive_s;  /* what the client asked for */
     bool server_keep_alive; /* policy replaced it */
     bool clean_start;
@@ -195,7 +196,6 @@ struct wp_session {
     bool inbox_subscribed;
     bool receipts_subscribed;
     bool notices_subscribed;
-    bool notices_offered;
     bool assigned_client_id;
     bool stopped_for_rate;
     bool publish_waits;   /* the next packet is a PUBLISH beyond Receive Maximum */

@@ -168,13 +168,17 @@ static void limits_take(struct wp_session *session, const struct wp_mqtt_propert
     session->receipt_batches = wp_session_batches_asked(session, properties);
 }
 
-/* By the form of the password; whether it is right is the router's to say. */
-static bool is_person(struct wp_slice password, struct wp_arena *arena)
+/* The feature level of a person's client, or 0 for an integration. Whether the password is right is the router's to
+ * say. */
+static uint32_t level_of(struct wp_slice password, struct wp_arena *arena)
 {
     enum wp_password_kind kind = WP_PASSWORD_SECRET;
     Wp__Token *token;
     Wp__Enrol *enrol;
-    return wp_password_read(password, arena, &kind, &token, &enrol) == WP_OK && kind != WP_PASSWORD_SECRET;
+    if (wp_password_read(password, arena, &kind, &token, &enrol) != WP_OK || kind == WP_PASSWORD_SECRET) {
+        return 0;
+    }
+    return wp_token_level(kind == WP_PASSWORD_TOKEN ? token : enrol->token);
 }
 
 void wp_session_on_connect(struct wp_session *session, struct wp_session_turn *turn,
@@ -212,7 +216,8 @@ void wp_session_on_connect(struct wp_session *session, struct wp_session_turn *t
                                                     packet->properties.session_expiry > 0));
     session->state = WP_SESSION_ATTACHING;
     effect->kind = WP_SESSION_ATTACH;
-    session->person = !session->certificate && is_person(packet->connect.password, turn->arena);
+    session->level = session->certificate ? 0 : level_of(packet->connect.password, turn->arena);
+    session->person = session->level > 0;
     effect->attach.secret = packet->connect.password;
     effect->attach.clean_start = session->clean_start;
     effect->attach.window = session->window;
@@ -256,6 +261,9 @@ void wp_session_attached(
         const char *detail = session->certificate && reply->error == WP_E_AUTH
                                  ? "the device was removed, or added with another certificate or a secret"
                                  : NULL;
+        if (reply->error == WP_E_VERSION) {
+            detail = WP_REFUSAL_TOO_OLD;
+        }
         wp_session_refuse_connect(session, turn, reply->error, wp_refusal_connack(reply->error),
             wp_refusal_connack_311(reply->error), detail);
         return;
@@ -274,7 +282,6 @@ void wp_session_attached(
     session->inbox_subscribed = reply->inbox_subscribed;
     session->receipts_subscribed = reply->receipts_subscribed;
     session->notices_subscribed = reply->notices_subscribed;
-    session->notices_offered = reply->notices_offered;
     session->keep_due = session->persists && !session->person && !reply->session_present;
     bool is_subscribed = reply->inbox_subscribed || reply->receipts_subscribed || reply->notices_subscribed;
     bool is_present = reply->session_present && !session->clean_start && (is_subscribed || session->persists);

@@ -14,10 +14,6 @@ static uint8_t filter_code(
 {
     bool v5 = session->version == WP_MQTT_5;
     bool notices = wp_topic_is_notices(item->filter);
-    if (notices && !session->notices_offered) {
-        *ret_detail = "notices need feature level 2";
-        return v5 ? WP_MQTT_RC_FILTER_INVALID : WP_MQTT_RC_UNSPECIFIED;
-    }
     if (notices || wp_topic_is_inbox(item->filter) || wp_topic_is_receipts(item->filter)) {
         if (item->qos > 0) {
             return WP_MQTT_RC_GRANTED_QOS1;

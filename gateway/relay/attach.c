@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "gateway/mqtt/refusal.h"
 #include "gateway/relay/intake.h"
 
 static void waiting_remove(struct wp_client *client)
@@ -266,8 +267,7 @@ void wp_client_session_keep(struct wp_client *client, uint64_t now_ms)
     enum { SETTLED_MS = 10000, AGAIN_MS = 1000 };
     const struct wp_session *session = &client->session;
     if (!session->keep_due || client->attach != WP_CLIENT_ATTACHED || now_ms < client->subscribe_at_ms ||
-        (session->publish_number == 0 && now_ms < session->opened_ms + SETTLED_MS) ||
-        wp_routing_level(client->gateway->routing) < 5) {
+        (session->publish_number == 0 && now_ms < session->opened_ms + SETTLED_MS)) {
         return;
     }
     Wp__Subscribe subscribe = WP__SUBSCRIBE__INIT;
@@ -277,6 +277,18 @@ void wp_client_session_keep(struct wp_client *client, uint64_t now_ms)
     client->subscribe_at_ms = now_ms + AGAIN_MS;
     (void)wp_routing_send(
         client->gateway->routing, client->shard, WP_LINK_CONTROL, WP_FRAME_SUBSCRIBE, &subscribe.base);
+}
+
+void wp_client_level_check(struct wp_client *client)
+{
+    struct wp_session *session = &client->session;
+    if (session->state == WP_SESSION_LIVE && session->person &&
+        session->level < wp_routing_level(client->gateway->routing)) {
+        struct wp_session_turn turn;
+        wp_client_turn_begin(client, &turn);
+        wp_session_close(session, &turn, WP_E_VERSION, WP_REFUSAL_TOO_OLD);
+        wp_client_turn_end(client, &turn);
+    }
 }
 
 static bool error_is_passing(int error)
@@ -337,6 +349,7 @@ void wp_gateway_on_attach_reply(
         wp_buffer_free(&client->secret);
         wp_session_attached(&client->session, &turn, reply);
         client->session.drains = client->session.state == WP_SESSION_LIVE && !client->session.person;
+        client->session.passes_on = client->session.drains;
     }
     wp_client_turn_end(client, &turn);
     wp_client_acks_send(client);

@@ -370,12 +370,6 @@ bool wp_client_blocked(const struct wp_client *client)
     return client->paused_shard != 0 || wp_session_blocked(&client->session);
 }
 
-/* Below feature level 2, a refused MQTT 3.1.1 PUBLISH blocks every message behind it. */
-bool wp_client_allows_binary(const struct wp_client *client)
-{
-    return client->session.version == WP_MQTT_311 && !client->session.repeats;
-}
-
 /* The stream of this attachment to `shard`, opened when first needed. */
 static int stream_get(struct wp_client *client, uint32_t shard, struct wp_stream **ret_stream)
 {
@@ -395,9 +389,6 @@ static int stream_get(struct wp_client *client, uint32_t shard, struct wp_stream
         }
         if (!client->session.person) {
             wp_stream_integration_set(*stream);
-        }
-        if (wp_client_allows_binary(client)) {
-            wp_stream_binary_allow(*stream);
         }
     }
     *ret_stream = *stream;
@@ -429,7 +420,7 @@ static int stream_push(
     struct wp_buffer sealed = WP_BUFFER_INIT;
     struct wp_submit_list list;
     if (wp_sealing_seal_envelope(
-            gateway->sealing, envelope, wp_client_allows_binary(client), &sealed, &list)) {
+            gateway->sealing, envelope, &sealed, &list)) {
         wp_buffer_free(&sealed); /* it goes as it is, and the shard says what it needs */
     } else {
         wp_stream_seal(gateway->submits, stream, &sealed, list);
@@ -452,7 +443,7 @@ static int sealed_push(
     struct wp_submit_list unused;
     int error;
     if (envelope->header->to_role && !envelope->header->refusal) {
-        error = wp_sealing_seal_envelope(sealing, envelope, false, &packed, &unused);
+        error = wp_sealing_seal_envelope(sealing, envelope, &packed, &unused);
     } else {
         error = wp_sealing_seal_unreached(sealing, envelope, &packed);
     }
@@ -512,14 +503,6 @@ void wp_client_plan_await(struct wp_client *client, uint32_t shard, const Wp__En
 int wp_client_push(struct wp_client *client, uint64_t publish, const Wp__Envelope *envelope, uint64_t now_ms)
 {
     struct wp_gateway *gateway = client->gateway;
-    const Wp__Header *header = envelope->header;
-    if (wp_routing_level(gateway->routing) < 3) { /* An older router would take a role for a user. */
-        Wp__Envelope older = *envelope;
-        older.held = NULL;
-        /* MQTT 3.1.1 gets past a refusal only if that is permanent. */
-        int refusal = client->session.version == WP_MQTT_5 ? WP_E_FEATURE_LEVEL : WP_E_UNKNOWN_RECIPIENT;
-        return header->to_role ? refusal : stream_push(client, publish, &older, now_ms);
-    }
     const struct wp_planned message = {client->number, publish, envelope, false};
     return !client->session.person && wp_planning_hold(gateway->planning, &message, now_ms)
                ? WP_OK
@@ -572,10 +555,6 @@ static int page_take(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     int error = wp_intake_page(client, turn, effect);
-    if (error == WP_E_UNAVAILABLE && client->attach == WP_CLIENT_ATTACHED) {
-        wp_client_attach_again(
-            client, 0); /* It attached at feature level 1, and so has no key for digests. */
-    }
     wp_gateway_asks_pump(client->gateway);
     return error;
 }
@@ -647,10 +626,6 @@ size_t wp_client_input(struct wp_client *client, struct wp_slice input)
     size_t taken = 0;
     size_t consumed = 1;
     const struct wp_moment now = wp_moment_now();
-    if (client->session.drains && wp_routing_level(client->gateway->routing) >= 4) {
-        client->session.passes_on = true;
-        wp_sealing_level_set(client->gateway->sealing, wp_routing_level(client->gateway->routing));
-    }
     while (consumed > 0 && taken < input.size && !wp_client_blocked(client) &&
            (client->session.state != WP_SESSION_CLOSED || client->drain.is_active)) {
         struct wp_session_turn turn;

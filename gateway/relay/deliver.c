@@ -324,6 +324,9 @@ void wp_gateway_lease_turn(struct wp_gateway *gateway)
         bridges[i].node = report->node;
         bridges[i].failed = report->failed;
         bridges[i].expires_s = report->expires_s;
+        bridges[i].level = report->level;
+        bridges[i].version = report->version;
+        bridges[i].uptime_s = report->uptime_s;
         list[lease.n_bridges++] = &bridges[i];
     }
     gateway->bridges.count = 0;

@@ -111,7 +111,7 @@ static void losses_note(struct wp_client *client, const struct wp_session_losses
     client->drain.failed += losses->failed;
     client->drain.error = losses->error;
     wp_metric_add(WP_M_PUBLISHES_ABANDONED, losses->failed);
-    if (losses->unreported > 0 && client->attached_once && wp_routing_level(client->gateway->routing) >= 4) {
+    if (losses->unreported > 0 && client->attached_once) {
         wp_reroute_count(client, "", losses->unreported);
     }
 }

@@ -567,6 +567,7 @@ static void on_timer(uv_timer_t *timer)
         wp_client_turn_end(client, &turn);
         gateway->in_backlog = false;
         wp_client_lease_check(client);
+        wp_client_level_check(client);
         wp_client_acks_send(client);
         wp_client_acks_trim(client);
         wp_client_subscribe_try(client);

@@ -163,7 +163,6 @@ void wp_client_submit(
 
 int wp_client_push_batch(struct wp_client *client, uint32_t shard, const struct wp_submit_batch *batch);
 /* Whether bodies that are not text are sealed as they are instead of being refused. */
-bool wp_client_allows_binary(const struct wp_client *client);
 
 /* team.c: the shard of a team tells who is to get a copy, or refuses the sender. */
 void wp_gateway_on_members(struct wp_gateway *gateway, const Wp__SubmitReply *reply);
@@ -195,10 +194,12 @@ void wp_client_attach_start(struct wp_client *client, const struct wp_session_ef
 void wp_client_attach_again(struct wp_client *client, uint64_t at_ms);
 /* What the device is told of a shard's answer. Routers that came back with empty disks know nobody, so "no
  * such user or device" is final only while the session's own shard has confirmed the session. A lock is left
- * for the refused resume to report: a client of 0.1.0 reads any refusal as an empty device list. */
+ * for the refused resume to report. */
 int wp_client_error_relayed(const struct wp_client *client, int error);
 void wp_client_subscribe_try(struct wp_client *client);
 void wp_client_session_keep(struct wp_client *client, uint64_t now_ms);
+/* Ends the connection of a person's client that the cluster's feature level has left behind. */
+void wp_client_level_check(struct wp_client *client);
 void wp_client_detach(struct wp_client *client);
 void wp_gateway_waiting_walk(struct wp_gateway *gateway);
 void wp_gateway_detaches_flush(struct wp_gateway *gateway);

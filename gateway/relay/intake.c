@@ -5,7 +5,7 @@
  *
  * a. The gateway gives the page an id: the time, and a 74-bit digest of the user, the repeat key and the
  *    content. The digest is BLAKE2b under a key derived from the cluster's, so only servers can test a guess
- *    at the text. Every release must compute the same digest. From feature level 4, each epoch has its own
+ *    at the text. Every release must compute the same digest. Each epoch has its own
  *    key.
  * b. The gateway asks the ledger (router/state/intake/ledger.c) for the digest, and meanwhile resolves the
  *    recipients one by one. These are reads. If the ledger has the page, the gateway answers from there. The
@@ -239,11 +239,9 @@ static void page_advance(struct wp_client *client, struct page *page, uint64_t n
     }
 }
 
-[[nodiscard]] static int level_check(const struct wp_client *client)
+[[nodiscard]] static int sender_check(const struct wp_client *client)
 {
-    return client->session.person                           ? WP_E_DENIED
-           : wp_routing_level(client->gateway->routing) < 3 ? WP_E_FEATURE_LEVEL
-                                                            : WP_OK;
+    return client->session.person ? WP_E_DENIED : WP_OK;
 }
 
 /* Returns NULL when out of memory. */
@@ -321,7 +319,7 @@ int wp_intake_page(
     const Wp__Envelope *envelope = effect->submit.envelope;
     const Wp__Header *header = envelope->header;
     const struct wp_page_request *request = effect->submit.page;
-    int error = level_check(client);
+    int error = sender_check(client);
     if (error || !client->has_digest_key) {
         return error ? error : WP_E_UNAVAILABLE;
     }
@@ -394,9 +392,6 @@ static void resolve_answer(struct wp_client *client, struct wp_session_turn *tur
 [[nodiscard]] static int previous_handle(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
-    if (wp_routing_level(client->gateway->routing) < 5) {
-        return WP_E_FEATURE_LEVEL;
-    }
     Wp__PreviousAsk question;
     WP_TRY(wp_previous_question_read(effect->ask.question, client->session.user, turn->arena, &question));
     uint32_t cursor = 0;
@@ -438,10 +433,7 @@ static void resolve_answer(struct wp_client *client, struct wp_session_turn *tur
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     uint32_t count;
-    WP_TRY(level_check(client));
-    if (!client->session.passes_on) {
-        return WP_E_FEATURE_LEVEL;
-    }
+    WP_TRY(sender_check(client));
     WP_TRY(wp_refused_question_read(effect->ask.question, &count));
     wp_reroute_count(client, "", count);
     wp_session_answer(
@@ -478,12 +470,12 @@ int wp_intake_question(
     const struct rpc *rpc = rpc_find(effect->ask.method);
     if (effect->ask.correlation.size == 0) { /* Only `wp/v1/heard` has none. */
         (void)wp_intake_heard(client, turn->now_ms);
-        return level_check(client);
+        return sender_check(client);
     }
     if (wp_slice_equal(effect->ask.method, wp_text_slice(WP_METHOD_REFUSED))) {
         return refused_handle(client, turn, effect);
     }
-    int error = rpc ? level_check(client) : WP_E_NOT_FOUND;
+    int error = rpc ? sender_check(client) : WP_E_NOT_FOUND;
     if (error) {
         return error;
     }

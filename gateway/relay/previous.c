@@ -245,21 +245,8 @@ static bool queue_append(struct wp_client *client, struct publish *publish)
 
 bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *effect, uint64_t now_ms)
 {
-    Wp__Header *header = effect->submit.envelope->header;
-    uint32_t level = wp_routing_level(client->gateway->routing);
-    if (level < 6) { /* An older router refuses unknown fields. */
-        header->link_corrects = false;
-    }
-    if (level < 5) {
-        header->link_key.len = header->link_report = header->link_time_s = 0;
-        header->is_update = false;
-    }
+    const Wp__Header *header = effect->submit.envelope->header;
     bool asks = key_of(header).size > 0 || header->link_key.len > 0;
-    if (level < 4) {
-        header->alert_seen_s = header->alert_condition = header->alert_severity = 0;
-        header->continues.len = 0;
-        asks = false;
-    }
     const struct wp_previous_queue *queue = queue_find(client);
     struct publish *publish = NULL;
     if (asks || (queue && must_follow(queue, NULL, header))) {

@@ -11,8 +11,7 @@ typedef void wp_previous_submit(
 /* The next two queue questions, which the caller is to pump. */
 
 /* Returns true if the publish has been announced and a copy waits. Otherwise, also when out of memory, the
- * caller must announce and submit the publish now. The header's members of a higher feature level than
- * the cluster's are cleared. */
+ * caller must announce and submit the publish now. */
 bool wp_previous_hold(struct wp_client *client, const struct wp_session_effect *effect, uint64_t now_ms);
 /* Returns false if the answer is for somebody else. */
 bool wp_previous_answer(

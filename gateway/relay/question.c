@@ -356,9 +356,6 @@ void wp_client_cancel(
     struct wp_client *client, struct wp_session_turn *turn, const struct wp_session_effect *effect)
 {
     uint32_t correlation = (uint32_t)effect->cancel.publish | CANCEL_BIT;
-    if (wp_routing_level(client->gateway->routing) < 4) {
-        effect->cancel.ask->seen_s = 0;
-    }
     if (wp_client_ask_own(client, client->shard, METHOD_ALERT, &effect->cancel.ask->base, correlation)) {
         wp_session_submitted(&client->session, turn, effect->cancel.publish, WP_E_UNAVAILABLE, 0);
     }
@@ -375,8 +372,7 @@ static void alert_answered(
         return;
     }
     uint64_t publish = session->publish_number - ((session->publish_number - correlation) & (CANCEL_BIT - 1));
-    /* A router of release 0.2.0 does not know the method. */
-    int error = answer->error == WP_E_NOT_FOUND ? WP_E_FEATURE_LEVEL : answer->error;
+    int error = answer->error;
     if (error == WP_E_UNKNOWN_RECIPIENT) {
         wp_session_warn(session, publish, WP_WARN_UNKNOWN_ALERT);
         error = WP_OK;

@@ -55,8 +55,7 @@ static void shard_submit(struct wp_client *client, uint32_t shard, Wp__Lane lowe
     struct wp_gateway *gateway = client->gateway;
     struct wp_copy_turn turn = {.sealing = gateway->sealing,
         .cluster_ms = wp_gateway_cluster_ms(gateway, client->shard, wp_clock_boot_ms()),
-        .work = &gateway->sealing_work,
-        .allow_binary = wp_client_allows_binary(client)};
+        .work = &gateway->sealing_work};
     struct wp_taken_copies taken;
     while (client->copy_queue.first && wp_stream_takes_copy(client->streams[shard - 1], WP__LANE__STAT)) {
         turn.lowest = wp_stream_takes_copy(client->streams[shard - 1], lowest) ? lowest : WP__LANE__STAT;
@@ -64,11 +63,8 @@ static void shard_submit(struct wp_client *client, uint32_t shard, Wp__Lane lowe
             return;
         }
         struct wp_submit_answer answer = {.owner = client->number, .publish = taken.batch.publish};
-        answer.error = taken.error ? taken.error
-                       : taken.single
-                           ? wp_client_push(client, answer.publish, taken.single, wp_gateway_now_ms())
-                           : wp_client_push_batch(client, shard, &taken.batch);
-        if (answer.error && !taken.single) {
+        answer.error = taken.error ? taken.error : wp_client_push_batch(client, shard, &taken.batch);
+        if (answer.error) {
             answer.copies =
                 wp_copy_queue_settle(&client->copy_queue, shard, answer.publish, taken.batch.number);
         }
@@ -293,11 +289,9 @@ void wp_gateway_on_members(struct wp_gateway *gateway, const Wp__SubmitReply *re
             wp_gateway_answer(gateway, &answer);
         }
     } else if (copied) {
-        client->copies.batches = members.batches = reply->batches;
+        client->copies.batches = true;
         members.for_people = reply->for_people;
-        if (wp_routing_level(gateway->routing) >= 5) { /* An older router refuses unknown fields. */
-            members.epoch = team->epoch;
-        }
+        members.epoch = team->epoch;
         copies_queue(client, &answer, line, packed, &members);
         followers_queue(client, answer.shard, line, reply, &members);
         wp_client_copies_submit(client, 0);

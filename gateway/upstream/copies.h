@@ -18,7 +18,7 @@ struct wp_copies {
     struct wp_copies_open *open;
     uint32_t count, capacity;
     bool apart; /* a message of this connection was copied: from now on they wait for each other */
-    bool batches; /* the cluster takes copies in batches, and knows Submit.followers */
+    bool batches; /* it has had copies, so its submits name their followers */
 };
 
 void wp_copies_fini(struct wp_copies *copies);

@@ -38,11 +38,9 @@ struct wp_queued_message {
     uint64_t publish;
     uint64_t queued_ms;
     uint32_t left; /* Members who are not settled. */
-    bool batches, for_people;
+    bool for_people;
     Wp__Envelope *source; /* Owns everything that the next three point to. */
     struct wp_sealed_letter letter;
-    Wp__Envelope single;
-    struct wp_copy_header single_header;
     struct queued_member *members; /* One allocation; the names follow the array. */
     struct member_range ranges[];  /* By shard - 1. */
 };
@@ -139,7 +137,6 @@ int wp_copy_queue_add(struct wp_copy_queue *queue, uint64_t publish, struct wp_s
     message->source->header->team_epoch = members->epoch;
     message->publish = publish;
     message->queued_ms = now_ms;
-    message->batches = members->batches;
     message->for_people = members->for_people;
     struct wp_queued_message **place = &queue->first;
     while (*place && lane_of(*place) >= lane_of(message)) {
@@ -158,19 +155,6 @@ Wp__Lane wp_copy_queue_lane(const struct wp_copy_queue *queue)
 static struct wp_slice name_of(const struct queued_member *member)
 {
     return wp_slice(member->name, member->name_size);
-}
-
-static void single_take(
-    struct wp_queued_message *message, struct member_range *range, struct wp_taken_copies *taken)
-{
-    struct queued_member *member = &message->members[range->next++];
-    member->batch = SETTLED;
-    range->queued--;
-    message->left--;
-    wp_copy_address(&message->single_header, message->source->header, name_of(member));
-    message->single = *message->source;
-    message->single.header = &message->single_header.header;
-    taken->single = &message->single;
 }
 
 static enum form form_of(const struct wp_queued_message *message, const struct queued_member *member,
@@ -261,9 +245,10 @@ static bool batch_take(struct wp_copy_queue *queue, struct wp_queued_message *me
     struct member_range *range, const struct wp_copy_turn *turn, struct wp_taken_copies *taken)
 {
     struct selection selection = {0};
-    int error = message->letter.body.size > 0 ? WP_OK
-                                              : wp_sealed_letter_make(turn->sealing, message->source,
-                                                    turn->allow_binary, &message->letter);
+    int error = WP_OK;
+    if (message->letter.body.size == 0) {
+        error = wp_sealed_letter_make(turn->sealing, message->source, &message->letter);
+    }
     if (!members_select(message, range, turn, &selection)) {
         return false;
     }
@@ -307,10 +292,6 @@ bool wp_copy_queue_take(struct wp_copy_queue *queue, uint32_t shard, const struc
         return false;
     }
     *ret_taken = (struct wp_taken_copies){.batch.publish = message->publish};
-    if (!message->batches) {
-        single_take(message, &message->ranges[shard - 1], ret_taken);
-        return true;
-    }
     return wp_sealing_work_left(*turn->work) &&
            batch_take(queue, message, &message->ranges[shard - 1], turn, ret_taken);
 }

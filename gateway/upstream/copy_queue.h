@@ -35,9 +35,8 @@ struct wp_copy_members {
     const uint32_t *shards; /* Of each name, from 1 to shard_count. */
     uint32_t count;
     uint32_t shard_count;
-    bool batches;    /* False below feature level 3, where each member's copy is a submit of its own. */
     bool for_people; /* SubmitReply.for_people. */
-    uint64_t epoch;  /* Team.epoch; 0 below feature level 5. */
+    uint64_t epoch;  /* Team.epoch. */
 };
 
 struct wp_copy_turn {
@@ -45,13 +44,11 @@ struct wp_copy_turn {
     uint64_t cluster_ms;
     struct wp_sealing_work *work;
     Wp__Lane lowest; /* Messages of lower lanes stay. */
-    bool allow_binary;
 };
 
 /* It is valid until the next call on the queue. */
 struct wp_taken_copies {
-    const Wp__Envelope *single;   /* One plain copy, which the queue now forgets. Otherwise NULL. */
-    struct wp_submit_batch batch; /* To be settled. With `single`, only its `publish` is set. */
+    struct wp_submit_batch batch; /* To be settled. */
     int error;                    /* The batch cannot be submitted, and this is its answer. */
 };
 

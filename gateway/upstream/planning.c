@@ -139,7 +139,7 @@ static bool may_go(struct wp_planning *planning, const struct wp_planned *messag
     struct wp_plan_walk walk = {.address = address,
         .sender = header->sender,
         .lane = header->lane,
-        .reroute = wp_sealing_onward(planning->sealing, header),
+        .reroute = wp_sealing_onward(header),
         .readers = message->envelope->readers,
         .reader_count = message->envelope->n_readers,
         .earlier = message->envelope->earlier,

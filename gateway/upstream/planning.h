@@ -1,5 +1,5 @@
 /* Plain messages that wait until the gateway knows for whom to hold key parts (docs/developer/device.md,
- * "Held key parts"): every STAT, any message to a role and, from feature level 4, any message to a team or to
+ * "Held key parts"): every STAT, any message to a role, and any message to a team or to
  * somebody who is known to be a person. No I/O and no clock; one thread.
  *
  * A connection's messages to one address keep their order, except that a STAT passes lower lanes. */

@@ -27,7 +27,7 @@ bool wp_router_list_add(struct wp_router_list *list, const char *node, const cha
     if (list->count == WP_ROUTER_LIST_MAX || !wp_address_valid(node) || strlen(key) != WP_KEY_TEXT_SIZE - 1 ||
         !text_copy(router.node, sizeof router.node, node) || !text_copy(router.key, sizeof router.key, key) ||
         !text_copy(router.endpoint, sizeof router.endpoint, endpoint) ||
-        !wp_config_endpoint_level(endpoint)) {
+        !wp_config_endpoint_valid(endpoint)) {
         return false;
     }
     list->routers[list->count++] = router;

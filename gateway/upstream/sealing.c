@@ -44,7 +44,6 @@ struct wp_recipient {
     char user[sizeof PLANNED + WP_NAME_SIZE_MAX];
     uint64_t told; /* grows */
     bool integration;
-    bool takes_fine_padding; /* All devices are known to be of release 0.3.0 or later. */
     bool unusable; /* PLANNED: a person without a usable device */
     uint32_t count;
     struct known_device devices[];
@@ -55,7 +54,6 @@ struct wp_sealing {
     TAILQ_HEAD(, wp_recipient) order; /* by `told` */
     uint64_t told;
     struct wp_plans *plans;
-    uint32_t level;
     struct wp_buffer held;          /* the held key parts of one envelope */
     struct wp_arena arena;          /* of what is decoded */
     struct wp_arena text_arena;     /* of a text that is converted to UTF-8 */
@@ -101,7 +99,6 @@ int wp_sealing_create(struct wp_sealing **ret_sealing)
 void wp_sealing_clear(struct wp_sealing *sealing)
 {
     wp_plans_clear(sealing->plans);
-    sealing->level = 0;
     while (!TAILQ_EMPTY(&sealing->order)) {
         recipient_forget(sealing, TAILQ_FIRST(&sealing->order));
     }
@@ -200,16 +197,6 @@ static void mailbox_key_add(
     }
 }
 
-static bool opens_held(const Wp__DeviceKeys *keys, struct wp_arena *arena)
-{
-    Wp__Prekey *prekey;
-    return !keys->locked && keys->prekey &&
-           wp_schema_decode(&wp__prekey__descriptor,
-               wp_slice(keys->prekey->body.data, keys->prekey->body.len), arena,
-               (ProtobufCMessage **)&prekey) == WP_OK &&
-           prekey->opens_held;
-}
-
 /* A person without devices is known too: what a team is told is sealed for nobody then, so that the log can
  * refuse it without having the text. */
 static void devices_learn(struct wp_sealing *sealing, const char *user, const Wp__Devices *devices)
@@ -219,14 +206,10 @@ static void devices_learn(struct wp_sealing *sealing, const char *user, const Wp
         return;
     }
     person->count = (uint32_t)devices->n_devices;
-    person->takes_fine_padding = true;
     for (uint32_t i = 0; i < person->count; i++) {
         if (!device_read(devices->devices[i], user, &sealing->arena, &person->devices[i])) {
             free(person);
             return;
-        }
-        if (!opens_held(devices->devices[i], &sealing->arena)) {
-            person->takes_fine_padding = false;
         }
     }
     mailbox_key_add(person, user, devices, &sealing->arena);
@@ -292,7 +275,7 @@ void wp_sealing_planned_told(struct wp_sealing *sealing, const char *user, struc
     for (size_t i = 0; i < devices->n_devices; i++) {
         struct known_device *device = &planned->devices[planned->count];
         planned->unusable = planned->unusable && devices->devices[i]->locked;
-        if (opens_held(devices->devices[i], &sealing->arena) &&
+        if (!devices->devices[i]->locked && devices->devices[i]->prekey &&
             device_read(devices->devices[i], user, &sealing->arena, device)) {
             agreed_keep(device, old);
             planned->count++;
@@ -316,14 +299,9 @@ struct wp_plans *wp_sealing_plans(struct wp_sealing *sealing)
     return sealing->plans;
 }
 
-void wp_sealing_level_set(struct wp_sealing *sealing, uint32_t level)
+const Wp__Header *wp_sealing_onward(const Wp__Header *header)
 {
-    sealing->level = level;
-}
-
-const Wp__Header *wp_sealing_onward(const struct wp_sealing *sealing, const Wp__Header *header)
-{
-    return sealing->level >= 4 && !header->from_person ? header : NULL;
+    return header->from_person ? NULL : header;
 }
 
 static bool plans_for_user(const struct wp_sealing *sealing, const Wp__Header *header)
@@ -341,7 +319,7 @@ static bool plans_for_user(const struct wp_sealing *sealing, const Wp__Header *h
 bool wp_sealing_plans_for(
     const struct wp_sealing *sealing, const Wp__Header *header, char ret_address[WP_ADDRESS_SIZE])
 {
-    if ((header->lane != WP__LANE__STAT && !header->to_role && !wp_sealing_onward(sealing, header)) ||
+    if ((header->lane != WP__LANE__STAT && !header->to_role && !wp_sealing_onward(header)) ||
         header->sealing != WP__SEALING__PLAIN || header->team[0]) {
         return false;
     }
@@ -462,9 +440,9 @@ uint32_t wp_sealing_wipe(struct wp_sealing *sealing, uint64_t now_ms)
 }
 
 /* Fills in the text as UTF-8. The Content Type moves from the header into the letter, unless its charset
- * would misdescribe the text. With `allow_binary`, a body that is not text goes in as it is. */
+ * would misdescribe the text. */
 static int letter_fill(
-    Wp__Letter *letter, const Wp__Envelope *envelope, bool allow_binary, struct wp_arena *arena)
+    Wp__Letter *letter, const Wp__Envelope *envelope, struct wp_arena *arena)
 {
     const Wp__Header *header = envelope->header;
     struct wp_slice body = wp_slice(envelope->body.data, envelope->body.len), text = body;
@@ -475,17 +453,13 @@ static int letter_fill(
     letter->link_key = header->link_key;
     letter->link_report = header->link_report;
     letter->link_time_s = header->link_time_s;
-    if (result == WP_E_NOT_TEXT && allow_binary) {
-        letter->content_type = (char *)(uintptr_t)"application/octet-stream";
-        return WP_OK;
-    }
     if (wp_slice_equal(text, body)) {
         letter->content_type = header->content_type;
     }
     return result < 0 ? result : WP_OK;
 }
 
-int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelope, bool allow_binary,
+int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelope,
     struct wp_sealed_letter *letter)
 {
     const Wp__Header *header = envelope->header;
@@ -508,10 +482,6 @@ int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelo
                      : header->team[0] ? header->team
                                        : header->recipient,
         .to_team = header->to_team || header->team[0]};
-    if (!letter->bound.to_team && !header->to_role) {
-        const struct wp_recipient *person = person_find(sealing, header->recipient);
-        letter->bound.pads_finely = person && person->takes_fine_padding;
-    }
     memcpy(letter->bound.id, header->message_id.data, sizeof letter->bound.id);
     if (sealing->randoms_left == 0) {
         randombytes_buf(sealing->randoms, sizeof sealing->randoms);
@@ -522,8 +492,8 @@ int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelo
     memcpy(letter->key, random->key, sizeof letter->key);
     sodium_memzero(random, sizeof *random);
     wp_arena_reset(&sealing->text_arena);
-    letter->refusal = letter_fill(&content, envelope, allow_binary, &sealing->text_arena);
-    content.has_alert_key = sealing->level >= 5 && header->lane == WP__LANE__ROUTINE && header->alert.len > 0;
+    letter->refusal = letter_fill(&content, envelope, &sealing->text_arena);
+    content.has_alert_key = header->lane == WP__LANE__ROUTINE && header->alert.len > 0;
     letter->body.size = 0;
     return wp_letter_seal_with_key(&letter->bound, &content, letter->key, &letter->body);
 }
@@ -573,7 +543,7 @@ static int held_append(
         .reader_count = letter->reader_count,
         .earlier = letter->earlier,
         .earlier_count = letter->earlier_count,
-        .reroute = wp_sealing_onward(sealing, &letter->header)};
+        .reroute = wp_sealing_onward(&letter->header)};
     uint32_t parts = 0;
     int error = WP_OK;
     sealing->held.size = 0;
@@ -670,11 +640,11 @@ static bool is_only_held(struct wp_sealing *sealing, const Wp__Header *header)
     }
     const struct wp_recipient *planned = planned_find(sealing, header->recipient);
     struct wp_plan_walk walk = {
-        .address = address, .sender = header->sender, .reroute = wp_sealing_onward(sealing, header)};
+        .address = address, .sender = header->sender, .reroute = wp_sealing_onward(header)};
     return planned && planned->unusable && wp_plans_walk(sealing->plans, &walk) && walk.count > 0;
 }
 
-int wp_sealing_seal_envelope(struct wp_sealing *sealing, const Wp__Envelope *envelope, bool allow_binary,
+int wp_sealing_seal_envelope(struct wp_sealing *sealing, const Wp__Envelope *envelope,
     struct wp_buffer *out, struct wp_submit_list *ret_list)
 {
     const Wp__Header *header = envelope->header;
@@ -685,7 +655,7 @@ int wp_sealing_seal_envelope(struct wp_sealing *sealing, const Wp__Envelope *env
     if (!person && !is_only_held(sealing, header)) {
         return WP_E_NOT_FOUND;
     }
-    int error = wp_sealed_letter_make(sealing, envelope, allow_binary, letter);
+    int error = wp_sealed_letter_make(sealing, envelope, letter);
     if (!error &&
         (!person ||
             person->count > 0)) { /* a member without devices is the shard's to refuse, with a receipt */
@@ -707,7 +677,7 @@ int wp_sealing_seal_envelope(struct wp_sealing *sealing, const Wp__Envelope *env
 int wp_sealing_seal_unreached(struct wp_sealing *sealing, const Wp__Envelope *envelope, struct wp_buffer *out)
 {
     struct wp_sealed_letter *letter = &sealing->letter;
-    int error = wp_sealed_letter_make(sealing, envelope, false, letter);
+    int error = wp_sealed_letter_make(sealing, envelope, letter);
     letter->header.n_properties = 0; /* No reader gets them, and they may say as much as the text. */
     if (envelope->body.len == 0) {
         letter->refusal = WP_E_NOT_TEXT;
@@ -719,9 +689,9 @@ int wp_sealing_seal_unreached(struct wp_sealing *sealing, const Wp__Envelope *en
     return error;
 }
 
-int wp_sealing_seal(void *context, struct wp_slice packed, bool allow_binary, struct wp_buffer *out,
+int wp_sealing_seal(void *context, struct wp_slice packed, struct wp_buffer *out,
     struct wp_submit_list *ret_list)
 {
     const Wp__Envelope *envelope = envelope_open(context, packed);
-    return envelope ? wp_sealing_seal_envelope(context, envelope, allow_binary, out, ret_list) : WP_E_NOMEM;
+    return envelope ? wp_sealing_seal_envelope(context, envelope, out, ret_list) : WP_E_NOMEM;
 }

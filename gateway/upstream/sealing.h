@@ -33,10 +33,8 @@ void wp_sealing_member_told(struct wp_sealing *sealing, const Wp__MemberKeys *me
 
 /* The plans that decide who gets held key parts. They last as long as `sealing`. */
 struct wp_plans *wp_sealing_plans(struct wp_sealing *sealing);
-/* The cluster's feature level, which is forgotten when it is cleared. Messages go onward from level 4. */
-void wp_sealing_level_set(struct wp_sealing *sealing, uint32_t level);
 /* The value of wp_plan_walk.reroute for a message. */
-const Wp__Header *wp_sealing_onward(const struct wp_sealing *sealing, const Wp__Header *header);
+const Wp__Header *wp_sealing_onward(const Wp__Header *header);
 /* Whether a message with this header may get held key parts. If so, writes its address. Below STAT, a user
  * must be known to be a person, so that messages between integrations never wait for a plan. */
 bool wp_sealing_plans_for(
@@ -47,15 +45,15 @@ void wp_sealing_planned_told(struct wp_sealing *sealing, const char *user, struc
 /* Appends the packed envelope with its body converted to UTF-8 and sealed for all devices of the recipient.
  * Key parts for the people of its plan are added as far as they are known; a role's message has no others.
  * WP_OK; WP_E_NOT_FOUND: the devices are not known, or it is not to be sealed here; WP_E_NOMEM,
- * WP_E_BODY_TOO_LARGE, WP_E_NOT_TEXT (unless `allow_binary`). */
-int wp_sealing_seal_envelope(struct wp_sealing *sealing, const Wp__Envelope *envelope, bool allow_binary,
+ * WP_E_BODY_TOO_LARGE, WP_E_NOT_TEXT. */
+int wp_sealing_seal_envelope(struct wp_sealing *sealing, const Wp__Envelope *envelope,
     struct wp_buffer *out, struct wp_submit_list *ret_list);
 /* Appends it with held key parts only, and with none if its body is empty or is not text: it has no
  * recipient. WP_OK, WP_E_NOMEM or WP_E_BODY_TOO_LARGE. */
 int wp_sealing_seal_unreached(
     struct wp_sealing *sealing, const Wp__Envelope *envelope, struct wp_buffer *out);
 /* As wp_sealing_seal_envelope, for a packed envelope. `context` is the wp_sealing. */
-int wp_sealing_seal(void *context, struct wp_slice envelope, bool allow_binary, struct wp_buffer *out,
+int wp_sealing_seal(void *context, struct wp_slice envelope, struct wp_buffer *out,
     struct wp_submit_list *ret_list);
 
 /* What is known of a user; NULL: nothing. It is valid until the next call that tells or clears. */
@@ -80,7 +78,7 @@ struct wp_sealed_letter {
     int refusal;                          /* Why no device may be given it, such as WP_E_NOT_TEXT. */
 };
 /* WP_OK or WP_E_NOMEM. */
-int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelope, bool allow_binary,
+int wp_sealed_letter_make(struct wp_sealing *sealing, const Wp__Envelope *envelope,
     struct wp_sealed_letter *letter);
 /* Appends the packed envelope with a key part for each device of the recipients, for whom no agreement may be
  * due, and with the held key parts. WP_OK, WP_E_NOMEM or WP_E_BODY_TOO_LARGE. */

@@ -254,11 +254,6 @@ void wp_stream_integration_set(struct wp_stream *stream)
     stream->integration = true;
 }
 
-void wp_stream_binary_allow(struct wp_stream *stream)
-{
-    stream->allow_binary = true;
-}
-
 void wp_stream_close(struct wp_submits *submits, struct wp_stream **stream)
 {
     if (!*stream) {

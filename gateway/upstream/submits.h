@@ -57,7 +57,7 @@ struct wp_submit_list {
 };
 
 /* Appends the sealed form of a packed envelope: gateway/sealing.h. WP_E_NOT_FOUND: it stays as it is. */
-typedef int (*wp_submit_seal)(void *context, struct wp_slice envelope, bool allow_binary,
+typedef int (*wp_submit_seal)(void *context, struct wp_slice envelope,
     struct wp_buffer *out, struct wp_submit_list *ret_list);
 
 /* Whether an integration's plain message to a team may be sent now: it may have to wait for the copies of an
@@ -102,8 +102,6 @@ int wp_stream_open(struct wp_submits *submits, uint32_t shard, uint64_t owner, c
     const char *device, uint64_t epoch, struct wp_stream **ret_stream);
 /* Its device has no keys; the shards are told with each submit. */
 void wp_stream_integration_set(struct wp_stream *stream);
-/* Bodies that are not text are sealed as they are instead of being refused. */
-void wp_stream_binary_allow(struct wp_stream *stream);
 /* Forgets what is unanswered: the device is gone and will publish again what it got no PUBACK for. */
 void wp_stream_close(struct wp_submits *submits, struct wp_stream **stream);
 

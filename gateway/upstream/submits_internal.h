@@ -53,7 +53,6 @@ struct wp_stream {
     Wp__Lane turn_lane;
     int8_t ready_lane; /* -1: in no list */
     bool integration;
-    bool allow_binary;
 };
 
 struct ready_list {

@@ -24,7 +24,7 @@ static int entry_seal(struct wp_submits *submits, struct entry *entry)
     struct wp_submit_list list;
     int error = submits->seal
                     ? submits->seal(submits->seal_context, wp_slice(entry->envelope, entry->envelope_size),
-                          entry->stream->allow_binary, &sealed, &list)
+                          &sealed, &list)
                     : WP_E_NOT_FOUND;
     if (error) {
         wp_buffer_free(&sealed);

@@ -138,8 +138,8 @@ int wp_config_host_family(const char *host);
 bool wp_config_host_valid(const char *host);
 /* Splits HOST:PORT or [HOST]:PORT and checks the port. */
 bool wp_config_address_split(const char *text, char *ret_host, size_t host_size, uint32_t *ret_port);
-/* The feature level that "tcp://HOST:PORT" needs: 1 for IPv4, 2 for a name or IPv6, 0 if it is invalid. */
-uint32_t wp_config_endpoint_level(const char *endpoint);
+/* Whether it is "tcp://HOST:PORT" or "tcp://[IPV6]:PORT". */
+bool wp_config_endpoint_valid(const char *endpoint);
 /* The endpoint that a reactor of this router listens on. */
 void wp_router_config_endpoint(
     const struct wp_router_config *config, uint32_t reactor, char *ret_endpoint, size_t endpoint_size);

@@ -32,6 +32,8 @@
     X(T, BOOL, manage_haproxy, "false", 0, 1, "let the playbook replace haproxy.cfg on the load balancers")  \
     X(T, TEXT, last_resort, "", 0, 65,                                                                       \
         "user, '#team' or '%role' that the playbook makes the last resort, if there is none")                \
+    X(T, BOOL, auto_upgrade, "true", 0, 1,                                                                   \
+        "false: the playbook turns the policy auto_upgrade off, which holds the feature level")              \
     X(T, TEXT, journal_collector, "localhost", 1, 110,                                                       \
         "machine on which the playbook collects the lock journal, or none")                                  \
     X(T, TEXT, push_contact, "", 0, 200, "the gateways' push.contact; empty = no push notifications")        \

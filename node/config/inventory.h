@@ -25,7 +25,7 @@ struct wp_inventory {
     char *push_contact, *push_proxy;
     char *alertmanager;
     char *last_resort, *journal_collector;
-    bool monitoring, manage_haproxy;
+    bool monitoring, manage_haproxy, auto_upgrade;
     bool public_ipv6; /* Set by wp_inventory_resolve. */
     struct {
         char *certificate, *key;

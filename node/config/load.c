@@ -215,20 +215,13 @@ bool wp_config_host_valid(const char *host)
     return name || wp_config_host_family(host) != AF_UNSPEC;
 }
 
-uint32_t wp_config_endpoint_level(const char *endpoint)
+bool wp_config_endpoint_valid(const char *endpoint)
 {
     char host[128];
     uint32_t port;
-    if (strncmp(endpoint, "tcp://", 6) != 0 ||
-        !wp_config_address_split(endpoint + 6, host, sizeof host, &port) || port == 0 ||
-        !wp_config_host_valid(host)) {
-        return 0;
-    }
-    int family = wp_config_host_family(host);
-    if (family == AF_UNSPEC && endpoint[6] == '[') {
-        return 0;
-    }
-    return family == AF_INET ? 1 : 2;
+    return strncmp(endpoint, "tcp://", 6) == 0 &&
+           wp_config_address_split(endpoint + 6, host, sizeof host, &port) && port != 0 &&
+           wp_config_host_valid(host) && (endpoint[6] != '[' || wp_config_host_family(host) != AF_UNSPEC);
 }
 
 int wp_config_check_routers(
@@ -242,7 +235,7 @@ int wp_config_check_routers(
         if (error) {
             return error;
         }
-        if (wp_config_endpoint_level(router->endpoint) == 0) {
+        if (!wp_config_endpoint_valid(router->endpoint)) {
             return wp_config_guard_fail(guard, line,
                 "\"endpoint\" must be tcp://HOST:PORT or tcp://[IPV6]:PORT, not \"%s\"",
                 router->endpoint);

@@ -107,7 +107,7 @@ int wp_fabric_create(const struct wp_fabric_config *config, const struct wp_fabr
     struct wp_fabric **ret_fabric);
 /* Closes links and sockets; the handles of the loop are closed when it next runs. */
 void wp_fabric_destroy(struct wp_fabric **fabric);
-/* Sets the cluster's feature level, which starts at the lowest and never falls. Frames above it are not sent.
+/* Sets the cluster's feature level, which starts at the lowest and never falls.
  * Peers whose build does not support it are disconnected and refused. */
 void wp_fabric_level_raise(struct wp_fabric *fabric, uint32_t level);
 
@@ -126,7 +126,7 @@ bool wp_link_rejected(const struct wp_link *link);
 void wp_fabric_disconnect(struct wp_fabric *fabric, struct wp_link **link);
 
 /* Packs `message` into the link's queue. WP_OK, WP_E_FULL (no credit / over the byte cap), WP_E_CLOSED (not
- * up), WP_E_FEATURE_LEVEL, WP_E_NOMEM, WP_E_TOO_LARGE. */
+ * up), WP_E_NOMEM, WP_E_TOO_LARGE. */
 int wp_link_send(
     struct wp_link *link, enum wp_link_lane lane, enum wp_frame_type type, const ProtobufCMessage *message);
 /* The peer's Submit/Deliver bytes that were taken off our buffers; sent coalesced at the end of the turn. */

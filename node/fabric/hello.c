@@ -2,6 +2,7 @@
 #include "node/fabric/link.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 
@@ -33,6 +34,17 @@ int wp_hello_append(struct wp_fabric *fabric, enum wp_hello_kind kind, uint64_t 
     return wp_schema_append(out, WP_FRAME_HELLO, &hello.base);
 }
 
+/* The level that a peer must support. A cluster below the floor is about to rise to this build's level. The lowest
+ * level stands for one that neither side knows yet. */
+static uint32_t level_needed(const struct wp_fabric *fabric, const Wp__Hello *hello)
+{
+    uint32_t known = MAX(fabric->level, hello->level_min);
+    if (known == WP_FEATURE_LEVEL_MIN) {
+        return WP_FEATURE_LEVEL_FLOOR;
+    }
+    return known < WP_FEATURE_LEVEL_FLOOR ? WP_FEATURE_LEVEL_MAX : known;
+}
+
 int wp_hello_check(
     struct wp_fabric *fabric, struct wp_slice payload, Wp__Role role, const char *node, Wp__Hello **ret_hello)
 {
@@ -44,7 +56,7 @@ int wp_hello_check(
         return error;
     }
     if (hello->protocol != PROTOCOL || hello->level_min > WP_FEATURE_LEVEL_MAX ||
-        hello->level_max < fabric->level) {
+        hello->level_max < level_needed(fabric, hello)) {
         return WP_E_VERSION; /* no level at which both work */
     }
     if (hello->cluster_id != fabric->config.cluster_id || hello->role != role) {
@@ -67,9 +79,8 @@ bool wp_hello_epoch_take(struct wp_fabric *fabric, const Wp__Hello *hello, bool 
         return true; /* A gateway is not trusted to retire a router. */
     }
     if (config->greeted) {
-        /* Release 0.1.0 does not say whether it has users. */
         struct wp_greeting greeting = {hello->node, {.number = hello->epoch}, hello->directory_id,
-            hello->populated || hello->level_max < 2, probed};
+            hello->populated, probed};
         for (size_t i = 0; i < hello->n_merged && i < WP_EPOCH_MERGED_MAX; i++) {
             greeting.epoch.merged[i] = hello->merged[i];
         }

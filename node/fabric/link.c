@@ -78,7 +78,7 @@ void wp_fabric_link_up(struct wp_link *link, const Wp__Hello *hello, const char 
     link->start_id = hello->start_id;
     link->level_max = hello->level_max;
     link->version[0] = '\0';
-    (void)sscanf(hello->software, "wardpost %31[0-9A-Za-z.+~-]", link->version);
+    (void)sscanf(hello->software, "wardpost " WP_VERSION_SCAN, link->version);
     link->role = hello->role;
     link->incarnation = hello->incarnation;
     link->nonce = hello->nonce;

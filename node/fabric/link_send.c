@@ -20,10 +20,9 @@
 
 struct type_row {
     bool up, down, peer;
-    uint32_t level;
 };
 static const struct type_row type_rows[] = {
-#define X(name, number, message, up, down, peer, level) [number] = {up, down, peer, level},
+#define X(name, number, message, up, down, peer) [number] = {up, down, peer},
     WP_FRAME_TABLE(X)
 #undef X
 };
@@ -68,9 +67,6 @@ int wp_link_send(
         return WP_E_CLOSED;
     }
     WP_ASSERT(wp_link_type_allowed(own, link->role, type));
-    if (type_rows[type].level > link->fabric->level) {
-        return WP_E_FEATURE_LEVEL;
-    }
     size_t size = protobuf_c_message_get_packed_size(message);
     uint64_t bytes = size + WP_RECORD_HEAD_SIZE;
     if (size > WP_FRAME_SIZE_MAX) {

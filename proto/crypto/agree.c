@@ -5,6 +5,7 @@
 #include "proto/crypto/hkdf.h"
 #include "proto/crypto/ratchet.h"
 #include "proto/crypto/signed.h"
+#include "proto/frame.h"
 
 bool agree_secret(const struct agree_pair pairs[4], uint8_t ret_secret[32])
 {
@@ -40,7 +41,7 @@ void agree_session(
     crypto_generichash_final(&state, ret_session, 32);
 }
 
-int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_ms, uint32_t level,
+int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_ms,
     uint8_t ret_secret[WP_KEY_SIZE], struct wp_buffer *out)
 {
     uint8_t key[WP_KEY_SIZE];
@@ -49,9 +50,8 @@ int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_m
     prekey.id = id;
     prekey.key = (ProtobufCBinaryData){.len = sizeof key, .data = key};
     prekey.created_ms = now_ms;
-    prekey.opens_held = true;
-    prekey.signs = level >= 4;
-    prekey.reports_pages = level >= 5;
-    prekey.sends_acts = level >= 6 || level == WP_PREKEY_LEVEL_UNKNOWN;
+    prekey.opens_held = prekey.signs = prekey.reports_pages = prekey.sends_acts = true;
+    prekey.level = WP_FEATURE_LEVEL_MAX;
+    prekey.release = wp_lend_text(WP_VERSION);
     return wp_signed_append(&own->sign, WP_SIGNED_PREKEY, &prekey.base, out);
 }

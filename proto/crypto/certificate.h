@@ -105,6 +105,8 @@ int wp_password_read(struct wp_slice password, struct wp_arena *arena, enum wp_p
 /* Appends a token that voids the grant's link, and can do nothing else. WP_OK or WP_E_NOMEM. */
 int wp_link_cancel_write(const struct wp_sign_key *grant, uint64_t cluster_id, const char *user,
     const char *name, struct wp_buffer *out);
+/* The highest feature level that the token's client can know. */
+uint32_t wp_token_level(const Wp__Token *token);
 /* WP_OK or WP_E_AUTH; the time is the caller's to judge. */
 int wp_token_check(const Wp__Token *token, const uint8_t sign_key[WP_KEY_SIZE], uint64_t cluster_id,
     const char *user, const char *name);

@@ -42,29 +42,15 @@
     return error;
 }
 
-void wp_held_begin(
-    const struct wp_sign_key *sender, const struct wp_letter_bound *bound, struct wp_held_sealer *ret_sealer)
+void wp_held_begin(const struct wp_letter_bound *bound, struct wp_held_sealer *ret_sealer)
 {
-    *ret_sealer = (struct wp_held_sealer){.sender = sender, .bound = bound};
+    *ret_sealer = (struct wp_held_sealer){.bound = bound};
     crypto_box_keypair(ret_sealer->ephemeral, ret_sealer->secret);
-}
-
-[[nodiscard]] static int signature_ensure(struct wp_held_sealer *sealer)
-{
-    static_assert(sizeof sealer->signature == WP_SIGNATURE_SIZE, "an Ed25519 signature");
-    uint8_t digest[DIGEST_SIZE];
-    if (!sealer->has_signature) {
-        WP_TRY(digest_make(sealer->bound, sealer->ephemeral, sealer->body, digest));
-        wp_signature_make(sealer->sender, WP_SIGNED_HELD, wp_slice(digest, sizeof digest), sealer->signature);
-        sealer->has_signature = true;
-    }
-    return WP_OK;
 }
 
 int wp_held_seal(struct wp_held_sealer *sealer, const char *device, const Wp__Prekey *prekey,
     const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
 {
-    WP_ASSERT(sealer->body.size > 0);
     uint8_t nonce[crypto_box_NONCEBYTES];
     uint8_t box[BOX_SIZE];
     WP_TRY(nonce_make(sealer->bound, device, nonce));
@@ -76,10 +62,6 @@ int wp_held_seal(struct wp_held_sealer *sealer, const char *device, const Wp__Pr
     held.ephemeral = wp_lend_bytes(sealer->ephemeral, sizeof sealer->ephemeral);
     held.prekey = prekey->id;
     held.box = wp_lend_bytes(box, sizeof box);
-    if (!prekey->signs) {
-        WP_TRY(signature_ensure(sealer));
-        held.signature = wp_lend_bytes(sealer->signature, sizeof sealer->signature);
-    }
     Wp__SealedKey sealed = WP__SEALED_KEY__INIT;
     sealed.held = &held;
     return wp_message_append(&sealed.base, out);

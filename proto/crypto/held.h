@@ -7,7 +7,7 @@
  * associated data (wp_letter_bind), which binds it to message, sender, addressee and device. A reader lacks
  * the secret half, and so cannot make a part for a further device.
  *
- * Release 0.3.0 does not know signed letters. A part from or for such a device has a signature of its own,
+ * A part that an earlier release has queued may have a signature of its own instead,
  * over the message's names, the public key and the encrypted body. */
 #ifndef WP_CRYPTO_HELD_H
 #define WP_CRYPTO_HELD_H
@@ -19,17 +19,12 @@
 
 /* What the parts of one encrypted body share. The caller wipes it. */
 struct wp_held_sealer {
-    const struct wp_sign_key *sender;    /* Borrowed. */
     const struct wp_letter_bound *bound; /* Borrowed. */
-    struct wp_slice body;                /* Borrowed. The caller sets it once the letter is encrypted. */
     uint8_t ephemeral[WP_KEY_SIZE];      /* For Letter.held_key. */
     uint8_t secret[WP_KEY_SIZE];
-    bool has_signature;
-    uint8_t signature[64];
 };
 
-void wp_held_begin(
-    const struct wp_sign_key *sender, const struct wp_letter_bound *bound, struct wp_held_sealer *ret_sealer);
+void wp_held_begin(const struct wp_letter_bound *bound, struct wp_held_sealer *ret_sealer);
 /* Appends the packed SealedKey for `device` ("user/device"), whose prekey the caller has verified. WP_OK,
  * WP_E_NOMEM, or WP_E_UNTRUSTED for a weak key. */
 [[nodiscard]] int wp_held_seal(struct wp_held_sealer *sealer, const char *device, const Wp__Prekey *prekey,

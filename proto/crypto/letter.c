@@ -22,21 +22,14 @@
 
 static const uint8_t zero_nonce[crypto_aead_xchacha20poly1305_ietf_NPUBBYTES];
 
-static size_t padded_size(const struct wp_letter_bound *bound, size_t size)
+static size_t padded_size(size_t size)
 {
     if (size <= PADDED_SIZE_MIN) {
         return PADDED_SIZE_MIN;
     }
     size_t step = STEP_MIN;
-    if (bound->pads_finely) {
-        while (step < STEP_MAX && size > 2 * STEPS_PER_DOUBLING * step) {
-            step *= 2;
-        }
-    } else {
-        step = PADDED_SIZE_MIN;
-        while (step < STEP_MAX && size > step) {
-            step *= 4;
-        }
+    while (step < STEP_MAX && size > 2 * STEPS_PER_DOUBLING * step) {
+        step *= 2;
     }
     return (size + step - 1) / step * step;
 }
@@ -78,19 +71,19 @@ bool wp_letter_is_own(const struct wp_letter_bound *bound)
 }
 
 /* Returns where the packed letter belongs in the body that body_end appends to `out`, or NULL. */
-static uint8_t *body_begin(const struct wp_letter_bound *bound, size_t packed_size, struct wp_buffer *out)
+static uint8_t *body_begin(size_t packed_size, struct wp_buffer *out)
 {
     if (packed_size > UINT32_MAX) {
         return NULL;
     }
-    uint8_t *body = wp_buffer_reserve(out, 1 + padded_size(bound, 4 + packed_size) + TAG_SIZE);
+    uint8_t *body = wp_buffer_reserve(out, 1 + padded_size(4 + packed_size) + TAG_SIZE);
     return body ? body + 5 : NULL;
 }
 
 static int body_end(const struct wp_letter_bound *bound, size_t packed_size,
     const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
 {
-    size_t size = padded_size(bound, 4 + packed_size);
+    size_t size = padded_size(4 + packed_size);
     uint8_t *body = out->data + out->size;
     struct wp_buffer data = WP_BUFFER_INIT;
     int error = wp_letter_bind(bound, NULL, &data);
@@ -116,7 +109,7 @@ int wp_letter_seal(const struct wp_letter_bound *bound, const Wp__Letter *letter
 int wp_letter_seal_with_key(const struct wp_letter_bound *bound, const Wp__Letter *letter,
     const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
 {
-    uint8_t *place = body_begin(bound, wp__letter__get_packed_size(letter), out);
+    uint8_t *place = body_begin(wp__letter__get_packed_size(letter), out);
     if (!place) {
         return WP_E_NOMEM;
     }
@@ -126,7 +119,7 @@ int wp_letter_seal_with_key(const struct wp_letter_bound *bound, const Wp__Lette
 int wp_letter_seal_packed(const struct wp_letter_bound *bound, struct wp_slice packed,
     const uint8_t key[WP_CONTENT_KEY_SIZE], struct wp_buffer *out)
 {
-    uint8_t *place = body_begin(bound, packed.size, out);
+    uint8_t *place = body_begin(packed.size, out);
     if (!place) {
         return WP_E_NOMEM;
     }

@@ -16,8 +16,6 @@ struct wp_letter_bound {
     const char *recipient; /* user, team, or "%" and a role */
     bool to_team;
     uint8_t id[WP_UUID_SIZE];
-    /* Not bound. Set it only if no reader is older than release 0.3.0: those refuse the finer padding. */
-    bool pads_finely;
 };
 /* Associated data of the body, and of the key part for `device` ("user/device"; NULL: of the body). WP_OK or
  * WP_E_NOMEM. */

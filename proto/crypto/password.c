@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "proto/crypto/certificate.h"
 #include "proto/crypto/signed.h"
+#include "proto/frame.h"
 
 #define PREFIX_SIZE 3u
 static const char token_prefix[] = "t1.";
@@ -50,6 +51,7 @@ static Wp__Token token_make(const struct wp_sign_key *device, uint64_t cluster_i
     token.time_ms = time_ms;
     token.heard = heard;
     token.left_ms = left_ms;
+    token.level = WP_FEATURE_LEVEL_MAX;
     size_t size = token_body(cluster_id, user, name, &token, body);
     wp_signature_make(device, WP_SIGNED_TOKEN, wp_slice(body, size), signature);
     token.signature = (ProtobufCBinaryData){.len = WP_SIGNATURE_SIZE, .data = signature};
@@ -193,6 +195,11 @@ int wp_password_read(struct wp_slice password, struct wp_arena *arena, enum wp_p
     *ret_kind = WP_PASSWORD_ENROL;
     *ret_enrol = enrol;
     return WP_OK;
+}
+
+uint32_t wp_token_level(const Wp__Token *token)
+{
+    return token->level ? token->level : WP_FEATURE_LEVEL_UNNAMED;
 }
 
 int wp_token_check(const Wp__Token *token, const uint8_t sign_key[WP_KEY_SIZE], uint64_t cluster_id,

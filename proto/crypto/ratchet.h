@@ -10,10 +10,6 @@
 
 #include "proto/crypto/certificate.h"
 
-/* A new device learns the level from the reply to its first prekey. Until then it must not pass for an older
- * device, whose user's pages would lose their home. */
-#define WP_PREKEY_LEVEL_UNKNOWN UINT32_C(1)
-
 #define WP_CONTENT_KEY_SIZE 32u
 #define WP_RATCHET_SKIPPED_MAX 1000u
 #define WP_RATCHET_SKIPPED_LIFE_MS (7ull * 24 * 3600 * 1000)
@@ -56,9 +52,9 @@ bool wp_ratchet_began(const struct wp_ratchet *ratchet, const Wp__SessionStart *
 int wp_ratchet_write(const struct wp_ratchet *ratchet, struct wp_buffer *out);
 int wp_ratchet_read(struct wp_slice bytes, struct wp_ratchet **ret_ratchet);
 
-/* A prekey pair; the signed form is appended to `out` as a packed Signed. It announces what a device does at
- * the feature level `level`. WP_OK or WP_E_NOMEM. */
-int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_ms, uint32_t level,
+/* A prekey pair; the signed form is appended to `out` as a packed Signed. It names this build's release.
+ * WP_OK or WP_E_NOMEM. */
+int wp_prekey_make(const struct wp_device_keys *own, uint32_t id, uint64_t now_ms,
     uint8_t ret_secret[WP_KEY_SIZE], struct wp_buffer *out);
 /* Verifies a device's signed prekey and decodes it into `arena`. WP_OK or WP_E_UNTRUSTED. */
 int wp_prekey_check(const Wp__DeviceCertificate *peer, const Wp__Signed *prekey, struct wp_arena *arena,

@@ -17,7 +17,7 @@
 
 extern const struct admin_route admin_directory_routes[], admin_intake_routes[], admin_role_routes[],
     admin_ring_routes[], admin_report_routes[], admin_stats_routes[], admin_archive_routes[],
-    admin_sign_in_routes[];
+    admin_sign_in_routes[], admin_upgrade_routes[];
 extern const struct admin_route admin_audit_routes[], admin_cluster_routes[], admin_journal_routes[],
     admin_backup_routes[], admin_device_routes[], admin_digest_routes[], admin_node_routes[],
     admin_policy_routes[], admin_time_routes[], admin_profile_routes[], admin_read_routes[], admin_status_routes[],
@@ -30,7 +30,8 @@ static const struct admin_route *const route_tables[] = {admin_audit_routes, adm
     admin_digest_routes, admin_node_routes, admin_policy_routes, admin_time_routes, admin_profile_routes, admin_read_routes,
     admin_status_routes, admin_team_routes, admin_wipe_routes, admin_write_routes, admin_cover_routes,
     admin_message_routes, admin_role_routes, admin_gateway_list_routes, admin_traffic_routes,
-    admin_withdraw_routes, admin_ring_routes, admin_report_routes, admin_sign_in_routes, admin_history_routes};
+    admin_withdraw_routes, admin_ring_routes, admin_report_routes, admin_sign_in_routes, admin_history_routes,
+    admin_upgrade_routes};
 
 int wp_admin_create(const struct wp_admin_config *config, struct wp_admin **ret_admin)
 {

@@ -18,6 +18,7 @@ struct wp_admin {
     pthread_mutex_t heads_guard;  /* of `heads`; never held while waiting */
     struct wp_admin_heads *heads; /* NULL: nothing is being written */
     struct admin_alarms alarms;
+    struct admin_periodic upgrade_watch;
 };
 
 static inline uint32_t admin_home_of(const struct wp_admin *admin, const char *address)

@@ -9,6 +9,7 @@
 #include "proto/frame.h"
 #include "router/admin/admin_state.h"
 #include "router/admin/reach.h"
+#include "router/admin/upgrade.h"
 #include "router/reactor/policy.h"
 #include "router/reactor/replicas/meta.h"
 
@@ -88,9 +89,6 @@ static const char *state_word(enum wp_node_state state)
 /* Both are null for a program that is not connected. */
 static json_t *build_pack(const char *version, uint32_t level_max)
 {
-    if (level_max == 2 && !strcmp(version, "0.1.0")) {
-        version = "0.2.0"; /* That release called itself 0.1.0. */
-    }
     return json_pack("{s:s?, s:o?}", "version", version[0] ? version : NULL, "level_max",
         level_max ? json_integer(level_max) : NULL);
 }
@@ -124,13 +122,17 @@ static json_t *gateways_pack(const struct wp_overview *overview)
     return gateways;
 }
 
-static json_t *bridges_pack(const struct wp_bridges *bridges)
+static json_t *bridges_pack(const struct wp_overview *overview)
 {
+    const struct wp_bridges *bridges = &overview->bridges;
     json_t *rows = json_array();
     for (uint32_t i = 0; i < bridges->count; i++) {
         enum wp_bridge_state state = bridges->rows[i].state;
         json_t *up = state == WP_BRIDGE_UNKNOWN ? json_null() : json_boolean(state == WP_BRIDGE_CONNECTED);
         json_array_append_new(rows, json_pack("{s:s, s:o}", "name", bridges->rows[i].name, "up", up));
+        const struct wp_health_report *report = wp_health_reports_find(&overview->health, bridges->rows[i].name);
+        json_object_update_new(
+            json_array_get(rows, i), report ? build_pack(report->version, report->level) : build_pack("", 0));
     }
     return rows;
 }
@@ -194,10 +196,7 @@ static json_t *warnings_pack(struct wp_admin *admin, const struct wp_overview *o
     if (overview->roster_version == 0) {
         return warnings; /* A router without data knows no policies. */
     }
-    if (overview->feature_level < 2) {
-        admin_warning_add(
-            warnings, WP_ALARM_NO_DEADLINE, "no deadline for STAT until wardpostctl cluster upgrade");
-    } else if (admin_call(admin, WP_META_GROUP, limits_read, &limits, sizeof(limits)) == WP_OK) {
+    if (admin_call(admin, WP_META_GROUP, limits_read, &limits, sizeof(limits)) == WP_OK) {
         if (limits.stat_deadline_s == 0) {
             admin_warning_add(warnings, WP_ALARM_NO_DEADLINE,
                 "no deadline for STAT; use wardpostctl policy set stat_deadline_s");
@@ -265,7 +264,8 @@ static struct admin_answer cluster_get(struct wp_admin *admin, const struct admi
     json_object_set_new(answer.body, "warnings", warnings);
     json_object_set_new(answer.body, "stalled", stall[0] ? json_string(stall) : json_null());
     json_object_set_new(answer.body, "gateways", gateways_pack(overview));
-    json_object_set_new(answer.body, "bridges", bridges_pack(&overview->bridges));
+    json_object_set_new(answer.body, "bridges", bridges_pack(overview));
+    json_object_set_new(answer.body, "upgrade", admin_upgrade_summary(admin, overview));
     json_object_set_new(answer.body, "epoch", json_integer((json_int_t)overview->epoch));
     free(judgement);
     free(overview);

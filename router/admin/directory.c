@@ -171,11 +171,7 @@ static struct admin_answer status_record(
         return admin_failure(error);
     }
     struct wp_sync_status status = wp_sync_status_read(roster, key);
-    bool too_new = wp_roster_level(roster) < 3;
     wp_roster_release(&roster);
-    if (too_new) {
-        return admin_failure(WP_E_FEATURE_LEVEL);
-    }
     /* A refused report that would have raised the alarm, or started its timer, is recorded as a failure. */
     bool denied = !failed && admin_helpdesk_lacks(request, admin->config.helpdesk.alarms);
     if (failed || (denied && ok && (problems > 0 || !status.success_s))) {

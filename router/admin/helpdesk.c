@@ -24,7 +24,7 @@ static bool route_matches(const struct admin_request *request, const char *patte
 }
 
 /* A new name has the kind "integration" too, until it is invited. It counts as one only once it has been set
- * up as one, and stays one when its devices are gone. A leader of 0.3.0 does not report `had_secret`. */
+ * up as one, and stays one when its devices are gone. */
 static bool is_integration(const json_t *user)
 {
     return wp_json_is(user, "kind", "integration") &&

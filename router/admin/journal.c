@@ -25,9 +25,6 @@ struct journal_state {
 {
     const struct wp_machine *machine = wp_reactor_machine(reactor, shard);
     struct wp_machine_totals totals;
-    if (machine && wp_machine_level(machine) < 2) {
-        return WP_E_FEATURE_LEVEL;
-    }
     if (!machine || !wp_group_leading(wp_reactor_group(reactor, shard))) {
         return WP_E_NOT_LEADER;
     }

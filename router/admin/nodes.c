@@ -54,19 +54,9 @@ static struct admin_answer node_add(struct wp_admin *admin, const struct admin_r
             "the body must be {\"node\": NAME, \"endpoint\": \"tcp://ADDRESS:PORT\", \"key\": PUBLIC KEY, "
             "\"reactors\": N}");
     }
-    uint32_t level = wp_config_endpoint_level(asked.endpoint);
-    if (level == 0) {
+    if (!wp_config_endpoint_valid(asked.endpoint)) {
         return admin_refusal(WP_E_INVALID,
             "the endpoint must be tcp://HOST:PORT or tcp://[IPV6]:PORT, not \"%s\"", asked.endpoint);
-    }
-    struct wp_roster *roster;
-    int error = admin_roster_get(admin, &roster);
-    if (!error) {
-        error = wp_roster_level(roster) < level ? WP_E_FEATURE_LEVEL : WP_OK;
-        wp_roster_release(&roster);
-    }
-    if (error) {
-        return admin_failure(error);
     }
     return done(admin, WP_META_NODE_ADD, &asked, 201, json_pack("{s:s}", "node", asked.name));
 }

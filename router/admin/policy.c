@@ -150,9 +150,8 @@ static struct admin_answer policy_set(struct wp_admin *admin, const struct admin
         return admin_failure(error);
     }
     const char *clash = wp_policy_clash(roster, policy, value);
-    /* A router of level 1 would go on telling devices the default. */
-    bool too_new = wp_roster_level(roster) < wp_policies[policy].level ||
-                   (wp_roster_level(roster) < 3 && wp_address_parse(value).kind == WP_ADDRESS_ROLE);
+    uint32_t level = wp_policies[policy].level;
+    bool too_new = level > WP_FEATURE_LEVEL_FLOOR && level > wp_roster_level(roster);
     wp_roster_release(&roster);
     if (too_new) {
         return admin_failure(WP_E_FEATURE_LEVEL);

@@ -41,21 +41,6 @@ static bool change_read(const char *user, const json_t *row, struct wp_phone *ph
     return true;
 }
 
-/* A replica of an earlier release would ignore a telephone number, and so differ from the others. */
-[[nodiscard]] static int profiles_propose(
-    struct wp_admin *admin, uint32_t shard, const Wp__CommandProfiles *command)
-{
-    bool phones = false;
-    for (size_t i = 0; i < command->n_changes; i++) {
-        phones = phones || command->changes[i]->phone[0];
-    }
-    struct wp_roster *roster = NULL;
-    int error = phones ? admin_roster_get(admin, &roster) : WP_OK;
-    error = roster && wp_roster_level(roster) < 3 ? WP_E_FEATURE_LEVEL : error;
-    wp_roster_release(&roster);
-    return error ? error : admin_propose(admin, shard, WP_COMMAND_PROFILES, &command->base);
-}
-
 static struct admin_answer profile_set(struct wp_admin *admin, const struct admin_request *request)
 {
     Wp__ProfileChange change;
@@ -68,7 +53,7 @@ static struct admin_answer profile_set(struct wp_admin *admin, const struct admi
     Wp__CommandProfiles command = WP__COMMAND_PROFILES__INIT;
     command.changes = changes;
     command.n_changes = 1;
-    int error = profiles_propose(admin, request->shard, &command);
+    int error = admin_propose(admin, request->shard, WP_COMMAND_PROFILES, &command.base);
     if (error == WP_E_NOT_FOUND) {
         return admin_refusal(error, "user \"%s\" not found; add the user first", request->name);
     }
@@ -97,7 +82,7 @@ struct profile_rows {
                 rows->shards[i] = 0;
             }
         }
-        error = shard ? profiles_propose(admin, shard, &command) : WP_OK;
+        error = shard ? admin_propose(admin, shard, WP_COMMAND_PROFILES, &command.base) : WP_OK;
     }
     return error;
 }

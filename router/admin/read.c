@@ -328,6 +328,7 @@ struct device_row {
     Wp__PushState push;
     uint32_t push_status;
     uint64_t until_ms;
+    struct wp_client_release release;
 };
 
 struct devices_data {
@@ -375,6 +376,7 @@ static void device_each(void *context, const struct wp_device_detail *detail)
     row->seen_ms = row->is_seen_approximate ? detail->active_ms : detail->seen_ms;
     row->set_aside = detail->set_aside;
     row->until_ms = detail->until_ms;
+    row->release = detail->release;
     row->enrolled = detail->enrolled;
     row->of_bridge = detail->of_bridge;
     row->locked_ms = detail->locked_ms;
@@ -397,7 +399,7 @@ static void devices_run(struct admin_task *task, struct wp_reactor *reactor, uin
     }
     data->error = wp_machine_devices_each(machine, data->user, device_each, data);
     data->person = wp_machine_is_person(machine, data->user);
-    data->had_secret = wp_machine_level(machine) >= 2 && wp_machine_was_integration(machine, data->user);
+    data->had_secret = wp_machine_was_integration(machine, data->user);
     data->active = wp_machine_user_active(machine, data->user);
     struct wp_user_view user;
     if (!wp_machine_user_find(machine, data->user, &user)) {
@@ -453,6 +455,9 @@ static struct admin_answer devices_pack(struct wp_admin *admin, const struct dev
         json_object_set_new(json_array_get(devices, i), "wiped", json_boolean(row->wiped));
         json_object_set_new(json_array_get(devices, i), "held", json_boolean(row->held));
         json_object_set_new(json_array_get(devices, i), "share_lost", json_boolean(row->share_lost));
+        json_object_update_new(json_array_get(devices, i),
+            json_pack("{s:s?, s:b}", "release", row->release.name[0] ? row->release.name : NULL, "outdated",
+                wp_release_is_outdated(&row->release)));
         if (row->until_ms) {
             json_object_set_new(json_array_get(devices, i), "until_ms", json_integer((json_int_t)row->until_ms));
         }

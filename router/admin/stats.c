@@ -83,7 +83,7 @@ static struct admin_answer batch_get(struct wp_admin *admin, const struct admin_
     return admin_ok(200, body);
 }
 
-/* `out` is empty. WP_E_VERSION: the leader's release has no report. */
+/* `out` is empty. */
 [[nodiscard]] static int scan_at_leader(
     struct wp_admin *admin, uint32_t shard, const struct wp_scan_cursor *cursor, struct wp_buffer *out)
 {
@@ -95,11 +95,8 @@ static struct admin_answer batch_get(struct wp_admin *admin, const struct admin_
     const json_t *text = json_object_get(answer.body, "batch");
     size_t size = json_string_length(text);
     int error = WP_OK;
-    if (answer.status == 404) {
-        error = WP_E_VERSION;
-    } else if (size == 0 || !wp_buffer_reserve(out, size) ||
-               sodium_base642bin(
-                   out->data, size, json_string_value(text), size, NULL, &out->size, NULL, BASE64)) {
+    if (size == 0 || !wp_buffer_reserve(out, size) ||
+        sodium_base642bin(out->data, size, json_string_value(text), size, NULL, &out->size, NULL, BASE64)) {
         error = WP_E_UNAVAILABLE;
     }
     json_decref(answer.body);
@@ -173,11 +170,6 @@ int admin_stats_collect(struct wp_admin *admin, struct admin_stats *all, struct 
         int error = shard_collect(admin, shard, deadline_ms, all);
         if (error == WP_E_DENIED) {
             *ret_refusal = admin_refusal(error, "there is no report while the policy trace_lanes is off");
-            return error;
-        }
-        if (error == WP_E_VERSION) {
-            *ret_refusal = admin_refusal(WP_E_FEATURE_LEVEL,
-                "the router that leads shard %u is too old for the report; upgrade all routers", shard);
             return error;
         }
         if (error && json_array_append_new(all->missing_shards, json_integer(shard))) {

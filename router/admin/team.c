@@ -91,10 +91,8 @@ static struct admin_answer team_name(struct wp_admin *admin, const struct admin_
     command.team = wp_lend_text(request->name);
     command.sets_name = true;
     command.name = wp_lend_text(name);
-    /* Below feature level 4 a replica reads only the number, which it would clear unless it is invalid. */
-    command.phone = wp_lend_text("?");
     int error = admin_propose(admin, request->shard, WP_COMMAND_TEAM_PHONE, &command.base);
-    return change_answer(request->name, request->shard, 200, error == WP_E_INVALID ? WP_E_FEATURE_LEVEL : error);
+    return change_answer(request->name, request->shard, 200, error);
 }
 
 /* Returns the command's result, WP_E_NOMEM, or WP_E_INVALID if `users` holds an invalid name. */

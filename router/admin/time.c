@@ -17,9 +17,6 @@ struct time_plan {
     struct time_plan *plan = data;
     Wp__CommandTimeSet correction;
     (void)shard;
-    if (wp_roster_level(wp_reactor_roster(reactor)) < 4) {
-        return WP_E_FEATURE_LEVEL;
-    }
     int error = wp_reactor_correction_plan(reactor, &correction, &plan->step_ms);
     if (error) {
         return error;

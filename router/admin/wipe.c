@@ -12,7 +12,6 @@
 #include "router/reactor/replicas/meta.h"
 
 /* A minute less than a request lasts, so that a confirmation cannot arrive late and become a first request. */
-#define HELPDESK_CONFIRM_MS (9ull * 60 * 1000)
 
 struct wipe {
     char user[WP_NAME_SIZE_MAX + 1];
@@ -91,58 +90,30 @@ static struct admin_answer wipe_get(struct wp_admin *admin, const struct admin_r
     return error ? refusal(admin, request, error) : state_pack(&wipe);
 }
 
-struct rules {
-    bool alone; /* One administrator is enough. */
-    uint32_t level;
-};
-
-static int rules_read(struct wp_reactor *reactor, uint32_t shard, void *ret_rules)
+/* Whether one administrator is enough. */
+static int alone_read(struct wp_reactor *reactor, uint32_t shard, void *ret_alone)
 {
-    const struct wp_roster *roster = wp_reactor_roster(reactor);
-    const struct wp_machine *machine = wp_reactor_machine(reactor, shard);
-    *(struct rules *)ret_rules =
-        (struct rules){.alone = wp_policy_get(roster, WP_POLICY_WIPE_ADMINS) == WP_WIPE_ADMINS_ONE,
-            .level = machine ? wp_machine_level(machine) : wp_roster_level(roster)};
+    (void)shard;
+    *(bool *)ret_alone = wp_policy_get(wp_reactor_roster(reactor), WP_POLICY_WIPE_ADMINS) == WP_WIPE_ADMINS_ONE;
     return WP_OK;
-}
-
-/* Below feature level 4 a shard does not know who of the two is an administrator, so the help desk may only
- * confirm a request. Returns a status of 200 if there is one. */
-static struct admin_answer first_request_check(struct wp_admin *admin, const struct admin_request *request)
-{
-    struct admin_answer state = admin_leader_read(admin, request, request->http->path, wipe_get);
-    uint64_t asked_ms = (uint64_t)json_integer_value(json_object_get(state.body, "asked_ms"));
-    if (state.status != 200 || json_is_true(json_object_get(state.body, "wiped")) ||
-        wp_clock_wall_ms() < asked_ms + HELPDESK_CONFIRM_MS) {
-        return state;
-    }
-    json_decref(state.body);
-    return admin_helpdesk_refusal("be the first to request a wipe below feature level 4", "wipe");
 }
 
 static struct admin_answer device_wipe(struct wp_admin *admin, const struct admin_request *request)
 {
     char by[WP_NAME_SIZE_MAX + 1] = "";
-    struct rules rules = {0};
+    bool alone = false;
     strncpy(by, request->http->actor, WP_NAME_SIZE_MAX);
     by[strcspn(by, "(")] = '\0'; /* One person is the same administrator in a shell and in a console. */
-    int error = admin_call(admin, request->shard, rules_read, &rules, sizeof(rules));
+    int error = admin_call(admin, request->shard, alone_read, &alone, sizeof(alone));
     bool helpdesk = admin_helpdesk_lacks(request, admin->config.helpdesk.wipe);
-    if (!error && !rules.alone && strchr(by, ':')) {
+    if (!error && !alone && strchr(by, ':')) {
         error = WP_E_AUTH;
-    }
-    if (!error && helpdesk && rules.level < 4) {
-        struct admin_answer first = first_request_check(admin, request);
-        if (first.status != 200) {
-            return first;
-        }
-        json_decref(first.body);
     }
     Wp__CommandDeviceWipe command = WP__COMMAND_DEVICE_WIPE__INIT;
     command.user = wp_lend_text(request->name);
     command.device = wp_lend_text(request->device);
     command.by = by;
-    command.alone = rules.alone && !helpdesk;
+    command.alone = alone && !helpdesk;
     command.from_helpdesk = helpdesk;
     error = error ? error : admin_propose(admin, request->shard, WP_COMMAND_DEVICE_WIPE, &command.base);
     return error ? refusal(admin, request, error)

@@ -56,8 +56,7 @@ int admin_issuer_check(struct wp_admin *admin, struct wp_slice certificate)
         struct admin_answer answer = {0};
         error = admin_leader_ask(admin, 1, "/v1/shards/1/issuers", &answer);
         before_ms = (uint64_t)json_integer_value(json_object_get(answer.body, "revoked_before_ms"));
-        /* A leader of an earlier release lacks the route, and its cluster has no revocations. */
-        error = error || (answer.status != 200 && answer.status != 404) ? WP_E_UNAVAILABLE : WP_OK;
+        error = error || answer.status != 200 ? WP_E_UNAVAILABLE : WP_OK;
         json_decref(answer.body);
     }
     if (error || before_ms == 0) {
@@ -97,9 +96,6 @@ static struct admin_answer issuers_revoke(struct wp_admin *admin, const struct a
     command.before_ms = successor.created_ms;
     for (uint32_t shard = 1; shard <= admin->config.shard_count; shard++) {
         int error = admin_propose(admin, shard, WP_COMMAND_ISSUERS_REVOKE, &command.base);
-        if (error == WP_E_FEATURE_LEVEL) {
-            return admin_failure(error);
-        }
         if (error) {
             return admin_refusal(
                 WP_E_UNAVAILABLE, "shard %u did not take the revocation: %s", shard, wp_error_text(error));

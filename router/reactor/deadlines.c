@@ -89,7 +89,7 @@ static bool round_began_by(const struct wp_machine *machine, uint64_t time_ms)
     Wp__CommandTimeLost command = WP__COMMAND_TIME_LOST__INIT;
     command.before_ms = wp_clock_doubt_ms(shard->reactor);
     if (command.before_ms == 0 || command.before_ms >= shard->reactor->leader_ms ||
-        wp_machine_level(shard->machine) < 4 || !round_began_by(shard->machine, command.before_ms)) {
+        !round_began_by(shard->machine, command.before_ms)) {
         return WP_E_NOT_FOUND;
     }
     return wp_shard_command(shard, WP_COMMAND_TIME_LOST, &command.base, waiter);
@@ -165,17 +165,19 @@ static void deadlines_check(struct shard *shard, bool elected)
     }
 }
 
-static void deadlines_tick(struct shard *shard)
-{
-    if (wp_shard_serves(shard) == WP_OK) {
-        deadlines_check(shard, false);
-    }
-}
-
 static void deadlines_leading(struct shard *shard, bool leading)
 {
     if (leading && !wp_shard_awaits_correction(shard)) {
         deadlines_check(shard, true);
+    }
+}
+
+static void deadlines_tick(struct shard *shard)
+{
+    if (wp_shard_is_below_floor(shard) && !shard->reactor->stopping) {
+        deadlines_leading(shard, wp_group_leading(shard->group));
+    } else if (wp_shard_serves(shard) == WP_OK) {
+        deadlines_check(shard, false);
     }
 }
 

@@ -90,7 +90,7 @@ static void ready_refresh(struct wp_reactor *reactor)
     bool ready = true;
     for (const struct shard *shard = wp_group_next(reactor, NULL); shard && ready;
         shard = wp_group_next(reactor, shard)) {
-        ready = leader_known(shard) && reactor->roster->version > 0;
+        ready = leader_known(shard) && reactor->roster->version > 0 && !wp_shard_is_below_floor(shard);
     }
     __atomic_store_n(&reactor->core->ready, ready, __ATOMIC_RELAXED);
 }

@@ -102,8 +102,13 @@ void wp_shard_wait(struct shard *shard, const struct waiter *waiter)
 int wp_level_check(const struct wp_reactor *reactor, uint32_t number, uint8_t type)
 {
     uint32_t level = number == WP_META_GROUP ? wp_meta_level(type) : wp_command_find(type)->level;
-    return reactor->roster->version > 0 && level > wp_roster_level(reactor->roster) ? WP_E_FEATURE_LEVEL
-                                                                                    : WP_OK;
+    bool is_above = level > WP_FEATURE_LEVEL_FLOOR && level > wp_roster_level(reactor->roster);
+    return reactor->roster->version > 0 && is_above ? WP_E_FEATURE_LEVEL : WP_OK;
+}
+
+bool wp_shard_is_below_floor(const struct shard *shard)
+{
+    return shard->machine && wp_machine_level(shard->machine) < WP_FEATURE_LEVEL_FLOOR;
 }
 
 /* The feature-level gate, and what must precede the command in the log. A shard's own level suffices, since
@@ -115,9 +120,11 @@ static int command_prepare(struct shard *shard, uint8_t type)
     }
     const struct wp_command_kind *kind = wp_command_find(type);
     int error = WP_OK;
-    if (kind->level > wp_machine_level(shard->machine)) {
-        error = shard->reactor->roster->version == 0 ? WP_E_UNAVAILABLE
-                                                     : wp_level_check(shard->reactor, shard->number, type);
+    if (kind->level > wp_machine_level(shard->machine) || wp_shard_is_below_floor(shard)) {
+        if (wp_roster_level(shard->reactor->roster) < WP_FEATURE_LEVEL_FLOOR) {
+            return WP_E_UNAVAILABLE; /* The meta group is about to name a level, or to raise it. */
+        }
+        error = wp_level_check(shard->reactor, shard->number, type);
         error = error || type == WP_COMMAND_LEVEL ? error : wp_shard_level_propose(shard, NULL);
     }
     /* A deposed leader may have missed the upgrade, and devices take this refusal as final. */
@@ -169,7 +176,8 @@ bool wp_shard_backlogged(const struct shard *shard, uint32_t count)
 int wp_shard_serves(const struct shard *shard)
 {
     if (!shard || shard->reactor->stopping || !wp_group_leading(shard->group) ||
-        wp_shard_awaits_correction(shard) || !wp_clock_known(shard->reactor)) {
+        wp_shard_is_below_floor(shard) || wp_shard_awaits_correction(shard) ||
+        !wp_clock_known(shard->reactor)) {
         return WP_E_NOT_LEADER;
     }
     return WP_OK;

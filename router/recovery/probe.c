@@ -33,7 +33,6 @@ int wp_probe_routers(const struct wp_roster *roster, const struct wp_offline_rou
     struct wp_fabric *fabric = NULL;
     struct wp_link *links[WP_ROSTER_NODES_MAX] = {NULL};
     struct probe probe = {.roster = roster, .answers = ret_answers};
-    /* The lowest incarnation, so that a router of release 0.1.0 does not take this for a restart. */
     struct wp_fabric_config config = {.loop = &loop,
         .node = self->name,
         .role = WP__ROLE__ROLE_ROUTER,

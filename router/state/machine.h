@@ -20,6 +20,7 @@
 #include "proto/key_parts.h"
 #include "proto/mailbox_key.h"
 #include "proto/policy.h"
+#include "proto/frame.h"
 #include "proto/schema.h"
 #include "proto/uuid.h"
 #include "storage/store.h"
@@ -259,6 +260,7 @@ struct wp_device_view {
     uint32_t one_time_left;  /* one-time keys of an enrolled device */
     uint32_t one_time_last;  /* highest id of one that ever came */
     uint64_t until_ms;       /* when a shift device ends; 0: it is none */
+    bool has_older_prekey;   /* Its client is older than 0.6.0, or has not connected since feature level 6 began. */
 };
 
 /* Why a device cannot get its share, from feature level 3. Such a device is not usable, but it may connect,
@@ -472,6 +474,12 @@ struct wp_user_view {
 void wp_machine_users_each(const struct wp_machine *machine,
     void (*each)(void *context, const struct wp_user_view *view), void *context);
 /* Calls `each` for every device of `user` that is not removed; WP_E_NOT_FOUND without the user. */
+/* What an enrolled device's latest prekey says about its client. All zero without a prekey. */
+struct wp_client_release {
+    uint32_t level;                  /* The highest feature level that it is known to support. */
+    char name[WP_VERSION_TEXT_SIZE]; /* Empty if it is older than 0.6.0, as far as the prekey shows. */
+};
+
 struct wp_device_detail {
     const char *device;
     uint32_t number;
@@ -491,6 +499,7 @@ struct wp_device_detail {
     uint64_t pending[WP_SEQUENCE_COUNT];
     uint64_t set_aside;
     uint64_t until_ms; /* when a shift device ends; 0: it is none */
+    struct wp_client_release release;
 };
 int wp_machine_devices_each(const struct wp_machine *machine, const char *user,
     void (*each)(void *context, const struct wp_device_detail *detail), void *context);

@@ -144,7 +144,7 @@ static void kind_queue(
     letter_queue(core, group, user, letter);
 }
 
-/* A welcome is a text, so it wakes the phone, and a device of release 0.2.0 shows it in the conversation. */
+/* A welcome is a text, so it wakes the phone. */
 static void welcomes_queue(struct wp_core *core, const Wp__HomeGroup *group, const Wp__GroupChange *change)
 {
     char text[WP_PROFILE_TEXT_MAX + 64] = "I have added you to this group.";
@@ -493,7 +493,7 @@ void wp_groups_turn(struct wp_core *core)
     if (!core->up || core->failed) {
         return;
     }
-    if (core->policy.can_decline && core->now_ms >= state->list_ms) { /* That is feature level 3. */
+    if (core->now_ms >= state->list_ms) {
         list_ask(core);
     }
     if (core->now_ms < state->check_ms || wp_questions_count(core) >= QUESTIONS_MAX) {

@@ -21,7 +21,6 @@
 #include "client/core/history/order.h"
 #include "client/core/history/photos.h"
 #include "client/core/history/preferences.h"
-#include "client/core/history/quotation.h"
 #include "client/core/history/retention.h"
 #include "client/core/status/home_status.h"
 #include "client/core/status/link_status.h"
@@ -640,7 +639,7 @@ static void corrections_json_add(struct wp_core *core, const Wp__HomeMessage *me
 {
     struct wp_row row;
     Wp__HomeMessage *other;
-    if (core->policy.is_level_6 && !wp_correction_obstacle(message)) {
+    if (!wp_correction_obstacle(message)) {
         json_object_set_new(out, "correctable", json_true());
     }
     const struct wp_arena outer = wp_scope_begin(core);
@@ -779,7 +778,7 @@ json_t *wp_message_json(struct wp_core *core, const struct wp_row *row, const Wp
             json_object_set_new(out, "to_be_answered", json_true());
         }
     }
-    if (wp_chat_forwards_as_page(core, row, message)) {
+    if (wp_chat_forwards_as_page(row, message)) {
         json_object_set_new(out, "forwards_as_page", json_true());
     }
     wp_reactions_json_add(core, row, message, out);

@@ -22,12 +22,11 @@ const char *wp_correction_obstacle(const Wp__HomeMessage *message)
     return NULL;
 }
 
-bool wp_chat_forwards_as_page(
-    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+bool wp_chat_forwards_as_page(const struct wp_row *row, const Wp__HomeMessage *message)
 {
     bool has_text = !message->recall && !message->lost && !message->change && !row->is_damaged &&
                     row->state < WP__HOME_STATE__HOME_UNREADABLE;
-    return core->policy.is_level_6 && has_text &&
+    return has_text &&
            (message->mine || message->sealing == WP__SEALING__DEVICE) && message->page_key == 0 &&
            !wp_message_is_page(message) && !wp_group_id_of_chat(message->chat);
 }

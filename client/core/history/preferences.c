@@ -123,32 +123,13 @@ bool wp_message_is_chat(const Wp__HomeMessage *message)
            !message->report && !message->has_alert_key && !message->service;
 }
 
-/* Such a client may answer a page without naming it, so the cluster wakes a closed app too. */
-static bool is_from_older_client(struct wp_core *core, const Wp__HomeMessage *message)
-{
-    Wp__HomeContact *contact;
-    if (!core->policy.is_level_5 || wp_contact_load(core, message->from, &contact) != WP_OK) {
-        return false;
-    }
-    for (size_t i = 0; i < contact->n_devices; i++) {
-        const Wp__HomeDevice *device = contact->devices[i];
-        if (strcmp(device->device, message->from_device) == 0) {
-            return device->prekey && !device->prekey->reports_pages;
-        }
-    }
-    return false;
-}
-
 bool wp_message_is_muted(struct wp_core *core, const Wp__HomeMessage *message)
 {
-    /* Below level 5, a gateway does not say which messages have an alert key. */
-    bool may_correct = !core->policy.is_level_5 && message->sealing == WP__SEALING__GATEWAY;
-    if (may_correct || !wp_message_is_chat(message)) {
+    if (!wp_message_is_chat(message)) {
         return false;
     }
     const struct wp_arena outer = wp_scope_begin(core);
-    bool is_muted = wp_preference_get(core, message->chat).muted_until_ms > core->now_ms &&
-                    !is_from_older_client(core, message);
+    bool is_muted = wp_preference_get(core, message->chat).muted_until_ms > core->now_ms;
     wp_scope_end(core, outer);
     return is_muted;
 }

@@ -409,7 +409,7 @@ static void effects_record(struct wp_core *core, int64_t key, const Wp__HomeMess
     event.reply = key;
     event.tag = wp_text_tag(reply->id.data);
     event.effect = thread->effect;
-    event.is_owed = thread->n_newcomers > 0 && core->policy.is_level_5 && !core->is_upgrading;
+    event.is_owed = thread->n_newcomers > 0 && !core->is_upgrading;
     event.is_escalating = event.is_owed && thread->is_escalating;
     for (size_t i = 0; counts && i < thread->n_newcomers; i++) {
         event.to = thread->newcomers[i];

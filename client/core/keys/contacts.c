@@ -222,9 +222,7 @@ static void prekey_note(struct wp_core *core, const Wp__DeviceCertificate *certi
     const Wp__Prekey *known = device->prekey;
     bool usable = !keys->locked && keys->prekey &&
                   wp_schema_decode(&wp__prekey__descriptor, wp_binary_slice(keys->prekey->body), &core->arena,
-                      (ProtobufCMessage **)&said) == WP_OK &&
-                  said->opens_held;
-    device->lacks_held = !keys->locked && keys->prekey && !usable;
+                      (ProtobufCMessage **)&said) == WP_OK;
     if (usable && known && known->id == said->id &&
         wp_slice_equal(wp_binary_slice(known->key), wp_binary_slice(said->key))) {
         return;
@@ -460,9 +458,6 @@ Wp__Chain *wp_contact_chain(struct wp_core *core, const char *user, const char *
 void wp_contact_signs(struct wp_core *core, const char *user, uint64_t key_id)
 {
     Wp__HomeContact *contact = NULL;
-    if (!core->policy.is_level_4) {
-        return; /* An upgrade can still be rolled back. */
-    }
     (void)wp_contact_load(core, user, &contact);
     Wp__HomeDevice *device = device_find(contact, key_id);
     if (device) {

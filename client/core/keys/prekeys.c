@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "client/core/state/questions.h"
+#include "proto/frame.h"
 
 enum { SIGNED, ONE_TIME };
 #define CHECK_MS (6ull * 3600 * 1000)
@@ -25,8 +26,7 @@ static int secret_save(struct wp_core *core, int kind, const uint8_t secret[WP_K
     return wp_core_fail(core, wp_store_save(core->store, WP_TABLE_PREKEYS, ret_row));
 }
 
-/* One that an earlier release made does not say that this device opens held key parts, signs,
- * reports pages or sends acts. */
+/* A prekey names the release that has made it. */
 static bool is_current(struct wp_core *core, const struct wp_row *row)
 {
     Wp__Signed *item;
@@ -35,23 +35,7 @@ static bool is_current(struct wp_core *core, const struct wp_row *row)
            !wp_schema_decode(&wp__signed__descriptor, row->body, &core->arena, (ProtobufCMessage **)&item) &&
            !wp_schema_decode(&wp__prekey__descriptor, wp_binary_slice(item->body), &core->arena,
                (ProtobufCMessage **)&prekey) &&
-           prekey->opens_held && (prekey->signs || !core->policy.is_level_4) &&
-           (prekey->reports_pages || !core->policy.is_level_5) &&
-           (prekey->sends_acts || !core->policy.is_level_6);
-}
-
-static uint32_t level_of(const struct wp_device_policy *policy)
-{
-    if (policy->is_level_6) {
-        return 6;
-    }
-    if (policy->is_level_5) {
-        return 5;
-    }
-    if (!policy->can_decline && !policy->is_level_4) {
-        return WP_PREKEY_LEVEL_UNKNOWN;
-    }
-    return policy->is_level_4 ? 4 : 3;
+           prekey->level == WP_FEATURE_LEVEL_MAX && strcmp(prekey->release, WP_VERSION) == 0;
 }
 
 /* The signed prekey of today, with its packed form in `out`; old ones go when nobody can have used them
@@ -81,7 +65,7 @@ static int signed_get(struct wp_core *core, struct wp_buffer *out)
     }
     uint8_t secret[WP_KEY_SIZE];
     uint32_t id = (uint32_t)wp_store_key_next(core->store, WP_TABLE_PREKEYS);
-    error = wp_prekey_make(core->keys, id, core->now_ms, level_of(&core->policy), secret, out);
+    error = wp_prekey_make(core->keys, id, core->now_ms, secret, out);
     wp_core_fail(core, error);
     error = error ? error : secret_save(core, SIGNED, secret, wp_slice(out->data, out->size), &row);
     sodium_memzero(secret, sizeof secret);
@@ -135,14 +119,14 @@ int wp_prekeys_tell(struct wp_core *core, uint32_t fresh)
     return error;
 }
 
-/* The length has a value of its own, which release 0.1.0 reads too. */
 static const char length_value[] = "pin_length_min";
 static const char idle_value[] = "idle_lock_s";
 static const char keep_value[] = "keep_days";
 static const char history_value[] = "history_hours";
 static const char shift_value[] = "shift_hours";
 static const char flags_value[] = "device_policy";
-enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, CAN_DECLINE = 4, LEVEL_4 = 8, LEVEL_5 = 16, LEVEL_6 = 32, CLIMBS = 64 };
+/* After a rollback, release 0.6.0 reads the cluster's feature level from the bits of LEVELS. */
+enum { PIN_REQUIRED = 1, OFFLINE_UNLOCK = 2, LEVELS = 4 | 8 | 16 | 32, CLIMBS = 64 };
 
 /* A missing value is 0. */
 static int number_load(struct wp_core *core, const char *name, uint32_t *ret_number)
@@ -172,10 +156,6 @@ int wp_device_policy_load(struct wp_core *core)
     core->policy.pin_required = flags & PIN_REQUIRED;
     core->policy.offline_unlock = flags & OFFLINE_UNLOCK;
     core->policy.urgent_climbs = flags & CLIMBS;
-    core->policy.can_decline = flags & CAN_DECLINE;
-    core->policy.is_level_4 = flags & LEVEL_4;
-    core->policy.is_level_5 = flags & LEVEL_5;
-    core->policy.is_level_6 = flags & LEVEL_6;
     return error;
 }
 
@@ -189,15 +169,9 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
         .shift_hours = state->shift_hours,
         .pin_required = state->pin_required,
         .offline_unlock = !state->online_unlock_only,
-        .urgent_climbs = state->urgent_climbs && state->feature_level >= 6,
-        .can_decline = state->feature_level >= 3,
-        .is_level_4 = old.is_level_4 || state->feature_level >= 4,
-        .is_level_5 = old.is_level_5 || state->feature_level >= 5,
-        .is_level_6 = old.is_level_6 || state->feature_level >= 6};
+        .urgent_climbs = state->urgent_climbs};
     if (now.pin_length_min == old.pin_length_min && now.pin_required == old.pin_required &&
-        now.offline_unlock == old.offline_unlock && now.can_decline == old.can_decline &&
-        now.idle_lock_s == old.idle_lock_s && now.is_level_4 == old.is_level_4 &&
-        now.is_level_5 == old.is_level_5 && now.is_level_6 == old.is_level_6 &&
+        now.offline_unlock == old.offline_unlock && now.idle_lock_s == old.idle_lock_s &&
         now.keep_days == old.keep_days && now.urgent_climbs == old.urgent_climbs &&
         now.history_hours == old.history_hours && now.shift_hours == old.shift_hours) {
         return WP_OK;
@@ -212,13 +186,8 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
         WP_TRY(number_save(core, history_value, now.history_hours));
         WP_TRY(number_save(core, shift_value, now.shift_hours));
     }
-    if (level_of(&now) > level_of(&old)) {
-        core->prekeys_due_ms = 0; /* The next prekey says that this device signs, or reports pages. */
-    }
     uint32_t flags = (now.pin_required ? PIN_REQUIRED : 0u) | (now.offline_unlock ? OFFLINE_UNLOCK : 0u) |
-                     (now.can_decline ? CAN_DECLINE : 0u) | (now.is_level_4 ? LEVEL_4 : 0u) |
-                     (now.is_level_5 ? LEVEL_5 : 0u) | (now.is_level_6 ? LEVEL_6 : 0u) |
-                     (now.urgent_climbs ? CLIMBS : 0u);
+                     (now.urgent_climbs ? CLIMBS : 0u) | LEVELS;
     int error = number_save(core, length_value, now.pin_length_min);
     error = error ? error : number_save(core, idle_value, now.idle_lock_s);
     return error ? error : number_save(core, flags_value, flags);
@@ -226,6 +195,7 @@ static int policy_note(struct wp_core *core, const Wp__PrekeysState *state)
 
 int wp_prekeys_answer(struct wp_core *core, const Wp__PrekeysState *state)
 {
+    core->is_cluster_too_old = state->feature_level < WP_FEATURE_LEVEL_FLOOR;
     int noted = policy_note(core, state);
     if (noted) {
         return noted;

@@ -165,9 +165,9 @@ bool wp_act_opening_queue(struct wp_core *core, const Wp__HomeMessage *reply)
     struct wp_row row;
     Wp__HomeMessage *page;
     const struct wp_arena outer = wp_scope_begin(core);
-    bool has_home = core->policy.is_level_6 && reply->page_key != 0 && reply->id.len == WP_UUID_SIZE &&
+    bool has_home = reply->page_key != 0 && reply->id.len == WP_UUID_SIZE &&
                     wp_message_get(core, reply->page_key, &row, &page) == WP_OK &&
-                    wp_page_has_home(core, page);
+                    wp_page_has_home(page);
     if (has_home) {
         wp_act_text_seen(core, page, wp_binary_slice(reply->id));
         const Wp__HomeAct *last = page->n_acts > 0 ? page->acts[page->n_acts - 1] : NULL;

@@ -79,7 +79,7 @@ static struct wp_queued_link *enqueue(struct wp_core *core, int64_t key, Wp__Hom
 static bool page_get(
     struct wp_core *core, const Wp__HomeMessage *message, struct wp_row *ret_row, Wp__HomeMessage **ret_page)
 {
-    return core->policy.is_level_5 && message->page_key != 0 &&
+    return message->page_key != 0 &&
            wp_message_get(core, message->page_key, ret_row, ret_page) == WP_OK &&
            wp_page_can_travel(*ret_page);
 }
@@ -96,12 +96,12 @@ void wp_link_queue_add(struct wp_core *core, int64_t key)
 {
     struct wp_row row, page_row;
     Wp__HomeMessage *message, *page;
-    if (!core->policy.is_level_5 || wp_message_get(core, key, &row, &message) != WP_OK ||
+    if (wp_message_get(core, key, &row, &message) != WP_OK ||
         !page_get(core, message, &page_row, &page)) {
         return;
     }
     WP_ASSERT(message->mine && !message->link);
-    /* Below feature level 6, a role can change hands while the list's version stays the same. */
+    /* On a page from below feature level 6, a role can change hands while the list's version stays the same. */
     if (wp_message_is_follow_up(message) && wp_message_address(page).kind == WP_ADDRESS_ROLE) {
         list_expire(core, &page_row, page);
     }
@@ -130,7 +130,7 @@ void wp_link_queue_repeat(struct wp_core *core, int64_t key)
 void wp_link_queue_repeat_page(struct wp_core *core, int64_t key)
 {
     struct wp_scan scan = wp_list_scan(-key);
-    for (int64_t reply; core->policy.is_level_5 && (reply = wp_list_next(core, &scan));) {
+    for (int64_t reply; (reply = wp_list_next(core, &scan));) {
         wp_link_queue_repeat(core, reply);
     }
 }
@@ -180,8 +180,7 @@ void wp_link_read_note(struct wp_core *core, struct wp_slice id, const char *per
     Wp__HomeMessage *message;
     char alias[WP_NAME_SIZE_MAX + 1];
     const struct wp_arena outer = wp_scope_begin(core);
-    if (core->policy.is_level_5 &&
-        wp_message_find(core, core->identity.user, id, &row, &message, alias) == WP_OK && message->link &&
+    if (wp_message_find(core, core->identity.user, id, &row, &message, alias) == WP_OK && message->link &&
         may_have(message, person) && !wp_message_had(message, person) &&
         wp_names_add(core, &message->link->read_by, &message->link->n_read_by, person)) {
         wp_message_change_quietly(core, &row, message);

@@ -13,7 +13,6 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/original.h"
 #include "client/core/history/photos.h"
-#include "client/core/history/quotation.h"
 #include "client/core/history/reports.h"
 #include "client/core/history/sequence.h"
 #include "client/core/keys/contacts.h"
@@ -61,15 +60,6 @@ void wp_copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp__Ho
     }
 }
 
-/* The cluster then sends the page's cancel or correction to the person, also while this device is off. */
-static void forward_report(struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeCopy *copy)
-{
-    Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
-    ask.person = copy->person;
-    ask.undone = copy->recalled;
-    wp_track_forward(core, page, ask);
-}
-
 static void copy_queue(
     struct wp_core *core, const struct wp_copy_order *order, struct wp_row *row, Wp__HomeMessage *message)
 {
@@ -95,13 +85,6 @@ static void copy_queue(
     letter.time_corrected = true;
     if (wp_outbox_add(core, &outgoing, &letter) != WP_OK) {
         return;
-    }
-    /* From feature level 5, wp_forward_accepted reports every forward. */
-    copy.reported = order->reply != 0 && !order->is_later_report && core->policy.is_level_4 &&
-                    !core->policy.is_level_5 && !message->mine && message->sealing != WP__SEALING__DEVICE &&
-                    !message->unverified;
-    if (copy.reported) {
-        forward_report(core, message, &copy);
     }
     wp_copy_record(core, message, &copy);
     wp_message_change(core, row, message, wp_slice(NULL, 0));
@@ -157,7 +140,7 @@ bool wp_copies_is_linked(struct wp_core *core, const Wp__HomeMessage *page, cons
     if (message->link) {
         return message->link->state == WP_LINK(QUEUED) || message->link->state == WP_LINK(LINKED);
     }
-    if (!core->policy.is_level_5 || wp_page_is_unlisted(page) || message->page_key == 0) {
+    if (wp_page_is_unlisted(page) || message->page_key == 0) {
         return false;
     }
     Wp__HomeContact *writer;
@@ -372,7 +355,7 @@ static void page_id_update(struct wp_core *core, const Wp__HomeMessage *reply, W
     return wp_core_fail(core, error);
 }
 
-int wp_copy_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, bool for_older, Wp__Letter *letter)
+int wp_copy_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp__Letter *letter)
 {
     static const Wp__Passed empty = WP__PASSED__INIT;
     struct wp_row row;
@@ -383,9 +366,6 @@ int wp_copy_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, bool fo
         return core->failed;
     }
     letter->text = wp_binary(wp_text_slice("(A forwarded message cannot be displayed here.)"));
-    if (for_older) {
-        letter->text = wp_binary(wp_forward_text(core, message, address_of(core, message), row.body));
-    }
     passed->sender = message->from;
     passed->sender_device = message->from_device;
     if (!message->original || message->original->letter.len == 0) {
@@ -405,7 +385,7 @@ int wp_copy_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, bool fo
     return core->failed;
 }
 
-/* The recall names the letter that carried the copy, so every release from 0.3.0 on follows it. */
+/* The recall names the letter that carried the copy. */
 static void copy_recall(
     struct wp_core *core, const Wp__HomeMessage *message, Wp__HomeCopy *copy, const Wp__HomeNotice *withdrawn)
 {
@@ -441,7 +421,10 @@ static void copy_recall(
     copy->recalled = is_own || is_told || wp_outbox_add(core, &outgoing, &letter) == WP_OK;
     /* If only the forward is withdrawn, and not the page, the person is to get no correction. */
     if (copy->reported && !withdrawn && copies_count(message, copy->person) == 0) {
-        forward_report(core, message, copy);
+        Wp__ForwardAsk ask = WP__FORWARD_ASK__INIT;
+        ask.person = copy->person;
+        ask.undone = copy->recalled;
+        wp_track_forward(core, message, ask);
     }
 }
 

@@ -50,10 +50,8 @@ bool wp_copy_is_enclosable(struct wp_core *core, const Wp__HomeMessage *page, co
 void wp_copy_record(struct wp_core *core, Wp__HomeMessage *message, const Wp__HomeCopy *copy);
 /* Whether the message that a queued letter passes on is still there, and still meant for its recipient. */
 bool wp_copy_stands(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter);
-/* Adds that message to the letter, just before it is encrypted. With `for_older`, also a text for devices
- * that do not know copies. An error fails the turn. */
-[[nodiscard]] int wp_copy_fill(
-    struct wp_core *core, const Wp__HomeOutgoing *outgoing, bool for_older, Wp__Letter *letter);
+/* Adds that message to the letter, just before it is encrypted. An error fails the turn. */
+[[nodiscard]] int wp_copy_fill(struct wp_core *core, const Wp__HomeOutgoing *outgoing, Wp__Letter *letter);
 
 /* Takes back the copies of a message that has been withdrawn. The caller saves `message`. */
 void wp_copies_recall(struct wp_core *core, Wp__HomeMessage *message);

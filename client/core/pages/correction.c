@@ -9,8 +9,6 @@
 #include "client/core/pages/stat.h"
 #include "client/core/status/thread_status.h"
 
-#define LEAD "Correction, which replaces an earlier page: "
-
 void wp_correction_read(struct wp_core *core, const Wp__Letter *letter, Wp__HomeMessage *message)
 {
     const Wp__Reference *said = letter->corrects;
@@ -53,14 +51,5 @@ void wp_correction_fill(struct wp_core *core, Wp__Letter *letter)
     if (wp_reference_find(core, letter->corrects, &row, &old) == WP_OK) {
         const Wp__Reference current = wp_message_reference(old); /* A long wait in the queue changes an ID. */
         letter->corrects = wp_arena_copy(core, &current, sizeof current, 0);
-    }
-    if (letter->kind != WP__LETTER__KIND__TEXT || letter->photo) {
-        return;
-    }
-    uint8_t *text = wp_arena_copy(core, LEAD, strlen(LEAD), letter->text.len);
-    if (text) {
-        memcpy(text + strlen(LEAD), letter->text.data, letter->text.len);
-        letter->text = wp_lend_bytes(text, strlen(LEAD) + letter->text.len);
-        letter->quotation_size = (uint32_t)strlen(LEAD);
     }
 }

@@ -1,5 +1,5 @@
 /* A person corrects a page by sending a new one that names it (docs/developer/recall.md, "Corrections"). The
- * old page keeps its text and its replies. From feature level 6. */
+ * old page keeps its text and its replies. */
 #ifndef WP_CORE_CORRECTION_H
 #define WP_CORE_CORRECTION_H
 

@@ -13,9 +13,9 @@
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
 
-static bool is_page_notice(const struct wp_core *core, const struct wp_connection_message *delivery)
+static bool is_page_notice(const struct wp_connection_message *delivery)
 {
-    return core->policy.is_level_5 && delivery->cover.present && delivery->lane != WP__LANE__STAT &&
+    return delivery->cover.present && delivery->lane != WP__LANE__STAT &&
            wp_slice_equal(delivery->service.kind, wp_text_slice("message"));
 }
 
@@ -41,7 +41,7 @@ void wp_following_prepare(struct wp_core *core, const struct wp_connection_messa
 {
     static const Wp__HomeService empty = WP__HOME_SERVICE__INIT;
     const struct wp_connection_cover *page = &delivery->cover;
-    if (!is_page_notice(core, delivery)) {
+    if (!is_page_notice(delivery)) {
         return;
     }
     if (strcmp(message->from, WP_SERVICE_NAME) != 0) { /* The cluster does not follow a reply or resend. */
@@ -109,7 +109,7 @@ bool wp_following_absorb(struct wp_core *core, const struct wp_connection_messag
     Wp__Reference reference = WP__REFERENCE__INIT;
     /* A forward brings the later reports, for which the cluster has no key part. */
     bool is_report = delivery->cover.is_later && delivery->lane != WP__LANE__STAT;
-    if (!is_page_notice(core, delivery) && !is_report) {
+    if (!is_page_notice(delivery) && !is_report) {
         return false;
     }
     reference.sender = wp_address_copy(core, WP_ADDRESS_USER, delivery->cover.sender);
@@ -183,9 +183,6 @@ static void role_pages_move(struct wp_core *core, const char *role, bool has_end
 void wp_following_stored(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
     const Wp__HomeService *service = message->service;
-    if (!core->policy.is_level_5) {
-        return;
-    }
     if (service && service->page_id.len > 0) {
         wp_list_set(core, notices_group(core, service->sender, service->page_id), key, true);
     } else if (service && service->kind <= WP__HOME_SERVICE__KIND__ROLE_ENDED) {

@@ -61,7 +61,7 @@ static void answer_report(struct wp_core *core, int64_t key, const Wp__Thread *t
     struct wp_row row;
     Wp__HomeMessage *page;
     struct wp_assignment assignment;
-    if (!core->policy.is_level_5 || wp_message_get(core, key, &row, &page) != WP_OK) {
+    if (wp_message_get(core, key, &row, &page) != WP_OK) {
         return;
     }
     wp_assignment_get(core, page, &assignment);
@@ -108,9 +108,6 @@ void wp_forward_take(struct wp_core *core, int64_t page, const Wp__HomeMessage *
         }
     }
     wp_stat_save(core, &row, message);
-    if (!core->policy.is_level_5) {
-        return;
-    }
     /* The cluster now tells this user how the page or its forward ends, and may have been faster. */
     if (message->mine) {
         wp_stat_catch_up(core, page, wp_binary_slice(wp_message_reference(message).id));
@@ -204,7 +201,7 @@ void wp_forward_accepted(struct wp_core *core, const Wp__HomeOutgoing *outgoing,
     struct wp_row row;
     Wp__HomeMessage *reply, *page;
     struct wp_thread thread;
-    if (!core->policy.is_level_5 || !forwards_to(letter, outgoing->to) ||
+    if (!forwards_to(letter, outgoing->to) ||
         wp_message_get(core, outgoing->message, &row, &reply) != WP_OK || reply->recall) {
         return;
     }

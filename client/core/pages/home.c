@@ -17,32 +17,10 @@
 #include "proto/address.h"
 #include "proto/crypto/act_signature.h"
 
-bool wp_person_has_older_device(struct wp_core *core, const char *person)
-{
-    Wp__HomeContact *contact;
-    bool found = false;
-    const struct wp_arena outer = wp_scope_begin(core);
-    size_t count = 0;
-    if (wp_address_valid(person) && wp_contact_load(core, person, &contact) == WP_OK) {
-        count = contact->n_devices;
-    }
-    for (size_t i = 0; i < count && !found; i++) {
-        const Wp__HomeDevice *device = contact->devices[i];
-        found = wp_device_counts(core, contact, device) &&
-                (device->lacks_held || (device->prekey && !device->prekey->sends_acts));
-    }
-    wp_scope_end(core, outer);
-    if (found) { /* The device may have been upgraded since, and the next page should profit from that. */
-        (void)wp_question_devices(core, person, NULL);
-    }
-    return found;
-}
-
 /* Anybody who knows a page's ID can write a statement. If a stranger's is true, the home hears of it too. */
-bool wp_home_is_ended_by(
-    const struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeNotice *statement)
+bool wp_home_is_ended_by(const Wp__HomeMessage *page, const Wp__HomeNotice *statement)
 {
-    if (!page->status || !wp_page_has_home(core, page) || strcmp(statement->signed_for, page->from) != 0) {
+    if (!page->status || !wp_page_has_home(page) || strcmp(statement->signed_for, page->from) != 0) {
         return false;
     }
     for (size_t i = 0; i < page->status->n_parts; i++) {

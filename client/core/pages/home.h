@@ -18,9 +18,6 @@ void wp_home_status_take(struct wp_core *core, int64_t key, Wp__PageStatus *stat
  * caller saves the page. */
 void wp_home_leave(struct wp_core *core, int64_t key, Wp__HomeMessage *page, bool tells_home);
 /* Whether the statement shows that one of the page's people has gone on without its home. */
-bool wp_home_is_ended_by(
-    const struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeNotice *statement);
-/* Whether the person has a device that would not show a status, as far as this device knows. */
-bool wp_person_has_older_device(struct wp_core *core, const char *person);
+bool wp_home_is_ended_by(const Wp__HomeMessage *page, const Wp__HomeNotice *statement);
 
 #endif

@@ -602,7 +602,7 @@ static bool page_follow(
     Wp__HomeState state = wp_outcome_of(row, message, person);
     bool is_new = state == WP__HOME_STATE__HOME_WAITING ||
                   (kind == WP_ADDRESS_ROLE && state == WP__HOME_STATE__HOME_SENT);
-    if (!core->policy.is_level_5 || !is_new || (kind != WP_ADDRESS_ROLE && kind != WP_ADDRESS_TEAM) ||
+    if (!is_new || (kind != WP_ADDRESS_ROLE && kind != WP_ADDRESS_TEAM) ||
         !wp_message_is_page(message)) {
         return false;
     }

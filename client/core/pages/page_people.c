@@ -33,9 +33,9 @@ bool wp_page_people_are_current(const struct wp_core *core, const Wp__HomeMessag
     return wp_page_people(page) && wp_time_distance_ms(page->list->fetched_ms, core->now_ms) <= CURRENT_MS;
 }
 
-static bool can_have_list(const struct wp_core *core, const Wp__HomeMessage *page)
+static bool can_have_list(const Wp__HomeMessage *page)
 {
-    return core->policy.is_level_5 && wp_page_can_travel(page) && !wp_link_is_missing(page);
+    return wp_page_can_travel(page) && !wp_link_is_missing(page);
 }
 
 ProtobufCBinaryData wp_page_newest_id(const Wp__HomeMessage *page)
@@ -81,7 +81,7 @@ static void ask(struct wp_core *core, int64_t key, const Wp__HomeMessage *page, 
 void wp_page_people_fetch(struct wp_core *core, int64_t key, const Wp__HomeMessage *page)
 {
     /* The other places are for the RPCs that a STAT needs. */
-    if (core->up && can_have_list(core, page) && wp_questions_count(core) < WP_QUESTIONS_MAX / 2) {
+    if (core->up && can_have_list(page) && wp_questions_count(core) < WP_QUESTIONS_MAX / 2) {
         ask(core, key, page, wp_page_newest_id(page), known_address(page));
     }
 }
@@ -183,7 +183,7 @@ int64_t wp_page_people_answer(
 
 json_t *wp_page_people_json(struct wp_core *core, int64_t key, const Wp__HomeMessage *page)
 {
-    if (!can_have_list(core, page)) {
+    if (!can_have_list(page)) {
         return NULL;
     }
     /* The cluster may not have a queued page yet, and would say that it has no list. */

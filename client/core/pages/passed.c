@@ -314,7 +314,7 @@ void wp_passed_recall(struct wp_core *core, const Wp__Letter *letter, const char
     }
     bool is_automated = wp_copy_is_unproven(message) && !message->unverified;
     bool is_corrected = letter->answer && letter->answer->kind == WP__ANSWER__KIND__REPLACED &&
-                        message->sealing == WP__SEALING__DEVICE && core->policy.is_level_6;
+                        message->sealing == WP__SEALING__DEVICE;
     if (!letter->thread) {
         wp_stat_opened_note(core, row, message);
     }

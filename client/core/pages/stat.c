@@ -38,9 +38,7 @@
 #define LISTED_MAX 10U
 #define OPEN_LISTED_MAX 100U
 
-/* Stored as groups. In UNACKNOWLEDGED, a row's state counts reminders and its time is the last alert's. In
- * those that are unsent, the state is 1 once the cluster has answered `feature-level`, and the time is when
- * it did. */
+/* Stored as groups. In UNACKNOWLEDGED, a row's state counts reminders and its time is the last alert's. */
 enum list {
     UNACKNOWLEDGED = WP_LIST_UNACKNOWLEDGED,
     OVERDUE = 2,
@@ -222,7 +220,7 @@ static bool withdrawn_set(Wp__HomeStat *stat, Wp__HomeNotice *notice)
 void wp_stat_opened_note(struct wp_core *core, const struct wp_row *row, Wp__HomeMessage *message)
 {
     bool has_ended = message->recall || (message->stat && message->stat->withdrawn);
-    if (core->policy.is_level_6 && !has_ended && !message->mine && wp_row_was_opened(row, message) &&
+    if (!has_ended && !message->mine && wp_row_was_opened(row, message) &&
         message->sealing == WP__SEALING__DEVICE && wp_message_is_page(message) &&
         wp_stat_ensure(core, message)) {
         message->stat->was_opened = true;
@@ -240,16 +238,15 @@ void wp_stat_corrected_note(struct wp_row *row, const Wp__HomeMessage *message)
 /* Whether this user has only opened an integration's page, and may be acting on it. Below STAT, opening is
  * all that an integration asks for. A STAT counts while it still rings here, so that the end of an alarm does
  * not disturb whoever has declined it or has left it to its taker. */
-static bool may_act_on_opening(
-    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
+static bool may_act_on_opening(const struct wp_row *row, const Wp__HomeMessage *message)
 {
     if (!wp_row_was_opened(row, message) || message->has_moved_on) {
         return false;
     }
     if (message->lane != WP__LANE__STAT) {
-        return core->policy.is_level_5 && message->n_events == 0;
+        return message->n_events == 0;
     }
-    return core->policy.is_level_6 && wp_page_has_text(row, message) && wp_stat_can_acknowledge(message) &&
+    return wp_page_has_text(row, message) && wp_stat_can_acknowledge(message) &&
            !wp_stat_is_taken(message->stat) && !wp_stat_is_declined(message->stat);
 }
 
@@ -268,7 +265,7 @@ static void withdrawal_apply(
         }
         message->stat->withdrawn = NULL;
     }
-    bool may_be_acting = may_act_on_opening(core, row, message); /* The withdrawal ends the ringing. */
+    bool may_be_acting = may_act_on_opening(row, message); /* The withdrawal ends the ringing. */
     if (!withdrawn_set(message->stat, notice)) {
         return;
     }
@@ -451,7 +448,7 @@ static void notice_save(struct wp_core *core, int64_t key, Wp__HomeNotice *notic
         !wp_stat_ensure(core, message)) {
         return;
     }
-    bool leaves = notice->event && wp_home_is_ended_by(core, message, notice);
+    bool leaves = notice->event && wp_home_is_ended_by(message, notice);
     if (leaves) {
         wp_home_leave(core, key, message, true);
         wp_message_change_quietly(core, &row, message);
@@ -812,7 +809,7 @@ int wp_stat_acknowledge(struct wp_core *core, struct wp_row *row, Wp__HomeMessag
     rpcs_queue(core, UNSENT, row->key, message, 0);
     wp_channel_acknowledge(core, message);
     statements_send(core, message);
-    if (wp_page_has_home(core, message)) {
+    if (wp_page_has_home(message)) {
         wp_act_queue_kind(core, row->key, message, WP__ACT__KIND__TAKE);
     }
     if (message->sealing == WP__SEALING__DEVICE) {
@@ -848,13 +845,11 @@ int wp_stat_decline(struct wp_core *core, struct wp_row *row, Wp__HomeMessage *m
         return WP_OK;
     }
     message->stat->declined_ms = core->now_ms;
-    /* Offline, no refusal would come to say that the cluster is too old. The RPC is tried all the same. */
-    bool too_old = !core->up && !core->policy.can_decline;
-    message->stat->decline_refusals = too_old ? IDS_MAX : 0;
-    message->stat->decline_error = too_old ? WP_E_FEATURE_LEVEL : WP_OK;
+    message->stat->decline_refusals = 0;
+    message->stat->decline_error = WP_OK;
     rpcs_queue(core, UNSENT_DECLINES, row->key, message, 0);
     statements_send(core, message);
-    if (wp_page_has_home(core, message)) {
+    if (wp_page_has_home(message)) {
         wp_act_queue_kind(core, row->key, message, WP__ACT__KIND__DECLINE);
     }
     return wp_stat_save(core, row, message);
@@ -1046,12 +1041,12 @@ static void close_confirm(struct wp_core *core, int64_t key, Wp__HomeMessage *me
     }
 }
 
-/* Records the cluster's answer in the message. Each RPC counts as refused at most once. */
-static void verdict_note(struct wp_core *core, int64_t key, enum list list, int error, bool refused_before)
+/* Records the cluster's answer in the message. */
+static void verdict_note(struct wp_core *core, int64_t key, enum list list, int error)
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    if (key == 0 || list == UNSENT_RECALLS || (error && refused_before) ||
+    if (key == 0 || list == UNSENT_RECALLS ||
         wp_message_get(core, key, &row, &message) != WP_OK || !message->stat) {
         return;
     }
@@ -1074,8 +1069,7 @@ static void verdict_note(struct wp_core *core, int64_t key, enum list list, int 
 
 bool wp_stat_answer(struct wp_core *core, const char *name, int error)
 {
-    if (error && error != WP_E_NOT_FOUND && error != WP_E_FEATURE_LEVEL && error != WP_E_DENIED &&
-        error != WP_E_INVALID) {
+    if (error && error != WP_E_NOT_FOUND && error != WP_E_DENIED && error != WP_E_INVALID) {
         return false;
     }
     int64_t key = strtoll(name, NULL, 10);
@@ -1086,19 +1080,9 @@ bool wp_stat_answer(struct wp_core *core, const char *name, int error)
     if (!reference || row.key != key) {
         return true;
     }
-    /* The user hears of `feature-level` at once, because the level may never be raised. */
-    bool refused_before = row.state != 0;
-    bool again = error == WP_E_FEATURE_LEVEL &&
-                 (!refused_before || wp_time_distance_ms(row.time_ms, core->now_ms) < WP_UPGRADE_RETRY_MS);
-    if (!again) {
-        wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, key));
-    } else if (!refused_before) {
-        row.state = 1;
-        row.time_ms = core->now_ms;
-        wp_row_save(core, WP_TABLE_STATS, &row, &reference->base, wp_slice(NULL, 0));
-    }
-    verdict_note(core, reference->message, (enum list)row.group, error, refused_before);
-    return !again;
+    wp_core_fail(core, wp_store_delete(core->store, WP_TABLE_STATS, key));
+    verdict_note(core, reference->message, (enum list)row.group, error);
+    return true;
 }
 
 static bool belongs(

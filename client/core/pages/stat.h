@@ -11,8 +11,6 @@
 
 #define WP_REMIND_MS 28000U /* Two ticks of an idle device. */
 #define WP_REMINDERS_MAX 10
-/* How long an answer is repeated after `feature-level`. A router may not have heard of an upgrade yet. */
-#define WP_UPGRADE_RETRY_MS (10ULL * 60 * 1000)
 
 /* Makes an incoming STAT acknowledgeable, before it is stored. Other messages are left unchanged. */
 void wp_stat_prepare(

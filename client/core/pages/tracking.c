@@ -21,9 +21,6 @@ Wp__Purpose wp_track_purpose(struct wp_core *core, const Wp__HomeOutgoing *outgo
 {
     struct wp_row row;
     Wp__HomeMessage *message;
-    if (!core->policy.is_level_5) {
-        return WP__PURPOSE__PURPOSE_UNSTATED;
-    }
     /* A letter with an ID of its own has been sent before, under that ID. */
     bool is_first = letter->kind == WP__LETTER__KIND__TEXT && letter->id.len == 0 && !outgoing->alone &&
                     wp_message_get(core, outgoing->message, &row, &message) == WP_OK;
@@ -115,27 +112,27 @@ void wp_track_opened(struct wp_core *core, const struct wp_row *row, const Wp__H
     }
     /* An integration has no keys for a read receipt, so it learns of all its messages this way. */
     bool is_automated = message->sealing == WP__SEALING__GATEWAY && !message->passed_by[0];
-    if ((is_automated && core->policy.can_decline) || (core->policy.is_level_5 && may_be_page(message))) {
+    if (is_automated || may_be_page(message)) {
         read_queue(core, message, no_page);
     }
     if (wp_act_opening_queue(core, message)) {
         return;
     }
-    if (core->policy.is_level_5 && wp_message_is_follow_up(message) && message->thread->page &&
+    if (wp_message_is_follow_up(message) && message->thread->page &&
         strcmp(message->thread->page->sender, message->from) == 0) {
         read_queue(core, message, message->thread->page->id);
     }
 }
 
-static bool can_be_followed(const struct wp_core *core, const Wp__HomeMessage *page)
+static bool can_be_followed(const Wp__HomeMessage *page)
 {
-    return core->policy.is_level_5 && strcmp(page->from, WP_SERVICE_NAME) != 0 &&
-           !wp_group_id_of_chat(page->chat) && !wp_page_has_home(core, page);
+    return strcmp(page->from, WP_SERVICE_NAME) != 0 &&
+           !wp_group_id_of_chat(page->chat) && !wp_page_has_home(page);
 }
 
 bool wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)
 {
-    if (!can_be_followed(core, page) || page->mine) {
+    if (!can_be_followed(page) || page->mine) {
         return false;
     }
     bool is_cover = page->stat && page->stat->cover_sender[0];
@@ -149,7 +146,7 @@ bool wp_track_taken(struct wp_core *core, const Wp__HomeMessage *page)
 
 void wp_track_declined(struct wp_core *core, const Wp__HomeMessage *page)
 {
-    if (can_be_followed(core, page) && !page->mine) {
+    if (can_be_followed(page) && !page->mine) {
         wp_stat_answer_queue(core, WP_STAT_DECLINE, page);
     }
 }
@@ -169,7 +166,7 @@ void wp_track_ended(struct wp_core *core, const Wp__HomeMessage *page)
     ask.id = wp_message_reference(page).id;
     ask.address = home_of(page);
     ask.lane = page->lane;
-    if (can_be_followed(core, page) && page->lane != WP__LANE__STAT && ask.address[0]) {
+    if (can_be_followed(page) && page->lane != WP__LANE__STAT && ask.address[0]) {
         wp_stat_end_queue(core, WP_STAT_CLOSE, 0, &ask);
     }
 }
@@ -179,9 +176,7 @@ void wp_track_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__For
     const Wp__Reference reference = wp_message_reference(page);
     ask.id = reference.id;
     ask.sender = reference.sender;
-    if (core->policy.is_level_5) {
-        ask.address = home_of(page);
-    }
+    ask.address = home_of(page);
     if (!ask.address[0]) { /* Only the page's home can use the list. */
         ask.n_brought = 0;
     }
@@ -190,9 +185,6 @@ void wp_track_forward(struct wp_core *core, const Wp__HomeMessage *page, Wp__For
 
 void wp_track_again(struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *message)
 {
-    if (!core->policy.is_level_5) {
-        return;
-    }
     if (row->state == WP__HOME_STATE__HOME_SEEN) {
         wp_track_opened(core, row, message);
     }

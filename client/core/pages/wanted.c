@@ -70,7 +70,7 @@ static bool is_unanswered(struct wp_core *core, const struct wp_row *row, const 
     bool was_paged = !page->passed_by[0] &&
                      (page->lane == WP__LANE__URGENT || page->as_page || is_roles || !page->is_page);
     bool is_waiting = (!work.is_finished && !work.assignment.was_taken) || is_asked_again(core, page);
-    return core->policy.is_level_5 && was_paged && is_waiting && wp_copies_is_recent(core, page);
+    return was_paged && is_waiting && wp_copies_is_recent(core, page);
 }
 
 static bool is_named_in(const Wp__HomeMessage *message, const char *person)
@@ -140,7 +140,7 @@ static bool lacks(struct wp_core *core, const struct wp_copy_order *order, const
     }
     const Wp__HomeLink *link = message->link;
     bool is_unsent = (link && link->state == WP_LINK(QUEUED)) || (!link && message->error == WP_E_RECALLED);
-    if (message->mine && is_unsent && wp_page_has_home(core, page)) {
+    if (message->mine && is_unsent && wp_page_has_home(page)) {
         return false; /* A text leaves only inside its act, which the home may refuse. */
     }
     if (written_ms <= request->enrolled_ms) {
@@ -149,7 +149,7 @@ static bool lacks(struct wp_core *core, const struct wp_copy_order *order, const
     bool is_linked = link && link->state == WP_LINK(LINKED);
     bool has_part = is_linked && wp_names_have(link->readers, link->n_readers, person);
     bool was_given = wp_copies_was_given(message, person);
-    if (is_linked && wp_page_has_home(core, page)) {
+    if (is_linked && wp_page_has_home(page)) {
         /* An act's recipient gets no letter, and so needs a key part. A key part alone proves nothing either,
          * because the home erases the text when the page ends. */
         return !has_part || !was_given;
@@ -197,7 +197,7 @@ static enum admission admit(
     struct wp_core *core, const struct wp_thread *thread, char *person, uint64_t since_ms)
 {
     const Wp__HomeMessage *page = thread->page;
-    if (!core->policy.is_level_5 || strcmp(person, page->from) == 0 ||
+    if (strcmp(person, page->from) == 0 ||
         strcmp(person, core->identity.user) == 0) {
         return ADMITTED;
     }
@@ -333,7 +333,7 @@ static bool request_serve(struct wp_core *core, const struct wp_row *entry, cons
     wp_thread_load(core, row.key, page, &thread);
     if (thread.key != row.key ||
         !(request.is_unanswered ||
-            (core->policy.is_level_5 && is_among_people(core, &thread, request.person)))) {
+            is_among_people(core, &thread, request.person))) {
         return true;
     }
     if (entry->state == WP_WANTED_DEVICES_AWAITED) {

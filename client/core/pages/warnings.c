@@ -44,8 +44,7 @@ static Wp__HomeEvent *forward_find(const Wp__HomeMessage *page, const Wp__HomeNo
 
 /* A page that had reached no device at its deadline gets only `delayed`, and is still unopened when it
  * arrives. */
-static bool says_unopened(
-    const struct wp_core *core, const Wp__HomeMessage *page, const Wp__HomeNotice *notice)
+static bool says_unopened(const Wp__HomeMessage *page, const Wp__HomeNotice *notice)
 {
     if (!wp_message_is_page(page)) {
         return false;
@@ -54,7 +53,7 @@ static bool says_unopened(
         return notice->kind == WP__HOME_NOTICE__KIND__UNOPENED;
     }
     if (notice->kind == WP__HOME_NOTICE__KIND__DELAYED) {
-        return core->policy.is_level_5 && !wp_group_id_of_chat(page->chat);
+        return !wp_group_id_of_chat(page->chat);
     }
     return true;
 }
@@ -76,7 +75,7 @@ void wp_warning_take(struct wp_core *core, int64_t key, const Wp__HomeNotice *no
     } else if (is_unopened && page->page_key != 0) {
         const Wp__HomeMessage *follow_up = page;
         event = follow_up_find(core, key, follow_up, &row, &page);
-    } else if (says_unopened(core, page, notice) && wp_stat_ensure(core, page)) {
+    } else if (says_unopened(page, notice) && wp_stat_ensure(core, page)) {
         place = &page->stat->unopened;
     }
     if (event) {
@@ -122,9 +121,6 @@ void wp_warning_read_note(struct wp_core *core, struct wp_slice id, const char *
     struct wp_row row;
     Wp__HomeMessage *message;
     char alias[WP_NAME_SIZE_MAX + 1];
-    if (!core->policy.is_level_5) {
-        return;
-    }
     const struct wp_arena outer = wp_scope_begin(core);
     if (wp_message_find(core, core->identity.user, id, &row, &message, alias) == WP_OK) {
         reader_add(core, row.key, message, person);

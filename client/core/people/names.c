@@ -58,9 +58,7 @@ const json_t *wp_name_peek(const struct wp_core *core, const char *user)
 
 void wp_name_refresh(struct wp_core *core, const char *user)
 {
-    /* A cluster below feature level 3 knows only users, and would refuse the whole look-up for a role. */
-    bool known = core->policy.can_decline ? wp_address_well_formed(user) : wp_address_valid(user);
-    if (json_object_size(core->directory.wanted) < WANTED_MAX && known) {
+    if (json_object_size(core->directory.wanted) < WANTED_MAX && wp_address_well_formed(user)) {
         json_object_set_new(core->directory.wanted, user, json_true());
     }
 }

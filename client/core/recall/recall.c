@@ -139,7 +139,7 @@ static Wp__Letter outline_make(const Wp__HomeMessage *message, ProtobufCBinaryDa
 static bool needs_confirming(struct wp_core *core, int64_t key, const Wp__HomeMessage *message)
 {
     struct wp_row row;
-    if (!core->policy.is_level_6 || !wp_message_is_page(message) ||
+    if (!wp_message_is_page(message) ||
         wp_store_get(core->store, WP_TABLE_MESSAGES, key, &row) != WP_OK) {
         return false;
     }
@@ -496,12 +496,6 @@ static void unsent_note(Wp__HomeMessage *message)
     struct resends resends = resends_begin(row->key);
     bool unsent = wp_outbox_unsent(core, row->key) || wp_act_text_is_unsent(core, row->key, message);
     bool cancels = unsent && !resends_next(core, &resends);
-    if (!cancels && !core->policy.can_decline) {
-        core->prekeys_due_ms = 0; /* The level may have been raised since this device last asked. */
-        return WP_REFUSE(request, WP_E_FEATURE_LEVEL,
-            "this message has been sent, and the cluster cannot recall messages until an administrator "
-            "raises it to feature level 3");
-    }
     if (!cancels && core->outgoing_count + QUEUE_ROOM > WP_OUTBOX_MAX) {
         return WP_REFUSE(
             request, WP_E_FULL, "too many messages are queued; try again after this device reconnects");

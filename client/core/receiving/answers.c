@@ -87,11 +87,10 @@ static void devices_handle(
     wp_wanted_listed(core, user);
 }
 
-/* A refusal of this device says nothing about the subject, and an unlock, upgrade or restore may end it. */
+/* A refusal of this device says nothing about the subject, and an unlock or restore may end it. */
 static bool refusal_is_temporary(int error)
 {
-    return error == WP_E_AUTH || error == WP_E_LOCKED || error == WP_E_FEATURE_LEVEL ||
-           wp_error_class(error) == WP_CLASS_RETRY;
+    return error == WP_E_AUTH || error == WP_E_LOCKED || wp_error_class(error) == WP_CLASS_RETRY;
 }
 
 /* The cluster does not know the user or team, or does not let this device look it up. */

@@ -580,7 +580,7 @@ static void read_take(struct wp_core *core, const struct incoming *in, const Wp_
                    wp_message_find(core, letter->to, id, &row, &message, person) == WP_OK &&
                    row.state == WP__HOME_STATE__HOME_NEW) {
             seen_elsewhere(core, &row, message);
-            if (core->policy.is_level_5 && !letter->was_skipped && !core->is_replaying) { /* A device of release 0.4.0 does not report it. */
+            if (!letter->was_skipped && !core->is_replaying) {
                 wp_track_opened(core, &row, message);
             }
         } else if (id.size == WP_UUID_SIZE && core->is_replaying) {
@@ -730,7 +730,7 @@ static bool released_take(
         if (header->to_role && header->sealing == WP__SEALING__DEVICE) { /* Its sender reads "delivered". */
             resend_ask(core, in.sender, header->message_id, "");
         }
-        if (notice->lane == WP__LANE__STAT && core->policy.is_level_4 && !core->is_replaying) {
+        if (notice->lane == WP__LANE__STAT && !core->is_replaying) {
             wp_stat_unopened_queue(core, header);
         }
         return false;

@@ -23,9 +23,6 @@ int wp_react_request(struct wp_core *core, struct wp_request *request)
         return WP_REFUSE(request, WP_E_INVALID, "\"remove\" must be true or false");
     }
     WP_TRY(wp_named_message_get(core, request, NULL, &row, &message));
-    if (!core->policy.is_level_5) {
-        return WP_E_FEATURE_LEVEL;
-    }
     const char *group = wp_group_id_of_chat(message->chat);
     if (group && wp_groups_is_out(wp_groups_find(core, group))) {
         return WP_REFUSE(request, WP_E_UNKNOWN_RECIPIENT, "you are not in this group");
@@ -69,15 +66,13 @@ int wp_preference_request(struct wp_core *core, struct wp_request *request)
             WP_PUSH_MUTES_MAX);
     }
     WP_TRY(error);
-    if (core->policy.is_level_5) {
-        Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
-        Wp__Letter letter = WP__LETTER__INIT;
-        outgoing.to = wp_lend_text(core->identity.user);
-        letter.kind = WP__LETTER__KIND__PREFERENCE;
-        letter.preference = &choice;
-        (void)wp_outbox_add(
-            core, &outgoing, &letter); /* If the queue is full, the choice stays on this device. */
-    }
+    Wp__HomeOutgoing outgoing = WP__HOME_OUTGOING__INIT;
+    Wp__Letter letter = WP__LETTER__INIT;
+    outgoing.to = wp_lend_text(core->identity.user);
+    letter.kind = WP__LETTER__KIND__PREFERENCE;
+    letter.preference = &choice;
+    (void)wp_outbox_add(
+        core, &outgoing, &letter); /* If the queue is full, the choice stays on this device. */
     return core->failed;
 }
 

@@ -18,10 +18,6 @@ static const char *refusal_text(int error)
         return "the service did not answer; check your duty status when this device is connected";
     case WP_E_UNKNOWN_RECIPIENT:
         return "this cover does not exist, or you cannot write to it";
-    case WP_E_NOT_FOUND:
-        return "the service is too old to keep a duty status";
-    case WP_E_FEATURE_LEVEL:
-        return "the service cannot keep an end time yet; go off duty without one";
     case WP_E_INVALID:
         return "the cover must be another person or a team";
     default:
@@ -97,11 +93,6 @@ int wp_duty_request(struct wp_core *core, struct wp_request *request)
                 : wp_schema_decode(&wp__duty__descriptor, payload, &core->arena, (ProtobufCMessage **)&duty);
     if (error) {
         return WP_REFUSE(request, error, "%s", refusal_text(error));
-    }
-    if (until && duty->off_duty && !duty->until_ms) {
-        /* A router of release 0.2.0 ignores the end. */
-        return WP_REFUSE(request, WP_E_FEATURE_LEVEL,
-            "you are off duty, but the service cannot keep an end time yet; go on duty yourself");
     }
     if (duty->until_ms) {
         json_object_set_new(request->out, "off_duty_until", json_integer((json_int_t)duty->until_ms));

@@ -25,14 +25,10 @@ static const char *const actions[] = {[WP_CHANGE(CREATE)] = "create",
     [WP_CHANGE(LEAVE)] = "leave",
     [WP_CHANGE(OWNER)] = "owner"};
 
-static const char too_old[] =
-    "groups are not available yet; your administrator has to finish upgrading the service first";
-
 static const struct {
     int error;
     const char *text;
 } refusals[] = {
-    {WP_E_FEATURE_LEVEL, too_old},
     {WP_E_UNAVAILABLE, "groups can be changed only while this device is connected"},
     {WP_E_TIMEOUT, "the service did not confirm the change; check the group before you try again"},
     {WP_E_UNKNOWN_RECIPIENT, "you are not in this group"},
@@ -43,10 +39,8 @@ static const struct {
     {WP_E_FULL, "the service has no room for this now; try again later"},
 };
 
-/* Servers of release 0.2.0 do not know the RPC. */
 [[nodiscard]] static int refusal_explain(struct wp_request *request, int error)
 {
-    error = error == WP_E_NOT_FOUND ? WP_E_FEATURE_LEVEL : error;
     for (size_t i = 0; !request->text[0] && i < sizeof refusals / sizeof refusals[0]; i++) {
         if (refusals[i].error == error) {
             (void)WP_REFUSE(request, error, "%s", refusals[i].text);

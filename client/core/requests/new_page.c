@@ -11,7 +11,6 @@
 #include "client/core/history/messages.h"
 #include "client/core/history/page_source.h"
 #include "client/core/history/photos.h"
-#include "client/core/history/quotation.h"
 #include "client/core/people/names.h"
 #include "client/core/receiving/restore_check.h"
 #include "client/core/requests/reply.h"
@@ -23,16 +22,6 @@
 
 #define UTC_OFFSET_MAX_S (INT64_C(18) * 3600)
 #define TIME_SIZE 32U
-
-[[nodiscard]] static int level_check(struct wp_core *core, struct wp_request *request, const char *action)
-{
-    if (core->policy.is_level_6) {
-        return WP_OK;
-    }
-    core->prekeys_due_ms = 0; /* The level may have been raised since this device last asked. */
-    return WP_REFUSE(request, WP_E_FEATURE_LEVEL,
-        "you cannot %s until an administrator raises the cluster to feature level 6", action);
-}
 
 [[nodiscard]] static int as_page_read(struct wp_request *request, bool *ret_as_page)
 {
@@ -70,7 +59,6 @@ int wp_new_page_prepare(
     if (wp_group_id_of_chat(message->chat)) {
         return WP_REFUSE(request, WP_E_INVALID, "a routine message to a group cannot be a page");
     }
-    WP_TRY(level_check(core, request, "send a routine page to a person or team"));
     message->as_page = letter->as_page = true;
     return WP_OK;
 }
@@ -116,7 +104,6 @@ int wp_correct_request_read(struct wp_core *core, struct wp_request *request, js
     static const char *const lanes[] = {"routine", "urgent", "stat"};
     struct wp_row row;
     Wp__HomeMessage *old;
-    WP_TRY(level_check(core, request, "correct a page"));
     WP_TRY(wp_named_message_get(core, request, NULL, &row, &old));
     const char *obstacle = wp_correction_obstacle(old);
     if (obstacle) {
@@ -239,7 +226,7 @@ int wp_chat_forward_read(struct wp_core *core, struct wp_request *request, json_
     WP_TRY(as_page_read(request, &as_page));
     if (as_page) {
         WP_TRY(wp_named_message_get(core, request, NULL, &row, &message));
-        if (wp_chat_forwards_as_page(core, &row, message)) {
+        if (wp_chat_forwards_as_page(&row, message)) {
             return quoting_page_make(core, request, &row, message, ret_send);
         }
     }

@@ -1,5 +1,4 @@
-/* The requests that begin a page in another way than by its lane or address (docs/reference/agent-pages.md).
- * They need feature level 6. */
+/* The requests that begin a page in another way than by its lane or address (docs/reference/agent-pages.md). */
 #ifndef WP_CORE_NEW_PAGE_H
 #define WP_CORE_NEW_PAGE_H
 

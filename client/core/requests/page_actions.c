@@ -31,7 +31,7 @@ struct page {
 {
     WP_TRY(wp_named_page_get(core, request, NULL, &ret_page->row, &ret_page->message));
     wp_work_get(core, &ret_page->row, ret_page->message, &ret_page->work);
-    ret_page->has_home = wp_page_has_home(core, ret_page->message);
+    ret_page->has_home = wp_page_has_home(ret_page->message);
     return WP_OK;
 }
 
@@ -82,10 +82,8 @@ bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *re
     event.kind = kind;
     event.person = wp_lend_text(core->identity.user);
     event.clock = wp_event_clock_next(page->message);
-    if (core->policy.is_level_5) {
-        event.unseen_from = page->work.assignment.follow_up_clock + 1;
-        event.is_successors = wp_page_is_inherited(page->message, &page->work.assignment);
-    }
+    event.unseen_from = page->work.assignment.follow_up_clock + 1;
+    event.is_successors = wp_page_is_inherited(page->message, &page->work.assignment);
     event.time_ms = core->now_ms;
     if (kind != WP_EVENT(HIDDEN) && !page->message->recall) {
         wp_event_announce(core, page->row.key, page->message, &event,
@@ -130,7 +128,7 @@ bool wp_page_is_forwarded_stat(struct wp_core *core, const struct wp_request *re
     } else {
         is_reported = wp_track_taken(core, page->message);
     }
-    /* The cluster will report an acknowledgement, which a sender of release 0.4.0 wants confirmed. */
+    /* The cluster will report an acknowledgement, which only this statement can prove to the sender. */
     if (is_reported && work->is_forwarded_stat && work->is_escalating && page->message->stat->forwarded &&
         page->message->sealing == WP__SEALING__DEVICE) {
         wp_statement_send(core, page->message, WP__ANSWER__KIND__TAKEN, page->message->from);
@@ -286,7 +284,7 @@ static bool has_unread_text(struct wp_core *core, struct page *page)
     }
     (void)has_unread_text(core, page);
     *ret_send = json_pack("{s:I, s:s, s:s, s:s, s:b}", "page", (json_int_t)page->row.key, "answer", "thank",
-        "manner", "quiet", "text", "Thanks", "automatic", core->policy.is_level_6);
+        "manner", "quiet", "text", "Thanks", "automatic", true);
     return *ret_send ? WP_OK : WP_E_NOMEM;
 }
 

@@ -236,7 +236,7 @@ static void away_add(
 static json_t *away_json(struct wp_core *core, const Wp__HomeMessage *page)
 {
     struct wp_page_status_buffer buffer;
-    if (!wp_page_has_home(core, page) || !wp_home_status_get(core, page, &buffer)) {
+    if (!wp_page_has_home(page) || !wp_home_status_get(core, page, &buffer)) {
         return NULL;
     }
     const struct wp_page_status *status = &buffer.status;

@@ -83,7 +83,7 @@ int wp_push_request(struct wp_core *core, struct wp_request *request)
             request, WP_E_INVALID, "\"delay\" must be 0 to %u seconds", WP_PUSH_TEST_DELAY_S_MAX);
     }
     struct mutes mutes;
-    if (choice.subscription && core->policy.is_level_5) {
+    if (choice.subscription) {
         mutes_add(core, &mutes, &choice);
     }
     Wp__PushAsk ask = WP__PUSH_ASK__INIT;
@@ -92,9 +92,6 @@ int wp_push_request(struct wp_core *core, struct wp_request *request)
     ask.test = wp_json_true(request->in, "test");
     struct wp_slice payload;
     int error = wp_directory_call(core, request, WP_PUSH_METHOD, &ask.base, &payload);
-    if (error == WP_E_NOT_FOUND || error == WP_E_FEATURE_LEVEL) {
-        return json_object_set_new(request->out, "state", json_string("unconfigured")) ? WP_E_NOMEM : WP_OK;
-    }
     if (error == WP_E_DENIED) {
         (void)snprintf(
             request->text, sizeof request->text, "this push service is not allowed; see push.hosts");

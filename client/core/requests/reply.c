@@ -308,15 +308,11 @@ static Wp__RoleReply *role_reply(struct wp_core *core, const Wp__HomeMessage *pa
     WP_TRY(wp_text_room_check(request, page));
     wp_work_get(core, &row, page, &work);
     message->page_key = key;
-    if (core->policy.is_level_5) {
-        thread->clock = wp_event_clock_next(page);
-    } else { /* The reply's order is its clock. */
-        message->floor_us = wp_event_clock_next(page);
-    }
+    thread->clock = wp_event_clock_next(page);
     thread->is_chosen = true;
     thread->is_escalating = thread->n_newcomers > 0 && work.is_escalating;
     enum wp_manner manner = wp_manner_of(core, send, page, message);
-    thread->is_quiet = core->policy.is_level_6 && manner == WP_MANNER_QUIET;
+    thread->is_quiet = manner == WP_MANNER_QUIET;
     thread->is_automatic = wp_json_true(send, "automatic") || (thread->is_quiet && thread->n_newcomers > 0);
     if (page->mine && (wp_json_true(send, "instead") || wp_json_is(send, "as", "instead"))) {
         thread->effect = WP__THREAD__EFFECT__REASSIGNS;

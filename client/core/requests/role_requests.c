@@ -20,9 +20,6 @@ static const char *refusal_text(int error)
         return "the service did not answer; check who holds the role when this device is connected";
     case WP_E_UNKNOWN_RECIPIENT:
         return "there is no such role";
-    case WP_E_NOT_FOUND:
-    case WP_E_FEATURE_LEVEL:
-        return "the service is too old to have roles";
     case WP_E_DENIED:
         return "only its holder can hand a role over, and only an eligible person can take it or be given it";
     case WP_E_INVALID:
@@ -115,9 +112,8 @@ int wp_roles_request(struct wp_core *core, struct wp_request *request)
         if (!role || (role[0] && !wp_address_valid(role))) {
             return WP_REFUSE(request, WP_E_INVALID, "\"after\" must be a role, or empty");
         }
-        /* An older router cannot continue a list, but finds the first roles by their sigil. */
-        ask.groups = core->policy.is_level_4;
-        wp_address_format(WP_ADDRESS_ROLE, ask.groups ? role : "", last);
+        ask.groups = true;
+        wp_address_format(WP_ADDRESS_ROLE, role, last);
         ask.text = last;
     }
     int error =
@@ -138,7 +134,7 @@ int wp_roles_request(struct wp_core *core, struct wp_request *request)
     return json_object_update_new(request->out, reply) ? WP_E_NOMEM : WP_OK;
 }
 
-/* NULL if there is none. A cluster of release 0.3.0 says only whether the user has a device. */
+/* NULL if there is none. */
 static const char *warning_of(const Wp__DirectoryEntry *entry, bool partial)
 {
     if (!entry && partial) {
@@ -244,7 +240,7 @@ int wp_plan_request(struct wp_core *core, struct wp_request *request)
     }
     struct wp_plan_walk walk = {
         .address = wp_address_of_chat(chat), .since_ms = request->waits, .began_ms = request->nonce};
-    bool ready = !wp_held_parts_allowed(core, walk.address) || wp_held_parts_walk(core, &walk);
+    bool ready = !wp_held_parts_allowed(walk.address) || wp_held_parts_walk(core, &walk);
     request->nonce = walk.began_ms;
     if (!ready) {
         return WP_E_BUSY;

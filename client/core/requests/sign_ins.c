@@ -61,9 +61,6 @@ int wp_end_session_request(struct wp_core *core, struct wp_request *request)
         strspn(id, "0123456789abcdef") != KEY_ID_DIGITS) {
         return refuse(request, WP_E_INVALID, "\"device\" and \"id\" must be those of a sign-in");
     }
-    if (!core->policy.is_level_6) {
-        return WP_E_FEATURE_LEVEL;
-    }
     Wp__EndSessionAsk ask = WP__END_SESSION_ASK__INIT;
     struct wp_slice payload;
     ask.device = wp_lend_text(device);
@@ -160,9 +157,6 @@ int wp_extend_request(struct wp_core *core, struct wp_request *request)
     const Wp__Grant *grant = own_grant(core);
     if (!grant || grant->shift_ms == 0) {
         return refuse(request, WP_E_INVALID, "this is a personal device, which does not end");
-    }
-    if (!core->policy.is_level_6) {
-        return WP_E_FEATURE_LEVEL;
     }
     struct wp_sign_key key;
     int error = grant_key_read(core, request, &key);

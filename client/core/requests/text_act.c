@@ -115,10 +115,10 @@ int wp_passing_check(struct wp_core *core, struct wp_request *request, const Wp_
     if ((passing == WP_PASS_ADD || passing == WP_PASS_INSTEAD) && !is_asker) {
         return WP_REFUSE(request, WP_E_INVALID, "only somebody who is waiting for the answer can do that");
     }
-    if (passing == WP_PASS_FOR_ASKER && (is_asker || !page->status || !wp_page_has_home(core, page))) {
+    if (passing == WP_PASS_FOR_ASKER && (is_asker || !page->status || !wp_page_has_home(page))) {
         return WP_REFUSE(request, WP_E_INVALID, "you cannot choose who waits for the answer to this page");
     }
-    if (passing != WP_PASS_OWN_PART && !page->mine && !wp_page_has_home(core, page)) {
+    if (passing != WP_PASS_OWN_PART && !page->mine && !wp_page_has_home(page)) {
         return WP_REFUSE(request, WP_E_INVALID, "on this page, only its sender can do that");
     }
     return WP_OK;
@@ -147,7 +147,7 @@ enum wp_text_route wp_text_route_choose(
     struct wp_row row;
     Wp__HomeMessage *page;
     if (message->page_key == 0 || wp_message_get(core, page_key, &row, &page) != WP_OK ||
-        !wp_page_has_home(core, page)) {
+        !wp_page_has_home(page)) {
         return WP_TEXT_BY_LETTERS;
     }
     const Wp__Thread *thread = message->thread;

@@ -119,7 +119,7 @@ static bool page_locate(struct wp_core *core, struct attempt *attempt)
         attempt->page.address = page->chat;
         return true;
     }
-    if (page->status && (!link->message || !wp_page_has_home(core, page))) {
+    if (page->status && (!link->message || !wp_page_has_home(page))) {
         attempt->page.id = page->status->page->id;
         attempt->page.address = page->status->address;
         return true;
@@ -141,18 +141,6 @@ static bool page_locate(struct wp_core *core, struct attempt *attempt)
     attempt->page.id = page->list->id;
     attempt->page.address = page->home_address;
     return true;
-}
-
-static bool has_older_people(struct wp_core *core, const Wp__HomeMessage *page, const char *newcomer)
-{
-    const Wp__PageState *state = wp_page_people(page);
-    bool found = wp_person_has_older_device(core, core->identity.user) ||
-                 wp_person_has_older_device(core, page->from) ||
-                 (newcomer && wp_person_has_older_device(core, newcomer));
-    for (size_t i = 0; state && i < state->n_people && !found; i++) {
-        found = wp_person_has_older_device(core, state->people[i]->name);
-    }
-    return found;
 }
 
 /* Whom the act may bring into the page, or NULL. The home ignores copies that it does not need. */
@@ -236,10 +224,6 @@ static bool readers_serve(
     if (!wp_link_readers_find(core, link, newcomer, sent_to, &readers)) {
         return false;
     }
-    if (has_older_people(core, link->page, newcomer)) {
-        home_leave(core, attempt, true);
-        return false;
-    }
     if (!attempt->queued->has_letters && needs_letters(core, link)) {
         wp_act_text_post(core, attempt->queued, link->page->time_ms);
         page_save(core, attempt);
@@ -269,7 +253,7 @@ static bool text_prepare(struct wp_core *core, struct attempt *attempt)
         return false; /* Its ID may still change. */
     }
     attempt->queued->act->id = wp_message_reference(link->message).id;
-    bool has_readers = wp_page_has_home(core, link->page) && !wp_group_id_of_chat(link->page->chat);
+    bool has_readers = wp_page_has_home(link->page) && !wp_group_id_of_chat(link->page->chat);
     if (has_readers && !readers_serve(core, attempt, &sent_to, &text)) {
         return false;
     }
@@ -342,7 +326,7 @@ static void entry_try(struct wp_core *core, struct wp_queued_link *entry)
         rpc_open(core, &attempt);
         return;
     }
-    if (!wp_page_awaits_home(core, link->page) || wp_link_page_is_queued(core, link)) {
+    if (!wp_page_awaits_home(link->page) || wp_link_page_is_queued(core, link)) {
         return;
     }
     if (attempt.queued->text != 0 && !link->message) {
@@ -358,9 +342,7 @@ static void entry_try(struct wp_core *core, struct wp_queued_link *entry)
     if (entry->since_ms == 0) {
         entry->since_ms = entry->began_ms = core->now_ms;
     }
-    if (!link->message && has_older_people(core, link->page, NULL)) {
-        home_leave(core, &attempt, true);
-    } else if (!link->message || text_prepare(core, &attempt)) {
+    if (!link->message || text_prepare(core, &attempt)) {
         rpc_open(core, &attempt);
     }
 }

@@ -102,7 +102,7 @@ static Wp__Enclosure *enclosure_make(struct wp_core *core, const struct wp_link_
     letter.written_ms = written_ms;
     letter.time_corrected = true;
     enclosure.id = id_derive(core, queued, key);
-    if (wp_copy_fill(core, &source, false, &letter) != WP_OK) {
+    if (wp_copy_fill(core, &source, &letter) != WP_OK) {
         return NULL;
     }
     enclosure.sealed =

@@ -40,11 +40,10 @@ static void round_trip_measure(struct wp_core *core, const struct wp_question *q
     core->round_trip_ms = sample_ms > smoothed_ms ? sample_ms : smoothed_ms;
 }
 
-bool wp_held_parts_allowed(const struct wp_core *core, const char *address)
+bool wp_held_parts_allowed(const char *address)
 {
     struct wp_address to = wp_address_parse(address);
-    return to.kind == WP_ADDRESS_ROLE ||
-           (core->policy.can_decline && !(to.kind == WP_ADDRESS_TEAM && wp_group_id_valid(to.name)));
+    return to.kind != WP_ADDRESS_TEAM || !wp_group_id_valid(to.name);
 }
 
 bool wp_held_parts_wanted(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const Wp__Letter *letter)
@@ -60,7 +59,7 @@ bool wp_held_parts_wanted(struct wp_core *core, const Wp__HomeOutgoing *outgoing
     char written_to[WP_ADDRESS_SIZE];
     wp_address_format(outgoing->to_team || letter->to_team ? WP_ADDRESS_TEAM : WP_ADDRESS_USER,
         letter->to_team ? letter->to : outgoing->to, written_to);
-    return wp_held_parts_allowed(core, written_to);
+    return wp_held_parts_allowed(written_to);
 }
 
 [[nodiscard]] static int question_ask(void *context, const struct wp_plan_question *question)
@@ -204,7 +203,6 @@ Wp__KeyPart *wp_mailbox_part_make(struct wp_core *core, struct wp_held_sealer *s
     Wp__Prekey prekey = WP__PREKEY__INIT;
     Wp__HomeDevice mailbox = WP__HOME_DEVICE__INIT;
     prekey.key = contact->mailbox_key;
-    prekey.signs = true;
     mailbox.device = wp_lend_text(WP_MAILBOX_DEVICE);
     mailbox.key_id = wp_mailbox_key_id(contact->mailbox_key.data);
     mailbox.prekey = &prekey;

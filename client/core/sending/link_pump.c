@@ -340,7 +340,7 @@ static void refusal_handle(struct wp_core *core, struct wp_link_text *link, int 
         wp_link_postpone(core, entry);
         return;
     }
-    if (error == WP_E_NOT_FOUND || error == WP_E_FEATURE_LEVEL) {
+    if (error == WP_E_NOT_FOUND) {
         unlisted_handle(core, link);
         return;
     }

@@ -58,7 +58,7 @@
 #define DIRECT_BYTES_MAX (4u << 20)
 #define LATER_MIN_MS 250u
 #define LATER_MAX_MS 30000u
-#define RECALL_TRIES 6u /* While a mailbox is full, or a router has not heard of the feature level. */
+#define RECALL_TRIES 6u /* While a mailbox is full. */
 
 enum refusal { REFUSE, LATER, ASK_AGAIN, NEW_ID };
 
@@ -289,7 +289,7 @@ static int entry_refuse(struct wp_core *core, struct wp_outgoing *entry, int err
     }
     /* The next device must not believe that the page was never written, or that a forward has arrived. */
     bool stays_on_page = /* A reply that a system cannot read is still for its page's people. */
-        !failed && error == WP_E_PLAIN && core->policy.is_level_6 && letter->thread && letter->thread->is_chosen;
+        !failed && error == WP_E_PLAIN && letter->thread && letter->thread->is_chosen;
     if (!failed && (core->policy.history_hours > 0 || stays_on_page) && outgoing->message && !outgoing->replay &&
         !wp_parts_reached(outgoing, NULL)) {
         return copy_send(core, outgoing, letter, error);
@@ -537,9 +537,9 @@ static int text_check(struct wp_core *core, const struct wp_outgoing *entry, con
         return WP_E_NOT_TEXT;
     }
     int error = wp_plain_check(core, outgoing, recipients);
-    /* From feature level 3, the cluster escalates a STAT for an empty team. */
+    /* The cluster escalates a STAT for an empty team. */
     bool escalates = error == WP_E_UNKNOWN_RECIPIENT && entry->asked && entry->lane == WP__LANE__STAT &&
-                     core->policy.can_decline && !outgoing->has_outsiders;
+                     !outgoing->has_outsiders;
     return escalates ? WP_OK : error;
 }
 
@@ -918,8 +918,7 @@ static void entry_refused(struct wp_core *core, struct wp_outgoing *entry, int e
         (error == WP_E_UNKNOWN_RECIPIENT || error == WP_E_REASSIGNED)) {
         refusal = ASK_AGAIN; /* the device list says whether the name has a new holder */
     }
-    if (entry->recalls && entry->tries < RECALL_TRIES &&
-        (error == WP_E_MAILBOX_FULL || error == WP_E_FEATURE_LEVEL)) {
+    if (entry->recalls && entry->tries < RECALL_TRIES && error == WP_E_MAILBOX_FULL) {
         refusal = LATER;
     }
     entry->stale = error == WP_E_STALE_DEVICES ? entry->stale + 1 : 0;
@@ -1053,7 +1052,7 @@ void wp_outbox_unknown(struct wp_core *core, const char *name, bool team, int er
         struct wp_outgoing *entry = &core->outgoing[i];
         if (entry->open || entry->to_team != team || strcmp(entry->to, name) != 0) {
             i++;
-        } else if (core->policy.can_decline && escalates_refused(entry, error)) {
+        } else if (escalates_refused(entry, error)) {
             entry->unknown = true; /* Only the cluster knows whether it is a leaver, who has covers. */
             i++;
         } else {

@@ -13,7 +13,6 @@
 #include "client/core/sending/held_parts.h"
 #include "client/core/history/messages.h"
 #include "client/core/state/questions.h"
-#include "client/core/history/quotation.h"
 #include "client/core/keys/sessions.h"
 #include "client/core/status/thread_status.h"
 #include "proto/address.h"
@@ -246,19 +245,6 @@ static int part_add(struct wp_core *core, const struct wp_letter_bound *bound, c
     return wp_core_fail(core, error);
 }
 
-/* Whether a device of release 0.3.0 or earlier may read the letter. A role's readers are not known. */
-static bool has_older(const struct wp_core *core, const struct wp_recipients *recipients)
-{
-    bool found = recipients->count == 0 || recipients->held;
-    for (size_t i = 0; i < recipients->count && !found; i++) {
-        const Wp__HomeContact *contact = recipients->contacts[i];
-        for (size_t j = 0; j < contact->n_devices && !found; j++) {
-            found = device_reads(core, contact, contact->devices[j]) && !contact->devices[j]->signs;
-        }
-    }
-    return found;
-}
-
 static bool has_mailbox_key(const struct wp_recipients *recipients)
 {
     bool found = false;
@@ -292,7 +278,7 @@ static const char *role_of(struct wp_core *core, const Wp__HomeOutgoing *outgoin
 {
     struct wp_row row;
     Wp__HomeMessage *page;
-    if (!core->policy.is_level_4 || outgoing->lane != WP__LANE__ROUTINE || letter->kind != WP__LETTER__KIND__TEXT ||
+    if (outgoing->lane != WP__LANE__ROUTINE || letter->kind != WP__LETTER__KIND__TEXT ||
         !letter->thread || !letter->thread->page ||
         wp_reference_find(core, letter->thread->page, &row, &page) != WP_OK) {
         return "";
@@ -310,8 +296,7 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     struct wp_letter_bound bound = {.sender = core->identity.user,
         .sender_device = core->identity.device,
         .recipient = outgoing->to,
-        .to_team = outgoing->to_team,
-        .pads_finely = !has_older(core, recipients)};
+        .to_team = outgoing->to_team};
     uint8_t key[WP_CONTENT_KEY_SIZE];
     bool all_know = true;
     memcpy(bound.id, outgoing->id.data, WP_UUID_SIZE);
@@ -323,20 +308,16 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
     sealed.about_role = wp_lend_text(role_of(core, outgoing, letter));
     sealed.purpose = wp_track_purpose(core, outgoing, letter);
     Wp__Letter sent = *letter;
-    sent.kind =
-        letter->recall ? WP__LETTER__KIND__TEXT : letter->kind; /* Release 0.2.0 then shows a marker. */
+    sent.kind = letter->recall ? WP__LETTER__KIND__TEXT : letter->kind; /* A recall travels as a marked text. */
     sent.lane = outgoing->lane;
-    if (outgoing->passes && wp_copy_fill(core, outgoing, has_older(core, recipients), &sent) != WP_OK) {
+    if (outgoing->passes && wp_copy_fill(core, outgoing, &sent) != WP_OK) {
         return core->failed;
-    }
-    if (letter->thread && has_older(core, recipients)) {
-        wp_quotation_fill(core, outgoing, &sent);
     }
     wp_correction_fill(core, &sent);
     struct wp_held_sealer sealer = {0};
     bool for_history = has_mailbox_key(recipients);
     if (recipients->held || for_history) {
-        wp_held_begin(&core->keys->sign, &bound, &sealer);
+        wp_held_begin(&bound, &sealer);
         memcpy(signing->held_key, sealer.ephemeral, WP_KEY_SIZE);
         signing->has_held_key = true;
     }
@@ -355,7 +336,6 @@ int wp_letter_pack(struct wp_core *core, const Wp__HomeOutgoing *outgoing, const
         }
     }
     sealed.body = wp_binary(wp_slice(body.data, body.size));
-    sealer.body = wp_binary_slice(sealed.body);
     for (size_t i = 0; i < recipients->count && !error && sealed.n_parts < WP_KEY_PARTS_MAX; i++) {
         Wp__KeyPart *part = wp_mailbox_part_make(core, &sealer, recipients->contacts[i], key);
         if (part) {
@@ -389,10 +369,9 @@ Wp__Sealed *wp_letter_seal_held(struct wp_core *core, const char *address, Proto
     struct wp_signature_cache cache = {0};
     struct wp_buffer body = WP_BUFFER_INIT;
     uint8_t key[WP_CONTENT_KEY_SIZE];
-    wp_held_begin(&core->keys->sign, &bound, &sealer);
+    wp_held_begin(&bound, &sealer);
     sent.held_key = wp_lend_bytes(sealer.ephemeral, WP_KEY_SIZE);
     if (wp_core_fail(core, body_seal(core, &bound, &sent, &cache, key, &body)) == WP_OK) {
-        sealer.body = wp_slice(body.data, body.size);
         *count = wp_held_parts_make(core, people, *count, &sealer, key, &sealed);
         sealed.body = wp_lend_bytes(wp_arena_copy(core, body.data, body.size, 0), body.size);
         sealed.sender = wp_own_chain(core);

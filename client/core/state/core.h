@@ -42,10 +42,6 @@ struct wp_device_policy {
     bool pin_required;
     bool offline_unlock;
     bool urgent_climbs; /* A person's urgent page goes to the covers until it is taken. */
-    bool can_decline; /* Its feature level is at least 3. */
-    bool is_level_4;  /* So no device goes back to a release that does not sign. */
-    bool is_level_5;  /* The cluster keeps a page's people and messages. */
-    bool is_level_6;  /* A page's home decides its status. */
 };
 
 /* Who this device is. The members are borrowed while the core lives. */
@@ -277,6 +273,7 @@ struct wp_core {
     uint64_t answer_count;
     uint32_t round_trip_ms; /* Of held_parts.c; 0: not measured yet. */
     bool prekeys_accepted; /* The cluster has confirmed the last upload. */
+    bool is_cluster_too_old; /* It has named a feature level that this release does not serve at. */
     bool acknowledgements_asked;  /* No stored acknowledgement needs a new RPC now. */
     bool restore_checked;         /* Neither does restore_check.c. */
     struct wp_buffer recalls_due; /* Keys of recalled messages to look at when the turn ends. */

@@ -187,26 +187,23 @@ static void flag_add(json_t *out, const char *name, bool is_set)
     }
 }
 
-static bool is_take_optional(const struct wp_core *core, const Wp__HomeMessage *page)
+static bool is_take_optional(const Wp__HomeMessage *page)
 {
     struct wp_page_status status = {.lane = page->lane, .address = wp_address_of_chat(page->chat)};
     if (page->status) {
         status.address = page->status->address; /* A forwarded page is in its sender's chat. */
     }
-    return wp_page_has_home(core, page) && wp_take_is_optional(&status);
+    return wp_page_has_home(page) && wp_take_is_optional(&status);
 }
 
 void wp_home_work_json_add(
     struct wp_core *core, const Wp__HomeMessage *page, const struct wp_work *work, json_t *out)
 {
-    if (!core->policy.is_level_6) {
-        return;
-    }
     bool is_asker = wp_page_side(core, page) == WP_SIDE_ASKER;
     json_object_set_new(out, "side", json_string(is_asker ? "asker" : "answerer"));
     flag_add(out, "starts_urgent", wp_work_manner(core, page, work) == WP_MANNER_URGENT);
     flag_add(out, "take_optional",
-        work->can_take && is_take_optional(core, page) && !work->home.summary.is_pressed);
+        work->can_take && is_take_optional(page) && !work->home.summary.is_pressed);
     if (page->overtaken_act) {
         json_object_set_new(out, "too_late", json_string(overtaken_of(page).request));
     }

@@ -9,17 +9,17 @@
 
 #define SIGNATURE_WAIT_MS 15000U /* The act of an open STAT's taker follows their acknowledgement. */
 
-bool wp_page_has_home(const struct wp_core *core, const Wp__HomeMessage *page)
+bool wp_page_has_home(const Wp__HomeMessage *page)
 {
-    return core->policy.is_level_6 && wp_message_is_page(page) && !page->is_homeless && !page->recall &&
+    return wp_message_is_page(page) && !page->is_homeless && !page->recall &&
            !wp_stat_of(page)->withdrawn && strcmp(page->from, WP_SERVICE_NAME) != 0 &&
            !(page->mine && page->sealing == WP__SEALING__PLAIN);
 }
 
-bool wp_page_awaits_home(const struct wp_core *core, const Wp__HomeMessage *page)
+bool wp_page_awaits_home(const Wp__HomeMessage *page)
 {
     const Wp__HomeAct *first = page->acts[0];
-    return wp_page_has_home(core, page) || first->act->kind == WP__ACT__KIND__LEAVE ||
+    return wp_page_has_home(page) || first->act->kind == WP__ACT__KIND__LEAVE ||
            (!page->is_homeless && first->act->kind == WP__ACT__KIND__FORWARD && first->was_offered);
 }
 

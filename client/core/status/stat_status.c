@@ -133,7 +133,7 @@ bool wp_stat_is_delayed(const struct wp_row *row, const Wp__HomeMessage *message
     return wp_message_is_listed(message) ? !has_arrived(row->state) : !wp_stat_reached_somebody(row, message);
 }
 
-/* Why the cluster has refused an RPC. An older gateway or router does not know it at all. */
+/* Why the cluster has refused an RPC. Only an earlier release has stored `feature-level`. */
 static const char *refusal_name(int error)
 {
     return error == WP_E_FEATURE_LEVEL || error == WP_E_NOT_FOUND ? "unavailable" : "refused";

@@ -85,7 +85,7 @@ static enum wp_status_code delivery_of(
         }
         return code;
     }
-    if (wp_reply_is_to_system(message) && core->policy.is_level_6) {
+    if (wp_reply_is_to_system(message)) {
         if (wp_reply_is_awaited(core, row->key, message)) {
             return WP_CODE_SENDING;
         }
@@ -157,7 +157,7 @@ void wp_work_get(const struct wp_core *core, const struct wp_row *row, const Wp_
     if (work.is_withdrawn || !wp_home_work_get(core, row, page, &work)) {
         wp_homeless_work_get(core, row, page, &work);
     }
-    if (page->is_from_former_group && wp_page_has_home(core, page)) {
+    if (page->is_from_former_group && wp_page_has_home(page)) {
         former_member_limit(core, page, &work);
     }
     *ret_work = work;

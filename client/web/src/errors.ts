@@ -21,6 +21,7 @@ const SENTENCES: Record<string, string> = {
   held: "This device is on hold because the hospital's servers were restored. Ask your administrator to release it.",
   "share-lost":
     "The hospital's servers were restored without the key for your PIN. Ask your administrator for a replacement link, then set up again.",
+  version: "This version of Wardpost is too old for the hospital's servers. It updates itself. If it does not, tell your administrator.",
   "not-encrypted": "This recipient cannot read encrypted messages. If it is a person, tell your administrator.",
 };
 

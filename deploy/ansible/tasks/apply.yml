@@ -25,6 +25,7 @@
       remove: "{{ remove | default('') }}"
       rejoin: "{{ rejoin | default('') }}"
       patch: "{{ patch | default('') }}"
+      downtime: "{{ downtime | default('') }}"
       copies: "{{ copies | default('') }}"
       feature_level: "{{ feature_level | default('') }}"
   register: wardpost_planned

@@ -70,13 +70,7 @@ static enum wp_bridge_coverage coverage_of(const struct wp_reactor *reactor, uin
     uint64_t led = led_here;
     for (uint32_t shard = 1; shard <= reactor->config.shard_count; shard++) {
         const struct group_report *report = wp_group_leader_report(reactor, shard);
-        if (!report || wp_raft_id_node(report->replica) == reactor->config.self) {
-            continue;
-        }
-        if (report->is_legacy) {
-            return WP_COVERAGE_PARTIAL;
-        }
-        led++;
+        led += report && wp_raft_id_node(report->replica) != reactor->config.self;
     }
     return led < reactor->config.shard_count ? WP_COVERAGE_LED : WP_COVERAGE_ALL;
 }

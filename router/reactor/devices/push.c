@@ -425,9 +425,6 @@ int wp_push_asked(struct shard *shard, const struct asker *asker, const Protobuf
     if (!asker->own || !view->sign_key) {
         return WP_E_DENIED;
     }
-    if (wp_machine_level(shard->machine) < wp_command_push_set.level) {
-        return WP_E_FEATURE_LEVEL;
-    }
     if (ask->set &&
         (ask->test || (ask->set->subscription && !wp_push_subscription_valid(ask->set->subscription)))) {
         return WP_E_INVALID;

@@ -9,7 +9,7 @@
  * b. The bridge looks up the senders' directory numbers, and claims the offer. Applying the claim decides
  *    again. Only its answer has the target.
  * c. The bridge rings, and reports every second. The answer stops a call that nobody needs any more.
- * d. The result ends the claim, and lists the senders whom the ring did not get to. From feature level 5 they
+ * d. The result ends the claim, and lists the senders whom the ring did not get to. They
  *    stay due. After 10 s without a report, the leader records `ring-lost` instead.
  *
  * A double call thus needs a bridge that is cut off in mid-call. Calls and texts have separate claims, so a
@@ -359,9 +359,6 @@ static struct lease *lease_get(struct shard *shard, uint64_t claim)
 [[nodiscard]] static int asker_check(const struct shard *shard, const struct asker *asker)
 {
     char ringer[WP_POLICY_VALUE_SIZE];
-    if (wp_machine_level(shard->machine) < 4) {
-        return WP_E_FEATURE_LEVEL;
-    }
     wp_policy_text(shard->reactor->roster, WP_POLICY_RINGER, ringer);
     if (strcmp(ringer, WP_POLICY_NOBODY) == 0 || strcmp(ringer, asker->user) != 0) {
         return WP_E_DENIED;

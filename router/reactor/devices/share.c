@@ -18,7 +18,6 @@
 #include "router/state/records/epoch.h"
 
 #define ASK_LIFE_MS 5000u
-#define DEPOSIT_LEVEL 3u
 
 struct share_ask {
     LIST_ENTRY(share_ask) next;
@@ -104,11 +103,6 @@ static void ask_propose(struct wp_reactor *reactor, struct share_ask *ask)
     command.deposit = ask->deposit;
     ask->wait.answer = ask->deposit ? NULL : share_answer;
     int error = wp_shard_serves(shard);
-    if (!error && ask->deposit && wp_machine_level(shard->machine) < DEPOSIT_LEVEL) {
-        empty_reply(reactor, &ask->wait); /* The vaults have it again, and state has nothing to record. */
-        ask_free(ask);
-        return;
-    }
     error = error ? error : wp_ask_propose(shard, WP_COMMAND_SHARE_ASK, &command.base, &ask->wait);
     if (error) {
         ask_refuse(reactor, ask, error);
@@ -284,8 +278,7 @@ static int deposit_asked(struct shard *shard, const struct asker *asker, const W
         return WP_E_MALFORMED;
     }
     bool lacking = view->id && wp_vault_state(shard->reactor->config.vault, view->id) != WP_SHARE_KEPT;
-    bool recorded = wp_machine_level(shard->machine) >= DEPOSIT_LEVEL;
-    if (!lacking && !(recorded && (view->loss || proof_lost(shard, view, question)))) {
+    if (!lacking && !view->loss && !proof_lost(shard, view, question)) {
         empty_reply(shard->reactor, wait);
         return WP_OK;
     }

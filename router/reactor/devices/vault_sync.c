@@ -454,8 +454,7 @@ void wp_vault_losses_propose(struct shard *shard, Wp__ShareChange **changes, siz
     Wp__CommandSharesLost command = WP__COMMAND_SHARES_LOST__INIT;
     command.changes = changes;
     command.n_changes = count;
-    if (count > 0 && wp_shard_serves(shard) == WP_OK &&
-        wp_machine_level(shard->machine) >= wp_command_shares_lost.level) {
+    if (count > 0 && wp_shard_serves(shard) == WP_OK) {
         (void)wp_shard_command(
             shard, WP_COMMAND_SHARES_LOST, &command.base, &nobody); /* or it is found again */
     }
@@ -524,9 +523,7 @@ uint32_t wp_vault_lost_count(const struct shard *shard)
 {
     struct wp_machine_totals totals;
     wp_machine_totals(shard->machine, &totals);
-    bool recorded = wp_machine_level(shard->machine) >= wp_command_shares_lost.level;
-    return recorded || !search_over(sync_of(shard)) ? (uint32_t)totals.shares_lost
-                                                    : sync_of(shard)->shares_lacking;
+    return (uint32_t)totals.shares_lost;
 }
 
 static void shard_compare(struct shard *shard)

@@ -50,10 +50,9 @@ void wp_vaults_compare(struct wp_reactor *reactor);
 /* Whether a share that state names is on none of the routers. False while one that could have it is silent.
  * A vault that turns up later still counts. */
 bool wp_vault_lost(const struct shard *shard, const uint8_t id[WP_SHARE_ID_SIZE]);
-/* Proposes SHARES_LOST if there are changes, the shard is led here and its feature level allows it. */
+/* Proposes SHARES_LOST if there are changes and the shard is led here. */
 void wp_vault_losses_propose(struct shard *shard, Wp__ShareChange **changes, size_t count);
-/* The devices of a shard led here that cannot get their share. Below feature level 3 only the leader knows.
- */
+/* The devices of a shard led here that cannot get their share. */
 uint32_t wp_vault_lost_count(const struct shard *shard);
 /* Finds the owner of a share. Its name is borrowed until the next apply. */
 bool wp_vault_device(

@@ -135,6 +135,11 @@ static int prekeys_pack(
 static int prekeys_answer(
     struct shard *shard, const struct ask_wait *wait, const struct wp_result *result, struct wp_buffer *out)
 {
+    /* A new device that names no release shows only with its first prekey that it is too old. */
+    struct wp_device_view view;
+    if (!wp_machine_device_find(shard->machine, wait->user, wait->device, &view) && view.has_older_prekey) {
+        wp_dispatch_kick(shard->dispatch, view.mailbox, view.device, WP_E_VERSION);
+    }
     return prekeys_pack(shard, wait->user, result->prekeys.one_time_left, result->prekeys.one_time_last, out);
 }
 
@@ -162,6 +167,7 @@ static int ask_prekeys(struct shard *shard, const struct asker *asker, const Pro
         command.prekey = (ProtobufCBinaryData){out->size, out->data};
     }
     snprintf(wait->user, sizeof wait->user, "%s", asker->user);
+    snprintf(wait->device, sizeof wait->device, "%s", asker->device);
     wait->answer = prekeys_answer;
     *waits = true;
     return wp_ask_propose(shard, WP_COMMAND_PREKEYS_PUT, &command.base, wait);
@@ -319,9 +325,6 @@ static int ask_duty(struct shard *shard, const struct asker *asker, const Protob
     Wp__CommandDuty command = WP__COMMAND_DUTY__INIT;
     command.user = strcpy(wait->user, asker->user); /* a valid name */
     command.duty = ((const Wp__DutyAsk *)question)->set;
-    if (command.duty && command.duty->until_ms && wp_machine_level(shard->machine) < 3) {
-        return WP_E_FEATURE_LEVEL;
-    }
     wait->answer = duty_answer;
     *waits = command.duty != NULL;
     return *waits ? wp_ask_propose(shard, WP_COMMAND_DUTY, &command.base, wait)
@@ -368,8 +371,8 @@ static int ask_role(struct shard *shard, const struct asker *asker, const Protob
     struct ask_wait *wait, bool *waits, struct wp_buffer *out)
 {
     const Wp__RoleAsk *ask = (const Wp__RoleAsk *)question;
-    if (wp_machine_level(shard->machine) < 3 || !wp_address_valid(ask->role)) {
-        return wp_address_valid(ask->role) ? WP_E_FEATURE_LEVEL : WP_E_INVALID;
+    if (!wp_address_valid(ask->role)) {
+        return WP_E_INVALID;
     }
     snprintf(wait->role, sizeof wait->role, "%s", ask->role);
     snprintf(wait->user, sizeof wait->user, "%s", asker->user);

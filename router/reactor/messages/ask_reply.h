@@ -13,7 +13,10 @@ struct ask_wait {
     int (*answer)(struct shard *shard, const struct ask_wait *wait, const struct wp_result *result,
         struct wp_buffer *out);
     char user[WP_NAME_SIZE_MAX + 1]; /* asked about */
-    char role[WP_NAME_SIZE_MAX + 1]; /* likewise */
+    union {                          /* likewise */
+        char role[WP_NAME_SIZE_MAX + 1];
+        char device[WP_NAME_SIZE_MAX + 1];
+    };
     uint8_t share[32];               /* to answer with: share.c */
     struct {
         uint8_t id[WP_UUID_SIZE];

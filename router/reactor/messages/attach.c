@@ -5,6 +5,7 @@
  * 2. A refusal tells nothing about a device to somebody who did not prove to be it. */
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 #include "proto/crypto/certificate.h"
@@ -38,6 +39,7 @@ struct proof {
     bool replayed;                /* the token is the device's, and was taken before */
     bool signs_out;               /* the token retires a shift device, and opens no connection */
     uint64_t left_ms;             /* Of that token. */
+    const Wp__Token *token;       /* NULL for an integration. */
     ProtobufCBinaryData cancels;  /* The token voids the grant with this key, and opens no connection. */
 };
 
@@ -49,7 +51,7 @@ static void refusal_count(int error)
     } rows[] = {{WP_E_AUTH, WP_M_ATTACH_CREDENTIALS}, {WP_E_CLOCK, WP_M_ATTACH_CLOCK},
         {WP_E_LOCKED, WP_M_ATTACH_LOCKED}, {WP_E_LINK_USED, WP_M_ATTACH_LINK},
         {WP_E_LINK_EXPIRED, WP_M_ATTACH_LINK}, {WP_E_REMOVED, WP_M_ATTACH_CREDENTIALS},
-        {WP_E_UNKNOWN_DEVICE, WP_M_ATTACH_CREDENTIALS}};
+        {WP_E_UNKNOWN_DEVICE, WP_M_ATTACH_CREDENTIALS}, {WP_E_VERSION, WP_M_ATTACH_VERSION}};
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         if (rows[i].error == error) {
             wp_metric_add(rows[i].metric, 1);
@@ -77,7 +79,7 @@ static void integration_tell(const struct shard *shard, const char *user,
     uint8_t key[crypto_shorthash_KEYBYTES], Wp__AttachReply *reply)
 {
     static const uint8_t context[] = "wardpost/fingerprint/v1";
-    if (wp_machine_level(shard->machine) < 2 || !user || wp_machine_is_person(shard->machine, user)) {
+    if (!user || wp_machine_is_person(shard->machine, user)) {
         return;
     }
     crypto_generichash(
@@ -162,8 +164,7 @@ static int cancel_prove(
     }
     int error = wp_machine_grant_find(shard->machine, attach->user, attach->device, token->grant_key.data,
         shard->reactor->leader_ms, &issuer, &grant);
-    if (wp_machine_level(shard->machine) < 6 || error == WP_E_AUTH || error == WP_E_LINK_USED ||
-        error == WP_E_LINK_EXPIRED) {
+    if (error == WP_E_AUTH || error == WP_E_LINK_USED || error == WP_E_LINK_EXPIRED) {
         return WP_E_DENIED;
     }
     proof->cancels = token->grant_key;
@@ -317,6 +318,7 @@ static int prove(
     proof->view = (struct wp_device_view){0};
     proof->replayed = proof->signs_out = false;
     proof->heard = WP_OK;
+    proof->token = NULL;
     proof->cancels = (ProtobufCBinaryData){0};
     proof->attach.user = attach->user;
     proof->attach.device = attach->device;
@@ -334,6 +336,7 @@ static int prove(
     if (kind == WP_PASSWORD_SECRET) {
         error = secret_prove(shard, attach, proof);
     } else {
+        proof->token = kind == WP_PASSWORD_TOKEN ? token : enrol->token;
         proof->attach.connection = connection_name(shard->reactor, peer, attach->session);
         error = kind == WP_PASSWORD_TOKEN ? token_prove(shard, attach, token, proof)
                                           : enrol_prove(shard, attach, enrol, proof);
@@ -356,6 +359,9 @@ static int attach_resume(struct shard *shard, struct peer *peer, const Wp__Attac
     if (view.barred) {
         return view.barred;
     }
+    if (view.has_older_prekey) { /* A router of 0.6.0 may have admitted it. */
+        return WP_E_VERSION;
+    }
     if (view.epoch != attach->resume->epoch || view.is_new) {
         return WP_E_STALE_EPOCH;
     }
@@ -371,7 +377,7 @@ static int attach_resume(struct shard *shard, struct peer *peer, const Wp__Attac
         .subscribed = view.inbox_subscribed,
         .receipts = view.receipts_subscribed || view.notices_subscribed,
         .resume = attach->resume,
-        .receipt_batches = attach->receipt_batches && wp_machine_level(shard->machine) >= 3,
+        .receipt_batches = attach->receipt_batches,
     };
     error = wp_dispatch_attached(shard->dispatch, &attached);
     if (error) {
@@ -384,7 +390,7 @@ static int attach_resume(struct shard *shard, struct peer *peer, const Wp__Attac
     reply.inbox_subscribed = view.inbox_subscribed;
     reply.receipts_subscribed = view.receipts_subscribed;
     reply.notices_subscribed = view.notices_subscribed;
-    reply.notices_offered = wp_machine_level(shard->machine) >= 2;
+    reply.notices_offered = true;
     reply.time_ms = shard->reactor->leader_ms;
     reply.stamp_ms = attach->stamp_ms;
     uint8_t key[crypto_shorthash_KEYBYTES];
@@ -419,7 +425,7 @@ static int attach_enter(struct shard *shard, const struct attach_wait *wait, con
         .window = wait->window,
         .subscribed = result->attach.inbox_subscribed,
         .receipts = result->attach.receipts_subscribed || result->attach.notices_subscribed,
-        .receipt_batches = wait->receipt_batches && wp_machine_level(shard->machine) >= 3,
+        .receipt_batches = wait->receipt_batches,
     };
     return wp_dispatch_attached(shard->dispatch, &attach) ? WP_E_UNAVAILABLE : WP_OK;
 }
@@ -436,7 +442,7 @@ static void attach_answer(struct shard *shard, const struct waiter *waiter, cons
     reply.inbox_subscribed = result->attach.inbox_subscribed;
     reply.receipts_subscribed = result->attach.receipts_subscribed;
     reply.notices_subscribed = result->attach.notices_subscribed;
-    reply.notices_offered = wp_machine_level(shard->machine) >= 2;
+    reply.notices_offered = true;
     reply.stamp_ms = wait->stamp_ms;
     reply.cluster_epoch = shard->reactor->config.epoch.number;
     wp_policy_for_gateway(shard->reactor->roster, &reply);
@@ -511,9 +517,7 @@ static int sign_out_propose(
     Wp__CommandShiftEnd command = WP__COMMAND_SHIFT_END__INIT;
     command.user = attach->user;
     command.number = proof->view.device;
-    if (wp_machine_level(shard->machine) >= 6) {
-        command.left_ms = proof->left_ms;
-    }
+    command.left_ms = proof->left_ms;
     const struct waiter waiter = {.answer = sign_out_answer, .peer = peer->number, .number = attach->session};
     return wp_shard_command(shard, WP_COMMAND_SHIFT_END, &command.base, &waiter) ? WP_E_UNAVAILABLE : WP_OK;
 }
@@ -549,6 +553,14 @@ static void refusal_audit(struct shard *shard, const struct peer *peer, const Wp
     }
 }
 
+/* Releases up to 0.6.0 send the same token, so only their prekeys tell them apart. */
+static bool is_too_old(const struct shard *shard, const struct proof *proof)
+{
+    uint32_t level = MAX(wp_machine_level(shard->machine), wp_roster_level(shard->reactor->roster));
+    return proof->token &&
+           (wp_token_level(proof->token) < level || (!proof->token->level && proof->view.has_older_prekey));
+}
+
 static int attach_take(
     struct wp_reactor *reactor, struct peer *peer, const Wp__Attach *attach, uint64_t *ret_retry_ms)
 {
@@ -572,6 +584,9 @@ static int attach_take(
     }
     if (proof.signs_out) {
         return sign_out_propose(shard, peer, attach, &proof);
+    }
+    if (is_too_old(shard, &proof)) {
+        return WP_E_VERSION;
     }
     uint64_t retry_ms = wp_dispatch_retry_after_ms(shard->dispatch, proof.view.mailbox, proof.view.device);
     if (retry_ms > 0) {

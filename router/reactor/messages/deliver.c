@@ -11,8 +11,6 @@
 
 #define ALIKE_PER_EFFECT 8u /* deliveries that share a frame cost as much as one that has its own */
 #define TARGETS_MAX 256u    /* of one frame */
-/* A gateway below feature level 3 keeps all key parts of a frame for each delivery that it holds back. */
-#define TARGETS_OLD_MAX 64u
 #define AHEAD 16u /* rows whose devices are fetched together */
 /* Of the copies in a frame that is encrypted or for those who catch up. Only a frame pays credit, and nothing
  * else keeps a backlog of large bodies from coming to a gateway faster than it can write them. */
@@ -153,7 +151,6 @@ static uint32_t sealed_send(
         return count;
     }
     uint32_t fit = count > 1 ? copies_max(parts) : 1, found = 0;
-    fit = wp_link_level_max(peer->link) < 3 && fit > TARGETS_OLD_MAX ? TARGETS_OLD_MAX : fit;
     const struct wp_key_part *chosen[TARGETS_MAX];
     for (; found < count && found < fit; found++) {
         chosen[found] = wp_machine_key_part(

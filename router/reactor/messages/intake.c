@@ -20,9 +20,6 @@
 /* No log checks these answers, and a deposed leader could name a former recipient or miss a page. */
 [[nodiscard]] static int reading_check(const struct shard *shard)
 {
-    if (wp_machine_level(shard->machine) < 3) {
-        return WP_E_FEATURE_LEVEL;
-    }
     return wp_shard_confirmed(shard, wp_clock_boot_ms()) ? WP_OK : WP_E_UNAVAILABLE;
 }
 
@@ -224,9 +221,6 @@
 {
     (void)out;
     const Wp__RefusedAsk *ask = (const Wp__RefusedAsk *)question;
-    if (wp_machine_level(shard->machine) < 4) {
-        return WP_E_UNAVAILABLE; /* The gateway has heard of level 4, so the shard follows within moments. */
-    }
     if (ask->count == 0 || wp_machine_was_integration(shard->machine, ask->recipient)) {
         return WP_OK; /* No person has missed them. */
     }

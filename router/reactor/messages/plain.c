@@ -6,7 +6,7 @@
  * 3. What was accepted before and comes again, plain this time, goes into the log without its text: apply
  *    knows it by its id, and counts its number. So does a message for a name that does not exist, and a STAT
  *    for a team without members or for a user who cannot get it, which has to be escalated.
- * 4. From feature level 4, an integration's are answered before the log instead. Its gateway then submits
+ * 4. An integration's are answered before the log instead. Its gateway then submits
  * them with the text, encrypted for those to whom they go onward. */
 #include "base/assert.h"
 #include "base/clock.h"
@@ -108,10 +108,8 @@ int wp_plain_check(const struct shard *shard, struct wp_submit_view *view, const
     }
     bool free = header->to_team && shard->reactor->plain_to_teams;
     int error = free ? WP_OK : wp_machine_plain_check(shard->machine, header, view->envelope.size);
-    bool escalates = (error == WP_E_NO_DEVICE || error == WP_E_UNKNOWN_RECIPIENT) &&
-                     header->lane == WP__LANE__STAT && wp_machine_level(shard->machine) >= 3;
-    bool comes_again = view->integration && wp_machine_level(shard->machine) >= 4;
-    if ((error == WP_E_NOT_FOUND || escalates) && !comes_again) {
+    bool escalates = (error == WP_E_NO_DEVICE || error == WP_E_UNKNOWN_RECIPIENT) && header->lane == WP__LANE__STAT;
+    if ((error == WP_E_NOT_FOUND || escalates) && !view->integration) {
         return text_withhold(&shard->reactor->frame_arena, view, header);
     }
     if (error == WP_E_NOT_FOUND) { /* A deposed leader may have missed that the name was added. */
@@ -123,7 +121,7 @@ int wp_plain_check(const struct shard *shard, struct wp_submit_view *view, const
     }
     /* Apply refuses it if somebody has joined meanwhile. */
     view->team_stamp = 0;
-    if (error == WP_E_NOT_SEALED && !comes_again) {
+    if (error == WP_E_NOT_SEALED && !view->integration) {
         view->team_stamp = wp_machine_empty_team_stamp(shard->machine, header);
     }
     if (view->team_stamp) {
@@ -234,8 +232,7 @@ static uint32_t followers_count(
 static bool is_team_for_people(const struct shard *shard, const char *name)
 {
     struct wp_team_view team;
-    return wp_machine_level(shard->machine) >= 4 &&
-           wp_machine_team_find(shard->machine, name, &team) == WP_OK && team.had_person;
+    return wp_machine_team_find(shard->machine, name, &team) == WP_OK && team.had_person;
 }
 
 void wp_plain_refuse(struct shard *shard, struct peer *peer, const struct wp_submit_view *view,
@@ -254,7 +251,7 @@ void wp_plain_refuse(struct shard *shard, struct peer *peer, const struct wp_sub
         return;
     }
     reply.recipient = header->recipient;
-    reply.batches = header->to_team && error == WP_E_NOT_SEALED && wp_machine_level(shard->machine) >= 3;
+    reply.batches = header->to_team && error == WP_E_NOT_SEALED;
     reply.for_people = reply.batches && is_team_for_people(shard, header->recipient);
     reply.followers = reply.batches ? followers_count(shard, view, header) : 0;
     wp_metric_add(WP_M_REFUSED, error != WP_E_NOT_SEALED); /* of which the sender never hears */

@@ -115,32 +115,15 @@ static bool submits_under_way(const struct shard *shard)
 }
 
 /* A copy or read mark may wait to share an entry. A device sends them one at a time, so one that has already
- * waited there does not: otherwise a backlog would drain at one message for each wait. Below feature
- * level 3, a gateway may keep the PUBACK of a STAT behind it. */
+ * waited there does not: otherwise a backlog would drain at one message for each wait. */
 static bool may_wait(const struct shard *shard, const Wp__Header *header)
 {
     const struct wp_reactor *reactor = shard->reactor;
-    if (!header->quiet || header->to_team || header->lane != WP__LANE__ROUTINE ||
-        wp_machine_level(shard->machine) < 3) {
+    if (!header->quiet || header->to_team || header->lane != WP__LANE__ROUTINE) {
         return false;
     }
     uint64_t made_ms = wp_uuid7_time_ms(header->message_id.data);
     return made_ms < reactor->leader_ms + QUIET_FRESH_MS && reactor->leader_ms < made_ms + QUIET_FRESH_MS;
-}
-
-/* A replica of an earlier release knows neither roles nor held parts. */
-[[nodiscard]] static int level_check(
-    const struct shard *shard, struct wp_submit_view *view, const Wp__Header *header)
-{
-    if ((header->refusal || header->lost_ms) && wp_machine_level(shard->machine) < 4) {
-        return WP_E_UNAVAILABLE; /* The gateway has heard of level 4, so the shard follows within moments. */
-    }
-    if (wp_machine_level(shard->machine) >= 3) {
-        return WP_OK;
-    }
-    (void)wp_envelope_held_cut(&view->envelope);
-    bool upgraded = wp_roster_level(shard->reactor->roster) >= 3; /* The shard follows within moments. */
-    return !header->to_role ? WP_OK : upgraded ? WP_E_UNAVAILABLE : WP_E_FEATURE_LEVEL;
 }
 
 [[nodiscard]] static int submit_handle(
@@ -152,16 +135,9 @@ static bool may_wait(const struct shard *shard, const Wp__Header *header)
         return error;
     }
     bool batch = view->members.size > 0;
-    if (batch && wp_machine_level(shard->machine) < wp_command_submit_copies.level) {
-        return WP_E_UNAVAILABLE; /* The team's shard was upgraded first; this one follows within moments. */
-    }
     size_t body_size;
     const Wp__Header *header;
     error = wp_submit_check(view, &reactor->frame_arena, &body_size, &header);
-    if (!error && header->recalls.len > 0 && wp_machine_level(shard->machine) < wp_command_recall.level) {
-        return WP_E_FEATURE_LEVEL;
-    }
-    error = error ? error : level_check(shard, view, header);
     error = error ? error : space_check(shard, view, header);
     if (error) {
         return error;

@@ -7,8 +7,8 @@
  * 2. Connected members (lag.c), or another shard, fall behind with team messages. That slows routine team
  *    messages down to 4 submits/s for each gateway and shard.
  *
- * A reactor sleeps, for up to 20 ms per commit, only at the end of the first range or while a server older
- * than 0.3.0 is connected. That avoids a stall in RocksDB, which would block the reactor for 300 ms or more.
+ * A reactor sleeps, for up to 20 ms per commit, only at the end of the first range. That avoids a stall
+ * in RocksDB, which would block the reactor for 300 ms or more.
  *
  * The storage lag of a shard is that of its slowest voter, even if a majority is faster: that router leads
  * other shards, and their STAT messages would wait if its store stalled. */
@@ -30,32 +30,19 @@ struct shard_throttle {
     uint64_t told_ms;
 };
 
-struct audience {
-    uint32_t gateways;
-    bool all_obey; /* No gateway would ignore a rate, and no router would fail to send one. */
-};
-
-static bool obeys(const struct peer *peer)
-{
-    return wp_link_level_max(peer->link) >= WP_THROTTLE_LEVEL;
-}
-
 static bool is_gateway(const struct peer *peer)
 {
     return wp_link_role(peer->link) == WP__ROLE__ROLE_GATEWAY;
 }
 
-static struct audience audience_of(const struct wp_reactor *reactor)
+static uint32_t gateways_count(const struct wp_reactor *reactor)
 {
-    struct audience audience = {.all_obey = true};
+    uint32_t count = 0;
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
         const struct peer *peer = reactor->core->peers[slot];
-        if (peer) {
-            audience.gateways += is_gateway(peer);
-            audience.all_obey = audience.all_obey && obeys(peer);
-        }
+        count += peer && is_gateway(peer);
     }
-    return audience;
+    return count;
 }
 
 /* A router that yields leads nothing, so it need not be protected. */
@@ -97,19 +84,19 @@ static void rates_tell(struct shard *shard, const struct wp_throttle_rates *rate
     frame.team_submits_per_s = rates->team_submits_per_s;
     for (uint32_t slot = 0; slot < PEERS_MAX; slot++) {
         const struct peer *peer = reactor->core->peers[slot];
-        if (peer && is_gateway(peer) && obeys(peer)) {
+        if (peer && is_gateway(peer)) {
             (void)wp_link_send(peer->link, WP_LINK_CONTROL, WP_FRAME_THROTTLE, &frame.base);
         }
     }
 }
 
 /* What concerns the whole router is done by reactor 0. */
-static void store_watch(struct wp_reactor *reactor, uint32_t lag, bool all_obey)
+static void store_watch(struct wp_reactor *reactor, uint32_t lag)
 {
     struct throttle *state = reactor->services[WP_SERVICE_throttle];
-    wp_store_brake_set(reactor->config.store, !all_obey);
+    wp_store_brake_set(reactor->config.store, false);
     wp_metric_set(WP_M_STORAGE_LAG, lag);
-    if (lag > 0 && all_obey && state->ticked_ms > 0) { /* Otherwise the store counts its sleep. */
+    if (lag > 0 && state->ticked_ms > 0) {
         wp_metric_add(WP_M_BRAKED, (reactor->mono_ms - state->ticked_ms) * 1000);
     }
     state->ticked_ms = reactor->mono_ms;
@@ -121,12 +108,12 @@ static void store_watch(struct wp_reactor *reactor, uint32_t lag, bool all_obey)
 
 static void throttle_tick(struct wp_reactor *reactor)
 {
-    struct audience audience = audience_of(reactor);
+    uint32_t gateways = gateways_count(reactor);
     uint32_t own_lag = wp_store_lag(reactor->config.store);
     if (reactor->config.index == 0) {
-        store_watch(reactor, own_lag, audience.all_obey);
+        store_watch(reactor, own_lag);
     }
-    uint32_t shares = reactor->config.shard_count * (audience.gateways ? audience.gateways : 1);
+    uint32_t shares = reactor->config.shard_count * (gateways ? gateways : 1);
     for (struct shard *shard = wp_shard_next(reactor, NULL); shard; shard = wp_shard_next(reactor, shard)) {
         if (wp_group_leading(shard->group)) {
             uint32_t team_lag = wp_outbox_lag(shard);

@@ -10,7 +10,7 @@
 
 static void unreachable_applied(struct shard *shard)
 {
-    if (wp_machine_level(shard->machine) < 4 || wp_shard_serves(shard) != WP_OK) {
+    if (wp_shard_serves(shard) != WP_OK) {
         return;
     }
     size_t count = 0;

@@ -15,8 +15,6 @@
 #include "base/assert.h"
 #include "base/log.h"
 
-#define DIGEST_LEVEL 6U
-
 /* Invariant: first <= reported <= last, and sums are known from `first` to `last`. All are 0 before the first
  * entry. */
 struct digests {
@@ -42,7 +40,7 @@ static uint64_t sum_at(const struct digests *digests, uint64_t index)
 void wp_divergence_record(struct shard *shard, uint32_t level, uint64_t index, uint64_t digest)
 {
     struct digests *digests = digests_of(shard);
-    if (level < DIGEST_LEVEL || digest == 0) {
+    if (level < WP_FEATURE_LEVEL_FLOOR || digest == 0) {
         return;
     }
     WP_ASSERT(index > digests->last);

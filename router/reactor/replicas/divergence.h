@@ -1,4 +1,4 @@
-/* Detects replicas that make different writes from the same log entries, from feature level 6
+/* Detects replicas that make different writes from the same log entries
  * (docs/developer/cluster.md, "Comparing replicas"). Nothing here is stored, and a difference is only
  * reported. For the reactor's thread. Each function also takes the meta group's slot. */
 #ifndef WP_ROUTER_REACTOR_DIVERGENCE_H

@@ -22,6 +22,7 @@
 
 struct meta_work {
     uint64_t bootstrap_ms; /* when the first roster was proposed */
+    uint64_t raised_ms;    /* when the level was last proposed */
     uint64_t planned_ms;   /* last question to the planner */
 };
 
@@ -120,6 +121,23 @@ static void bootstrap_if_due(struct shard *shard)
     wp_arena_fini(&arena);
 }
 
+/* Nothing is served below the floor. The hello has refused every server that lacks this build's level. */
+static void raise_if_due(struct shard *shard)
+{
+    struct wp_reactor *reactor = shard->reactor;
+    uint32_t level = wp_roster_level(wp_meta_roster(shard->meta));
+    uint64_t *raised_ms = &work_of(reactor)->raised_ms;
+    if (level >= WP_FEATURE_LEVEL_FLOOR || (*raised_ms && reactor->mono_ms < *raised_ms + BOOTSTRAP_RETRY_MS)) {
+        return;
+    }
+    Wp__MetaFeatureLevel command = WP__META_FEATURE_LEVEL__INIT;
+    command.level = WP_FEATURE_LEVEL_MAX;
+    if (wp_shard_command(shard, WP_META_FEATURE_LEVEL, &command.base, NULL) == WP_OK) {
+        *raised_ms = reactor->mono_ms;
+        wp_log(WP_LOG_INFO, "feature_level_raising", "from=%u to=%u", level, command.level);
+    }
+}
+
 void wp_reactor_plan_view(
     struct wp_reactor *reactor, struct wp_plan_group *groups, struct wp_plan_view *ret_view)
 {
@@ -190,6 +208,7 @@ static void wp_meta_tick(struct wp_reactor *reactor)
     bootstrap_if_due(shard);
     wp_watch_count(reactor);
     if (wp_meta_roster(shard->meta) && wp_group_leading(shard->group)) {
+        raise_if_due(shard);
         wp_watch_nodes(shard);
         plan_next(shard);
     }

@@ -159,9 +159,6 @@ void wp_reactor_overview(struct wp_reactor *reactor, struct wp_overview *overvie
             group->no_users = report->no_users;
             group->held = report->held;
             group->refused = report->refused;
-            if (report->is_legacy && shard && shard->machine && !wp_shard_space(shard)) {
-                group->refused.by[WP_REFUSED_SPACE] = wp_shard_refused_lanes(shard).by[WP_REFUSED_SPACE];
-            }
             group->silent = report->silent;
             group->time_ahead_s = report->time_ahead_s;
             group->starved = report->starved;

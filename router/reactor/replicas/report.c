@@ -341,7 +341,6 @@ static void group_take(struct wp_reactor *reactor, struct node_report *report, c
         .forgot = state->leading ? state->forgot : 0,
     };
     dropped_copy(state->dropped, state->n_dropped, group->dropped);
-    group->is_legacy = state->n_refused == 0;
     for (size_t i = 0; i < state->n_refused && i < WP_REFUSED_CAUSES; i++) {
         group->refused.by[i] = state->refused[i];
     }

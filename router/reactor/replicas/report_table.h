@@ -36,7 +36,6 @@ struct group_report {
     int64_t time_ahead_s;                                        /* likewise */
     struct wp_refused_lanes refused;                             /* likewise */
     bool no_users;                                               /* likewise */
-    bool is_legacy; /* A leader before 0.4.0, which reports neither refused lanes nor bridges. */
 };
 
 struct node_report {

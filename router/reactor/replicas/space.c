@@ -57,7 +57,7 @@ bool wp_shard_space_short(const struct shard *shard)
 /* As in a mailbox, one message may take a quarter of what remains, so photos leave room for text. */
 static bool reserve_has_room(const struct shard *shard, enum wp_reserve reserve, uint64_t bytes)
 {
-    return wp_machine_level(shard->machine) >= 3 && shard->reserve_used[reserve] + 4 * bytes <= RESERVE_BYTES;
+    return shard->reserve_used[reserve] + 4 * bytes <= RESERVE_BYTES;
 }
 
 bool wp_shard_space_take(struct shard *shard, enum wp_reserve reserve, bool stat, uint64_t bytes)

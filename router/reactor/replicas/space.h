@@ -15,7 +15,7 @@ bool wp_shard_space_short(const struct shard *shard);
 
 /* Transfers have their own, because they also carry the routine items that wait before a STAT. */
 enum wp_reserve { WP_RESERVE_SUBMITS, WP_RESERVE_TRANSFERS };
-/* Whether the shard has space for so many bytes. From feature level 3 a full one has a reserve for STAT,
+/* Whether the shard has space for so many bytes. A full one has a reserve for STAT,
  * which this uses up. */
 bool wp_shard_space_take(struct shard *shard, enum wp_reserve reserve, bool stat, uint64_t bytes);
 

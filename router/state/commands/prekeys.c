@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/try.h"
 #include "proto/wire.h"
+#include "router/state/directory/clients.h"
 #include "router/state/directory/history.h"
 #include "router/state/mailbox/history_replay.h"
 #include "router/state/paging/paging.h"
@@ -43,16 +44,6 @@ static void share_put(struct wp_share *share, Wp__RecordEnrolled *record)
     record->wipe_from_helpdesk = share->asked_by_helpdesk;
     record->share_loss = WP_BUG == 105 ? 0 : share->loss; /* 105: a lost share is not persisted */
     record->deposited_ms = share->deposited_ms;
-}
-
-static void abilities_read(struct wp_enrolled *enrolled, const ProtobufCBinaryData *signed_prekey)
-{
-    enum { REPORTS_PAGES = 6, SENDS_ACTS = 7 }; /* The fields' numbers. */
-    struct wp_wire_field body, fields[SENDS_ACTS];
-    bool is_read = wp_wire_fields(wp_slice(signed_prekey->data, signed_prekey->len), &body, 1) == WP_OK &&
-                   wp_wire_fields(body.bytes, fields, SENDS_ACTS) == WP_OK;
-    enrolled->reports_pages = is_read && fields[REPORTS_PAGES - 1].value != 0;
-    enrolled->sends_acts = is_read && fields[SENDS_ACTS - 1].value != 0;
 }
 
 static int share_load(struct wp_share *share, const Wp__RecordEnrolled *record)
@@ -94,7 +85,6 @@ int wp_enrolled_load(struct wp_device *device, const Wp__RecordEnrolled *record)
     memcpy(enrolled->sign_key, record->sign_key.data, sizeof enrolled->sign_key);
     enrolled->key_id = record->key_id;
     enrolled->one_time_last = record->one_time_last;
-    abilities_read(enrolled, &record->prekey);
     enrolled->until_ms = record->until_ms;
     enrolled->warnings = record->warnings;
     for (; enrolled->former_count < record->n_former_key_ids; enrolled->former_count++) {
@@ -109,6 +99,7 @@ int wp_enrolled_load(struct wp_device *device, const Wp__RecordEnrolled *record)
     }
     enrolled->chain = wp_bytes_copy(record->chain.data, record->chain.len);
     enrolled->prekey = record->prekey.len ? wp_bytes_copy(record->prekey.data, record->prekey.len) : NULL;
+    wp_client_abilities_read(enrolled);
     return enrolled->chain && !enrolled->prekey == !record->prekey.len ? share_load(&enrolled->share, record)
                                                                        : WP_E_NOMEM;
 }
@@ -228,9 +219,9 @@ static int prekey_replace(struct wp_enrolled *enrolled, const ProtobufCBinaryDat
     if (prekey->len == 0) {
         return WP_OK;
     }
-    abilities_read(enrolled, prekey);
     wp_bytes_release(&enrolled->prekey);
     enrolled->prekey = wp_bytes_copy(prekey->data, prekey->len);
+    wp_client_abilities_read(enrolled);
     return enrolled->prekey ? WP_OK : WP_E_NOMEM;
 }
 

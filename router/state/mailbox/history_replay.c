@@ -10,6 +10,7 @@
 #include "base/bug.h"
 #include "base/error.h"
 #include "base/try.h"
+#include "router/state/directory/clients.h"
 #include "router/state/directory/users.h"
 
 int wp_history_row_prolong(
@@ -127,16 +128,11 @@ int wp_statuses_owe(struct wp_machine *machine, struct wp_mailbox *mailbox, stru
     return wp_machine_emit(machine, WP_EVENT_MAILBOX_CHANGED, mailbox->number, 0);
 }
 
-static bool is_older(const struct wp_device *device)
-{
-    return device->enrolled && device->enrolled->prekey && !device->enrolled->sends_acts;
-}
-
 /* Without a history, no later device could read the page. */
-static bool statuses_have_reader(const struct wp_mailbox *mailbox)
+static bool statuses_have_reader(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
-        if (!is_older(mailbox->devices[i])) {
+        if (!wp_device_is_older(machine, mailbox->devices[i])) {
             return true;
         }
     }
@@ -145,10 +141,10 @@ static bool statuses_have_reader(const struct wp_mailbox *mailbox)
 
 int wp_statuses_withhold(struct wp_machine *machine, struct wp_mailbox *mailbox, struct wp_device *device)
 {
-    if (!is_older(device)) {
+    if (!wp_device_is_older(machine, device)) {
         return WP_OK;
     }
-    bool has_reader = statuses_have_reader(mailbox);
+    bool has_reader = statuses_have_reader(machine, mailbox);
     for (uint32_t lane = 0; lane < WP__LANE__STAT; lane++) {
         for (uint32_t index = 0; index < mailbox->lanes[lane].count;) {
             const struct wp_row *row = wp_lane_row(&mailbox->lanes[lane], index);

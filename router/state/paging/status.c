@@ -63,7 +63,7 @@ Wp__PageStatus *wp_status_encode(
             wp_mailbox_holder_check(mailbox, person->named_ms)) {
             continue;
         }
-        if (wp_paging_has_older_device(mailbox) && !signal->is_for_history) {
+        if (wp_paging_has_older_device(machine, mailbox) && !signal->is_for_history) {
             *older = mailbox->user;
             continue;
         }

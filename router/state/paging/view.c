@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/bug.h"
 #include "base/error.h"
+#include "router/state/directory/clients.h"
 #include "router/state/directory/cover.h"
 #include "router/state/directory/history.h"
 #include "router/state/directory/roles.h"
@@ -52,11 +53,11 @@ static bool can_acknowledge(const struct wp_mailbox *mailbox)
     return false;
 }
 
-static bool reports_pages(const struct wp_mailbox *mailbox)
+static bool reports_pages(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
         const struct wp_device *device = mailbox->devices[i];
-        if (device->enrolled && device->enrolled->reports_pages && wp_device_usable(device)) {
+        if (wp_device_reports_pages(machine, device) && wp_device_usable(device)) {
             return true;
         }
     }
@@ -64,13 +65,12 @@ static bool reports_pages(const struct wp_mailbox *mailbox)
 }
 
 /* Without a usable device, a locked one counts, because it gets what was queued once it is unlocked. */
-bool wp_paging_has_older_device(const struct wp_mailbox *mailbox)
+bool wp_paging_has_older_device(const struct wp_machine *machine, const struct wp_mailbox *mailbox)
 {
     bool has_usable = newest_device(mailbox) != NULL;
     for (uint32_t i = 0; i < mailbox->device_count; i++) {
-        const struct wp_enrolled *enrolled = mailbox->devices[i]->enrolled;
         bool counts = !has_usable || wp_device_usable(mailbox->devices[i]);
-        if (enrolled && enrolled->prekey && !enrolled->sends_acts && counts) {
+        if (counts && wp_device_is_older(machine, mailbox->devices[i])) {
             return true;
         }
     }
@@ -98,8 +98,8 @@ static struct wp_page_user user_find(void *context, const char *name)
     struct wp_page_user user = {.kind = kind_of(view->machine, mailbox),
         .deactivated = mailbox->deactivated_ms != 0,
         .can_acknowledge = can_acknowledge(mailbox),
-        .reports_pages = reports_pages(mailbox),
-        .has_older_device = wp_paging_has_older_device(mailbox),
+        .reports_pages = reports_pages(view->machine, mailbox),
+        .has_older_device = wp_paging_has_older_device(view->machine, mailbox),
         .has_other_device = usable_count(mailbox) > 1,
         .awaits_device = wp_history_awaits_device(view->machine, mailbox),
         .has_prekey = wp_mailbox_has_prekey(mailbox),

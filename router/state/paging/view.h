@@ -13,6 +13,6 @@ struct wp_paging_view {
 /* The result borrows `view`. */
 struct wp_page_world wp_paging_world(struct wp_paging_view *view);
 /* As wp_page_user.has_older_device. */
-bool wp_paging_has_older_device(const struct wp_mailbox *mailbox);
+bool wp_paging_has_older_device(const struct wp_machine *machine, const struct wp_mailbox *mailbox);
 
 #endif

@@ -2,6 +2,7 @@
  *
  * `woken` never decreases, so a row is reported as notified at most once for each device. */
 #include "router/state/push/push.h"
+#include "router/state/directory/clients.h"
 #include "router/state/directory/history.h"
 
 #include <stdlib.h>
@@ -91,11 +92,13 @@ static bool asks_sender(
 }
 
 /* Whether the notice warns a sender or forwarder. An older client cannot show the last two kinds. */
-static bool is_warning(const struct wp_device *device, const struct wp_row *row)
+static bool is_warning(
+    const struct wp_machine *machine, const struct wp_device *device, const struct wp_row *row)
 {
     bool is_new = row->receipt_state == WP__RECEIPT_STATE__UNOPENED ||
                   row->receipt_state == WP__RECEIPT_STATE__RETURNED;
-    return row->receipt_state == WP__RECEIPT_STATE__DELAYED || (is_new && device->enrolled->reports_pages);
+    return row->receipt_state == WP__RECEIPT_STATE__DELAYED ||
+           (is_new && wp_device_reports_pages(machine, device));
 }
 
 struct party_search {
@@ -138,7 +141,7 @@ static struct wp_row *ringing_find(const struct wp_machine *machine, const struc
         }
         bool rings = row->receipt_state == WP__RECEIPT_STATE__OVERDUE ||
                      row->receipt_state == WP__RECEIPT_STATE__OVERDUE_TEAM ||
-                     row->receipt_state == WP__RECEIPT_STATE__OVERDUE_ROLE || is_warning(device, row) ||
+                     row->receipt_state == WP__RECEIPT_STATE__OVERDUE_ROLE || is_warning(machine, device, row) ||
                      asks_sender(machine, mailbox, row) || ends_stat(machine, mailbox, row);
         if (lane != WP__LANE__RECEIPT) {
             rings =
@@ -211,10 +214,10 @@ bool wp_machine_push_backlog(const struct wp_machine *machine, uint64_t mailbox,
     const struct wp_row *notice =
         ringing_next(machine, box, found, WP__LANE__RECEIPT, woken[WP__LANE__RECEIPT], now_ms);
     bool resend = false, delayed = false;
-    while (notice && (asks_sender(machine, box, notice) || is_warning(found, notice) ||
+    while (notice && (asks_sender(machine, box, notice) || is_warning(machine, found, notice) ||
                          ends_stat(machine, box, notice))) {
         resend = resend || asks_sender(machine, box, notice);
-        delayed = delayed || is_warning(found, notice);
+        delayed = delayed || is_warning(machine, found, notice);
         notice = ringing_next(machine, box, found, WP__LANE__RECEIPT, notice->sequence, now_ms);
     }
     ret_backlog->resend = resend && !notice;

@@ -2,10 +2,12 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/error.h"
 #include "proto/bridge.h"
+#include "router/state/directory/clients.h"
 #include "router/state/directory/cover.h"
 #include "router/state/directory/profiles.h"
 #include "router/state/directory/sign_ins.h"
@@ -172,4 +174,25 @@ void wp_machine_bridge_devices_each(const struct wp_machine *machine,
                               wp_device_bridge_peer(mailbox, device) != NULL});
         }
     }
+}
+
+void wp_machine_outdated_devices_each(const struct wp_machine *machine,
+    void (*each)(void *context, const struct wp_outdated_device *device), void *context)
+{
+    for (uint32_t i = 0; i < machine->users.capacity; i++) {
+        const struct wp_mailbox *mailbox = machine->users.slots[i].object;
+        for (uint32_t k = 0; mailbox && k < mailbox->device_count; k++) {
+            const struct wp_device *device = mailbox->devices[k];
+            const struct wp_client_release release = wp_device_release(device);
+            if (wp_release_is_outdated(&release) && wp_device_usable(device)) {
+                each(context, &(struct wp_outdated_device){mailbox->user, device->name, mailbox->number,
+                                  device->number, MAX(device->active_ms, device->seen_ms), release});
+            }
+        }
+    }
+}
+
+bool wp_release_is_outdated(const struct wp_client_release *release)
+{
+    return release->level > 0 && release->level < WP_FEATURE_LEVEL_MAX;
 }

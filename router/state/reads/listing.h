@@ -50,4 +50,19 @@ struct wp_bridge_device {
 void wp_machine_bridge_devices_each(const struct wp_machine *machine,
     void (*each)(void *context, const struct wp_bridge_device *device), void *context);
 
+/* Whether a client is known to lack this build's feature level. */
+bool wp_release_is_outdated(const struct wp_client_release *release);
+
+struct wp_outdated_device {
+    const char *user, *device;
+    uint64_t mailbox;
+    uint32_t number;
+    uint64_t seen_ms; /* Its last sign of life, or up to an hour earlier. */
+    struct wp_client_release release;
+};
+
+/* Calls `each` for every usable device whose client is outdated, in no order. */
+void wp_machine_outdated_devices_each(const struct wp_machine *machine,
+    void (*each)(void *context, const struct wp_outdated_device *device), void *context);
+
 #endif

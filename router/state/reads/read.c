@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "router/state/traces/traces.h"
+#include "router/state/directory/clients.h"
 #include "router/state/directory/users.h"
 
 void wp_machine_secret_hash(
@@ -44,6 +45,7 @@ static struct wp_device_view view_of(const struct wp_mailbox *mailbox, const str
         .one_time_left = device->enrolled ? device->enrolled->one_time_count : 0,
         .one_time_last = device->enrolled ? device->enrolled->one_time_last : 0,
         .until_ms = device->enrolled ? device->enrolled->until_ms : 0,
+        .has_older_prekey = wp_device_has_older_prekey(device),
     };
 }
 
@@ -226,6 +228,7 @@ int wp_machine_devices_each(const struct wp_machine *machine, const char *user,
             .one_time_left = device->enrolled ? device->enrolled->one_time_count : 0,
             .set_aside = set_aside_count(device),
             .until_ms = device->enrolled ? device->enrolled->until_ms : 0,
+            .release = wp_device_release(device),
         };
         for (uint32_t lane = 0; lane < WP_SEQUENCE_COUNT; lane++) {
             detail.pending[lane] = device->cursors[lane].pending;

@@ -84,8 +84,7 @@ static bool has_moved_on(const Wp__HomeMessage *page, const struct wp_work *work
     return page->has_moved_on && work->assignment.people[0].state == WP_ASSIGNEE_NONE;
 }
 
-static void actions_decide(
-    const struct wp_core *core, const struct wp_row *row, const Wp__HomeMessage *page, struct wp_work *work)
+static void actions_decide(const struct wp_row *row, const Wp__HomeMessage *page, struct wp_work *work)
 {
     const struct wp_assignee *own = &work->assignment.people[0];
     bool has_text = wp_page_has_text(row, page);
@@ -98,7 +97,7 @@ static void actions_decide(
                        !work->ends_by_opening && !work->assignment.was_taken && !own->forwarder;
     bool can_travel = !awaits_team;
     if (work->is_escalating && !wp_stat_of(page)->forwarded) { /* The new reader must be able to stop it. */
-        can_travel = core->policy.is_level_5 && row->state != WP__HOME_STATE__HOME_WAITING;
+        can_travel = row->state != WP__HOME_STATE__HOME_WAITING;
     }
     work->can_forward = has_text && can_travel && !wp_group_id_of_chat(page->chat) &&
                         (!wp_stat_of(page)->closed || work->assignment.was_taken);
@@ -137,7 +136,7 @@ void wp_homeless_work_get(
     if (!work->is_finished) {
         work->warning = wp_warning_get(row, page, &work->assignment);
     }
-    actions_decide(core, row, page, work);
+    actions_decide(row, page, work);
     work->version = 2 * work->assignment.follow_up_clock + work->is_withdrawn;
 }
 

@@ -44,6 +44,9 @@ interface Device {
   /** When a shared device's shift ends. */
   until_ms?: number;
   pending: Lanes;
+  /** Null for an integration, and for a client older than 0.6.0. */
+  release?: string | null;
+  outdated?: boolean;
 }
 
 function lastSeen({ attached, subscribed, created_ms, seen_ms, seen_approximate }: Device): string {
@@ -75,6 +78,10 @@ function state({ wiped, locked, held, share_lost, in_effect, confirmed_ms, attac
   if (share_lost) return <Tag health="stat" text="Not usable: key share lost" />;
   if (attached) return <Tag health="good" text="Connected" />;
   return <Tag health="plain" text={attached === null ? "Unknown" : "Offline"} />;
+}
+
+function release({ release: name, outdated }: Device): VNode | string {
+  return outdated ? <Tag health="urgent" text={`${name ?? "Before 0.6.0"}: needs an update`} /> : (name ?? "");
 }
 
 function pushState({ keys, locked, held, push = "off", push_http_status }: Device): VNode | string {
@@ -256,6 +263,7 @@ export function Devices({ user, changed, printCard }: DevicesProps): VNode {
                 until_ms ? `${device} (shared, from ${when(created_ms)} until ${when(until_ms)})` : device,
               State: state,
               Push: pushState,
+              Release: release,
               "Last seen": lastSeen,
               Queued: (row) => <Queued {...row.pending} />,
               Actions: actions,

@@ -69,6 +69,7 @@ const ALARMS: Record<Exclude<keyof typeof advice, keyof typeof OWN_STEPS>, Step>
   "backup-overdue": [UPKEEP],
   "journal-silent": ["Until it is fixed, write down which devices you lock or wipe."],
   "archive-silent": [UPKEEP],
+  "upgrade-overdue": [UPKEEP],
   "routers-unsaved": [UPKEEP],
   "disk-stalled": [FULL],
   "leases-missing": [CHASE, "Messages"],

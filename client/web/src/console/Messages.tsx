@@ -21,8 +21,8 @@ interface Message {
   /** The sender's first choice, where nobody could be paged. */
   meant_for?: string;
   state: string;
-  /** The words that wardpostctl prints. A router of 0.2.0 sends none. */
-  state_text?: string;
+  /** The words that wardpostctl prints. */
+  state_text: string;
   open?: boolean;
 }
 
@@ -40,7 +40,7 @@ interface Step {
   cause?: string;
 }
 
-function State({ state, state_text = state }: Message): VNode {
+function State({ state, state_text }: Message): VNode {
   if (state === "acknowledged") return <Tag health="good" text={state_text} />;
   return <Tag health={["overdue", "expired", "refused"].includes(state) ? "stat" : "plain"} text={state_text} />;
 }

@@ -19,8 +19,7 @@ interface Counters {
   delivered: number;
   queued: number;
   commits: Bucket[];
-  /** Absent from a router of release 0.3.0. */
-  responses?: Bucket[];
+  responses: Bucket[];
 }
 
 export type Measure = "accepted" | "delivered" | "median" | "p99" | "queued";
@@ -68,10 +67,9 @@ function measure(before: Counters[], routers: Counters[]): Omit<Sample, "time"> 
 }
 
 function responsesOf(routers: Counters[]): Bucket[] {
-  if (routers.some(({ responses }) => !responses)) return [];
   return (routers[0]?.responses ?? []).map(({ up_to_us }, i) => ({
     up_to_us,
-    count: sum(routers.map(({ responses }) => responses?.[i]?.count ?? 0)),
+    count: sum(routers.map(({ responses }) => responses[i]?.count ?? 0)),
   }));
 }
 

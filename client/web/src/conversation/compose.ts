@@ -71,11 +71,6 @@ export function destinationOf(chat: string, asks = false): Destination {
   return address.kind === "team" ? { team: address.name, as_page: asks || undefined } : { to: formatAddress(address) };
 }
 
-/** Below feature level 6, a text's priority depends on its writer, and a manner would take a follow-up's deadline away. */
-export function replyDestination({ key, work }: Page, manner: Manner): Destination {
-  return work.side ? { page: key, manner } : { page: key, quiet: manner === "quiet" };
-}
-
 /** The line above a conversation's text field, unless the header says it all. */
 export function audienceOf(peer: Peer, lane: Lane, asks = false): Phrase | undefined {
   if (lane === "routine" && !isRole(peer.chat) && !asks) return undefined;

@@ -12,7 +12,7 @@ export interface State extends Profile {
   waiting: number;
   waiting_stat: number;
   waiting_pages: number;
-  /** From feature level 6. */
+  /** Absent while the store is closed. */
   teams?: string[];
   unread: number;
   locked: boolean;
@@ -24,7 +24,7 @@ export interface State extends Profile {
   /** The authenticator's credential, if a face or finger unlocks. */
   biometric?: string;
   refused: string;
-  obstacle?: "unknown-device" | "held" | "share-lost";
+  obstacle?: "unknown-device" | "held" | "share-lost" | "version" | "feature-level";
   epoch?: number;
   clock_offset: number;
   /** When this shift device ends. A personal device has none. */
@@ -149,8 +149,7 @@ export interface Work {
   hand_over?: "forward" | "answer" | "confirm" | "follow";
   call?: Peer;
   version: number;
-  /** It is absent below feature level 6, like the members that follow. */
-  side?: "asker" | "answerer";
+  side: "asker" | "answerer";
   needs_me?: boolean;
   /** Somebody has answered without Take or Done. */
   answered?: boolean;

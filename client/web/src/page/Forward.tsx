@@ -50,7 +50,7 @@ function Confirmation({
   const forward = (passing: Passing): void =>
     action.run(async () => {
       const zone = { utc_offset: -60 * new Date(message.written).getTimezoneOffset() };
-      const part = message.work?.side ? { as: passing } : { instead: passing === "instead" };
+      const part = message.work && { as: passing };
       await ask("forward", { key: message.key, to: target.person, text: note.trim(), as_page: true, ...part, ...zone });
       setNote("");
       onDone();

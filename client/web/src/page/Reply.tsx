@@ -1,7 +1,7 @@
 // The text field of a page, with Urgent beside it and at most two ways to send.
 import type { VNode } from "preact";
 
-import { FINISHING_REPLIES, PROMISES, replyDestination } from "../conversation/compose";
+import { FINISHING_REPLIES, PROMISES } from "../conversation/compose";
 import { Composer, type Send, Toggle } from "../conversation/Composer";
 import { changeDraft, useDraft } from "../conversation/drafts";
 import { offers, type Peer } from "../device/api";
@@ -44,7 +44,7 @@ export function Reply({ thread, peers, delay, onceShown, take, finish }: Props):
       ];
     if (asker)
       return [
-        { label: "Send quietly", act: () => send(replyDestination(page, "quiet")), harmless: true },
+        { label: "Send quietly", act: () => send({ page: key, manner: "quiet" }), harmless: true },
         { ...plain, primary: !asksAgain }, // It may be a typed thanks, or a new question.
       ];
     return [plain, onceShown({ label: "Send and finish", act: () => finish(urgent), primary: !thread.away && !promises })];
@@ -56,7 +56,7 @@ export function Reply({ thread, peers, delay, onceShown, take, finish }: Props):
   return (
     <Composer
       slot={key}
-      destination={replyDestination(page, urgent ? "urgent" : "normal")}
+      destination={{ page: key, manner: urgent ? "urgent" : "normal" }}
       audience={[urgent ? "Urgent, to " : "To ", readers, list && !list.current ? " and anybody else who has this page" : ""]}
       placeholder="Reply on this page"
       focused={false}
@@ -67,7 +67,7 @@ export function Reply({ thread, peers, delay, onceShown, take, finish }: Props):
         quick.map((text) => <AnswerButton key={text} answer={finishing(text)} delay={delay} />)
       }
       messages={replies}
-      toggle={work.side && <Toggle label="Urgent" on={urgent} onClick={() => changeDraft(key, { urgent: !urgent })} />}
+      toggle={<Toggle label="Urgent" on={urgent} onClick={() => changeDraft(key, { urgent: !urgent })} />}
       ways={asker || chooses || (finishes && simple) ? (send) => <Buttons of={waysOf(send)} delay={delay} /> : undefined}
       mustChoose={chooses}
     >

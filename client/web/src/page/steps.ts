@@ -8,7 +8,6 @@ const PATIENCE_MS = 5 * 60_000; // Until then, a wrong bed is likelier than a re
 
 export type Step = "take" | "cant" | "done" | "thank" | "choose" | "forward" | "hide" | "later" | "remind" | "correct" | "stat" | "new";
 
-/** Below feature level 6, only the sender asks. */
 export const isAsker = ({ mine, work }: Page): boolean => mine || work.side === "asker";
 
 /** An asker's Done can cancel a page that nobody has answered, so it is only in the menu, under another name. */

@@ -6,7 +6,7 @@
 const MARK = "#notification=";
 
 export interface Tapped {
-  /** As in service-worker/notifications.ts. It is empty if Safari displayed the push of an older gateway. */
+  /** As in service-worker/notifications.ts. */
   kind: string;
   /** When it appeared, by the device's clock, or else when it was tapped. */
   at: number;

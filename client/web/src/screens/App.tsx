@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
-import { forgetDrafts } from "../conversation/drafts";
+import { forgetDrafts, hasUnsavedDrafts } from "../conversation/drafts";
 import { awaitOtherTab } from "../device/open";
 import { withLiveUnread } from "../device/replay";
 import { explain, slugOf } from "../errors";
@@ -10,7 +10,7 @@ import { hasAuthenticator } from "../platform/authenticator";
 import { useIdle } from "../platform/idle";
 import { usePushRenewal } from "../platform/push";
 import { isTapInAddress, stampTap } from "../platform/tapped";
-import { useUpdate } from "../platform/update";
+import { restart, useUpdate } from "../platform/update";
 import { ask, refresh, start, useLoaded } from "../session";
 import { useShift } from "../shift/end";
 import { ShiftBar, useEndWarning } from "../shift/ShiftBar";
@@ -23,7 +23,7 @@ import { Home } from "./Home";
 import { InstallFirst, isIosTab } from "./InstallFirst";
 import { useLists } from "./lists";
 import { Refused, RequirePin, Unlock } from "./Locked";
-import { isHidden, type Screen, screenOf } from "./screen";
+import { isHidden, type Screen, screenOf, updateMomentOf } from "./screen";
 import { takeReturn } from "./SignIn";
 
 /** Takes an enrolment link out of the address bar. */
@@ -45,7 +45,7 @@ function Stopped({ title, text, verb, act }: { title: string; text: string; verb
   );
 }
 
-const reload = (): void => location.reload();
+const reload = (): void => void restart();
 
 function Screens({ link, setLink }: { link: string; setLink: (link: string) => void }): VNode {
   const { value: reported, error } = useLoaded(() => ask("state", {}), []);
@@ -71,7 +71,11 @@ function Screens({ link, setLink }: { link: string; setLink: (link: string) => v
     if (pin && (await hasAuthenticator())) setNewPin(pin);
   }
   usePushRenewal(state?.online ? (state.epoch ?? 0) : undefined);
-  const update = useUpdate(state !== undefined && !link && !(open && reported.pin) && !over);
+  const update = useUpdate(updateMomentOf(state, link !== "", over), () => {
+    if (hasUnsavedDrafts()) return false;
+    if (link) history.replaceState(null, "", link); // The new version takes it from there.
+    return true;
+  });
   useEffect(() => void (link || takeReturn()), []); // A sign-in that brought no link has been abandoned.
   const clearLink = (): void => setLink("");
 
@@ -86,7 +90,7 @@ function Screens({ link, setLink }: { link: string; setLink: (link: string) => v
   setClockOffset(state.clock_offset);
   stampTap(state.clock_offset);
   if (!state.enrolled) return <Enrol state={state} link={link} setLink={setLink} onDone={offerBiometric} />;
-  const unlock = <Unlock state={state} lists={lists} onUnlock={() => setCovered(false)} />;
+  const unlock = <Unlock state={state} lists={lists} update={update} onUnlock={() => setCovered(false)} />;
   const screens: Record<Screen, VNode> = {
     "already-enrolled": <AlreadyEnrolled state={state} link={link} unlock={unlock} onDismiss={clearLink} />,
     refused: <Refused state={state} />,

@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
 import { CallPeer } from "../call/Call";
+import { hasUnsavedDrafts } from "../conversation/drafts";
 import type { Overview, State } from "../device/api";
 import { slugOf } from "../errors";
 import { needsSomebodyElse } from "../page/steps";
@@ -15,7 +16,7 @@ import { visible } from "../text";
 import { Problem, useAction } from "../ui/action";
 import { hasKeyboard } from "../ui/focus";
 import { Panel } from "../ui/Panel";
-import { alerting, lockedAlertsOf } from "./alerts";
+import { alerting, hasStat, lockedAlertsOf } from "./alerts";
 import { SetUpAgain } from "./Enrol";
 import { SoundWarning } from "./Notifications";
 import { Outage } from "./Outage";
@@ -59,7 +60,15 @@ function Unread({ state, lists }: { state: State; lists?: Overview }): VNode {
   );
 }
 
-export function Unlock({ state, lists, onUnlock }: { state: State; lists?: Overview; onUnlock: () => void }): VNode {
+interface UnlockProps {
+  state: State;
+  lists?: Overview;
+  /** Restarts into a new version, if there is one. */
+  update?: () => void;
+  onUnlock: () => void;
+}
+
+export function Unlock({ state, lists, update, onUnlock }: UnlockProps): VNode {
   const [pin, setPin] = useState("");
   const [letters, setLetters] = useState(false);
   const action = useAction();
@@ -67,6 +76,8 @@ export function Unlock({ state, lists, onUnlock }: { state: State; lists?: Overv
   const leaving = useRef(new AbortController()).current;
   useEffect(() => () => leaving.abort(), []);
   const { biometric } = state;
+  // Whoever is about to unlock loses nothing by a restart, unless a STAT is waiting.
+  const offersUpdate = update && !(lists && hasStat(lists)) && state.waiting_stat === 0 && !hasUnsavedDrafts();
 
   async function unlock(proof: { pin: string } | { secret: string }): Promise<void> {
     try {
@@ -117,6 +128,11 @@ export function Unlock({ state, lists, onUnlock }: { state: State; lists?: Overv
           {action.busy ? "Unlocking…" : "Unlock"}
         </button>
       </form>
+      {offersUpdate && (
+        <button type="button" class="button" onClick={update}>
+          Update Wardpost, then unlock
+        </button>
+      )}
       {!hasKeyboard() && !letters && (
         <button type="button" class="button quiet" onClick={() => setLetters(true)}>
           My PIN has letters

@@ -24,3 +24,18 @@ export function screenOf(state: State, { link, covered, newPin }: Situation): Sc
   if (newPin && state.pin) return "offer-biometric";
   return "home";
 }
+
+/**
+ * When a new version may start without being asked for. A restart closes the store, and with a PIN messages then stop until
+ * it is entered. So that is `never` while they arrive, and `at-once` when the cluster has refused this version.
+ */
+export type UpdateMoment = "never" | "before-use" | "in-a-pause" | "at-once";
+
+/** `link`: the app was opened with an enrolment link. `over`: a shared device is signing out. */
+export function updateMomentOf(state: State | undefined, link: boolean, over: boolean): UpdateMoment {
+  if (!state || over) return "never";
+  if (state.obstacle === "version") return "at-once";
+  if (link) return "never";
+  if (state.enrolled && state.locked) return "in-a-pause";
+  return state.enrolled && state.pin ? "never" : "before-use";
+}

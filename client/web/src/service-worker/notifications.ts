@@ -69,7 +69,6 @@ function inTurn(work: () => Promise<void>): Promise<void> {
   return done;
 }
 
-/** Gateways and routers of 0.2.0 send no tag. */
 function read(event: PushEvent): [Cause, Words?] {
   try {
     const { notification, tag } = event.data?.json() as { notification: Words & { data: string }; tag?: string };
@@ -91,7 +90,7 @@ async function renewSubscription(): Promise<void> {
   if (!renewed) await inTurn(() => show({ kind: "reopen", pushed: false }));
 }
 
-/** Tells the page what was tapped (platform/tapped.ts). A notification of release 0.2.0 has no data. */
+/** Tells the page what was tapped (platform/tapped.ts). */
 async function openApp(data: Partial<Cause & { at: number }> | null): Promise<void> {
   const tapped = [data?.kind, data?.at, data?.key].join();
   // Help is in the same scope, and a tap on a STAT must not bring that to the front.

@@ -17,7 +17,7 @@ export function Extend({ state, link, onDismiss }: { state: State; link: string;
   );
   let problem = error && !done ? explain(error) : "";
   if (slugOf(error) === "denied") problem = "This link cannot extend a session. Sign in again, or ask for a shift card.";
-  if (["feature-level", "full"].includes(slugOf(error))) problem = "This session cannot be extended. Tap Sign out, and a new one begins.";
+  if (slugOf(error) === "full") problem = "This session cannot be extended. Tap Sign out, and a new one begins.";
   return (
     <Panel title={done ? "You can keep working" : "Extend your session"}>
       <p role="status">

@@ -9,12 +9,6 @@ const app = await load("page/passing", "conversation/compose", "screens/announce
 
 const work = (members) => ({ work: { open: true, actions: ["forward"], ...members } });
 
-test("a reply states its manner only from feature level 6", () => {
-  assert.deepEqual(app.replyDestination(outgoing(work({ side: "asker" })), "urgent"), { page: 1, manner: "urgent" });
-  assert.deepEqual(app.replyDestination(outgoing(work()), "normal"), { page: 1, quiet: false });
-  assert.deepEqual(app.replyDestination(outgoing(work()), "quiet"), { page: 1, quiet: true });
-});
-
 test("a page that has come back needs the other side replaced, and after a late forward only the user can tell", () => {
   assert.deepEqual(app.passingsOf(outgoing(work({ side: "asker" }))), ["instead", "add"]);
   assert.deepEqual(app.passingsOf(incoming(work({ side: "answerer" }))), ["own_part"]);
